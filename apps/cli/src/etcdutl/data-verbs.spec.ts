@@ -2,15 +2,14 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { openDatabase } from '@conclave/migration';
+import { WalWriter, numberBytes, textRow, writeDatabase } from '@conclave/migration/testing';
 import {
   ClusterVersionSetRequest,
   RequestField,
   encodeInternalRaftRequest,
   RequestHeader,
 } from '@conclave/wire';
-import { openDatabase } from '../etcd/open-database.js';
-import { WalWriter } from '../etcd/testing/wal-writer.js';
-import { numberBytes, textRow, writeDatabase } from '../etcd/testing/write-database.js';
 import { Output } from '../output.js';
 import { migrateStorage, readTarget } from './data-verbs.js';
 

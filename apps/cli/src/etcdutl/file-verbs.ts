@@ -1,11 +1,11 @@
 /** `hashkv FILE`, and `migrate --target-version`, with the words, outputs and exit codes of etcdutl. */
 import * as fs from 'node:fs';
+import { openDatabase } from '@conclave/migration';
 import { type Progress, readBackupFile } from '@conclave/storage';
 import { EXIT_FORMAT, ExitFault, TypedFault } from '../command-fault.js';
 import { askCluster } from '../commands/ask-cluster.js';
 import type { Run } from '../commands/command.js';
 import { type FileHash, fileHash } from '../etcd/hash-kv.js';
-import { openDatabase } from '../etcd/open-database.js';
 import { FILE_HASH, MIGRATE_STORAGE, WRITE_OUT } from '../flag-table.js';
 import { type Form, isForm } from '../print/printer.js';
 import { tableLines } from '../print/table.js';

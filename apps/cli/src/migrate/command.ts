@@ -1,11 +1,10 @@
 /** `conclavectl migrate`: out of the files of an etcd, or live (`live.ts`). */
+import { EtcdDirectoryState, makeMember } from '@conclave/migration';
 import { readFlags } from '@conclave/process';
-import { EtcdDirectoryState } from '../etcd/directory-state.js';
 import { MIGRATE_FILES, specOf } from '../flag-table.js';
 import type { Output } from '../output.js';
 import { bar, troubleText } from '../snapshot/command.js';
 import { madeLines, readNewMember } from '../snapshot/new-member-flags.js';
-import { makeMember } from '../snapshot/new-member.js';
 import { migrateLive, readLiveMigration } from './live.js';
 
 const EXIT_TROUBLE = 1;

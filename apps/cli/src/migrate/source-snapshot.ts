@@ -6,6 +6,7 @@ import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
 import { decodeKeyRevision } from '@conclave/bbolt';
+import { openDatabase } from '@conclave/migration';
 import type { EtcdDatabase } from '@conclave/storage';
 import {
   type ImportUsers,
@@ -18,7 +19,6 @@ import {
   SnapshotResponse,
   User,
 } from '@conclave/wire';
-import { openDatabase } from '../etcd/open-database.js';
 import type { ProgressBar } from '../snapshot/progress-bar.js';
 import type { Side } from './side.js';
 

@@ -5,7 +5,7 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type NewMemberReport } from './new-member.js';
+import type { NewMemberReport } from '@conclave/migration';
 import { ProgressBar } from './progress-bar.js';
 import { restoreSnapshot } from './restore.js';
 import { snapshotStatus } from './status.js';

@@ -1,14 +1,15 @@
 /** `snapshot restore FILE`: a member of a new cluster out of a backup, or out of a snapshot of etcd. */
 import * as fs from 'node:fs';
-import { EtcdDatabase } from '@conclave/storage';
-import { EtcdSnapshot } from '../etcd/snapshot-state.js';
-import { type BackupOptions, BackupState } from './backup-state.js';
 import {
+  type BackupOptions,
+  BackupState,
+  EtcdSnapshot,
   type NewMember,
   type NewMemberReport,
   type StateSource,
   makeMember,
-} from './new-member.js';
+} from '@conclave/migration';
+import { EtcdDatabase } from '@conclave/storage';
 import type { ProgressBar } from './progress-bar.js';
 
 export interface RestoreOptions extends NewMember, BackupOptions {}

@@ -8,10 +8,9 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { NO_PROBE } from '@conclave/base';
 import { restoredWith } from '@conclave/member';
+import { EtcdSnapshot, writeRows } from '@conclave/migration';
 import { StateMachine, restoredRows } from '@conclave/statemachine';
 import { MemoryEngine } from '@conclave/testkit';
-import { EtcdSnapshot } from '../etcd/snapshot-state.js';
-import { writeRows } from './engine-writes.js';
 import { ProgressBar } from './progress-bar.js';
 
 const SCHEDULER = { yieldTo: (task: () => void): void => void setImmediate(task) };

@@ -1,5 +1,6 @@
 /** `snapshot status FILE`: what is in a backup or in a snapshot of etcd, after all of it was read and compared. */
 import { bytesText } from '@conclave/base';
+import { openDatabase } from '@conclave/migration';
 import {
   type CheckedBackup,
   type Progress,
@@ -7,7 +8,6 @@ import {
   readBackupFile,
 } from '@conclave/storage';
 import { type DatabaseStatus, databaseStatus } from '../etcd/database-status.js';
-import { openDatabase } from '../etcd/open-database.js';
 import type { Output } from '../output.js';
 import { isDatabase } from './restore.js';
 

@@ -6,10 +6,10 @@ import type { Engine } from '@conclave/base';
 import type { BackupHead } from '@conclave/snapshot';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { type EtcdDatabase, readOwnHead, readOwnRows } from '@conclave/storage';
-import { type BackupOptions, refuseNewer } from '../snapshot/backup-state.js';
-import { RowWriter } from '../snapshot/engine-writes.js';
-import type { FilledState, StateSource } from '../snapshot/new-member.js';
-import type { ProgressBar } from '../snapshot/progress-bar.js';
+import { type BackupOptions, refuseNewer } from './backup-state.js';
+import { RowWriter } from './engine-writes.js';
+import type { FilledState, StateSource } from './new-member.js';
+import type { ProgressReporter } from './progress-reporter.js';
 import { openDatabase } from './open-database.js';
 import { takeState } from './taken-state.js';
 
@@ -25,7 +25,7 @@ export class EtcdSnapshot implements StateSource {
 
   static async open(
     { file, skipHashCheck }: BackupOptions,
-    bar: ProgressBar,
+    bar: ProgressReporter,
   ): Promise<EtcdSnapshot> {
     const database = openDatabase(file);
     try {
@@ -43,7 +43,7 @@ export class EtcdSnapshot implements StateSource {
     return this.#head?.feature ?? FEATURE_SUPPORTED;
   }
 
-  async fill(engine: Engine, bar: ProgressBar): Promise<FilledState> {
+  async fill(engine: Engine, bar: ProgressReporter): Promise<FilledState> {
     const writer = new RowWriter(engine);
     const show = (bytes: number, of: number): void => bar.show(bytes, of);
     const revision = await takeState(this.#database, writer, show);

@@ -14,7 +14,7 @@ import {
 } from '@conclave/base';
 import { StateMachine, forgetOldCluster, restoredRows } from '@conclave/statemachine';
 import { type Entry, EntryType } from '@conclave/wire';
-import { writeOps, writeRows } from '../snapshot/engine-writes.js';
+import { writeOps, writeRows } from './engine-writes.js';
 import { EMPTY_REQUEST, EtcdEntryType, requestOf } from './logged-request.js';
 import type { EtcdWal } from './wal.js';
 

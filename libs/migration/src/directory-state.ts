@@ -1,9 +1,9 @@
 /** The state in the data directory of an etcd: what its database holds, and the log behind that. */
 import type { Engine, Revision } from '@conclave/base';
 import { FEATURE_SUPPORTED, v2Rows } from '@conclave/statemachine';
-import { RowWriter } from '../snapshot/engine-writes.js';
-import type { FilledState, StateSource } from '../snapshot/new-member.js';
-import type { ProgressBar } from '../snapshot/progress-bar.js';
+import { RowWriter } from './engine-writes.js';
+import type { FilledState, StateSource } from './new-member.js';
+import type { ProgressReporter } from './progress-reporter.js';
 import { EtcdDirectory, type EtcdPlaces } from './data-directory.js';
 import { replay } from './replay.js';
 import { takeAlarms, takeState } from './taken-state.js';
@@ -20,7 +20,7 @@ export class EtcdDirectoryState implements StateSource {
     this.#directory = directory;
   }
 
-  static async open(places: EtcdPlaces, bar: ProgressBar): Promise<EtcdDirectoryState> {
+  static async open(places: EtcdPlaces, bar: ProgressReporter): Promise<EtcdDirectoryState> {
     const show = (bytes: number, of: number): void => bar.show(bytes, of);
     return new EtcdDirectoryState(await EtcdDirectory.open(places, show));
   }
@@ -34,7 +34,7 @@ export class EtcdDirectoryState implements StateSource {
     return requests;
   }
 
-  async fill(engine: Engine, bar: ProgressBar): Promise<FilledState> {
+  async fill(engine: Engine, bar: ProgressReporter): Promise<FilledState> {
     const { database, wal, saved, applied, committed } = this.#directory;
     const writer = new RowWriter(engine);
     let revision: Revision = FIRST_REVISION;

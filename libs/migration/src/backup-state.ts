@@ -9,7 +9,7 @@ import { FEATURE_SUPPORTED, STATE_FORMAT, survivesRestore } from '@conclave/stat
 import { readBackupFile, readBackupHead } from '@conclave/storage';
 import { RowWriter } from './engine-writes.js';
 import type { FilledState, StateSource } from './new-member.js';
-import type { ProgressBar } from './progress-bar.js';
+import type { ProgressReporter } from './progress-reporter.js';
 
 export interface BackupOptions {
   readonly file: string;
@@ -39,7 +39,7 @@ export class BackupState implements StateSource {
     return this.#head.feature;
   }
 
-  async fill(engine: Engine, bar: ProgressBar): Promise<FilledState> {
+  async fill(engine: Engine, bar: ProgressReporter): Promise<FilledState> {
     const { file, skipHashCheck } = this.#options;
     const writer = new RowWriter(engine);
     const { head, end } = await readBackupFile(file, {

@@ -9,7 +9,7 @@ import { TakenVersions } from '@conclave/mvcc';
 import { TAKEN_BUCKETS, takenAlarmRow, takenAuthRow, takenRow } from '@conclave/statemachine';
 import type { EtcdDatabase, Progress } from '@conclave/storage';
 import { AlarmMember, Lease } from '@conclave/wire';
-import type { RowWriter } from '../snapshot/engine-writes.js';
+import type { RowWriter } from './engine-writes.js';
 
 /** Writes them all; the revision that the state is at. Throws an Error for the operator. */
 export async function takeState(

@@ -19,7 +19,7 @@ import { bumpedRevisionRow } from '@conclave/mvcc';
 import { StateMachine, restoredRows } from '@conclave/statemachine';
 import { MemberDirectory, RESTORING, clusterId, makeDirectory, memberId } from '@conclave/storage';
 import { ended, writeRows } from './engine-writes.js';
-import type { ProgressBar } from './progress-bar.js';
+import type { ProgressReporter } from './progress-reporter.js';
 
 /** Of a log that nothing is written to yet; a start makes room as its flags say. */
 const LOG_SEGMENT_BYTES = 4 * 1024 * 1024;
@@ -47,7 +47,7 @@ export interface StateSource {
    * Writes a whole state into an empty engine. Of the old cluster's members it leaves nothing. Throws an
    * Error for the operator.
    */
-  fill(engine: Engine, bar: ProgressBar): Promise<FilledState>;
+  fill(engine: Engine, bar: ProgressReporter): Promise<FilledState>;
   close(): void;
 }
 
@@ -64,7 +64,7 @@ export interface NewMemberReport {
 export async function makeMember(
   member: NewMember,
   open: () => Promise<StateSource>,
-  bar: ProgressBar,
+  bar: ProgressReporter,
 ): Promise<NewMemberReport> {
   const dataDir = path.resolve(member.dataDir);
   refuseOccupied(dataDir);
@@ -117,7 +117,7 @@ async function build(
   directory: string,
   source: StateSource,
   { name, token, bumpRevision, walDir, ...flags }: NewMember,
-  bar: ProgressBar,
+  bar: ProgressReporter,
 ): Promise<NewMemberReport> {
   // What a killed run left is of no use. `directory` goes last: it says that `member` is no member's.
   makeDirectory(directory);

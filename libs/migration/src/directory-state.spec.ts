@@ -20,13 +20,13 @@ import {
   User,
   encodeInternalRaftRequest,
 } from '@conclave/wire';
-import { ProgressBar } from '../snapshot/progress-bar.js';
+import { NO_PROGRESS } from './progress-reporter.js';
 import { EtcdDirectoryState } from './directory-state.js';
 import { WalWriter } from './testing/wal-writer.js';
 import { numberBytes, textRow, writeDatabase } from './testing/write-database.js';
 
 const SCHEDULER = { yieldTo: (task: () => void): void => void setImmediate(task) };
-const BAR = new ProgressBar('', null);
+const BAR = NO_PROGRESS;
 const USERS = 'u'.charCodeAt(0);
 
 const root = fs.mkdtempSync(join(tmpdir(), 'etcd-state-'));
