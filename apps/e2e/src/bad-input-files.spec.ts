@@ -181,13 +181,10 @@ describe('the directory itself', () => {
     );
   });
 
-  test('a symbolic link is refused, and told where it leads', async () => {
-    const dir = copy('real');
+  test('a member starts with its data behind a symbolic link', async () => {
     const link = join(root, 'link');
-    symlinkSync(dir, link);
-    const { code, msg } = await refusal(link);
-    expect(code).toBe(1);
-    expect(msg).toBe(`cannot start: ${link} is a symbolic link: name ${dir} instead`);
+    symlinkSync(copy('real'), link);
+    await startsWhole(link);
   });
 
   test('a file in its place is refused', async () => {

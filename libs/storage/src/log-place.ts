@@ -9,7 +9,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { storageError } from './disk-trouble.js';
 import { NODE_FS, syncDirectorySync } from './file-system.js';
-import { makeDirectory, refuseLink } from './make-directory.js';
+import { canonicalPath, isSamePath, makeDirectory, rejectBrokenLink } from './make-directory.js';
 import { sealText, unsealText } from './sealed-text.js';
 
 export const LOG_PLACE = 'log-place';
@@ -40,15 +40,21 @@ export function encodeLogPlace(place: string): Uint8Array {
 /** The log of a member that was born. `wanted`: what the flag says. Throws `missing` or `foreign`. */
 export function findLog(member: string, wanted: string | null): string {
   const recorded = recordedLogPlace(member);
-  const places = new Set([wanted ?? recorded, recorded, ownLogPlace(member)]);
-  const [found, other] = [...places].filter(holdsLog);
+  rejectBrokenLink(wanted ?? recorded);
+  const places = [wanted ?? recorded, recorded, ownLogPlace(member)].filter(holdsLog);
+  const [found] = places;
+  // Symbolic links can give one directory several paths.
+  const other = places.find((place) => found !== undefined && !isSamePath(place, found));
   if (found !== undefined && other !== undefined) {
     throw storageError(
       'foreign',
       `both ${found} and ${other} hold a log, and only one can be this member's: move the other away`,
     );
   }
-  if (found === undefined && (!fs.existsSync(recorded) || (wanted ?? recorded) !== recorded)) {
+  if (
+    found === undefined &&
+    (!fs.existsSync(recorded) || !isSamePath(wanted ?? recorded, recorded))
+  ) {
     throw storageError(
       'missing',
       recorded === ownLogPlace(member)
@@ -57,7 +63,7 @@ export function findLog(member: string, wanted: string | null): string {
     );
   }
   const place = found ?? recorded;
-  if (wanted !== null && place !== wanted) {
+  if (wanted !== null && !isSamePath(place, wanted)) {
     throw storageError(
       'missing',
       `the log of this member is in ${place}, not in ${wanted}: move all files of it there before the ` +
@@ -69,14 +75,13 @@ export function findLog(member: string, wanted: string | null): string {
 
 /** The place of a log that is to be made: it must hold none, but for what an unfinished birth left. */
 export function checkNewLogPlace(member: string, place: string): void {
-  refuseLink(place);
-  if (!path.relative(place, member).startsWith('..')) {
+  if (!path.relative(canonicalPath(place), canonicalPath(member)).startsWith('..')) {
     throw storageError(
       'foreign',
       `--wal-dir ${place} is no directory of its own: the data are in it`,
     );
   }
-  if (!holdsLog(place) || recordedLogPlace(member) === place) return;
+  if (!holdsLog(place) || isSamePath(recordedLogPlace(member), place)) return;
   throw storageError(
     'foreign',
     `${place} holds the log of a member, and ${path.dirname(member)} no data: name the data directory ` +

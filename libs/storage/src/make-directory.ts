@@ -33,6 +33,7 @@ function isDirectory(target: string): boolean {
  */
 export function makeDataDirectory(directory: string): string[] {
   const warnings: string[] = [];
+  rejectBrokenLink(directory);
   try {
     makeDirectory(directory);
     const mode = fs.statSync(directory).mode & 0o777;
@@ -59,19 +60,33 @@ export function makeDataDirectory(directory: string): string[] {
   }
 }
 
-/** A link may lead to another disk, or to another member's data. */
-export function refuseLink(target: string): void {
-  if (!isLink(target)) return;
-  let real = '';
-  try {
-    real = `: name ${fs.realpathSync(target)} instead`;
-  } catch {
-    real = ', and it leads nowhere';
+/**
+ * Throws `symlink` if `target` or one of its parents is a symbolic link to a missing path. This usually means that
+ * a disk is not mounted, so creating the directory would start an empty member in place of the real one.
+ */
+export function rejectBrokenLink(target: string): void {
+  if (fs.existsSync(target)) return;
+  if (isLink(target)) {
+    throw storageError(
+      'symlink',
+      `${target} is a symbolic link to ${fs.readlinkSync(target)}, which does not exist or is not ` +
+        'accessible; mount the disk or correct the link',
+    );
   }
-  throw storageError('symlink', `${target} is a symbolic link${real}`);
+  if (path.dirname(target) !== target) rejectBrokenLink(path.dirname(target));
 }
 
-/** What cannot even be looked at is refused when it is to be made. */
+/** Resolves symbolic links in the part of an absolute path that exists. */
+export function canonicalPath(target: string): string {
+  if (fs.existsSync(target)) return fs.realpathSync(target);
+  const parent = path.dirname(target);
+  return parent === target ? target : path.join(canonicalPath(parent), path.basename(target));
+}
+
+export function isSamePath(a: string, b: string): boolean {
+  return canonicalPath(a) === canonicalPath(b);
+}
+
 function isLink(target: string): boolean {
   try {
     return fs.lstatSync(target).isSymbolicLink();

@@ -198,14 +198,64 @@ test('an etcd that was started on the data of a member by mistake keeps nobody f
   await directory.close();
 });
 
-test('a symbolic link, a file, and data of etcd are refused with what to do', async () => {
-  const dataDirectory = await born();
-  const link = path.join(temporaryDirectory(), 'link');
-  fs.symlinkSync(dataDirectory, link);
-  await expect(open(link)).rejects.toMatchObject({
-    code: 'symlink',
-    message: `${link} is a symbolic link: name ${dataDirectory} instead`,
+describe('symbolic links', () => {
+  /** Moves `directory` elsewhere, leaves a link in its place, and returns the new path. */
+  function moveBehindLink(directory: string): string {
+    const target = path.join(temporaryDirectory(), 'moved');
+    fs.renameSync(directory, target);
+    fs.symlinkSync(target, directory);
+    return target;
+  }
+
+  async function bootstrapWithLog(data: string, wal: string): Promise<void> {
+    const directory = await MemberDirectory.open(data, wal);
+    directory.beginBirthSync();
+    fs.mkdirSync(path.join(data, 'member', 'state-1'));
+    fs.writeFileSync(path.join(wal, '0000000000000001.log'), '');
+    directory.finishBirthSync(IDENTITY, CURRENT);
+    await directory.close();
+  }
+
+  test.each(['.', 'member', 'member/log', 'member/snap'])(
+    'follows a link at %s, and rejects it once its target is missing',
+    async (name) => {
+      const data = await born();
+      const link = path.join(data, name);
+      const target = moveBehindLink(link);
+      const directory = await open(data);
+      expect(directory.identity).toEqual(IDENTITY);
+      await directory.close();
+      fs.rmSync(target, { recursive: true });
+      await expect(open(data)).rejects.toMatchObject({
+        code: 'symlink',
+        message: expect.stringContaining(`${link} is a symbolic link to ${target}`) as string,
+      });
+      expect(fs.existsSync(target)).toBe(false);
+    },
+  );
+
+  test('a WAL directory with two paths counts as one log', async () => {
+    const root = temporaryDirectory();
+    const [data, wal] = [path.join(root, 'data'), path.join(root, 'wal')];
+    await bootstrapWithLog(data, wal);
+    const target = moveBehindLink(wal);
+    for (const walFlag of [wal, target, wal, null]) {
+      const directory = await MemberDirectory.open(data, walFlag);
+      expect(directory.identity).toEqual(IDENTITY);
+      await directory.close();
+    }
+    fs.rmSync(target, { recursive: true });
+    await expect(open(data)).rejects.toMatchObject({ code: 'symlink' });
   });
+
+  test('rejects a WAL directory that links to the data directory', async () => {
+    const [data, wal] = [temporaryDirectory(), path.join(temporaryDirectory(), 'wal')];
+    fs.symlinkSync(data, wal);
+    await expect(MemberDirectory.open(data, wal)).rejects.toMatchObject({ code: 'foreign' });
+  });
+});
+
+test('rejects a regular file and an etcd data directory', async () => {
   const file = path.join(temporaryDirectory(), 'file');
   fs.writeFileSync(file, '');
   await expect(open(file)).rejects.toMatchObject({ code: 'no-directory' });

@@ -42,7 +42,13 @@ import {
   ownLogPlace,
   recordedLogPlace,
 } from './log-place.js';
-import { DIRECTORY_MODE, makeDataDirectory, makeDirectory, refuseLink } from './make-directory.js';
+import {
+  DIRECTORY_MODE,
+  isSamePath,
+  makeDataDirectory,
+  makeDirectory,
+  rejectBrokenLink,
+} from './make-directory.js';
 import {
   type Identity,
   decodeCurrent,
@@ -106,14 +112,12 @@ export class MemberDirectory implements DataDirectory {
     logDirectory: string | null = null,
   ): Promise<MemberDirectory> {
     const directory = path.resolve(dataDirectory);
-    refuseLink(directory);
     const warnings = makeDataDirectory(directory);
     const member = path.join(directory, 'member');
     refuseHalfRestored(directory);
-    refuseLink(member);
     warnings.push(...makeDataDirectory(member));
     warnings.push(...judgeForeign(member));
-    for (const name of ['log', 'lock', 'snap']) refuseLink(path.join(member, name));
+    for (const name of ['log', 'lock', 'snap']) rejectBrokenLink(path.join(member, name));
     const lock = await DirectoryLock.take(member);
     try {
       const logWanted = logDirectory === null ? null : path.resolve(logDirectory);
@@ -326,5 +330,6 @@ function judgeForeign(member: string): readonly string[] {
 /** Null: there is nothing of etcd's. */
 function etcdPlace(member: string): string | null {
   const places = ['wal', path.join('snap', 'db')].map((name) => path.join(member, name));
-  return places.find((place) => fs.existsSync(place) && recordedLogPlace(member) !== place) ?? null;
+  const isOurLog = (place: string): boolean => isSamePath(recordedLogPlace(member), place);
+  return places.find((place) => fs.existsSync(place) && !isOurLog(place)) ?? null;
 }

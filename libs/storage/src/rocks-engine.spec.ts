@@ -333,12 +333,31 @@ test('an unknown state format is refused by its number', async () => {
   });
 });
 
-test('a missing libatomic is named, with the command that helps', () => {
+test.each([
+  [
+    'libatomic.so.1: cannot open shared object file: No such file or directory',
+    'apt-get install -y libatomic1',
+  ],
+  [
+    "/lib64/libstdc++.so.6: version `GLIBCXX_3.4.30' not found (required by rocksdb-native.node)",
+    'does not provide GLIBCXX_3.4.30; use the Conclave container image',
+  ],
+  ["/lib64/libc.so.6: version `GLIBC_2.33' not found", 'does not provide GLIBC_2.33'],
+  [
+    "Cannot find addon '.'\nCandidates:\n- prebuilds/linux-x64-musl/a.node",
+    'this system uses musl',
+  ],
+  [
+    'Error loading shared library libatomic.so.1: No such file or directory',
+    'this system uses musl',
+  ],
+  ["Cannot find addon '.'\nCandidates:\n- prebuilds/linux-s390x/a.node", 'has no prebuilt binary'],
+  ['invalid ELF header', 'cannot load RocksDB: Cannot load addon: invalid ELF header'],
+])('explains the loader error %j', (loaderError, explanation) => {
   const load = (): never => {
-    const said = 'libatomic.so.1: cannot open shared object file: No such file or directory';
-    throw new Error("Cannot load addon 'rocksdb-native.node'", { cause: new Error(said) });
+    throw new Error('Cannot load addon', { cause: new Error(loaderError) });
   };
-  expect(() => loadRocks(load)).toThrow('apt-get install -y libatomic1');
+  expect(() => loadRocks(load)).toThrow(explanation);
 });
 
 describe('space', () => {

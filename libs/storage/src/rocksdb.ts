@@ -84,29 +84,52 @@ export async function openRocks(directory: string, options: RocksOptions): Promi
   return database;
 }
 
-/** What the system said is in the cause of what the loader of addons says. */
-function wordsOf(error: unknown): string {
+/** The addon loader reports the dynamic linker's message as the cause of its own error. */
+function fullMessage(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  return error.cause === undefined ? error.message : `${error.message}: ${wordsOf(error.cause)}`;
+  return error.cause === undefined
+    ? error.message
+    : `${error.message}: ${fullMessage(error.cause)}`;
 }
 
-/** Runs the loader and explains its failure. */
+const USE_SUPPORTED_SYSTEM =
+  'use the Conclave container image, Debian 12 or later, Ubuntu 22.04 or later, or RHEL 10';
+
+/** Returns the cause and the fix for a known loader error, or null. */
+function explainLoadError(text: string): string | null {
+  // Checked first: on musl, installing a missing library does not help.
+  if (/-musl\b|Error relocating|Error loading shared library/.test(text)) {
+    return `its binary requires glibc, but this system uses musl, as Alpine does; ${USE_SUPPORTED_SYSTEM}`;
+  }
+  const version = /version .((?:GLIBCXX|GLIBC|CXXABI)_[\d.]+). not found/.exec(text)?.[1];
+  if (version !== undefined) {
+    return (
+      'its binary requires glibc 2.34 and the libstdc++ of GCC 12 (GLIBCXX_3.4.30), but this system ' +
+      `does not provide ${version}; ${USE_SUPPORTED_SYSTEM}`
+    );
+  }
+  if (/libatomic\.so[.\d]*: cannot open shared object/.test(text)) {
+    return (
+      'the system library libatomic is not installed; run "apt-get install -y libatomic1" ' +
+      '(Debian, Ubuntu) or "dnf install -y libatomic" (Fedora, RHEL)'
+    );
+  }
+  if (text.includes('Cannot find addon')) {
+    return (
+      `the rocksdb-native package has no prebuilt binary for ${process.platform}-${process.arch}; ` +
+      'use x64 or arm64 Linux, or reinstall Conclave if node_modules was copied from another platform'
+    );
+  }
+  return null;
+}
+
+/** Calls `load`. If it fails, throws `missing-library` with the cause and the fix. */
 export function loadRocks<T>(load: () => T): T {
   try {
     return load();
   } catch (error) {
-    const text = wordsOf(error);
-    const library = /(lib[\w+-]+\.so[.\d]*)[^\n]*(cannot open shared object|No such file)/.exec(
-      text,
-    );
-    if (library?.[1]?.startsWith('libatomic')) {
-      throw storageError(
-        'missing-library',
-        'RocksDB needs libatomic1, which is not installed; this helps: ' +
-          'apt-get install -y libatomic1 (Debian, Ubuntu) or dnf install -y libatomic (Fedora, RHEL)',
-        error,
-      );
-    }
-    throw storageError('missing-library', `RocksDB cannot be loaded: ${text}`, error);
+    const text = fullMessage(error);
+    const reason = explainLoadError(text) ?? text;
+    throw storageError('missing-library', `cannot load RocksDB: ${reason}`, error);
   }
 }
