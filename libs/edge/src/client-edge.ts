@@ -100,7 +100,8 @@ export class ClientEdge {
   readonly #reusePort: boolean;
   readonly #files: OpenFiles | undefined;
   readonly #tls: Tls | null;
-  readonly #listeners: PortListener[] = [];
+  /** One listener per protocol set, so that an `http` and an `https` URL can share a port. */
+  readonly #listeners = new Map<EdgeProtocols, PortListener>();
   #servesClients = false;
 
   constructor(options: ClientEdgeOptions, ports: ClientEdgePorts) {
@@ -169,9 +170,17 @@ export class ClientEdge {
 
   /** Resolves once connections are taken; rejects with a `ListenError` of the net room. */
   async listen(url: string, protocols: EdgeProtocols = 'all'): Promise<BoundPort> {
+    const listener = this.#listeners.get(protocols) ?? this.#createListener(protocols);
+    this.#listeners.set(protocols, listener);
+    const bound = await listener.listen(url);
+    if (protocols !== 'metrics') this.#servesClients = true;
+    return bound;
+  }
+
+  #createListener(protocols: EdgeProtocols): PortListener {
     const http = protocols === 'metrics' ? this.#metricsHttp : this.#http;
     const speaksGrpc = protocols === 'all' || protocols === 'grpc';
-    const listener = new PortListener({
+    return new PortListener({
       protocols: {
         http2: speaksGrpc
           ? (socket, peer) => this.#grpc.accept(socket, peer, protocols === 'grpc')
@@ -183,10 +192,6 @@ export class ClientEdge {
       tls: this.#tls,
       probe: this.#probe,
     });
-    this.#listeners.push(listener);
-    const bound = await listener.listen(url);
-    if (protocols !== 'metrics') this.#servesClients = true;
-    return bound;
   }
 
   /** What the gRPC health service says; a server serves from the start. */
@@ -208,7 +213,7 @@ export class ClientEdge {
    */
   shutdown(graceMs: number, done: () => void): void {
     this.setServing(false);
-    for (const listener of this.#listeners) listener.close();
+    for (const listener of this.#listeners.values()) listener.close();
     let open = 4;
     const closed = (): void => {
       if (--open === 0) done();

@@ -5,8 +5,8 @@
  *   - the HTTP/2 preface, complete        -> `http2` (prior knowledge; gRPC speaks nothing else)
  *   - anything else                       -> `http1`, whose parser answers what is no HTTP at all
  *
- * A URL is for plain text (`http`, `unix`) or for TLS (`https`, `unixs`). Who brings the other gets a short
- * answer that says so.
+ * A URL enables plaintext (`http`, `unix`) or TLS (`https`, `unixs`) on its address. As in etcd, two URLs can
+ * enable both on one address. A client that uses a mode which is not enabled receives a short explanation.
  *
  * The bytes looked at are put back before the socket is handed on, so the receiver sees the
  * connection from its first byte, however it was cut on the way.
@@ -79,6 +79,12 @@ const FULL_LINES_PER_SECOND = 1 / 60;
 
 type Protocol = 'http2' | 'http1' | 'tls';
 
+/** A listening socket and the modes that its URLs enable. */
+interface Binding {
+  readonly server: Server;
+  readonly modes: Set<'plaintext' | 'tls'>;
+}
+
 /** What the bytes so far say. */
 export function sniff(bytes: Uint8Array): Protocol | 'more' {
   if (bytes.length === 0) return 'more';
@@ -99,7 +105,8 @@ export class PortListener {
   readonly #fullRate = new TokenBucket(1, FULL_LINES_PER_SECOND, performance.now());
   readonly #descriptors: Descriptors | null;
   readonly #handshakes: Handshakes | null;
-  readonly #servers = new Set<Server>();
+  /** Keyed by the bound address. */
+  readonly #bindings = new Map<string, Binding>();
   /** Sockets whose protocol is not known yet. */
   readonly #unknown = new Set<Socket>();
   #sockets = 0;
@@ -138,9 +145,14 @@ export class PortListener {
     return new Promise((resolve, reject) => {
       const address = parseListenUrl(url);
       if (address.isTls && this.#handshakes === null) throw withoutCertificate(url);
-      const server = createServer({ noDelay: true }, (socket) => {
-        this.#accept(socket, address.isTls);
-      });
+      const mode = address.isTls ? 'tls' : 'plaintext';
+      const existing = this.#bindings.get(addressKey(address));
+      if (existing !== undefined) {
+        existing.modes.add(mode);
+        return resolve(boundPort(url, address, existing.server));
+      }
+      const modes: Binding['modes'] = new Set([mode]);
+      const server = createServer({ noDelay: true }, (socket) => this.#accept(socket, modes));
       const failed = (cause: Error): void => {
         const text = `cannot listen at ${url}: ${cause.message}; ${listenAdvice(cause)}`;
         reject(new ListenError('listen-failed', text, { url }, cause));
@@ -150,16 +162,17 @@ export class PortListener {
       server.listen(listenOptions(address, this.#reusePort), () => {
         server.off('error', failed);
         server.on('error', (error) => this.#acceptFailed(error));
-        this.#servers.add(server);
-        resolve(boundPort(url, address, server));
+        const bound = boundPort(url, address, server);
+        this.#bindings.set(addressKey(address, bound.port), { server, modes });
+        resolve(bound);
       });
     });
   }
 
   /** No new connections from now on; those handed on are their protocols' business. */
   close(): void {
-    for (const server of this.#servers) server.close();
-    this.#servers.clear();
+    for (const { server } of this.#bindings.values()) server.close();
+    this.#bindings.clear();
     for (const socket of this.#unknown) socket.destroy();
     this.#unknown.clear();
     this.#handshakes?.close();
@@ -170,7 +183,7 @@ export class PortListener {
     this.#probe.log('warn', 'failed to accept a connection', { error: error.message });
   }
 
-  #accept(socket: Socket, isTls: boolean): void {
+  #accept(socket: Socket, modes: Binding['modes']): void {
     socket.on('error', () => socket.destroy());
     if (this.#sockets >= this.#socketsMax) {
       socket.destroy();
@@ -187,7 +200,8 @@ export class PortListener {
       this.#sockets--;
     });
     this.#look(socket, (protocol, seen) => {
-      if (isTls !== (protocol === 'tls')) return this.#misled(socket, protocol, seen);
+      const mode = protocol === 'tls' ? 'tls' : 'plaintext';
+      if (!modes.has(mode)) return this.#misled(socket, protocol, seen);
       if (protocol !== 'tls') return this.#handOn(socket, protocol, seen);
       socket.unshift(seen);
       this.#handshakes?.accept(socket);
@@ -263,6 +277,12 @@ function listenOptions(address: ListenAddress, reusePort: boolean): Record<strin
   if (address.type === 'unix') return { path: address.path, backlog: BACKLOG };
   const { host, port } = address;
   return { host, port, backlog: BACKLOG, ...(reusePort ? { reusePort } : {}) };
+}
+
+/** `actualPort` replaces the URL's port, so that port 0 never matches an existing binding. */
+function addressKey(address: ListenAddress, actualPort?: number): string {
+  if (address.type === 'unix') return `unix ${address.path}`;
+  return `tcp ${address.host} ${actualPort ?? address.port}`;
 }
 
 function boundPort(url: string, address: ListenAddress, server: Server): BoundPort {
