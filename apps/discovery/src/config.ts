@@ -12,9 +12,9 @@ import {
   type LogConfig,
   type ServiceFlags,
   flagFault,
+  loadServiceConfig,
   readClientTls,
   readLogConfig,
-  readServiceFlags,
   serviceUsage,
 } from '@conclave/process';
 import { DISCOVERY_FLAGS } from './flag-table.js';
@@ -67,8 +67,7 @@ export function loadConfig(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): ConfigResult {
-  const given = readServiceFlags(SERVICE, args, env);
-  return given.type === 'read' ? build(given.read, given.warnings) : given;
+  return loadServiceConfig(SERVICE, args, env, build);
 }
 
 function build(read: FlagReader, warnings: readonly string[]): ConfigResult {

@@ -7,6 +7,15 @@ function config(args: string[], env: Record<string, string> = {}): GatewayConfig
   return loaded.config;
 }
 
+test('an empty variable leaves a typed flag at its default, and an invalid one is named', () => {
+  const variable = 'CONCLAVE_GATEWAY_MAX_REQUEST_BYTES';
+  expect(config([], { [variable]: '' }).requestBytesMax).toBe(1_572_864);
+  expect(loadConfig([], { [variable]: '2MB', CONCLAVE_GATEWAY_LOG_FORMAT: 'json' })).toMatchObject({
+    text: expect.stringMatching(`for ${variable}: .* use 2097152$`) as string,
+    logFormat: 'json',
+  });
+});
+
 test('without arguments it serves the default port from the default member', () => {
   expect(config([])).toMatchObject({
     endpoints: ['http://localhost:2380'],
@@ -56,8 +65,16 @@ test.each([
   [['--endpoinst', 'x'], 2, 'flag provided but not defined: -endpoinst (did you mean -endpoints?)'],
   [['--name'], 2, 'flag needs an argument: -name'],
   [['serve'], 1, "'serve' is not a valid flag. See 'conclave-gateway --help'."],
-  [['--shutdown-grace', '2x'], 2, 'invalid value "2x" for flag -shutdown-grace: parse error'],
-  [['--max-request-bytes=-1'], 2, 'invalid value "-1" for flag -max-request-bytes: parse error'],
+  [
+    ['--shutdown-grace', '2x'],
+    2,
+    'invalid value "2x" for flag -shutdown-grace: parse error: expected a duration with a unit, such as 500ms, 30s, 5m or 1h',
+  ],
+  [
+    ['--max-request-bytes=-1'],
+    2,
+    'invalid value "-1" for flag -max-request-bytes: parse error: the value must not be negative',
+  ],
   [['--endpoints', 'ftp://a'], 1, '--endpoints: ftp://a does not have the form http://host:port'],
   [['--endpoints='], 1, '--endpoints names no member'],
 ])('%j ends with one clear line', (args, exitCode, text) => {

@@ -12,9 +12,9 @@ import {
   type LogConfig,
   type ServiceFlags,
   flagFault,
+  loadServiceConfig,
   readClientTls,
   readLogConfig,
-  readServiceFlags,
   readTlsFiles,
   serviceUsage,
 } from '@conclave/process';
@@ -77,8 +77,7 @@ export function loadConfig(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
 ): ConfigResult {
-  const given = readServiceFlags(SERVICE, args, env);
-  return given.type === 'read' ? build(given.read, given.warnings) : given;
+  return loadServiceConfig(SERVICE, args, env, build);
 }
 
 function build(read: FlagReader, warnings: readonly string[]): ConfigResult {

@@ -41,6 +41,8 @@ export class Gateway {
   #feed: Feed | null = null;
   readonly #finder: MemberFinder | null;
   readonly #clientUrls: string[] = [];
+  #isListening = false;
+  #isLinked = false;
 
   private constructor(config: GatewayConfig, telemetry: Telemetry, tracer: Tracer | null) {
     this.#config = config;
@@ -110,6 +112,8 @@ export class Gateway {
       const bound = await gateway.#edge.listen(url, 'metrics');
       telemetry.log('info', 'serving metrics', { address: addressOf(bound.url) });
     }
+    gateway.#isListening = true;
+    gateway.#logIfReady();
     return gateway;
   }
 
@@ -121,6 +125,13 @@ export class Gateway {
   #ready(): void {
     this.#view.start();
     this.#startFeed();
+    this.#isLinked = true;
+    this.#logIfReady();
+  }
+
+  /** Scripts connect as soon as they see this line, so it waits for both the listeners and the cluster. */
+  #logIfReady(): void {
+    if (!this.#isListening || !this.#isLinked) return;
     this.#telemetry.log('info', 'ready to serve client requests', { name: this.#config.name });
   }
 

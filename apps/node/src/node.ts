@@ -44,7 +44,7 @@ const DRAIN_MS = 1_000;
 const CLOSE_MS = 1_000;
 /** A member may take so long to hash its state for a comparison. */
 const HASH_MS = 60_000;
-/** The first lines of a new member are out by then. */
+/** Delays the welcome text until a new member has logged its start-up lines. */
 const WELCOME_MS = 1_000;
 
 /** The host's time; monotonic by construction. */
@@ -304,14 +304,16 @@ export class ConclaveNode {
     }
     this.#heartbeat.start();
     await published(replica);
-    this.#telemetry.log('info', 'ready to serve client requests');
     const { listenClientURLs, listenClientHttpURLs } = this.#config;
     const isSplit = listenClientHttpURLs.length > 0;
     for (const url of listenClientURLs) await this.#listen(url, isSplit ? 'grpc' : 'all');
     for (const url of listenClientHttpURLs) await this.#listen(url, 'http');
+    // Scripts connect as soon as they see this line, so every listener must be bound first.
+    this.#telemetry.log('info', 'ready to serve client requests');
     this.#startFeed();
-    // Below what a birth logs.
-    if (opened.born && process.stderr.isTTY) setTimeout(() => this.#welcome(), WELCOME_MS).unref();
+    if (opened.born && this.#config.allowsWelcome && process.stderr.isTTY) {
+      setTimeout(() => this.#welcome(), WELCOME_MS).unref();
+    }
   }
 
   #welcome(): void {

@@ -46,6 +46,8 @@ export interface FlagFault {
   readonly type: 'fault';
   readonly text: string;
   readonly exitCode: 1 | 2;
+  /** Set if the user explicitly selected JSON logs. Otherwise the error is printed as plain text. */
+  readonly logFormat?: 'json';
 }
 
 export type ArgumentsRead =

@@ -81,18 +81,20 @@ export function checkValue(flag: Flag, text: string): CheckedValue {
   switch (flag.type) {
     case 'bool': {
       const value = parseBool(text);
-      return value === null ? bad('parse error') : good(String(value));
+      return value === null ? parseError('expected true or false') : good(String(value));
     }
     case 'int':
-      return /^[+-]?(0x[\da-f]+|\d+)$/i.test(text)
-        ? good(String(Number(text)))
-        : bad('parse error');
     case 'uint':
-      return /^\+?(0x[\da-f]+|\d+)$/i.test(text) ? good(String(Number(text))) : bad('parse error');
+      if (!/^[+-]?(0x[\da-f]+|\d+)$/i.test(text)) return parseError(integerAdvice(flag.name, text));
+      return flag.type === 'uint' && text.startsWith('-')
+        ? parseError('the value must not be negative')
+        : good(String(Number(text)));
     case 'float':
-      return text !== '' && Number.isFinite(Number(text)) ? good(text) : bad('parse error');
+      return text !== '' && Number.isFinite(Number(text))
+        ? good(text)
+        : parseError('expected a number');
     case 'duration':
-      return parseDurationMs(text) === null ? bad('parse error') : good(text);
+      return parseDurationMs(text) === null ? parseError(durationAdvice(text)) : good(text);
     case 'urls': {
       if (text === '') return good('');
       for (const url of text.split(',')) {
@@ -109,6 +111,41 @@ export function checkValue(flag: Flag, text: string): CheckedValue {
     case 'list':
       return good(text);
   }
+}
+
+/** Integer flags that hold a time. The names mean the same in every program. */
+const TIME_UNITS: ReadonlyMap<string, readonly [name: string, ms: number]> = new Map([
+  ['heartbeat-interval', ['milliseconds', 1]],
+  ['election-timeout', ['milliseconds', 1]],
+  ['auth-token-ttl', ['seconds', 1_000]],
+]);
+
+/** Describes the expected integer and, if `text` has a recognizable unit, gives the number to use. */
+function integerAdvice(name: string, text: string): string {
+  const time = TIME_UNITS.get(name);
+  if (time !== undefined) {
+    const value = (parseWaitMs(text.replace(' ', '')) ?? Number.NaN) / time[1];
+    const fix = Number.isSafeInteger(value) ? `; for ${text}, use ${value}` : '';
+    return `expected a whole number of ${time[0]} without a unit${fix}`;
+  }
+  if (!name.endsWith('-bytes')) return 'expected a whole number without a unit or separators';
+  const expected = 'expected a whole number of bytes without a unit';
+  const [, amount, prefix = ''] = /^(\d+(?:\.\d+)?) ?([KMGT])i?B?$/i.exec(text) ?? [];
+  if (amount === undefined) return expected;
+  // Binary multiples, as in etcd's documentation, where "8GB" is 8589934592.
+  const bytes = Math.round(Number(amount) * 1024 ** ('KMGT'.indexOf(prefix.toUpperCase()) + 1));
+  return `${expected}; for ${amount} ${prefix.toUpperCase()}iB, use ${bytes}`;
+}
+
+function durationAdvice(text: string): string {
+  const days = /^(\d+)d$/.exec(text)?.[1];
+  if (days !== undefined) return `the largest unit is h; for ${text}, use ${Number(days) * 24}h`;
+  return 'expected a duration with a unit, such as 500ms, 30s, 5m or 1h';
+}
+
+/** "parse error" is the text of Go's flag package. */
+function parseError(advice: string): CheckedValue {
+  return bad(`parse error: ${advice}`);
 }
 
 /** The known name with the smallest edit distance, if that is at most a third of its length. */

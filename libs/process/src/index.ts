@@ -19,10 +19,16 @@ export {
   parseDurationMs,
   parseWaitMs,
 } from './flag-values.js';
-export { LOG_FLAGS, type LogConfig, readLogConfig } from './log-flags.js';
+export {
+  LOG_FLAGS,
+  type LogConfig,
+  logFormatArgument,
+  readLogConfig,
+  withLogFormat,
+} from './log-flags.js';
 export type { Life } from './process-life.js';
 export { runService } from './run-service.js';
-export { type ServiceFlags, readServiceFlags, serviceUsage } from './service-flags.js';
+export { type ServiceFlags, loadServiceConfig, serviceUsage } from './service-flags.js';
 export {
   CIPHER_FLAGS,
   CLIENT_TLS_FLAGS,

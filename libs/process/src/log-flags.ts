@@ -1,6 +1,7 @@
 /** The flags of a log, which every program that runs on has, and what they say together. */
 import type { LogLevel } from '@conclave/base';
 import { LOG_ROTATION_DEFAULT, type LogRotation, logRotationOf } from '@conclave/telemetry';
+import type { FlagFault } from './arguments.js';
 import type { FlagReader } from './flag-reader.js';
 import type { Flag } from './flag-values.js';
 
@@ -47,6 +48,24 @@ export const LOG_FLAGS: readonly Flag[] = Object.freeze([
     help: 'When to rotate (maxsize: MB), and what is kept (maxage: days; maxbackups; 0: all).',
   },
 ]);
+
+/**
+ * Returns the value of `--log-format` on a command line that may be invalid. The normal parser stops at the first
+ * error, which can precede the flag.
+ */
+export function logFormatArgument(args: readonly string[]): string | undefined {
+  let format: string | undefined;
+  for (const [i, arg] of args.entries()) {
+    const match = /^--?log-format(?:=(.*))?$/.exec(arg);
+    if (match !== null) format = match[1] ?? args[i + 1];
+  }
+  return format;
+}
+
+/** Marks a configuration error to be printed as a JSON log line if `format` is `json`. */
+export function withLogFormat(fault: FlagFault, format: string | undefined): FlagFault {
+  return format === 'json' ? { ...fault, logFormat: format } : fault;
+}
 
 export function readLogConfig(read: FlagReader, faults: string[]): LogConfig {
   const level = read.text('log-level');

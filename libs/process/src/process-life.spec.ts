@@ -20,6 +20,10 @@ class Fake implements ProcessPort {
     this.#listeners.set(event, listener);
   }
 
+  listenerCount(event: string): number {
+    return this.#listeners.has(event) ? 1 : 0;
+  }
+
   removeAllListeners(event: string): void {
     this.#listeners.delete(event);
     this.done.push(`deaf to ${event}`);
@@ -60,6 +64,7 @@ function program(
       load: () => loaded,
       show: (what) => what,
       stopMsMax: 4_500,
+      logFormat: () => 'json',
       telemetry: () =>
         new Telemetry({
           strict: true,

@@ -9,21 +9,23 @@
  * Invariant: one end. Signals behind the first one, and ends behind an end, change nothing.
  */
 import { writeSync } from 'node:fs';
-import type { Telemetry } from '@conclave/telemetry';
+import { type LogFormat, Logger, type Telemetry } from '@conclave/telemetry';
+import type { FlagFault } from './arguments.js';
 import { tellReady } from './service-manager.js';
 
 /** What the flags say; `loaded` of a `Program`. */
 export type Loaded<Config> =
   | { readonly type: 'run'; readonly config: Config; readonly warnings: readonly string[] }
   | { readonly type: 'show'; readonly what: 'version' | 'help' }
-  | { readonly type: 'fault'; readonly text: string; readonly exitCode: number };
+  | FlagFault;
 
 /** One of our processes, by what only it knows. */
 export interface Program<Config> {
   load(args: readonly string[], env: NodeJS.ProcessEnv): Loaded<Config>;
   /** Text of `--version` and of `--help`. */
   show(what: 'version' | 'help'): string;
-  /** Throws what is to be told when an output of the log cannot be opened. */
+  logFormat(config: Config): LogFormat;
+  /** Throws if a log output cannot be opened. */
   telemetry(config: Config): Telemetry;
   /** Resolves once it serves: then whoever started the process is told. Throws why it cannot start. */
   start(config: Config, life: Life): Promise<void>;
@@ -50,6 +52,8 @@ export interface ProcessPort {
   exitCode: number | string | null | undefined;
   on(event: 'SIGINT' | 'SIGTERM', listener: (signal: NodeJS.Signals) => void): unknown;
   on(event: 'uncaughtException', listener: (error: Error) => void): unknown;
+  on(event: 'warning', listener: (warning: NodeJS.ErrnoException) => void): unknown;
+  listenerCount(event: string): number;
   removeAllListeners(event: string): unknown;
   kill(pid: number, signal: string): unknown;
   exit(code: number): unknown;
@@ -67,12 +71,20 @@ function print(fd: 1 | 2, text: string): void {
   }
 }
 
+/** Reports an error that occurs before the configured log outputs are open. */
+function printStartupError(text: string, format: LogFormat | undefined): void {
+  if (format !== 'json') return print(2, text);
+  const logger = new Logger({ level: 'fatal', format, outputs: ['stderr'] });
+  logger.log('fatal', text);
+  logger.flushSync();
+}
+
 /** Runs the program as this process; `port`: as another one. */
 export function runProgram<Config>(program: Program<Config>, port: ProcessPort = process): void {
   const loaded = program.load(port.argv.slice(2), port.env);
   switch (loaded.type) {
     case 'fault':
-      print(2, loaded.text);
+      printStartupError(loaded.text, loaded.logFormat);
       port.exitCode = loaded.exitCode;
       return;
     case 'show':
@@ -93,7 +105,7 @@ async function run<Config>(
   try {
     telemetry = program.telemetry(config);
   } catch (error) {
-    print(2, (error as Error).message);
+    printStartupError((error as Error).message, program.logFormat(config));
     port.exit(1);
     return;
   }
@@ -123,6 +135,13 @@ class RunningProcess implements Life {
     port.on('uncaughtException', (error) => {
       this.fatal(`internal fault: ${error.message}`, error);
     });
+    // Node's own listener prints plain text to stderr. It is absent under --no-warnings.
+    if (port.listenerCount('warning') > 0) {
+      port.removeAllListeners('warning');
+      port.on('warning', ({ name, message, code }) => {
+        telemetry.log('warn', `Node.js ${name}: ${message}`, code === undefined ? {} : { code });
+      });
+    }
     port.on('SIGINT', (signal) => void this.#stop(signal));
     port.on('SIGTERM', (signal) => void this.#stop(signal));
   }

@@ -7,7 +7,10 @@ import { type Life, type Program, runProgram } from './process-life.js';
 import { CONCLAVE_VERSION } from './version.js';
 
 /** A program that serves; `Config` is what its flags say. */
-export interface Service<Config> extends Omit<Program<Config>, 'start' | 'telemetry'> {
+export interface Service<Config> extends Omit<
+  Program<Config>,
+  'start' | 'telemetry' | 'logFormat'
+> {
   /** As telemetry calls all of its kind. */
   readonly program: string;
   /** And this one among them. */
@@ -33,6 +36,7 @@ export function runService<Config extends LogConfig>(service: Service<Config>): 
     load: service.load,
     show: service.show,
     stopMsMax: service.stopMsMax,
+    logFormat: (config) => config.logFormat,
     telemetry: ({ logLevel, logFormat, logOutputs, logRotation }) =>
       new Kind({
         log: { level: logLevel, format: logFormat, outputs: logOutputs, rotation: logRotation },

@@ -5,6 +5,8 @@
 import { type FlagFault, flagFault, invalidValue, readArguments } from './arguments.js';
 import { FlagReader } from './flag-reader.js';
 import { type Flag, checkValue, nearest, parseWaitMs } from './flag-values.js';
+import { logFormatArgument, withLogFormat } from './log-flags.js';
+import type { Loaded } from './process-life.js';
 
 /** A program and its flags; the environment has each as `<envPrefix><NAME>`. */
 export interface ServiceFlags {
@@ -13,7 +15,7 @@ export interface ServiceFlags {
   readonly flags: readonly Flag[];
 }
 
-export type ServiceFlagsRead =
+type ServiceFlagsRead =
   | { readonly type: 'read'; readonly read: FlagReader; readonly warnings: readonly string[] }
   | { readonly type: 'show'; readonly what: 'version' | 'help' }
   | FlagFault;
@@ -26,7 +28,20 @@ export function serviceUsage({ program, flags }: ServiceFlags): string {
   return ['Usage:', '', `  ${program} [flags]`, '', ...rows].join('\n');
 }
 
-export function readServiceFlags(
+/** Parses flags and environment variables, then calls `build` to validate them together. */
+export function loadServiceConfig<Config>(
+  service: ServiceFlags,
+  args: readonly string[],
+  env: Environment,
+  build: (read: FlagReader, warnings: readonly string[]) => Loaded<Config>,
+): Loaded<Config> {
+  const given = readServiceFlags(service, args, env);
+  const loaded = given.type === 'read' ? build(given.read, given.warnings) : given;
+  if (loaded.type !== 'fault') return loaded;
+  return withLogFormat(loaded, logFormatArgument(args) ?? env[`${service.envPrefix}LOG_FORMAT`]);
+}
+
+function readServiceFlags(
   service: ServiceFlags,
   args: readonly string[],
   env: Environment,
@@ -51,14 +66,19 @@ export function readServiceFlags(
     if (flag === undefined) warnings.push(`unrecognized environment variable ${variable}`);
     else if (!given.settings.has(name)) {
       const checked = checkValue(flag, value);
-      if (!checked.ok) return flagFault(invalidValue(flag, name, value, checked.reason));
-      settings.set(name, checked.value);
+      if (checked.ok) settings.set(name, checked.value);
+      // Compose files and Helm charts pass an unset option as an empty variable.
+      else if (value !== '') {
+        return flagFault(
+          `invalid value ${JSON.stringify(value)} for ${variable}: ${checked.reason}`,
+        );
+      }
     }
   }
   for (const [name, value] of settings) {
     const flag = flags.get(name) as Flag;
     if (flag.type !== 'duration' || parseWaitMs(value) !== null) continue;
-    return flagFault(invalidValue(flag, name, value, 'parse error'));
+    return flagFault(invalidValue(flag, name, value, 'the duration must not be negative'));
   }
   return { type: 'read', read: new FlagReader(settings, flags), warnings };
 }

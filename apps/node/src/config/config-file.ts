@@ -4,7 +4,7 @@
  * nanoseconds. A key that nobody knows is a warning that names the nearest one, since etcd starts, too.
  */
 import { fileText } from '@conclave/base';
-import { type Flag, checkValue, flagFault, nearest } from '@conclave/process';
+import { type Flag, checkValue, flagFault, nearest, withLogFormat } from '@conclave/process';
 import { parseAllDocuments } from 'yaml';
 import { FLAGS } from './flag-table.js';
 import { ALIASES, OBSOLETE } from './old-flags.js';
@@ -89,7 +89,8 @@ export function settingsOfFile(bytes: Uint8Array): Given {
   }
   if (settings.size === 0) warnings.push('config file: it sets nothing; all is at its default');
   tellClientUrls(settings, warnings);
-  return faults.length > 0 ? fail(faults.join('\n')) : { type: 'read', settings, warnings };
+  if (faults.length === 0) return { type: 'read', settings, warnings };
+  return withLogFormat(flagFault(faults.join('\n'), 1), settings.get('log-format'));
 }
 
 /** On the command line the one demands the other; a file of etcd may have only where it listens. */

@@ -1,4 +1,7 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { parseDurationMs } from '@conclave/process';
+import { settingsOfFile } from './config-file.js';
 import { loadConfig } from './load-config.js';
 import type { NodeConfig } from './node-config.js';
 
@@ -13,6 +16,58 @@ function fault(args: string[], environment: Record<string, string> = {}): [numbe
   if (loaded.type !== 'fault') throw new Error('expected a fault');
   return [loaded.exitCode, loaded.text];
 }
+
+describe('values with units', () => {
+  test.each([
+    ['quota-backend-bytes', '8GB', 'number of bytes without a unit; for 8 GiB, use 8589934592'],
+    ['quota-backend-bytes', '8Gi', 'use 8589934592'],
+    ['max-request-bytes', '1.5 mb', 'for 1.5 MiB, use 1572864'],
+    ['heartbeat-interval', '100ms', 'milliseconds without a unit; for 100ms, use 100'],
+    ['election-timeout', '2s', 'for 2s, use 2000'],
+    ['auth-token-ttl', '5m', 'seconds without a unit; for 5m, use 300'],
+    ['snapshot-count', '10,000', 'without a unit or separators'],
+    ['backup-interval', '7d', 'for 7d, use 168h'],
+    ['grpc-keepalive-timeout', '20 seconds', 'such as 500ms, 30s'],
+  ])('%s: %s names the fix as a flag, a variable and a file entry', (name, value, fix) => {
+    const variable = `ETCD_${name.toUpperCase().replaceAll('-', '_')}`;
+    expect(fault([`--${name}`, value])).toEqual([2, expect.stringContaining(fix)]);
+    expect(fault([], { [variable]: value })).toEqual([1, expect.stringContaining(fix)]);
+    expect(settingsOfFile(Buffer.from(`${name}: ${value}\n`))).toMatchObject({
+      text: expect.stringContaining(fix) as string,
+    });
+  });
+});
+
+test('the systemd sample is valid once its lines are uncommented', () => {
+  const sample = readFileSync(join(__dirname, '../../../../deploy/systemd/conclave-node.default'));
+  const lines = [...sample.toString().matchAll(/^#(ETCD_\w+)=(.*)$/gm)];
+  const variables = Object.fromEntries(lines.map((line) => line.slice(1) as [string, string]));
+  // The unit sets ETCD_NAME to the host name before it reads the file.
+  expect(config([], { ETCD_NAME: 'some-host', ...variables }).name).toBe('n1');
+});
+
+describe('JSON logs', () => {
+  test.each([
+    [['--bogus', '--log-format', 'json'], {}, 'json'],
+    [['--log-format=json', '--election-timeout=1'], {}, 'json'],
+    [['--bogus'], { ETCD_LOG_FORMAT: 'json' }, 'json'],
+    [['--bogus'], { ETCD_LOG_FORMAT: 'json', CONCLAVE_LOG_FORMAT: 'console' }, undefined],
+    [['--bogus'], {}, undefined],
+  ])('an error in %j with %j has the log format %s', (args, environment, format) => {
+    const loaded = loadConfig(args, environment);
+    expect(loaded.type === 'fault' ? loaded.logFormat : loaded.type).toBe(format);
+  });
+
+  test('an error in a config file has the log format of that file', () => {
+    const file = Buffer.from('pre-vote: maybe\nlog-format: json\n');
+    expect(settingsOfFile(file)).toMatchObject({ type: 'fault', logFormat: 'json' });
+  });
+
+  test('the welcome requires the console format or a run without settings', () => {
+    const runs = [[], ['--log-format=console'], ['--log-format=json'], ['--name=default']];
+    expect(runs.map((args) => config(args).allowsWelcome)).toEqual([true, true, false, false]);
+  });
+});
 
 describe('compaction and lease checkpoints', () => {
   test.each([

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { type FlagFault, flagFault } from '@conclave/process';
+import { type FlagFault, flagFault, logFormatArgument, withLogFormat } from '@conclave/process';
 import { settingsOfFile } from './config-file.js';
 import { FLAG_GROUPS, type NodeFlag } from './flag-table.js';
 import { validate } from './node-config.js';
@@ -18,9 +18,19 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /** Flags, environment and config file, with etcd's precedence and conflicts. */
 export function loadConfig(args: readonly string[], environment: Environment): LoadResult {
   const { file, rest } = takeConfigFile(args, environment);
-  if (file !== null) return finish(readFile(file));
-  const flags = parseArguments(rest);
-  return finish(flags.type === 'read' ? withEnvironment(flags, environment) : flags);
+  const given = file === null ? readFlagsAndVariables(rest, environment) : readFile(file);
+  const result = finish(given);
+  if (result.type !== 'fault') return result;
+  const format =
+    (given.type === 'read' ? given.settings.get('log-format') : undefined) ??
+    logFormatArgument(args) ??
+    (environment['CONCLAVE_LOG_FORMAT'] || environment['ETCD_LOG_FORMAT']);
+  return withLogFormat(result, format);
+}
+
+function readFlagsAndVariables(args: readonly string[], environment: Environment): Given {
+  const flags = parseArguments(args);
+  return flags.type === 'read' ? withEnvironment(flags, environment) : flags;
 }
 
 /** `--config-file` makes all other flags and variables void. */

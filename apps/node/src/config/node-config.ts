@@ -70,6 +70,11 @@ export interface NodeConfig extends LogConfig, TlsConfig {
   readonly cors: readonly string[];
   readonly hostWhitelist: readonly string[];
   readonly extensiveMetrics: boolean;
+  /**
+   * Whether the plain-text welcome may be printed on a terminal. It would corrupt a JSON log, so it requires
+   * the console format or a trial run without any settings.
+   */
+  readonly allowsWelcome: boolean;
   readonly warningApplyMs: number;
   readonly warningRequestMs: number;
   readonly compactionBatchLimit: number;
@@ -177,6 +182,7 @@ export function validate(
     hostWhitelist: read.list('host-whitelist'),
     extensiveMetrics: read.text('metrics') === 'extensive',
     ...readLogConfig(read, faults),
+    allowsWelcome: settings.size === 0 || read.text('log-format') === 'console',
     warningApplyMs: read.durationMs('warning-apply-duration'),
     warningRequestMs: read.durationMs('warning-unary-request-duration'),
     compactionBatchLimit: read.number('compaction-batch-limit'),
