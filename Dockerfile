@@ -29,7 +29,7 @@ RUN --mount=type=cache,target=/var/cache/apt,sharing=locked --mount=type=cache,t
   apt-get update && apt-get install -y --no-install-recommends libatomic1 \
   && mkdir -m 0700 /data /certs && cd /certs && mkdir -m 0700 authority clients discovery gateway member \
   && chown -R node:node /data /certs
-COPY --from=build /image /opt/conclave
+COPY --from=build /image /src/deploy/start-node.sh /opt/conclave/
 ENV PATH=/opt/conclave/bin:$PATH NODE_ENV=production
 USER node
 WORKDIR /data
@@ -38,5 +38,4 @@ EXPOSE 2379 2380 8087
 # Without a URL (HEALTH_URL) it asks the port that all three programs serve health on by default.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 \
   CMD ["node", "/opt/conclave/healthcheck.js"]
-CMD ["conclave-node", "--data-dir", "/data", "--listen-client-urls", "http://0.0.0.0:2379", \
-  "--advertise-client-urls", "http://127.0.0.1:2379"]
+CMD ["sh", "/opt/conclave/start-node.sh"]

@@ -1,5 +1,5 @@
-// Installs dependencies if, and only if, node_modules does not match package-lock.json; so each npm
-// script does its own set-up on a fresh clone and costs next to nothing afterwards.
+// Installs dependencies if node_modules does not match package-lock.json. Every npm script runs this first, so
+// each works on a fresh clone.
 import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -27,8 +27,9 @@ function installed() {
 }
 
 const [major, minor] = process.versions.node.split('.').map(Number);
-if (major < 20 || (major === 20 && minor < 19)) {
-  console.error(`Conclave needs Node 20.19 or newer; this is ${process.versions.node}.`);
+// Keep in step with `engines` in package.json.
+if (!((major === 20 && minor >= 19) || (major === 22 && minor >= 12) || major > 22)) {
+  console.error(`Conclave requires Node.js 20.19+, 22.12+ or 23+, but this is ${process.version}.`);
   process.exit(1);
 }
 
@@ -53,21 +54,14 @@ if (installed() !== wanted()) {
 }
 linkRooms(root);
 
-/** RocksDB's prebuilt binding needs libatomic1, which slim systems lack. */
+/** Only warns: gateways and clients work without RocksDB, and a member explains the failure when it starts. */
 function checkNativeLibrary() {
-  try {
-    execFileSync(process.execPath, ['-e', "require('rocksdb-native')"], {
-      cwd: root,
-      stdio: 'pipe',
-    });
-  } catch (error) {
-    const text = String(error.stderr ?? error);
-    if (text.includes('libatomic')) {
-      console.error('RocksDB needs the system library libatomic1. Install it, e.g.:');
-      console.error('  apt-get install -y libatomic1');
-      process.exit(1);
-    }
-    console.error(`The RocksDB binding does not load on this machine:\n${text}`);
-    process.exit(1);
-  }
+  const script =
+    "try { require('rocksdb-native') } catch (e) { console.log((e.cause ?? e).message) }";
+  const reason = execFileSync(process.execPath, ['-e', script], { cwd: root, encoding: 'utf8' });
+  if (reason === '') return;
+  console.error(
+    `Warning: cannot load RocksDB, so members cannot run here: ${reason.split('\n')[0]}`,
+  );
+  console.error('Run "npm start" for the fix, or see "Supported platforms" in the documentation.');
 }

@@ -23,6 +23,12 @@ const SUMS_BYTES = 8;
 /** By then a service has compiled what a start needs. A command has at its end. */
 const SERVICE_MS = 5_000;
 
+// Node.js 18, 21 and the first releases of 20 and 22 lack this function, which the programs also use.
+if (crc32 === undefined) {
+  console.error(`Conclave requires Node.js 20.19+, 22.12+ or 23+, but this is ${process.version}.`);
+  process.exit(1);
+}
+
 if (process.sourceMapsEnabled) require(programFile);
 else launch();
 

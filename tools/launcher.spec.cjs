@@ -42,6 +42,14 @@ test('a program that was replaced by one of the same length is compiled anew', (
   expect(run('go').stdout).toBe(SAID.replace('one', 'two'));
 });
 
+test('a Node.js version without zlib.crc32 gets an error that names the supported versions', () => {
+  fs.writeFileSync(file('old-node.js'), "delete require('node:zlib').crc32;");
+  expect(run('go', {}, ['--require', file('old-node.js')])).toMatchObject({
+    status: 1,
+    stderr: expect.stringMatching(/^Conclave requires Node.js 20.19\+, 22.12\+/),
+  });
+});
+
 test('a damaged cache is not believed, and replaced', () => {
   run('go');
   const whole = fs.readFileSync(file('conclavectl.cache'));
