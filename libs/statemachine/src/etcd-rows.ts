@@ -11,7 +11,6 @@ import {
   type EngineReader,
   type EngineRow,
   compareBytes,
-  decodeUtf8,
   encodeUtf8,
   hexId,
 } from '@conclave/base';
@@ -55,6 +54,12 @@ export const ETCD_ROWS: readonly (RowRange & { readonly bucket: ByteString })[] 
 /** Rows that only a Conclave can take up again. */
 export const OWN_ROWS: readonly RowRange[] = ownRows();
 
+/**
+ * The only storage schema that every etcd from 3.4 on opens: recent 3.4 releases panic on a newer
+ * one, and 3.6 and later upgrade it at start. It consists of 3.4's rows, `term` and `confState`.
+ */
+const STORAGE_VERSION = '3.5.0';
+
 /** The small buckets: rows by name, in order. */
 export type EtcdTables = ReadonlyMap<ByteString, readonly EngineRow[]>;
 
@@ -69,11 +74,11 @@ export function readEtcdTables(
       const rows = metaRows(meta);
       if (scheduled >= 0) rows.push(textRow('scheduledCompactRev', encodeKeyRevision(scheduled)));
       if (finished >= 0) rows.push(textRow('finishedCompactRev', encodeKeyRevision(finished)));
-      const version = decodeUtf8(meta.clusterVersion);
-      const cluster = version === '' ? [] : [textRow('clusterVersion', meta.clusterVersion)];
       const tables = new Map<ByteString, EngineRow[]>([
         [EtcdBucket.meta, rows],
-        [EtcdBucket.cluster, cluster],
+        // No `clusterVersion`: etcd 3.6 and later panic if it is above their own version. Without
+        // it, the restored cluster determines its version as a new cluster does.
+        [EtcdBucket.cluster, []],
       ]);
       readKinds(reader, 0, tables, (fault) => {
         for (const table of tables.values()) table.sort((a, b) => compareBytes(a.key, b.key));
@@ -129,6 +134,7 @@ function metaRows({ index, term, confState }: StateMeta): EngineRow[] {
     textRow('consistent_index', encodeNumbers(index)),
     textRow('term', encodeNumbers(term)),
     textRow('confState', encodeUtf8(confStateText(confState))),
+    textRow('storageVersion', encodeUtf8(STORAGE_VERSION)),
   ];
 }
 
