@@ -5,8 +5,9 @@
  * missing. They go into the index, and as rows to the engine; nobody reads them before `KvStore.openCopy`.
  * The meta row `copying` says how far the copy came, so a start goes on with it.
  */
-import { type Revision, assertDefined, toByteString } from '@conclave/base';
+import { EMPTY_BYTES, type Revision, assertDefined, toByteString } from '@conclave/base';
 import type { ImportVersion } from '@conclave/wire';
+import { BUMP_MARKER_KEY } from './key-history.js';
 import { encodeRecord, encodeTombstone } from './record.js';
 import {
   VersionPacker,
@@ -46,11 +47,11 @@ export class CopyIn {
   }
 
   /** Versions that came before are skipped. False: one does not fit what is here; those before it stay. */
-  add(versions: readonly ImportVersion[]): boolean {
+  add(versions: readonly ImportVersion[], acceptsBumpMarker: boolean): boolean {
     let isFitting = true;
     for (const version of versions) {
       if (!this.#isBehind(version)) continue;
-      isFitting = this.#add(version);
+      isFitting = this.#add(version, acceptsBumpMarker);
       if (!isFitting) break;
     }
     if (this.#packer.count === 0) return isFitting;
@@ -66,23 +67,27 @@ export class CopyIn {
     return main > this.#main || (main === this.#main && sub > this.#sub);
   }
 
-  #add({ kv: given, sub }: ImportVersion): boolean {
+  #add({ kv: given, sub }: ImportVersion, acceptsBumpMarker: boolean): boolean {
     const kv = assertDefined(given, 'a version behind another one has a revision');
     const { index, records, recordBytes } = this.#state;
     const { modRevision: main, createRevision: create, version, lease } = kv;
-    const tombstone = version === 0;
-    const isSound = tombstone || (create >= 1 && create <= main && version >= 1);
-    if (kv.key.length === 0 || sub < 0 || !isSound) return false;
     const key = toByteString(kv.key);
+    const isMarker = key === BUMP_MARKER_KEY;
+    const tombstone = version === 0 && !isMarker;
+    const isValid = isMarker
+      ? acceptsBumpMarker && create === 0 && version === 0 && lease === 0n
+      : tombstone || (create >= 1 && create <= main && version >= 1);
+    if (sub < 0 || !isValid) return false;
     const history = index.restore(key);
     const { alive } = history;
     const leased = tombstone ? 0n : lease;
     const stored = tombstone ? 0 : create;
     if (!history.restore(main, sub, stored, version, leased, tombstone)) return false;
     this.#state.keyCount += (tombstone ? 0 : 1) - (alive ? 1 : 0);
-    const value = tombstone
-      ? encodeTombstone(key)
-      : encodeRecord(recordBytes, kv.key, create, main, version, kv.value, lease);
+    let value: Uint8Array;
+    if (isMarker) value = EMPTY_BYTES;
+    else if (tombstone) value = encodeTombstone(key);
+    else value = encodeRecord(recordBytes, kv.key, create, main, version, kv.value, lease);
     records.overlay.addRow({ type: 'put', key: versionRow(main, sub, tombstone), value });
     this.#packer.add(key, main, sub, stored, version, leased, tombstone);
     this.#main = main;

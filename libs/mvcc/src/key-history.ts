@@ -39,6 +39,13 @@ const pack = (sub: number, tombstone: boolean): number => sub * 2 + (tombstone ?
 /** In place of a packed value: there is no entry. */
 const NONE = -1;
 
+/**
+ * `etcdutl snapshot restore --bump-revision` stores an empty record at the new revision. etcd
+ * indexes it as version 0 of the empty key, which no client can address, and includes it in HashKV
+ * from then on, so it must be retained. Each further bump stores another version 0.
+ */
+export const BUMP_MARKER_KEY: ByteString = '';
+
 export class KeyHistory {
   readonly key: ByteString;
   #newestMain: Revision = 0;
@@ -191,7 +198,8 @@ export class KeyHistory {
     const before = this.#newestMain;
     if (main < before || (main === before && sub <= this.subAt(n - 1))) return false;
     const deleted = this.#newest % 2 === 1;
-    if (tombstone ? deleted : version !== (deleted ? 1 : this.versionAt(n - 1) + 1)) return false;
+    const isNext = tombstone ? !deleted : version === (deleted ? 1 : this.versionAt(n - 1) + 1);
+    if (!isNext && this.key !== BUMP_MARKER_KEY) return false;
     if (deleted) this.#begin(n);
     this.#append(main, sub, tombstone, lease);
     return true;

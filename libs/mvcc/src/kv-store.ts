@@ -213,8 +213,8 @@ export class KvStore implements Store {
   }
 
   /** Takes in the next versions; false: one does not fit what is here. */
-  copy(versions: readonly ImportVersion[]): boolean {
-    return assertDefined(this.#copy, 'copy: after beginCopy').add(versions);
+  copy(versions: readonly ImportVersion[], acceptsBumpMarker: boolean): boolean {
+    return assertDefined(this.#copy, 'copy: after beginCopy').add(versions, acceptsBumpMarker);
   }
 
   /** The copy is whole; its source was compacted at `compactRevision`, or -1. False: it ends too early. */

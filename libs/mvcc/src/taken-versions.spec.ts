@@ -42,6 +42,21 @@ function fill(at: StoreHarness, random: Random, writes: number): void {
   }
 }
 
+test('a database whose revision was bumped twice loads, and the markers are not keys', () => {
+  const at = new StoreHarness({ cacheBytesMax: 0, hashesKept: 0 });
+  at.write({ type: 'put', request: PutRequest.create({ key: encodeUtf8('a') }) });
+  at.flush();
+  const markers = [1_000, 2_000].map((main) => {
+    const key = new Uint8Array(17).fill(0x5f, 8, 9);
+    new DataView(key.buffer).setBigUint64(0, BigInt(main));
+    return { key, value: new Uint8Array(0) };
+  });
+  const other = taken([...versionsOf(at), ...markers], { scheduled: 2_000, finished: 1_000 });
+  other.compactFully();
+  expect(other.store.revision).toBe(2_000);
+  expect(other.range(ALL)).toEqual({ ...at.range(ALL), revision: 2_000 });
+});
+
 const seed = seedOf(process.env);
 
 test(`a store made of taken versions answers as the one they are of (SEED=${seed})`, () => {

@@ -27,10 +27,12 @@ export const Feature = {
   IMPORT: 5,
   /** etcd's v2 keys. */
   V2: 6,
+  /** An import accepts the marker that `etcdutl snapshot restore --bump-revision` stores. */
+  IMPORT_BUMP_MARKER: 7,
 } as const;
 
 /** The highest feature number this program can apply under. */
-export const FEATURE_SUPPORTED = 6;
+export const FEATURE_SUPPORTED = 7;
 
 /** Why a build that supports less than the cluster needs must not take part, and what helps. */
 export function featureTooLow(needed: number, supported: number): string {

@@ -2,7 +2,8 @@
  * A cluster takes the place of another one. The other one is a real state machine here, too, whose engine and
  * history are read as a migration reads them.
  */
-import { EMPTY_BYTES, type EngineRow, Random, encodeUtf8 } from '@conclave/base';
+import { EMPTY_BYTES, type EngineRow, Random, crc32c, encodeUtf8 } from '@conclave/base';
+import { encodeKeyRevision } from '@conclave/bbolt';
 import type { HistoryEvent } from '@conclave/mvcc';
 import {
   ClusterMemberAttrSetRequest,
@@ -243,6 +244,46 @@ describe('the steps of an import', () => {
     const versions = [put('b', 5), put('b', 6, 2, 5), put('a', 7)];
     const applied = target.step({ step: ImportStep.FOLLOW, versions });
     expect(applied.events.map(({ key, main }) => `${key}${main}`)).toEqual(['b6', 'a7']);
+  });
+
+  describe('the marker of a revision bump', () => {
+    const BUMPED = 16_000_000_005;
+    const marker = (modRevision: number, fields: Partial<KeyValue> = {}): ImportVersion => ({
+      kv: KeyValue.create({ modRevision, ...fields }),
+      sub: 0,
+    });
+    const copy = (target: Target, ...versions: ImportVersion[]): string => {
+      target.step({ step: ImportStep.BEGIN });
+      return codeOf(target.step({ step: ImportStep.COPY, versions }));
+    };
+
+    test('is stored as etcd stores it, and survives restarts and compaction', () => {
+      const target = new Target(Feature.IMPORT_BUMP_MARKER);
+      expect(copy(target, marker(1_000), marker(BUMPED))).toBe('ok');
+      target.restart();
+      expect(codeOf(target.step({ step: ImportStep.OPEN, compactRevision: BUMPED }))).toBe('ok');
+      // HashKV covers the bucket name, then the revision and the (empty) record of the last marker.
+      const hash = crc32c(encodeKeyRevision(BUMPED), crc32c(encodeUtf8('key')));
+      expect(target.hashKv()).toBe(`${hash} at ${BUMPED}, ${BUMPED}`);
+      for (const member of [target.steady, target.restarted]) member.compactAll();
+      target.restart();
+      expect(hashKvOf(target.restarted)).toBe(`${hash} at ${BUMPED}, ${BUMPED}`);
+      const versions = [put('a', BUMPED + 1)];
+      expect(codeOf(target.step({ step: ImportStep.FOLLOW, versions }))).toBe('ok');
+      expect(target.restarted.hash()).toBe(target.steady.hash());
+    });
+
+    test('is rejected until every member supports it', () => {
+      expect(copy(new Target(Feature.V2), put('a', 2), marker(BUMPED))).toBe('import-order');
+    });
+
+    test.each([{ version: 1 }, { createRevision: 1 }, { lease: 7n }])(
+      'is the only valid use of the empty key (%#)',
+      (fields) => {
+        const target = new Target(Feature.IMPORT_BUMP_MARKER);
+        expect(copy(target, marker(BUMPED, fields))).toBe('import-order');
+      },
+    );
   });
 
   test('the import that began last goes on, from nothing', () => {

@@ -29,6 +29,7 @@ import {
   type Lease,
 } from '@conclave/wire';
 import type { Command } from './command.js';
+import { Feature } from './features.js';
 import type { LeaseRows } from './lease-rows.js';
 import { IMPORT_KEY } from './rows.js';
 import type { Outcome } from './state-machine.js';
@@ -40,6 +41,8 @@ export interface ImporterParts {
   readonly leaseRows: LeaseRows;
   readonly auth: AuthStore;
   readonly tokens: Tokens;
+  /** The cluster's feature number. */
+  readonly feature: () => number;
 }
 
 const ID_CHARS_MAX = 100;
@@ -156,9 +159,12 @@ export class Importer {
   #step(request: ImportRequest, nowMs: number, outcome: Outcome): ApplyErrorCode | null {
     const { store, leases } = this.#parts;
     switch (request.step) {
-      case ImportStep.COPY:
-        // Sent again behind the end of the copy: it is all here.
-        return !store.isCopying || store.copy(request.versions) ? null : 'import-order';
+      case ImportStep.COPY: {
+        // A retry that arrives after OPEN has nothing left to add.
+        if (!store.isCopying) return null;
+        const acceptsBumpMarker = this.#parts.feature() >= Feature.IMPORT_BUMP_MARKER;
+        return store.copy(request.versions, acceptsBumpMarker) ? null : 'import-order';
+      }
       case ImportStep.OPEN:
         return this.#open(request.compactRevision, nowMs, outcome);
       case ImportStep.FOLLOW:

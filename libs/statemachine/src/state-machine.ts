@@ -154,6 +154,7 @@ export class StateMachine implements Machine {
       leaseRows: this.#leaseRows,
       auth: this.auth,
       tokens: this.tokens,
+      feature: () => this.#feature,
     });
     this.#applier = new Applier({
       probe: ports.probe,
