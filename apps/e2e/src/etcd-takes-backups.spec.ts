@@ -1,31 +1,29 @@
 /**
- * A backup is a snapshot of etcd: stock `etcdctl` looks into it and restores it, a stock etcd starts on it with
- * equal HashKV, and what that etcd saves later comes back.
+ * Snapshots move between Conclave and etcd in both directions, with equal keys, revisions, leases,
+ * users, roles and HashKV. Runs against the etcd on PATH and each release in CONCLAVE_ETCD_DIRS.
  */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { encodeUtf8 } from '@conclave/base';
+import { gunzipSync } from 'node:zlib';
+import { assertDefined, encodeUtf8 } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import { TestCluster, etcdctl } from './testing/cluster.js';
-import { type Ran, run, runApp } from './testing/process.js';
+import { type Ran, runApp } from './testing/process.js';
 import { RawClient } from './testing/raw-client.js';
-import { type EtcdSlot, StockEtcd } from './testing/stock-etcd.js';
+import { type EtcdRelease, StockEtcd, etcdReleases } from './testing/stock-etcd.js';
 import { ANN, ROOT, addUsers, seen, write } from './testing/varied-state.js';
 
 jest.setTimeout(180_000);
 
 const seed = seedOf(process.env);
 
-let conclave: TestCluster;
-let etcd: StockEtcd;
+/** Written by a release that stored cluster version 3.7 in its backups. */
+const OLD_BACKUP = join(__dirname, '../../cli/testdata/format-2.backup.gz');
 
-beforeEach(async () => {
-  conclave = await TestCluster.start({ members: 1, gateways: 1 });
-  etcd = await StockEtcd.start();
-});
+const cleanups: (() => Promise<void>)[] = [];
 
 afterEach(async () => {
-  await Promise.all([conclave.stop(), etcd.remove()]);
+  await Promise.all(cleanups.splice(0).map((cleanup) => cleanup()));
 });
 
 async function ok(ran: Promise<Ran>): Promise<string> {
@@ -34,65 +32,86 @@ async function ok(ran: Promise<Ran>): Promise<string> {
   return stdout;
 }
 
-const ofFile = (...args: string[]): Promise<string> =>
-  ok(run('etcdctl', ['snapshot', ...args], { env: { ETCDCTL_API: '3' } }));
-
-/** The stock etcd goes on with the state in `file`. */
-async function goOnWith(file: string): Promise<void> {
-  const { name, dataDir, peerUrl } = etcd.members[0] as EtcdSlot;
-  await etcd.stop();
-  fs.rmSync(dataDir, { recursive: true });
-  const flags = [
-    '--initial-cluster',
-    `${name}=${peerUrl}`,
-    '--initial-advertise-peer-urls',
-    peerUrl,
-  ];
-  await ofFile('restore', file, '--data-dir', dataDir, '--name', name, ...flags);
-  await etcd.start();
+async function startEtcd(release?: EtcdRelease): Promise<StockEtcd> {
+  const etcd = await StockEtcd.start(1, [], release);
+  cleanups.push(() => etcd.remove());
+  return etcd;
 }
 
-test(`a stock etcd goes on with a backup, and its own snapshot comes back (SEED=${seed})`, async () => {
-  await write(conclave.endpoints, 400, seed);
-  await addUsers(conclave.endpoints);
-  const file = join(conclave.directory, 'backup');
-  await ok(conclave.etcdctl([...ROOT, 'snapshot', 'save', file]));
-  const before = await seen(conclave.endpoints, ROOT);
-  await goOnWith(file);
-  expect(await seen(etcd.endpoints, ROOT)).toEqual(before);
-  expect((await etcd.etcdctl(...ANN, 'put', 'other', 'no')).stderr).toContain('permission denied');
-  // Deletions and rewritten pages everywhere, then all of it anew.
-  await ok(etcd.etcdctl(...ROOT, 'del', 'key-1', 'key-4'));
-  const { revision } = JSON.parse(await ok(etcd.etcdctl(...ROOT, 'get', 'x', '-w', 'json'))).header;
-  await ok(etcd.etcdctl(...ROOT, 'compact', String(revision)));
-  await ok(etcd.etcdctl(...ROOT, 'defrag'));
-  await ok(etcd.etcdctl(...ROOT, 'put', 'key-2', 'of etcd'));
-  await ok(etcd.etcdctl(...ROOT, 'snapshot', 'save', `${file}-back`));
-  const back = await TestCluster.start({
-    members: 1,
-    before: async ({ members: [member] }) => {
-      const { name, dataDir, peerUrl } = member as (typeof conclave.members)[number];
-      const flags = [
-        '--initial-cluster',
-        `${name}=${peerUrl}`,
-        '--data-dir',
-        dataDir,
-        '--name',
-        name,
-      ];
-      const own = ['--initial-advertise-peer-urls', peerUrl];
-      const args = ['snapshot', 'restore', `${file}-back`, ...flags, ...own];
-      await ok(runApp('cli', args));
-    },
-  });
-  try {
+/** An empty cluster, or one restored from `snapshot`. */
+async function startConclave(snapshot?: string): Promise<TestCluster> {
+  const restore = async ({ members }: TestCluster): Promise<void> => {
+    if (snapshot === undefined) return;
+    const { name, dataDir, peerUrl } = assertDefined(members[0], 'there is a member');
+    const args = [
+      ...['snapshot', 'restore', snapshot, '--data-dir', dataDir, '--name', name],
+      ...['--initial-cluster', `${name}=${peerUrl}`, '--initial-advertise-peer-urls', peerUrl],
+    ];
+    await ok(runApp('cli', args));
+  };
+  const gateways = snapshot === undefined ? 1 : 0;
+  const cluster = await TestCluster.start({ members: 1, gateways, before: restore });
+  cleanups.push(() => cluster.stop());
+  return cluster;
+}
+
+/** Saves a snapshot of either server as root, and returns its path. */
+async function save({ directory, endpoints }: TestCluster | StockEtcd): Promise<string> {
+  const file = join(directory, 'snapshot.db');
+  await ok(etcdctl(endpoints, [...ROOT, 'snapshot', 'save', file]));
+  return file;
+}
+
+describe.each(etcdReleases())(`etcd from $name (SEED=${seed})`, (release) => {
+  test('restores a backup and writes to it, and Conclave restores the result', async () => {
+    const [conclave, etcd] = [await startConclave(), await startEtcd(release)];
+    await write(conclave.endpoints, 400, seed);
+    await addUsers(conclave.endpoints);
+    const file = await save(conclave);
+    await etcd.snapshotCommand('status', file);
+    await etcd.restore(file);
+    expect(await seen(etcd.endpoints, ROOT)).toEqual(await seen(conclave.endpoints, ROOT));
+    expect((await etcd.etcdctl(...ANN, 'put', 'other', 'no')).stderr).toContain(
+      'permission denied',
+    );
+
+    // Make etcd rewrite pages throughout the file, then validate it again at a restart.
+    await ok(etcd.etcdctl(...ROOT, 'del', 'key-1', 'key-4'));
+    const { header } = JSON.parse(await ok(etcd.etcdctl(...ROOT, 'get', 'x', '-w', 'json')));
+    await ok(etcd.etcdctl(...ROOT, 'compact', String(header.revision)));
+    await ok(etcd.etcdctl(...ROOT, 'defrag'));
+    await etcd.stop();
+    await etcd.start();
+    await ok(etcd.etcdctl(...ROOT, 'put', 'key-2', 'of etcd'));
+    const back = await startConclave(await save(etcd));
     expect(await seen(back.endpoints, ROOT)).toEqual(await seen(etcd.endpoints, ROOT));
-  } finally {
-    await back.stop();
-  }
+  });
+
+  test('saves a snapshot that Conclave restores', async () => {
+    const etcd = await startEtcd(release);
+    await write(etcd.endpoints, 400, seed);
+    await addUsers(etcd.endpoints);
+    const conclave = await startConclave(await save(etcd));
+    expect(await seen(conclave.endpoints, ROOT)).toEqual(await seen(etcd.endpoints, ROOT));
+  });
+
+  test('restores a backup of an earlier release once it has been saved again', async () => {
+    const etcd = await startEtcd(release);
+    const old = join(etcd.directory, 'old.backup');
+    fs.writeFileSync(old, gunzipSync(fs.readFileSync(OLD_BACKUP)));
+    const conclave = await startConclave(old);
+    await etcd.restore(await save(conclave));
+    const restored = await seen(etcd.endpoints, ROOT);
+    expect(restored).toMatchObject({ hashes: [[1_336_826_177, 5, 12]] });
+    // Only etcd 3.6 and later list the implicit permission of the root role.
+    const roles = [expect.stringContaining('prefix app/'), expect.stringContaining('Role root')];
+    expect(restored).toEqual({ ...((await seen(conclave.endpoints, ROOT)) as object), roles });
+  });
 });
 
-test('a backup taken while clients write is one revision, with the hash that the member has there', async () => {
+test('a backup taken while clients write is consistent at one revision', async () => {
+  const conclave = await startConclave();
+  const etcd = await startEtcd();
   const client = new RawClient(conclave.endpoints);
   const value = new Uint8Array(2_000).fill(7);
   for (let i = 0; i < 2_000; i++) await client.put({ key: encodeUtf8(`old-${i}`), value });
@@ -108,10 +127,10 @@ test('a backup taken while clients write is one revision, with the hash that the
   await writing;
   client.close();
   expect(during).toBeGreaterThan(0);
-  const { revision } = JSON.parse(await ofFile('status', file, '-w', 'json')) as {
+  const { revision } = JSON.parse(await etcd.snapshotCommand('status', file, '-w', 'json')) as {
     revision: number;
   };
-  await goOnWith(file);
+  await etcd.restore(file);
   const hashAt = async (endpoints: string): Promise<unknown> => {
     const args = ['endpoint', 'hashkv', '--rev', String(revision), '-w', 'json'];
     return JSON.parse(await ok(etcdctl(endpoints, args)))[0].HashKV.hash;
