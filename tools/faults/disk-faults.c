@@ -10,6 +10,7 @@
  *   FAULT_ERRNO     EIO or ENOSPC (default EIO)
  *   FAULT_SHORT     bytes that the first failing write still writes, reported as a short write
  *
+ *   FAULT_STALL_FILE  while this file exists, each matching write, sync, open, rename and unlink blocks
  *   FAULT_DELAY_MS  each matching write and sync takes so much longer, and does not fail
  *
  *   POWER_LOSS_AFTER  the n-th matching write is the last: the machine loses its power in it
@@ -56,7 +57,7 @@ static const char *fault_path, *fault_except, *fault_calls;
 static long fault_after, fault_times, fault_short, loss_after;
 static int fault_errno, faults_on, loss_on;
 static long delay_ms;
-static const char *loss_file;
+static const char *loss_file, *stall_file;
 static long seen_faults, failed_faults, seen_writes;
 static uint64_t random_state;
 
@@ -121,7 +122,8 @@ __attribute__((constructor)) static void start(void) {
   loss_on = getenv("POWER_LOSS_AFTER") != NULL;
   loss_after = number("POWER_LOSS_AFTER", 0);
   delay_ms = number("FAULT_DELAY_MS", 0);
-  faults_on = fault_path != NULL && !loss_on && delay_ms == 0;
+  stall_file = getenv("FAULT_STALL_FILE");
+  faults_on = fault_path != NULL && !loss_on && delay_ms == 0 && stall_file == NULL;
   loss_file = loss_on ? getenv("POWER_LOSS_FILE") : NULL;
   random_state = 0x9e3779b97f4a7c15u ^ ((uint64_t)number("POWER_LOSS_SEED", 1) * 0x2545f4914f6cdd1du);
   if (random_state == 0) random_state = 1;
@@ -153,10 +155,17 @@ static int wanted(const char *kind) {
   return fault_calls == NULL || strstr(fault_calls, kind) != NULL;
 }
 
-/* A slow disk: the calling thread waits, others go on. */
+/* A stalled disk blocks the calling thread only. */
+static void stall(const char *path) {
+  while (stall_file != NULL && matches(path) && access(stall_file, F_OK) == 0) usleep(2000);
+}
+
+/* So does a slow disk. */
 static void delay(int fd) {
   char path[PATH_MAX];
-  if (delay_ms > 0 && !inside && path_of(fd, path) && matches(path)) usleep((useconds_t)delay_ms * 1000);
+  if ((delay_ms == 0 && stall_file == NULL) || inside || !path_of(fd, path) || !matches(path)) return;
+  stall(path);
+  if (delay_ms > 0) usleep((useconds_t)delay_ms * 1000);
 }
 
 /* 1: this call fails; `*room` is what a failing write may still write. Holds the mutex. */
@@ -343,7 +352,7 @@ static ssize_t do_write(int fd, const struct iovec *parts, int count, off64_t of
 
 ssize_t write(int fd, const void *bytes, size_t length) {
   struct iovec part = {(void *)bytes, length};
-  if (inside || (!faults_on && !loss_on && delay_ms == 0)) return real_write(fd, bytes, length);
+  if (inside || (!faults_on && !loss_on && delay_ms == 0 && stall_file == NULL)) return real_write(fd, bytes, length);
   return do_write(fd, &part, 1, -1);
 }
 
@@ -430,6 +439,7 @@ int open64(const char *path, int flags, ...) {
   va_start(rest, flags);
   int mode = va_arg(rest, int);
   va_end(rest);
+  stall(path);
   int existed = !loss_on || (flags & O_CREAT) == 0 || access(path, F_OK) == 0;
   return opened(real_open(path, flags, mode), path, existed);
 }
@@ -460,6 +470,7 @@ int openat(int directory, const char *path, int flags, ...) {
 }
 
 int rename(const char *from, const char *to) {
+  stall(to);
   if (!loss_on || inside) return real_rename(from, to);
   pthread_mutex_lock(&mutex);
   inside = 1;
@@ -486,6 +497,7 @@ int rename(const char *from, const char *to) {
 }
 
 int unlink(const char *path) {
+  stall(path);
   if (!loss_on || inside) return real_unlink(path);
   pthread_mutex_lock(&mutex);
   inside = 1;

@@ -9,17 +9,19 @@ const SEED = seedOf(process.env);
 const TEST_MS = 120_000;
 
 test.each([
-  ['kill', 2],
-  ['sigstop', 1],
-  ['partition-one-way', 2],
-  ['disk-eio', 1],
-  ['power-loss', 1],
+  ['kill', 3, 2],
+  ['sigstop', 3, 1],
+  ['partition-one-way', 3, 2],
+  ['disk-eio', 3, 1],
+  ['power-loss', 3, 1],
+  ['disk-stall', 3, 1],
+  ['disk-stall', 1, 1],
 ])(
-  'nothing is lost under %s',
-  async (fault, rounds) => {
+  'nothing is lost under %s, %i members',
+  async (fault, members, rounds) => {
     const lines: string[] = [];
     const say = (line: string): number => lines.push(line);
-    const options = { fault, rounds, minutes: 1, seed: SEED, restMs: 100, say };
+    const options = { fault, members, rounds, minutes: 1, seed: SEED, restMs: 100, say };
     const report = await runChaos(options).catch((error: Error) => {
       throw new Error(`SEED=${SEED}: ${error.message}\n${lines.join('\n')}`);
     });

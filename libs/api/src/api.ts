@@ -81,7 +81,7 @@ export class Api implements CallHandler {
     const barred = this.#importBars(served);
     if (barred !== null) return barred;
     const needsLeader = head.metadata.get('hasleader') === 'true';
-    return needsLeader && replica.leaderId === 0n ? 'no-leader' : null;
+    return needsLeader && !replica.hasUsableLeader ? 'no-leader' : null;
   }
 
   /** A copy that is not whole has nothing to read; while it follows, leases are renewed at its source. */

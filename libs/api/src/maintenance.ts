@@ -29,6 +29,7 @@ export function statusOf(api: ApiContext): StatusResponse {
   const { total, inUse } = api.ports.sizeBytes();
   const errors = replica.machine.alarms.map(alarmText);
   if (replica.machine.importPhase !== 'none') errors.push(failureOf('importing').message);
+  if (replica.isDiskStalled) errors.push('conclave: the disk has stalled');
   if (replica.leaderId === 0n) errors.unshift(failureOf('no-leader').message);
   return StatusResponse.create({
     version: options.reportedVersion,

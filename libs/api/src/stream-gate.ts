@@ -28,7 +28,7 @@ export class LeaderLoss {
   }
 
   #changed(): void {
-    if (this.#replica.leaderId !== 0n) {
+    if (this.#replica.hasUsableLeader) {
       this.#timer?.();
       this.#timer = null;
       return;

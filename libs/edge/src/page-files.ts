@@ -41,16 +41,15 @@ const MISSING = 'The pages are not part of this build; `npm run build` makes the
 export const CONSOLE_FOLDER = join(__dirname, 'console');
 
 export class PageFiles {
-  readonly #folder: string;
-  #files: ReadonlyMap<string, Buffer> | null = null;
+  readonly #files: ReadonlyMap<string, Buffer>;
 
+  /** Reads the files at start-up: an operator needs the console most when the disk is stalled. */
   constructor(folder: string) {
-    this.#folder = folder;
+    this.#files = readFolder(folder);
   }
 
   /** `name` of a file, such as `console.html`. False: there is none, and nothing was answered. */
   send(request: IncomingMessage, response: ServerResponse, name: string): boolean {
-    this.#files ??= readFolder(this.#folder);
     const type = TYPES[extname(name)];
     const plain = this.#files.get(name);
     if (this.#files.size === 0) {

@@ -114,6 +114,7 @@ export class Lessor implements Leases {
   /** 0: none are made. */
   #checkpointMs = 0;
   #primary = false;
+  #enforcedUntilMs = Number.POSITIVE_INFINITY;
 
   constructor(options: LessorOptions) {
     assert(options.minTtlSeconds >= 1, 'minTtlSeconds is at least 1');
@@ -147,8 +148,10 @@ export class Lessor implements Leases {
   view(id: bigint, nowMs: number): LeaseView | null {
     const lease = this.#leases.get(id);
     if (lease === undefined) return null;
-    const remaining = this.#primary ? Math.floor((lease.deadlineMs - nowMs) / 1_000) : lease.ttl;
-    return new LeaseSight(lease, remaining);
+    if (!this.#primary) return new LeaseSight(lease, lease.ttl);
+    const remaining = Math.floor((lease.deadlineMs - nowMs) / 1_000);
+    const isInGrace = lease.deadlineMs > this.#enforcedUntilMs;
+    return new LeaseSight(lease, isInGrace ? Math.max(0, remaining) : remaining);
   }
 
   attached(id: bigint): Iterable<ByteString> {
@@ -271,11 +274,15 @@ export class Lessor implements Leases {
     this.#checkpoints.clear();
   }
 
+  enforceDeadlines(untilMs: number): void {
+    this.#enforcedUntilMs = untilMs;
+  }
+
   renew(id: bigint, nowMs: number): Renewal {
     if (!this.#primary) return 'not-primary';
     const lease = this.#leases.get(id);
     if (lease === undefined) return 'not-found';
-    if (lease.deadlineMs <= nowMs) return 'expired';
+    if (lease.deadlineMs <= Math.min(nowMs, this.#enforcedUntilMs)) return 'expired';
     if (needsReset(lease)) return 'checkpointed';
     this.#extend(lease, nowMs + lease.ttl * 1_000);
     this.#scheduleCheckpoint(lease, nowMs);
@@ -290,9 +297,10 @@ export class Lessor implements Leases {
     assertLe(1, retryMs, 'a retry comes later');
     if (!this.#primary) return [];
     const ids: bigint[] = [];
+    const untilMs = Math.min(nowMs, this.#enforcedUntilMs);
     while (ids.length < max) {
       const lease = this.#heap.peek();
-      if (lease === undefined || lease.dueMs > nowMs) break;
+      if (lease === undefined || lease.dueMs > untilMs) break;
       if (lease.dueMs < lease.deadlineMs) {
         this.#heap.schedule(lease, lease.deadlineMs);
         continue;

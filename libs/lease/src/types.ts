@@ -72,6 +72,8 @@ export interface Leases {
   /** On the primary: every lease begins anew, as with `promote`. */
   restart(nowMs: number): void;
   demote(): void;
+  /** A lease with a deadline after `untilMs` can still be renewed and is not reported as expired. */
+  enforceDeadlines(untilMs: number): void;
   renew(id: bigint, nowMs: number): Renewal;
   /** At most `max` leases past their deadline, each reported again only after `retryMs`. */
   expired(nowMs: number, max: number, retryMs: number): readonly bigint[];

@@ -224,7 +224,8 @@ export class Peers implements PeerTransport, PeerSide {
     return {
       type: 'members',
       term: replica?.term ?? 0,
-      leaderId: replica?.leaderId ?? 0n,
+      // Gateways move reads and watches away from a member that reports no leader.
+      leaderId: replica?.hasUsableLeader === true ? replica.leaderId : 0n,
       appliedTerm: replica?.machine.appliedTerm ?? 0,
       appliedIndex: replica?.machine.appliedIndex ?? 0,
       members,

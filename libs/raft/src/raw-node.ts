@@ -104,6 +104,11 @@ export class RawNode {
     tick(this.#raft, ticks);
   }
 
+  /** True while a write to the log has been pending for `diskStallTicks` or longer. */
+  get isDiskStalled(): boolean {
+    return this.#raft.isDiskStalled;
+  }
+
   /** How many ticks may pass at once, as things are now; of a part of one the rest is slept as well. */
   get restTicks(): number {
     return restTicks(this.#raft);

@@ -53,8 +53,9 @@ function isSettled(r: Raft): boolean {
 }
 
 function tickLeader(r: Raft, ticks: number): void {
-  if (r.isDiskStalled) {
-    // It cannot count itself any more, and would hold up every client: another one shall lead.
+  // A leader with a stalled disk would block every write. The only voter has no successor, and keeps
+  // serving reads and keepalives.
+  if (r.isDiskStalled && !r.tracker.isSingleton(r.slot)) {
     r.emit({ kind: 'disk-stalled', term: r.term });
     handOver(r);
     becomeFollower(r, r.term, 0);

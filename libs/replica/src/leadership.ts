@@ -10,6 +10,7 @@ export class Leadership {
   #leaderId = 0n;
   #isLeader = false;
   #sinceMs = 0;
+  #isDiskStalled = false;
 
   constructor(memberId: bigint, probe: Probe) {
     this.#memberId = memberId;
@@ -22,6 +23,20 @@ export class Leadership {
 
   get isLeader(): boolean {
     return this.#isLeader;
+  }
+
+  get hasUsableLeader(): boolean {
+    return this.#isLeader || (this.#leaderId !== 0n && !this.#isDiskStalled);
+  }
+
+  /** Logs a change and notifies the listeners, because it affects `hasUsableLeader`. */
+  setDiskStalled(isStalled: boolean): void {
+    if (isStalled === this.#isDiskStalled) return;
+    this.#isDiskStalled = isStalled;
+    if (isStalled)
+      this.#probe.log('warn', 'the disk has stalled; this member cannot store writes', {});
+    else this.#probe.log('info', 'the disk has resumed', {});
+    this.announce();
   }
 
   /** When the present leader (or the last one, if there is none) became known. */

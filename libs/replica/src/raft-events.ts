@@ -35,7 +35,7 @@ function report(event: RaftEvent, self: string, slots: SlotTable, probe: Probe):
       return;
     }
     case 'disk-stalled': {
-      const why = 'stepped down to follower since its disk does not finish a write';
+      const why = 'stepped down to follower since a write to its disk has stalled';
       probe.log('warn', `${self} ${why}`, { term: event.term });
       return;
     }

@@ -2,7 +2,7 @@ import { assert, assertLe } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
 import { type RaftConfig, type RaftInitialState, RawNode } from '@conclave/raft';
 import type { Machine } from '@conclave/statemachine';
-import type { Entry } from '@conclave/wire';
+import type { ConfState, Entry } from '@conclave/wire';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
 import { heldBySlot } from './peers-held.js';
 import { raftEvents } from './raft-events.js';
@@ -93,4 +93,12 @@ function loadEntries(log: DurableLog, from: number): Entry[] {
     at += part.length;
   }
   return entries;
+}
+
+/** The only voter need not wait for an election timeout. Call this only while no leader is known. */
+export function campaignIfAlone(raft: RawNode, confState: ConfState, memberId: bigint): void {
+  const { voters, votersOutgoing } = confState;
+  const isAlone = voters.length === 1 && voters[0] === memberId && votersOutgoing.length === 0;
+  // A candidate is already writing its vote; another campaign would only raise the term.
+  if (isAlone && raft.role === 'follower') raft.campaign();
 }

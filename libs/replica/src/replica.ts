@@ -1,4 +1,4 @@
-import { assert, hexId } from '@conclave/base';
+import { assert } from '@conclave/base';
 import type { Channel, Clock, Engine, Index, Term, TraceSpan } from '@conclave/base';
 import type { RawNode, SoftState } from '@conclave/raft';
 import type { Applied, StateMachine } from '@conclave/statemachine';
@@ -10,6 +10,7 @@ import { Configuration } from './configuration.js';
 import { EntryTraces } from './entry-traces.js';
 import { LeaderDuties } from './leader-duties.js';
 import { Leadership } from './leadership.js';
+import { LeaseGrace } from './lease-grace.js';
 import { LeasePrimacy } from './lease-primacy.js';
 import { logHold } from './log-hold.js';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
@@ -21,7 +22,7 @@ import { Publisher } from './publisher.js';
 import { RaftDrive } from './raft-drive.js';
 import { ReadQueue } from './read-queue.js';
 import { reportGauges, reportLateHeartbeat } from './reports.js';
-import { newRaft } from './recovery.js';
+import { campaignIfAlone, newRaft } from './recovery.js';
 import { SlotTable } from './slot-table.js';
 import { SlowDisk } from './slow-disk.js';
 import { StateWriter } from './state-writer.js';
@@ -29,7 +30,7 @@ import { timeoutReason } from './timeout-reason.js';
 import { Tempo } from './tempo.js';
 import { Timeline } from './timeline.js';
 import { Timers } from './timers.js';
-import { type TransferPorts, bestTransferee, transferLeader } from './transfer.js';
+import { type TransferPorts, bestTransferee, leaveSlowDisk, transferLeader } from './transfer.js';
 import type { Cancel, Proposal, ProposalResult, ReplicaDone } from './types.js';
 import type { GroupCancel, GroupDone, ReplicaView } from './types.js';
 
@@ -67,6 +68,7 @@ export class Replica implements ReplicaView {
   readonly #writer: StateWriter;
   readonly #duties: LeaderDuties;
   readonly #primacy: LeasePrimacy;
+  readonly #grace: LeaseGrace;
   readonly #timers = new Timers();
   readonly #drive: RaftDrive;
   readonly #leadership: Leadership;
@@ -162,6 +164,7 @@ export class Replica implements ReplicaView {
     });
     const { leaseCheckpointMs } = options;
     this.#primacy = new LeasePrimacy(this.machine.leases, this.electionMs, leaseCheckpointMs);
+    this.#grace = new LeaseGrace(this.electionMs, 2 * options.tickMs, this.nowMs);
     this.#duties = new LeaderDuties(
       {
         replica: this,
@@ -178,7 +181,7 @@ export class Replica implements ReplicaView {
       refused: fatal,
     });
     this.#configuration.loaded();
-    this.#campaignIfAlone();
+    campaignIfAlone(this.#raft, this.machine.confState, this.memberId);
     this.#compaction.resume();
     this.#drive.wake();
   }
@@ -189,6 +192,14 @@ export class Replica implements ReplicaView {
 
   get leaderId(): bigint {
     return this.#leadership.leaderId;
+  }
+
+  get hasUsableLeader(): boolean {
+    return this.#leadership.hasUsableLeader;
+  }
+
+  get isDiskStalled(): boolean {
+    return this.#raft.isDiskStalled;
   }
 
   get isLeader(): boolean {
@@ -264,6 +275,9 @@ export class Replica implements ReplicaView {
     this.#ports.log.tick(nowMs);
     const lateMs = this.#tempo.pass(nowMs);
     if (this.isLeader) reportLateHeartbeat(this.#ports.probe, this, this.#options.tickMs, lateMs);
+    this.#leadership.setDiskStalled(this.isDiskStalled);
+    const untilMs = this.#grace.poll(nowMs, lateMs > 0, this.appliedIndex, this.lastIndex);
+    this.machine.leases.enforceDeadlines(untilMs);
     this.#timers.poll(nowMs);
     this.watches.tick(nowMs);
     this.#writer.poll(nowMs);
@@ -281,7 +295,9 @@ export class Replica implements ReplicaView {
     // Raft may follow another since this turn's messages: no expiry may bear the next leader's term.
     if (this.isLeader && this.#raft.isLeader) {
       if (this.machine.appliedTerm === this.term) this.#duties.poll(nowMs, this.term);
-      if (this.#slowDisk.poll(nowMs)) this.#leaveSlowDisk();
+      if (this.#slowDisk.poll(nowMs)) {
+        leaveSlowDisk(this.#transferPorts(), this.#ports.probe, this.#options);
+      }
     }
     this.#drive.drain();
   }
@@ -395,16 +411,6 @@ export class Replica implements ReplicaView {
     this.proposeConfChange(change, requestID, 5_000 + 2 * this.electionMs, done);
   }
 
-  /** Every client waits for this disk: another member shall lead. */
-  #leaveSlowDisk(): void {
-    const ports = this.#transferPorts();
-    const to = bestTransferee(ports);
-    if (to === 0n) return;
-    const fields = { to: hexId(to), 'slower-than': `${this.#options.tickMs}ms` };
-    this.#ports.probe.log('warn', 'the disk is slow: leadership is handed over', fields);
-    transferLeader(ports, to, this.electionMs, () => undefined);
-  }
-
   #transferPorts(): TransferPorts {
     return {
       raft: this.#raft,
@@ -427,6 +433,8 @@ export class Replica implements ReplicaView {
       this.#primacy.follow();
       this.#duties.stop();
       this.#slowDisk.reset();
+      // These reads wait for entries that this member cannot apply.
+      if (this.isDiskStalled) this.#reads.failAll('leader-changed');
     }
     if (changed && !isLeader) {
       const ids = this.machine.members.map((member) => member.id);
@@ -455,21 +463,12 @@ export class Replica implements ReplicaView {
     this.#ports.trail?.applied(applied, origin);
   }
 
-  /** The only voter has nobody to wait for. */
-  #campaignIfAlone(): void {
-    const { voters, votersOutgoing } = this.machine.confState;
-    const isAlone = voters.length === 1 && voters[0] === this.memberId;
-    if (!isAlone || votersOutgoing.length > 0 || this.leaderId !== 0n) return;
-    // A campaign under way goes on: its vote is being written, and another one would be a term more.
-    if (this.#raft.role === 'follower') this.#raft.campaign();
-  }
-
   #sliceApplied(index: Index): void {
     this.#raft.appliedTo(index);
     this.#configuration.follow();
     this.#reads.applied(index);
     this.#waiters.applied(index);
-    if (this.leaderId === 0n) this.#campaignIfAlone();
+    if (this.leaderId === 0n) campaignIfAlone(this.#raft, this.machine.confState, this.memberId);
     this.#drive.wake();
   }
 

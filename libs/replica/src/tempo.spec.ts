@@ -78,6 +78,13 @@ test('a member at rest that gets something to do is woken, once', () => {
   expect(stage.next(1_002)).toBe(1_012);
 });
 
+test('a rest that is cut short is not reported as a stall', () => {
+  const stage = resting(true, 2.5);
+  stage.next(1_000);
+  stage.tempo.stir(1_240);
+  expect(stage.tempo.pass(stage.next(1_240))).toBe(0);
+});
+
 test('heartbeats do not wake a follower at rest, and all else does', () => {
   const stage = resting(false, 7);
   stage.next(1_000);

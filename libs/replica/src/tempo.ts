@@ -76,7 +76,9 @@ export class Tempo {
     this.#stirred = stirred;
     this.#atRest = nowMs - this.#stirredMs >= QUIET_MS;
     const restTicks = this.#atRest && !isWaiting ? this.#raft.restTicks : 1;
-    this.#restTicks = Math.ceil(restTicks);
+    // Ticks that passed before a rest was cut short are still due; they are not a stall.
+    const slept = Math.min(this.#restTicks, Math.floor((nowMs - this.#lastTickMs) / this.#tickMs));
+    this.#restTicks = Math.max(Math.ceil(restTicks), slept);
     if (!this.#atRest) return nowMs + BEAT_MS;
     const tickMs = Math.max(nowMs, this.#lastTickMs + this.#tickMs);
     const dueMs = restTicks > 1 ? Math.max(tickMs, nowMs + restTicks * this.#tickMs) : tickMs;

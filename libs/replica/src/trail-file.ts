@@ -1,4 +1,4 @@
-import { type Probe, type RollingFile, concatBytes } from '@conclave/base';
+import { type DiskDone, type Probe, type RollingFile, concatBytes } from '@conclave/base';
 import { TRAIL_HEAD } from './trail-format.js';
 
 /**
@@ -58,24 +58,15 @@ export class TrailFile {
   #next(): void {
     const next = this.#queue.shift();
     if (next === undefined) return this.#idle();
-    if (next === 'roll') return this.#roll();
-    const bytes = this.#hasHead ? next : concatBytes([TRAIL_HEAD, next]);
-    this.#hasHead = true;
-    this.#isWriting = true;
-    this.#file.append(bytes, (failure) => {
+    const done: DiskDone = (failure) => {
       if (failure !== null) this.#giveUp(failure.message);
       this.#next();
-    });
-  }
-
-  #roll(): void {
-    try {
-      this.#file.rollSync();
-      this.#hasHead = false;
-    } catch (error) {
-      this.#giveUp((error as Error).message);
-    }
-    this.#next();
+    };
+    const hadHead = this.#hasHead;
+    this.#hasHead = next !== 'roll';
+    this.#isWriting = true;
+    if (next === 'roll') this.#file.roll(done);
+    else this.#file.append(hadHead ? next : concatBytes([TRAIL_HEAD, next]), done);
   }
 
   #idle(): void {
@@ -88,7 +79,7 @@ export class TrailFile {
   #giveUp(error: string): void {
     this.#failed = true;
     this.#queue = [];
-    const text = 'who changed what is remembered until the end of the process only';
+    const text = 'cannot write the audit log; it is kept in memory only until the member restarts';
     this.#probe.log('warn', text, { error });
   }
 }

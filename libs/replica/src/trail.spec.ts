@@ -25,9 +25,10 @@ class MemoryFile implements RollingFile {
     done(this.failure);
   }
 
-  rollSync(): void {
+  roll(done: (failure: DiskFailure | null) => void): void {
     this.older = this.newer;
     this.newer = EMPTY_BYTES;
+    done(null);
   }
 }
 

@@ -1,5 +1,7 @@
+import { type Probe, hexId } from '@conclave/base';
 import type { PeerProgress, RawNode } from '@conclave/raft';
 import type { Leadership } from './leadership.js';
+import type { ReplicaOptions } from './options.js';
 import type { SlotTable } from './slot-table.js';
 import type { Cancel, ReplicaErrorCode } from './types.js';
 
@@ -39,6 +41,15 @@ export function transferLeader(
     done('transfer-timeout');
   });
   ports.wake();
+}
+
+/** Every write waits for the leader's disk, so a leader with a slow one transfers leadership. */
+export function leaveSlowDisk(ports: TransferPorts, probe: Probe, options: ReplicaOptions): void {
+  const to = bestTransferee(ports);
+  if (to === 0n) return;
+  const fields = { to: hexId(to), 'slower-than': `${options.tickMs}ms` };
+  probe.log('warn', 'transferring leadership because the disk is slow', fields);
+  transferLeader(ports, to, options.electionTicks * options.tickMs, () => undefined);
 }
 
 /** The voter that is furthest among those heard of lately; 0n if this member does not lead. */

@@ -77,6 +77,10 @@ export interface ReplicaView {
   readonly term: Term;
   /** 0n: unknown. */
   readonly leaderId: bigint;
+  /** False without a leader, and on a follower with a stalled disk: clients should use another member. */
+  readonly hasUsableLeader: boolean;
+  /** True while a write to the log has been pending for an election timeout or longer. */
+  readonly isDiskStalled: boolean;
   readonly isLeader: boolean;
   readonly isLearner: boolean;
   readonly commitIndex: Index;

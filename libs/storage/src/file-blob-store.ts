@@ -70,25 +70,16 @@ export class FileBlobStore implements BlobStore {
     const target = this.#path(name);
     const temporary = this.#temporary(target);
     const end = ending(`replace ${name}`, done);
-    try {
-      this.#parentSync(target);
-    } catch (error) {
-      setImmediate(end, error);
-      return;
-    }
-    this.#system.open(temporary, FLAGS, 0o600, (openError, fd) => {
-      if (openError !== null) {
-        end(openError);
-        return;
-      }
-      this.#writeAndClose(fd, bytes, (error) => {
-        if (error !== null) {
-          end(error);
-          return;
-        }
-        this.#system.rename(temporary, target, (renameError) => {
-          if (renameError !== null) end(renameError);
-          else syncDirectory(this.#system, path.dirname(target), end);
+    this.#makeParent(target, (parentError) => {
+      if (parentError !== null) return end(parentError);
+      this.#system.open(temporary, FLAGS, 0o600, (openError, fd) => {
+        if (openError !== null) return end(openError);
+        this.#writeAndClose(fd, bytes, (error) => {
+          if (error !== null) return end(error);
+          this.#system.rename(temporary, target, (renameError) => {
+            if (renameError !== null) end(renameError);
+            else syncDirectory(this.#system, path.dirname(target), end);
+          });
         });
       });
     });
@@ -127,6 +118,15 @@ export class FileBlobStore implements BlobStore {
       this.#system.fsync(fd, (syncError) => {
         this.#system.close(fd, (closeError) => done(syncError ?? closeError ?? null));
       });
+    });
+  }
+
+  #makeParent(target: string, done: (error: unknown) => void): void {
+    const parent = path.dirname(target);
+    if (parent === this.#directory) return done(null);
+    fs.mkdir(parent, { mode: 0o700 }, (error) => {
+      if (error === null) syncDirectory(this.#system, this.#directory, done);
+      else done(error.code === 'EEXIST' ? null : error);
     });
   }
 

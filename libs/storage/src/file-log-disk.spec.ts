@@ -61,28 +61,20 @@ test('close answers once, after what is under way', async () => {
   expect(answers).toEqual(['created', 'closed']);
 });
 
-test('a lone write is made where the loop runs, behind what the turn still does', async () => {
+test('the event loop keeps running while a lone write is stalled', async () => {
   const directory = temporaryDirectory();
   new FileLogDisk(directory).createSync('a', 4096);
-  const threaded = process.platform === 'linux' ? ['write', 'writev'] : [];
-  const { system } = faultyFs({ calls: threaded, code: 'EIO' });
-  const disk = new FileLogDisk(directory, system);
-  const order: string[] = [];
-  const written = outcome((done) =>
-    disk.write(
-      'a',
-      5,
-      [Uint8Array.of(1, 2)],
-      (failure) => {
-        order.push('written');
-        done(failure);
-      },
-      true,
-    ),
-  );
-  queueMicrotask(() => order.push('sent'));
+  let resume: (() => void) | undefined;
+  const stalled = (...args: Parameters<typeof fs.write>): void => {
+    resume = () => fs.write(...args);
+  };
+  const { system } = faultyFs({ calls: ['writeSync'], code: 'EIO' });
+  const disk = new FileLogDisk(directory, { ...system, write: stalled as typeof fs.write });
+  const written = outcome((done) => disk.write('a', 5, [Uint8Array.of(1, 2)], done, true));
+  const nextIteration = new Promise((resolve) => setImmediate(resolve, 'running'));
+  expect(await Promise.race([written, nextIteration])).toBe('running');
+  resume?.();
   expect(await written).toBe('ok');
-  expect(order).toEqual(['sent', 'written']);
   expect([...disk.readSync('a', 4, 4)]).toEqual([0, 1, 2, 0]);
   await outcome((done) => disk.close(done));
 });

@@ -11,6 +11,7 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { type DiskDone, type DiskFailure, type LogDisk, assert } from '@conclave/base';
+import { BusyPoll } from './busy-poll.js';
 import { diskError, diskFailure } from './disk-trouble.js';
 import {
   type FileSystem,
@@ -20,8 +21,6 @@ import {
   writeAll,
   writeAllSync,
 } from './file-system.js';
-import { ProcessorWait } from './processor-wait.js';
-import { QuickDisk } from './quick-disk.js';
 
 const FILL_STEP = 256 * 1024;
 const FILL_STEP_SYNC = 4 * 1024 * 1024;
@@ -37,9 +36,7 @@ export class FileLogDisk implements LogDisk {
   readonly #fds = new Map<string, number>();
   /** Files with a write under way. */
   readonly #writing = new Set<string>();
-  readonly #quick = new QuickDisk();
-  /** Null until something is written where the loop runs. */
-  #processor: ProcessorWait | null = null;
+  readonly #poll = new BusyPoll();
   #zeros: Uint8Array = new Uint8Array(0);
   #failure: DiskFailure | null = null;
   #underWay = 0;
@@ -182,43 +179,16 @@ export class FileLogDisk implements LogDisk {
       return;
     }
     this.#writing.add(name);
-    if (isLone && DSYNC !== 0 && this.#quick.isQuick(performance.now())) {
-      // Behind everything that this turn still sends: others work while the disk does.
-      queueMicrotask(() => process.nextTick(() => end(this.#writeHere(name, fd, chunks, offset))));
-      return;
-    }
+    const stopPolling = isLone ? this.#poll.start() : null;
+    const written = (error: unknown): void => {
+      stopPolling?.();
+      this.#writing.delete(name);
+      end(error);
+    };
     writeAll(this.#system, fd, chunks, offset, (error) => {
-      if (error !== null || DSYNC !== 0) {
-        this.#writing.delete(name);
-        end(error);
-        return;
-      }
-      this.#system.fdatasync(fd, (syncError) => {
-        this.#writing.delete(name);
-        end(syncError);
-      });
+      if (error !== null || DSYNC !== 0) written(error);
+      else this.#system.fdatasync(fd, written);
     });
-  }
-
-  /** Answers what went wrong, or null. */
-  #writeHere(name: string, fd: number, chunks: readonly Uint8Array[], offset: number): unknown {
-    this.#processor ??= new ProcessorWait();
-    const waitedMs = this.#processor.totalMs();
-    const startMs = performance.now();
-    let error: unknown = null;
-    try {
-      let at = offset;
-      for (const chunk of chunks) {
-        writeAllSync(this.#system, fd, chunk, at);
-        at += chunk.length;
-      }
-    } catch (thrown) {
-      error = thrown;
-    }
-    this.#writing.delete(name);
-    const nowMs = performance.now();
-    this.#quick.took(nowMs - startMs - (this.#processor.totalMs() - waitedMs), nowMs);
-    return error;
   }
 
   read(
@@ -274,7 +244,6 @@ export class FileLogDisk implements LogDisk {
     const done = this.#closing;
     if (done === null || this.#underWay > 0 || this.#closed) return;
     this.#closed = true;
-    this.#processor?.close();
     let failure = this.#failure;
     for (const fd of this.#fds.values()) {
       try {

@@ -11,6 +11,7 @@
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { promisify } from 'node:util';
 import {
   BoundedQueue,
   ConclaveError,
@@ -28,7 +29,7 @@ import {
   toHex,
 } from '@conclave/base';
 import { diskFailure, storageError } from './disk-trouble.js';
-import { NODE_FS, syncDirectorySync } from './file-system.js';
+import { NODE_FS, syncDirectory } from './file-system.js';
 import { makeDirectory } from './make-directory.js';
 import { FORCE_LOWEST, type RocksDatabase, type RocksSession, openRocks } from './rocksdb.js';
 import { RowCursor } from './row-cursor.js';
@@ -93,7 +94,7 @@ export class RocksEngine implements Engine {
     directory: string,
     mended: (what: string) => void = () => {},
   ): Promise<RocksEngine> {
-    prepareDirectory(directory);
+    await prepareDirectory(directory);
     let database: RocksDatabase;
     try {
       database = await openRocks(directory, OPTIONS);
@@ -395,25 +396,29 @@ function rocksFailure(error: unknown, doing: string): DiskFailure {
   return diskFailure(cause, doing);
 }
 
-/** Drops RocksDB's own write-ahead logs and old info logs, and checks the format. */
-function prepareDirectory(directory: string): void {
+/**
+ * Drops RocksDB's own write-ahead logs and old info logs, and checks the format. Asynchronous, because a
+ * serving member opens a new state when it receives a snapshot.
+ */
+async function prepareDirectory(directory: string): Promise<void> {
+  const { readdir, readFile, rm, writeFile, mkdir } = fs.promises;
   const formatFile = path.join(directory, FORMAT_FILE);
-  makeDirectory(directory);
-  const names = fs.readdirSync(directory);
+  await mkdir(directory, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
+    // Only start-up and offline commands can lack a parent directory.
+    if (error.code !== 'EEXIST') makeDirectory(directory);
+  });
+  const names = await readdir(directory);
   if (names.includes(FORMAT_FILE)) {
-    unsealText(fs.readFileSync(formatFile), STATE_FORMAT, `state format ${formatFile}`);
+    unsealText(await readFile(formatFile), STATE_FORMAT, `state format ${formatFile}`);
   } else if (names.includes('CURRENT')) {
     throw storageError('missing', `state format ${formatFile} is missing`);
   } else {
-    const fd = fs.openSync(formatFile, 'w', 0o600);
-    fs.writeSync(fd, sealText(STATE_FORMAT, {}));
-    fs.fsyncSync(fd);
-    fs.closeSync(fd);
+    await writeFile(formatFile, sealText(STATE_FORMAT, {}), { mode: 0o600, flush: true });
   }
   for (const name of names) {
-    if (name.endsWith('.log') || name.startsWith('LOG.old')) fs.rmSync(path.join(directory, name));
+    if (name.endsWith('.log') || name.startsWith('LOG.old')) await rm(path.join(directory, name));
   }
-  syncDirectorySync(NODE_FS, directory);
+  await promisify(syncDirectory)(NODE_FS, directory);
 }
 
 function openError(error: unknown, directory: string): unknown {

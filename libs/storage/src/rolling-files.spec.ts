@@ -2,7 +2,7 @@ import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { type DiskFailure, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { RollingFiles } from './rolling-files.js';
-import { temporaryDirectory } from './testing/temporary.js';
+import { outcome, temporaryDirectory } from './testing/temporary.js';
 
 const append = (file: RollingFiles, text: string): Promise<DiskFailure | null> =>
   new Promise((resolve) => file.append(encodeUtf8(text), resolve));
@@ -22,12 +22,12 @@ describe('RollingFiles', () => {
     const second = new RollingFiles(directory, 'trail');
     await append(second, 'c');
     expect(told(directory)).toEqual(['', 'abc']);
-    second.rollSync();
+    expect(await outcome((done) => second.roll(done))).toBe('ok');
     expect(told(directory)).toEqual(['abc', '']);
     await append(second, 'd');
     expect(told(directory)).toEqual(['abc', 'd']);
-    second.rollSync();
-    second.rollSync();
+    expect(await outcome((done) => second.roll(done))).toBe('ok');
+    expect(await outcome((done) => second.roll(done))).toBe('ok');
     expect(told(directory)).toEqual(['', '']);
     expect(fs.readdirSync(directory)).toEqual([]);
   });

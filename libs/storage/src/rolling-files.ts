@@ -1,12 +1,16 @@
 /** `RollingFile` on two files of one directory: `NAME`, and `NAME.old` before it. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
+import { promisify } from 'node:util';
 import { type DiskDone, EMPTY_BYTES, type RollingFile } from '@conclave/base';
 import { diskError, diskFailure } from './disk-trouble.js';
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_WRONLY } = fs.constants;
 /** Windows has no such flag. */
 const FLAGS = O_APPEND | O_CREAT | O_WRONLY | (O_NOFOLLOW ?? 0);
+const open = promisify(fs.open);
+const appendFile = promisify(fs.appendFile);
+const close = promisify(fs.close);
 
 export class RollingFiles implements RollingFile {
   readonly #newer: string;
@@ -23,36 +27,37 @@ export class RollingFiles implements RollingFile {
   }
 
   append(bytes: Uint8Array, done: DiskDone): void {
-    const end = (error: unknown): void => {
-      done(error === null ? null : diskFailure(error, `write ${path.basename(this.#newer)}`));
-    };
-    try {
-      this.#fd ??= fs.openSync(this.#newer, FLAGS, 0o600);
-    } catch (error) {
-      setImmediate(end, error);
-      return;
-    }
-    const fd = this.#fd;
-    const write = (at: number): void => {
-      fs.write(fd, bytes, at, bytes.length - at, null, (error, written) => {
-        if (error !== null || at + written === bytes.length) end(error);
-        else if (written === 0) end(new Error('write made no progress'));
-        else write(at + written);
-      });
-    };
-    write(0);
+    report(this.#append(bytes), `write ${path.basename(this.#newer)}`, done);
   }
 
-  rollSync(): void {
+  roll(done: DiskDone): void {
+    report(this.#roll(), `replace ${path.basename(this.#older)}`, done);
+  }
+
+  async #append(bytes: Uint8Array): Promise<void> {
+    this.#fd ??= await open(this.#newer, FLAGS, 0o600);
+    await appendFile(this.#fd, bytes);
+  }
+
+  async #roll(): Promise<void> {
+    const fd = this.#fd;
+    this.#fd = null;
+    if (fd !== null) await close(fd);
     try {
-      if (this.#fd !== null) fs.closeSync(this.#fd);
-      this.#fd = null;
-      if (fs.existsSync(this.#newer)) fs.renameSync(this.#newer, this.#older);
-      else fs.rmSync(this.#older, { force: true });
+      await fs.promises.rename(this.#newer, this.#older);
     } catch (error) {
-      throw diskError(error, `replace ${path.basename(this.#older)}`);
+      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+      await fs.promises.rm(this.#older, { force: true });
     }
   }
+}
+
+/** Calls `done` outside the promise chain, so that an exception in it is not swallowed. */
+function report(work: Promise<void>, doing: string, done: DiskDone): void {
+  work.then(
+    () => process.nextTick(done, null),
+    (error: unknown) => process.nextTick(done, diskFailure(error, doing)),
+  );
 }
 
 function contentsOf(file: string): Uint8Array {

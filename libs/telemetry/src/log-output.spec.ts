@@ -12,7 +12,8 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-output-'));
 });
 
-const write = (file: RotatingFile, text: string): void => void file.writeSync(Buffer.from(text));
+const write = (file: RotatingFile, text: string): Promise<unknown> =>
+  new Promise((done) => file.write(Buffer.from(text), done));
 
 test('lines reach the journal under the name of the program, each with its priority', async () => {
   const path = join(folder, 'journal');
@@ -50,7 +51,7 @@ describe('rotation', () => {
 
   test('a full file is renamed with the time, between lines, and a new one goes on', async () => {
     const file = new RotatingFile(join(folder, 'a.log'), rotation, () => START_MS);
-    for (const text of ['12345', '6789\n', 'abcdef\n', 'g\n']) write(file, text);
+    for (const text of ['12345', '6789\n', 'abcdef\n', 'g\n']) await write(file, text);
     file.close();
     await file.tidied;
     expect(readdirSync(folder).sort()).toEqual(['a-2026-01-31T08-30-00.007.log', 'a.log']);
@@ -69,7 +70,7 @@ describe('rotation', () => {
   test('what an earlier process wrote counts', async () => {
     writeFileSync(join(folder, 'a.log'), '12345678\n');
     const file = openOutput(join(folder, 'a.log'), rotation) as RotatingFile;
-    write(file, 'abc\n');
+    await write(file, 'abc\n');
     file.close();
     await file.tidied;
     expect(readFileSync(join(folder, 'a.log'), 'utf8')).toBe('abc\n');
@@ -82,7 +83,7 @@ describe('rotation', () => {
     const settings = { ...rotation, backupsMax: 2, compress: true };
     const file = new RotatingFile(join(folder, 'a.log'), settings, () => nowMs);
     for (const text of ['line one\n', 'line two\n', 'line three\n', 'line four\n', 'line five\n']) {
-      write(file, text);
+      await write(file, text);
       await file.tidied;
       nowMs += 1_000;
     }

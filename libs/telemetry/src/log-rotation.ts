@@ -11,12 +11,13 @@ import {
   existsSync,
   fstatSync,
   mkdirSync,
+  open,
   openSync,
-  renameSync,
+  rename,
   write,
   writeSync,
 } from 'node:fs';
-import { readdir, rename, rm } from 'node:fs/promises';
+import { readdir, rename as renameFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
@@ -99,15 +100,18 @@ export class RotatingFile implements SinkFile {
     bytes: Uint8Array,
     done: (error: NodeJS.ErrnoException | null, written: number) => void,
   ): void {
-    this.#makeRoom(bytes.length);
-    write(this.#fd, bytes, 0, bytes.length, null, (error, written) => {
-      this.#wrote(bytes, written);
-      done(error, written);
-    });
+    const append = (): void =>
+      write(this.#fd, bytes, 0, bytes.length, null, (error, written) => {
+        this.#wrote(bytes, written);
+        done(error, written);
+      });
+    const isFull = this.#bytes > 0 && this.#bytes + bytes.length > this.#rotation.bytesMax;
+    if (isFull && this.#isAtLineStart) this.#rotate(append);
+    else append();
   }
 
+  /** For the last lines of an exiting process, which may exceed the size limit. */
   writeSync(bytes: Uint8Array): number {
-    this.#makeRoom(bytes.length);
     const written = writeSync(this.#fd, bytes);
     this.#wrote(bytes, written);
     return written;
@@ -123,19 +127,22 @@ export class RotatingFile implements SinkFile {
     this.#isAtLineStart = bytes[written - 1] === NEW_LINE;
   }
 
-  #makeRoom(bytes: number): void {
-    const isFull = this.#bytes > 0 && this.#bytes + bytes > this.#rotation.bytesMax;
-    if (!isFull || !this.#isAtLineStart) return;
-    try {
-      renameSync(this.#path, this.#backupName());
-      const fd = openSync(this.#path, 'a', 0o600);
-      close(this.#fd, () => undefined);
-      this.#fd = fd;
-    } catch {
-      // It goes on in the file that is open.
-    }
-    this.#bytes = 0;
-    this.#tidied = this.#tidied.then(() => this.#tidy());
+  /** If rotation fails, logging continues in the open file. */
+  #rotate(done: () => void): void {
+    const finish = (): void => {
+      this.#bytes = 0;
+      this.#tidied = this.#tidied.then(() => this.#tidy());
+      done();
+    };
+    rename(this.#path, this.#backupName(), (renameError) => {
+      if (renameError !== null) return finish();
+      open(this.#path, 'a', 0o600, (openError, fd) => {
+        if (openError !== null) return finish();
+        close(this.#fd, () => undefined);
+        this.#fd = fd;
+        finish();
+      });
+    });
   }
 
   #backupName(): string {
@@ -193,6 +200,6 @@ function makeDirectory(directory: string): void {
 async function compressFile(file: string): Promise<void> {
   const part = `${file}.part`;
   await pipeline(createReadStream(file), createGzip(), createWriteStream(part, { mode: 0o600 }));
-  await rename(part, `${file}.gz`);
+  await renameFile(part, `${file}.gz`);
   await rm(file);
 }

@@ -7,7 +7,8 @@ import { mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { MaintenanceService } from '@conclave/wire';
+import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from '@conclave/wire';
+import { LeaseService, MaintenanceService } from '@conclave/wire';
 import type { MemberSlot } from './cluster.js';
 import { type Fault, pickMember } from './chaos-faults.js';
 import type { ChaosWorld } from './chaos-world.js';
@@ -20,6 +21,8 @@ const HIT_MS = 15_000;
 /** From the first failing call to the end of the process. */
 const EXIT_MS_MAX = 3_000;
 const FAILED_LINE = 'disk-faults: the disk fails';
+const STALL_MS = 8_000;
+const STALL_LEASE_TTL = 5;
 const KIB = 1024;
 
 /** The built shims; a text says why there are none. */
@@ -161,6 +164,73 @@ export function slowDisk(shims: Shims, delayMs = 200): Fault {
     );
     await restart(world, m, {});
   };
+}
+
+/**
+ * The leader's disk blocks every write for longer than a lease's TTL. The member must keep serving health
+ * checks, serializable reads and keepalives. It must step down unless it is the only member.
+ */
+export function diskStall(shims: Shims): Fault {
+  return async (world) => {
+    const { cluster } = world;
+    const m = world.random.pick(cluster.members);
+    const stallFile = join(shims.directory, `stall-${world.random.uint32()}`);
+    const environment = { LD_PRELOAD: shims.disk, FAULT_PATH: m.dataDir };
+    await restart(world, m, { ...environment, FAULT_STALL_FILE: stallFile });
+    await world.ready();
+    await until(`${m.name} leads`, async () => {
+      await moveLeader(world, m).catch(() => undefined);
+      return (await cluster.leader()) === m;
+    });
+    const client = new RawClient(m.clientUrl, { deadlineMs: STALL_MS / 2 });
+    const { ID } = await client.leaseGrant(0n, STALL_LEASE_TTL);
+    const sinceMs = world.mark();
+    writeFileSync(stallFile, '');
+    try {
+      while (performance.now() - sinceMs < STALL_MS) {
+        await expectServing(m, client, ID);
+        await pause(250);
+      }
+      const { leader, header, errors } = await client.status();
+      if (!errors.includes('conclave: the disk has stalled')) {
+        throw new Error(`the status of ${m.name} does not report the stall`);
+      }
+      const leads = leader === header?.memberId;
+      if (leads !== (cluster.members.length === 1)) {
+        throw new Error(`${m.name} ${leads ? 'still leads' : 'stepped down'} with a stalled disk`);
+      }
+      if (!leads) await expectGatewaysAvoid(world, sinceMs);
+      rmSync(stallFile);
+      await world.writesBack(world.mark(), 'disk resumed');
+      await expectServing(m, client, ID);
+    } finally {
+      rmSync(stallFile, { force: true });
+      client.close();
+    }
+  };
+}
+
+/** Writes succeed again, and no gateway keeps its watch on the stalled member. */
+async function expectGatewaysAvoid(world: ChaosWorld, sinceMs: number): Promise<void> {
+  await world.writesBack(sinceMs + 100, 'disk stalled');
+  const { head } = world.judge;
+  const atGateways = world.watches.filter((w) =>
+    world.cluster.gateways.some((g) => g.name === w.name),
+  );
+  await until('watches at gateways advance', () => atGateways.every((w) => w.revision > head));
+}
+
+async function expectServing(m: MemberSlot, client: RawClient, ID: bigint): Promise<void> {
+  const live = await fetch(`${m.clientUrl}/livez`, { signal: AbortSignal.timeout(STALL_MS / 2) });
+  if (!live.ok) throw new Error(`/livez of ${m.name}: ${await live.text()}`);
+  await client.range({ key: Uint8Array.of(1), serializable: true });
+  const stream = client.streamBytes(LeaseService.leaseKeepAlive.path);
+  const timer = setTimeout(() => stream.cancel(), STALL_MS / 2);
+  stream.end(LeaseKeepAliveRequest.encode({ ID }));
+  const [response] = (await stream.toArray().finally(() => clearTimeout(timer))) as Uint8Array[];
+  if (response === undefined || LeaseKeepAliveResponse.decode(response).TTL <= 0) {
+    throw new Error(`a lease that was being renewed at ${m.name} has expired`);
+  }
 }
 
 async function moveLeader(world: ChaosWorld, to: MemberSlot): Promise<void> {

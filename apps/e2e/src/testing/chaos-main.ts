@@ -1,7 +1,7 @@
 /** `npm run chaos -- --fault F --minutes M [--seed S]`: exit status 0 if nothing was lost, 3 if it cannot be had here. */
 import { type ChaosOptions, FAULT_NAMES, reportLines, runChaos } from './chaos-run.js';
 
-const USAGE = `usage: npm run chaos -- --fault F [--minutes M] [--rounds N] [--seed S]
+const USAGE = `usage: npm run chaos -- --fault F [--minutes M] [--rounds N] [--members N] [--seed S]
   F: ${FAULT_NAMES.join(' ')}`;
 
 function readOptions(args: readonly string[]): ChaosOptions | null {
@@ -9,7 +9,7 @@ function readOptions(args: readonly string[]): ChaosOptions | null {
   for (let i = 0; i < args.length; i++) {
     const [name = '', inline] = (args[i] as string).split('=', 2);
     const value = inline ?? args[++i];
-    if (!/^--(fault|minutes|rounds|seed)$/.test(name) || value === undefined) return null;
+    if (!/^--(fault|minutes|rounds|members|seed)$/.test(name) || value === undefined) return null;
     values.set(name.slice(2), value);
   }
   const number = (name: string, otherwise: number): number =>
@@ -19,8 +19,9 @@ function readOptions(args: readonly string[]): ChaosOptions | null {
   const minutes = number('minutes', values.has('rounds') ? Infinity : 1);
   const seed = number('seed', Date.now() % 1_000_000);
   if (!FAULT_NAMES.includes(fault) || !(minutes > 0) || !(rounds > 0)) return null;
-  if (!Number.isSafeInteger(seed)) return null;
-  return { fault, minutes, rounds, seed, say: (line) => console.log(line) };
+  const members = number('members', 3);
+  if (!Number.isSafeInteger(seed) || !Number.isSafeInteger(members) || members < 1) return null;
+  return { fault, minutes, rounds, members, seed, say: (line) => console.log(line) };
 }
 
 async function main(): Promise<number> {

@@ -9,6 +9,7 @@ import {
   Shims,
   clockFault,
   diskError,
+  diskStall,
   fullFileSystem,
   powerLoss,
   slowDisk,
@@ -24,6 +25,8 @@ export interface ChaosOptions {
   /** No more injections than this. */
   readonly rounds?: number;
   readonly seed: number;
+  /** Default 3. */
+  readonly members?: number;
   /** Between healing and the next injection, ms. */
   readonly restMs?: number;
   say(line: string): void;
@@ -45,7 +48,7 @@ const SMALL_FS_BYTES = '256m';
 /** The menu. */
 export const FAULT_NAMES: readonly string[] = [
   ...Object.keys(PLAIN_FAULTS),
-  ...['disk-eio', 'disk-enospc', 'short-write', 'power-loss', 'slow-disk', 'clock'],
+  ...['disk-eio', 'disk-enospc', 'short-write', 'power-loss', 'slow-disk', 'disk-stall', 'clock'],
   SMALL_FS,
   MEMBERSHIP,
   'mixed',
@@ -58,6 +61,7 @@ function faultsBelow(shims: Shims): Readonly<Record<string, Fault>> {
     'short-write': diskError(shims, 'ENOSPC', true),
     'power-loss': powerLoss(shims),
     'slow-disk': slowDisk(shims),
+    'disk-stall': diskStall(shims),
     clock: clockFault(shims),
     [SMALL_FS]: fullFileSystem,
   };
@@ -92,7 +96,10 @@ export async function runChaos(options: ChaosOptions): Promise<ChaosReport | str
     if (reason !== null) return reason;
     if (options.fault === SMALL_FS) small = mountSmall(options.seed);
     const firstDataDir = small === null ? {} : { firstDataDir: join(small, 'm1') };
-    world = await ChaosWorld.start({ flags: FLAGS, ...firstDataDir }, random);
+    world = await ChaosWorld.start(
+      { flags: FLAGS, members: options.members ?? 3, ...firstDataDir },
+      random,
+    );
     return await rounds(world, options, faultOf(options.fault, shims));
   } catch (error) {
     if (world !== null) tell(world, options);

@@ -52,6 +52,7 @@ export class FakeReplica implements ReplicaView {
   readonly memberId = MEMBER_ID;
   term = 2;
   leaderId = MEMBER_ID;
+  isDiskStalled = false;
   isLearner = false;
   commitIndex = 0;
   lastIndex = 0;
@@ -94,6 +95,10 @@ export class FakeReplica implements ReplicaView {
       { store: this.machine.store, scheduler: this.tasks, probe: NO_PROBE, random: new Random(1) },
     );
     this.#found();
+  }
+
+  get hasUsableLeader(): boolean {
+    return this.leaderId !== 0n;
   }
 
   get isLeader(): boolean {

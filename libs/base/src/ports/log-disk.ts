@@ -35,8 +35,8 @@ export interface LogDisk {
   /**
    * Writes the chunks one behind the other at `offset`; durable (as after fdatasync) once `done`
    * reports null. The caller keeps the chunks unchanged until then. May reach beyond the end of the
-   * file, which grows. At most one write per file at a time. `isLone`: somebody waits for this little
-   * alone, so a disk that is quick may make the process wait for it.
+   * file, which grows. At most one write per file at a time. `isLone` marks a small write on an
+   * otherwise idle member: the implementation may spend CPU to lower its latency, but must not block.
    */
   write(
     name: string,

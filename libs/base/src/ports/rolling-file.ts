@@ -9,8 +9,6 @@ export interface RollingFile {
   readSync(): { readonly older: Uint8Array; readonly newer: Uint8Array };
   /** One at a time; `bytes` stay unchanged until `done`. */
   append(bytes: Uint8Array, done: DiskDone): void;
-  /**
-   * The newer one, if there is any, takes the place of the older; the next `append` begins another.
-   */
-  rollSync(): void;
+  /** Replaces the older file with the newer one; the next `append` starts a new file. Not during `append`. */
+  roll(done: DiskDone): void;
 }
