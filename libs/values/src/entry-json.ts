@@ -10,6 +10,10 @@ export type JsonFields = Readonly<Record<string, unknown>>;
 
 const BASE64 = '_base64';
 
+export function isJsonObject(value: unknown): value is JsonFields {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
 export function bytesFields(name: string, bytes: Uint8Array): Record<string, string> {
   const text = textOf(bytes);
   if (text !== null) return { [name]: text };

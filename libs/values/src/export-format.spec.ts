@@ -1,6 +1,8 @@
 import { encodeUtf8 } from '@conclave/base';
 import { KeyValue } from '@conclave/wire';
-import { entryLine, headLine, readFileLine } from './export-format.js';
+import { entryLine, headLine, readRecord } from './export-format.js';
+
+const readLine = (text: string): unknown => readRecord(JSON.parse(text));
 
 function lineOf(key: Uint8Array, value: Uint8Array): string {
   return entryLine(KeyValue.create({ key, value, createRevision: 1, modRevision: 2, version: 2 }));
@@ -18,7 +20,7 @@ test.each([
   const line = lineOf(key, value);
   // oxlint-disable-next-line no-control-regex
   expect(line).toMatch(/^[^\x00-\x1f\x7f-\x9f\u2028-\u202e]*$/);
-  expect(readFileLine(line)).toEqual({ type: 'entry', entry: { key, value } });
+  expect(readLine(line)).toEqual({ type: 'entry', entry: { key, value } });
 });
 
 test('the documented form stays', () => {
@@ -33,19 +35,18 @@ test('the documented form stays', () => {
   expect(headLine(head)).toBe(
     '{"format":"conclave-keys","version":1,"revision":123,"keys":2,"prefix":"app/"}',
   );
-  expect(readFileLine(headLine(head))).toEqual({ type: 'head', head });
+  expect(readLine(headLine(head))).toEqual({ type: 'head', head });
 });
 
 test.each([
-  ['{"key":"a"', 'is no JSON'],
-  ['[1]', 'is no JSON object'],
-  ['{"key":"a"}', 'has no "value" that is a text'],
-  ['{"key":"a","value":{"b":1}}', 'has no "value" that is a text'],
-  ['{"key":"a","value":"b","value_base64":"Yg=="}', 'has no "value" that is a text'],
-  ['{"key":"a","value_base64":"Yg"}', 'has no "value" that is a text'],
-  ['{"key":"","value":"b"}', 'has no "key" that is a text'],
-  ['{"format":"other","version":1}', 'is of the format "other"'],
-  ['{"format":"conclave-keys","version":2}', 'take a newer conclavectl'],
-])('%s is refused', (text, why) => {
-  expect(readFileLine(text)).toContain(why);
+  ['1', 'expected a JSON object'],
+  ['{"key":"a"}', 'missing "value" or "value_base64"'],
+  ['{"key":"a","value":{"b":1}}', '"value" must be a string, got {"b":1}'],
+  ['{"key":"a","value":"b","value_base64":"Yg=="}', 'cannot both be set'],
+  ['{"key":"a","value_base64":"Yg"}', '"value_base64" must be a padded base64 string'],
+  ['{"key":"","value":"b"}', 'the key must not be empty'],
+  ['{"format":"other","version":1}', 'unknown format "other"'],
+  ['{"format":"conclave-keys","version":2}', 'upgrade conclavectl'],
+])('%s is rejected', (text, why) => {
+  expect(readLine(text)).toContain(why);
 });

@@ -9,11 +9,19 @@
  * What is UTF-8 is a text, else base64 under a name with `_base64`. Of a key's line only key and value are
  * needed; the first line may be missing. The form is stable: `version` changes if a reader has to.
  */
+import { cutText } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
-import { type JsonFields, bytesFields, bytesOfFields, entryFields } from './entry-json.js';
+import {
+  type JsonFields,
+  bytesFields,
+  bytesOfFields,
+  entryFields,
+  isJsonObject,
+} from './entry-json.js';
 
 const FORMAT = 'conclave-keys';
 const VERSION = 1;
+const EXCERPT_LENGTH = 30;
 
 export interface FileHead {
   /** All keys are as they were then. */
@@ -28,10 +36,10 @@ export interface FileEntry {
   readonly value: Uint8Array;
 }
 
-export type FileLine =
+export type FileRecord =
   | { readonly type: 'head'; readonly head: FileHead }
   | { readonly type: 'entry'; readonly entry: FileEntry }
-  /** A text is what is wrong. */
+  /** The reason why the record is invalid. */
   | string;
 
 export function headLine({ revision, keys, prefix }: FileHead): string {
@@ -43,31 +51,36 @@ export function entryLine(kv: KeyValue): string {
   return safeJson(entryFields(kv));
 }
 
-export function readFileLine(text: string): FileLine {
-  let fields: JsonFields;
-  try {
-    fields = JSON.parse(text) as JsonFields;
-  } catch {
-    return 'is no JSON';
-  }
-  if (typeof fields !== 'object' || fields === null || Array.isArray(fields)) {
-    return 'is no JSON object';
-  }
+/** Reads one parsed line of an export. */
+export function readRecord(fields: unknown): FileRecord {
+  if (!isJsonObject(fields)) return 'expected a JSON object with "key" and "value"';
   if ('format' in fields) return readHead(fields);
   const [key, value] = [bytesOfFields(fields, 'key'), bytesOfFields(fields, 'value')];
-  if (key === null || key.length === 0) return 'has no "key" that is a text, nor "key_base64"';
-  if (value === null) return 'has no "value" that is a text, nor "value_base64"';
+  if (key === null) return fieldError(fields, 'key');
+  if (key.length === 0) return 'the key must not be empty';
+  if (value === null) return fieldError(fields, 'value');
   return { type: 'entry', entry: { key, value } };
 }
 
-function readHead(fields: JsonFields): FileLine {
+function fieldError(fields: JsonFields, name: string): string {
+  const [text, encoded] = [fields[name], fields[`${name}_base64`]];
+  if (text === undefined) {
+    return encoded === undefined
+      ? `missing "${name}" or "${name}_base64"`
+      : `"${name}_base64" must be a padded base64 string`;
+  }
+  if (encoded !== undefined) return `"${name}" and "${name}_base64" cannot both be set`;
+  return `"${name}" must be a string, got ${cutText(safeJson(text), EXCERPT_LENGTH)}`;
+}
+
+function readHead(fields: JsonFields): FileRecord {
   const { format, version, revision, keys } = fields;
-  if (format !== FORMAT) return `is of the format ${JSON.stringify(format)}, not ${FORMAT}`;
+  if (format !== FORMAT) return `unknown format ${safeJson(format)}, expected "${FORMAT}"`;
   if (version !== VERSION) {
-    return `is of version ${JSON.stringify(version)}: take a newer conclavectl`;
+    return `unsupported format version ${safeJson(version ?? null)}; upgrade conclavectl`;
   }
   if (!Number.isSafeInteger(revision) || !Number.isSafeInteger(keys)) {
-    return 'has no "revision" and "keys" that are numbers';
+    return '"revision" and "keys" in the header line must be integers';
   }
   const prefix = bytesOfFields(fields, 'prefix');
   return { type: 'head', head: { revision: revision as number, keys: keys as number, prefix } };

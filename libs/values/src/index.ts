@@ -2,22 +2,16 @@ export { decodeBase64, encodeBase64 } from './base64.js';
 export { type KeyChange, changesBetween, kindOf } from './changes.js';
 export { type EditForm, fromEdit, joined, toEdit } from './edited-value.js';
 export { bytesFields, valueFields } from './entry-json.js';
+export { type FileEntry, type FileHead, entryLine, headLine, safeJson } from './export-format.js';
 export {
-  type FileEntry,
-  type FileHead,
-  type FileLine,
-  entryLine,
-  headLine,
-  readFileLine,
-  safeJson,
-} from './export-format.js';
-export {
-  FactsOfLines,
+  type ImportEntry,
   type LinesFacts,
   type Renaming,
   beginsWith,
+  readImportFile,
   renamed,
-} from './export-lines.js';
+  validateImportFile,
+} from './import-file.js';
 export {
   type Fate,
   ImportBatch,
@@ -35,4 +29,3 @@ export {
 export { valueDiff } from './value-diff.js';
 export { type ImportPace, type ImportStore, Importer } from './importer.js';
 export { PageLimit } from './page-limit.js';
-export { type TextLine, linesOf } from './text-lines.js';

@@ -1,48 +1,46 @@
 /**
- * The file of an `import`, read twice: once to its end before anything is changed, so that a file that is
- * damaged or cut changes nothing, then key by key.
+ * The input of `import`. A file is read twice: first to validate it, so that a damaged or truncated
+ * file changes nothing, and then to write its keys. Standard input can be read only once.
  */
+import { createReadStream } from 'node:fs';
+import { shownBytes } from '@conclave/base';
 import {
-  FactsOfLines,
-  type FileEntry,
+  type ImportEntry,
   type LinesFacts,
   type Renaming,
+  readImportFile,
   renamed,
+  validateImportFile,
 } from '@conclave/values';
-import { linesOfFile } from './file-lines.js';
+import { troubleText } from '../snapshot/command.js';
 
-export interface FileFacts extends LinesFacts {
-  readonly bytes: number;
+const CHUNK_BYTES = 256 * 1024;
+
+export function fileFacts(path: string): Promise<LinesFacts> {
+  return validateImportFile(path, chunksOf(path));
 }
 
-export interface TakenEntry extends FileEntry {
-  /** Of the file, up to this line. */
-  readonly bytesRead: number;
-}
-
-/** Reads all of it. Rejects with the number of the line that is wrong. */
-export async function fileFacts(path: string): Promise<FileFacts> {
-  const facts = new FactsOfLines(path);
-  let bytes = 0;
-  for await (const line of linesOfFile(path)) {
-    facts.read(line.number, line.text);
-    bytes = line.bytesRead;
-  }
-  return { ...facts.end(), bytes };
-}
-
-/** The keys that are taken, under their new names. `path` null: standard input, whose end is judged behind it. */
+/** Yields the selected keys under their new names. A null `path` means standard input. */
 export async function* entriesOf(
   path: string | null,
   renaming: Renaming,
-): AsyncGenerator<TakenEntry, void> {
-  const facts = new FactsOfLines('standard input');
-  for await (const { number, text, bytesRead } of linesOfFile(path)) {
-    const entry = facts.read(number, text);
-    const key = entry === null ? null : renamed(entry.key, renaming);
-    if (entry === null || key === null) continue;
-    if (key.length === 0) throw new Error(`line ${number}: nothing is left of the key`);
-    yield { key, value: entry.value, bytesRead };
+): AsyncGenerator<ImportEntry, void> {
+  const chunks = path === null ? process.stdin : chunksOf(path);
+  for await (const entry of readImportFile(path ?? 'standard input', chunks)) {
+    const key = renamed(entry.key, renaming);
+    if (key === null) continue;
+    if (key.length === 0) {
+      const name = shownBytes(entry.key);
+      throw new Error(`line ${entry.line}: removing --prefix from ${name} leaves an empty key`);
+    }
+    yield { ...entry, key };
   }
-  facts.end();
+}
+
+async function* chunksOf(path: string): AsyncGenerator<Uint8Array, void> {
+  try {
+    yield* createReadStream(path, { highWaterMark: CHUNK_BYTES });
+  } catch (error) {
+    throw new Error(troubleText(error), { cause: error });
+  }
 }

@@ -25,11 +25,11 @@ function renaming(prefix: string, destination: string | null): Renaming {
 describe('the file of an import', () => {
   test('one that was cut is refused, also where a line ends', async () => {
     writeFileSync(path, [head(3), line('app/a'), line('app/b')].join('\n'));
-    await expect(fileFacts(path)).rejects.toThrow('has 2 keys where its first line tells of 3');
+    await expect(fileFacts(path)).rejects.toThrow('has "keys":3, but the file contains 2');
     writeFileSync(path, [head(2), line('app/a'), line('app/b').slice(0, -5)].join('\n'));
-    await expect(fileFacts(path)).rejects.toThrow('line 3 is no JSON');
+    await expect(fileFacts(path)).rejects.toThrow('line 3: unterminated string');
     writeFileSync(path, Uint8Array.of(0x7b, 0xff, 10));
-    await expect(fileFacts(path)).rejects.toThrow('line 1 is no UTF-8');
+    await expect(fileFacts(path)).rejects.toThrow('line 1: not valid UTF-8');
   });
 
   test('one that is not there is told with what to check', async () => {
@@ -48,7 +48,9 @@ describe('the file of an import', () => {
     }
     expect(names).toEqual(['x/1', 'x/2']);
     const all = entriesOf(path, renaming('app/b', ''));
-    await expect(all.next()).rejects.toThrow('line 5: nothing is left of the key');
+    await expect(all.next()).rejects.toThrow(
+      'line 5: removing --prefix from app/b leaves an empty key',
+    );
   });
 
   test('what it would hold is known by its first line alone', async () => {
@@ -60,14 +62,12 @@ describe('the file of an import', () => {
     expect(text(rangeOfFile(facts, renaming('app/a/', null)))).toEqual(['app/a/', 'app/a0']);
     expect(text(rangeOfFile(facts, renaming('a', 'x')))).toEqual(['xpp/', 'xpp0']);
     expect(text(rangeOfFile(facts, renaming('', 'x/')))).toEqual(['x/app/', 'x/app0']);
-    expect(() => rangeOfFile(facts, renaming('other/', null))).toThrow(
-      'no keys with this --prefix',
-    );
+    expect(() => rangeOfFile(facts, renaming('other/', null))).toThrow('--prefix does not overlap');
     writeFileSync(path, [head(2), line('app/b'), line('app/a')].join('\n'));
     const mixed = await fileFacts(path);
-    expect(() => rangeOfFile(mixed, AS_THEY_ARE)).toThrow('not in order');
+    expect(() => rangeOfFile(mixed, AS_THEY_ARE)).toThrow('not sorted');
     writeFileSync(path, line('app/b'));
     const headless = await fileFacts(path);
-    expect(() => rangeOfFile(headless, AS_THEY_ARE)).toThrow('does not tell which keys');
+    expect(() => rangeOfFile(headless, AS_THEY_ARE)).toThrow('has no header line with a prefix');
   });
 });

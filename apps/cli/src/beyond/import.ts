@@ -8,6 +8,7 @@ import { encodeUtf8, shownBytes } from '@conclave/base';
 import {
   type ImportRules,
   Importer,
+  type LinesFacts,
   type Renaming,
   beginsWith,
   bytesFields,
@@ -21,7 +22,7 @@ import { Endpoints } from '../endpoints.js';
 import { IMPORT } from '../flag-table.js';
 import type { Output } from '../output.js';
 import { ProgressBar } from '../snapshot/progress-bar.js';
-import { type FileFacts, entriesOf, fileFacts } from './import-file.js';
+import { entriesOf, fileFacts } from './import-file.js';
 import { PatientStore, othersIn } from './import-store.js';
 import { ALL_KEYS, type KeyRange, type OwnLine, readOwnLine, usageFault } from './own-line.js';
 
@@ -105,6 +106,11 @@ export async function runImport(
       }
     }
     bar.end();
+    if (importer.counts.written + importer.counts.left === 0) {
+      const filter = renaming.prefix.length === 0 ? '' : ' that match --prefix';
+      err.line(`Warning: the input contains no keys${filter}`);
+      err.flush();
+    }
     const counts = { ...importer.counts, deleted };
     out.line(line.isJson ? JSON.stringify(counts) : countsText(counts, rules));
   } finally {
@@ -127,15 +133,18 @@ function countsText({ written, left, deleted }: ImportCounts, rules: ImportRules
 }
 
 /** All keys that the file would hold, as they are called in the cluster. Throws where nobody can know. */
-export function rangeOfFile(facts: FileFacts | null, renaming: Renaming): KeyRange {
-  const fault = (why: string): Error => new Error(`--delete-others: ${why}; nothing was changed`);
+export function rangeOfFile(facts: LinesFacts | null, renaming: Renaming): KeyRange {
+  const fault = (why: string): Error => new Error(`--delete-others: ${why}. Nothing was changed`);
   const held = facts?.head?.prefix ?? null;
-  if (held === null) throw fault('the first line of the file does not tell which keys it has');
-  if (facts?.isSorted !== true) throw fault('the keys of the file are not in order');
+  if (held === null)
+    throw fault(
+      'the file has no header line with a prefix; create it with conclavectl export --prefix',
+    );
+  if (facts?.isSorted !== true) throw fault('the keys in the file are not sorted');
   const { prefix } = renaming;
   // Of the two the narrower one.
   const common = beginsWith(held, prefix) ? held : beginsWith(prefix, held) ? prefix : null;
-  if (common === null) throw fault('the file has no keys with this --prefix');
+  if (common === null) throw fault('--prefix does not overlap the prefix of the file');
   const key = renamed(common, renaming) ?? common;
   return key.length === 0 ? ALL_KEYS : { key, rangeEnd: endOfPrefix(key) };
 }

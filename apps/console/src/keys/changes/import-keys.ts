@@ -2,12 +2,12 @@
 import type { KeyValue, TxnRequest, TxnResponse } from '@conclave/wire';
 import { type Client, KvService } from '@conclave/sdk';
 import {
-  FactsOfLines,
   type ImportRules,
   type ImportStore,
   Importer,
   type LinesFacts,
-  linesOf,
+  readImportFile,
+  validateImportFile,
 } from '@conclave/values';
 
 const PIECE_BYTES = 1024 * 1024;
@@ -25,10 +25,8 @@ export interface Imported {
 }
 
 /** Rejects with what is wrong: nothing of a file that is damaged, or was cut, is written. */
-export async function readFile(file: File): Promise<LinesFacts> {
-  const facts = new FactsOfLines(file.name);
-  for await (const { number, text } of linesOf(piecesOf(file))) facts.read(number, text);
-  return facts.end();
+export function readFile(file: File): Promise<LinesFacts> {
+  return validateImportFile(file.name, piecesOf(file));
 }
 
 /**
@@ -47,12 +45,10 @@ export async function importKeys(
   const importer = new Importer(new ClientStore(client), rules, pace, (key) => {
     if (examples.length < EXAMPLES_MAX) examples.push(key);
   });
-  const facts = new FactsOfLines(file.name);
-  for await (const { number, text, bytesRead } of linesOf(piecesOf(file))) {
+  for await (const entry of readImportFile(file.name, piecesOf(file))) {
     if (signal.aborted) break;
-    const entry = facts.read(number, text);
-    if (entry !== null) await importer.add(entry);
-    tell(bytesRead / file.size);
+    await importer.add(entry);
+    tell(entry.bytesRead / file.size);
   }
   await importer.flush();
   return { ...importer.counts, examples };
