@@ -60,11 +60,7 @@ sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 `;
 
 test('the busiest prefix and client, also behind a gateway, until q is pressed', async () => {
-  const cluster = await TestCluster.start({
-    members: 1,
-    gateways: 1,
-    flags: ['--enable-debug-top'],
-  });
+  const cluster = await TestCluster.start({ members: 1, gateways: 1 });
   open.push(() => cluster.stop());
   busyClient(cluster.endpoints, 'busy/keys/\x1b[31mred');
   busyClient(cluster.members[0]?.clientUrl ?? '', 'busy/keys/b');
@@ -86,12 +82,12 @@ test('the busiest prefix and client, also behind a gateway, until q is pressed',
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(40);
 });
 
-test('an etcd tells of its members alone, and how more would be told', async () => {
+test('against etcd, top shows members and explains why the other tables are missing', async () => {
   const etcd = await StockEtcd.start();
   open.push(() => etcd.remove());
   const { code, stdout } = await conclavectl(etcd.endpoints, ['top', '--interval', '500ms']);
   expect([code, stdout]).toEqual([0, expect.stringMatching(/^MEMBER .*\ne1 \(leader\) /)]);
-  expect(stdout).toContain('--enable-debug-top');
+  expect(stdout).toContain('prefixes, clients and watches: not supported by this server');
 });
 
 test('values and keys steer no terminal', async () => {

@@ -1,4 +1,4 @@
-/** `conclavectl history KEY`: each kept revision of a key, oldest first, with what it changed. */
+/** `conclavectl history KEY`: every retained revision of a key, oldest first, with its author and diff. */
 import { encodeUtf8, hexId, shownBytes } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
 import { bytesFields, safeJson, valueFields } from '@conclave/values';
@@ -8,7 +8,8 @@ import type { Environment } from '../connection.js';
 import { Endpoints } from '../endpoints.js';
 import type { Output } from '../output.js';
 import { valueLines } from './change-text.js';
-import { type KeyEvent, keyEvents } from './key-events.js';
+import { type AuthoredEvent, authorFields, authorText, withAuthors } from './key-authors.js';
+import { keyEvents } from './key-events.js';
 import { type OwnLine, readOwnLine, usageFault } from './own-line.js';
 
 export interface HistoryCommand {
@@ -36,10 +37,15 @@ export async function runHistory(
   const endpoints = new Endpoints(line.connection);
   let before: KeyValue | null = null;
   let isKnown = false;
+  const warn = (reason: string): void => {
+    err.line(`Warning: authors and times are unavailable: ${reason}`);
+    err.flush();
+  };
   try {
-    for await (const event of keyEvents(endpoints, key)) {
+    for await (const change of withAuthors(endpoints, key, keyEvents(endpoints, key), warn)) {
+      const { event } = change;
       isKnown ||= event.type !== 'compacted' || event.kv !== null;
-      out.line(line.isJson ? eventJson(event, key) : eventText(event, before, colours));
+      out.line(line.isJson ? eventJson(change, key) : eventText(change, before, colours));
       out.flush();
       if (out.gone) return;
       before = event.type === 'delete' ? null : event.kv;
@@ -48,33 +54,42 @@ export async function runHistory(
     endpoints.close();
   }
   if (isKnown) return;
-  err.line(
-    `${shownBytes(key)}: there is no such key, nor was there in the revisions that are kept`,
-  );
+  err.line(`${shownBytes(key)}: key not found in any retained revision`);
   err.flush();
 }
 
-function eventJson(event: KeyEvent, key: Uint8Array): string {
+function eventJson({ event, author }: AuthoredEvent, key: Uint8Array): string {
   const { type, revision } = event;
   const kv = type === 'delete' ? null : event.kv;
   const fields = kv === null ? {} : valueFields(kv);
-  return safeJson({ type, revision, ...bytesFields('key', key), ...fields });
+  return safeJson({
+    type,
+    revision,
+    ...bytesFields('key', key),
+    ...fields,
+    ...(author === null ? {} : authorFields(author)),
+  });
 }
 
-function eventText(event: KeyEvent, before: KeyValue | null, colours: Colours): string {
-  const { revision } = event;
-  if (event.type === 'delete') return `${colours.strong(`revision ${revision}`)}: deleted\n`;
+function eventText(
+  { event, author }: AuthoredEvent,
+  before: KeyValue | null,
+  colours: Colours,
+): string {
+  const byline = author === null ? '' : colours.faint(`, ${authorText(author)}`);
+  const heading = (revision: number, action: string): string =>
+    `${colours.strong(`revision ${revision}`)}: ${action}${byline}`;
+  if (event.type === 'delete') return `${heading(event.revision, 'deleted')}\n`;
   const { kv } = event;
-  if (event.type === 'compacted') {
-    const head = colours.faint(`revisions before ${revision} are compacted`);
-    return kv === null ? `${head}\n` : `${head}\n${putText(kv, null, colours)}`;
+  const isCompacted = event.type === 'compacted';
+  const lines = isCompacted
+    ? [colours.faint(`revisions before ${event.revision} are compacted`)]
+    : [];
+  if (kv !== null) {
+    const action = kv.version === 1 ? 'created' : `version ${kv.version}`;
+    const lease = kv.lease === 0n ? '' : `, lease ${hexId(kv.lease)}`;
+    lines.push(heading(kv.modRevision, action + lease));
+    return [...lines, ...valueLines(isCompacted ? null : before, kv, colours), ''].join('\n');
   }
-  return putText(event.kv, before, colours);
-}
-
-function putText(kv: KeyValue, before: KeyValue | null, colours: Colours): string {
-  const head = colours.strong(`revision ${kv.modRevision}`);
-  const lease = kv.lease === 0n ? '' : `, lease ${hexId(kv.lease)}`;
-  const what = kv.version === 1 ? 'created' : `version ${kv.version}`;
-  return [`${head}: ${what}${lease}`, ...valueLines(before, kv, colours), ''].join('\n');
+  return [...lines, ''].join('\n');
 }

@@ -33,8 +33,8 @@ look.`,
     group: 'insight',
     flags: TOP,
     connects: true,
-    about: `q ends it. Where the output is no terminal it is printed once. Prefixes, clients and watches are told by
-members that were started with --enable-debug-top.`,
+    about: `Press q to quit. If standard output is not a terminal, one sample is printed. With authentication
+enabled, prefixes, clients and watches require the root role.`,
     examples: ['top', 'top -w json'],
     words: ['none'],
     load: load('runTopCall'),
@@ -57,8 +57,8 @@ members that were started with --enable-debug-top.`,
     summary: 'Shows every kept revision of a key, and what changed in each',
     group: 'insight',
     connects: true,
-    about: `The oldest comes first; deletions are told, too, and from where on the past is kept. A store keeps no
-times.`,
+    about: `Lists changes oldest first, including deletions, back to the last compaction. Each change shows its
+time, user and client address if a member still has them in its audit log. etcd does not record these.`,
     examples: ['history app/config'],
     words: ['key', 'none'],
     load: load('runHistoryCall'),

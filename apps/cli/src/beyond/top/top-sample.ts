@@ -1,9 +1,10 @@
 /** What members tell of their load, once; two of these make rates. */
-import { hexId } from '@conclave/base';
-import { ClusterService } from '@conclave/wire';
+import { Status, hexId } from '@conclave/base';
+import { GrpcCallError } from '@conclave/grpc';
+import { ClusterService, InsightService } from '@conclave/wire';
 import type { Connection } from '../../connection.js';
 import type { Endpoints } from '../../endpoints.js';
-import { askMember, pageAt } from '../doctor/ask-member.js';
+import { askMember, isRefused, pageAt } from '../doctor/ask-member.js';
 import {
   type MemberFacts,
   type MetricsText,
@@ -23,9 +24,12 @@ export interface TopSample {
   readonly atMs: number;
   readonly members: readonly MemberFacts[];
   readonly looks: readonly TopLook[];
+  /** Why members that are reachable reported no prefixes, clients and watches. */
+  readonly reasons: readonly string[];
 }
 
 const ROWS_MAX = 100;
+const FORWARD_TIMEOUT_MS = 2_000;
 /** To clients, and to gateways for the clients behind them; members of older builds know the first alone. */
 const SENT = ['etcd_network_client_grpc_sent_bytes_total', 'conclave_gateway_sent_bytes_total'];
 
@@ -37,31 +41,50 @@ export async function takeSample(endpoints: Endpoints, connection: Connection): 
   const members = await Promise.all(
     listed.map((member) => askMember(endpoints, connection, member, new Map())),
   );
-  const looks = await Promise.all(
-    members.map(async ({ member, url }): Promise<readonly TopLook[]> => {
-      const path = `/debug/top?limit=${ROWS_MAX}`;
-      const answer = url === null ? null : await pageAt(url + path, connection);
-      if (answer?.status !== 200) return [];
-      const page = JSON.parse(answer.body) as TopPage;
-      return [{ member: hexId(member.ID), atMs: performance.now(), page }];
-    }),
-  );
-  return { atMs, members, looks: looks.flat() };
+  const results = await Promise.all(members.map((one) => fetchTop(endpoints, connection, one)));
+  const looks = results.filter((result) => typeof result === 'object' && result !== null);
+  const reasons = [...new Set(results.filter((result) => typeof result === 'string'))];
+  return { atMs, members, looks, reasons };
+}
+
+/**
+ * Returns a member's busiest prefixes, clients and watches, the reason why they are unavailable, or
+ * null if the member is unreachable. The first request makes the member start counting.
+ */
+async function fetchTop(
+  endpoints: Endpoints,
+  connection: Connection,
+  { member, url }: MemberFacts,
+): Promise<TopLook | string | null> {
+  const lookOf = (json: string): TopLook => {
+    return { member: hexId(member.ID), atMs: performance.now(), page: JSON.parse(json) as TopPage };
+  };
+  const request = { memberID: member.ID, limit: ROWS_MAX };
+  try {
+    // If the member's client URL is not reachable from here, any endpoint can forward the request.
+    const { json } = await (url === null
+      ? endpoints.ask(InsightService.top, request, { timeoutMs: FORWARD_TIMEOUT_MS })
+      : endpoints.askAt(url, InsightService.top, request));
+    return lookOf(json);
+  } catch (error) {
+    if (!(error instanceof GrpcCallError)) throw error;
+    if (url === null) return null;
+    // The RPC requires the root role, but --enable-debug-top serves the same data to every user.
+    const page = await pageAt(`${url}/debug/top?limit=${ROWS_MAX}`, connection);
+    if (page?.status === 200) return lookOf(page.body);
+    if (error.code === Status.UNIMPLEMENTED) return 'not supported by this server';
+    return isRefused(error) ? 'the root role is required; pass --user root' : error.message;
+  }
 }
 
 /** `before` null: there are no rates yet. */
 export function viewOf(now: TopSample, before: TopSample | null): TopView {
   const seconds = before === null ? 0 : (now.atMs - before.atMs) / 1_000;
   const silent = now.members.filter(({ url }) => url === null).map(nameOf);
-  const missing = now.members.length - silent.length - now.looks.length;
   const pages = now.looks.map(({ page }) => page);
   const notes = [
-    ...(silent.length === 0 ? [] : [`no answer from ${silent.join(', ')}`]),
-    ...(missing === 0
-      ? []
-      : [
-          `prefixes, clients and watches: start members with --enable-debug-top (${missing} without)`,
-        ]),
+    ...(silent.length === 0 ? [] : [`no response from ${silent.join(', ')}`]),
+    ...now.reasons.map((reason) => `prefixes, clients and watches: ${reason}`),
   ];
   return {
     members: now.members
