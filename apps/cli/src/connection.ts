@@ -7,6 +7,7 @@ import { NO_TLS_FILES } from '@conclave/base';
 import { Tls } from '@conclave/net';
 import { type Flags, parseBool, parseWaitMs } from '@conclave/process';
 import { parseGoInt } from './go-int.js';
+import type { HintContext } from './hints/failure-log.js';
 
 /** What was said of flags, and of nothing else. */
 export type Said = Pick<Flags, 'values' | 'switches' | 'switchedOff'>;
@@ -20,7 +21,7 @@ export interface Login {
   readonly password: string | null;
 }
 
-export interface Connection {
+export interface Connection extends HintContext {
   /** URLs, one at least. */
   readonly endpoints: readonly string[];
   readonly commandTimeoutMs: number;
@@ -79,6 +80,7 @@ export function readConnection(flags: Said, environment: Environment): Connectio
   return {
     ...{ endpoints, commandTimeoutMs, dialTimeoutMs, tls, login },
     ...(token === '' ? {} : { token }),
+    ...(of('cert', '') === '' ? {} : { hasClientCertificate: true }),
     ...(answerBytesMax <= 0n ? {} : { answerBytesMax: Number(answerBytesMax) }),
   };
 }

@@ -8,10 +8,11 @@
  * or users were changed meanwhile) is replaced once for each request: such a request was refused, not begun.
  */
 import { type Metadata, Status } from '@conclave/base';
-import { GrpcCallError, GrpcChannel, type GrpcStream } from '@conclave/grpc';
+import { GrpcCallError, type GrpcChannel, type GrpcStream } from '@conclave/grpc';
 import { Client, ClientError } from '@conclave/sdk';
 import type { MethodDescriptor } from '@conclave/wire';
 import type { Connection } from './connection.js';
+import { ObservedChannel } from './hints/failure-log.js';
 import { askSecret } from './secret-input.js';
 
 export interface AskOptions {
@@ -80,7 +81,7 @@ export class Endpoints {
       ...(tls === null ? {} : { tls: tls.dialOptions(host) }),
       ...(answerBytesMax === undefined ? {} : { messageBytesMax: answerBytesMax }),
     };
-    const channel = new GrpcChannel(url, options);
+    const channel = new ObservedChannel(url, options, this.#connection);
     this.#channels.set(url, channel);
     return channel;
   }

@@ -17,7 +17,7 @@ function shown({ code, stdout, stderr }: Ran): Ran {
       .replace(/^[\da-f]+, started.*:\d+/gm, 'ID, started')
       .replace(/"(cluster_id|member_id|raft_term)":\d+/g, '"$1":N')
       .replace(/^(Type p|P)assword.*: \n/gm, ''),
-    stderr: stderr.replace(/^(\{"level".*|stty: .*|(Type p|P)assword.*: )\n/gm, ''),
+    stderr: stderr.replace(/^(\{"level".*|stty: .*|Hint: .*|(Type p|P)assword.*: )\n/gm, ''),
   };
 }
 
@@ -171,6 +171,9 @@ describe.each([
       --user root:r:t user delete root
       --user root:r:t role delete root
       --user ann:secret auth disable`);
+    expect((await pair.conclavectl(['get', 'a'])).stderr).toBe(
+      'Error: etcdserver: user name is empty\nHint: authentication is enabled. Pass --user NAME[:PASSWORD].\n',
+    );
     await same('user list', '', { ETCDCTL_USER: 'root:r:t' });
     await same('user list', '', { ETCDCTL_USER: 'root', ETCDCTL_PASSWORD: 'r:t' });
     await same('user list --user root', 'r:t\n');

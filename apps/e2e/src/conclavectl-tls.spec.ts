@@ -56,7 +56,9 @@ describe.each([
   test('a server is believed if its authority is known, or if nobody wants to know', async () => {
     const unknown = { ETCDCTL_CACERT: '' };
     expect(await code(['member', 'list', ...showing(ann)], unknown)).toBe(1);
-    expect((await refused(showing(ann), unknown)).stderr).toContain('certificate');
+    expect((await refused(showing(ann), unknown)).stderr).toMatch(
+      /^Error: .*certificate.*\nHint: .* --cacert FILE\.\n$/,
+    );
     expect(
       await code(['member', 'list', '--insecure-skip-tls-verify', ...showing(ann)], unknown),
     ).toBe(0);
@@ -64,11 +66,22 @@ describe.each([
 
   test('who shows no certificate, or one of somebody else, is told that', async () => {
     expect(await code(['member', 'list'])).toBe(1);
-    expect((await refused([])).stderr).toMatch(/certificate|closed|lost/);
+    expect((await refused([])).stderr).toMatch(
+      /^Error: .*\nHint: .* --cert FILE and --key FILE\.\n$/,
+    );
     expect(await code(['member', 'list', ...showing(stranger)])).toBe(1);
     expect((await refused(showing(stranger))).stderr).toMatch(
       /certificate|unknown ca|closed|lost/i,
     );
+  });
+
+  test('http:// on a TLS port gets a hint, however the command reports errors', async () => {
+    const flags = ['--endpoints', `http://${pair.endpoint}`];
+    const hint = `\nHint: this endpoint requires TLS. Use https://${pair.endpoint},`;
+    for (const line of ['get a', 'watch a', 'endpoint status']) {
+      const { stderr } = await pair.conclavectl([...line.split(' '), ...flags]);
+      expect([line, stderr]).toEqual([line, expect.stringContaining(hint)]);
+    }
   });
 
   test('files that do not belong together are refused before anybody is asked', async () => {

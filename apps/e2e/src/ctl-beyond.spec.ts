@@ -29,7 +29,7 @@ async function etcd(): Promise<{ endpoints: string; stop: () => Promise<void> }>
 describe.each([
   ['Conclave', ours],
   ['etcd', etcd],
-])('against %s', (_name, start) => {
+])('against %s', (name, start) => {
   const directory = mkdtempSync(join(tmpdir(), 'conclave-beyond-'));
   let endpoints = '';
   let stop = (): Promise<void> => Promise.resolve();
@@ -121,7 +121,10 @@ describe.each([
       expect((await revisions()).at(-1)).toEqual(['delete', again + 1, undefined]);
       const text = (await ctl(['history', 'h'])).stdout;
       expect(text).toContain(`revisions before ${second} are compacted\n`);
-      expect(text).toContain(`revision ${again}: created\n+3\n`);
+      // etcd records neither the time nor the author.
+      const byline = name === 'etcd' ? '' : ', \\d{4}-[\\d-]+T[\\d:]+Z from 127\\.0\\.0\\.1';
+      expect(text).toMatch(new RegExp(`^revision ${again}: created${byline}\\n\\+3$`, 'm'));
+      expect(text).toMatch(new RegExp(`^revision ${deleted}: deleted${byline}$`, 'm'));
       const lost = await ctl(['diff', '--rev', `${first}`]);
       expect([lost.code, lost.stderr]).toEqual([1, expect.stringContaining('has been compacted')]);
     });
@@ -249,7 +252,7 @@ describe.each([
         .slice(0, KEYS / 2)
         .join('\n');
       const cut = await ctl(['import', '-'], `${half}\n`);
-      expect([cut.code, cut.stderr]).toEqual([1, expect.stringContaining('it was cut')]);
+      expect([cut.code, cut.stderr]).toEqual([1, expect.stringContaining('was truncated')]);
       const part = (await all()).rows.length;
       expect(part).toBeGreaterThan(0);
       const ran = await ctl(['import', file]);
@@ -260,6 +263,29 @@ describe.each([
       expect(after.rows).toEqual(before.rows);
       expect(await ctl(['import', file])).toMatchObject({ code: 0 });
       expect(await all()).toEqual(after);
+    });
+
+    test('export and diff suggest --prefix for a key that is only a prefix', async () => {
+      const revision = await put('shop/a', '1');
+      await put('shop/b', '2');
+      const hint = 'Hint: shop/ is not a key. Add --prefix to select the 2 keys under it.\n';
+      const warning = 'Warning: no keys matched; the export is empty\n';
+      expect(await ctl(['export', 'shop/'])).toMatchObject({ code: 0, stderr: warning + hint });
+      expect(await ctl(['export', 'other/'])).toMatchObject({ code: 0, stderr: warning });
+      expect((await ctl(['diff', `--rev=${revision}`, 'shop/'])).stderr).toContain(hint);
+      expect((await ctl(['diff', `--rev=${revision}`, 'shop/a'])).stderr).not.toContain('Hint');
+    });
+
+    test('the output of etcdctl get -w json is imported, also as PowerShell saves it', async () => {
+      await fill(PUTS_TOGETHER);
+      await put('k/empty', '');
+      const before = await all();
+      const args = ['--endpoints', endpoints, 'get', 'k/', '--prefix', '-w', 'json'];
+      const { stdout } = await run('etcdctl', args, { env: { ETCDCTL_API: '3' } });
+      writeFileSync(file, `\ufeff${stdout.trimEnd()}\r\n`, 'utf16le');
+      await client.deleteRange({ key: encodeUtf8('k/'), rangeEnd: encodeUtf8('k0') });
+      expect(await ctl(['import', file])).toMatchObject({ code: 0, stderr: '' });
+      expect((await all()).rows).toEqual(before.rows);
     });
 
     test('a file that was cut changes nothing', async () => {
@@ -307,6 +333,15 @@ describe.each([
         expect.stringMatching(/^Error: huge: .*too large/),
       ]);
     });
+  });
+
+  test('https:// on a port without TLS gets a hint', async () => {
+    const address = endpoints.replace('http://', '');
+    const ran = await ctl(['get', 'a', '--endpoints', `https://${address}`]);
+    expect(ran.code).toBe(1);
+    expect(ran.stderr).toContain(
+      `\nHint: this endpoint does not use TLS. Use http://${address}.\n`,
+    );
   });
 
   test('an export ends quietly when its reader goes away', async () => {

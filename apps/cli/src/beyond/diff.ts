@@ -11,6 +11,7 @@ import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';
 import { Endpoints } from '../endpoints.js';
 import { DIFF } from '../flag-table.js';
+import { suggestPrefix } from '../hints/prefix-hint.js';
 import type { Output } from '../output.js';
 import { workAhead } from './ahead.js';
 import { changeJson, changeText } from './change-text.js';
@@ -83,6 +84,7 @@ export async function runDiff(
     const { added, changed, deleted } = counts;
     err.line(`revision ${from} to ${to}: ${added} added, ${changed} changed, ${deleted} deleted`);
     err.flush();
+    if (added + changed + deleted === 0) await suggestPrefix(endpoints, range, err);
   } finally {
     endpoints.close();
   }

@@ -4,6 +4,7 @@ import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';
 import { Endpoints } from '../endpoints.js';
 import { EXPORT } from '../flag-table.js';
+import { suggestPrefix } from '../hints/prefix-hint.js';
 import type { Output } from '../output.js';
 import { ProgressBar } from '../snapshot/progress-bar.js';
 import { keyPages } from './key-pages.js';
@@ -60,7 +61,13 @@ export async function runExport(
       done += page.kvs.length;
       bar.show(done, all);
     }
-    if (done !== all) throw new Error(`the cluster told of ${all} keys and gave ${done}`);
+    if (done !== all) throw new Error(`incomplete export: expected ${all} keys, received ${done}`);
+    if (all === 0) {
+      bar.end();
+      err.line('Warning: no keys matched; the export is empty');
+      err.flush();
+      await suggestPrefix(endpoints, range, err);
+    }
   } finally {
     bar.end();
     endpoints.close();

@@ -1,6 +1,7 @@
 /** From a line to the command that it calls, or to its help. */
 import { CONNECTION, specOf } from '../flag-table.js';
-import { type Call, programOf } from './command.js';
+import { printHint } from '../hints/print-hint.js';
+import { type Call, type Command, programOf } from './command.js';
 import { COMMANDS } from './command-table.js';
 import { findCommand } from './find-command.js';
 import { EXIT_USAGE, unknownCommand } from './usage-fault.js';
@@ -23,10 +24,7 @@ export async function dispatch(call: Call): Promise<number> {
       return unknownCommand(call, found);
     case 'command': {
       if (found.command.hidden || !isAsked(HELP)) {
-        const run = await found.command.load();
-        const own = { ...call, args: found.args };
-        const isNamed = found.command.connects === true && namesDomain(args, call.environment);
-        return isNamed ? (await import('../discovered.js')).runDiscovered(run, own) : run(own);
+        return runCommand(found.command, { ...call, args: found.args });
       }
       return (await utility()).runHelp({
         ...call,
@@ -49,6 +47,19 @@ export async function dispatch(call: Call): Promise<number> {
       return EXIT_USAGE;
     }
   }
+}
+
+async function runCommand(command: Command, call: Call): Promise<number> {
+  const run = await command.load();
+  const exitCode =
+    command.connects === true && namesDomain(call.args, call.environment)
+      ? await (await import('../discovered.js')).runDiscovered(run, call)
+      : await run(call);
+  if (exitCode !== 0) {
+    const { connectionHints } = await import('../hints/connection-hints.js');
+    for (const hint of await connectionHints()) printHint(call.err, hint);
+  }
+  return exitCode;
 }
 
 /** A domain may be named whose records are the endpoints. */

@@ -11,6 +11,27 @@ export type Found =
   | { readonly type: 'family'; readonly path: string }
   | { readonly type: 'unknown'; readonly path: string; readonly meant: string | null };
 
+const DELETE_COMMANDS = ['del', 'delete', 'remove', 'revoke'];
+const LIST_COMMANDS = ['list', 'get --prefix'];
+
+/** Words that other tools use, and the commands that they may stand for here. */
+const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
+  ['set', ['put']],
+  ['write', ['put']],
+  ['create', ['put', 'add', 'grant', 'save']],
+  ['read', ['get']],
+  ['cat', ['get']],
+  ['ls', LIST_COMMANDS],
+  ['list', LIST_COMMANDS],
+  ['keys', LIST_COMMANDS],
+  ['rm', DELETE_COMMANDS],
+  ['del', DELETE_COMMANDS],
+  ['delete', DELETE_COMMANDS],
+  ['remove', DELETE_COMMANDS],
+  ['backup', ['snapshot save']],
+  ['restore', ['snapshot restore']],
+]);
+
 /** Names of flags that have no value, among those of all commands given. */
 function switchesOf(commands: readonly Command[], known: readonly string[]): ReadonlySet<string> {
   const own = commands.flatMap(({ flags = [] }) => flags.filter(({ value }) => value === ''));
@@ -69,13 +90,25 @@ function wordMeant(given: string, commands: readonly Command[], place: number): 
   return more.length > 0 ? null : (only ?? null);
 }
 
+/** Equal for names with swapped letters, which `nearest` considers too distant in a short word. */
+function sortedLetters(name: string): string {
+  return [...name.toLowerCase()].sort().join('');
+}
+
 function unknown(path: string, left: readonly Command[], all: readonly Command[]): Found {
   const names = (commands: readonly Command[]): readonly string[] => {
     const listed = commands.filter(({ hidden }) => !hidden);
     return listed.flatMap((command) => [command.path, command.path.split(' ')[0] as string]);
   };
-  // How the cluster is: asked for more often without the first word than any other is.
-  const ofEndpoints = names(all).find((name) => name === `endpoint ${path}`);
-  const meant = ofEndpoints ?? nearest(path, names(left)) ?? nearest(path, names(all));
+  const known = names(all);
+  const family = path.slice(0, path.lastIndexOf(' ') + 1);
+  const synonyms = SYNONYMS.get(path.slice(family.length)) ?? [];
+  // `endpoint` is the word that users omit most often: `status`, `health`.
+  const candidates = [...synonyms.map((word) => family + word), `endpoint ${path}`];
+  const meant =
+    candidates.find((name) => known.includes(name.replace(/ --.*/, ''))) ??
+    known.find((name) => sortedLetters(name) === sortedLetters(path)) ??
+    nearest(path, names(left)) ??
+    nearest(path, known);
   return { type: 'unknown', path, meant };
 }

@@ -1,4 +1,5 @@
 /** How a line that nobody understands is answered. */
+import { printHint } from '../hints/print-hint.js';
 import type { Call } from './command.js';
 
 export const EXIT_USAGE = 2;
@@ -8,14 +9,17 @@ export function unknownCommand(
   { program, err }: Pick<Call, 'program' | 'err'>,
   { path, meant }: { readonly path: string; readonly meant: string | null },
 ): number {
-  const hint =
-    meant === null
-      ? `; \`${program} help\` tells what there is`
-      : `, did you mean \`${program} ${meant}\`?`;
   const isOwn = program === 'conclavectl';
-  const text = isOwn ? `unknown command: ${path}` : `unknown command "${path}" for "${program}"`;
-  const begun = isOwn ? `${program}: ${text}` : `Error: ${text}`;
-  err.line(`${begun}${hint}`);
-  err.flush();
+  err.line(
+    isOwn
+      ? `${program}: unknown command: ${path}`
+      : `Error: unknown command "${path}" for "${program}"`,
+  );
+  printHint(
+    err,
+    meant === null
+      ? `run \`${program} help\` for a list of commands.`
+      : `did you mean \`${program} ${meant}\`?`,
+  );
   return isOwn ? EXIT_USAGE : EXIT_TROUBLE;
 }

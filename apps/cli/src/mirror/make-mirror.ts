@@ -68,7 +68,12 @@ function destinationOf(endpoints: string, flags: VerbFlags): Connection {
 async function mirror({ to, options }: MirrorAsked, place: Place): Promise<void> {
   const { endpoints, connection, out, err } = place;
   const { commandTimeoutMs, dialTimeoutMs } = connection;
-  const destination = new Endpoints({ ...to, commandTimeoutMs, dialTimeoutMs });
+  const destination = new Endpoints({
+    ...to,
+    commandTimeoutMs,
+    dialTimeoutMs,
+    flagPrefix: 'dest-',
+  });
   const say = (text: string): void => {
     err.line(text);
     err.flush();

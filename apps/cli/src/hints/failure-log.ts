@@ -1,0 +1,74 @@
+/**
+ * Records the calls that fail, so that a command that exits with an error can suggest a fix.
+ *
+ * Commands report errors in etcdctl's many formats, often as plain text. Observing the channel gives
+ * every command hints, whichever way it reports the error. A process runs one command, so one log
+ * serves the whole process.
+ */
+import {
+  type ClientCall,
+  type ClientCallEvents,
+  type Metadata,
+  Status,
+  type StatusCode,
+} from '@conclave/base';
+import { GrpcChannel, type GrpcChannelOptions } from '@conclave/grpc';
+
+/** The settings of a connection that determine its hints. */
+export interface HintContext {
+  /** The prefix of the flags that configure the connection: `dest-` for `--dest-cacert`. */
+  readonly flagPrefix?: string;
+  readonly hasClientCertificate?: boolean;
+}
+
+export interface CallFailure extends HintContext {
+  readonly url: string;
+  readonly code: StatusCode;
+  readonly message: string;
+  /** True if the server returned the error, false if the connection failed. */
+  readonly isFromServer: boolean;
+}
+
+/** By endpoint URL, for the endpoints whose most recent call failed. */
+const lastFailures = new Map<string, CallFailure>();
+
+export function recentFailures(): readonly CallFailure[] {
+  return [...lastFailures.values()];
+}
+
+export class ObservedChannel extends GrpcChannel {
+  readonly #context: HintContext;
+  /** Closing the channel ends its calls, which is not a failure of the endpoint. */
+  #isClosed = false;
+
+  constructor(url: string, options: GrpcChannelOptions, context: HintContext) {
+    super(url, options);
+    this.#context = context;
+  }
+
+  override open(
+    method: string,
+    metadata: Metadata,
+    timeoutMs: number | null,
+    events: ClientCallEvents,
+  ): ClientCall {
+    const { url } = this;
+    return super.open(method, metadata, timeoutMs, {
+      message: (bytes) => events.message(bytes),
+      drained: () => events.drained(),
+      ended: (code, message, origin = 'handler') => {
+        if (code === Status.OK) lastFailures.delete(url);
+        else if (!this.#isClosed && code !== Status.CANCELLED) {
+          const isFromServer = origin === 'handler';
+          lastFailures.set(url, { ...this.#context, url, code, message, isFromServer });
+        }
+        events.ended(code, message, origin);
+      },
+    });
+  }
+
+  override close(): void {
+    this.#isClosed = true;
+    super.close();
+  }
+}

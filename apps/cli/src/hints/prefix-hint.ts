@@ -1,0 +1,24 @@
+import { shownBytes } from '@conclave/base';
+import { KvService } from '@conclave/wire';
+import { endOfPrefix } from '../auth-command-line.js';
+import type { KeyRange } from '../beyond/own-line.js';
+import { countText } from '../count-text.js';
+import type { Endpoints } from '../endpoints.js';
+import type { Output } from '../output.js';
+import { printHint } from './print-hint.js';
+
+/** Suggests `--prefix` if `range` is a single key that does not exist but is a prefix of other keys. */
+export async function suggestPrefix(
+  endpoints: Endpoints,
+  { key, rangeEnd }: KeyRange,
+  err: Output,
+): Promise<void> {
+  if (rangeEnd.length > 0) return;
+  const request = { key, rangeEnd: endOfPrefix(key), limit: 1, keysOnly: true };
+  // The user may have permission for the key but not for the prefix.
+  const response = await endpoints.ask(KvService.range, request).catch(() => null);
+  const first = response?.kvs[0];
+  if (response === null || first === undefined || first.key.length === key.length) return;
+  const keys = countText(response.count, 'key');
+  printHint(err, `${shownBytes(key)} is not a key. Add --prefix to select the ${keys} under it.`);
+}
