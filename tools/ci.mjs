@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
 const INSTALL_MS = 300_000;
-const totals = { passed: 0, failed: 0 };
+const totals = { passed: 0, failed: 0, skipped: 0 };
 /** A line for each stage, printed at the end: much of a long output may be cut before one reads it. */
 const summary = [];
 
@@ -35,7 +35,7 @@ await stage(
   { CONCLAVE_E2E: '1', PATH: withForeigners() },
 );
 console.log(`\n${summary.join('\n')}\n`);
-console.log(`${totals.passed} passed, ${totals.failed} failed`);
+console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);
 process.exitCode = totals.failed === 0 ? 0 : 1;
 
 function installPackages() {
@@ -107,14 +107,12 @@ function stage(name, file, args, env) {
 }
 
 function count(name, text, code) {
-  const own = /(\d+) passed, (\d+) failed\s*$/.exec(text);
-  const jest = /Tests:\s+(?:(\d+) failed, )?(?:\d+ skipped, )?(?:(\d+) passed, )?\d+ total/.exec(
-    text,
-  );
-  const passed = Number(own?.[1] ?? jest?.[2] ?? 0);
-  const failed = Number(own?.[2] ?? jest?.[1] ?? 0);
+  const line = /\d+ passed, \d+ failed.*(?=\s*$)/.exec(text) ?? /^Tests: .* total$/m.exec(text);
+  const countOf = (word) => Number(new RegExp(`(\\d+) ${word}`).exec(line?.[0] ?? '')?.[1] ?? 0);
+  const [passed, failed] = [countOf('passed'), countOf('failed')];
   totals.passed += passed;
   totals.failed += failed;
+  totals.skipped += countOf('skipped');
   // A stage that counts nothing is one test.
   if (code === 0 && passed + failed === 0) totals.passed++;
   if (code !== 0 && failed === 0) totals.failed++;

@@ -1,5 +1,5 @@
-// `npm test`: sets up, checks, runs every room's tests in one run of jest, and sums them up. The last line
-// is `N passed, N failed`; a failed check counts as one failed test. One room: `npx nx test mvcc`.
+// `npm test`: installs dependencies, then runs the static checks, the build and all unit tests. The last
+// line is `N passed, N failed, N skipped`; a failed check counts as one failed test.
 import { spawn, spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -22,7 +22,7 @@ else totals.failed++;
 const status = await run('jest', ['--colors=false']);
 if (status !== 0 && totals.failed === 0) totals.failed++;
 console.log('');
-console.log(`${totals.passed} passed, ${totals.failed} failed`);
+console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);
 process.exitCode = totals.failed === 0 ? 0 : 1;
 
 function run(file, args) {
