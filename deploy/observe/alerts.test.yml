@@ -1,4 +1,4 @@
-# `promtool test rules deploy/observe/alerts.test.yml`: each case is a situation, what fires in it, and what does not.
+# `promtool test rules deploy/observe/alerts.test.yml`: checks which alerts fire in each scenario.
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
@@ -52,7 +52,7 @@ tests:
       - { alertname: etcdExcessiveDatabaseGrowth, eval_time: 40m, exp_alerts: [] }
       - { alertname: conclaveTelemetryNotSent, eval_time: 40m, exp_alerts: [] }
 
-  - name: two of three members are down, and a member knows no leader
+  - name: two of three members are down, and a member has no leader
     interval: 1m
     input_series:
       - { series: 'up{job="conclave-etcd",instance="node1:2379"}', values: '1x40' }
@@ -68,22 +68,22 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: conclave-etcd }
             exp_annotations:
-              summary: 'Members are down.'
-              description: '2 member(s) of conclave-etcd are down or cannot be reached by others. Look at their logs; replace one that is lost for good.'
+              summary: 'One or more members are down.'
+              description: '2 member(s) of conclave-etcd are down or unreachable from their peers. Check their logs, and replace any member that is permanently lost.'
       - alertname: etcdInsufficientMembers
         eval_time: 10m
         exp_alerts:
           - exp_labels: { severity: critical, job: conclave-etcd }
             exp_annotations:
-              summary: 'The cluster has no quorum.'
-              description: 'Only 1 member(s) of conclave-etcd are up: writes fail until a majority is back.'
+              summary: 'The cluster has lost quorum.'
+              description: 'Only 1 member(s) of conclave-etcd are up. Writes fail until a majority is available.'
       - alertname: etcdNoLeader
         eval_time: 10m
         exp_alerts:
           - exp_labels: { severity: critical, job: conclave-etcd, instance: 'node1:2379' }
             exp_annotations:
-              summary: 'A member knows no leader.'
-              description: 'node1:2379 has known no leader for a minute. Check its connections to the others (peer port).'
+              summary: 'A member has no leader.'
+              description: 'node1:2379 has had no leader for 1 minute. Check connectivity between the members on the peer port.'
 
   - name: one of three members is down
     interval: 1m
@@ -127,15 +127,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: conclave-gateway, instance: 'gateway1:2379' }
             exp_annotations:
-              summary: 'A gateway reaches no member.'
-              description: 'gateway1:2379 has no link: check its --endpoints and the peer ports of the members.'
+              summary: 'A gateway cannot reach any member.'
+              description: 'gateway1:2379 is not connected to any member. Check its --endpoints and the peer port of each member.'
       - alertname: conclaveApplyBehind
         eval_time: 10m
         exp_alerts:
           - exp_labels: { severity: warning, job: conclave-etcd, instance: 'node1:2379' }
             exp_annotations:
-              summary: 'A member is behind with applying.'
-              description: 'node1:2379 has 8000 entries to apply; at 5,000 it refuses requests.'
+              summary: 'A member has a large apply backlog.'
+              description: 'node1:2379 has 8000 committed entries left to apply. It rejects writes above 5,000.'
       - alertname: etcdHighNumberOfFailedGRPCRequests
         eval_time: 30m
         exp_alerts:
@@ -146,8 +146,8 @@ tests:
               grpc_service: etcdserverpb.KV
               grpc_method: Put
             exp_annotations:
-              summary: 'Requests fail.'
-              description: '2.0% of Put on gateway1:2379 fail.'
+              summary: 'More than 1% of gRPC requests fail.'
+              description: '2.0% of Put requests on gateway1:2379 fail.'
       - alertname: conclaveTelemetryNotSent
         eval_time: 40m
         exp_alerts:
@@ -160,8 +160,8 @@ tests:
                 instance: 'gateway1:2379',
               }
             exp_annotations:
-              summary: 'Traces or metrics do not reach the collector.'
-              description: 'traces of gateway1:2379 are dropped; serving is not affected.'
+              summary: 'OTLP export is failing.'
+              description: 'gateway1:2379 is dropping traces because the export fails. Client requests are not affected.'
 
   - name: the disk is slow and the quota nearly used up
     interval: 1m
@@ -192,21 +192,21 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: conclave-etcd, instance: 'node1:2379' }
             exp_annotations:
-              summary: 'Writes of the log are slow.'
-              description: 'p99 on node1:2379 is 1.02 s: its disk is too slow or too busy.'
+              summary: 'WAL fsync latency is high.'
+              description: 'p99 fsync latency on node1:2379 is 1.02 s. The disk is too slow or overloaded.'
           - exp_labels: { severity: critical, job: conclave-etcd, instance: 'node1:2379' }
             exp_annotations:
-              summary: 'Writes of the log are very slow.'
-              description: 'p99 on node1:2379 is 1.02 s: its disk is too slow or too busy.'
+              summary: 'WAL fsync latency is very high.'
+              description: 'p99 fsync latency on node1:2379 is 1.02 s. The disk is too slow or overloaded.'
       - alertname: etcdDatabaseQuotaLowSpace
         eval_time: 30m
         exp_alerts:
           - exp_labels: { severity: critical, job: conclave-etcd, instance: 'node1:2379' }
             exp_annotations:
-              summary: 'The quota is nearly used up.'
-              description: '97.8% on node1:2379. Compact, delete, or raise --quota-backend-bytes; /debug/top shows which prefixes are large.'
+              summary: 'The storage quota is almost exhausted.'
+              description: 'node1:2379 uses 97.8% of its quota. Compact, delete keys, or raise --quota-backend-bytes.'
 
-  - name: a certificate ends in ten days
+  - name: a certificate expires in ten days
     interval: 1m
     input_series:
       - {
@@ -220,5 +220,38 @@ tests:
           - exp_labels:
               { severity: warning, port: clients, job: conclave-etcd, instance: 'node1:2379' }
             exp_annotations:
-              summary: 'A certificate ends within two weeks.'
-              description: 'That of node1:2379 for clients ends in 10d 0h 0m 0s: replace its files, no restart is needed.'
+              summary: 'A TLS certificate expires within 14 days.'
+              description: 'The certificate for clients on node1:2379 expires in 10d 0h 0m 0s. Replace its files; no restart is required.'
+
+  - name: failed proposals alert above 5 per second, as in etcd
+    interval: 1m
+    input_series:
+      - series: 'etcd_server_proposals_failed_total{job="conclave-etcd",instance="node1:2379"}'
+        values: '0+240x40'
+      - series: 'etcd_server_proposals_failed_total{job="conclave-etcd",instance="node2:2379"}'
+        values: '0+360x40'
+    alert_rule_test:
+      - alertname: etcdHighNumberOfFailedProposals
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: conclave-etcd, instance: 'node2:2379' }
+            exp_annotations:
+              summary: 'The rate of failed proposals is high.'
+              description: '6.0 proposals per second failed on node2:2379 over the last 15 minutes.'
+
+  - name: an alarm that every member reports fires once, and resolves when it is disarmed
+    interval: 1m
+    input_series:
+      - series: 'etcd_debugging_server_alarms{job="conclave-etcd",instance="node1:2379",server_id="a",alarm_type="NOSPACE"}'
+        values: '1x10 0x10'
+      - series: 'etcd_debugging_server_alarms{job="conclave-etcd",instance="node2:2379",server_id="a",alarm_type="NOSPACE"}'
+        values: '1x10 0x10'
+    alert_rule_test:
+      - alertname: conclaveAlarmActive
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, job: conclave-etcd, alarm_type: NOSPACE }
+            exp_annotations:
+              summary: 'The cluster rejects writes.'
+              description: 'The NOSPACE alarm is active on conclave-etcd. Run conclavectl doctor for recovery steps.'
+      - { alertname: conclaveAlarmActive, eval_time: 15m, exp_alerts: [] }

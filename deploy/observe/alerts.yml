@@ -1,4 +1,6 @@
-# Alert rules: etcd's upstream ones under their names, then ours. Each says what to do.
+# Prometheus alert rules. The etcd group has the same names, thresholds, windows and severities as etcd's
+# monitoring mixin (v3.7.1). It differs in two ways: the gRPC alerts also cover gateways, and cluster-wide
+# alerts aggregate over the pod label as well as instance.
 groups:
   - name: etcd
     rules:
@@ -16,29 +18,29 @@ groups:
         for: 20m
         labels: { severity: warning }
         annotations:
-          summary: 'Members are down.'
-          description: '{{ $value }} member(s) of {{ $labels.job }} are down or cannot be reached by others. Look at their logs; replace one that is lost for good.'
+          summary: 'One or more members are down.'
+          description: '{{ $value }} member(s) of {{ $labels.job }} are down or unreachable from their peers. Check their logs, and replace any member that is permanently lost.'
       - alert: etcdInsufficientMembers
         expr: sum without (instance, pod) (up{job=~".*etcd.*"} == bool 1) < ((count without (instance, pod) (up{job=~".*etcd.*"}) + 1) / 2)
         for: 3m
         labels: { severity: critical }
         annotations:
-          summary: 'The cluster has no quorum.'
-          description: 'Only {{ $value }} member(s) of {{ $labels.job }} are up: writes fail until a majority is back.'
+          summary: 'The cluster has lost quorum.'
+          description: 'Only {{ $value }} member(s) of {{ $labels.job }} are up. Writes fail until a majority is available.'
       - alert: etcdNoLeader
         expr: etcd_server_has_leader{job=~".*etcd.*"} == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'A member knows no leader.'
-          description: '{{ $labels.instance }} has known no leader for a minute. Check its connections to the others (peer port).'
+          summary: 'A member has no leader.'
+          description: '{{ $labels.instance }} has had no leader for 1 minute. Check connectivity between the members on the peer port.'
       - alert: etcdHighNumberOfLeaderChanges
         expr: increase((max without (instance, pod) (etcd_server_leader_changes_seen_total{job=~".*etcd.*"}) or 0 * absent(etcd_server_leader_changes_seen_total{job=~".*etcd.*"}))[15m:1m]) >= 4
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'The leader changes often.'
-          description: '{{ $value }} changes of leader in 15 minutes. Slow disks, a lossy network or starved processes cause it.'
+          summary: 'Leader elections are frequent.'
+          description: 'The leader changed {{ $value }} times in 15 minutes. Check for slow disks, packet loss and CPU starvation.'
       - alert: etcdHighNumberOfFailedGRPCRequests
         expr: |
           100 * sum without (grpc_type, grpc_code) (
@@ -49,8 +51,8 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'Requests fail.'
-          description: '{{ $value | printf "%.1f" }}% of {{ $labels.grpc_method }} on {{ $labels.instance }} fail.'
+          summary: 'More than 1% of gRPC requests fail.'
+          description: '{{ $value | printf "%.1f" }}% of {{ $labels.grpc_method }} requests on {{ $labels.instance }} fail.'
       - alert: etcdHighNumberOfFailedGRPCRequests
         expr: |
           100 * sum without (grpc_type, grpc_code) (
@@ -61,8 +63,9 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: 'Many requests fail.'
-          description: '{{ $value | printf "%.1f" }}% of {{ $labels.grpc_method }} on {{ $labels.instance }} fail.'
+          summary: 'More than 5% of gRPC requests fail.'
+          description: '{{ $value | printf "%.1f" }}% of {{ $labels.grpc_method }} requests on {{ $labels.instance }} fail.'
+      # Requires --metrics=extensive.
       - alert: etcdGRPCRequestsSlow
         expr: |
           histogram_quantile(0.99, sum without (grpc_type) (
@@ -71,64 +74,64 @@ groups:
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: 'Requests are slow.'
-          description: 'p99 of {{ $labels.grpc_method }} on {{ $labels.instance }} is {{ $value | printf "%.2f" }} s. Needs --metrics=extensive. A trace of one request shows where it waits.'
+          summary: 'gRPC request latency is high.'
+          description: 'p99 latency of {{ $labels.grpc_method }} on {{ $labels.instance }} is {{ $value | printf "%.2f" }} s. Trace a request to see where the time is spent.'
       - alert: etcdMemberCommunicationSlow
         expr: histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.15
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'The network between members is slow.'
-          description: 'p99 from {{ $labels.instance }} to {{ $labels.To }} is {{ $value | printf "%.2f" }} s.'
+          summary: 'Network latency between members is high.'
+          description: 'p99 round-trip time from {{ $labels.instance }} to {{ $labels.To }} is {{ $value | printf "%.2f" }} s.'
       - alert: etcdHighNumberOfFailedProposals
-        expr: rate(etcd_server_proposals_failed_total{job=~".*etcd.*"}[15m]) * 900 > 5
+        expr: rate(etcd_server_proposals_failed_total{job=~".*etcd.*"}[15m]) > 5
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: 'Proposals fail.'
-          description: '{{ $value }} proposals failed on {{ $labels.instance }} in 15 minutes.'
+          summary: 'The rate of failed proposals is high.'
+          description: '{{ $value | printf "%.1f" }} proposals per second failed on {{ $labels.instance }} over the last 15 minutes.'
       - alert: etcdHighFsyncDurations
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.5
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'Writes of the log are slow.'
-          description: 'p99 on {{ $labels.instance }} is {{ $value | printf "%.2f" }} s: its disk is too slow or too busy.'
+          summary: 'WAL fsync latency is high.'
+          description: 'p99 fsync latency on {{ $labels.instance }} is {{ $value | printf "%.2f" }} s. The disk is too slow or overloaded.'
       - alert: etcdHighFsyncDurations
         expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 1
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: 'Writes of the log are very slow.'
-          description: 'p99 on {{ $labels.instance }} is {{ $value | printf "%.2f" }} s: its disk is too slow or too busy.'
+          summary: 'WAL fsync latency is very high.'
+          description: 'p99 fsync latency on {{ $labels.instance }} is {{ $value | printf "%.2f" }} s. The disk is too slow or overloaded.'
       - alert: etcdHighCommitDurations
         expr: histogram_quantile(0.99, rate(etcd_disk_backend_commit_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.25
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'Writes of the state are slow.'
-          description: 'p99 on {{ $labels.instance }} is {{ $value | printf "%.2f" }} s.'
+          summary: 'Backend commit latency is high.'
+          description: 'p99 commit latency on {{ $labels.instance }} is {{ $value | printf "%.2f" }} s.'
       - alert: etcdDatabaseQuotaLowSpace
         expr: (last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"}[5m]) / last_over_time(etcd_server_quota_backend_bytes{job=~".*etcd.*"}[5m])) * 100 > 95
         for: 10m
         labels: { severity: critical }
         annotations:
-          summary: 'The quota is nearly used up.'
-          description: '{{ $value | printf "%.1f" }}% on {{ $labels.instance }}. Compact, delete, or raise --quota-backend-bytes; /debug/top shows which prefixes are large.'
+          summary: 'The storage quota is almost exhausted.'
+          description: '{{ $labels.instance }} uses {{ $value | printf "%.1f" }}% of its quota. Compact, delete keys, or raise --quota-backend-bytes.'
       - alert: etcdExcessiveDatabaseGrowth
         expr: predict_linear(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"}[4h], 4 * 60 * 60) > etcd_server_quota_backend_bytes{job=~".*etcd.*"}
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'The quota will be used up in four hours.'
-          description: 'At the growth of the last four hours on {{ $labels.instance }}.'
+          summary: 'The database is growing quickly.'
+          description: 'At the growth rate of the last 4 hours, {{ $labels.instance }} will exceed its quota within 4 hours.'
       - alert: etcdDatabaseHighFragmentationRatio
         expr: (last_over_time(etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"}[5m]) / last_over_time(etcd_mvcc_db_total_size_in_bytes{job=~".*etcd.*"}[5m])) < 0.5 and etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"} > 104857600
         for: 10m
         labels: { severity: warning, runbook: none }
         annotations:
           summary: 'Less than half of the database is in use.'
-          description: 'On {{ $labels.instance }}. Freed space is used again while serving; nothing needs to be defragmented.'
+          description: '{{ $labels.instance }} reclaims unused space automatically, so defragmentation is not required.'
   - name: conclave
     rules:
       - alert: conclaveEventLoopLate
@@ -136,40 +139,47 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'A process has too little CPU.'
-          description: 'Turns of {{ $labels.instance }} begin {{ $value | printf "%.2f" }} s late (p99).'
+          summary: 'Event-loop delay is high.'
+          description: 'p99 event-loop delay on {{ $labels.instance }} is {{ $value | printf "%.2f" }} s. Allocate more CPU or reduce the load.'
       - alert: conclaveGatewayWithoutLink
         expr: conclave_router_links{job="conclave-gateway"} == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'A gateway reaches no member.'
-          description: '{{ $labels.instance }} has no link: check its --endpoints and the peer ports of the members.'
+          summary: 'A gateway cannot reach any member.'
+          description: '{{ $labels.instance }} is not connected to any member. Check its --endpoints and the peer port of each member.'
+      - alert: conclaveAlarmActive
+        expr: max without (instance, pod, server_id) (etcd_debugging_server_alarms) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The cluster rejects writes.'
+          description: 'The {{ $labels.alarm_type }} alarm is active on {{ $labels.job }}. Run conclavectl doctor for recovery steps.'
       - alert: conclaveApplyBehind
         expr: etcd_server_proposals_committed_total - etcd_server_proposals_applied_total > 4000
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'A member is behind with applying.'
-          description: '{{ $labels.instance }} has {{ $value }} entries to apply; at 5,000 it refuses requests.'
+          summary: 'A member has a large apply backlog.'
+          description: '{{ $labels.instance }} has {{ $value }} committed entries left to apply. It rejects writes above 5,000.'
       - alert: conclaveLearnerNotPromoted
         expr: etcd_server_is_learner == 1
         for: 30m
         labels: { severity: warning }
         annotations:
           summary: 'A member has been a learner for 30 minutes.'
-          description: '{{ $labels.instance }} does not vote: promote it, or find out why it does not catch up.'
+          description: '{{ $labels.instance }} does not vote. Promote it, or check why it has not caught up.'
       - alert: conclaveTelemetryNotSent
         expr: rate(conclave_otlp_exports_total{result="failure"}[5m]) > 0
         for: 15m
         labels: { severity: info }
         annotations:
-          summary: 'Traces or metrics do not reach the collector.'
-          description: '{{ $labels.signal }} of {{ $labels.instance }} are dropped; serving is not affected.'
+          summary: 'OTLP export is failing.'
+          description: '{{ $labels.instance }} is dropping {{ $labels.signal }} because the export fails. Client requests are not affected.'
       - alert: conclaveCertificateEnds
         expr: conclave_tls_certificate_expiry_seconds - time() < 14 * 86400
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: 'A certificate ends within two weeks.'
-          description: 'That of {{ $labels.instance }} for {{ $labels.port }} ends in {{ $value | humanizeDuration }}: replace its files, no restart is needed.'
+          summary: 'A TLS certificate expires within 14 days.'
+          description: 'The certificate for {{ $labels.port }} on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}. Replace its files; no restart is required.'
