@@ -138,6 +138,7 @@ export class ConclaveNode {
           clock: CLOCK,
           metrics: (wanted) => exposition(wanted),
           vars: () => debugVars(view),
+          load: (sinceMs) => telemetry.load.history(sinceMs),
           top: () => top,
         }),
         backupFiles: backupDirectory ?? undefined,

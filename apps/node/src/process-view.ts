@@ -7,7 +7,7 @@ import type { Top } from './top.js';
 
 export interface ProcessViewPorts extends Pick<
   ProcessView,
-  'metrics' | 'vars' | 'wantsCertificate'
+  'metrics' | 'vars' | 'load' | 'wantsCertificate'
 > {
   readonly dataDirectory: string;
   readonly clock: Clock;
@@ -20,6 +20,7 @@ export function processView(ports: ProcessViewPorts): ProcessView {
   return {
     metrics: (wanted) => ports.metrics(wanted),
     vars: () => ports.vars(),
+    load: (sinceMs) => ports.load(sinceMs),
     version: CONCLAVE_VERSION,
     startedMs: Math.round(clock.wallMs() - process.uptime() * 1_000),
     wallMs: () => clock.wallMs(),

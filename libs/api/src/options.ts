@@ -2,7 +2,7 @@
 import type { JwtKeys } from '@conclave/auth';
 import type { Passwords, Probe, Random, Scheduler } from '@conclave/base';
 import type { ReplicaView, Trail } from '@conclave/replica';
-import type { BackupPiece, BackupsResponse } from '@conclave/wire';
+import type { BackupPiece, BackupsResponse, LoadHistory } from '@conclave/wire';
 
 export interface ApiOptions {
   /** What Status reports; clients switch features on by it. */
@@ -91,6 +91,8 @@ export interface ProcessView {
    */
   metrics(wanted: readonly string[]): string;
   vars(): string;
+  /** The load samples that start at or after `sinceMs` (Unix milliseconds). */
+  load(sinceMs: number): LoadHistory;
   /** Of Conclave. */
   readonly version: string;
   /** Milliseconds since 1970. */

@@ -9,6 +9,7 @@ export {
 } from './corruption-check.js';
 export { type FoundingMember, foundingLog, soleVoterEntry } from './bootstrap.js';
 export { proposal as memberProposal } from './leader-duties.js';
+export { lockNameOf } from './lock-capacities.js';
 export { type HeldStore, REPLACE_ADVICE } from './peers-held.js';
 export { PROPOSAL_GROUP_MAX } from './proposer.js';
 export { Replica } from './replica.js';

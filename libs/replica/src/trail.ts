@@ -14,6 +14,7 @@
  */
 import type { Clock, Index, Probe, Revision, RollingFile } from '@conclave/base';
 import type { Applied } from '@conclave/statemachine';
+import { LockCapacities } from './lock-capacities.js';
 import { TrailFile } from './trail-file.js';
 import { type Saved, decodePart, encodeNews } from './trail-format.js';
 import { type Change, TrailPart } from './trail-part.js';
@@ -37,6 +38,7 @@ export interface Moment {
 }
 
 export class Trail {
+  readonly lockCapacities = new LockCapacities();
   readonly #clock: Clock;
   readonly #lastIndex: Index;
   readonly #file: TrailFile | null;
@@ -69,7 +71,8 @@ export class Trail {
   applied(applied: Applied, { client, gateway }: Origin): void {
     if (applied.restored) this.#clear();
     if (applied.events.length === 0) return;
-    const { index, revision, username, operation } = applied;
+    const { index, revision, username, operation, txn } = applied;
+    if (txn) this.lockCapacities.observe(txn);
     // What an import brings was written elsewhere. What is applied again after a start is known.
     if (operation === 'Import' || revision <= this.#last) return;
     const time = index > this.#lastIndex ? this.#now : this.#lastTime;

@@ -305,7 +305,10 @@ export class StateMachine implements Machine {
     const decoded = this.#decode(entry);
     this.#decoded = null;
     const result = this.#applyOnce(decoded, entry, nowMs, outcome);
-    return this.#applied(decoded.header, decoded.operation, result, outcome, null);
+    const { header, operation, command } = decoded;
+    const write = command.type === 'write' ? command.write : null;
+    const txn = write?.type === 'txn' ? write.request : null;
+    return this.#applied(header, operation, result, outcome, null, txn);
   }
 
   confStateChanged(confState: ConfState): void {
@@ -402,6 +405,7 @@ export class StateMachine implements Machine {
     result: ApplyResult,
     outcome: Outcome,
     confChange: { readonly change: ConfChange | null } | null,
+    txn: Applied['txn'] = null,
   ): Applied {
     return {
       index: this.#appliedIndex,
@@ -409,6 +413,7 @@ export class StateMachine implements Machine {
       username,
       result,
       operation,
+      txn,
       revision: this.store.revision,
       events: outcome.events,
       compacted: outcome.compacted,

@@ -3,7 +3,7 @@ import type { EngineOp, Index, Revision, Term } from '@conclave/base';
 import type { MvccEvent, Store } from '@conclave/mvcc';
 import type { Leases } from '@conclave/lease';
 import type { V2Store } from '@conclave/v2';
-import type { ConfChange, ConfState, Entry } from '@conclave/wire';
+import type { ConfChange, ConfState, Entry, TxnRequest } from '@conclave/wire';
 
 /** Named errors of a committed request; `api` maps them to etcd's code and text. */
 export type ApplyErrorCode =
@@ -56,6 +56,8 @@ export interface Applied {
   readonly result: ApplyResult;
   /** What the request is called in metrics; '' for an empty entry or a change of members. */
   readonly operation: string;
+  /** The request, if the entry is a transaction. It borrows the entry's bytes. */
+  readonly txn: TxnRequest | null;
   /** The store's revision after; `events` are those of this entry, of one revision but for an import. */
   readonly revision: Revision;
   readonly events: readonly MvccEvent[];

@@ -196,6 +196,11 @@ export class MetricRegistry {
     return found.series(assertDefined(labels, 'a labelled metric is given its labels'));
   }
 
+  /** Returns an empty list for a metric that is not in the catalogue. */
+  allSeries(name: string): readonly Series[] {
+    return this.#metrics.get(name)?.all ?? [];
+  }
+
   clear(name: string): void {
     this.#metrics.get(name)?.clear();
   }

@@ -15,6 +15,7 @@ import {
 } from '@conclave/base';
 
 import { METRIC_CATALOGUE } from './catalogue.js';
+import { LoadRecorder } from './load-recorder.js';
 import { Logger, type LoggerOptions } from './logger.js';
 import type { MetricSpec } from './metric-spec.js';
 import { ProcessMetrics } from './process-metrics.js';
@@ -38,6 +39,7 @@ const NS_PER_S = 1e9;
 
 export class Telemetry implements Probe {
   readonly logger: Logger;
+  readonly load: LoadRecorder;
   readonly #registry: MetricRegistry;
   readonly #process: ProcessMetrics;
   readonly #recent: RecentMetrics;
@@ -56,6 +58,7 @@ export class Telemetry implements Probe {
     ]);
     this.#process = new ProcessMetrics(this.#registry, process.version);
     this.#recent = new RecentMetrics(this.#registry);
+    this.load = new LoadRecorder(this.#registry, Date.now());
     this.logger = new Logger({
       dropped: (lines) => this.count('conclave_log_lines_dropped_total', lines),
       ...options.log,
@@ -124,6 +127,7 @@ export class Telemetry implements Probe {
   /** Time goes on; to be called every second or so where metrics of the last minutes are told. */
   tick(nowMs: number): void {
     this.#recent.tick(nowMs);
+    this.load.tick(Date.now());
   }
 
   /** The body of `/metrics`, or the part of it that is wanted: how names of samples begin. */

@@ -60,6 +60,8 @@ export {
   LeaseRow,
   LeasesRequest,
   LeasesResponse,
+  LoadHistory,
+  LoadSample,
   LockPlace,
   LockQueue,
   LocksRequest,

@@ -66,7 +66,7 @@ test('one that is no member, and one that is away, are told apart', () => {
   bench.replica.advance(10);
   expect(away.ended).toEqual({
     code: Status.FAILED_PRECONDITION,
-    message: 'conclave: member two cannot be reached, says one',
+    message: 'conclave: member two is not connected (reported by one)',
   });
 });
 

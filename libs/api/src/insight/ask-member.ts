@@ -40,7 +40,7 @@ export function atMember(
   }
   call.hold(() =>
     whenLinked(replica, memberId, LINK_MS, (channel) => {
-      if (channel === null) unreached(api, call, memberId, 'cannot be reached');
+      if (channel === null) unreached(api, call, memberId, 'is not connected');
       else handOn(api, call, memberId, body, channel, how);
     }),
   );
@@ -65,9 +65,9 @@ function handOn(
       ended: (code, message, origin) => {
         late();
         if (origin === 'lost' || origin === 'unsent') {
-          unreached(api, call, memberId, 'went away while it was asked');
+          unreached(api, call, memberId, 'disconnected during the request');
         } else if (code !== Status.OK) call.end(code, message);
-        else if (answered === null) call.end(Status.INTERNAL, 'the member gave no answer');
+        else if (answered === null) call.end(Status.INTERNAL, 'the member sent no response');
         else call.reply(answered);
       },
       drained: () => undefined,
@@ -77,7 +77,7 @@ function handOn(
     // The link watches no time.
     late = replica.after(timeoutMs, () => {
       asked.cancel();
-      unreached(api, call, memberId, `gave no answer within ${Math.round(timeoutMs)} ms`);
+      unreached(api, call, memberId, `did not respond within ${Math.round(timeoutMs)} ms`);
     });
     return () => {
       late();
@@ -92,6 +92,6 @@ function unreached(api: ApiContext, call: UnaryCall, memberId: bigint, what: str
     const name = machine.members.find((member) => member.id === id)?.name ?? '';
     return name === '' ? hexId(id) : name;
   };
-  const text = `conclave: member ${nameOf(memberId)} ${what}, says ${nameOf(ownId)}`;
+  const text = `conclave: member ${nameOf(memberId)} ${what} (reported by ${nameOf(ownId)})`;
   call.end(Status.FAILED_PRECONDITION, text);
 }

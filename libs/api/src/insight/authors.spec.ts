@@ -5,6 +5,7 @@ import {
   Status,
   encodeUtf8,
 } from '@conclave/base';
+import { memberProposal } from '@conclave/replica';
 import {
   type Author,
   AuthorsResponse,
@@ -80,12 +81,13 @@ describe('Authors', () => {
     expect([sinceMs, more]).toEqual([FOUNDED_MS, false]);
   });
 
-  test('a lease that ran out is told as such', () => {
+  test('a deletion by lease expiry has no user, although the leader proposes it as root', () => {
     const bench = new Bench();
     bench.ok('/etcdserverpb.Lease/LeaseGrant', { ID: 7n, TTL: 60 });
     bench.ok(PUT, { key: a1, lease: 7n });
     const expire = LeaseExpire.encode({ leaseID: [7n], term: bench.replica.term });
-    bench.replica.applyNow(RequestField.LEASE_EXPIRE, expire);
+    bench.replica.propose(memberProposal(RequestField.LEASE_EXPIRE, expire), 0, () => undefined);
+    bench.replica.tasks.run();
     const { authors } = bench.ok(AUTHORS, { key: a1 });
     expect(authors[0]).toMatchObject({ method: 'LeaseExpire', user: '', deleted: true });
   });

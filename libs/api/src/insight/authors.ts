@@ -39,7 +39,7 @@ function tell(api: ApiContext, call: UnaryCall, request: AuthorsRequest): void {
   let sinceMs = (trail?.since ?? 0) * 1_000;
   const answer = (partial = false): void => {
     const response = AuthorsResponse.create({
-      authors: [...rows.values()],
+      authors: [...rows.values()].map(withoutInternalUser),
       sinceMs,
       more,
       compactRevision: Math.max(0, store.compactRevision),
@@ -96,6 +96,14 @@ function author({ main, tombstone, version }: Version, change: Change | null): A
     deleted: tombstone,
     version,
   };
+}
+
+/**
+ * The leader proposes lease expiry as root in order to pass the permission check, but no user requested it.
+ * This is corrected on output because saved audit logs and older members also report root.
+ */
+function withoutInternalUser(row: Author): Author {
+  return row.method === LEASE_EXPIRE ? { ...row, user: '' } : row;
 }
 
 /** Another member may know more. */

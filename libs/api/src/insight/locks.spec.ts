@@ -1,5 +1,6 @@
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import type { LeasesResponse, LocksResponse } from '@conclave/wire';
+import { firstUnder, putOp, rangeOp } from '../recipe.js';
 import type { Bench } from '../testing/bench.js';
 import { SecuredBench } from '../testing/secured-bench.js';
 
@@ -40,6 +41,26 @@ test('locks are found by the leases of their keys, and stand in the order of the
   expect(answer.locks[0]?.places[0]).toMatchObject({ lease: 0xbn, grantedTtl: 60, ttl: 60 });
   expect(queues(bench.ok(LOCKS, { find: b('ead') }))).toEqual(['leader: of 10 (1)']);
   expect(queues(bench.ok(LOCKS, { limit: 1 }))).toEqual(['jobs: of 11, of 10, of 10 (3)']);
+});
+
+test('the number of holders comes from the transaction that joins the queue', () => {
+  const bench = new SecuredBench();
+  grant(bench, 0xan, 'plain-put/a');
+  const join = (name: string, limit: number | null): void => {
+    const success = [putOp(b(`${name}/a`), b(''), 0xan)];
+    if (limit !== null) success.push(rangeOp({ ...firstUnder(`${name}/`), limit }));
+    bench.ok('/etcdserverpb.KV/Txn', { success });
+  };
+  join('election', null);
+  join('mutex', 1);
+  join('semaphore', 3);
+  const { locks }: LocksResponse = bench.ok(LOCKS);
+  expect(locks.map(({ name, maxHolders }) => `${decodeUtf8(name)} ${maxHolders}`)).toEqual([
+    'election 1',
+    'mutex 1',
+    'plain-put 0',
+    'semaphore 3',
+  ]);
 });
 
 test('a key without a lease in a queue is told, for it never leaves', () => {

@@ -4,6 +4,7 @@
  * at any other key.
  */
 import { type ByteString, fromByteString, sortSliced, toByteString } from '@conclave/base';
+import { lockNameOf } from '@conclave/replica';
 import {
   type KeyValue,
   LockPlace,
@@ -24,8 +25,6 @@ const PLACES_MAX = 20;
 const VALUE_BYTES_MAX = 1_000;
 /** Of different names; whoever has more finds theirs by name. */
 const NAMES_MAX = 100_000;
-/** Digits of a lease, and the slash. */
-const TAIL_MAX = 17;
 
 export function locks(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = LocksRequest.decode(body);
@@ -36,7 +35,7 @@ export function locks(api: ApiContext, call: UnaryCall, body: Uint8Array): void 
     const waiting = new Map<ByteString, number>();
     const visit: LeaseVisit = (id, keys) => {
       for (const key of keys) {
-        const name = lockOf(key, id);
+        const name = lockNameOf(key, id);
         if (name === null) continue;
         const isFound = name.includes(find);
         const places = waiting.get(name);
@@ -68,13 +67,6 @@ function longestFirst([a, more]: Waiting, [b, less]: Waiting): number {
   return less - more || (a < b ? -1 : 1);
 }
 
-/** Null: the key is no place in a queue. */
-function lockOf(key: ByteString, lease: bigint): ByteString | null {
-  const slash = key.lastIndexOf('/');
-  if (slash < 1 || key.length - slash > TAIL_MAX) return null;
-  return key.slice(slash + 1) === lease.toString(16) ? key.slice(0, slash) : null;
-}
-
 /** One after the other: many large answers at a time would be much to hold. */
 function readQueues(
   api: ApiContext,
@@ -91,7 +83,8 @@ function readQueues(
     // It may have become empty since the leases were looked at.
     if (kvs.length > 0) {
       const places = kvs.map((kv) => placeOf(api, kv));
-      const queue = { name: fromByteString(name), places, placeCount: count };
+      const maxHolders = api.ports.trail?.lockCapacities.get(name) ?? 0;
+      const queue = { name: fromByteString(name), places, placeCount: count, maxHolders };
       response.locks.push(LockQueue.create(queue));
     }
     api.ports.scheduler.yieldTo(() => readQueues(api, call, rest, response));

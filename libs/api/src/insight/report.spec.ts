@@ -59,6 +59,12 @@ test('a member reports its pages, its disk and whom it is in touch with', () => 
   });
 });
 
+test('the load history is included only on request', () => {
+  const bench = new Bench();
+  expect(bench.ok(REPORT)).toMatchObject({ load: null });
+  expect(bench.ok(REPORT, { loadSinceMs: 7 })).toMatchObject({ load: { startMs: 7 } });
+});
+
 test('a member reports the alarms that are raised, without writing to the log', () => {
   const bench = new Bench();
   const raised = { memberID: MEMBER_ID, alarm: AlarmType.NOSPACE };
@@ -109,7 +115,7 @@ test('a member that is down is named at once, and nobody is to ask again', () =>
   bench.replica.connectedMs.delete(OTHER);
   expect(askOther(bench).ended).toEqual({
     code: Status.FAILED_PRECONDITION,
-    message: 'conclave: member two cannot be reached, says one',
+    message: 'conclave: member two is not connected (reported by one)',
   });
 });
 
@@ -119,12 +125,14 @@ test('a member that goes away or stands still while it is asked is named within 
   bench.replica.others.set(OTHER, other);
   const lost = askOther(bench);
   other.asked[0]?.events.ended(Status.UNAVAILABLE, 'the link was lost', 'lost');
-  expect(lost.ended?.message).toBe('conclave: member two went away while it was asked, says one');
+  expect(lost.ended?.message).toBe(
+    'conclave: member two disconnected during the request (reported by one)',
+  );
   const still = askOther(bench);
   bench.replica.advance(2_100);
   expect(still.ended).toEqual({
     code: Status.FAILED_PRECONDITION,
-    message: 'conclave: member two gave no answer within 2000 ms, says one',
+    message: 'conclave: member two did not respond within 2000 ms (reported by one)',
   });
   expect(other.cancelled).toBe(1);
 });

@@ -17,7 +17,7 @@ const LIMIT_DEFAULT = 20;
 const LIMIT_MAX = 1_000;
 
 export function report(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  const { memberID, metrics } = ReportRequest.decode(body);
+  const { memberID, metrics, loadSinceMs } = ReportRequest.decode(body);
   const { process } = api.ports;
   if (process === undefined) return untold(call);
   if (metrics.length > METRICS_MAX) {
@@ -30,6 +30,7 @@ export function report(api: ApiContext, call: UnaryCall, body: Uint8Array): void
       const response = reportOf(api, call, process);
       const page = process.metrics(metrics);
       response.metrics = metrics.length === 0 ? page : samplesOf(page, metrics);
+      if (loadSinceMs > 0) response.load = process.load(loadSinceMs);
       response.diskFreeBytes = disk?.free ?? 0;
       response.diskTotalBytes = disk?.total ?? 0;
       api.reply(call, ReportResponse.encode(response));

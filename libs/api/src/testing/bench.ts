@@ -12,7 +12,7 @@ import {
   type StatusCode,
 } from '@conclave/base';
 import type { Codec } from '@conclave/wire';
-import { METHODS_BY_PATH } from '@conclave/wire';
+import { LoadHistory, METHODS_BY_PATH } from '@conclave/wire';
 import { API_DEFAULTS, Api, type ApiOptions, type AuthPorts, type ProcessView } from '../index.js';
 import { FakeAuth } from './fake-auth.js';
 import { FakeReplica } from './fake-replica.js';
@@ -62,6 +62,7 @@ export class TestCall implements ServerCall {
 const PROCESS: ProcessView = {
   metrics: () => '# HELP up\nup 1\ndown{a="b"} 2\n',
   vars: () => '{}',
+  load: (sinceMs) => LoadHistory.create({ startMs: sinceMs }),
   version: '0.1.0',
   startedMs: 5,
   wallMs: () => 9,

@@ -14,8 +14,10 @@ export const ChangesResponse: Compact = /* @__PURE__ */ compact('header:m1 chang
 export const MomentsRequest: Compact = /* @__PURE__ */ compact('minRevision:n1 maxRevision:n2 limit:u3');
 export const Moment: Compact = /* @__PURE__ */ compact('revision:n1 timeMs:n2');
 export const MomentsResponse: Compact = /* @__PURE__ */ compact('header:m1 moments:m*2 compactRevision:n3', () => [ResponseHeader, Moment]);
-export const ReportRequest: Compact = /* @__PURE__ */ compact('memberID:L1 metrics:s*2');
-export const ReportResponse: Compact = /* @__PURE__ */ compact('header:m1 metrics:s2 vars:s3 version:s4 startedMs:n5 diskFreeBytes:n6 diskTotalBytes:n7 caller:s8 connected:L*9 callerIsAdmin:o10 wantsCertificate:o11 nowMs:n12 status:m13 certificateUser:s14 alarms:m*15', () => [ResponseHeader, StatusResponse, AlarmMember]);
+export const ReportRequest: Compact = /* @__PURE__ */ compact('memberID:L1 metrics:s*2 loadSinceMs:n3');
+export const LoadSample: Compact = /* @__PURE__ */ compact('timeMs:n1 durationMs:u2 reads:i*3 writes:i*4 syncs:i*5');
+export const LoadHistory: Compact = /* @__PURE__ */ compact('intervalMs:u1 startMs:n2 endMs:n3 requestBoundsUs:i*4 syncBoundsUs:i*5 samples:m*6', () => [LoadSample]);
+export const ReportResponse: Compact = /* @__PURE__ */ compact('header:m1 metrics:s2 vars:s3 version:s4 startedMs:n5 diskFreeBytes:n6 diskTotalBytes:n7 caller:s8 connected:L*9 callerIsAdmin:o10 wantsCertificate:o11 nowMs:n12 status:m13 certificateUser:s14 alarms:m*15 load:m16', () => [ResponseHeader, StatusResponse, AlarmMember, LoadHistory]);
 export const TopRequest: Compact = /* @__PURE__ */ compact('memberID:L1 depth:u2 limit:u3');
 export const TopResponse: Compact = /* @__PURE__ */ compact('json:s1 countedMs:N2');
 export const SlowRequest: Compact = /* @__PURE__ */ compact('memberID:L1 minTimeMs:n2 maxTimeMs:n3 limit:u4');
@@ -35,5 +37,5 @@ export const LeaseRow: Compact = /* @__PURE__ */ compact('lease:l1 grantedTtl:n2
 export const LeasesResponse: Compact = /* @__PURE__ */ compact('header:m1 leases:m*2 more:o3 leaseCount:N4 hidesSome:o5', () => [ResponseHeader, LeaseRow]);
 export const LocksRequest: Compact = /* @__PURE__ */ compact('find:b1 limit:u2');
 export const LockPlace: Compact = /* @__PURE__ */ compact('key:b1 lease:l2 createRevision:n3 value:b4 grantedTtl:n5 ttl:n6');
-export const LockQueue: Compact = /* @__PURE__ */ compact('name:b1 places:m*2 placeCount:N3', () => [LockPlace]);
+export const LockQueue: Compact = /* @__PURE__ */ compact('name:b1 places:m*2 placeCount:N3 maxHolders:u4', () => [LockPlace]);
 export const LocksResponse: Compact = /* @__PURE__ */ compact('header:m1 locks:m*2 lockCount:N3 leaseCount:N4 hidesSome:o5', () => [ResponseHeader, LockQueue]);

@@ -3,7 +3,7 @@ import { EMPTY_BYTES } from '@conclave/base';
 import { allocate } from '../protobuf/allocate.js';
 import type { Codec } from '../protobuf/codec.js';
 import { type FieldNames, Reader } from '../protobuf/reader.js';
-import { Sizes, checkEnd, sizeBigint, sizeBytes, sizeNumber, sizePackedBigint, sizePackedNumber, sizeString, sizeUint32, writeBigint, writeBytes, writeNumber, writePackedBigint, writePackedNumber, writeString, writeUint32 } from '../protobuf/writer.js';
+import { Sizes, checkEnd, sizeBigint, sizeBytes, sizeNumber, sizePackedBigint, sizePackedInt32, sizePackedNumber, sizeString, sizeUint32, writeBigint, writeBytes, writeNumber, writePackedBigint, writePackedInt32, writePackedNumber, writeString, writeUint32 } from '../protobuf/writer.js';
 import {
   mergeAlarmMember,
   mergeResponseHeader,
@@ -1699,17 +1699,20 @@ export const MomentsResponse: Codec<MomentsResponse> = {
 export interface ReportRequest {
   memberID: bigint;
   metrics: string[];
+  loadSinceMs: number;
 }
 
 const ReportRequestFields: FieldNames = new Map([
   [1, 'Member_ID'],
   [2, 'Metrics'],
+  [3, 'LoadSinceMs'],
 ]);
 
 export function newReportRequest(): ReportRequest {
   return {
     memberID: 0n,
     metrics: [],
+    loadSinceMs: 0,
   };
 }
 
@@ -1720,6 +1723,9 @@ export function sizeReportRequest(m: ReportRequest): number {
   }
   for (let i = 0, metrics = m.metrics; i < metrics.length; i++) {
     n += 1 + sizeString(metrics[i] as string);
+  }
+  if (m.loadSinceMs !== 0) {
+    n += 1 + sizeNumber(m.loadSinceMs);
   }
   return n;
 }
@@ -1737,6 +1743,10 @@ export function writeReportRequest(
     out[at++] = 18;
     at = writeString(metrics[i] as string, out, at);
   }
+  if (m.loadSinceMs !== 0) {
+    out[at++] = 24;
+    at = writeNumber(m.loadSinceMs, out, at);
+  }
   return at;
 }
 
@@ -1750,6 +1760,10 @@ export function mergeReportRequest(r: Reader, m: ReportRequest): void {
       }
       case 18: {
         m.metrics.push(r.string());
+        break;
+      }
+      case 24: {
+        m.loadSinceMs = r.int64Number();
         break;
       }
       default:
@@ -1785,6 +1799,330 @@ export const ReportRequest: Codec<ReportRequest> = {
   },
 };
 
+/** `conclave.LoadSample` */
+export interface LoadSample {
+  timeMs: number;
+  durationMs: number;
+  reads: number[];
+  writes: number[];
+  syncs: number[];
+}
+
+const LoadSampleFields: FieldNames = new Map([
+  [1, 'TimeMs'],
+  [2, 'DurationMs'],
+  [3, 'Reads'],
+  [4, 'Writes'],
+  [5, 'Syncs'],
+]);
+
+export function newLoadSample(): LoadSample {
+  return {
+    timeMs: 0,
+    durationMs: 0,
+    reads: [],
+    writes: [],
+    syncs: [],
+  };
+}
+
+export function sizeLoadSample(m: LoadSample): number {
+  let n = 0;
+  if (m.timeMs !== 0) {
+    n += 1 + sizeNumber(m.timeMs);
+  }
+  if (m.durationMs !== 0) {
+    n += 1 + sizeUint32(m.durationMs);
+  }
+  if (m.reads.length !== 0) {
+    const size = sizePackedInt32(m.reads);
+    n += 1 + sizeUint32(size) + size;
+  }
+  if (m.writes.length !== 0) {
+    const size = sizePackedInt32(m.writes);
+    n += 1 + sizeUint32(size) + size;
+  }
+  if (m.syncs.length !== 0) {
+    const size = sizePackedInt32(m.syncs);
+    n += 1 + sizeUint32(size) + size;
+  }
+  return n;
+}
+
+export function writeLoadSample(
+  m: LoadSample,
+  out: Uint8Array,
+  at: number,
+): number {
+  if (m.timeMs !== 0) {
+    out[at++] = 8;
+    at = writeNumber(m.timeMs, out, at);
+  }
+  if (m.durationMs !== 0) {
+    out[at++] = 16;
+    at = writeUint32(m.durationMs, out, at);
+  }
+  if (m.reads.length !== 0) {
+    out[at++] = 26;
+    at = writePackedInt32(m.reads, out, at);
+  }
+  if (m.writes.length !== 0) {
+    out[at++] = 34;
+    at = writePackedInt32(m.writes, out, at);
+  }
+  if (m.syncs.length !== 0) {
+    out[at++] = 42;
+    at = writePackedInt32(m.syncs, out, at);
+  }
+  return at;
+}
+
+export function mergeLoadSample(r: Reader, m: LoadSample): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.timeMs = r.int64Number();
+        break;
+      }
+      case 16: {
+        m.durationMs = r.uint32();
+        break;
+      }
+      case 24: {
+        m.reads.push(r.int32());
+        break;
+      }
+      case 26: {
+        const outer = r.enter();
+        while (r.pos < r.end) m.reads.push(r.int32());
+        r.leave(outer);
+        break;
+      }
+      case 32: {
+        m.writes.push(r.int32());
+        break;
+      }
+      case 34: {
+        const outer = r.enter();
+        while (r.pos < r.end) m.writes.push(r.int32());
+        r.leave(outer);
+        break;
+      }
+      case 40: {
+        m.syncs.push(r.int32());
+        break;
+      }
+      case 42: {
+        const outer = r.enter();
+        while (r.pos < r.end) m.syncs.push(r.int32());
+        r.leave(outer);
+        break;
+      }
+      default:
+        r.other(tag, 'LoadSample', LoadSampleFields);
+    }
+  }
+}
+
+export const LoadSample: Codec<LoadSample> = {
+  typeName: 'conclave.LoadSample',
+  create(fields) {
+    const m = newLoadSample();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeLoadSample(m);
+  },
+  write(m, out, at) {
+    return writeLoadSample(m, out, at);
+  },
+  encode(m) {
+    const size = sizeLoadSample(m);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeLoadSample(m, out, 0), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newLoadSample();
+    mergeLoadSample(r, m);
+    return m;
+  },
+};
+
+/** `conclave.LoadHistory` */
+export interface LoadHistory {
+  intervalMs: number;
+  startMs: number;
+  endMs: number;
+  requestBoundsUs: number[];
+  syncBoundsUs: number[];
+  samples: LoadSample[];
+}
+
+const LoadHistoryFields: FieldNames = new Map([
+  [1, 'IntervalMs'],
+  [2, 'StartMs'],
+  [3, 'EndMs'],
+  [4, 'RequestBoundsUs'],
+  [5, 'SyncBoundsUs'],
+  [6, 'Samples'],
+]);
+
+export function newLoadHistory(): LoadHistory {
+  return {
+    intervalMs: 0,
+    startMs: 0,
+    endMs: 0,
+    requestBoundsUs: [],
+    syncBoundsUs: [],
+    samples: [],
+  };
+}
+
+export function sizeLoadHistory(m: LoadHistory, sizes: Sizes): number {
+  let n = 0;
+  if (m.intervalMs !== 0) {
+    n += 1 + sizeUint32(m.intervalMs);
+  }
+  if (m.startMs !== 0) {
+    n += 1 + sizeNumber(m.startMs);
+  }
+  if (m.endMs !== 0) {
+    n += 1 + sizeNumber(m.endMs);
+  }
+  if (m.requestBoundsUs.length !== 0) {
+    const size = sizePackedInt32(m.requestBoundsUs);
+    n += 1 + sizeUint32(size) + size;
+  }
+  if (m.syncBoundsUs.length !== 0) {
+    const size = sizePackedInt32(m.syncBoundsUs);
+    n += 1 + sizeUint32(size) + size;
+  }
+  for (let i = 0, samples = m.samples; i < samples.length; i++) {
+    const size = sizeLoadSample(samples[i] as LoadSample);
+    sizes.add(size);
+    n += 1 + sizeUint32(size) + size;
+  }
+  return n;
+}
+
+export function writeLoadHistory(
+  m: LoadHistory,
+  out: Uint8Array,
+  at: number,
+  sizes: Sizes,
+): number {
+  if (m.intervalMs !== 0) {
+    out[at++] = 8;
+    at = writeUint32(m.intervalMs, out, at);
+  }
+  if (m.startMs !== 0) {
+    out[at++] = 16;
+    at = writeNumber(m.startMs, out, at);
+  }
+  if (m.endMs !== 0) {
+    out[at++] = 24;
+    at = writeNumber(m.endMs, out, at);
+  }
+  if (m.requestBoundsUs.length !== 0) {
+    out[at++] = 34;
+    at = writePackedInt32(m.requestBoundsUs, out, at);
+  }
+  if (m.syncBoundsUs.length !== 0) {
+    out[at++] = 42;
+    at = writePackedInt32(m.syncBoundsUs, out, at);
+  }
+  for (let i = 0, samples = m.samples; i < samples.length; i++) {
+    out[at++] = 50;
+    at = writeUint32(sizes.next(), out, at);
+    at = writeLoadSample(samples[i] as LoadSample, out, at);
+  }
+  return at;
+}
+
+export function mergeLoadHistory(r: Reader, m: LoadHistory): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.intervalMs = r.uint32();
+        break;
+      }
+      case 16: {
+        m.startMs = r.int64Number();
+        break;
+      }
+      case 24: {
+        m.endMs = r.int64Number();
+        break;
+      }
+      case 32: {
+        m.requestBoundsUs.push(r.int32());
+        break;
+      }
+      case 34: {
+        const outer = r.enter();
+        while (r.pos < r.end) m.requestBoundsUs.push(r.int32());
+        r.leave(outer);
+        break;
+      }
+      case 40: {
+        m.syncBoundsUs.push(r.int32());
+        break;
+      }
+      case 42: {
+        const outer = r.enter();
+        while (r.pos < r.end) m.syncBoundsUs.push(r.int32());
+        r.leave(outer);
+        break;
+      }
+      case 50: {
+        const v = newLoadSample();
+        const outer = r.enter();
+        mergeLoadSample(r, v);
+        r.leave(outer);
+        m.samples.push(v);
+        break;
+      }
+      default:
+        r.other(tag, 'LoadHistory', LoadHistoryFields);
+    }
+  }
+}
+
+export const LoadHistory: Codec<LoadHistory> = {
+  typeName: 'conclave.LoadHistory',
+  create(fields) {
+    const m = newLoadHistory();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeLoadHistory(m, new Sizes());
+  },
+  write(m, out, at) {
+    const sizes = new Sizes();
+    sizeLoadHistory(m, sizes);
+    return writeLoadHistory(m, out, at, sizes);
+  },
+  encode(m) {
+    const sizes = new Sizes();
+    const size = sizeLoadHistory(m, sizes);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeLoadHistory(m, out, 0, sizes), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newLoadHistory();
+    mergeLoadHistory(r, m);
+    return m;
+  },
+};
+
 /** `conclave.ReportResponse` */
 export interface ReportResponse {
   header: ResponseHeader | null;
@@ -1802,6 +2140,7 @@ export interface ReportResponse {
   status: StatusResponse | null;
   certificateUser: string;
   alarms: AlarmMember[];
+  load: LoadHistory | null;
 }
 
 const ReportResponseFields: FieldNames = new Map([
@@ -1820,6 +2159,7 @@ const ReportResponseFields: FieldNames = new Map([
   [13, 'Status'],
   [14, 'CertificateUser'],
   [15, 'Alarms'],
+  [16, 'Load'],
 ]);
 
 export function newReportResponse(): ReportResponse {
@@ -1839,6 +2179,7 @@ export function newReportResponse(): ReportResponse {
     status: null,
     certificateUser: '',
     alarms: [],
+    load: null,
   };
 }
 
@@ -1896,6 +2237,12 @@ export function sizeReportResponse(m: ReportResponse, sizes: Sizes): number {
     const size = sizeAlarmMember(alarms[i] as AlarmMember);
     sizes.add(size);
     n += 1 + sizeUint32(size) + size;
+  }
+  if (m.load !== null) {
+    const place = sizes.reserve();
+    const size = sizeLoadHistory(m.load, sizes);
+    sizes.fill(place, size);
+    n += 2 + sizeUint32(size) + size;
   }
   return n;
 }
@@ -1968,6 +2315,12 @@ export function writeReportResponse(
     out[at++] = 122;
     at = writeUint32(sizes.next(), out, at);
     at = writeAlarmMember(alarms[i] as AlarmMember, out, at);
+  }
+  if (m.load !== null) {
+    out[at++] = 130;
+    out[at++] = 1;
+    at = writeUint32(sizes.next(), out, at);
+    at = writeLoadHistory(m.load, out, at, sizes);
   }
   return at;
 }
@@ -2050,6 +2403,13 @@ export function mergeReportResponse(r: Reader, m: ReportResponse): void {
         mergeAlarmMember(r, v);
         r.leave(outer);
         m.alarms.push(v);
+        break;
+      }
+      case 130: {
+        const v = (m.load ??= newLoadHistory());
+        const outer = r.enter();
+        mergeLoadHistory(r, v);
+        r.leave(outer);
         break;
       }
       default:
@@ -4415,12 +4775,14 @@ export interface LockQueue {
   name: Uint8Array;
   places: LockPlace[];
   placeCount: number;
+  maxHolders: number;
 }
 
 const LockQueueFields: FieldNames = new Map([
   [1, 'Name'],
   [2, 'Places'],
   [3, 'PlaceCount'],
+  [4, 'MaxHolders'],
 ]);
 
 export function newLockQueue(): LockQueue {
@@ -4428,6 +4790,7 @@ export function newLockQueue(): LockQueue {
     name: EMPTY_BYTES,
     places: [],
     placeCount: 0,
+    maxHolders: 0,
   };
 }
 
@@ -4443,6 +4806,9 @@ export function sizeLockQueue(m: LockQueue, sizes: Sizes): number {
   }
   if (m.placeCount !== 0) {
     n += 1 + sizeNumber(m.placeCount);
+  }
+  if (m.maxHolders !== 0) {
+    n += 1 + sizeUint32(m.maxHolders);
   }
   return n;
 }
@@ -4466,6 +4832,10 @@ export function writeLockQueue(
     out[at++] = 24;
     at = writeNumber(m.placeCount, out, at);
   }
+  if (m.maxHolders !== 0) {
+    out[at++] = 32;
+    at = writeUint32(m.maxHolders, out, at);
+  }
   return at;
 }
 
@@ -4487,6 +4857,10 @@ export function mergeLockQueue(r: Reader, m: LockQueue): void {
       }
       case 24: {
         m.placeCount = r.uint64Number();
+        break;
+      }
+      case 32: {
+        m.maxHolders = r.uint32();
         break;
       }
       default:
