@@ -159,21 +159,29 @@ withBrowser(
     const leader = await client.election('leader/scheduler').campaign('10.0.0.7:8080');
     const page = await ConsolePage.open(gatewayUrl(), 'live?view=locks');
     await page.says(
-      /jobs\/nightly\s+2 waiting\s+holds it\s+127.0.0.1[^]*waits\s+worker-2[^]*waits\s+worker-3/,
+      /jobs\/nightly\s+2 waiting\s+holding\s+127.0.0.1[^]*waiting\s+worker-2[^]*waiting\s+worker-3/,
     );
-    await page.says(/leader\/scheduler\s+nobody waits\s+holds it\s+10.0.0.7:8080/);
+    await page.says(/leader\/scheduler\s+no waiters\s+holding\s+10.0.0.7:8080/);
     expect(await page.violations()).toEqual([]);
     await page.pictures('live-locks');
     await holder.stop('SIGKILL');
     await page.says(/silent: the lock is free/);
-    await page.says(/1 waiting\s+holds it\s+worker-2/);
+    await page.says(/1 waiting\s+holding\s+worker-2/);
     await second;
     // An operator ends the next one, and is told what else goes.
     await page.click('Release worker-2');
     await page.says(/1 key goes with it:\s+jobs\/nightly\//);
     await page.pictures('live-locks-end');
     await page.click('Revoke lease');
-    await page.says(/nobody waits\s+holds it\s+worker-3/);
+    await page.says(/no waiters\s+holding\s+worker-3/);
+    const permit = (value: string) => client.acquire('pool', { holders: 2, value, ttl: 60 });
+    const permits = [await permit('first'), await permit('second')];
+    const queued = permit('queued');
+    await page.says(
+      /pool\s+2 of 2 permits held, 1 waiting\s+holding\s+first[^]*holding\s+second[^]*waiting\s+queued/,
+    );
+    for (const held of permits) await held.release();
+    await (await queued).release();
     await page.fill('Find a lock by its name', 'sched');
     await until('one is found', async () => !(await page.text()).includes('jobs/nightly'));
     await (await third).release();
@@ -223,7 +231,7 @@ withBrowser('who may read some keys sees these, and is told that there are other
   await root.kv.put('app/config', 'seen');
   await page.says(/created\s+app\/config\s+seen/);
   await page.goTo('live?view=locks');
-  await page.says(/app\/lock\s+nobody waits\s+holds it\s+root at 127.0.0.1/);
+  await page.says(/app\/lock\s+no waiters\s+holding\s+root at 127.0.0.1/);
   await page.says('There are others that you may not read');
   expect(await page.text()).not.toContain('secret');
   await page.goTo('live?view=leases');

@@ -33,7 +33,7 @@ withBrowser.each(LINKS)('%s: no more than 300 kB before it can be used', async (
   const slow = { offline: false, uploadThroughput: 750 * KBIT, ...link };
   await browser.command('Network.emulateNetworkConditions', slow);
   await browser.goTo(`${cluster.members[0]?.clientUrl}/console/#/members`);
-  const isThere = `document.body.innerText.includes('May I restart it?')`;
+  const isThere = `document.body.innerText.includes('Safe to restart?')`;
   await until('the cluster has answered', () => browser.evaluate(isThere));
   const [paintMs, bytes] = await browser.evaluate<[number, number]>(`[
     performance.getEntriesByName('first-contentful-paint')[0].startTime,

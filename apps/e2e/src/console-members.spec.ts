@@ -76,7 +76,7 @@ async function joins(name: string): Promise<TestProcess> {
 
 withBrowser('a member is added, started as shown, votes, leads, and is removed', async () => {
   const { peerUrl, clientUrl } = await cluster.reserve('m4');
-  await page.says('One member may fail. 3 voters, 2 are needed.');
+  await page.says('Tolerates 1 member failure. 3 voting members; quorum requires 2.');
   await page.click('Add a member');
   await page.fill('Name', 'm4');
   await page.fill('Peer URL …', peerUrl);
@@ -85,15 +85,15 @@ withBrowser('a member is added, started as shown, votes, leads, and is removed',
   expect(await page.violations()).toEqual([]);
   await page.click('Add');
   const process = await joins('m4');
-  await saysInTime('One member may fail. 4 voters, 3 are needed.');
+  await saysInTime('Tolerates 1 member failure. 4 voting members; quorum requires 3.');
   await page.pictures('members');
   expect(await page.violations()).toEqual([]);
   await page.click('Make leader m4');
   await page.click('Make leader');
   await saysInTime('m4 leads now');
   await page.click('Remove m4');
-  await page.says('Removing m4 leaves 3 voters, of which 2 are needed. One member may fail.');
-  await page.says('It leads now');
+  await page.says('Removing m4 leaves 3 voting members (quorum: 2).');
+  await page.says('m4 is the leader, so writes will pause');
   await page.pictures('members-remove');
   await page.click('Remove');
   await saysInTime('m4 was removed');
@@ -133,10 +133,10 @@ withBrowser('a backup is taken, checked and downloaded, and conclavectl accepts 
 withBrowser('with a member down the page says what is risky, and replaces it', async () => {
   await cluster.members[1]?.process.stop();
   await page.says(/m2 down/);
-  await page.says(/May I restart it\? No, m2 is down/);
+  await page.says(/Safe to restart\? No, .*m2 is unreachable/);
   await page.pictures('members-down');
   await page.click('Remove m3');
-  await page.says('With m2 down, removing m3 leaves 1 of 2 voters, and 2 are needed');
+  await page.says('With m2 unreachable, removing m3 leaves 1 of 2 voting members available');
   const isOff = `document.querySelector('dialog button.risky').disabled`;
   expect(await page.browser.evaluate(isOff)).toBe(true);
   await page.click('I know that the cluster will stand still');
@@ -151,7 +151,7 @@ withBrowser('with a member down the page says what is risky, and replaces it', a
   await page.pictures('members-replace');
   await page.click('Replace');
   await joins('m5');
-  await page.says('One member may fail. 3 voters, 2 are needed.');
+  await page.says('Tolerates 1 member failure. 3 voting members; quorum requires 2.');
   expect(await page.text()).not.toContain('m2');
 });
 
@@ -162,7 +162,7 @@ withBrowser('who has no role root sees the members, and is told what is not for 
   expect((await cluster.etcdctl(['auth', 'enable'])).code).toBe(0);
   await page.says('This cluster asks who you are');
   await page.logIn('ann', 'ann');
-  await page.says('May I restart it?');
+  await page.says('Safe to restart?');
   await page.says('To change members you need role root.');
   await page.says('This is not for ann');
   expect(await page.text()).not.toMatch(/Add a member|Make leader|Remove|Download/);

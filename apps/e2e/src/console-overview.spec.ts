@@ -1,9 +1,18 @@
 /** The console's overview, in a real browser before a real cluster in which things go wrong. */
 import { Client } from '@conclave/sdk';
-import { AlarmAction, AlarmType, InsightService, MaintenanceService } from '@conclave/wire';
+import {
+  AlarmAction,
+  AlarmType,
+  ClusterService,
+  ImportService,
+  ImportStep,
+  InsightService,
+  MaintenanceService,
+} from '@conclave/wire';
 import { hasBrowser } from './testing/browser.js';
 import { type MemberSlot, TestCluster } from './testing/cluster.js';
 import { ConsolePage } from './testing/console-page.js';
+import { until } from './testing/process.js';
 
 jest.setTimeout(300_000);
 const withBrowser = hasBrowser() ? test : test.skip;
@@ -25,18 +34,34 @@ afterAll(async () => {
   await cluster?.stop();
 });
 
+const HEALTHY = /Healthy(, with warnings)?\. Tolerates 1 member failure\./;
 const gatewayUrl = (): string => cluster.gateways[0]?.clientUrl ?? '';
+
+/** The writes in the load history of all members, requested through the gateway. */
+async function recordedWrites(): Promise<number> {
+  let total = 0;
+  for (const { ID } of (await client.request(ClusterService.memberList, {})).members) {
+    const { load } = await client.request(InsightService.report, { memberID: ID, loadSinceMs: 1 });
+    for (const count of load?.samples.flatMap(({ writes }) => writes) ?? []) total += count;
+  }
+  return total;
+}
 
 withBrowser(
   'says what the cluster survives, who may be restarted and what fills the quota',
   async () => {
+    await until(
+      'the members have recorded the writes',
+      async () => (await recordedWrites()) >= 650,
+    );
     const page = await ConsolePage.open(gatewayUrl());
-    await page.says(/(All is well|It works, and wants a look)\. One member may fail\./);
-    await page.says('3 of 3 voters are there; 2 are needed');
-    await page.says('May I restart it? Yes, it hands the lead over first');
-    await page.says('May I restart it? Yes, the others go on without it');
+    // Nothing was written since the page opened, so this latency comes from the members' history.
+    await page.says(/Request latency \(p99\)\s+reads \S+( m?s)?\s+writes \d/);
+    await page.says(HEALTHY);
+    await page.says('3 of 3 voting members available; quorum requires 2');
+    await page.says('Safe to restart? Yes, it transfers leadership first');
+    await page.says('Safe to restart? Yes, the other members keep quorum');
     await page.says(/What fills the quota[^]*shop\/carts\/\s+1\.\d MB in 600 keys/);
-    // Two looks make a rate.
     await page.says(/reads \d\S*\/s/);
     expect(await page.violations()).toEqual([]);
     await page.pictures('overview');
@@ -55,31 +80,86 @@ withBrowser('an alarm is told with the button that ends it', async () => {
   });
   await expect(client.kv.put('a', '1')).rejects.toThrow('space exceeded');
   const page = await ConsolePage.open(gatewayUrl());
-  await page.says('The quota is reached, says an alarm');
+  await page.says('Critical: the cluster rejects writes.');
+  await page.says('The NOSPACE alarm is active');
   await page.pictures('overview-alarm');
   await page.click('Allow writes');
   await page.says('There is room in the quota');
   await page.click('Allow writes');
-  await page.says(/(All is well|It works, and wants a look)\. One member may fail\./);
+  await page.says(HEALTHY);
   await client.kv.put('a', '1');
   await page.close();
 });
 
 withBrowser('a member is killed while one looks, and comes back', async () => {
   const page = await ConsolePage.open(gatewayUrl());
-  await page.says('One member may fail');
+  await page.says('Tolerates 1 member failure');
   const [, , three] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
   three.process.kill('SIGKILL');
-  await page.says('It needs a hand. No other member may fail.');
-  await page.says(`${three.name} does not answer`);
+  await page.says('Critical. Tolerates no more member failures.');
+  await page.says(`${three.name} is unreachable`);
   await page.says(
-    `May I restart it? No, ${three.name} is down; with this one gone nothing could be written`,
+    `Safe to restart? No, the cluster would have no quorum (${three.name} is unreachable)`,
   );
   expect(await page.violations()).toEqual([]);
   await page.pictures('overview-down');
   cluster.startMember(three);
-  await page.says('One member may fail');
+  await page.says('Tolerates 1 member failure');
   await page.close();
+});
+
+withBrowser('no restart is safe while a member is frozen or the status is stale', async () => {
+  const page = await ConsolePage.open(gatewayUrl());
+  const safeRestarts = (text: string): number => text.split('Safe to restart? Yes').length - 1;
+  const allAreSafe = (): Promise<void> =>
+    until('every restart is safe', async () => safeRestarts(await page.text()) === 3);
+  await allAreSafe();
+  const leader = await cluster.leader();
+  const follower = cluster.members.find((one) => one !== leader) as MemberSlot;
+  follower.process.kill('SIGSTOP');
+  try {
+    let text = '';
+    await until('the member is shown as unreachable', async () => {
+      text = await page.text();
+      return new RegExp(`^${follower.name}\\s+(unreachable|down)$`, 'm').test(text);
+    });
+    // Restarting the frozen member itself is harmless.
+    expect(safeRestarts(text)).toBeLessThanOrEqual(1);
+  } finally {
+    follower.process.kill('SIGCONT');
+  }
+  await allAreSafe();
+  const gateway = cluster.gateways[0]?.process;
+  gateway?.kill('SIGSTOP');
+  try {
+    await page.says('Last updated');
+    expect(safeRestarts(await page.text())).toBe(0);
+  } finally {
+    gateway?.kill('SIGCONT');
+  }
+  await allAreSafe();
+  await page.close();
+});
+
+withBrowser('a migration target is shown as rejecting writes', async () => {
+  const target = await TestCluster.start({ members: 1 });
+  const url = target.members[0]?.clientUrl ?? '';
+  const admin = new Client(url);
+  try {
+    const begin = { step: ImportStep.BEGIN, id: 'test' };
+    await until('the migration has begun', () =>
+      admin.request(ImportService.step, begin).then(Boolean, () => false),
+    );
+    const page = await ConsolePage.open(url);
+    await page.says('Critical: the cluster rejects writes.');
+    await page.says('This cluster is the target of an unfinished migration');
+    await page.goTo('members');
+    await page.says('Critical: the cluster rejects writes. 1 voting member');
+    await page.close();
+  } finally {
+    admin.close();
+    await target.stop();
+  }
 });
 
 withBrowser('whoever may not see all is told so in its place, and sees the rest', async () => {
@@ -89,9 +169,9 @@ withBrowser('whoever may not see all is told so in its place, and sees the rest'
   await auth.enable();
   const page = await ConsolePage.open(gatewayUrl());
   await page.logIn('ann', 'ann-pw');
-  await page.says('One member may fail');
+  await page.says('Tolerates 1 member failure');
   await page.says(/What fills the quota[^]*This is not for ann/);
-  await page.says('May I restart it? Yes');
+  await page.says('Safe to restart? Yes');
   await page.pictures('overview-ann');
   await page.close();
 });

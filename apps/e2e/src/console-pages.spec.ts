@@ -12,13 +12,13 @@ const withBrowser = hasBrowser() ? test : test.skip;
 
 /** Where, what says that it is there, and the name of its picture. */
 const PLACES = [
-  ['overview', 'may fail', 'overview'],
+  ['overview', 'Tolerates', 'overview'],
   ['keys?at=app/&key=app/config', 'JSON (guessed)', 'keys'],
   ['history?key=app/config', 'created', 'history'],
   ['live?view=changes&at=app/', 'Following', 'live-changes'],
   ['live?view=locks', 'jobs/nightly', 'live-locks'],
   ['live?view=leases', 'Keys that go with it', 'live-leases'],
-  ['members', 'May I restart it?', 'members'],
+  ['members', 'Safe to restart?', 'members'],
   ['access?user=ann', 'app/', 'access'],
   ['slow', 'slowest', 'slow'],
 ] as const;

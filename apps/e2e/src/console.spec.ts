@@ -28,7 +28,7 @@ withBrowser.each([
   await page.says('Overview');
   await page.browser.press('g');
   await page.browser.press('m');
-  await page.says('May I restart it?');
+  await page.says('Safe to restart?');
   expect(await page.browser.evaluate('location.hash')).toBe('#/members');
   await page.click('Locks');
   await page.says('Nobody holds a lock');

@@ -1,7 +1,13 @@
 /** `conclavectl doctor`: what it can find is brought about for real, and has to be told. */
 import { join } from 'node:path';
 import { Random, encodeUtf8 } from '@conclave/base';
-import { AlarmAction, AlarmType, MaintenanceService } from '@conclave/wire';
+import {
+  AlarmAction,
+  AlarmType,
+  ImportService,
+  ImportStep,
+  MaintenanceService,
+} from '@conclave/wire';
 import { type MemberSlot, TestCluster } from './testing/cluster.js';
 import { damagedCluster } from './testing/damaged-cluster.js';
 import { EXISTING, address, conclavectl, leaderOf, memberIds } from './testing/membership.js';
@@ -100,16 +106,19 @@ test('members that die, one after the other, and a leader that changes often', a
   await third.process.stop('SIGKILL');
   // One endpoint is enough: the others are known by the list of members.
   const down = await finding(address(first), 'member-down');
-  expect(down).toMatchObject({ level: 'trouble', what: expect.stringContaining('m3 does not') });
+  expect(down).toMatchObject({
+    level: 'trouble',
+    what: expect.stringContaining('m3 is unreachable'),
+  });
   expect(down.cure).toContain(`member replace ${(await memberIds(address(first))).get('m3')} `);
   expect((await examined(address(first))).code).toBe(TROUBLE);
   const [port] = await freePorts(1);
   const silent = await finding(`${address(first)},127.0.0.1:${port}`, 'silent-endpoint');
-  expect(silent.what).toContain(`127.0.0.1:${port} does not answer`);
+  expect(silent.what).toContain(`127.0.0.1:${port} is unreachable`);
   expect(await codesOf(cluster.endpoints)).not.toContain('silent-endpoint');
   await second.process.stop('SIGKILL');
   const lost = await finding(address(first), 'no-quorum');
-  expect(lost.what).toBe('1 of 3 voters are there, 2 are needed');
+  expect(lost.what).toBe('quorum is lost: 1 of 3 voting members available, 2 required');
   await first.process.stop('SIGKILL');
   const none = await examined(address(first));
   expect(none).toMatchObject({ code: TROUBLE, found: [{ code: 'no-answer' }] });
@@ -147,9 +156,33 @@ test('a quota that is used up: by which prefix, and the commands that help', asy
   const client = clientOf(cluster.endpoints);
   await fill(client);
   const full = await finding(cluster.endpoints, 'no-space');
-  expect(full.what).toContain('the largest prefixes: big/data/ about');
+  expect(full.what).toContain('largest prefixes: big/data/ about');
   expect((await examined(cluster.endpoints)).code).toBe(TROUBLE);
   await cured(cluster.endpoints, full, client);
+});
+
+test('a migration target rejects writes until the switch', async () => {
+  const { endpoints } = await start({ members: 1 });
+  const client = clientOf(endpoints);
+  const step = (step: ImportStep, revision = 0): Promise<unknown> =>
+    client.call(ImportService.step, { step, id: 'test', revision });
+  const expectMigrating = async (): Promise<void> => {
+    await expect(client.put({ key: encodeUtf8('k') })).rejects.toThrow('migrate');
+    const json = await conclavectl(endpoints, ['doctor', '-w', 'json']);
+    const { findings, ...summary } = JSON.parse(json.stdout) as { findings: Finding[] };
+    expect([json.code, summary]).toEqual([TROUBLE, { status: 'trouble', writesRejected: true }]);
+    expect(findings.filter(({ level }) => level === 'trouble')).toMatchObject([
+      { code: 'migrating', rejectsWrites: 'cluster' },
+    ]);
+  };
+  await until('the copy has begun', () => step(ImportStep.BEGIN).then(Boolean, () => false));
+  await expectMigrating();
+  await step(ImportStep.OPEN, 1);
+  await expectMigrating();
+  const { stdout } = await conclavectl(endpoints, ['doctor']);
+  expect(stdout).toMatch(/^critical migrating: [^]*\ncritical: the cluster rejects writes \(/);
+  await step(ImportStep.END, 1);
+  expect(await codesOf(endpoints)).not.toContain('migrating');
 });
 
 test('an etcd is examined, too, by what it tells', async () => {
@@ -170,7 +203,7 @@ test('a member that is cut off from its peers, but not from us', async () => {
     cluster.mesh.set(other, 'm3', { blocked: true });
   }
   const cut = await finding(cluster.endpoints, 'cut-off');
-  expect(cut.what).toContain('m3: knows no leader');
+  expect(cut.what).toContain('m3: disconnected from the leader');
   expect(cut.cure).toContain(cluster.members[0]?.peerUrl);
 });
 
@@ -192,12 +225,12 @@ test('a member with other data than the rest, without an alarm and by one', asyn
   cluster.startMember(last);
   await healthy(last);
   const differs = await finding(cluster.endpoints, 'hash-differs');
-  expect(differs.what).toContain('m3: other data than the rest');
+  expect(differs.what).toContain('m3: data differs from the other members');
   const { header } = await client.status();
   const alarm = { alarm: AlarmType.CORRUPT, memberID: header?.memberId ?? 0n };
   await client.call(MaintenanceService.alarm, { action: AlarmAction.ACTIVATE, ...alarm });
   const corrupt = await finding(cluster.endpoints, 'corrupt');
-  expect(corrupt.what).toContain('m1 holds other data');
+  expect(corrupt.what).toContain('CORRUPT alarm is active: the data on m1 differs');
 });
 
 test('builds that differ, and a disk that is slow', async () => {
@@ -228,7 +261,9 @@ test('a certificate that ends soon, and who may not look', async () => {
   const ran = await doctor();
   expect([ran.code, ran.stdout]).toEqual([
     WARNINGS,
-    expect.stringMatching(/^warning certificate-ends: a certificate of secure ends in 1 days\n/m),
+    expect.stringMatching(
+      /^warning certificate-ends: secure: a TLS certificate expires in 1 day\n/m,
+    ),
   ]);
   for (const line of ['user add root:secret', 'user grant-role root root', 'auth enable']) {
     expect(await pair.conclavectl(line.split(' '))).toMatchObject({ code: 0 });

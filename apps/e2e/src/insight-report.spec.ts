@@ -73,7 +73,7 @@ test('a member that was killed is named at once', async () => {
   const asked = [one, ...cluster.gateways].map(async ({ clientUrl }) => {
     const startMs = performance.now();
     const refused = clientAt(clientUrl).request(InsightService.report, { memberID });
-    await expect(refused).rejects.toThrow(/member \S+ (cannot be reached|went away)/);
+    await expect(refused).rejects.toThrow(/member \S+ (is not connected|disconnected)/);
     return performance.now() - startMs;
   });
   expect(Math.max(...(await Promise.all(asked)))).toBeLessThan(2_500);

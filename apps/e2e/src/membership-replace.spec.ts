@@ -48,10 +48,10 @@ test('a dead member is replaced by one command, which goes on after a cut', asyn
   const slot = await cluster.newMember('m4');
   const refused = await replace(slot);
   expect(refused).toMatchObject({ code: 1 });
-  expect(refused.stderr).toMatch(/^Error: member [\da-f]+ answers at http:\S+: it is not dead\./);
+  expect(refused.stderr).toMatch(/^Error: member [\da-f]+ is still running at http:\S+; stop it/);
   const mistyped = await replace(slot, [], 'abc');
   expect(mistyped).toMatchObject({ code: 1 });
-  expect(mistyped.stderr).toMatch(/^Error: there is no member abc\. The members are\n {2}/);
+  expect(mistyped.stderr).toMatch(/^Error: member abc not found\. Current members:\n {2}/);
   expect(await memberIds(address(first))).toEqual(ids);
 
   await dead.process.stop('SIGKILL');

@@ -137,7 +137,7 @@ function eventsBetween(old: TopLook, now: TopLook, watch: Watch): number | null 
 /** `app/*` for a prefix, as most ranges are. */
 export function rangeText(key: string, end: string | null | undefined): string {
   if (end === undefined) return key;
-  if (end === null) return key === '' || key === '\0' ? '(all keys)' : `${key} and all behind it`;
+  if (end === null) return key === '' || key === '\0' ? '(all keys)' : `${key} and all later keys`;
   const last = key.charCodeAt(key.length - 1);
   const isPrefix = end === key.slice(0, -1) + String.fromCharCode(last + 1);
   return isPrefix ? `${key}*` : `${key} to ${end}`;

@@ -1,77 +1,71 @@
-/**
- * What a change of the members risks, said before it is made: how many may fail once it is done, and
- * whether there is a quorum at all. Pure.
- */
+/** Describes how a membership change would affect quorum and fault tolerance. */
 import { type MemberFacts, nameOf } from './facts.js';
-import { isThere, leads, quorumOf } from './standing.js';
-import { type Survival, survivalOf } from './survival.js';
+import { isThere, leads } from './standing.js';
+import { type Survival, responded, survivalOf } from './survival.js';
 
 export interface Risk {
-  /** `some`: less may fail than before. `quorum`: nothing could be written afterwards. */
+  /** `some`: fault tolerance decreases. `quorum`: the cluster loses quorum. */
   readonly level: 'none' | 'some' | 'quorum';
-  /** In sentences. */
+  /** Complete sentences. */
   readonly text: string;
 }
 
-/** Why no change can be made at all; null: one can. */
+/** Returns why no membership change is possible, or null if changes are possible. */
 export function changeFault(members: readonly MemberFacts[]): string | null {
   if (survivalOf(members).spare >= 0) return null;
-  const down = members.filter((one) => isDownVoter(one, members)).map(nameOf);
-  const [isOrAre, them] = down.length === 1 ? ['is', 'it'] : ['are', 'one of them'];
-  return `${listOf(down)} ${isOrAre} down, and changes need a quorum, too: start ${them} again first.`;
+  return `Membership changes require a quorum. Restore ${listOf(unreachableVoters(members))} first.`;
 }
 
 export function removalRisk(one: MemberFacts, members: readonly MemberFacts[]): Risk {
   const name = nameOf(one);
   if (one.member.isLearner) {
-    return { level: 'none', text: `${name} does not vote: nothing changes for the others.` };
+    return { level: 'none', text: `${name} is a learner, so removing it does not affect quorum.` };
   }
   const before = survivalOf(members);
   if (before.voters === 1) {
-    return { level: 'quorum', text: `${name} is the only voter: without it there is no cluster.` };
+    return { level: 'quorum', text: `${name} is the only voting member and cannot be removed.` };
   }
-  // Those that see others are asked here, too: what it alone reaches is not there once it is gone.
   const others = members.filter(({ member }) => member.ID !== one.member.ID);
   const after = survivalOf(others);
-  const down = others.filter((other) => isDownVoter(other, members)).map(nameOf);
-  const given = down.length === 0 ? 'Removing' : `With ${listOf(down)} down, removing`;
-  const leaves = `${given} ${name} leaves ${votersText(after)}`;
-  const lead = leads(one) ? ' It leads now: another takes over, and writes wait a moment.' : '';
-  if (after.spare < 0) return { level: 'quorum', text: `${leaves}: nothing could be written.` };
-  const text = `${leaves}. ${after.text}.${lead}`;
-  return { level: after.spare < before.spare ? 'some' : 'none', text };
+  const down = unreachableVoters(others);
+  const given = down.length === 0 ? 'Removing' : `With ${listOf(down)} unreachable, removing`;
+  const leader = leads(one) ? ` ${name} is the leader, so writes will pause briefly.` : '';
+  const text = `${given} ${name} leaves ${outcomeText(after)}${after.spare < 0 ? '' : leader}`;
+  return { level: riskLevel(before, after), text };
 }
 
-/** Of a learner, as it will be once it has started and caught up. */
+/** Assumes that the learner has started and caught up by the time it is promoted. */
 export function promotionRisk(one: MemberFacts, members: readonly MemberFacts[]): Risk {
-  const voting = { ...one, url: one.url ?? '', member: { ...one.member, isLearner: false } };
-  const others = members.filter(({ member }) => member.ID !== one.member.ID);
-  const after = survivalOf([...others, voting]);
-  const votes = `${nameOf(one)} votes then, too: ${votersText(after)}`;
-  if (after.spare < 0) return { level: 'quorum', text: `${votes}: nothing could be written.` };
-  const isEven = after.voters % 2 === 0;
-  const hint = isEven ? ' One voter more would let one more fail.' : '';
-  const level = after.spare < survivalOf(members).spare ? 'some' : 'none';
-  return { level, text: `${votes}. ${after.text}.${hint}` };
+  const member = { ...one.member, isLearner: false };
+  const promoted = { ...one, url: one.url ?? '', status: null, member };
+  const others = members.filter((other) => other.member.ID !== member.ID);
+  const after = survivalOf([...others, promoted]);
+  const isEven = after.spare >= 0 && after.voters % 2 === 0;
+  const hint = isEven ? ' Add one more voting member to increase fault tolerance.' : '';
+  const text = `Promoting ${nameOf(one)} results in ${outcomeText(after)}${hint}`;
+  return { level: riskLevel(survivalOf(members), after), text };
 }
 
-/** Whether it could take the lead; null: it could. */
+/** Returns why the member cannot become the leader, or null if it can. */
 export function leadFault(one: MemberFacts, members: readonly MemberFacts[]): string | null {
-  if (one.member.isLearner) return 'a learner cannot lead';
-  return isThere(one, members) ? null : 'it is down';
+  if (one.member.isLearner) return 'a learner cannot be the leader';
+  return isThere(one, members) ? null : 'the member is down';
 }
 
-function votersText({ voters, there }: Survival): string {
-  const needed = quorumOf(voters);
-  const votes = voters === 1 ? '1 voter' : `${voters} voters`;
-  if (there === 0) return 'no voter that is there';
-  if (there === voters)
-    return needed === voters ? votes : `${votes}, of which ${needed} are needed`;
-  return `${there} of ${votes}, and ${needed} ${needed === 1 ? 'is' : 'are'} needed`;
+function riskLevel(before: Survival, after: Survival): Risk['level'] {
+  if (after.spare < 0) return 'quorum';
+  return after.spare < before.spare ? 'some' : 'none';
 }
 
-function isDownVoter(one: MemberFacts, members: readonly MemberFacts[]): boolean {
-  return !one.member.isLearner && !isThere(one, members);
+function outcomeText({ voters, there, quorum, spare, text }: Survival): string {
+  const total = voters === 1 ? '1 voting member' : `${voters} voting members`;
+  const available = there === voters ? total : `${there} of ${total} available`;
+  const outcome = spare < 0 ? 'would lose quorum' : `then ${text.toLowerCase()}`;
+  return `${available} (quorum: ${quorum}). The cluster ${outcome}.`;
+}
+
+function unreachableVoters(members: readonly MemberFacts[]): readonly string[] {
+  return members.filter((one) => !one.member.isLearner && !responded(one)).map(nameOf);
 }
 
 /** `a`, `a and b`, `a, b and c` */

@@ -1,7 +1,8 @@
-/** Disks, clocks, certificates, builds, addresses: what lies below a cluster. Pure. */
+/** Checks disks, CPU, clocks, certificates, versions, addresses and access control. */
 import { hexId } from '@conclave/base';
 import { type ClusterFacts, type Finding, type MemberFacts, nameOf } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
+import { plural } from './wording.js';
 
 /** Names of metrics: of the last minutes, and, where a member does not tell that, since its start. */
 const FSYNC = [
@@ -40,18 +41,18 @@ function checkPace(one: MemberFacts): readonly Finding[] {
     findings.push({
       level: 'warning',
       code: 'slow-disk',
-      what: `${fsync.when} one write in a hundred took the disk of ${nameOf(one)} more than ${secondsText(fsync.seconds)}`,
-      why: 'writes wait for it, and a leader that is slow loses its lead',
-      cure: 'give the log a faster disk, or one of its own: --wal-dir',
+      what: `${nameOf(one)}: p99 WAL fsync latency above ${secondsText(fsync.seconds)} (${fsync.when})`,
+      why: 'write latency increases, and a leader with a slow disk gives up leadership',
+      cure: 'use a faster disk, or move the WAL to a dedicated disk with --wal-dir',
     });
   }
   if (loop.seconds >= LATE_SECONDS) {
     findings.push({
       level: 'warning',
       code: 'slow-cpu',
-      what: `${loop.when} ${nameOf(one)} stood still for more than ${secondsText(loop.seconds)} in one second of a hundred`,
-      why: 'heartbeats are late, and all requests wait',
-      cure: 'give it more CPU, or ask less of it; conclavectl top shows who asks',
+      what: `${nameOf(one)}: p99 event-loop delay above ${secondsText(loop.seconds)} (${loop.when})`,
+      why: 'heartbeats and all requests on this member are delayed',
+      cure: 'allocate more CPU or reduce the load; conclavectl top shows the busiest clients',
     });
   }
   const [open, most] = [metrics.value('process_open_fds'), metrics.value('process_max_fds')];
@@ -59,9 +60,9 @@ function checkPace(one: MemberFacts): readonly Finding[] {
     findings.push({
       level: 'warning',
       code: 'few-files',
-      what: `${nameOf(one)} has ${open} of ${most} files open`,
-      why: 'beyond that no client can connect',
-      cure: 'raise the limit (LimitNOFILE= of its service, ulimit -n), and start it again',
+      what: `${nameOf(one)} is using ${open} of ${most} file descriptors`,
+      why: 'new client connections fail once the limit is reached',
+      cure: 'raise the limit (LimitNOFILE= in the systemd unit, or ulimit -n) and restart the member',
     });
   }
   return findings;
@@ -73,8 +74,8 @@ function worstOf(
   [recent, sinceStart]: readonly [string, string],
 ): { readonly seconds: number; readonly when: string } {
   const seconds = metrics.value(recent);
-  if (seconds !== null) return { seconds, when: 'in the last 10 minutes' };
-  return { seconds: metrics.exceeded(sinceStart, 0.99) ?? 0, when: 'since its start' };
+  if (seconds !== null) return { seconds, when: 'last 10 min' };
+  return { seconds: metrics.exceeded(sinceStart, 0.99) ?? 0, when: 'since startup' };
 }
 
 function secondsText(seconds: number): string {
@@ -91,9 +92,9 @@ function checkClocks(members: readonly MemberFacts[]): readonly Finding[] {
     {
       level: 'warning',
       code: 'clocks-apart',
-      what: `the clocks of ${nameOf(first.one)} and ${nameOf(last.one)} are about ${seconds} s apart`,
-      why: 'certificates and tokens are judged by them, and log lines cannot be compared',
-      cure: 'let all machines take the time from one source: timedatectl set-ntp true',
+      what: `the clocks of ${nameOf(first.one)} and ${nameOf(last.one)} differ by about ${seconds} s`,
+      why: 'clock skew affects certificate and token expiry, and makes logs hard to correlate',
+      cure: 'enable time synchronization on every host: timedatectl set-ntp true',
     },
   ];
 }
@@ -111,9 +112,9 @@ function checkCertificate(one: MemberFacts, nowMs: number): readonly Finding[] {
     {
       level: isOver ? 'trouble' : 'warning',
       code: 'certificate-ends',
-      what: `a certificate of ${nameOf(one)} ${isOver ? 'is over' : `ends in ${days} days`}`,
-      why: 'then clients and members refuse to talk to it',
-      cure: 'conclavectl certs renew DIR, or your own authority; replace the files, no restart is needed',
+      what: `${nameOf(one)}: a TLS certificate ${isOver ? 'has expired' : `expires in ${days === 0 ? 'less than a day' : plural(days, 'day')}`}`,
+      why: 'clients and peers reject an expired certificate',
+      cure: 'renew the certificate with your CA or with: conclavectl certs renew DIR; then replace the files (no restart is required)',
     },
   ];
 }
@@ -138,9 +139,9 @@ function checkBuilds(members: readonly MemberFacts[]): readonly Finding[] {
     {
       level: 'warning',
       code: 'versions-differ',
-      what: `the members run different builds (${each.join('; ')})`,
-      why: 'the cluster does only what the oldest of them can',
-      cure: 'go on with the upgrade, one member after the other (docs/MEMBERS.md)',
+      what: `members run different versions (${each.join('; ')})`,
+      why: 'new features stay disabled until every member supports them',
+      cure: 'finish the rolling upgrade, one member at a time (see docs/MEMBERS.md)',
     },
   ];
 }
@@ -168,10 +169,12 @@ function checkAddresses(members: readonly MemberFacts[]): readonly Finding[] {
       {
         level: 'warning',
         code: 'localhost-urls',
-        what: `${nameOf(one)} tells of addresses that lead nowhere from other machines: ${[...peers, ...clients].join(', ')}`,
-        why: 'members and clients elsewhere cannot reach it there',
+        what: `${nameOf(one)} advertises loopback URLs: ${[...peers, ...clients].join(', ')}`,
+        why: 'peers and clients on other hosts cannot connect to these URLs',
         cure:
-          peers.length > 0 ? update : 'start it with --advertise-client-urls http://ADDRESS:2379',
+          peers.length > 0
+            ? update
+            : 'restart the member with --advertise-client-urls http://ADDRESS:2379',
       },
     ];
   });
@@ -190,9 +193,9 @@ function checkAccess({
     {
       level: 'warning',
       code: 'open-to-all',
-      what: `whoever reaches ${open.map(nameOf).join(', ')} may read and change everything`,
-      why: 'there are no users, and no client certificate is asked for',
-      cure: 'make a user for each program, then: conclavectl user add root && conclavectl auth enable, which shuts out whoever is none; or --client-cert-auth (docs/SECURITY.md)',
+      what: `authentication is disabled on ${open.map(nameOf).join(', ')}`,
+      why: 'any client that can connect can read, change and delete all data',
+      cure: 'create a user for each application, then run: conclavectl user add root && conclavectl auth enable; clients without credentials are then rejected. Alternatively, require client certificates with --client-cert-auth (see docs/SECURITY.md)',
     },
   ];
 }

@@ -1,8 +1,9 @@
-/** Who is there, who leads, who counts. Pure. */
+/** Checks quorum, member reachability, leadership and replication lag. */
 import { hexId } from '@conclave/base';
 import { type ClusterFacts, type Finding, type MemberFacts, nameOf } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
 import { BEHIND_MAX, isSeen, isThere, lagOf, quorumOf } from './standing.js';
+import { plural } from './wording.js';
 
 const LEADER_CHANGES = 5;
 const HOUR_S = 3_600;
@@ -28,11 +29,12 @@ function noQuorum(voters: readonly MemberFacts[], silent: readonly MemberFacts[]
   return {
     level: 'trouble',
     code: 'no-quorum',
-    what: `${alive} of ${voters.length} voters are there, ${quorumOf(voters.length)} are needed`,
-    why: 'nothing can be written, and only reads that may be stale are answered',
+    rejectsWrites: 'cluster',
+    what: `quorum is lost: ${alive} of ${voters.length} voting members available, ${quorumOf(voters.length)} required`,
+    why: 'writes and linearizable reads fail; only serializable reads succeed',
     cure:
-      `start one of ${silent.map(nameOf).join(', ')} on its data; if their machines are gone for good, one ` +
-      'survivor goes on alone with --force-new-cluster (docs/MEMBERS.md)',
+      `restart the unreachable members (${silent.map(nameOf).join(', ')}) with their existing data directories; ` +
+      'if they are permanently lost, restart one surviving member with --force-new-cluster (see docs/MEMBERS.md)',
   };
 }
 
@@ -49,9 +51,9 @@ function silence(
       {
         level: 'warning',
         code: 'dead-url',
-        what: `${nameOf(one)} tells clients of an address that does not lead to it: ${faults.join('; ')}`,
-        why: 'clients that take their endpoints from the cluster try it in vain',
-        cure: 'start it with --advertise-client-urls that clients can reach',
+        what: `${nameOf(one)} advertises a client URL that does not reach it: ${faults.join('; ')}`,
+        why: 'clients that sync their endpoints from the member list cannot reach the member at this URL',
+        cure: 'restart the member with --advertise-client-urls set to an address that clients can reach',
       },
     ];
   }
@@ -62,23 +64,23 @@ function silence(
       {
         level,
         code: 'not-started',
-        what: `member ${id} (${member.peerURLs.join(',')}) was added and never started`,
+        what: `member ${id} (${member.peerURLs.join(',')}) was added but has not started`,
         why: member.isLearner
-          ? 'no other member can be added meanwhile'
-          : 'it counts as a voter that is down',
-        cure: `start it with --initial-cluster-state existing, or: conclavectl member remove ${id}`,
+          ? 'it counts toward --max-learners, which can block adding another member'
+          : 'it counts toward the quorum size but cannot vote',
+        cure: `start the member with --initial-cluster-state existing, or remove it: conclavectl member remove ${id}`,
       },
     ];
   }
-  const reason = faults.join('; ') || 'it has no client URL';
+  const reason = faults.join('; ') || 'no client URL is advertised';
   if (isSeen(one, all)) {
     return [
       {
         level: 'warning',
         code: 'not-from-here',
-        what: `${nameOf(one)} does not answer here, but its peers reach it: ${reason}`,
-        why: 'clients on this machine cannot use it',
-        cure: 'look at its --listen-client-urls, and at what filters between it and here',
+        what: `${nameOf(one)} is not responding, although its peers are still connected to it: ${reason}`,
+        why: 'clients may be unable to use this member',
+        cure: 'check that the process is not stalled, then check its --listen-client-urls and any firewall in between',
       },
     ];
   }
@@ -86,19 +88,23 @@ function silence(
     {
       level,
       code: 'member-down',
-      what: `${nameOf(one)} does not answer: ${reason}`,
-      why:
-        spare > 0
-          ? `the cluster goes on; it could lose ${spare} more`
-          : 'one more failure stops all writes, or has done so',
+      what: `${nameOf(one)} is unreachable: ${reason}`,
+      why: member.isLearner ? 'a learner does not affect quorum' : impactOfFailure(spare),
       cure:
-        'start it on its data; its last log line says why it ended. If its machine is gone: ' +
+        'check the end of its log, then restart it with its existing data directory. If its host is permanently lost, run: ' +
         `conclavectl member replace ${id} --peer-urls http://NEW-ADDRESS:2380`,
     },
   ];
 }
 
-function checkLeader({ members, readFault, nowMs }: ClusterFacts): readonly Finding[] {
+function impactOfFailure(spare: number): string {
+  if (spare > 0) return `the cluster tolerates ${plural(spare, 'more member failure')}`;
+  return spare === 0
+    ? 'the cluster loses quorum if one more member fails'
+    : 'the cluster has lost quorum';
+}
+
+function checkLeader({ members, nowMs }: ClusterFacts): readonly Finding[] {
   const asked = members.filter(({ status }) => status !== null);
   const lost = asked.filter(({ status }) => status?.leader === 0n);
   const findings: Finding[] = [];
@@ -106,25 +112,19 @@ function checkLeader({ members, readFault, nowMs }: ClusterFacts): readonly Find
     findings.push({
       level: 'trouble',
       code: 'no-leader',
-      what: 'no member knows a leader, though a quorum is there',
-      why: 'nothing can be written until one is elected',
-      cure: 'look whether the members reach each other at their peer URLs: conclavectl member list',
+      rejectsWrites: 'cluster',
+      what: 'the cluster has no leader, although a majority of members is running',
+      why: 'writes and linearizable reads fail until a leader is elected',
+      cure: 'check that the members can reach each other at the peer URLs listed by: conclavectl member list',
     });
   } else if (lost.length > 0) {
     findings.push({
       level: 'trouble',
       code: 'cut-off',
-      what: `${lost.map(nameOf).join(', ')}: knows no leader, while others follow one`,
-      why: 'its clients cannot write, and it does not count for a quorum',
-      cure: `look whether it reaches the peer URLs of the others: ${peerUrls(members)}`,
-    });
-  } else if (readFault !== null && readFault !== '') {
-    findings.push({
-      level: 'trouble',
-      code: 'no-reads',
-      what: `a read is not answered: ${readFault}`,
-      why: 'clients wait, though a leader is known',
-      cure: 'run this again; if it stays, look at the log of the leader',
+      rejectsWrites: 'member',
+      what: `${lost.map(nameOf).join(', ')}: disconnected from the leader`,
+      why: 'a disconnected member cannot serve writes or help to form a quorum',
+      cure: `check network connectivity between the peer URLs: ${peerUrls(members)}`,
     });
   }
   return [...findings, ...checkChanges(members, nowMs)];
@@ -143,8 +143,8 @@ function checkChanges(members: readonly MemberFacts[], nowMs: number): readonly 
       level: 'warning',
       code: 'leader-changes',
       what: `the leader changed ${Math.round(worst.changes)} times ${worst.when}`,
-      why: 'each time writes stand still for a moment',
-      cure: 'a slow disk or too little CPU are the usual reasons: see "slow fdatasync" and "the event loop was held up" in the logs',
+      why: 'writes pause during each leader election',
+      cure: 'check for a slow disk or CPU starvation: search the logs for "slow fdatasync" and "event loop"',
     },
   ];
 }
@@ -161,7 +161,7 @@ function changesAnHour(metrics: MetricsText | null, nowMs: number): LeaderChange
   const changes = metrics?.value('etcd_server_leader_changes_seen_total') ?? 0;
   const start = metrics?.value('process_start_time_seconds') ?? null;
   const hours = start === null ? Number.POSITIVE_INFINITY : (nowMs / 1_000 - start) / HOUR_S;
-  return { changes: changes / Math.max(1, hours), when: 'an hour since its start' };
+  return { changes: changes / Math.max(1, hours), when: 'per hour on average since startup' };
 }
 
 function checkLearner(one: MemberFacts, all: readonly MemberFacts[]): readonly Finding[] {
@@ -172,11 +172,11 @@ function checkLearner(one: MemberFacts, all: readonly MemberFacts[]): readonly F
     {
       level: isReady ? 'warning' : 'note',
       code: 'learner',
-      what: `${nameOf(one)} is a learner${isReady ? ', and has the whole log' : ' that still catches up'}`,
-      why: 'it does not vote, so it makes nothing safer',
+      what: `${nameOf(one)} is a learner${isReady ? ' and has caught up with the leader' : ' and is still catching up'}`,
+      why: 'a learner does not vote, so it adds no fault tolerance',
       cure: isReady
         ? `conclavectl member promote ${id}`
-        : `wait, then: conclavectl member promote ${id}`,
+        : `wait until it has caught up, then run: conclavectl member promote ${id}`,
     },
   ];
 }
@@ -184,15 +184,17 @@ function checkLearner(one: MemberFacts, all: readonly MemberFacts[]): readonly F
 function checkBehind(one: MemberFacts, all: readonly MemberFacts[]): readonly Finding[] {
   const lag = lagOf(one, all);
   if (one.member.isLearner || lag < BEHIND_MAX) return [];
-  return [
-    {
-      level: 'warning',
-      code: 'behind',
-      what: `${nameOf(one)} is ${lag} entries behind`,
-      why: 'reads that may be stale are so there, and it is no help if another one fails',
-      cure: 'it catches up by itself once it has its disk, CPU and network: look at its log',
-    },
-  ];
+  const finding: Finding = {
+    level: 'warning',
+    code: 'behind',
+    what: `${nameOf(one)} is ${plural(lag, 'entry', 'entries')} behind the leader`,
+    why: 'its serializable reads are stale, and writes may stall if another member fails',
+    cure: 'check its log, disk, CPU and network; it catches up automatically once the bottleneck is removed',
+  };
+  const applyBacklog = (one.status?.raftIndex ?? 0) - (one.status?.raftAppliedIndex ?? 0);
+  if (applyBacklog <= BEHIND_MAX) return [finding];
+  const why = 'it rejects writes with "too many requests" until it has applied its backlog';
+  return [{ ...finding, level: 'trouble', rejectsWrites: 'member', why }];
 }
 
 function checkCount(voters: number): readonly Finding[] {
@@ -201,9 +203,9 @@ function checkCount(voters: number): readonly Finding[] {
       {
         level: 'note',
         code: 'one-member',
-        what: 'the cluster has one voter',
-        why: 'it stops when that one does, and its disk has the only copy',
-        cure: 'conclavectl member add NAME --peer-urls http://ADDRESS:2380, twice',
+        what: 'the cluster has only one voting member',
+        why: 'the cluster tolerates no member failure',
+        cure: 'add two more members, one at a time: conclavectl member add NAME --peer-urls http://ADDRESS:2380',
       },
     ];
   }
@@ -212,9 +214,9 @@ function checkCount(voters: number): readonly Finding[] {
     {
       level: 'warning',
       code: 'even-members',
-      what: `the cluster has ${voters} voters, an even number`,
-      why: `it survives no more failures than with ${voters - 1}, and has one more that can fail`,
-      cure: 'add one (conclavectl member add) or remove one (conclavectl member remove)',
+      what: `the cluster has an even number of voting members (${voters})`,
+      why: `${voters} voting members tolerate no more failures than ${voters - 1}`,
+      cure: 'add a member (conclavectl member add) or remove one (conclavectl member remove)',
     },
   ];
 }

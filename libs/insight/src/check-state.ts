@@ -1,7 +1,9 @@
-/** What the cluster holds: room, sameness, backups, leases and watches. Pure. */
+/** Checks the storage quota, data consistency, backups, leases and watches. */
 import { AlarmType } from '@conclave/wire';
 import { hexId, shownText, bytesText } from '@conclave/base';
 import { type Backup, type ClusterFacts, type Finding, type MemberFacts, nameOf } from './facts.js';
+import { mostCurrent, statusErrorsOf } from './status-errors.js';
+import { plural } from './wording.js';
 
 const NEAR_PART = 0.8;
 const LEASES_MANY = 50_000;
@@ -9,8 +11,14 @@ const WATCHES_MANY = 100_000;
 const EVENTS_WAITING = 10_000;
 const DAY_S = 86_400;
 const PREFIXES_TOLD = 3;
+const COMPARE_WITH_BACKUP =
+  'compare each member with a backup to find the correct data (see docs/TROUBLE.md)';
 
-export function checkState(facts: ClusterFacts): readonly Finding[] {
+export function checkState(given: ClusterFacts): readonly Finding[] {
+  // Listing alarms requires a quorum, but Status includes them too.
+  const current = mostCurrent(given.members);
+  const alarms = given.alarms ?? (current === undefined ? null : statusErrorsOf(current).alarms);
+  const facts = { ...given, alarms };
   return [
     ...checkSpace(facts),
     ...checkCorruption(facts),
@@ -62,8 +70,10 @@ export function isShortOfSpace(
 }
 
 function checkSpace({ members, alarms, prefixes }: ClusterFacts): readonly Finding[] {
-  const isFull = hasAlarm(alarms);
   const worst = spaceOf(members);
+  const isAlarmed = hasAlarm(alarms);
+  // The first rejected write raises the alarm, so a full member may not have one yet.
+  const isFull = isAlarmed || (worst !== null && partOf(worst) >= 1);
   const isNear = worst !== null && partOf(worst) >= NEAR_PART;
   if (!isFull && !isNear) return [];
   const used =
@@ -73,16 +83,22 @@ function checkSpace({ members, alarms, prefixes }: ClusterFacts): readonly Findi
   const largest = (prefixes ?? []).slice(0, PREFIXES_TOLD).map(({ prefix, bytesEstimate }) => {
     return `${shownText(prefix)} about ${bytesText(bytesEstimate)}`;
   });
-  const whose = largest.length === 0 ? '' : `; the largest prefixes: ${largest.join(', ')}`;
+  const whose = largest.length === 0 ? '' : `; largest prefixes: ${largest.join(', ')}`;
+  const cure = spaceCure(members, isFull, isNear);
+  if (!isFull) {
+    const what = `the storage quota is almost exhausted${used}${whose}`;
+    const why = 'puts and lease grants are rejected once the quota is exceeded';
+    return [{ level: 'warning', code: 'quota-near', what, why, cure }];
+  }
+  const state = isAlarmed ? 'the NOSPACE alarm is active' : 'the storage quota is exceeded';
   return [
     {
-      level: isFull ? 'trouble' : 'warning',
-      code: isFull ? 'no-space' : 'quota-near',
-      what: `the quota is ${isFull && !isNear ? 'reached, says an alarm' : isFull ? 'used up' : 'nearly used up'}${used}${whose}`,
-      why: isFull
-        ? 'puts are refused until the alarm is disarmed; reads and deletes go on'
-        : 'beyond it puts are refused',
-      cure: spaceCure(members, isFull, isNear),
+      level: 'trouble',
+      code: 'no-space',
+      rejectsWrites: 'cluster',
+      what: `${state}${used}${whose}`,
+      why: 'puts and lease grants are rejected until there is free space and the alarm is disarmed; reads and deletes still work',
+      cure,
     },
   ];
 }
@@ -95,7 +111,7 @@ function spaceCure(members: readonly MemberFacts[], isFull: boolean, isNear: boo
     ...(isFull ? ['conclavectl alarm disarm'] : []),
   ];
   const more = isNear
-    ? '; if that gives no room, delete keys first or raise --quota-backend-bytes'
+    ? '; if this does not free enough space, delete keys first or raise --quota-backend-bytes'
     : '';
   return steps.join(' && ') + more;
 }
@@ -103,18 +119,26 @@ function spaceCure(members: readonly MemberFacts[], isFull: boolean, isNear: boo
 function checkCorruption({ members, alarms }: ClusterFacts): readonly Finding[] {
   const corrupt = (alarms ?? []).filter(({ alarm }) => alarm === AlarmType.CORRUPT);
   const cure = (id: string): string =>
-    `stop it, then: conclavectl member replace ${id} --peer-urls URL, and conclavectl alarm disarm`;
+    `stop the member and replace it: conclavectl member replace ${id} --peer-urls URL; then run: conclavectl alarm disarm`;
   const told = corrupt.map(({ memberID }): Finding => {
     const one = members.find(({ member }) => member.ID === memberID);
     return {
       level: 'trouble',
       code: 'corrupt',
+      rejectsWrites: 'cluster',
       what:
         one === undefined
-          ? 'members hold different data, and no majority agrees'
-          : `${nameOf(one)} holds other data than the rest`,
-      why: 'writes are refused until somebody has looked; what it answers may be wrong',
-      cure: one === undefined ? 'compare with a backup (docs/TROUBLE.md)' : cure(hexId(memberID)),
+          ? memberID === 0n
+            ? 'the CORRUPT alarm is active: the members have different data, and no majority agrees'
+            : `the CORRUPT alarm is still active for removed member ${hexId(memberID)}`
+          : `the CORRUPT alarm is active: the data on ${nameOf(one)} differs from the other members`,
+      why: 'all writes are rejected until the alarm is disarmed, and reads from a corrupt member may be wrong',
+      cure:
+        one !== undefined
+          ? cure(hexId(memberID))
+          : memberID === 0n
+            ? COMPARE_WITH_BACKUP
+            : 'conclavectl alarm disarm',
     };
   });
   return told.length > 0 ? told : differentHashes(members, cure);
@@ -142,11 +166,9 @@ function differentHashes(
     {
       level: 'trouble',
       code: 'hash-differs',
-      what: `${who.map(nameOf).join(', ')}: other data than ${isClear ? 'the rest' : 'each other'} at one revision`,
-      why: 'what a read answers depends on who is asked',
-      cure: isClear
-        ? cure(hexId((odd[0] as MemberFacts).member.ID))
-        : 'compare with a backup (docs/TROUBLE.md)',
+      what: `${who.map(nameOf).join(', ')}: data differs ${isClear ? 'from' : 'between'} ${isClear ? 'the other' : 'these'} members at the same revision`,
+      why: 'the result of a read depends on which member serves it',
+      cure: isClear ? cure(hexId((odd[0] as MemberFacts).member.ID)) : COMPARE_WITH_BACKUP,
     },
   ];
 }
@@ -175,9 +197,9 @@ function checkBackups(facts: ClusterFacts): readonly Finding[] {
       {
         level: 'warning',
         code: 'backup-old',
-        what: `the newest scheduled backup is ${Math.round(ageS / HOUR_S)} hours old`,
-        why: 'a restore would lose all that was written since',
-        cure: 'the log of the leader says why: look for "a scheduled backup failed"',
+        what: `the latest backup is ${Math.round(ageS / HOUR_S)} hours old`,
+        why: 'restoring it would lose every later write',
+        cure: `search the leader's log for "scheduled backup failed", or take a backup now: conclavectl snapshot save FILE`,
       },
     ];
   }
@@ -188,9 +210,9 @@ function checkBackups(facts: ClusterFacts): readonly Finding[] {
     {
       level: 'note',
       code: 'no-backup',
-      what: 'no member that runs now has given a backup',
-      why: 'members do not help against a wrong delete',
-      cure: 'conclavectl snapshot save FILE, or start the members with --backup-dir',
+      what: 'no backup recorded',
+      why: 'replication does not protect against accidental deletion',
+      cure: 'schedule backups with --backup-dir, or take one now: conclavectl snapshot save FILE',
     },
   ];
 }
@@ -203,9 +225,9 @@ function checkCounts({ members, leases }: ClusterFacts): readonly Finding[] {
     findings.push({
       level: 'warning',
       code: 'many-leases',
-      what: `there are ${leases} leases`,
-      why: 'each is renewed again and again, and all of it by the leader',
-      cure: 'let a process use one lease for all its keys; conclavectl lease list',
+      what: `the cluster has ${plural(leases, 'lease')}`,
+      why: 'the leader processes every lease renewal',
+      cure: 'share one lease among all keys of a process; conclavectl lease list shows the current leases',
     });
   }
   for (const one of members) {
@@ -216,18 +238,18 @@ function checkCounts({ members, leases }: ClusterFacts): readonly Finding[] {
       findings.push({
         level: 'warning',
         code: 'many-watches',
-        what: `${nameOf(one)} has ${watches} watches`,
-        why: 'each event is compared with them and sent to many',
-        cure: 'watch a prefix once and share it; conclavectl top shows who watches what',
+        what: `${nameOf(one)} has ${plural(watches, 'watch', 'watches')}`,
+        why: 'matching and delivering events to this many watches uses significant CPU',
+        cure: 'replace watches on single keys with a shared prefix watch; conclavectl top shows the watches by client',
       });
     }
     if (slow > 0 && waiting >= EVENTS_WAITING) {
       findings.push({
         level: 'warning',
         code: 'slow-watches',
-        what: `${slow} watches of ${nameOf(one)} are behind, ${waiting} events wait for them`,
-        why: 'their clients act on old data',
-        cure: 'the clients read too slowly, or watch too much; conclavectl top shows which',
+        what: `${nameOf(one)} has ${plural(slow, 'slow watch', 'slow watches')} with ${plural(waiting, 'pending event')}`,
+        why: 'the affected clients receive events late',
+        cure: 'speed up these clients or narrow their watches; conclavectl top shows the slow watches',
       });
     }
   }

@@ -10,9 +10,9 @@ test.each([
     'add one (conclavectl member add) or remove one (conclavectl member remove)',
     ['conclavectl member add', 'conclavectl member remove'],
   ],
-  ['give it more CPU; conclavectl top shows who asks', ['conclavectl top']],
+  ['give it more CPU; conclavectl top shows the busiest clients', ['conclavectl top']],
   [
-    'stop it, then: conclavectl member replace 5 --peer-urls URL, and conclavectl alarm disarm',
+    'replace it: conclavectl member replace 5 --peer-urls URL; then run: conclavectl alarm disarm',
     ['conclavectl member replace 5 --peer-urls URL', 'conclavectl alarm disarm'],
   ],
   ['give the log a faster disk: --wal-dir', []],

@@ -6,8 +6,8 @@ export interface CurePart {
   readonly isCommand: boolean;
 }
 
-/** A command goes on until the sentence does. */
-const COMMAND = /(?:conclavectl|timedatectl) (?:(?! shows |, and )[^;,()])+/g;
+/** A command extends to the end of its clause. */
+const COMMAND = /(?:conclavectl|timedatectl) (?:(?! shows )[^;,()])+/g;
 
 export function cureParts(cure: string): readonly CurePart[] {
   const parts: CurePart[] = [];

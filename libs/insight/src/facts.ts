@@ -41,6 +41,8 @@ export interface ClusterFacts {
   readonly silent: readonly { readonly url: string; readonly fault: string }[];
   /** Why a read that needs a quorum failed; '' if it did not; null: we may not read. */
   readonly readFault: string | null;
+  /** Why a request that goes through the Raft log failed; '' if it succeeded; null if none was sent. */
+  readonly writeFault: string | null;
   readonly alarms: readonly AlarmMember[] | null;
   readonly authEnabled: boolean | null;
   readonly leases: number | null;
@@ -53,7 +55,7 @@ export interface ClusterFacts {
   readonly nowMs: number;
 }
 
-/** How bad it is: `trouble` hurts now or may at any moment, a `warning` will, a `note` is good to know. */
+/** Severity, as it appears in JSON output. `trouble` is displayed as "critical". */
 export type Level = 'trouble' | 'warning' | 'note';
 
 /** Stable, for scripts. docs/TROUBLE.md says more about each. */
@@ -62,6 +64,9 @@ export const CODES = [
   'no-quorum',
   'no-leader',
   'no-reads',
+  'no-writes',
+  'migrating',
+  'status-error',
   'cut-off',
   'member-down',
   'not-started',
@@ -97,8 +102,10 @@ export interface Finding {
   readonly code: (typeof CODES)[number];
   readonly what: string;
   readonly why: string;
-  /** What to run or to do; the first is the one that helps. */
+  /** The recommended action, most effective step first. `cureParts` extracts the commands. */
   readonly cure: string;
+  /** Set if writes fail right now, either on every member or on some members. */
+  readonly rejectsWrites?: 'cluster' | 'member';
 }
 
 /** For a list that people read: n2 before n10. */

@@ -2,14 +2,21 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AlarmType, HashKVResponse, type StatusResponse } from '@conclave/wire';
 import { CODES, type ClusterFacts, type Finding, type MemberFacts } from './facts.js';
-import { findingsOf } from './findings.js';
-import { DAY_MS, NOW_MS, type Told, memberOf } from './testing/members.js';
+import { findingsOf, writeOutageOf } from './findings.js';
+import { DAY_MS, NOW_MS, type Told, clusterOf, memberOf } from './testing/members.js';
 
 function judged(
   members: readonly MemberFacts[],
   more: Partial<ClusterFacts> = {},
 ): readonly Finding[] {
-  const fine = { silent: [], readFault: '', alarms: [], authEnabled: true, leases: 0 };
+  const fine = {
+    silent: [],
+    readFault: '',
+    writeFault: '',
+    alarms: [],
+    authEnabled: true,
+    leases: 0,
+  };
   const rest = { prefixes: null, backup: null, showedCertificate: false, nowMs: NOW_MS };
   return findingsOf({ members, ...fine, ...rest, ...more });
 }
@@ -67,9 +74,9 @@ test('what was slow once is told of for minutes, and of a member that knows no b
     `etcd_server_leader_changes_seen_total 50\nprocess_start_time_seconds ${NOW_MS / 1e3 - 7_200}`;
   const found = judged(three({ metrics: old }));
   expect(found.map(({ what }) => what)).toEqual([
-    'the leader changed 25 times an hour since its start',
-    'since its start one write in a hundred took the disk of n3 more than 128 ms',
-    'since its start n3 stood still for more than 128 ms in one second of a hundred',
+    'the leader changed 25 times per hour on average since startup',
+    'n3: p99 WAL fsync latency above 128 ms (since startup)',
+    'n3: p99 event-loop delay above 128 ms (since startup)',
   ]);
   const recent = ['event_loop_delay_seconds', 'wal_fsync_seconds', 'leader_changes'];
   const well = recent.map((name) => `conclave_recent_${name} 0\n`).join('');
@@ -134,6 +141,57 @@ test('room: the one command that helps, by what is used', () => {
   expect(codesOf(judged(three({ status: file })))).toEqual(['quota-near']);
   const ours = { status: file, metrics: 'conclave_cluster_feature_number 3' };
   expect(judged(three(ours))).toEqual([]);
+});
+
+describe('states in which writes fail', () => {
+  const withStatus = (fields: Partial<StatusResponse>): Told => ({
+    status: { ...(memberOf(3).status as StatusResponse), ...fields },
+  });
+  const all = (fields: Partial<StatusResponse>): readonly MemberFacts[] =>
+    [1, 2, 3].map((n) => memberOf(n, withStatus(fields)));
+  const migration = 'conclave: this cluster follows another one (conclavectl migrate): writes wait';
+  const noLeader = { leader: 0n, errors: ['etcdserver: no leader'] };
+  const timeouts = { readFault: 'timeout', writeFault: 'timeout' };
+
+  test.each<[string, Finding['rejectsWrites'], readonly MemberFacts[], Partial<ClusterFacts>]>([
+    ['migrating', 'cluster', all({ errors: [migration] }), {}],
+    ['migrating', 'cluster', all({ errors: [migration] }), { readFault: 'initial copy' }],
+    ['no-space', 'cluster', three(), { alarms: [{ memberID: 3n, alarm: AlarmType.NOSPACE }] }],
+    ['no-space', 'cluster', all({ errors: ['memberID:3 alarm:NOSPACE '] }), { alarms: null }],
+    ['no-space', 'cluster', three(withStatus({ dbSize: 1_000 })), {}],
+    ['corrupt', 'cluster', three(), { alarms: [{ memberID: 3n, alarm: AlarmType.CORRUPT }] }],
+    ['corrupt', 'cluster', all({ errors: ['alarm:CORRUPT '] }), { alarms: null }],
+    ['no-quorum', 'cluster', clusterOf('oxx'), timeouts],
+    ['no-leader', 'cluster', all(noLeader), timeouts],
+    ['cut-off', 'member', three(withStatus(noLeader)), {}],
+    ['behind', 'member', three(withStatus({ raftAppliedIndex: -9_000 })), {}],
+    ['no-writes', 'member', three(), { writeFault: 'timeout' }],
+  ])('%s is critical and affects the %s (case %#)', (code, rejectsWrites, members, more) => {
+    const findings = judged(members, more).filter((one) => one.code !== 'member-down');
+    expect(findings).toMatchObject([{ code, level: 'trouble', rejectsWrites }]);
+    expect(writeOutageOf(findings)).not.toBeNull();
+  });
+
+  test('a failed member or a lagging follower is not a write outage', () => {
+    expect(writeOutageOf(judged(clusterOf('oox')))).toBeNull();
+    const lagging = three(withStatus({ raftIndex: -9_000, raftAppliedIndex: -9_000 }));
+    expect(judged(lagging)).toMatchObject([{ code: 'behind', level: 'warning' }]);
+  });
+
+  test('a follower that has not yet applied the switch does not indicate a migration', () => {
+    expect(judged(three(withStatus({ raftAppliedIndex: 99, errors: [migration] })))).toEqual([]);
+  });
+
+  test('an unrecognized status error is never reported as healthy', () => {
+    expect(judged(three(withStatus({ errors: ['disk is read-only'] })))).toMatchObject([
+      { code: 'status-error', level: 'trouble', what: 'n3 reports an error: disk is read-only' },
+    ]);
+  });
+
+  test('an alarm for a member that was already removed only needs to be disarmed', () => {
+    const [finding] = judged(three(), { alarms: [{ memberID: 9n, alarm: AlarmType.CORRUPT }] });
+    expect(finding?.cure).toBe('conclavectl alarm disarm');
+  });
 });
 
 test('each finding is explained in docs/TROUBLE.md', () => {

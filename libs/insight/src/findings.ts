@@ -1,7 +1,8 @@
-/** All that is to be said of a cluster, for the command line and the console alike. Pure. */
+/** Runs every health check. `conclavectl doctor` and the console both use this. */
 import { checkMachines } from './check-machines.js';
 import { checkMembers } from './check-members.js';
 import { checkState } from './check-state.js';
+import { checkProbes, checkStatusErrors } from './check-writes.js';
 import type { ClusterFacts, Finding, Level } from './facts.js';
 
 /** The worst last. */
@@ -15,18 +16,31 @@ export function findingsOf(facts: ClusterFacts | Pick<ClusterFacts, 'silent'>): 
       return {
         level: 'warning',
         code: 'silent-endpoint',
-        what: `${url} does not answer: ${fault}`,
-        why: 'it was given as an endpoint',
-        cure: 'name an address of a member or gateway: --endpoints, or the variable ETCDCTL_ENDPOINTS',
+        what: `endpoint ${url} is unreachable: ${fault}`,
+        why: 'clients that use this endpoint cannot connect',
+        cure: 'set --endpoints or ETCDCTL_ENDPOINTS to the client URL of a running member or gateway',
       };
     });
   if (!('members' in facts))
     return silent.map((one) => ({ ...one, level: 'trouble', code: 'no-answer' }));
-  const all = [...checkMembers(facts), ...checkState(facts), ...checkMachines(facts), ...silent];
+  const known = [...checkMembers(facts), ...checkStatusErrors(facts), ...checkState(facts)];
+  const all = [...known, ...checkProbes(facts, known), ...checkMachines(facts), ...silent];
   return all.toSorted((a, b) => LEVELS.indexOf(b.level) - LEVELS.indexOf(a.level));
 }
 
-/** Then more is told of that member. */
+/** The name under which a level is displayed. */
+export function levelLabel(level: Level): string {
+  return level === 'trouble' ? 'critical' : level;
+}
+
+/** Returns a summary if any finding shows that writes fail, and null otherwise. */
+export function writeOutageOf(findings: readonly Finding[]): string | null {
+  const scopes = findings.map(({ rejectsWrites }) => rejectsWrites);
+  if (scopes.includes('cluster')) return 'the cluster rejects writes';
+  return scopes.includes('member') ? 'writes fail on at least one member' : null;
+}
+
+/** An unreachable member already has a more specific finding. */
 function isOfMember(url: string, facts: ClusterFacts | Pick<ClusterFacts, 'silent'>): boolean {
   if (!('members' in facts)) return false;
   return facts.members.some(({ member }) => member.clientURLs.includes(url));

@@ -24,7 +24,7 @@ export {
   byName,
   nameOf,
 } from './facts.js';
-export { LEVELS, findingsOf } from './findings.js';
+export { LEVELS, findingsOf, levelLabel, writeOutageOf } from './findings.js';
 export { MetricsText } from './metrics-text.js';
 export { type NewcomerState, newcomerState } from './newcomer.js';
 export { type Replacement, newcomerOf, replaceFault } from './replace-check.js';
@@ -36,5 +36,12 @@ export {
   restoringLines,
   startingLines,
 } from './starting-text.js';
-export { type Restart, type Survival, restartOf, survivalOf } from './survival.js';
+export {
+  type Restart,
+  type RestartEvidence,
+  type Survival,
+  restartOf,
+  survivalOf,
+} from './survival.js';
 export { type Cause, type Wait, type WhySlow, whySlow } from './why-slow.js';
+export { plural } from './wording.js';

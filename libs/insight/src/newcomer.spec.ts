@@ -21,10 +21,10 @@ test('a learner is waited for until its process runs and it has nearly all of th
     learner({ member: { isLearner: false } }),
   ].map((one) => newcomerState(2n, [leader(10_000), one]));
   expect(states).toEqual([
-    { type: 'waiting', text: 'waiting for its process', percent: null },
-    { type: 'waiting', text: 'has 25 % of the log (2500 of 10000)', percent: 25 },
-    { type: 'ready', text: 'has 94 % of the log (9400 of 10000)', percent: 94 },
-    { type: 'ready', text: expect.stringContaining('asking the leader'), percent: null },
+    { type: 'waiting', text: 'waiting for the member to start', percent: null },
+    { type: 'waiting', text: 'replicated 25% of the log (2500 of 10000 entries)', percent: 25 },
+    { type: 'ready', text: 'replicated 94% of the log (9400 of 10000 entries)', percent: 94 },
+    { type: 'ready', text: expect.stringContaining('waiting for the leader'), percent: null },
     { type: 'voter' },
   ]);
   expect(newcomerState(2n, [leader(1)])).toEqual({ type: 'removed' });

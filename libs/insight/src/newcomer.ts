@@ -21,16 +21,16 @@ export function newcomerState(id: bigint, seen: readonly Seen[]): NewcomerState 
   const { member, status } = own;
   if (!member.isLearner) return { type: 'voter' };
   if (member.name === '') {
-    return { type: 'waiting', text: 'waiting for its process', percent: null };
+    return { type: 'waiting', text: 'waiting for the member to start', percent: null };
   }
   // It published itself through the log; not reachable from here, the leader's own measure decides.
   if (status === null) {
-    const text = 'started; asking the leader whether it has caught up';
+    const text = 'started; waiting for the leader to confirm that it has caught up';
     return { type: 'ready', text, percent: null };
   }
   const head = Math.max(0, ...seen.map((one) => one.status?.raftIndex ?? 0));
   const { raftAppliedIndex: at } = status;
   const percent = head === 0 ? 0 : Math.floor((100 * at) / head);
-  const text = `has ${percent} % of the log (${at} of ${head})`;
+  const text = `replicated ${percent}% of the log (${at} of ${head} entries)`;
   return { type: head - at <= BEHIND_MAX ? 'ready' : 'waiting', text, percent };
 }

@@ -28,13 +28,13 @@ test('a dead voter beside a quorum may be replaced, also where it was', () => {
 });
 
 test('an unknown id is refused with the list of members, whoever is silent; --force goes on', () => {
-  const text = `there is no member abc. The members are
-  1 n1: answers
-  2 n2: answers
-  3 n3: does not answer
-If abc was removed before, --force adds the new member in its place`;
+  const text = `member abc not found. Current members:
+  1 n1: reachable
+  2 n2: reachable
+  3 n3: unreachable
+If abc was already removed, use --force to add its replacement`;
   expect(replaceFault(wanted(0xabcn), cluster(3, [3n]))).toBe(text);
-  expect(replaceFault(wanted(0xabcn), cluster(3))).toContain('3 n3: answers');
+  expect(replaceFault(wanted(0xabcn), cluster(3))).toContain('3 n3: reachable');
   expect(replaceFault(wanted(0xabcn, { force: true }), cluster(3))).toBeNull();
 });
 
@@ -44,14 +44,16 @@ test('an unknown id goes on where the new member is there: an earlier run was cu
 });
 
 test('one that answers stays, unless --force says otherwise', () => {
-  expect(replaceFault(wanted(2n), cluster(3))).toMatch(/^member 2 answers at http:\/\/h2:2379: /);
+  expect(replaceFault(wanted(2n), cluster(3))).toMatch(
+    /^member 2 is still running at http:\/\/h2:2379; /,
+  );
   expect(replaceFault(wanted(2n, { force: true }), cluster(3))).toBeNull();
 });
 
 test('beside another learner the new one might be refused, so nothing is begun without --force', () => {
   const seen = cluster(3, [3n], true);
   expect(replaceFault(wanted(3n), seen)).toMatch(
-    /^member 9 is a learner, and the new member would be/,
+    /^member 9 is a learner, and a cluster allows only one/,
   );
   expect(replaceFault(wanted(3n, { force: true }), seen)).toBeNull();
   expect(replaceFault(wanted(3n, { peerURLs: ['http://h9:2380'] }), seen)).toBeNull();
@@ -59,15 +61,16 @@ test('beside another learner the new one might be refused, so nothing is begun w
 });
 
 test('without a quorum nothing is begun, --force or not', () => {
-  const text = '1 of 3 voters answer, 2 are needed: bring back one of 2, 3 first';
+  const text =
+    'quorum is lost: 1 of 3 voting members available, 2 required; restart the unreachable members (2, 3) first';
   expect(replaceFault(wanted(3n), cluster(3, [2n, 3n]))).toBe(text);
   expect(replaceFault(wanted(3n, { force: true }), cluster(3, [2n, 3n]))).toBe(text);
 });
 
 test.each([
-  [['http://h1:2380'], 'http://h1:2380 is of 1, a voter already: name the peer URLs of the new'],
-  [['http://h1:2380', 'http://x:1'], 'http://h1:2380 is a peer URL of 1, which stays'],
-  [['10.0.0.4:2380'], '10.0.0.4:2380 is no list of peer URLs such as'],
+  [['http://h1:2380'], 'http://h1:2380 already belongs to voting member 1; specify the peer URLs'],
+  [['http://h1:2380', 'http://x:1'], 'peer URL http://h1:2380 is already used by member 1'],
+  [['10.0.0.4:2380'], '10.0.0.4:2380 is not a valid list of peer URLs'],
 ])('the peer URLs %j would be refused behind the removal, so they are before it', (urls, text) => {
   const fault = replaceFault(wanted(3n, { peerURLs: urls }), cluster(3, [3n]));
   expect(fault).toContain(text);

@@ -35,8 +35,8 @@ export function replaceFault(wanted: Replacement, seen: readonly Seen[]): string
   if (dead === undefined) return newcomer === undefined ? unknownFault(wanted, seen) : null;
   if (newcomer?.isLearner === false) {
     return (
-      `${wanted.peerURLs.join(',')} is of ${hexId(newcomer.ID)}, a voter already: name the peer URLs ` +
-      'of the new member'
+      `${wanted.peerURLs.join(',')} already belongs to voting member ${hexId(newcomer.ID)}; ` +
+      'specify the peer URLs of the new member'
     );
   }
   const added = newcomer === undefined ? learnerFault(wanted, members) : null;
@@ -48,19 +48,19 @@ function learnerFault({ id, force }: Replacement, members: readonly Member[]): s
   const other = members.find((m) => m.isLearner && m.ID !== id);
   if (other === undefined || force) return null;
   return (
-    `member ${hexId(other.ID)} is a learner, and the new member would be one more than a cluster takes by ` +
-    'default: promote or remove it first; --force if the members run with a higher --max-learners'
+    `member ${hexId(other.ID)} is a learner, and a cluster allows only one learner by default; ` +
+    'promote or remove it first, or use --force if the members run with a higher --max-learners'
   );
 }
 
 function urlFault({ id, peerURLs }: Replacement, members: readonly Member[]): string | null {
   if (parsePeerUrls(peerURLs) === null) {
-    return `${peerURLs.join(',')} is no list of peer URLs such as http://10.0.0.4:2380`;
+    return `${peerURLs.join(',')} is not a valid list of peer URLs (example: http://10.0.0.4:2380)`;
   }
   for (const { ID, peerURLs: taken } of members) {
     if (ID === id) continue;
     const url = peerURLs.find((one) => taken.includes(one));
-    if (url !== undefined) return `${url} is a peer URL of ${hexId(ID)}, which stays`;
+    if (url !== undefined) return `peer URL ${url} is already used by member ${hexId(ID)}`;
   }
   return null;
 }
@@ -70,11 +70,11 @@ function unknownFault({ id, force }: Replacement, seen: readonly Seen[]): string
   if (force) return null;
   const lines = seen.map(({ member, status }) => {
     const name = member.name === '' ? 'unstarted' : member.name;
-    return `  ${hexId(member.ID)} ${name}: ${status === null ? 'does not answer' : 'answers'}`;
+    return `  ${hexId(member.ID)} ${name}: ${status === null ? 'unreachable' : 'reachable'}`;
   });
   return (
-    `there is no member ${hexId(id)}. The members are\n${lines.join('\n')}\n` +
-    `If ${hexId(id)} was removed before, --force adds the new member in its place`
+    `member ${hexId(id)} not found. Current members:\n${lines.join('\n')}\n` +
+    `If ${hexId(id)} was already removed, use --force to add its replacement`
   );
 }
 
@@ -85,8 +85,8 @@ function aliveFault(
 ): string | null {
   if (force || !seen.find((s) => s.member.ID === id)?.status) return null;
   return (
-    `member ${hexId(id)} answers at ${dead.clientURLs.join(',')}: it is not dead. Stop it for ` +
-    'good first, or use member add and member remove; --force replaces it all the same'
+    `member ${hexId(id)} is still running at ${dead.clientURLs.join(',')}; stop it permanently first, ` +
+    'use member add and member remove instead, or use --force to replace it anyway'
   );
 }
 
@@ -97,8 +97,8 @@ function quorumFault(seen: readonly Seen[]): string | null {
   if (alive >= needed) return null;
   const silent = voters.filter((s) => s.status === null).map((s) => hexId(s.member.ID));
   return (
-    `${alive} of ${voters.length} voters answer, ${needed} are needed: bring back one of ` +
-    `${silent.join(', ')} first`
+    `quorum is lost: ${alive} of ${voters.length} voting members available, ${needed} required; ` +
+    `restart the unreachable members (${silent.join(', ')}) first`
   );
 }
 

@@ -1,63 +1,64 @@
+import type { StatusResponse } from '@conclave/wire';
 import type { MemberFacts } from './facts.js';
 import { restartOf, survivalOf } from './survival.js';
 import { DOWN, clusterOf, memberOf } from './testing/members.js';
 
+const FRESH = { isFresh: true, isServing: true };
+
+function verdicts(all: readonly MemberFacts[], evidence = FRESH): string[] {
+  return all.map((one) => restartOf(one, all, evidence).may);
+}
+
+function withThird(status: Partial<StatusResponse>): readonly MemberFacts[] {
+  const healthy = memberOf(3).status as StatusResponse;
+  return [...clusterOf('oo'), memberOf(3, { status: { ...healthy, ...status } })];
+}
+
 test.each([
-  ['ooo', 1, 'One member may fail'],
-  ['oox', 0, 'No other member may fail'],
-  ['oxx', -1, 'Nothing can be written: 1 of 3 voters is there, 2 are needed'],
-  ['ooooo', 2, '2 members may fail'],
-  ['oooox', 1, 'One more member may fail'],
-  ['oo', 0, 'No member may fail'],
-  ['o', 0, 'The only member must not fail'],
-  ['oool', 1, 'One member may fail'],
-])('of %s: %s spare, %j', (members, spare, text) => {
+  ['ooo', 1, 'Tolerates 1 member failure'],
+  ['oox', 0, 'Tolerates no more member failures'],
+  ['oxx', -1, 'Quorum is lost'],
+  ['ooooo', 2, 'Tolerates 2 member failures'],
+  ['oooox', 1, 'Tolerates 1 more member failure'],
+  ['oo', 0, 'Tolerates no member failures'],
+  ['o', 0, 'Tolerates no member failures'],
+  ['oool', 1, 'Tolerates 1 member failure'],
+])('cluster %s has %s spare voters: %j', (members, spare, text) => {
   expect(survivalOf(clusterOf(members))).toMatchObject({ spare, text });
 });
 
 test.each([
-  ['ooo', 'yes', 'it hands the lead over first', 'yes', 'the others go on without it'],
-  [
-    'oox',
-    'no',
-    'n3 is down; with this one gone nothing could be written',
-    'no',
-    'n3 is down; with this one gone nothing could be written',
-  ],
-  [
-    'oo',
-    'no',
-    'both voters are needed; with this one gone nothing could be written',
-    'no',
-    expect.any(String),
-  ],
-  ['ol', 'no', 'it is the only voter: the cluster would stand still', 'yes', 'it does not vote'],
-  [
-    'oxo',
-    'no',
-    'n2 is down; with this one gone nothing could be written',
-    'down',
-    'it is down: start it',
-  ],
-])('of %s the first may be restarted: %s, %s; the second: %s', (members, ...said) => {
+  ['ooo', 1, 'yes', 'it transfers leadership first'],
+  ['ooo', 2, 'yes', 'the other members keep quorum'],
+  ['oooox', 2, 'yes', 'the other members keep quorum'],
+  ['oox', 1, 'no', 'the cluster would have no quorum (n3 is unreachable)'],
+  ['oo', 1, 'no', 'the cluster would have no quorum'],
+  ['ol', 1, 'no', 'it is the only voting member'],
+  ['ol', 2, 'yes', 'a learner does not vote'],
+  ['oxo', 2, 'down', 'the member is down'],
+])('in cluster %s, restarting member %d: %s, %s', (members, n, may, because) => {
   const all = clusterOf(members);
-  const [first, second] = all.map((one) => restartOf(one, all));
-  expect([first?.may, first?.because, second?.may, second?.because]).toEqual(said);
+  expect(restartOf(all[n - 1] as MemberFacts, all, FRESH)).toEqual({ may, because });
 });
 
-test('a member that still catches up is none that the others could do with', () => {
-  const { status } = memberOf(3);
-  const late = memberOf(3, { status: status && { ...status, raftAppliedIndex: -9_000 } });
-  const all = [memberOf(1), memberOf(2), late];
-  expect(restartOf(all[1] as MemberFacts, all)).toEqual({
-    may: 'no',
-    because: 'n3 still catches up; with this one gone nothing could be written',
-  });
-  expect(restartOf(late, all).may).toBe('yes');
+test('a member that is catching up or has no leader does not count', () => {
+  expect(verdicts(withThird({ raftAppliedIndex: -9_000 }))).toEqual(['no', 'no', 'yes']);
+  expect(verdicts(withThird({ leader: 0n }))).toEqual(['no', 'no', 'yes']);
+  expect(survivalOf(withThird({ leader: 0n })).spare).toBe(0);
 });
 
-test('a member that only we do not reach counts', () => {
-  const seen = memberOf(1, { metrics: 'etcd_network_active_peers{Remote="3"} 1' });
-  const all = [seen, memberOf(2), memberOf(3, DOWN)];
-  expect(survivalOf(all).spare).toBe(1);
+test('an unresponsive member does not count while a peer still has a connection to it', () => {
+  const peer = memberOf(1, { metrics: 'etcd_network_active_peers{Remote="3"} 1' });
+  const all = [peer, memberOf(2), memberOf(3, DOWN)];
+  expect(verdicts(all)).toEqual(['no', 'no', 'yes']);
+  expect(survivalOf(all).spare).toBe(0);
+});
+
+test('no restart is safe if the status is stale, requests fail, or a needed status is missing', () => {
+  const unknown = ['unknown', 'unknown', 'unknown'];
+  expect(verdicts(clusterOf('ooo'), { ...FRESH, isFresh: false })).toEqual(unknown);
+  expect(verdicts(clusterOf('ooo'), { ...FRESH, isServing: false })).toEqual(unknown);
+  expect(verdicts(clusterOf('oox'), { ...FRESH, isFresh: false })).toEqual(['no', 'no', 'down']);
+  const older = [...clusterOf('oo'), memberOf(3, { status: null })];
+  expect(verdicts(older)).toEqual(['unknown', 'unknown', 'yes']);
 });

@@ -1,80 +1,93 @@
-/** What a cluster survives, and whether one of its members may be restarted now. Pure. */
+/** Computes a cluster's fault tolerance, and whether a member can be restarted safely. */
 import { type MemberFacts, nameOf } from './facts.js';
 import { BEHIND_MAX, isThere, lagOf, leads, quorumOf } from './standing.js';
+import { plural } from './wording.js';
 
 export interface Survival {
   readonly voters: number;
-  /** Of these. */
+  /** Voters that responded. */
   readonly there: number;
   readonly quorum: number;
-  /** Voters that may fail yet; below 0: so many are missing for a quorum. */
+  /** How many more voters can fail. If negative, how many are missing for a quorum. */
   readonly spare: number;
-  /** In a sentence. */
+  /** A summary, without a final period. */
   readonly text: string;
+}
+
+/** A peer's open connection is not evidence: it outlives a frozen or partitioned member by seconds. */
+export function responded({ url }: MemberFacts): boolean {
+  return url !== null;
 }
 
 export function survivalOf(members: readonly MemberFacts[]): Survival {
   const voting = members.filter(({ member }) => !member.isLearner);
-  const voters = voting.length;
-  const there = voting.filter((one) => isThere(one, members)).length;
+  const responding = voting.filter(responded);
+  const [voters, there] = [voting.length, responding.length];
   const quorum = quorumOf(voters);
-  const spare = there - quorum;
-  return { voters, there, quorum, spare, text: survivalText(voters, there, spare) };
+  const connected = responding.filter(({ status }) => status?.leader !== 0n).length;
+  const spare = there < quorum ? there - quorum : Math.max(0, connected - quorum);
+  return { voters, there, quorum, spare, text: survivalText(spare, connected < voters) };
 }
 
-function survivalText(voters: number, there: number, spare: number): string {
-  const quorum = quorumOf(voters);
-  if (spare < 0) {
-    return `Nothing can be written: ${there} of ${voters} voters ${isOrAre(there)} there, ${quorum} are needed`;
-  }
-  const more = there < voters ? 'more ' : '';
-  if (spare === 1) return `One ${more}member may fail`;
-  if (spare > 1) return `${spare} ${more}members may fail`;
-  if (voters === 1) return 'The only member must not fail';
-  return there < voters ? 'No other member may fail' : 'No member may fail';
-}
-
-function isOrAre(count: number): string {
-  return count === 1 ? 'is' : 'are';
+function survivalText(spare: number, isDegraded: boolean): string {
+  if (spare < 0) return 'Quorum is lost';
+  const failure = isDegraded ? 'more member failure' : 'member failure';
+  return spare === 0 ? `Tolerates no ${failure}s` : `Tolerates ${plural(spare, failure)}`;
 }
 
 export interface Restart {
-  /** `down`: it is not there to be stopped. */
-  readonly may: 'yes' | 'no' | 'down';
+  /** `down`: the member is not running. `unknown`: there is too little evidence to decide. */
+  readonly may: 'yes' | 'no' | 'down' | 'unknown';
   readonly because: string;
 }
 
+/** What the poll that produced the member facts shows about the cluster as a whole. */
+export interface RestartEvidence {
+  /** The poll is recent, and no later poll has failed. */
+  readonly isFresh: boolean;
+  /** No test request of the poll failed. */
+  readonly isServing: boolean;
+}
+
 /**
- * The others must be a quorum without it, and be up to date: a member that has just come back and still
- * catches up does not help yet.
+ * A restart is safe only if enough of the other voters form a quorum without this member. A voter counts
+ * only if its own status shows that it has a leader and has caught up.
  */
-export function restartOf(one: MemberFacts, members: readonly MemberFacts[]): Restart {
-  if (!isThere(one, members)) {
-    return { may: 'down', because: 'it is down: start it' };
-  }
-  if (one.member.isLearner) return { may: 'yes', because: 'it does not vote' };
-  const voters = members.filter(({ member }) => !member.isLearner);
-  if (voters.length === 1) {
-    return { may: 'no', because: 'it is the only voter: the cluster would stand still' };
-  }
-  const others = voters.filter((other) => other !== one);
-  const missing = others.flatMap((other) => whyNotReady(other, members) ?? []);
-  const left = others.length - missing.length;
-  const needed = quorumOf(voters.length);
-  if (left < needed) {
-    const all = voters.length === 2 ? 'both voters' : `all ${voters.length} voters`;
-    const why = missing.length === 0 ? `${all} are needed` : missing.join(', ');
-    return { may: 'no', because: `${why}; with this one gone nothing could be written` };
-  }
+export function restartOf(
+  one: MemberFacts,
+  members: readonly MemberFacts[],
+  { isFresh, isServing }: RestartEvidence,
+): Restart {
+  if (!isThere(one, members)) return { may: 'down', because: 'the member is down' };
+  const blocker = one.member.isLearner ? null : quorumBlocker(one, members);
+  if (blocker !== null) return blocker;
+  if (!isFresh) return { may: 'unknown', because: 'the status is out of date' };
+  if (one.member.isLearner) return { may: 'yes', because: 'a learner does not vote' };
+  if (!isServing) return { may: 'unknown', because: 'the cluster is not serving requests' };
   return {
     may: 'yes',
-    because: leads(one) ? 'it hands the lead over first' : 'the others go on without it',
+    because: leads(one) ? 'it transfers leadership first' : 'the other members keep quorum',
   };
 }
 
-/** Null: the cluster can count on it. */
+function quorumBlocker(one: MemberFacts, members: readonly MemberFacts[]): Restart | null {
+  const voters = members.filter(({ member }) => !member.isLearner);
+  if (voters.length === 1) return { may: 'no', because: 'it is the only voting member' };
+  const others = voters.filter((other) => other !== one);
+  const problems = others.flatMap((other) => whyNotReady(other, members) ?? []);
+  const surplus = others.length - problems.length - quorumOf(voters.length);
+  if (surplus < 0) {
+    const reasons = problems.length === 0 ? '' : ` (${problems.join(', ')})`;
+    return { may: 'no', because: `the cluster would have no quorum${reasons}` };
+  }
+  // Members of an older release respond without a status.
+  const unverified = others.filter((other) => responded(other) && other.status === null);
+  if (unverified.length <= surplus) return null;
+  return { may: 'unknown', because: `no status from ${unverified.map(nameOf).join(', ')}` };
+}
+
 function whyNotReady(one: MemberFacts, members: readonly MemberFacts[]): string | null {
-  if (!isThere(one, members)) return `${nameOf(one)} is down`;
-  if (lagOf(one, members) >= BEHIND_MAX) return `${nameOf(one)} still catches up`;
-  return one.status?.leader === 0n ? `${nameOf(one)} knows no leader` : null;
+  if (!responded(one)) return `${nameOf(one)} is unreachable`;
+  if (lagOf(one, members) >= BEHIND_MAX) return `${nameOf(one)} is still catching up`;
+  return one.status?.leader === 0n ? `${nameOf(one)} has no leader` : null;
 }

@@ -14,7 +14,7 @@ function call(tookMs: number, phases: Readonly<Record<string, number>>, fields =
 test('names what a request waited for longest, and for how long', () => {
   const why = whySlow(call(2_200, { propose: 10, 'log write': 2_100, replicate: 20 }), 'm1');
   expect(why).toMatchObject({ cause: 'log write', us: 2_100_000 });
-  expect(why.reason).toBe('waited for the disk of m1');
+  expect(why.reason).toBe('waited for the WAL write on m1');
   expect(why.cure).toContain('--wal-dir');
 });
 
@@ -47,8 +47,8 @@ test('a member that stood still is the reason, whatever the request was at', () 
 
 test('says so when the member had stood still before it took up the request', () => {
   const why = whySlow(call(24, { replicate: 20 }, { stalledBeforeUs: 914_000 }), 'm1');
-  expect(why.before).toContain('m1 had stood still for 914 ms');
-  expect(why.cure).toContain('processor');
+  expect(why.before).toContain('m1 was stalled for 914 ms');
+  expect(why.cure).toContain('CPU');
   const quick = whySlow(call(500, { replicate: 490 }, { stalledBeforeUs: 70_000 }), 'm1');
   expect(quick.before).toBe('');
 });

@@ -27,7 +27,7 @@ export interface WhySlow {
   readonly cause: Cause;
   /** How much of the time it explains. */
   readonly us: number;
-  /** Behind "it": `waited for the disk of m1`. */
+  /** Behind "it": `waited for the WAL write on m1`. */
   readonly reason: string;
   /** What to look at, or do. */
   readonly cure: string;
@@ -54,7 +54,7 @@ export function whySlow(call: SlowCall, member: string): WhySlow {
   const found = { cause, us: Math.min(us, call.tookUs), reason, waits };
   if (call.stalledBeforeUs <= call.tookUs) return { ...found, cure, before: '' };
   const ms = Math.round(call.stalledBeforeUs / 1_000);
-  const before = `${member} had stood still for ${ms} ms when it took this up: it may have waited as long before.`;
+  const before = `${member} was stalled for ${ms} ms before it read this request, so the client may have waited that much longer.`;
   return { ...found, cure: wordsOf('stalled', call, member)[1], before };
 }
 
@@ -90,45 +90,45 @@ function wordsOf(cause: Cause, call: SlowCall, m: string): readonly [reason: str
   switch (cause) {
     case 'propose':
       return [
-        'waited for a leader to take it',
-        `There was none then, or ${m} could not reach it. The overview tells who leads and who is connected.`,
+        'waited for a leader to accept the proposal',
+        `The cluster had no leader, or ${m} could not reach it. The Overview page shows the current leader and the state of each member.`,
       ];
     case 'log write':
       return [
-        `waited for the disk of ${m}`,
-        'A write is answered once it is on disk. See what else uses that disk, or give the log a faster one of its own (--wal-dir).',
+        `waited for the WAL write on ${m}`,
+        'A write completes only after it is synced to disk. Check for other I/O on that disk, or move the WAL to a faster, dedicated disk (--wal-dir).',
       ];
     case 'replicate':
       return [
-        'waited until a majority of members had it',
-        `${m} had done its part by then. Look at the other members: their disks, their load, the network to them.`,
+        'waited for replication to a quorum',
+        `${m} had already written the entry. Check disk latency and load on the other members, and the network between members.`,
       ];
     case 'apply':
       return [
-        'waited for its turn behind other requests',
-        'Look for large transactions, deletions and compactions at that time.',
+        'waited for earlier requests to be applied',
+        'Check for large transactions, range deletions or compactions at that time.',
       ];
     case 'read index':
       return [
-        'waited for the leader to confirm that it still leads',
-        'The network between members was slow, or the leader busy. A read that may be a moment old need not wait: ask for it as serializable.',
+        'waited for the leader to confirm the read index',
+        'The network between members was slow, or the leader was busy. If slightly stale data is acceptable, use a serializable read, which skips this step.',
       ];
     case 'apply wait':
       return [
         `waited for ${m} to catch up with the leader`,
-        `${m} had fallen behind: its disk or processor is too slow for its load. Ask another member, or see what else runs there.`,
+        `${m} was behind in applying entries. Check its disk and CPU usage, or send reads to another member.`,
       ];
     case 'engine read':
-      return [`waited for ${m} to read its store`, readCure(call)];
+      return [`waited for ${m} to read from storage`, readCure(call)];
     case 'ask leader':
       return [
-        'waited for an answer that only the leader has',
-        `The network between ${m} and the leader was slow, or the leader busy.`,
+        'waited for a response from the leader',
+        `The network between ${m} and the leader was slow, or the leader was busy.`,
       ];
     case 'stalled':
       return [
-        `waited because ${m} stood still`,
-        'Its process got no processor time, or one large request held up all others. Give it processors of its own, and look for large requests at that time.',
+        `waited because the event loop on ${m} was stalled`,
+        'The process was starved of CPU, or one large request blocked the others. Allocate dedicated CPU cores, and check for large requests at that time.',
       ];
     case 'work':
       return workWords(call, m);
@@ -138,26 +138,26 @@ function wordsOf(cause: Cause, call: SlowCall, m: string): readonly [reason: str
 function readCure({ answerBytes }: SlowCall): string {
   const isLarge = answerBytes >= LARGE_ANSWER_BYTES;
   const found = isLarge
-    ? `It found ${bytesText(answerBytes)}.`
-    : 'It looked at many keys, or at values that were not in memory.';
-  return `${found} Ask for less at once: with a limit, page by page, or for the keys alone.`;
+    ? `The response was ${bytesText(answerBytes)}.`
+    : 'The request scanned many keys or read values that were not cached.';
+  return `${found} Set a limit, paginate, or request keys only.`;
 }
 
 function workWords({ method }: SlowCall, m: string): readonly [reason: string, cure: string] {
   if (method === AuthService.authenticate.path) {
     return [
-      'waited for its password to be checked',
-      'That takes long on purpose: it keeps others from guessing passwords. A client that keeps its token asks less often.',
+      'waited for password verification',
+      'Password hashing is deliberately slow to resist guessing. Reuse the token instead of authenticating for each request.',
     ];
   }
   if (method === MaintenanceService.hashKV.path || method === MaintenanceService.hash.path) {
     return [
-      `waited for ${m} to read its whole store`,
-      'A hash is made of all keys. Nothing waits for it.',
+      `waited for ${m} to hash the entire store`,
+      'Hashing reads every key. It does not block other requests.',
     ];
   }
   return [
-    `waited for ${m} to carry it out`,
-    'Nothing else held it up. A large request or answer takes that long, or a busy processor.',
+    `waited for ${m} to process the request`,
+    'No other cause was recorded. The request or response was large, or the CPU was busy.',
   ];
 }

@@ -1,10 +1,18 @@
 /**
- * `conclavectl doctor`: asks a cluster what is wrong with it, and says what to do.
+ * `conclavectl doctor`: checks a cluster's health and recommends an action for each finding.
  *
- * It only reads. Exit codes are those of checks for Nagios and its like: 0 nothing to do, 1 warnings,
- * 2 trouble, 3 it could not look.
+ * It changes no data. Exit codes follow the Nagios convention: 0 OK, 1 warning, 2 critical, 3 unknown.
  */
-import { type ClusterFacts, type Finding, LEVELS, type Level, findingsOf } from '@conclave/insight';
+import {
+  type ClusterFacts,
+  type Finding,
+  LEVELS,
+  type Level,
+  findingsOf,
+  levelLabel,
+  plural,
+  writeOutageOf,
+} from '@conclave/insight';
 import { safeJson } from '@conclave/values';
 import type { Colours } from '../colour.js';
 import type { CommandFault } from '../command-fault.js';
@@ -30,7 +38,7 @@ export function readDoctor(
   const line = readOwnLine(args, environment, DOCTOR);
   if (typeof line === 'string') return usageFault(line, EXIT_UNKNOWN);
   const [word] = line.flags.words;
-  if (word !== undefined) return usageFault(`unexpected ${word}`, EXIT_UNKNOWN);
+  if (word !== undefined) return usageFault(`unexpected argument ${word}`, EXIT_UNKNOWN);
   return { type: 'doctor', line, hashes: line.flags.switches.has('hash') };
 }
 
@@ -44,7 +52,8 @@ export async function runDoctor(
   try {
     const facts = await askCluster(endpoints, line.connection, { hashes });
     const findings = findingsOf(facts);
-    if (line.isJson) out.line(safeJson({ status: worstOf(findings), findings }));
+    const writesRejected = writeOutageOf(findings) !== null;
+    if (line.isJson) out.line(safeJson({ status: worstOf(findings), writesRejected, findings }));
     else out.line(reportOf(facts, findings, colours));
     out.flush();
     return Math.max(0, LEVELS.indexOf(worstOf(findings) ?? 'note'));
@@ -64,17 +73,25 @@ function reportOf(
 ): string {
   const paint = { trouble: colours.bad, warning: colours.strong, note: colours.faint };
   const parts = findings.map(({ level, code, what, why, cure }) => {
-    return `${paint[level](`${level} ${code}:`)} ${what}\n  why it matters: ${why}\n  what to do: ${cure}\n`;
+    const label = paint[level](`${levelLabel(level)} ${code}:`);
+    return `${label} ${what}\n  impact: ${why}\n  action: ${cure}\n`;
   });
-  const count = 'members' in facts ? facts.members.length : 0;
-  const worst = worstOf(findings);
-  const isFine = worst === null || worst === 'note';
-  const asked = `${count} ${count === 1 ? 'member' : 'members'}`;
-  const end = isFine ? colours.good(`healthy: ${asked}`) : `${asked}, ${countsText(findings)}`;
-  return [...parts, end].join('\n');
+  return [...parts, summaryOf(facts, findings, colours)].join('\n');
 }
 
-function countsText(findings: readonly Finding[]): string {
-  const of = (level: Level): number => findings.filter((one) => one.level === level).length;
-  return `trouble: ${of('trouble')}, warnings: ${of('warning')}`;
+function summaryOf(
+  facts: ClusterFacts | Pick<ClusterFacts, 'silent'>,
+  findings: readonly Finding[],
+  colours: Colours,
+): string {
+  if (!('members' in facts)) return colours.bad('critical: no endpoint is reachable');
+  const members = plural(facts.members.length, 'member');
+  const worst = worstOf(findings) ?? 'note';
+  if (worst === 'note') return colours.good(`healthy: ${members}`);
+  const count = (level: Level): number => findings.filter((one) => one.level === level).length;
+  const warnings = plural(count('warning'), 'warning');
+  if (worst === 'warning') return `warning: ${members}, ${warnings}`;
+  const counts = `${members}, ${plural(count('trouble'), 'critical finding')}, ${warnings}`;
+  const outage = writeOutageOf(findings);
+  return colours.bad(`critical: ${outage === null ? counts : `${outage} (${counts})`}`);
 }

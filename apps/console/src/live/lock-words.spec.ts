@@ -1,6 +1,6 @@
 import { encodeUtf8 } from '@conclave/base';
 import { Author, LockPlace, LockQueue } from '@conclave/wire';
-import { isQuiet, isStranger, ownerOf, Turns } from './lock-words.js';
+import { isQuiet, isStranger, ownerOf, placeState, queueSummary, Turns } from './lock-words.js';
 
 const place = (fields: Partial<LockPlace>): LockPlace =>
   LockPlace.create({ lease: 0xabn, ...fields });
@@ -28,6 +28,17 @@ test('a key in a queue that is no place in it is told apart', () => {
   const jobs = lock('jobs');
   expect(isStranger(jobs, place({ key: encodeUtf8('jobs/ab') }))).toBe(false);
   expect(isStranger(jobs, place({ key: encodeUtf8('jobs/readme'), lease: 0n }))).toBe(true);
+});
+
+test.each([
+  [1, 'holding waiting waiting', '2 waiting'],
+  [2, 'holding holding waiting', '2 of 2 permits held, 1 waiting'],
+  [5, 'holding holding holding', '3 of 5 permits held, no waiters'],
+  [0, 'holding unknown unknown', '3 holding or waiting'],
+])('with maxHolders %d, three places are: %s', (maxHolders, states, summary) => {
+  const queue = { ...lock('jobs', 5, 6, 7), placeCount: 3, maxHolders };
+  expect(queue.places.map((_, i) => placeState(queue, i)).join(' ')).toBe(states);
+  expect(queueSummary(queue)).toBe(summary);
 });
 
 test('a lock that changes hands while one looks is noticed, also after it was free', () => {

@@ -1,6 +1,7 @@
 /** Who has a lock and who waits, in words. Pure. */
 import { decodeUtf8, hexId, shownBytes, textOf } from '@conclave/base';
 import type { Author, LockPlace, LockQueue } from '@conclave/wire';
+import { countText } from '../parts/units.js';
 
 /** What its owner says of itself, else who put the key, else the lease. */
 export function ownerOf({ value, lease }: LockPlace, author: Author | null): string {
@@ -24,6 +25,22 @@ export function isStranger({ name }: LockQueue, { key, lease }: LockPlace): bool
   return text === null || text !== `${decodeUtf8(name)}/${lease.toString(16)}`;
 }
 
+export type PlaceState = 'holding' | 'waiting' | 'unknown';
+
+/** The first place always holds the lock. The others depend on the number of holders that it admits. */
+export function placeState({ maxHolders }: LockQueue, index: number): PlaceState {
+  if (index < Math.max(1, maxHolders)) return 'holding';
+  return maxHolders === 0 ? 'unknown' : 'waiting';
+}
+
+export function queueSummary({ placeCount, maxHolders }: LockQueue): string {
+  if (maxHolders === 0 && placeCount > 1) return `${countText(placeCount)} holding or waiting`;
+  const holders = Math.min(placeCount, Math.max(1, maxHolders));
+  const waiters = placeCount - holders;
+  const waiting = waiters > 0 ? `${countText(waiters)} waiting` : 'no waiters';
+  return maxHolders > 1 ? `${holders} of ${maxHolders} permits held, ${waiting}` : waiting;
+}
+
 /** Who had which lock when the page looked first, and who has come to have one since. */
 export class Turns {
   readonly #holders = new Map<string, { readonly revision: number; readonly sinceMs: number }>();
@@ -31,7 +48,9 @@ export class Turns {
   see(locks: readonly LockQueue[], nowMs: number): void {
     const isFirst = this.#holders.size === 0;
     const names = new Set<string>();
-    for (const { name, places } of locks) {
+    for (const { name, places, maxHolders } of locks) {
+      // The new first place of a semaphore was probably a holder already.
+      if (maxHolders > 1) continue;
       const lock = shownBytes(name);
       const revision = places[0]?.createRevision ?? 0;
       const last = this.#holders.get(lock);

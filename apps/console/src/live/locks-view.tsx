@@ -11,7 +11,15 @@ import { Card, Notice, Tag } from '../parts/layout.js';
 import { leftText } from '../parts/left-text.js';
 import { agoText, countOf, countText, timeText } from '../parts/units.js';
 import { place as here, keyHref, placeHref } from '../place.js';
-import { isQuiet, isStranger, ownerOf, Turns } from './lock-words.js';
+import {
+  type PlaceState,
+  isQuiet,
+  isStranger,
+  ownerOf,
+  placeState,
+  queueSummary,
+  Turns,
+} from './lock-words.js';
 import { PaceNote, usePace } from './pace.js';
 import { Revoke } from './revoke.js';
 import { type AuthorOf, useAuthors } from './use-authors.js';
@@ -80,10 +88,10 @@ function Locks({ answer, find, onEnd }: LocksProps): VNode {
       {hidesSome && (find !== '' || locks.length > 0) && (
         <p class="muted">There are others that you may not read.</p>
       )}
-      {locks.some(({ places: { length } }) => length > 1) && (
+      {locks.some(({ placeCount, maxHolders }) => placeCount > 1 && maxHolders === 0) && (
         <p class="muted">
-          Whoever came first has the lock. A semaphore is held by the first few in the same way; how
-          many, only its clients know.
+          A client marked “unknown” is waiting if the lock is a mutex, but may be a holder if it is
+          a semaphore. The number of holders is known once another client joins the queue.
         </p>
       )}
     </>
@@ -133,9 +141,7 @@ function Lock({ lock, sinceMs, authorOf, onEnd }: LockProps): VNode {
         <h2>
           <code>{shownBytes(name)}</code>
         </h2>
-        <span class="muted">
-          {placeCount > 1 ? `${countText(placeCount - 1)} waiting` : 'nobody waits'}
-        </span>
+        <span class="muted">{queueSummary(lock)}</span>
       </header>
       <ol>
         {places.map((place, at) => (
@@ -143,7 +149,7 @@ function Lock({ lock, sinceMs, authorOf, onEnd }: LockProps): VNode {
             key={place.createRevision}
             lock={lock}
             place={place}
-            isFirst={at === 0}
+            state={placeState(lock, at)}
             sinceMs={at === 0 ? sinceMs : 0}
             authorOf={authorOf}
             onEnd={onEnd}
@@ -157,17 +163,18 @@ function Lock({ lock, sinceMs, authorOf, onEnd }: LockProps): VNode {
 
 interface PlaceProps extends LockProps {
   readonly place: LockPlace;
-  readonly isFirst: boolean;
+  readonly state: PlaceState;
 }
 
-function Place({ lock, place, isFirst, sinceMs, authorOf, onEnd }: PlaceProps): VNode {
+function Place({ lock, place, state, sinceMs, authorOf, onEnd }: PlaceProps): VNode {
+  const isHolder = state === 'holding';
   const author = authorOf(place);
   const owner = ownerOf(place, author);
   const { key, lease, createRevision } = place;
   const cameMs = author?.timeMs ?? 0;
   return (
     <li class={sinceMs > 0 ? 'place taken' : 'place'}>
-      <Tag tone={isFirst ? 'good' : 'quiet'}>{isFirst ? 'holds it' : 'waits'}</Tag>
+      <Tag tone={isHolder ? 'good' : 'quiet'}>{state}</Tag>
       <div class="owner">
         <strong>{owner}</strong>
         {place.value.length > 0 && author !== null && (
@@ -179,7 +186,7 @@ function Place({ lock, place, isFirst, sinceMs, authorOf, onEnd }: PlaceProps): 
           {sinceMs > 0 ? `got it ${agoText(sinceMs)}` : cameMs > 0 && `came ${agoText(cameMs)}`}
         </span>
       </div>
-      <Left of={place} isFirst={isFirst} />
+      <Left of={place} isHolder={isHolder} />
       <a
         class="muted token"
         href={keyHref(key)}
@@ -191,10 +198,10 @@ function Place({ lock, place, isFirst, sinceMs, authorOf, onEnd }: PlaceProps): 
         <button
           class="small"
           title={`Revoke lease ${hexId(lease)}`}
-          aria-label={`${isFirst ? 'Release' : 'Remove'} ${owner}`}
+          aria-label={`${isHolder ? 'Release' : 'Remove'} ${owner}`}
           onClick={() => onEnd({ lease, owner })}
         >
-          {isFirst ? 'Release' : 'Remove'}
+          {isHolder ? 'Release' : 'Remove'}
         </button>
       )}
       {isStranger(lock, place) && lease === 0n && (
@@ -207,7 +214,7 @@ function Place({ lock, place, isFirst, sinceMs, authorOf, onEnd }: PlaceProps): 
   );
 }
 
-function Left({ of, isFirst }: { readonly of: LockPlace; readonly isFirst: boolean }): VNode {
+function Left({ of, isHolder }: { readonly of: LockPlace; readonly isHolder: boolean }): VNode {
   const { lease, ttl, grantedTtl } = of;
   if (lease === 0n) return <span class="left" />;
   const text = `${leftText(ttl)} of ${leftText(grantedTtl)} left`;
@@ -215,7 +222,7 @@ function Left({ of, isFirst }: { readonly of: LockPlace; readonly isFirst: boole
   const end = ttl > 0 ? `in ${leftText(ttl)}` : 'now';
   return (
     <span class="left warn-text" title={text}>
-      silent: {isFirst ? 'the lock is free' : 'it goes'} {end}
+      silent: {isHolder ? 'the lock is free' : 'it goes'} {end}
     </span>
   );
 }

@@ -124,7 +124,7 @@ function Copying({ state }: { readonly state: NewcomerState }): VNode {
   const text = 'text' in state ? state.text : '';
   return (
     <div class="stack">
-      <p>It copies what the others have: it {text}.</p>
+      <p>Catching up with the leader: {text}.</p>
       {percent !== null && (
         <progress max={100} value={percent} aria-label="Part of the log that it has" />
       )}

@@ -2,8 +2,16 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { hexId, shownText } from '@conclave/base';
-import { type MemberFacts, isThere, leadFault, leads, nameOf } from '@conclave/insight';
+import {
+  type MemberFacts,
+  type RestartEvidence,
+  isThere,
+  leadFault,
+  leads,
+  nameOf,
+} from '@conclave/insight';
 import type { MemberSight, Sight } from '../overview/sight.js';
+import { useEvidence } from '../overview/use-evidence.js';
 import { Card } from '../parts/layout.js';
 import { MayRestart, MemberRole, lagText } from '../parts/member-state.js';
 import { spanText } from '../parts/units.js';
@@ -12,11 +20,14 @@ import type { Change } from './change-dialogs.js';
 
 interface ListProps {
   readonly of: Sight;
+  readonly hasPollFailed: boolean;
   /** Null: who looks may not change anything. */
   readonly onChange: ((change: Change) => void) | null;
 }
 
-export function MemberList({ of: { members, cluster }, onChange }: ListProps): VNode {
+export function MemberList({ of, hasPollFailed, onChange }: ListProps): VNode {
+  const { members, cluster } = of;
+  const evidence = useEvidence(of, hasPollFailed);
   return (
     <Card>
       <ul class="safety-rows">
@@ -25,6 +36,7 @@ export function MemberList({ of: { members, cluster }, onChange }: ListProps): V
             key={one.facts.member.ID}
             one={one}
             all={cluster.members}
+            evidence={evidence}
             onChange={onChange}
             isMeant={place.value.params['member'] === hexId(one.facts.member.ID)}
           />
@@ -42,12 +54,13 @@ export function MemberList({ of: { members, cluster }, onChange }: ListProps): V
 interface RowProps {
   readonly one: MemberSight;
   readonly all: readonly MemberFacts[];
+  readonly evidence: RestartEvidence;
   readonly onChange: ListProps['onChange'];
   /** The address names it. */
   readonly isMeant: boolean;
 }
 
-function Row({ one, all, onChange, isMeant }: RowProps): VNode {
+function Row({ one, all, evidence, onChange, isMeant }: RowProps): VNode {
   const { facts } = one;
   const row = useRef<HTMLLIElement>(null);
   useEffect(() => {
@@ -61,7 +74,7 @@ function Row({ one, all, onChange, isMeant }: RowProps): VNode {
         </h2>
         <p class="muted">{stateText(one, all)}</p>
       </div>
-      <MayRestart of={facts} all={all} />
+      <MayRestart of={facts} all={all} evidence={evidence} />
       {onChange !== null && <Actions of={facts} all={all} onChange={onChange} />}
     </li>
   );

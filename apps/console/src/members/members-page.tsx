@@ -4,10 +4,10 @@
  */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { survivalOf } from '@conclave/insight';
+import { findingsOf, survivalOf, writeOutageOf } from '@conclave/insight';
 import { useAsked } from '../asked.js';
 import { askSight } from '../overview/ask.js';
-import type { Sight } from '../overview/sight.js';
+import { POLL_INTERVAL_MS, type Sight } from '../overview/sight.js';
 import { Shown } from '../parts/failure.js';
 import { Notice, Page } from '../parts/layout.js';
 import { countOf } from '../parts/units.js';
@@ -18,10 +18,8 @@ import { type Change, ChangeDialog } from './change-dialogs.js';
 import { Joining } from './joining.js';
 import { MemberList } from './member-list.js';
 
-const LOOK_MS = 2_000;
-
 export function MembersPage(): VNode {
-  const sight = useAsked(askSight, [], LOOK_MS);
+  const sight = useAsked(askSight, [], POLL_INTERVAL_MS);
   const [change, setChange] = useState<Change | null>(null);
   const [done, setDone] = useState('');
   const { params } = place.value;
@@ -48,7 +46,11 @@ export function MembersPage(): VNode {
             {joins !== '' && (
               <Joining key={joins} id={joins} sight={value} mayPromote={mayChange} />
             )}
-            <MemberList of={value} onChange={mayChange ? setChange : null} />
+            <MemberList
+              of={value}
+              hasPollFailed={sight.failure !== null}
+              onChange={mayChange ? setChange : null}
+            />
             <BackupsCard
               members={value.cluster.members.map(({ member }) => member)}
               isAdmin={mayChange}
@@ -72,10 +74,12 @@ export function MembersPage(): VNode {
   );
 }
 
-function aboutText({ cluster }: Sight): string {
-  const { text, voters, quorum, spare } = survivalOf(cluster.members);
-  if (spare < 0) return `${text}.`;
-  return `${text}. ${countOf(voters, 'voter')}, ${quorum} ${quorum === 1 ? 'is' : 'are'} needed.`;
+function aboutText({ cluster, isBlind }: Sight): string {
+  const { text, voters, quorum } = survivalOf(cluster.members);
+  const size = `${countOf(voters, 'voting member')}; quorum requires ${quorum}.`;
+  if (isBlind) return size;
+  const outage = writeOutageOf(findingsOf(cluster));
+  return `${outage === null ? text : `Critical: ${outage}`}. ${size}`;
 }
 
 /** As far as anybody can tell: the cluster judges each change itself. */

@@ -1,10 +1,18 @@
 /** What the overview asks: how each member is, again and again; what fills them, now and then. */
 import type { Backup } from '@conclave/insight';
 import { type Client, ClientError } from '@conclave/sdk';
-import { AuthService, ClusterService, InsightService, LeaseService } from '@conclave/wire';
+import {
+  AlarmAction,
+  AuthService,
+  ClusterService,
+  InsightService,
+  LeaseService,
+  MaintenanceService,
+} from '@conclave/wire';
 import { failureOf } from '../asked.js';
 import { reasonOf } from '../session.js';
-import { METRICS_READ, type Sight, sightOf, type Told } from './sight.js';
+import { METRICS_READ, hasPendingProposals, type Sight, sightOf, type Told } from './sight.js';
+import type { LoadHistory } from './load.js';
 import { type Filling, fillingOf } from './filling.js';
 
 const ASK_MS = 4_000;
@@ -14,25 +22,34 @@ const DEPTH = 2;
 const ROWS_MAX = 1_000;
 
 export async function askSight(client: Client, signal: AbortSignal): Promise<Sight> {
+  const startedMs = Date.now();
   const options = { signal, timeoutMs: ASK_MS };
-  // As the member knows it: without a quorum nobody may say more.
+  // A serializable request, so that it succeeds without a quorum.
   const { members } = await client.request(
     ClusterService.memberList,
     { linearizable: false },
     options,
   );
-  const [told, readFault, authEnabled] = await Promise.all([
-    Promise.all(
-      members.map(async (member) => {
-        const about = { memberID: member.ID, metrics: [...METRICS_READ] };
-        const answer: Told = await answerOf(client.request(InsightService.report, about, options));
-        return { member, answer };
-      }),
+  const reports = Promise.all(
+    members.map(async (member) => {
+      const about = { memberID: member.ID, metrics: [...METRICS_READ] };
+      const answer: Told = await answerOf(client.request(InsightService.report, about, options));
+      return { member, answer, receivedMs: Date.now() };
+    }),
+  );
+  const [told, writeFault, readFault, authEnabled] = await Promise.all([
+    reports,
+    reports.then((all) =>
+      probeWrites(
+        client,
+        signal,
+        all.map(({ answer }) => answer),
+      ),
     ),
     readFaultOf(client, signal),
     allowed(async () => (await client.request(AuthService.authStatus, {}, options)).enabled),
   ]);
-  return sightOf({ atMs: Date.now(), told, readFault, authEnabled });
+  return sightOf({ startedMs, atMs: Date.now(), told, readFault, writeFault, authEnabled });
 }
 
 async function answerOf<T>(asked: Promise<T>): Promise<T | ClientError> {
@@ -59,6 +76,44 @@ async function readFaultOf(client: Client, signal: AbortSignal): Promise<string 
   const answer = await answerOf(client.request(ClusterService.memberList, request, options));
   if (!(answer instanceof ClientError)) return '';
   return answer.code === 'permission-denied' ? null : reasonOf(answer);
+}
+
+let didLastWriteFail = false;
+
+/**
+ * Tests the write path by listing alarms, which goes through the Raft log but changes no data. The test
+ * runs only while proposals are pending or after a failure, so an open console leaves an idle cluster idle.
+ */
+async function probeWrites(
+  client: Client,
+  signal: AbortSignal,
+  answers: readonly Told[],
+): Promise<string | null> {
+  if (!didLastWriteFail && !answers.some(hasPendingProposals)) return null;
+  const [request, options] = [{ action: AlarmAction.GET }, { signal, timeoutMs: ASK_MS }];
+  const answer = await answerOf(client.request(MaintenanceService.alarm, request, options));
+  const isFailure = answer instanceof ClientError && answer.code !== 'permission-denied';
+  didLastWriteFail = isFailure;
+  return isFailure ? reasonOf(answer) : '';
+}
+
+/** Adds the samples that each member has recorded since the previous call to `history`. */
+export async function askLoad(
+  client: Client,
+  signal: AbortSignal,
+  members: readonly bigint[],
+  history: LoadHistory,
+): Promise<void> {
+  const options = { signal, timeoutMs: ASK_MS };
+  await Promise.all(
+    members.map(async (memberID) => {
+      // An empty list would select every metric.
+      const metrics = ['process_start_time_seconds'];
+      const request = { memberID, metrics, loadSinceMs: history.nextSinceMs(memberID) };
+      const report = await allowed(() => client.request(InsightService.report, request, options));
+      if (report?.load) history.add(memberID, report.load, report.nowMs - Date.now());
+    }),
+  );
 }
 
 /** `memberID`: always the same one, which keeps its answer for a while. */

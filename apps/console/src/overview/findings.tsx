@@ -1,6 +1,6 @@
 /** What is wrong, and the one thing that helps: a command to copy, a button, or the page that does it. */
 import type { VNode } from 'preact';
-import { type ClusterFacts, type Finding, cureParts, nameOf } from '@conclave/insight';
+import { type ClusterFacts, type Finding, cureParts, levelLabel, nameOf } from '@conclave/insight';
 import { CopyButton } from '../parts/command.js';
 import { Tag, type Tone } from '../parts/layout.js';
 import { placeHref } from '../place.js';
@@ -87,7 +87,7 @@ function FindingRow({
   const isAboutSpace = one.code === 'no-space' || one.code === 'quota-near';
   return (
     <li>
-      <Tag tone={TONES[one.level]}>{one.level}</Tag>
+      <Tag tone={TONES[one.level]}>{levelLabel(one.level)}</Tag>
       <details open={one.level === 'trouble'}>
         <summary>
           {sentence(one.what, facts)}

@@ -1,34 +1,58 @@
 import type { VNode } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { type MemberFacts, nameOf } from '@conclave/insight';
+import { useAsked } from '../asked.js';
 import { Plot } from '../parts/plot.js';
 import { countText, durationText } from '../parts/units.js';
-import type { LoadPoint } from './load.js';
+import { askLoad } from './ask.js';
+import { LoadHistory, type LoadPoint } from './load.js';
 
-/** How much the cluster is asked, and how long that takes. */
-export function LoadCard({ of }: { readonly of: readonly LoadPoint[] }): VNode {
-  const times = of.map(({ atMs }) => atMs);
+const POLL_MS = 5_000;
+
+/** Request rates and latencies over the last hour. */
+export function LoadCard({ members }: { readonly members: readonly MemberFacts[] }): VNode {
+  const ids = members.map(({ member }) => member.ID);
+  const history = useMemo(() => new LoadHistory(), []);
+  const { value: load } = useAsked(
+    async (client, signal) => {
+      await askLoad(client, signal, ids, history);
+      return history.merge(ids);
+    },
+    [ids.join()],
+    POLL_MS,
+  );
+  const points = load?.points ?? [];
+  const incomplete = members.filter(({ member }) => load?.incomplete.includes(member.ID));
+  const times = points.map(({ atMs }) => atMs);
   const line = (name: string, key: Exclude<keyof LoadPoint, 'atMs'>) => {
-    return { name, values: of.map((point) => point[key]) };
+    return { name, values: points.map((point) => point[key]) };
   };
   return (
     <section class="card plots" aria-label="Load">
       <Plot
-        title="Requests"
+        title="Request rate"
         times={times}
         lines={[line('reads', 'reads'), line('writes', 'writes')]}
         shown={(value) => `${countText(value)}/s`}
       />
       <Plot
-        title="Time of 99 in 100 requests"
+        title="Request latency (p99)"
         times={times}
         lines={[line('reads', 'readMs'), line('writes', 'writeMs')]}
         shown={durationText}
       />
       <Plot
-        title="Time of 99 in 100 writes to disk"
+        title="WAL fsync latency (p99)"
         times={times}
         lines={[line('slowest member', 'diskMs')]}
         shown={durationText}
       />
+      {incomplete.length > 0 && (
+        <p class="muted">
+          History is incomplete for {incomplete.map(nameOf).join(', ')} (unreachable, recently
+          started, or running an older release), so rates may be too low.
+        </p>
+      )}
     </section>
   );
 }

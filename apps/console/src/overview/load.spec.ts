@@ -1,51 +1,53 @@
-import { MetricsText } from '@conclave/insight';
-import { LoadHistory, type Look } from './load.js';
+import { LoadHistory as MemberHistory, LoadSample } from '@conclave/wire';
+import { LoadHistory } from './load.js';
 
-const BOUNDS = ['0.001', '0.01', '0.1', '+Inf'];
+const HOUR_MS = 3_600_000;
 
-/** Requests of a type by how long they took, in the buckets of `BOUNDS`. */
-function histogram(type: string, counts: readonly number[]): string {
-  let sum = 0;
-  return counts
-    .map((count, i) => {
-      sum += count;
-      return `etcd_server_request_duration_seconds_bucket{type="${type}",le="${BOUNDS[i]}"} ${sum}\n`;
-    })
-    .join('');
+/** A member's response. The bucket bounds are 1, 10 and 100 ms. */
+function response(startMs: number, endMs: number, ...samples: Partial<LoadSample>[]) {
+  const bounds = [1_000, 10_000, 100_000];
+  return MemberHistory.create({
+    ...{ intervalMs: 5_000, startMs, endMs, requestBoundsUs: bounds, syncBoundsUs: bounds },
+    samples: samples.map((sample) => LoadSample.create({ durationMs: 5_000, ...sample })),
+  });
 }
 
-function look(atMs: number, ...members: readonly string[]): Look {
-  return {
-    atMs,
-    members: new Map(members.map((text, i) => [BigInt(i + 1), new MetricsText(text)])),
-  };
-}
-
-test('two looks make rates and times of all members together', () => {
+test('rates are summed, request percentiles are merged, and the slowest disk is shown', () => {
   const history = new LoadHistory();
-  history.add(look(0, histogram('Range', [5, 0, 0, 0]), histogram('Put', [0, 0, 0, 0])));
-  expect(history.points).toEqual([]);
-  history.add(look(2_000, histogram('Range', [105, 0, 0, 0]), histogram('Put', [0, 0, 40, 0])));
-  expect(history.points).toEqual([
-    { atMs: 2_000, reads: 50, writes: 20, readMs: 0.99, writeMs: expect.any(Number), diskMs: null },
+  history.add(1n, response(0, 5_000, { reads: [500], writes: [100], syncs: [100] }), 0);
+  history.add(2n, response(0, 5_000, { writes: [0, 0, 100], syncs: [0, 100] }), 0);
+  const { points, incomplete } = history.merge([1n, 2n]);
+  expect(points).toEqual([
+    { atMs: 5_000, reads: 100, writes: 40, readMs: 0.99, writeMs: 98.2, diskMs: 9.91 },
   ]);
-  expect(history.points[0]?.writeMs).toBeCloseTo(99.1);
+  expect(incomplete).toEqual([]);
 });
 
-test('a member that has started again counts from nothing, and one that comes is not counted whole', () => {
+test('the first response fills an hour, with zeros for idle intervals', () => {
   const history = new LoadHistory();
-  history.add(look(0, histogram('Put', [1_000, 0, 0, 0])));
-  history.add(look(1_000, histogram('Put', [3, 0, 0, 0]), histogram('Put', [5_000, 0, 0, 0])));
-  expect(history.points[0]).toMatchObject({ reads: 0, writes: 3 });
+  history.add(1n, response(0, HOUR_MS, { timeMs: 5_000, writes: [50] }), 0);
+  const { points } = history.merge([1n]);
+  expect(points).toHaveLength(720);
+  expect(points.slice(0, 3).map(({ writes }) => writes)).toEqual([0, 10, 0]);
+  expect(points.at(-1)).toMatchObject({ atMs: HOUR_MS, writes: 0, writeMs: null });
+  expect(history.nextSinceMs(1n)).toBe(HOUR_MS);
+  history.add(1n, response(5_000, HOUR_MS + 5_000), 0);
+  const later = history.merge([1n]).points;
+  expect([later.length, later[0]?.writes]).toEqual([720, 10]);
 });
 
-test('the line has a gap where nobody looked', () => {
+test('the chart waits for a member that is one sample behind, and aligns skewed clocks', () => {
   const history = new LoadHistory();
-  for (const atMs of [0, 1_000, 60_000, 61_000])
-    history.add(look(atMs, histogram('Put', [atMs / 100, 0, 0, 0])));
-  expect(history.points.map(({ atMs, writes }) => [atMs, writes])).toEqual([
-    [1_000, 10],
-    [1_001, null],
-    [61_000, 10],
-  ]);
+  history.add(1n, response(0, 10_000, { writes: [5] }, { timeMs: 5_000, writes: [5] }), 0);
+  history.add(2n, response(HOUR_MS, HOUR_MS + 5_000, { timeMs: HOUR_MS, writes: [5] }), HOUR_MS);
+  expect(history.merge([1n, 2n]).points).toMatchObject([{ atMs: 5_000, writes: 2 }]);
+});
+
+test('members that stopped responding, restarted or sent no history are reported', () => {
+  const history = new LoadHistory();
+  history.add(1n, response(0, HOUR_MS), 0);
+  history.add(2n, response(0, HOUR_MS / 2), 0);
+  history.add(3n, response(HOUR_MS / 2, HOUR_MS), 0);
+  const { points, incomplete } = history.merge([1n, 2n, 3n, 4n]);
+  expect([points.length, incomplete]).toEqual([720, [2n, 3n, 4n]]);
 });

@@ -1,18 +1,24 @@
 /** Each member as it is, and whether it may be restarted now. */
 import type { VNode } from 'preact';
 import { hexId } from '@conclave/base';
-import { nameOf } from '@conclave/insight';
+import { type RestartEvidence, nameOf } from '@conclave/insight';
 import { Facts } from '../parts/layout.js';
 import { MayRestart, MemberRole, lagText } from '../parts/member-state.js';
 import { bytesText, spanText } from '../parts/units.js';
 import { placeHref } from '../place.js';
 import type { MemberSight } from './sight.js';
 
-export function Members({ of }: { readonly of: readonly MemberSight[] }): VNode {
+export function Members({
+  of,
+  evidence,
+}: {
+  readonly of: readonly MemberSight[];
+  readonly evidence: RestartEvidence;
+}): VNode {
   return (
     <ul class="members" aria-label="Members">
       {of.map((one) => (
-        <MemberCard key={one.facts.member.ID} one={one} all={of} />
+        <MemberCard key={one.facts.member.ID} one={one} all={of} evidence={evidence} />
       ))}
     </ul>
   );
@@ -21,9 +27,11 @@ export function Members({ of }: { readonly of: readonly MemberSight[] }): VNode 
 function MemberCard({
   one,
   all,
+  evidence,
 }: {
   readonly one: MemberSight;
   readonly all: readonly MemberSight[];
+  readonly evidence: RestartEvidence;
 }): VNode {
   const { facts, report } = one;
   const everybody = all.map((other) => other.facts);
@@ -51,7 +59,7 @@ function MemberCard({
         />
       )}
       <div class="restart">
-        <MayRestart of={facts} all={everybody} />
+        <MayRestart of={facts} all={everybody} evidence={evidence} />
       </div>
     </li>
   );

@@ -1,7 +1,8 @@
 import { findingsOf, restartOf, survivalOf } from '@conclave/insight';
 import { ClientError } from '@conclave/sdk';
 import { AlarmType, Member, ReportResponse, ResponseHeader, StatusResponse } from '@conclave/wire';
-import { type Told, sightOf } from './sight.js';
+import { headlineOf } from './headline.js';
+import { type Told, evidenceOf, sightOf } from './sight.js';
 
 const NOW_MS = Date.parse('2026-06-01T12:00:00Z');
 
@@ -18,14 +19,15 @@ function sightWith(...answers: readonly Told[]): ReturnType<typeof sightOf> {
   const told = answers.map((answer, i) => {
     const [ID, name] = [BigInt(i + 1), `m${i + 1}`];
     const urls = { clientURLs: [`http://10.0.0.${i}:2379`], peerURLs: [`http://10.0.0.${i}:2380`] };
-    return { member: Member.create({ ID, name, ...urls }), answer };
+    return { member: Member.create({ ID, name, ...urls }), answer, receivedMs: NOW_MS };
   });
-  return sightOf({ atMs: NOW_MS, told, readFault: '', authEnabled: true });
+  const probes = { readFault: '', writeFault: null, authEnabled: true };
+  return sightOf({ startedMs: NOW_MS, atMs: NOW_MS, told, ...probes });
 }
 
 const down = new ClientError(
   'failed-precondition',
-  'conclave: member m3 cannot be reached, says m1',
+  'conclave: member m3 is not connected (reported by m1)',
 );
 const older = new ClientError('unimplemented', 'unknown method Report');
 
@@ -39,10 +41,11 @@ test('a member that is down is told with the reason, without its name twice', ()
   const { cluster, members } = sightWith(reportOf(1n), reportOf(2n), down);
   expect(findingsOf(cluster)[0]).toMatchObject({
     code: 'member-down',
-    what: 'm3 does not answer: cannot be reached, says m1',
+    what: 'm3 is unreachable: is not connected (reported by m1)',
   });
   expect(members[2]?.report).toBeNull();
-  expect(restartOf(cluster.members[0]!, cluster.members).may).toBe('no');
+  const evidence = { isFresh: true, isServing: true };
+  expect(restartOf(cluster.members[0]!, cluster.members, evidence).may).toBe('no');
 });
 
 test('a member of an older release is there, and no more is said of it', () => {
@@ -60,4 +63,27 @@ test('alarms are those that the member with the newest state tells of', () => {
   const { cluster } = sightWith(reportOf(1n), { ...ahead, status, alarms });
   expect(cluster.alarms).toEqual(alarms);
   expect(sightWith(older).cluster.alarms).toBeNull();
+});
+
+test('evidence expires with the age of the poll, or as soon as a later request fails', () => {
+  const sight = sightWith(reportOf(1n), reportOf(2n), reportOf(3n));
+  expect(evidenceOf(sight, false, NOW_MS + 3_000)).toEqual({ isFresh: true, isServing: true });
+  expect(evidenceOf(sight, true, NOW_MS).isFresh).toBe(false);
+  const slowPoll = { ...sight, atMs: NOW_MS + 8_000 };
+  expect(evidenceOf(slowPoll, false, slowPoll.atMs).isFresh).toBe(false);
+  const failing = { ...sight, cluster: { ...sight.cluster, writeFault: 'timeout' } };
+  expect(evidenceOf(failing, false, NOW_MS).isServing).toBe(false);
+});
+
+test('the headline is healthy only if the facts are fresh and writes are accepted', () => {
+  const titleOf = (errors: string[], isFresh: boolean): string => {
+    const status = StatusResponse.create({ leader: 1n, version: '3.7.1', errors });
+    const { cluster } = sightWith(...[1n, 2n, 3n].map((id) => ({ ...reportOf(id), status })));
+    return headlineOf(cluster.members, findingsOf(cluster), isFresh).title;
+  };
+  expect(titleOf([], true)).toBe('Healthy. Tolerates 1 member failure.');
+  expect(titleOf([], false)).toContain('out of date');
+  const migrating = ['conclave: this cluster follows another one (conclavectl migrate)'];
+  expect(titleOf(migrating, true)).toBe('Critical: the cluster rejects writes.');
+  expect(titleOf(migrating, false)).toBe('Critical: the cluster rejects writes.');
 });

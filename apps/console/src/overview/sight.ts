@@ -2,7 +2,13 @@
  * What the overview is told of a cluster, as the facts that `conclavectl doctor` judges, too. What could not
  * be learned is null there.
  */
-import { type ClusterFacts, type MemberFacts, MetricsText, byName } from '@conclave/insight';
+import {
+  type ClusterFacts,
+  type MemberFacts,
+  MetricsText,
+  type RestartEvidence,
+  byName,
+} from '@conclave/insight';
 import type { ClientError } from '@conclave/sdk';
 import type { Member, ReportResponse } from '@conclave/wire';
 
@@ -22,8 +28,8 @@ export const METRICS_READ = [
   'etcd_disk_wal_fsync_duration_seconds',
   'etcd_network_active_peers',
   'etcd_server_leader_changes_seen_total',
+  'etcd_server_proposals_pending',
   'etcd_server_quota_backend_bytes',
-  'etcd_server_request_duration_seconds',
   'process_max_fds',
   'process_open_fds',
   'process_start_time_seconds',
@@ -40,6 +46,8 @@ export interface MemberSight {
 }
 
 export interface Sight {
+  /** When the poll began, by the browser's clock. No fact is older than this. */
+  readonly startedMs: number;
   /** By our clock. */
   readonly atMs: number;
   readonly members: readonly MemberSight[];
@@ -54,10 +62,37 @@ export interface Sight {
 }
 
 export interface Answers {
+  readonly startedMs: number;
   readonly atMs: number;
-  readonly told: readonly { readonly member: Member; readonly answer: Told }[];
+  readonly told: readonly {
+    readonly member: Member;
+    readonly answer: Told;
+    readonly receivedMs: number;
+  }[];
   readonly readFault: string | null;
+  readonly writeFault: string | null;
   readonly authEnabled: boolean | null;
+}
+
+export const POLL_INTERVAL_MS = 2_000;
+/** Covers the pause between two polls that each wait 2 s for a frozen member. */
+const FRESH_MS = 7_000;
+
+/** `hasFailed`: a request has failed since the poll, so the cluster may have changed unobserved. */
+export function evidenceOf(
+  { startedMs, cluster }: Sight,
+  hasFailed: boolean,
+  nowMs: number,
+): RestartEvidence {
+  return {
+    isFresh: !hasFailed && Math.abs(nowMs - startedMs) <= FRESH_MS,
+    isServing: !cluster.readFault && !cluster.writeFault,
+  };
+}
+
+export function hasPendingProposals(answer: Told): boolean {
+  if (answer instanceof Error) return false;
+  return (new MetricsText(answer.metrics).value('etcd_server_proposals_pending') ?? 0) > 0;
 }
 
 /** Of the member that has applied most; null: none tells. */
@@ -66,12 +101,13 @@ function newest(reports: readonly ReportResponse[]): ReportResponse | null {
   return reports.toSorted((a, b) => appliedIn(b) - appliedIn(a))[0] ?? null;
 }
 
-export function sightOf({ atMs, told, ...rest }: Answers): Sight {
+export function sightOf({ startedMs, atMs, told, ...rest }: Answers): Sight {
   const members = told
-    .map(({ member, answer }) => memberSight(member, answer, atMs))
+    .map(({ member, answer, receivedMs }) => memberSight(member, answer, receivedMs))
     .toSorted((a, b) => byName(a.facts, b.facts));
   const reports = members.flatMap(({ report }) => report ?? []);
   return {
+    startedMs,
     atMs,
     members,
     reports,
@@ -92,7 +128,7 @@ export function sightOf({ atMs, told, ...rest }: Answers): Sight {
   };
 }
 
-function memberSight(member: Member, answer: Told, atMs: number): MemberSight {
+function memberSight(member: Member, answer: Told, receivedMs: number): MemberSight {
   const nothing = { hash: null, certificateEndMs: null, faults: [] };
   const url = member.clientURLs[0] ?? 'nowhere';
   if (!(answer instanceof Error)) {
@@ -101,7 +137,7 @@ function memberSight(member: Member, answer: Told, atMs: number): MemberSight {
       ...{ ...nothing, member, url },
       status: status === null ? null : { ...status, header },
       metrics: new MetricsText(metrics),
-      clockMs: nowMs - atMs,
+      clockMs: nowMs - receivedMs,
     };
     return { facts, report: answer, isOlder: false };
   }

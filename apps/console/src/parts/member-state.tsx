@@ -1,6 +1,13 @@
 /** What a member is at the moment, and whether it may be restarted: the same words on all pages. */
 import type { VNode } from 'preact';
-import { type MemberFacts, isThere, lagOf, leads, restartOf } from '@conclave/insight';
+import {
+  type MemberFacts,
+  type RestartEvidence,
+  isThere,
+  lagOf,
+  leads,
+  restartOf,
+} from '@conclave/insight';
 import { Tag } from './layout.js';
 import { countOf } from './units.js';
 
@@ -16,22 +23,25 @@ interface MemberProps {
 export function MemberRole({ of, all }: MemberProps): VNode {
   if (of.member.isLearner) return <Tag tone="warn">learner</Tag>;
   if (!isThere(of, all)) return <Tag tone="bad">down</Tag>;
-  if (of.url === null) return <Tag tone="warn">not reached</Tag>;
-  if (of.status?.leader === 0n) return <Tag tone="bad">knows no leader</Tag>;
+  if (of.url === null) return <Tag tone="warn">unreachable</Tag>;
+  if (of.status?.leader === 0n) return <Tag tone="bad">no leader</Tag>;
   return leads(of) ? <Tag tone="good">leader</Tag> : <Tag tone="quiet">follower</Tag>;
 }
 
-export function MayRestart({ of, all }: MemberProps): VNode {
-  const { may, because } = restartOf(of, all);
-  if (of.member.name === '') return <p class="muted">To be started</p>;
-  if (may === 'down') return <p class="muted">To be started again</p>;
+const VERDICTS = { yes: 'Yes', no: 'No', unknown: 'Unknown' } as const;
+
+export function MayRestart({
+  of,
+  all,
+  evidence,
+}: MemberProps & { readonly evidence: RestartEvidence }): VNode {
+  const { may, because } = restartOf(of, all, evidence);
+  if (of.member.name === '') return <p class="muted">Not started yet</p>;
+  if (may === 'down') return <p class="muted">Start this member again</p>;
   return (
     <p>
-      <span class="muted">May I restart it?</span>{' '}
-      <strong class={may === 'yes' ? 'good-text' : 'warn-text'}>
-        {may === 'yes' ? 'Yes' : 'No'}
-      </strong>
-      , {because}.
+      <span class="muted">Safe to restart?</span>{' '}
+      <strong class={may === 'yes' ? 'good-text' : 'warn-text'}>{VERDICTS[may]}</strong>, {because}.
     </p>
   );
 }

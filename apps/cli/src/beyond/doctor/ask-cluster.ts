@@ -50,17 +50,14 @@ export async function askCluster(
     linearizable: false,
   });
   const seen = await askMembers(endpoints, connection, listed, answers);
-  const [readFault, alarms, authEnabled, leases, members] = await Promise.all([
+  const [readFault, { alarms, writeFault }, authEnabled, leases, members] = await Promise.all([
     readFaultOf(endpoints),
-    allowed(async () => {
-      const request = { action: AlarmAction.GET };
-      return (await endpoints.ask(MaintenanceService.alarm, request)).alarms;
-    }),
+    listAlarms(endpoints),
     allowed(() => isAuthOn(endpoints)),
     allowed(async () => (await endpoints.ask(LeaseService.leaseLeases, {})).leases.length),
     hashes || isSmall(seen) ? withHashes(endpoints, seen) : seen,
   ]);
-  const facts = { members, silent, readFault, alarms, authEnabled, leases };
+  const facts = { members, silent, readFault, writeFault, alarms, authEnabled, leases };
   return {
     ...facts,
     prefixes: isShortOfSpace(members, alarms) ? await prefixesOf(members, connection) : null,
@@ -111,6 +108,19 @@ async function allowed<T>(ask: () => Promise<T>): Promise<T | null> {
   } catch (error) {
     if (error instanceof LoginError) throw error;
     return null;
+  }
+}
+
+/** Listing alarms goes through the Raft log, so it also tests the write path without changing data. */
+async function listAlarms(
+  endpoints: Endpoints,
+): Promise<Pick<ClusterFacts, 'alarms' | 'writeFault'>> {
+  try {
+    const { alarms } = await endpoints.ask(MaintenanceService.alarm, { action: AlarmAction.GET });
+    return { alarms, writeFault: '' };
+  } catch (error) {
+    if (error instanceof LoginError) throw error;
+    return { alarms: null, writeFault: isRefused(error) ? null : failureText(error) };
   }
 }
 

@@ -85,7 +85,8 @@ export async function askMember(
   for (const url of urls) {
     const status = others.get(url) ?? (await statusAt(endpoints, url));
     if (typeof status === 'string') faults.push(`${url}: ${status}`);
-    else if (status.header?.memberId !== member.ID) faults.push(`${url}: another member answers`);
+    else if (status.header?.memberId !== member.ID)
+      faults.push(`${url}: a different member responded`);
     else found ??= { url, status };
   }
   // A forwarded port, or a name that only we know.
@@ -117,12 +118,13 @@ export async function statusAt(
   endpoints: Endpoints,
   url: string,
 ): Promise<StatusResponse | string> {
-  if (!/^https?:\/\/[^/?#\s]+$/.test(url)) return 'no URL that can be asked';
+  if (!/^https?:\/\/[^/?#\s]+$/.test(url)) return 'not a valid client URL';
   try {
     return await endpoints.askAt(url, MaintenanceService.status, {}, { timeoutMs: ASK_MS });
   } catch (error) {
     if (error instanceof LoginError) throw error;
-    if (isRefused(error)) throw new Error(`${failureText(error)}: ask with --user root`);
+    if (isRefused(error))
+      throw new Error(`${failureText(error)}; run the command with --user root`);
     return failureText(error);
   }
 }

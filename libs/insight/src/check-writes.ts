@@ -1,0 +1,60 @@
+/** Checks for causes of failing writes other than quorum, leadership and alarms. */
+import { shownText } from '@conclave/base';
+import { type ClusterFacts, type Finding, nameOf } from './facts.js';
+import { mostCurrent, statusErrorsOf } from './status-errors.js';
+
+const MIGRATING: Finding = {
+  level: 'trouble',
+  code: 'migrating',
+  rejectsWrites: 'cluster',
+  what: 'this cluster is the target of an unfinished migration',
+  why: 'writes and lease renewals are rejected until the switch, and reads are rejected during the initial copy',
+  cure:
+    'to finish the migration, run: conclavectl migrate switch --from SOURCE --to TARGET; ' +
+    'if it was interrupted, resume it with: conclavectl migrate --from SOURCE --to TARGET (see docs/MIGRATE.md)',
+};
+
+export function checkStatusErrors({ members }: ClusterFacts): readonly Finding[] {
+  const current = mostCurrent(members);
+  const isMigrating = current !== undefined && statusErrorsOf(current).isMigrating;
+  const others = members.flatMap((one) =>
+    statusErrorsOf(one).unrecognized.map((error): Finding => ({
+      level: 'trouble',
+      code: 'status-error',
+      what: `${nameOf(one)} reports an error: ${shownText(error.trim())}`,
+      why: 'requests to this member may fail',
+      cure: `check the log of ${nameOf(one)}`,
+    })),
+  );
+  return isMigrating ? [MIGRATING, ...others] : others;
+}
+
+/** Reports a failed test request unless one of the `known` findings already explains it. */
+export function checkProbes(
+  { readFault, writeFault }: ClusterFacts,
+  known: readonly Finding[],
+): readonly Finding[] {
+  const explaining: readonly Finding['code'][] = ['no-quorum', 'no-leader', 'cut-off', 'migrating'];
+  if (known.some(({ code }) => explaining.includes(code))) return [];
+  const findings: Finding[] = [];
+  if (writeFault) {
+    findings.push({
+      level: 'trouble',
+      code: 'no-writes',
+      rejectsWrites: 'member',
+      what: `a test write failed: ${writeFault}`,
+      why: 'the cluster has a leader, but writes through this endpoint fail or time out',
+      cure: "check the members' logs for a stalled disk or overload, and check that the endpoint is not a learner",
+    });
+  }
+  if (readFault) {
+    findings.push({
+      level: 'trouble',
+      code: 'no-reads',
+      what: `a linearizable read failed: ${readFault}`,
+      why: 'the cluster has a leader, but reads through this endpoint fail or time out',
+      cure: "repeat the check; if the read still fails, check the leader's log",
+    });
+  }
+  return findings;
+}
