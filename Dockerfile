@@ -1,18 +1,18 @@
-# Conclave in one image: conclave-node, conclave-gateway, conclave-discovery, conclavectl.
+# One image with all four programs: conclave-node, conclave-gateway, conclave-discovery and conclavectl.
 #
-#   docker build -t conclave .            (--build-arg NODE_TAG=... for another Node)
+#   docker build -t conclave .            (add --build-arg NODE_TAG=... to use another Node.js image)
 #
-# It runs as the user `node`, keeps data under /data (and certificates, if any, under /certs), and needs an init as PID 1: `docker run --init`, or
-# `init: true` in a compose file.
+# The container runs as the user `node`, and stores data in /data and optional certificates in /certs.
+# Run it with an init process: `docker run --init`, or `init: true` in a Compose file.
 ARG NODE_TAG=24-bookworm-slim
 
-# Only what an installation reads, so that a change of source does not install everything again.
+# Keep only the package manifests, so that a source change does not invalidate the dependency layer.
 FROM node:${NODE_TAG} AS manifests
 COPY . /src
 RUN find /src/apps /src/libs -type f ! -name package.json -delete
 
 FROM node:${NODE_TAG} AS build
-# RocksDB's binding is loaded once while building, and needs it.
+# The build loads the RocksDB addon, which requires libatomic.
 RUN --mount=type=cache,target=/var/cache/apt,sharing=locked --mount=type=cache,target=/var/lib/apt,sharing=locked \
   apt-get update && apt-get install -y --no-install-recommends libatomic1
 WORKDIR /src
@@ -35,7 +35,7 @@ USER node
 WORKDIR /data
 VOLUME /data
 EXPOSE 2379 2380 8087
-# Without a URL (HEALTH_URL) it asks the port that all three programs serve health on by default.
+# Checks http://127.0.0.1:2379/health. Set HEALTH_URL for another port, for TLS, or for the discovery service.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 \
   CMD ["node", "/opt/conclave/healthcheck.js"]
 CMD ["sh", "/opt/conclave/start-node.sh"]

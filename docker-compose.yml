@@ -1,14 +1,21 @@
-# A whole cluster on one machine: discovery, three members bootstrapped through it, two gateways, NATS.
+# A complete cluster on one machine: a discovery service, three members that bootstrap through it, two gateways,
+# and NATS for the change feed.
 #
-#   docker compose up -d --wait                         clients: 127.0.0.1:2379 and 127.0.0.1:2389
-#   docker compose --profile observe up -d --wait       also collector, Prometheus, Grafana (127.0.0.1:3000)
+#   docker compose up -d --wait                      Clients connect to 127.0.0.1:2379 or 127.0.0.1:2389.
+#   docker compose --profile observe up -d --wait    Adds an OTLP collector, Prometheus and Grafana (127.0.0.1:3000).
 #
-# Each with certificates for everybody: COMPOSE_FILE=docker-compose.yml:deploy/secure.yml
+# To enable mutual TLS, set COMPOSE_FILE=docker-compose.yml:deploy/secure.yml
 #
-# Variables: CONCLAVE_IMAGE, GATEWAY1_PORT, GATEWAY2_PORT, DISCOVERY_PORT, NATS_PORT, PROMETHEUS_PORT, GRAFANA_PORT,
-# OTEL_SDK_DISABLED=false, OTEL_TRACES_SAMPLER_ARG, OTEL_METRIC_EXPORT_INTERVAL, and
-# CONCLAVE_TOKEN, the cluster's name at the discovery service. NODEn_DISCOVERY (empty), NODEn_INITIAL_CLUSTER and
-# NODEn_INITIAL_CLUSTER_STATE=existing start a replacement. docs/DEPLOY.md goes through it step by step.
+# Environment variables:
+#   CONCLAVE_IMAGE    Image name.
+#   CONCLAVE_TOKEN    Discovery token of the cluster.
+#   GATEWAY1_PORT, GATEWAY2_PORT, DISCOVERY_PORT, NATS_PORT, PROMETHEUS_PORT, GRAFANA_PORT
+#                     Ports published on 127.0.0.1.
+#   OTEL_SDK_DISABLED, OTEL_TRACES_SAMPLER_ARG, OTEL_METRIC_EXPORT_INTERVAL
+#                     OpenTelemetry settings. Set OTEL_SDK_DISABLED=false to export traces and metrics.
+#
+# To replace member n, set NODEn_DISCOVERY to the empty string, NODEn_INITIAL_CLUSTER to the current membership,
+# and NODEn_INITIAL_CLUSTER_STATE=existing. See docs/DEPLOY.md for the full procedure.
 
 x-conclave: &conclave
   image: ${CONCLAVE_IMAGE:-conclave:local}
@@ -50,7 +57,7 @@ x-gateway: &gateway
   CONCLAVE_GATEWAY_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
   CONCLAVE_GATEWAY_LISTEN_METRICS_URLS: http://0.0.0.0:2381
   CONCLAVE_GATEWAY_DISCOVERY: http://discovery:8087/${CONCLAVE_TOKEN:-conclave-compose}
-  # After a restore into empty volumes the token knows nobody: then these do.
+  # Fallback for after a restore into empty volumes, when no member is registered under the token.
   CONCLAVE_GATEWAY_ENDPOINTS: http://node1:2380,http://node2:2380,http://node3:2380
 
 x-node: &node

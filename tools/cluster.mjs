@@ -1,7 +1,7 @@
-// A local cluster in one command: `npm run cluster -- --members 3 --gateways 2 [--data DIR]
-// [--base-port P] [--tls]`. Logs carry the process' name; a process that dies, killed or not, is started
-// again after half a second; DIR/cluster.json tells who runs where and is replaced atomically at
-// every change. Ctrl-C stops all. With `--tls` everybody has a certificate, made in DIR/certs.
+// Runs a local cluster: `npm run cluster -- --members 3 --gateways 2 [--data DIR] [--base-port P] [--tls]`.
+// Log lines are prefixed with the process name. A process that exits is restarted after half a second.
+// DIR/cluster.json lists the PID and URLs of each process, and is replaced atomically on every change.
+// Ctrl-C stops the cluster. `--tls` generates certificates in DIR/certs and enables mutual TLS.
 import { spawn, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import http from 'node:http';
@@ -69,12 +69,12 @@ await Promise.all(gateways.map(waitReady));
 if (!stopping) {
   writeState();
   say(
-    `ready: ${gateways.length > 0 ? 'gateways' : 'members'} at ${clientEndpoints()}; who runs where: ${stateFile}`,
+    `ready: ${gateways.length > 0 ? 'gateways' : 'members'} at ${clientEndpoints()}; process list: ${stateFile}`,
   );
   if (tls) {
     const { ca, cert, key } = filesOf('user-root');
-    say(`clients need --cacert ${ca} --cert ${cert} --key ${key}`);
-  } else say(`in a browser: http://${clientEndpoints().split(',')[0]}/console/`);
+    say(`connect with --cacert ${ca} --cert ${cert} --key ${key}`);
+  } else say(`web console: http://${clientEndpoints().split(',')[0]}/console/`);
 }
 
 function readOptions(args) {
@@ -106,14 +106,14 @@ function readOptions(args) {
     else if (numbers[name] && /^\d{1,5}$/.test(value ?? '')) result[numbers[name]] = Number(value);
     else if (numbers[name] || name === '--data') {
       usage(
-        `${name} needs a ${numbers[name] ? 'number' : 'directory'}${value ? `, not ${value}` : ''}`,
+        `${name} requires a ${numbers[name] ? 'number' : 'directory'}${value ? `, got ${value}` : ''}`,
       );
-    } else usage(`${name} is no flag of this command; flags for the members go behind --`);
+    } else usage(`unknown flag ${name}; pass member flags after --`);
   }
-  if (result.members < 1 || result.members > 9) usage('--members is from 1 to 9');
-  if (result.gateways > 9) usage('--gateways is from 0 to 9');
+  if (result.members < 1 || result.members > 9) usage('--members must be between 1 and 9');
+  if (result.gateways > 9) usage('--gateways must be between 0 and 9');
   if (result.basePort < 1 || result.basePort > BASE_PORT_MAX) {
-    usage(`--base-port is from 1 to ${BASE_PORT_MAX}`);
+    usage(`--base-port must be between 1 and ${BASE_PORT_MAX}`);
   }
   result.data = path.resolve(result.data);
   return result;
@@ -136,13 +136,13 @@ function refuseOthersData() {
   const { pid, members: count, basePort, tls = false } = found;
   let fault = null;
   if (isRunning(pid))
-    fault = `a cluster that runs as process ${pid} uses it (if it does not, remove ${ownerFile})`;
+    fault = `in use by the cluster with PID ${pid}; stop it (or delete ${ownerFile} if that process is not a cluster)`;
   else if (count !== options.members || basePort !== options.basePort || tls !== options.tls) {
     const flags = `--members ${count} --base-port ${basePort}`;
-    fault = `it holds a cluster of ${flags} ${tls ? '--tls' : 'without --tls'}: start it so`;
+    fault = `created with ${flags} ${tls ? '--tls' : 'and without --tls'}; use the same flags`;
   }
   if (fault === null) return;
-  console.error(`${options.data}: ${fault}, or name another directory by --data`);
+  console.error(`${options.data}: ${fault}, or choose another directory with --data`);
   process.exit(1);
 }
 
@@ -231,19 +231,19 @@ function start(p) {
     p.child = null;
     if (stopping) return;
     if (code === WRONG_USAGE && !announced) {
-      say(`${p.name} does not understand its flags; see above`);
+      say(`${p.name} rejected its flags; see the error above`);
       process.exitCode = 2;
       stop();
       return;
     }
     if (code === REMOVED) {
-      say(`${p.name} was removed from the cluster, and stays away. To have it back:`);
-      say(`etcdctl member add ${p.name} --peer-urls ${url(p.peerPort)}; Ctrl-C;`);
-      say(`rm -r ${path.join(options.data, p.name)}; and start the cluster again with`);
-      say('-- --initial-cluster-state existing');
+      say(`${p.name} was removed from the cluster and will not be restarted. To add it again:`);
+      say(`1. Run: etcdctl member add ${p.name} --peer-urls ${url(p.peerPort)}`);
+      say(`2. Press Ctrl-C, then run: rm -r ${path.join(options.data, p.name)}`);
+      say('3. Start the cluster again, appending: -- --initial-cluster-state existing');
       return;
     }
-    say(`${p.name} ended (${signal ?? `exit ${code}`}); starting it again`);
+    say(`${p.name} exited (${signal ?? `code ${code}`}); restarting`);
     setTimeout(() => {
       if (stopping) return;
       start(p);

@@ -23,27 +23,23 @@ const pages = {
     }).filter(([, flags]) => flags.length > 0),
     prefix: 'CONCLAVE_',
     about:
-      "It keeps a replicated key-value store and speaks etcd's protocols. Flags are etcd's, each also read from " +
-      'its variable, from ETCD_ in place of CONCLAVE_, and by its name from the YAML file of --config-file.',
+      'Runs a member of a replicated, etcd-compatible key-value store. Flags have the same names as in etcd. Each ' +
+      'can also be set with a CONCLAVE_ or ETCD_ environment variable, or in the YAML file given by --config-file.',
   }),
-  'conclave-gateway': servicePage(
-    'conclave-gateway',
-    'a stateless front door of a Conclave cluster',
-    {
-      groups: [['', of.GATEWAY_FLAGS]],
-      prefix: 'CONCLAVE_GATEWAY_',
-      about:
-        'Clients may talk to it as to a member; any number of them may run. A flag wins over its variable.',
-    },
-  ),
+  'conclave-gateway': servicePage('conclave-gateway', 'a stateless proxy for a Conclave cluster', {
+    groups: [['', of.GATEWAY_FLAGS]],
+    prefix: 'CONCLAVE_GATEWAY_',
+    about:
+      'Serves the same client APIs as a member and routes requests to the cluster. You can run any number of gateways. Flags take precedence over environment variables.',
+  }),
   'conclave-discovery': servicePage(
     'conclave-discovery',
-    'tokens by which new members find each other',
+    'a discovery service for bootstrapping Conclave clusters',
     {
       groups: [['', of.DISCOVERY_FLAGS]],
       prefix: 'CONCLAVE_DISCOVERY_',
       about:
-        'It is asked while a cluster is founded, and never afterwards. A flag wins over its variable.',
+        'Issues tokens that new members use to find each other. Members do not contact it after bootstrap. Flags take precedence over environment variables.',
     },
   ),
 };

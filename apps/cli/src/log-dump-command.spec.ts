@@ -28,7 +28,7 @@ describe('command line of log dump', () => {
     ['--data-dir d extra', 'unexpected extra'],
     ['--data-dir d --fast', 'unknown flag --fast'],
     ['--data-dir d --decod', 'unknown flag --decod, did you mean --decode?'],
-    ['--data-dir d --all=maybe', '--all takes no value, or true or false, not maybe'],
+    ['--data-dir d --all=maybe', '--all must be true or false, got maybe'],
   ])('answers %p with the fault', (text, fault) => {
     expect(read(text)).toBe(fault);
   });

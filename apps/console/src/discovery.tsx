@@ -61,18 +61,22 @@ function NewToken({ tell }: Told): VNode {
       const answer = await fetch(api, { method: 'POST', body: JSON.stringify({ size }) });
       const told = (await answer.json()) as { token: string; error?: { message: string } };
       if (answer.ok) location.assign(`${base}ui/${told.token}`);
-      else tell(told.error?.message ?? `The discovery service answers ${answer.status}.`);
+      else
+        tell(told.error?.message ?? `The discovery service returned HTTP status ${answer.status}.`);
     } catch {
-      tell('The discovery service does not answer.');
+      tell('The discovery service is unreachable.');
     }
   };
   return (
-    <Card title="A new cluster">
+    <Card title="Bootstrap a new cluster">
       <form id="create" class="stack" onSubmit={(event) => void create(event)}>
-        <p>Members find each other through a token, and found a cluster of the size it names.</p>
+        <p>
+          Create a discovery token for a cluster of the given size. The cluster starts once that
+          many members have registered.
+        </p>
         <div class="row">
           <label class="check">
-            Members
+            Cluster size
             <input
               type="number"
               min="1"
@@ -82,7 +86,7 @@ function NewToken({ tell }: Told): VNode {
               onInput={({ currentTarget }) => setSize(currentTarget.valueAsNumber)}
             />
           </label>
-          <button class="main">New token</button>
+          <button class="main">Create token</button>
         </div>
       </form>
     </Card>
@@ -99,19 +103,19 @@ function Forming({ tell }: Told): VNode {
     });
     source.addEventListener('gone', () => {
       source.close();
-      tell('This token is gone: it was removed or has expired.');
+      tell('This token was deleted or has expired.');
     });
     source.addEventListener('error', () => {
       const isOver = source.readyState === EventSource.CLOSED;
       tell(
         isOver
-          ? 'There is no such token; it may have expired.'
-          : 'The discovery service does not answer; trying again.',
+          ? 'Token not found. It may have expired.'
+          : 'The discovery service is unreachable. Retrying…',
       );
     });
     return () => source.close();
   }, []);
-  return cluster === null ? <p class="loading">Looking …</p> : <Cluster of={cluster} />;
+  return cluster === null ? <p class="loading">Loading…</p> : <Cluster of={cluster} />;
 }
 
 function Cluster({ of }: { readonly of: FormingCluster }): VNode {
@@ -126,17 +130,17 @@ function Cluster({ of }: { readonly of: FormingCluster }): VNode {
       <Card>
         <p id="state" aria-live="polite">
           {isComplete
-            ? `Complete: ${size} of ${size} members have found each other.`
+            ? `Complete: ${size} of ${size} members have registered.`
             : `${here} of ${size} members have registered.`}
         </p>
-        <progress max={size} value={here} aria-label="Members that have registered" />
+        <progress max={size} value={here} aria-label="Registered members" />
         <ol id="members">
           {members.map((member) => (
             <Member key={member.id} of={member} />
           ))}
           {open.map((i) => (
             <li key={`open ${i}`} class="open">
-              waiting for member {members.length + i + 1}
+              Waiting for member {members.length + i + 1}
             </li>
           ))}
         </ol>
@@ -152,7 +156,7 @@ function Member({ of }: { readonly of: FormingMember }): VNode {
     <li class={of.isFounder ? 'here' : 'late'}>
       <strong>{of.name ?? of.id}</strong>
       <span>{of.peerURLs.join(', ')}</span>
-      {!of.isFounder && <Tag tone="warn">too late: the cluster was full</Tag>}
+      {!of.isFounder && <Tag tone="warn">Rejected: the cluster is full</Tag>}
     </li>
   );
 }
@@ -164,7 +168,7 @@ function Next({
   readonly of: FormingCluster;
 }): VNode {
   return (
-    <Card title={isComplete ? 'Add a further member with' : 'Start each member with'}>
+    <Card title={isComplete ? 'Add another member' : 'Start each member'}>
       <div id="command">
         <Command>
           {isComplete
@@ -172,10 +176,15 @@ function Next({
             : `conclave-node --name NAME --discovery ${url} …`}
         </Command>
       </div>
-      {isComplete && <p>The token is used up. Gateways find the members with --discovery {url}</p>}
+      {isComplete && (
+        <p>
+          New members can no longer join with this token. Gateways can still find the cluster with
+          --discovery {url}
+        </p>
+      )}
       <p class="muted">
-        Created: {createdAt === null ? 'unknown' : timeText(Date.parse(createdAt))}. The token
-        expires: {expiresAt === null ? 'never' : timeText(Date.parse(expiresAt))}.
+        Created: {createdAt === null ? 'unknown' : timeText(Date.parse(createdAt))}. Expires:{' '}
+        {expiresAt === null ? 'never' : timeText(Date.parse(expiresAt))}.
       </p>
     </Card>
   );

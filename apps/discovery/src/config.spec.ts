@@ -42,19 +42,23 @@ test.each([
   [['--max-tokens', '0'], 1, '--max-tokens must be positive'],
   [['--token-ttl', '10ms'], 1, '--token-ttl must be 0 or at least 1s'],
   [['--wait-timeout', '10ms'], 1, '--wait-timeout must be at least 1s'],
-  [['--advertise-url', 'x'], 1, '--advertise-url: x is no http or https URL'],
-  [['--backend', 'ftp://x'], 1, '--backend: ftp://x is no http or https URL'],
-  [['--backend', 'http://localhost:8087'], 1, 'is this service itself'],
-  [['--backend-prefix', 'x'], 1, '--backend-prefix must begin with / and be plain text'],
-  [['--backend-user', 'x'], 1, '--backend-user must be name:password'],
-  [['--backend-cert', 'x'], 1, '--backend-cert and --backend-key belong together'],
+  [['--advertise-url', 'x'], 1, '--advertise-url: x is not a valid http or https URL'],
+  [['--backend', 'ftp://x'], 1, '--backend: ftp://x is not a valid http or https URL'],
+  [['--backend', 'http://localhost:8087'], 1, 'own listen URL'],
+  [['--backend-prefix', 'x'], 1, '--backend-prefix must start with /'],
+  [['--backend-user', 'x'], 1, '--backend-user must have the form name:password'],
+  [['--backend-cert', 'x'], 1, 'both --backend-cert and --backend-key must be set'],
   [
     ['--backend', '10.0.0.1:2379', '--backend-cacert', 'ca.crt'],
     1,
-    '--backend-cacert, --backend-cert and --backend-key want --backend with https URLs',
+    '--backend-cacert, --backend-cert and --backend-key require https URLs in --backend',
   ],
-  [['--data-dir='], 1, '--data-dir names no directory'],
-  [['--initial-tokens', 'short=3'], 1, '--initial-tokens: short=3 is no token of 8 to 64'],
+  [['--data-dir='], 1, '--data-dir is required unless --backend is set'],
+  [
+    ['--initial-tokens', 'short=3'],
+    1,
+    '--initial-tokens: invalid entry short=3; the token must have 8 to 64',
+  ],
 ])('%j ends with one clear line', (args, exitCode, text) => {
   const loaded = loadConfig(args, {});
   expect(loaded).toMatchObject({ type: 'fault', exitCode });

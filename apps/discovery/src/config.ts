@@ -55,6 +55,7 @@ export type ConfigResult =
 
 const SERVICE: ServiceFlags = Object.freeze({
   program: 'conclave-discovery',
+  summary: 'Start a discovery service, which new members use to bootstrap a cluster.',
   envPrefix: 'CONCLAVE_DISCOVERY_',
   flags: DISCOVERY_FLAGS,
 });
@@ -124,7 +125,7 @@ function isUrl(text: string, schemes: readonly string[]): boolean {
 function faultsOf(config: DiscoveryConfig): string[] {
   const faults: string[] = [];
   const { listenClientUrls, listenMetricsUrls, advertiseUrl, backend } = config;
-  if (listenClientUrls.length === 0) faults.push('--listen-client-urls names no URL');
+  if (listenClientUrls.length === 0) faults.push('--listen-client-urls must list at least one URL');
   for (const url of [...listenClientUrls, ...listenMetricsUrls]) {
     try {
       parseListenUrl(url);
@@ -133,35 +134,40 @@ function faultsOf(config: DiscoveryConfig): string[] {
     }
   }
   if (advertiseUrl !== null && !isUrl(advertiseUrl, ['http:', 'https:'])) {
-    faults.push(`--advertise-url: ${advertiseUrl} is no http or https URL`);
+    faults.push(`--advertise-url: ${advertiseUrl} is not a valid http or https URL`);
   }
   for (const url of backend) {
-    if (!isUrl(url, ['http:', 'https:'])) faults.push(`--backend: ${url} is no http or https URL`);
-    if (listenClientUrls.includes(url)) faults.push(`--backend: ${url} is this service itself`);
+    if (!isUrl(url, ['http:', 'https:']))
+      faults.push(`--backend: ${url} is not a valid http or https URL`);
+    if (listenClientUrls.includes(url))
+      faults.push(`--backend: ${url} is this service's own listen URL`);
   }
   for (const [token, size] of config.initialTokens) {
     if (!isToken(token) || size < 1 || size > config.membersMax) {
       faults.push(
-        `--initial-tokens: ${token}=${size} is no token of 8 to 64 letters, digits, - and _ with a ` +
-          `size from 1 to ${config.membersMax}`,
+        `--initial-tokens: invalid entry ${token}=${size}; the token must have 8 to 64 letters, digits, ` +
+          `hyphens or underscores, and the size must be between 1 and ${config.membersMax}`,
       );
     }
   }
-  if (backend.length === 0 && config.dataDir === '') faults.push('--data-dir names no directory');
+  if (backend.length === 0 && config.dataDir === '')
+    faults.push('--data-dir is required unless --backend is set');
   if (!/^\/[\x21-\x7e]{0,255}$/.test(config.backendPrefix)) {
-    faults.push('--backend-prefix must begin with / and be plain text');
+    faults.push(
+      '--backend-prefix must start with / and have at most 256 printable ASCII characters, without spaces',
+    );
   }
   if (config.backendUser !== '' && !/^[^:]+:./.test(config.backendUser)) {
-    faults.push('--backend-user must be name:password');
+    faults.push('--backend-user must have the form name:password');
   }
   const { caFile, certFile, keyFile } = config.backendFiles;
   if ((certFile === '') !== (keyFile === '')) {
-    faults.push('--backend-cert and --backend-key belong together');
+    faults.push('both --backend-cert and --backend-key must be set');
   }
   const isPlain = backend.length === 0 || backend.some((url) => isUrl(url, ['http:']));
   if (isPlain && (caFile !== '' || certFile !== '')) {
     faults.push(
-      '--backend-cacert, --backend-cert and --backend-key want --backend with https URLs',
+      '--backend-cacert, --backend-cert and --backend-key require https URLs in --backend',
     );
   }
   const { tokenTtlMs, waitMs } = config;

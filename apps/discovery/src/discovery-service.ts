@@ -36,7 +36,7 @@ export class DiscoveryService {
   #sweep: NodeJS.Timeout | null = null;
   #retry: NodeJS.Timeout | null = null;
   #readiness: NodeJS.Timeout | null = null;
-  /** It was said that the registry does not answer. */
+  /** It was said that registry is unavailable. */
   #isWaiting = false;
   #isStopping = false;
 
@@ -122,8 +122,8 @@ export class DiscoveryService {
     if (!(await this.#store.isHealthy().catch(() => false))) {
       if (this.#isStopping) return;
       if (!this.#isWaiting) {
-        const advice = 'check --backend; members cannot find each other until it answers';
-        this.#telemetry.log('warn', 'the registry does not answer', {
+        const advice = 'check --backend; clusters cannot bootstrap until the backend is available';
+        this.#telemetry.log('warn', 'registry is unavailable', {
           registry: backend.join(','),
           advice,
         });
@@ -146,13 +146,15 @@ export class DiscoveryService {
     for (const [token, size] of this.#config.initialTokens) {
       try {
         const changed = await this.#store.createToken(token, size);
-        if (changed.ok) this.#telemetry.log('info', 'created a token', { token, size });
+        if (changed.ok) this.#telemetry.log('info', 'created initial token', { token, size });
         else if (changed.code !== 'token-exists') {
-          throw new Error(`--initial-tokens: ${token} could not be created: ${changed.code}`);
+          throw new Error(`--initial-tokens: cannot create ${token}: ${changed.code}`);
         }
       } catch (error) {
         if (!(error instanceof StoreError)) throw error;
-        this.#telemetry.log('warn', 'could not create tokens yet', { error: error.message });
+        this.#telemetry.log('warn', 'failed to create initial tokens; retrying', {
+          error: error.message,
+        });
         this.#retry = setTimeout(() => void this.#createTokens(), RETRY_MS);
         return;
       }

@@ -13,45 +13,90 @@ import {
 type Row = readonly [string, FlagType, string, string];
 
 const ROWS: readonly Row[] = [
-  ['listen-client-urls', 'list', 'http://localhost:8087', 'Where members and people connect.'],
-  ['listen-metrics-urls', 'list', '', 'Further URLs that serve only metrics and health.'],
+  [
+    'listen-client-urls',
+    'list',
+    'http://localhost:8087',
+    'Comma-separated URLs to listen on for the discovery API and web page.',
+  ],
+  [
+    'listen-metrics-urls',
+    'list',
+    '',
+    'Comma-separated additional URLs that serve only the metrics and health endpoints.',
+  ],
   [
     'advertise-url',
     'string',
     '',
-    'URL that tokens are handed out with, such as https://discovery.example.org; by default the host ' +
-      'that the client asked.',
+    'Base of the discovery URLs that the service returns, such as ' +
+      'https://discovery.example.org. Defaults to the Host header of the request.',
   ],
-  ['data-dir', 'string', 'discovery.conclave', 'Directory of the registry, without --backend.'],
+  [
+    'data-dir',
+    'string',
+    'discovery.conclave',
+    'Path to the directory of the local token registry. Ignored if --backend is set.',
+  ],
   [
     'backend',
     'list',
     '',
-    'Keep the registry in this Conclave or etcd cluster instead (URLs of its clients); any number of ' +
-      'services may share it.',
+    'Comma-separated client URLs of a Conclave or etcd cluster that stores the registry ' +
+      'instead of --data-dir. Several discovery services can share one backend.',
   ],
-  ['backend-prefix', 'string', '/_etcd/registry', 'Where in the backend the tokens are.'],
-  ['backend-user', 'string', '', 'name:password for a backend with authentication.'],
-  ['backend-cacert', 'string', '', 'CA file that signs the backend (https).'],
-  ['backend-cert', 'string', '', 'Client certificate for the backend (https).'],
-  ['backend-key', 'string', '', 'Its key.'],
-  ['token-ttl', 'duration', '168h', 'How long a token lives; 0: for ever.'],
+  ['backend-prefix', 'string', '/_etcd/registry', 'Key prefix of the registry in the backend.'],
+  ['backend-user', 'string', '', 'Credentials for the backend as name:password.'],
+  ['backend-cacert', 'string', '', 'Path to the CA bundle used to verify the backend.'],
+  ['backend-cert', 'string', '', 'Path to the client certificate for the backend.'],
+  ['backend-key', 'string', '', 'Path to the private key for --backend-cert.'],
+  ['token-ttl', 'duration', '168h', 'Time after which a token expires. 0 disables expiry.'],
   [
     'initial-tokens',
     'list',
     '',
-    'Tokens created at the start, unless they are there: token=size, separated by commas.',
+    'Comma-separated token=size pairs to create at start-up if they do not exist.',
   ],
-  ['max-tokens', 'uint', '10000', 'Tokens kept.'],
-  ['max-members', 'uint', '64', 'Registrations per token, and the largest size.'],
-  ['max-value-bytes', 'uint', '4096', 'Largest registration.'],
-  ['max-body-bytes', 'uint', '16384', 'Largest request body.'],
-  ['max-registry-bytes', 'uint', '67108864', 'Bytes of all registrations, without --backend.'],
-  ['max-waiting', 'uint', '10000', 'Long polls and event streams at a time.'],
-  ['wait-timeout', 'duration', '1m', 'A long poll without an event ends after this long.'],
-  ['request-rate', 'uint', '100', 'Requests per second and address; 0: no limit.'],
-  ['token-rate', 'uint', '60', 'New tokens per minute and address; 0: no limit.'],
-  ['shutdown-grace', 'duration', '2s', 'How long open requests may take after SIGTERM.'],
+  ['max-tokens', 'uint', '10000', 'Maximum number of tokens.'],
+  [
+    'max-members',
+    'uint',
+    '64',
+    'Maximum cluster size, and maximum number of registrations per token.',
+  ],
+  ['max-value-bytes', 'uint', '4096', 'Maximum size of a member registration in bytes.'],
+  ['max-body-bytes', 'uint', '16384', 'Maximum size of a request body in bytes.'],
+  [
+    'max-registry-bytes',
+    'uint',
+    '67108864',
+    'Maximum total size of all registrations in bytes. Ignored if --backend is set.',
+  ],
+  ['max-waiting', 'uint', '10000', 'Maximum number of concurrent long polls and event streams.'],
+  [
+    'wait-timeout',
+    'duration',
+    '1m',
+    'Time after which a long poll returns if no event has occurred.',
+  ],
+  [
+    'request-rate',
+    'uint',
+    '100',
+    'Maximum requests per second from each client address. 0 disables the limit.',
+  ],
+  [
+    'token-rate',
+    'uint',
+    '60',
+    'Maximum new tokens per minute from each client address. 0 disables the limit.',
+  ],
+  [
+    'shutdown-grace',
+    'duration',
+    '2s',
+    'Time that in-flight requests have to complete after SIGTERM.',
+  ],
 ];
 
 export const DISCOVERY_FLAGS: readonly Flag[] = Object.freeze([

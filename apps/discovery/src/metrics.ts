@@ -4,18 +4,31 @@ import { type MetricSpec, counter, exponential, gauge, histogram } from '@concla
 const KINDS = ['new', 'v2', 'api', 'page', 'health', 'metrics', 'other'] as const;
 
 export const DISCOVERY_METRICS: readonly MetricSpec[] = Object.freeze([
-  counter('conclave_discovery_requests_total', 'Requests answered, by kind and HTTP status.', {
-    kind: KINDS,
-    code: null,
-  }),
+  counter(
+    'conclave_discovery_requests_total',
+    'Total number of requests, by kind and HTTP status code.',
+    {
+      kind: KINDS,
+      code: null,
+    },
+  ),
   histogram(
     'conclave_discovery_request_seconds',
-    'How long requests took; a long poll counts from its beginning to its end.',
+    'Request latency in seconds, including the time that long polls wait.',
     exponential(0.001, 4, 9),
     { kind: KINDS },
   ),
-  counter('conclave_discovery_store_failures_total', 'Requests that the registry did not answer.'),
-  gauge('conclave_discovery_waiting', 'Long polls and event streams open now.'),
-  gauge('conclave_discovery_tokens', 'Tokens kept; -1 with a backend, which is not asked for it.'),
-  counter('conclave_discovery_tokens_expired_total', 'Tokens removed because their time was over.'),
+  counter(
+    'conclave_discovery_store_failures_total',
+    'Total number of requests that failed because the registry was unavailable.',
+  ),
+  gauge('conclave_discovery_waiting', 'Number of open long polls and event streams.'),
+  gauge(
+    'conclave_discovery_tokens',
+    'Number of tokens in the local registry, or -1 if --backend is set.',
+  ),
+  counter(
+    'conclave_discovery_tokens_expired_total',
+    'Total number of expired tokens that were deleted.',
+  ),
 ]);

@@ -17,7 +17,7 @@ test('the leader takes them, keeps as many as it was told, and the next leader g
       .filter((n) => n.endsWith('.backup'))
       .sort();
   const tookOf = (): number[] =>
-    cluster.members.map((m) => m.process.output.match(/took a scheduled backup/g)?.length ?? 0);
+    cluster.members.map((m) => m.process.output.match(/saved scheduled backup/g)?.length ?? 0);
   const newRevision = async (): Promise<void> => {
     await cluster.etcdctl(['put', 'a', String(Date.now())]);
   };
@@ -58,7 +58,7 @@ test('a directory that cannot be written is an error line and a metric, and writ
   const cluster = await TestCluster.start({ members: 1, flags });
   try {
     const [member] = cluster.members;
-    await until('it is told', () => /a scheduled backup failed/.test(member?.process.output ?? ''));
+    await until('it is told', () => /scheduled backup failed/.test(member?.process.output ?? ''));
     expect((await etcdctl(cluster.endpoints, ['put', 'a', 'b'])).code).toBe(0);
     const metrics = await httpGet(`${member?.clientUrl}/metrics`);
     expect(metrics.body).toMatch(/conclave_backups_total\{result="failure"\} [1-9]/);

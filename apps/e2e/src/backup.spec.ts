@@ -372,7 +372,7 @@ test('a restore that was killed leaves a directory that no member starts on, and
     ...['--listen-peer-urls', `http://127.0.0.1:${peer}`],
   ]);
   expect(node.code).not.toBe(0);
-  expect(node.stdout + node.stderr).toContain('did not finish: run it again');
+  expect(node.stdout + node.stderr).toContain('did not finish; run the restore again');
   const again = await conclavectl('snapshot', 'restore', file, '--data-dir', dataDir);
   expect(again).toMatchObject({ code: 0 });
   expect(fs.readdirSync(dataDir)).toEqual(['member']);

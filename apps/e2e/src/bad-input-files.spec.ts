@@ -176,7 +176,7 @@ describe('the directory itself', () => {
     chmodSync(dir, 0o777);
     const member = await startsWhole(dir);
     expect(member.output).toContain(
-      `directory ${dir} can be entered by others (mode 0777); 0700 keeps the data private: ` +
+      `directory ${dir} is accessible by other users (mode 0777); to restrict access, run: ` +
         `chmod 0700 ${dir}`,
     );
   });
@@ -195,10 +195,10 @@ describe('the directory itself', () => {
     expect(msg).toBe(`cannot start: data directory ${file} is not a directory`);
   });
 
-  test('one that cannot be made is refused', async () => {
+  test('one that cannot be created is refused', async () => {
     const { code, msg } = await refusal('/proc/conclave-data');
     expect(code).toBe(1);
-    expect(msg).toBe('cannot start: data directory /proc/conclave-data cannot be made');
+    expect(msg).toBe('cannot start: data directory /proc/conclave-data cannot be created');
   });
 
   test('one that cannot be written is refused', async () => {
@@ -214,7 +214,7 @@ describe('the directory itself', () => {
     const { code, msg } = await refusal(dir, 0, { uid: nobody });
     chmodSync(inMember(dir), 0o700);
     expect(code).toBe(1);
-    expect(msg).toMatch(/^cannot start: data directory .*read-only cannot be written: EACCES: /);
+    expect(msg).toMatch(/^cannot start: data directory .*read-only is not writable: EACCES: /);
   });
 
   test('two processes on one directory: the second one is told who has it', async () => {
@@ -274,7 +274,7 @@ describe('side files', () => {
     [
       'identity gone',
       (d) => rmSync(inMember(d, 'identity')),
-      /identity .*\/member\/identity is missing, but .* is there: restore it, or remove and add this member with an empty directory$/,
+      /identity .*\/member\/identity is missing, but the directory contains .*; restore the file, or remove this member and add it again /,
     ],
     [
       'identity of an older format',

@@ -89,13 +89,16 @@ test('starts, restarts what dies, tells who runs where, and stops all', async ()
       const ran = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 20_000 });
       return [ran.status, ran.stderr];
     };
-    expect(again()).toEqual([1, expect.stringContaining(`runs as process ${command.pid} uses it`)]);
+    expect(again()).toEqual([
+      1,
+      expect.stringContaining(`in use by the cluster with PID ${command.pid}`),
+    ]);
     expect(read()).toEqual(last);
     const exit = await command.stop('SIGINT');
     expect(exit.code).toBe(0);
     for (const p of [...last.members, ...last.gateways]) expect(isAlive(p.pid)).toBe(false);
     expect(existsSync(join(data, 'cluster.json'))).toBe(false);
-    const held = 'it holds a cluster of --members 3 --base-port ';
+    const held = 'created with --members 3 --base-port ';
     expect(again('--members', '5')).toEqual([1, expect.stringContaining(held)]);
     expect(again('--base-port', '9')).toEqual([1, expect.stringContaining(held)]);
   } finally {
@@ -116,8 +119,8 @@ test('a member that was removed stays away, and it is told how it comes back', a
     // Not while members know each other for less than five seconds.
     await until('it may be removed', remove);
     await until('it is told', () => command.output.includes('--initial-cluster-state existing'));
-    expect(command.output).toContain('m3 was removed from the cluster, and stays away');
-    expect(command.output).not.toContain('starting it again');
+    expect(command.output).toContain('m3 was removed from the cluster and will not be restarted');
+    expect(command.output).not.toContain('; restarting');
   } finally {
     await command.stop('SIGINT');
   }
@@ -163,11 +166,11 @@ test('with --tls it tells what clients need, and serves nobody else', async () =
 });
 
 test.each([
-  [['--membrs', '3'], '--membrs is no flag of this command; flags for the members go behind --'],
-  [['--members', '0'], '--members is from 1 to 9'],
-  [['--base-port', 'x'], '--base-port needs a number, not x'],
-  [['--base-port', '70000'], '--base-port is from 1 to 65354'],
-  [['--data'], '--data needs a directory'],
+  [['--membrs', '3'], 'unknown flag --membrs; pass member flags after --'],
+  [['--members', '0'], '--members must be between 1 and 9'],
+  [['--base-port', 'x'], '--base-port requires a number, got x'],
+  [['--base-port', '70000'], '--base-port must be between 1 and 65354'],
+  [['--data'], '--data requires a directory'],
 ])('%j is wrong usage, told in one line and the usage', (args, fault) => {
   const script = join(ROOT, 'tools/cluster.mjs');
   const { status, stderr } = spawnSync(process.execPath, [script, ...args], { encoding: 'utf8' });

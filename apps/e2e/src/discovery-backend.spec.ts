@@ -186,7 +186,7 @@ describe('two services on one backend', () => {
     const service = await starting;
     const ready = 'ready to serve client requests';
     await until('it is ready', () => service.output.includes(ready));
-    expect(service.output.split(ready)[0]).toContain('the registry does not answer');
+    expect(service.output.split(ready)[0]).toContain('registry is unavailable');
   }, 60_000);
 
   it('while the backend stands still, answers say to come back, and nothing is lost', async () => {

@@ -69,13 +69,13 @@ describe('the page of the discovery service', () => {
       expect(await browser.evaluate(`document.querySelectorAll('#members img').length`)).toBe(0);
       expect(await text('members')).toContain(MARKUP);
       await service.stop('SIGKILL');
-      await shows('trouble', 'does not answer; trying again');
+      await shows('trouble', 'is unreachable. Retrying');
       await world.startDiscovery(port);
       await until('it follows again', async () => (await text('trouble')) === '');
       await http('PUT', `${base}/some-cluster/2?prevExist=false`, 'value=n2=http://127.0.0.1:2');
       await shows('state', 'Complete: 2 of 2');
       await browser.goTo(`${base}/ui/nobody-made-this`);
-      await shows('trouble', 'There is no such token');
+      await shows('trouble', 'Token not found');
     },
     90_000,
   );

@@ -54,7 +54,7 @@ async function trouble(flags: readonly string[]): Promise<string> {
   const url = `http://127.0.0.1:${port}`;
   const service = startApp('discovery', ['--listen-client-urls', url, ...flags]);
   try {
-    await until('it listens', () => service.output.includes('the registry does not answer'));
+    await until('it listens', () => service.output.includes('registry is unavailable'));
     expect(service.output).not.toContain('ready to serve client requests');
     expect((await http('GET', `${url}/healthz`)).status).toBe(503);
     expect((await httpGet(`${url}/new?size=1`)).body).toBe('unable to generate token\n');
@@ -90,7 +90,7 @@ test('without an authority the backend is not believed either', async () => {
 test.each([
   ['is not there', (dir: string) => ['--backend-cacert', join(dir, 'none')], 'cannot read /'],
   [
-    'is no certificate',
+    'is not a valid certificate',
     (dir: string) => ['--backend-cacert', join(dir, 'text')],
     'text is no cert',
   ],

@@ -450,6 +450,6 @@ test('all are well, and nothing of it is kept', async () => {
     expect(value.count).toBe(1);
   }
   await until('no fault was logged', () => {
-    return worlds.ours.every((world) => !world.output().includes('internal fault'));
+    return worlds.ours.every((world) => !world.output().includes('internal error: '));
   });
 });

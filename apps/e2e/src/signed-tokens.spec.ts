@@ -68,6 +68,6 @@ test('a key for another algorithm ends the start before there is a member', asyn
   const flags = ['--data-dir', dataDir, `--auth-token=jwt,sign-method=ES256,priv-key=${key}`];
   const ran = await run(process.execPath, [bundle('node'), ...flags]);
   expect(ran.code).toBe(1);
-  expect(ran.stderr).toContain(`the key in ${key} is not one for ES256`);
+  expect(ran.stderr).toContain(`the key in ${key} cannot be used with ES256`);
   expect(existsSync(dataDir)).toBe(false);
 });

@@ -302,7 +302,7 @@ describe('signals', () => {
     const exit = await node.ended;
     expect(node.output.match(/received signal; shutting down/g)).toHaveLength(1);
     // On a machine that gives it no time it ends by its own bound, as after one signal.
-    const isLate = node.output.includes('the stop took longer than 5000 ms');
+    const isLate = node.output.includes('graceful shutdown timed out after 5000 ms');
     expect(exit).toEqual(isLate ? { code: 1, signal: null } : { code: null, signal: 'SIGTERM' });
   });
 });

@@ -44,7 +44,7 @@ test('a member keeps its log there, finds it without the flag, and follows it wh
     await serves();
     const refused = start('--wal-dir', moved);
     expect(await refused.ended).toEqual({ code: 1, signal: null });
-    expect(refused.output).toContain(`the log of this member is in ${log}, not in ${moved}`);
+    expect(refused.output).toContain(`the WAL of this member is in ${log}, not in ${moved}`);
     renameSync(log, moved);
     await serves('--wal-dir', moved);
   } finally {

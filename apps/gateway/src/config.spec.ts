@@ -49,7 +49,8 @@ test('the environment sets flags, and the command line wins over it', () => {
 
 test('a gateway does not call itself (CVE-2020-15114)', () => {
   const own = ['--endpoints', 'http://a:1', '--listen-client-urls', 'http://a:1'];
-  const text = '--endpoints: http://a:1 is this gateway itself';
+  const text =
+    "--endpoints: http://a:1 is this gateway's own listen URL; use the peer URL of a member";
   expect(loadConfig(own, {})).toMatchObject({ exitCode: 1, text });
 });
 
@@ -76,7 +77,7 @@ test.each([
     'invalid value "-1" for flag -max-request-bytes: parse error: the value must not be negative',
   ],
   [['--endpoints', 'ftp://a'], 1, '--endpoints: ftp://a does not have the form http://host:port'],
-  [['--endpoints='], 1, '--endpoints names no member'],
+  [['--endpoints='], 1, '--endpoints must list at least one member'],
 ])('%j ends with one clear line', (args, exitCode, text) => {
   const loaded = loadConfig(args as string[], {});
   expect(loaded).toMatchObject({ type: 'fault', exitCode, text });
@@ -102,10 +103,10 @@ test('a discovery token takes the place of the endpoints', () => {
 test.each([
   [
     ['--discovery', 'http://d:1/t', '--discovery-token', 't', '--discovery-endpoints', 'h:1'],
-    '--discovery and --discovery-token exclude each other',
+    '--discovery and --discovery-token are mutually exclusive',
   ],
-  [['--discovery', 'http://d:1/'], 'has no token'],
-  [['--discovery', 'x'], '--discovery: x is no http or https URL'],
+  [['--discovery', 'http://d:1/'], 'does not include a token'],
+  [['--discovery', 'x'], '--discovery: x is not a valid http or https URL'],
   [['--discovery-token', 't'], 'both --discovery-token and --discovery-endpoints must be set'],
 ])('%j is refused', (args, text) => {
   const loaded = loadConfig(args, {});

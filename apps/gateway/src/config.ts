@@ -61,6 +61,7 @@ export type ConfigResult =
 
 const SERVICE: ServiceFlags = Object.freeze({
   program: 'conclave-gateway',
+  summary: 'Start a stateless gateway that routes client requests to a Conclave cluster.',
   envPrefix: 'CONCLAVE_GATEWAY_',
   flags: GATEWAY_FLAGS,
 });
@@ -131,10 +132,10 @@ function faultsOf(config: GatewayConfig): string[] {
   const faults: string[] = [];
   const { endpoints, listenClientUrls, listenMetricsUrls } = config;
   if (endpoints.length === 0 && !asksDiscovery(config.discovery)) {
-    faults.push('--endpoints names no member');
+    faults.push('--endpoints must list at least one member');
   }
   faults.push(...discoveryFaults(config.discovery));
-  if (listenClientUrls.length === 0) faults.push('--listen-client-urls names no URL');
+  if (listenClientUrls.length === 0) faults.push('--listen-client-urls must list at least one URL');
   for (const url of endpoints) {
     const target = dialTarget(url, '/link');
     if (!target.ok) faults.push(`--endpoints: ${target.text}`);
@@ -147,7 +148,10 @@ function faultsOf(config: GatewayConfig): string[] {
     }
   }
   for (const url of endpoints) {
-    if (listenClientUrls.includes(url)) faults.push(`--endpoints: ${url} is this gateway itself`);
+    if (listenClientUrls.includes(url))
+      faults.push(
+        `--endpoints: ${url} is this gateway's own listen URL; use the peer URL of a member`,
+      );
   }
   if (config.requestBytesMax === 0) faults.push('--max-request-bytes must be positive');
   if (config.electionTimeoutMs === 0) faults.push('--election-timeout must be positive');

@@ -30,23 +30,24 @@ export function discoveryFaults(flags: DiscoveryFlags): string[] {
     faults.push('both --discovery-token and --discovery-endpoints must be set');
   }
   if (flags.url !== '' && flags.token !== '') {
-    faults.push('--discovery and --discovery-token exclude each other');
+    faults.push('--discovery and --discovery-token are mutually exclusive');
   }
   if ((flags.certFile === '') !== (flags.keyFile === '')) {
     faults.push('both --discovery-cert and --discovery-key must be set');
   }
   if (flags.user !== '' && !/^[^:]+:./.test(flags.user)) {
-    faults.push('--discovery-user must be name:password');
+    faults.push('--discovery-user must have the form name:password');
   }
   const urls = { discovery: [flags.url], 'discovery-proxy': [flags.proxy] };
   const all = { ...urls, 'discovery-endpoints': flags.endpoints };
   for (const [name, values] of Object.entries(all)) {
     for (const url of values) {
-      if (url !== '' && !isHttp(url)) faults.push(`--${name}: ${url} is no http or https URL`);
+      if (url !== '' && !isHttp(url))
+        faults.push(`--${name}: ${url} is not a valid http or https URL`);
     }
   }
   if (isHttp(flags.url) && new URL(flags.url).pathname === '/') {
-    faults.push(`--discovery: ${flags.url} has no token`);
+    faults.push(`--discovery: ${flags.url} does not include a token`);
   }
   return faults;
 }

@@ -12,121 +12,164 @@ import {
 } from '@conclave/process';
 
 export const GATEWAY_FLAGS: readonly Flag[] = Object.freeze([
-  { name: 'name', type: 'string', fallback: 'gateway', help: 'Name in logs, here and at members.' },
+  {
+    name: 'name',
+    type: 'string',
+    fallback: 'gateway',
+    help: 'Name of this gateway in its own logs and in the logs of members.',
+  },
   {
     name: 'endpoints',
     type: 'list',
     fallback: 'http://localhost:2380',
-    help: 'Peer URLs of some members; the others are learned from them.',
+    help:
+      'Comma-separated peer URLs of one or more members. The gateway discovers the other ' +
+      'members from them.',
   },
   {
     name: 'discovery',
     type: 'string',
     fallback: '',
-    help: 'URL of the discovery token that the members bootstrapped with; --endpoints may be given too.',
+    help:
+      'Discovery URL that the cluster was bootstrapped with, used to find the members. Can be ' +
+      'combined with --endpoints.',
   },
-  { name: 'discovery-proxy', type: 'string', fallback: '', help: 'HTTP proxy for --discovery.' },
+  {
+    name: 'discovery-proxy',
+    type: 'string',
+    fallback: '',
+    help: 'HTTP proxy for requests to the --discovery URL.',
+  },
   {
     name: 'discovery-token',
     type: 'string',
     fallback: '',
-    help: 'Token of v3 discovery, instead of --endpoints.',
+    help: 'V3 discovery: token that the cluster was bootstrapped with, used to find the members.',
   },
   {
     name: 'discovery-endpoints',
     type: 'list',
     fallback: '',
-    help: 'v3 discovery: client URLs of the cluster that keeps the token.',
+    help:
+      'V3 discovery: comma-separated client URLs of the etcd or Conclave cluster that stores ' +
+      'the token.',
   },
   {
     name: 'discovery-user',
     type: 'string',
     fallback: '',
-    help: 'v3 discovery: name:password.',
+    help: 'V3 discovery: credentials as name:password.',
   },
-  { name: 'discovery-cacert', type: 'string', fallback: '', help: 'v3 discovery: CA file.' },
+  {
+    name: 'discovery-cacert',
+    type: 'string',
+    fallback: '',
+    help: 'V3 discovery: path to the CA bundle used to verify the server.',
+  },
   {
     name: 'discovery-cert',
     type: 'string',
     fallback: '',
-    help: 'v3 discovery: client certificate.',
+    help: 'V3 discovery: path to the client certificate.',
   },
-  { name: 'discovery-key', type: 'string', fallback: '', help: 'v3 discovery: its key.' },
+  {
+    name: 'discovery-key',
+    type: 'string',
+    fallback: '',
+    help: 'V3 discovery: path to the client private key.',
+  },
   {
     name: 'listen-client-urls',
     type: 'list',
     fallback: 'http://localhost:2379',
-    help: 'Where clients connect.',
+    help: 'Comma-separated URLs to listen on for client traffic.',
   },
   {
     name: 'listen-metrics-urls',
     type: 'list',
     fallback: '',
-    help: 'Further URLs that serve only metrics and health.',
+    help: 'Comma-separated additional URLs that serve only the metrics and health endpoints.',
   },
-  { name: 'cors', type: 'list', fallback: '*', help: 'Origins allowed for HTTP/1.' },
-  { name: 'host-whitelist', type: 'list', fallback: '*', help: 'Host names allowed for HTTP/1.' },
+  {
+    name: 'cors',
+    type: 'list',
+    fallback: '*',
+    help: 'Comma-separated origins allowed to make cross-origin (CORS) requests.',
+  },
+  {
+    name: 'host-whitelist',
+    type: 'list',
+    fallback: '*',
+    help: 'Comma-separated host names accepted in the Host header of plaintext HTTP requests.',
+  },
   {
     name: 'enable-grpc-gateway',
     type: 'bool',
     fallback: 'true',
-    help: 'JSON over HTTP below /v3/.',
+    help: 'Serve the JSON API over HTTP at /v3/.',
   },
   {
     name: 'console',
     type: 'bool',
     fallback: 'true',
-    help: 'Serve the console, a page for browsers, at /console/.',
+    help: 'Serve the web console at /console/.',
   },
   {
     name: 'enable-v2',
     type: 'bool',
     fallback: 'true',
-    help: "etcd's v2 API below /v2/.",
+    help: 'Serve the etcd v2 API at /v2/.',
   },
-  { name: 'max-request-bytes', type: 'uint', fallback: '1572864', help: 'Largest request.' },
+  {
+    name: 'max-request-bytes',
+    type: 'uint',
+    fallback: '1572864',
+    help: 'Maximum size of a client request in bytes.',
+  },
   {
     name: 'max-concurrent-streams',
     type: 'uint',
     fallback: '16384',
-    help: 'HTTP/2 streams per connection.',
+    help: 'Maximum number of concurrent HTTP/2 streams per client connection.',
   },
   {
     name: 'grpc-keepalive-min-time',
     type: 'duration',
     fallback: '5s',
-    help: 'Shortest time between client pings.',
+    help: 'Minimum interval that a client must wait between keepalive pings.',
   },
   {
     name: 'grpc-keepalive-interval',
     type: 'duration',
     fallback: '2h',
-    help: 'Server ping on an idle connection.',
+    help: 'Idle time after which the server pings a client to check the connection.',
   },
   {
     name: 'grpc-keepalive-timeout',
     type: 'duration',
     fallback: '20s',
-    help: 'Wait for the answer to a server ping.',
+    help: 'Time to wait for a ping response before closing the connection.',
   },
   {
     name: 'election-timeout',
     type: 'uint',
     fallback: '1000',
-    help: "The members' election timeout in milliseconds.",
+    help:
+      'Election timeout of the members in milliseconds. The gateway derives its request ' +
+      'timeouts from this value.',
   },
   {
     name: 'shutdown-grace',
     type: 'duration',
     fallback: '2s',
-    help: 'How long open calls may take after SIGTERM.',
+    help: 'Time that in-flight requests have to complete after SIGTERM.',
   },
   {
     name: 'metrics',
     type: 'enum',
     fallback: 'basic',
     values: ['basic', 'extensive'],
-    help: 'Level of detail of /metrics.',
+    help: 'Level of detail of the exported metrics. "extensive" adds gRPC latency histograms.',
   },
   ...CLIENT_TLS_FLAGS,
   ...LINK_TLS_FLAGS,
@@ -135,7 +178,9 @@ export const GATEWAY_FLAGS: readonly Flag[] = Object.freeze([
     name: 'insecure-skip-tls-verify',
     type: 'bool',
     fallback: 'false',
-    help: 'Believe any certificate of a member, as members with --peer-auto-tls have them.',
+    help:
+      'Skip verification of member certificates (insecure). Required if the members use ' +
+      '--peer-auto-tls.',
   },
   ...LOG_FLAGS,
   ...FEED_FLAGS.map(([name, type, fallback, help]) => ({ name, type, fallback, help })),

@@ -157,7 +157,7 @@ export class Gateway {
           if (isOver) return;
           isOver = true;
           this.#finder?.close();
-          this.#core.links.close('the gateway stops');
+          this.#core.links.close('the gateway is stopping');
           this.#beat.stop();
           resolve();
         };

@@ -156,7 +156,7 @@ test('a name is of a backup of this cluster in this directory, and of nothing el
   fs.copyFileSync(join(files.path, name), join(files.path, foreign));
   const names = ['', '.', '../secret', `x/../${name}`, `${name}\n`, link, folder, foreign];
   for (const bad of names) {
-    const refused = { ok: false, code: 'missing', text: expect.stringContaining('no backup') };
+    const refused = { ok: false, code: 'missing', text: expect.stringContaining('not found') };
     expect(await asked((done) => files.read(bad, 0, done))).toEqual(refused);
     expect(await asked((done) => files.check(bad, done))).toEqual(refused);
   }

@@ -92,11 +92,11 @@ export class BackupDirectory implements BackupFiles {
   }
 
   take(done: BackupFilesDone<BackupsResponse>): void {
-    if (this.isTaking) return refuse(done, new Refusal('busy', 'a backup is being taken already'));
-    this.takeNow('took a backup').catch((error: unknown) => {
+    if (this.isTaking) return refuse(done, new Refusal('busy', 'a backup is already in progress'));
+    this.takeNow('saved backup').catch((error: unknown) => {
       this.failed(error);
       const fields = { directory: this.path, error: textOf(error) };
-      this.#ports.probe.log('error', 'a backup failed', fields);
+      this.#ports.probe.log('error', 'backup failed', fields);
     });
     this.list(done);
   }
@@ -104,7 +104,10 @@ export class BackupDirectory implements BackupFiles {
   check(name: string, done: BackupFilesDone<BackupsResponse>): void {
     const checking = this.#checking;
     if (checking !== null) {
-      return refuse(done, new Refusal('busy', `${checking.name} is being read through already`));
+      return refuse(
+        done,
+        new Refusal('busy', `verification of ${checking.name} is already in progress`),
+      );
     }
     const work = BackupWork.create({ name, startedMs: this.#ports.clock.wallMs() });
     this.#checking = work;
@@ -124,7 +127,7 @@ export class BackupDirectory implements BackupFiles {
 
   read(name: string, offset: number, done: BackupFilesDone<BackupPiece>): void {
     if (this.#reads >= READS_MAX) {
-      const text = `${READS_MAX} pieces of backups are being read already: try again`;
+      const text = `too many concurrent backup reads (limit ${READS_MAX}); try again later`;
       return refuse(done, new Refusal('busy', text));
     }
     this.#reads++;
@@ -205,8 +208,8 @@ export class BackupDirectory implements BackupFiles {
     const free = bavail * bsize;
     if (free - bytes >= RESERVE_BYTES) return;
     throw new Error(
-      `the disk of ${this.path} has ${free} bytes free, a backup of ${bytes} would ` +
-        `leave less than ${RESERVE_BYTES}: make room, or lower --backup-retention`,
+      `not enough disk space in ${this.path}: ${free} bytes are free, but the backup requires ${bytes} ` +
+        `plus a reserve of ${RESERVE_BYTES}; free some space or lower --backup-retention`,
     );
   }
 
@@ -284,7 +287,7 @@ export class BackupDirectory implements BackupFiles {
       check.versions = found.end.versions;
     } catch (error) {
       check.fault = textOf(error);
-      probe.log('error', 'a backup is no good', { file, error: check.fault });
+      probe.log('error', 'backup verification failed', { file, error: check.fault });
     }
     check.timeMs = clock.wallMs();
     this.#checks.set(work.name, check);
@@ -319,7 +322,7 @@ export class BackupDirectory implements BackupFiles {
 }
 
 function missing(name: string): Refusal {
-  return new Refusal('missing', `there is no backup ${JSON.stringify(name.slice(0, 200))}`);
+  return new Refusal('missing', `backup ${JSON.stringify(name.slice(0, 200))} not found`);
 }
 
 function isMissing(error: unknown): boolean {

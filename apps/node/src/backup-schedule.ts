@@ -53,7 +53,7 @@ export class BackupSchedule {
       this.#notBeforeMs = clock.monotonicMs() + Math.min(this.#intervalMs - ageMs, RETRY_MS);
       return;
     }
-    if (!directory.isTaking) await directory.takeNow('took a scheduled backup');
+    if (!directory.isTaking) await directory.takeNow('saved scheduled backup');
   }
 
   #failed(error: unknown): void {
@@ -65,13 +65,13 @@ export class BackupSchedule {
       error: error instanceof Error ? error.message : String(error),
       ...(isOfDisk(error) ? { advice: DISK_ADVICE } : {}),
     };
-    probe.log('error', 'a scheduled backup failed', fields);
+    probe.log('error', 'scheduled backup failed', fields);
   }
 }
 
 const DISK_ADVICE =
-  'make the parent of --backup-dir, and let the user of this process write there; it is tried again ' +
-  'after a minute';
+  'check that the parent of --backup-dir exists and is writable by this process; the backup is ' +
+  'retried within a minute';
 
 /** An error of the file system tells what it is, but not what to do. */
 function isOfDisk(error: unknown): boolean {

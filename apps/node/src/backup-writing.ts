@@ -8,7 +8,8 @@ const READ_BYTES = 1024 * 1024;
 export function openBackup(backups: Backups): Promise<BackupReading> {
   return new Promise((resolve, reject) => {
     backups.open(null, (refusal, reading) => {
-      if (reading === null) reject(new Error(refusal?.text ?? 'no backup'));
+      if (reading === null)
+        reject(new Error(refusal?.text ?? 'cannot open the state for a backup'));
       else resolve(reading);
     });
   });
@@ -31,7 +32,7 @@ export async function writeBackup(
       onProgress(reading.offset);
     }
     if (!sha.digest().equals(reading.sha256)) {
-      throw new Error('the state read a second time is not the state that was hashed');
+      throw new Error('backup checksum mismatch: the state differed between two reads');
     }
     await handle.writeFile(reading.sha256);
     await handle.sync();
@@ -47,7 +48,9 @@ export async function readBack(part: string, { bytes, sha256 }: BackupReading): 
   const stream = fs.createReadStream(part, { end: bytes - 1, highWaterMark: READ_BYTES });
   for await (const piece of stream) sha.update(piece as Buffer);
   if (size !== bytes + sha256.length || !sha.digest().equals(sha256)) {
-    throw new Error(`${part} read back is not what was written: look after the disk`);
+    throw new Error(
+      `${part} differs from the data that was written to it; check the disk for errors`,
+    );
   }
 }
 

@@ -65,7 +65,7 @@ async function byToken(
 ): Promise<readonly InitialMember[]> {
   const id = memberId(config.advertisePeerURLs, config.initialClusterToken).toString(16);
   const value = registrationOf(config.name, config.advertisePeerURLs);
-  probe.log('info', 'joining through discovery', {
+  probe.log('info', 'bootstrapping through discovery', {
     'discovery-token': config.initialClusterToken,
     'local-member-id': id,
   });
@@ -101,11 +101,11 @@ function advise(error: DiscoveryError, config: NodeConfig, probe: Probe): void {
     return;
   }
   if (error.code === 'size-not-found') {
-    probe.log('warn', 'failed to bootstrap; the service does not know the discovery token', {
+    probe.log('warn', 'failed to bootstrap; discovery token not found', {
       ...token,
       advice:
-        'make one with GET /new?size=N of the service and give all members its URL; in a v3 store: put ' +
-        '/_etcd/registry/TOKEN/_config/size N',
+        'create a token with GET /new?size=N on the discovery service and pass the returned URL to every ' +
+        'member; for v3 discovery, set the key /_etcd/registry/TOKEN/_config/size to the cluster size',
     });
     return;
   }
@@ -117,7 +117,7 @@ function advise(error: DiscoveryError, config: NodeConfig, probe: Probe): void {
   } else return;
   const text = 'do not reuse discovery token; generate a new one to bootstrap a cluster';
   const advice =
-    'to join a cluster that runs: etcdctl member add, then start with --initial-cluster-state existing';
+    'to join a running cluster, run `conclavectl member add`, then start with --initial-cluster-state existing';
   probe.log('warn', text, { advice });
 }
 
@@ -166,6 +166,7 @@ async function bySrv(
 function parsed(text: string): InitialMember[] {
   const faults: string[] = [];
   const members = parseInitialCluster(text, faults);
-  if (faults.length > 0) throw new Error(`discovery cluster ${text}: ${faults.join('; ')}`);
+  if (faults.length > 0)
+    throw new Error(`discovery returned an invalid cluster ${text}: ${faults.join('; ')}`);
   return members;
 }

@@ -20,7 +20,11 @@ export async function checkInitialHash(
   const local = { 'local-member-id': hexId(memberId) };
   probe.log('info', 'starting initial corruption check', { ...local, timeout: `${timeoutMs}ms` });
   if (machine.store.isCopying) {
-    probe.log('info', 'no initial corruption check: the store is being filled', local);
+    probe.log(
+      'info',
+      'skipping initial corruption check because a migration is in progress',
+      local,
+    );
     return;
   }
   const own = await new Promise<HashResult>((done) => machine.store.hashKv(0, done));

@@ -73,8 +73,8 @@ test('files that cannot be used are named', () => {
   const given = config('RS256', RSA);
   const open = (change: Partial<typeof given>) => () => openJwtKeys({ ...given, ...change });
   expect(open({ privateKeyFile: '/none' })).toThrow('--auth-token: cannot read /none');
-  expect(open({ publicKeyFile: fileOf('text', 'x') })).toThrow('text holds no such key in PEM');
-  expect(open({ algorithm: 'ES256' })).toThrow('own is not one for ES256');
+  expect(open({ publicKeyFile: fileOf('text', 'x') })).toThrow('text does not contain a PEM key');
+  expect(open({ algorithm: 'ES256' })).toThrow('own cannot be used with ES256');
   const other = generateKeyPairSync('rsa', { modulusLength: 2048 }).publicKey;
   const publicKeyFile = fileOf('other', other.export({ type: 'spki', format: 'pem' }));
   expect(open({ publicKeyFile })).toThrow("public and private keys don't match");

@@ -42,7 +42,8 @@ export function openJwtKeys({ algorithm, publicKeyFile, privateKeyFile }: JwtCon
 }
 
 function secretKeys(algorithm: string, hash: string, secret: Buffer): JwtKeys {
-  if (secret.length === 0) throw new Error('--auth-token: auth: missing key data (an empty file)');
+  if (secret.length === 0)
+    throw new Error('--auth-token: auth: missing key data (the key file is empty)');
   const made = (text: Uint8Array): Buffer => createHmac(hash, secret).update(text).digest();
   return {
     algorithm,
@@ -67,7 +68,9 @@ function keyIn(file: string, make: (pem: Buffer) => KeyObject, algorithm: string
   try {
     key = make(pem);
   } catch {
-    throw new Error(`--auth-token: ${file} holds no such key in PEM`);
+    throw new Error(
+      `--auth-token: ${file} does not contain a PEM key of the expected kind (public or private)`,
+    );
   }
   const { asymmetricKeyType: type, asymmetricKeyDetails: details } = key;
   const curve = CURVES[algorithm];
@@ -75,7 +78,7 @@ function keyIn(file: string, make: (pem: Buffer) => KeyObject, algorithm: string
     curve === undefined
       ? type === (algorithm === 'EdDSA' ? 'ed25519' : 'rsa')
       : details?.namedCurve === curve;
-  if (!fits) throw new Error(`--auth-token: the key in ${file} is not one for ${algorithm}`);
+  if (!fits) throw new Error(`--auth-token: the key in ${file} cannot be used with ${algorithm}`);
   return key;
 }
 

@@ -22,7 +22,8 @@ const STOP_MS_MAX = 5_000;
 function removed(life: Life, lastWordsMs: number): void {
   if (!life.endSoon(0, lastWordsMs)) return;
   life.telemetry.log('error', 'the member has been permanently removed from the cluster', {
-    advice: 'it stops; its data directory is of no more use and must be removed',
+    advice:
+      'the member is shutting down; delete its data directory before adding it to a cluster again',
   });
 }
 
@@ -30,7 +31,7 @@ async function start(config: NodeConfig, life: Life, tracer: Tracer | null): Pro
   const { telemetry } = life;
   const seams = CONCLAVE_FAILPOINTS ? await openFailpoints(process.env) : null;
   if (!CONCLAVE_FAILPOINTS && process.env['GOFAIL_HTTP']) {
-    telemetry.log('warn', 'this build has no failpoints; GOFAIL_HTTP is ignored');
+    telemetry.log('warn', 'ignoring GOFAIL_HTTP because this build does not include failpoints');
   }
   await makeSelfSigned(config.selfSigned, telemetry);
   const node = await ConclaveNode.start(

@@ -115,7 +115,9 @@ export class BcryptPasswords implements Passwords {
     try {
       await job.work(this.#load());
     } catch (error) {
-      this.#probe.log('error', 'passwords cannot be checked', { error: (error as Error).message });
+      this.#probe.log('error', 'failed to hash or verify a password', {
+        error: (error as Error).message,
+      });
       job.refuse('broken');
     }
     this.#running--;

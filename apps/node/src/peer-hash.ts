@@ -115,14 +115,14 @@ async function askHash(url: string, question: HashQuestion): Promise<StateHash> 
     timeoutMs,
     tls,
   });
-  if (status !== 200) throw new Error(body.trim() || `status ${status}`);
+  if (status !== 200) throw new Error(body.trim() || `unexpected HTTP status ${status}`);
   const told = JSON.parse(body) as {
     header?: { revision?: unknown };
     hash?: unknown;
     compact_revision?: unknown;
   };
   const number = (value: unknown): number => {
-    if (!Number.isSafeInteger(value ?? 0)) throw new Error('not a hash');
+    if (!Number.isSafeInteger(value ?? 0)) throw new Error('invalid hash response');
     return (value ?? 0) as number;
   };
   return {

@@ -91,7 +91,8 @@ async function fetchFrom(url: string, tls: Tls | null): Promise<JoinedCluster> {
     tls,
   });
   const id = String(headers[CLUSTER_ID_HEADER] ?? '');
-  if (status !== 200 || !/^[\da-f]{1,16}$/.test(id)) throw new Error(`status ${status}`);
+  if (status !== 200 || !/^[\da-f]{1,16}$/.test(id))
+    throw new Error(`unexpected response (HTTP status ${status})`);
   const told = String(headers[FEATURE_HEADER] ?? '');
   const feature = /^\d{1,9}$/.test(told) ? Number(told) : 0;
   return { clusterId: BigInt(`0x${id}`), members: parseMembers(body), feature };
@@ -100,13 +101,14 @@ async function fetchFrom(url: string, tls: Tls | null): Promise<JoinedCluster> {
 function parseMembers(body: string): KnownPeer[] {
   // Ids become strings first: they do not fit a number.
   const rows: unknown = JSON.parse(body.replace(/("id":)(\d+)/g, '$1"$2"'));
-  if (!Array.isArray(rows)) throw new Error('not a list of members');
+  if (!Array.isArray(rows)) throw new Error('the response is not a valid member list');
   return rows.map((row: { id?: unknown; name?: unknown; peerURLs?: unknown } | null) => {
     const urls: unknown = row?.peerURLs;
     if (!/^\d{1,20}$/.test(String(row?.id)) || !Array.isArray(urls)) {
-      throw new Error('not a list of members');
+      throw new Error('the response is not a valid member list');
     }
-    if (!urls.every((url) => typeof url === 'string')) throw new Error('a URL is no text');
+    if (!urls.every((url) => typeof url === 'string'))
+      throw new Error('the member list contains a peer URL that is not a string');
     const id = BigInt.asUintN(64, BigInt(String(row?.id)));
     return { id, name: typeof row?.name === 'string' ? row.name : '', peerURLs: urls };
   });

@@ -30,7 +30,7 @@ export function askPeer(url: string, question: PeerQuestion): Promise<PeerAnswer
   return new Promise((settle, fail) => {
     let asked: ClientRequest | null = null;
     const timer = setTimeout(
-      () => asked?.destroy(new Error('no answer in time')),
+      () => asked?.destroy(new Error('request timed out')),
       question.timeoutMs,
     );
     const reject = (error: Error): void => {
@@ -42,7 +42,7 @@ export function askPeer(url: string, question: PeerQuestion): Promise<PeerAnswer
       response.setEncoding('utf8');
       response.on('data', (text: string) => {
         body += text;
-        if (body.length > BODY_BYTES_MAX) asked?.destroy(new Error('the answer is too large'));
+        if (body.length > BODY_BYTES_MAX) asked?.destroy(new Error('the response is too large'));
       });
       response.on('error', reject);
       response.on('end', () => {

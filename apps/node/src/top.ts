@@ -21,7 +21,7 @@ const LIMIT_DEFAULT = 20;
 const LIMIT_MAX = 1_000;
 /** Requests that wait for a walk. */
 const WAITERS_MAX = 64;
-const REFUSAL = `${PATH} shows names of keys and reads some values; start with --enable-debug-top`;
+const REFUSAL = `${PATH} is disabled because it exposes key names; start the member with --enable-debug-top`;
 
 export interface TopPorts {
   readonly store: Pick<KvStore, 'survey'>;
@@ -120,18 +120,20 @@ export function topPage(top: Top | null): HttpExtension {
       response.setHeader('Content-Length', Buffer.byteLength(text));
       response.end(text);
     };
-    if (request.method !== 'GET') send(405, { error: 'only GET is answered' });
+    if (request.method !== 'GET') send(405, { error: 'method not allowed; use GET' });
     else if (top === null) send(403, { error: REFUSAL });
     else {
       const query = new URLSearchParams((request.url ?? '').split('?')[1] ?? '');
       const depth = numberOf(query.get('depth'), DEPTH_DEFAULT, DEPTH_MAX);
       const limit = numberOf(query.get('limit'), LIMIT_DEFAULT, LIMIT_MAX);
       if (depth === null || limit === null) {
-        send(400, { error: `depth is 1 to ${DEPTH_MAX}, limit 1 to ${LIMIT_MAX}` });
+        send(400, {
+          error: `depth must be between 1 and ${DEPTH_MAX}, and limit between 1 and ${LIMIT_MAX}`,
+        });
         return true;
       }
       top.get(depth, limit, (answer) => {
-        if (answer === null) send(429, { error: 'too many requests wait for this page' });
+        if (answer === null) send(429, { error: 'too many pending requests; try again later' });
         else send(200, answer.json);
       });
     }

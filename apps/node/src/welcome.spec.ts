@@ -19,7 +19,7 @@ afterEach(() => fs.rmSync(bin, { recursive: true }));
 
 test('says where the data are, and the first command by the name that the path has', () => {
   const text = welcomeText({ ...OPTIONS, searchPath: `/nowhere${path.delimiter}${bin}` });
-  expect(text).toContain('keeps its data in /home/ann/default.etcd\n');
+  expect(text).toContain('Data directory: /home/ann/default.etcd\n');
   expect(text).toContain('\n  conclavectl put greeting hello\n');
 });
 

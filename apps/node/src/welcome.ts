@@ -19,8 +19,8 @@ export function welcomeText(options: WelcomeOptions): string {
   const url = options.clientUrl;
   const lines = [
     '',
-    `Conclave ${CONCLAVE_VERSION} serves clients at ${url}`,
-    `and keeps its data in ${options.dataDirectory}`,
+    `Conclave ${CONCLAVE_VERSION} is serving clients at ${url}`,
+    `Data directory: ${options.dataDirectory}`,
   ];
   const { protocol, port, host } = new URL(url);
   // With TLS it takes more than a line.

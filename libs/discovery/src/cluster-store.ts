@@ -146,7 +146,7 @@ export class ClusterStore implements RegistryStore {
       const member: MemberRecord = { id, value, createdIndex, modifiedIndex };
       return { ok: true, index: modifiedIndex, member, before };
     }
-    throw new StoreError('too many changes to this token at the same time');
+    throw new StoreError('too many concurrent changes to this token');
   }
 
   async removeMember(token: string, id: string): Promise<Changed> {
@@ -165,7 +165,7 @@ export class ClusterStore implements RegistryStore {
       );
       if (answer.ok) return { ok: true, index: answer.index, member: null, before };
     }
-    throw new StoreError('too many changes to this token at the same time');
+    throw new StoreError('too many concurrent changes to this token');
   }
 
   async removeToken(token: string): Promise<Changed> {
@@ -295,7 +295,7 @@ async function asked<T>(ask: () => Promise<T>): Promise<T> {
     return await ask();
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    throw new StoreError(`the backend did not answer: ${error.message}`);
+    throw new StoreError(`backend request failed: ${error.message}`);
   }
 }
 

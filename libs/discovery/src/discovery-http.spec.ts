@@ -32,13 +32,13 @@ describe('a discovery service', () => {
 
   test.each([
     ['/new?size=x', 400, 'strconv.Atoi: parsing "x": invalid syntax\n'],
-    ['/new?size=0', 400, 'size must be from 1 to 64\n'],
-    ['/new?size=65', 400, 'size must be from 1 to 64\n'],
+    ['/new?size=0', 400, 'size must be between 1 and 64\n'],
+    ['/new?size=65', 400, 'size must be between 1 and 64\n'],
     ['/nothing', 404, '404 page not found\n'],
     ['/health', 200, 'OK'],
     ['/healthz', 200, 'OK'],
     ['/metrics', 200, 'metric 1\n'],
-    ['/%zz', 400, 'the path is not well encoded\n'],
+    ['/%zz', 400, 'the path has invalid percent-encoding\n'],
   ])('GET %s answers %i', async (path, status, body) => {
     expect(await rig.ask('GET', path)).toMatchObject({ status, body });
   });
@@ -63,7 +63,15 @@ describe('a discovery service', () => {
     ['PUT', `${T}/ff?prevExist=true`, 'value=x', 404, 100, 'Key not found', `${KEY}/ff`],
     ['PUT', `${T}x/ff?prevExist=false`, 'value=x', 404, 100, 'Key not found', `${KEY}x`],
     ['PUT', `${T}/_config/size`, 'value=4', 412, 105, 'Key already exists', `${KEY}/_config/size`],
-    ['PUT', `${T}y/_config/size`, 'value=no', 400, 209, 'Invalid field', 'size is a number from 1'],
+    [
+      'PUT',
+      `${T}y/_config/size`,
+      'value=no',
+      400,
+      209,
+      'Invalid field',
+      'size must be an integer between 1',
+    ],
     [
       'GET',
       `${T}?recursive=perhaps`,

@@ -210,7 +210,7 @@ export class DiscoveryHttp {
         const target = v2Target(request.path);
         if (target === null) sendText(response, 404, '404 page not found');
         else if (isCreation(target.type, request) && !this.#mayCreate(request)) {
-          comeBack(response, 'too many tokens from this address');
+          comeBack(response, 'too many tokens created from this address');
         } else if (onlyMethods(message, response, METHODS)) {
           response.setHeader('Cache-Control', 'no-store');
           this.#keys.answer(message, response, pathOf(target), Buffer.from(request.body));
@@ -245,18 +245,18 @@ export class DiscoveryHttp {
     const size = text === '' ? 3 : Number(text);
     const { clusterSizeMax } = this.#options;
     if (size < 1 || size > clusterSizeMax) {
-      sendText(response, 400, `size must be from 1 to ${clusterSizeMax}`);
+      sendText(response, 400, `size must be between 1 and ${clusterSizeMax}`);
       return;
     }
     if (!this.#mayCreate(request)) {
       response.setHeader('Retry-After', '60');
-      sendText(response, 429, 'too many tokens from this address');
+      sendText(response, 429, 'too many tokens created from this address');
       return;
     }
     const token = newToken();
     const changed = await this.#ports.store.createToken(token, size);
     if (!changed.ok) {
-      this.#ports.probe.log('warn', 'no new token', { reason: changed.code });
+      this.#ports.probe.log('warn', 'failed to create discovery token', { reason: changed.code });
       sendText(response, 400, 'unable to generate token');
       return;
     }
@@ -270,7 +270,7 @@ export class DiscoveryHttp {
     if (isHealthy) sendText(response, 200, 'OK', '');
     else {
       const status = request.path === '/health' ? 400 : 503;
-      sendText(response, status, 'the registry cannot be written');
+      sendText(response, status, 'the registry is not writable');
     }
   }
 
@@ -295,7 +295,7 @@ export class DiscoveryHttp {
 
   #storeFailed({ message }: StoreError): void {
     this.#ports.probe.count('conclave_discovery_store_failures_total', 1);
-    this.#ports.probe.log('warn', 'the registry did not answer', { error: message });
+    this.#ports.probe.log('warn', 'registry request failed', { error: message });
   }
 
   #mayCreate(request: HttpRequest): boolean {

@@ -33,13 +33,13 @@ export async function readRequest(
   try {
     path = decodeURIComponent(question < 0 ? target : target.slice(0, question));
   } catch {
-    return { ok: false, status: 400, text: 'the path is not well encoded' };
+    return { ok: false, status: 400, text: 'the path has invalid percent-encoding' };
   }
   if (!path.startsWith('/')) return { ok: false, status: 400, text: 'the path must begin with /' };
   const body = await readBody(message, bodyBytesMax);
   if (body === null) return null;
   if (body === 'too-large') {
-    return { ok: false, status: 413, text: `the body is above ${bodyBytesMax} bytes` };
+    return { ok: false, status: 413, text: `the request body exceeds ${bodyBytesMax} bytes` };
   }
   const type = message.headers['content-type'] ?? '';
   const isForm = /^application\/x-www-form-urlencoded\b/i.test(type);

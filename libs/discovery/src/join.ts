@@ -28,7 +28,7 @@ const TEXTS: Readonly<Record<DiscoveryCode, string>> = {
   'bad-size': 'discovery: size key is bad',
   'bad-endpoint': 'discovery: bad discovery endpoint',
   'invalid-url': 'discovery: invalid peer URL',
-  refused: 'discovery: the registration was refused',
+  refused: 'discovery: registration rejected',
 };
 
 /** Asking again would not help: the join is over. */
@@ -98,7 +98,7 @@ class BackOff {
         if (!(error instanceof DiscoveryUnavailable)) throw error;
         this.#failed = Math.min(this.#failed + 1, BACK_OFF_EXPONENT_MAX);
         const ms = 2 ** this.#failed * 1_000;
-        this.#ports.probe.log('warn', 'discovery service is not reachable; trying again', {
+        this.#ports.probe.log('warn', 'discovery service is unreachable; retrying', {
           what,
           error: error.message,
           'retry-in': `${ms / 1_000}s`,

@@ -30,13 +30,19 @@ interface Refusal {
 }
 
 const REFUSALS: Readonly<Record<StoreRefusal, Refusal>> = {
-  'token-exists': { status: 409, text: 'there is a cluster with this token already' },
-  'no-token': { status: 404, text: 'there is no such token; it may have expired' },
-  'too-many-tokens': { status: 503, text: 'this service keeps no more tokens' },
-  'member-exists': { status: 409, text: 'a member with this id is registered already' },
-  'no-member': { status: 404, text: 'no member with this id is registered' },
-  'too-many-members': { status: 409, text: 'no more members can be registered for this token' },
-  'registry-full': { status: 503, text: 'the registry is full' },
+  'token-exists': { status: 409, text: 'a cluster with this token already exists' },
+  'no-token': { status: 404, text: 'token not found; it may have expired' },
+  'too-many-tokens': {
+    status: 503,
+    text: 'the service has reached its token limit (--max-tokens)',
+  },
+  'member-exists': { status: 409, text: 'a member with this ID is already registered' },
+  'no-member': { status: 404, text: 'no member with this ID is registered' },
+  'too-many-members': {
+    status: 409,
+    text: 'the token has reached its registration limit (--max-members)',
+  },
+  'registry-full': { status: 503, text: 'the registry is full (--max-registry-bytes)' },
 };
 
 export function sendJson(response: ServerResponse, status: number, body: unknown): void {
@@ -101,12 +107,12 @@ export class JsonApi {
     const [, , kind, token, part, id, ...rest] = request.path.split('/');
     const { method } = request;
     if (kind !== 'clusters' || rest.length > 0) {
-      sendJsonError(response, 404, 'not-found', 'no such path');
+      sendJsonError(response, 404, 'not-found', 'path not found');
     } else if (token === undefined || token === '') {
       if (method === 'POST') await this.#create(request, response);
       else notAllowed(response, 'POST');
     } else if (!isToken(token)) {
-      sendJsonError(response, 400, 'bad-token', 'this is no well-formed token');
+      sendJsonError(response, 400, 'bad-token', 'invalid token format');
     } else if (part === undefined) {
       if (method === 'GET') await this.#get(token, request, response);
       else if (method === 'DELETE') await this.#remove(token, null, response);
@@ -117,7 +123,7 @@ export class JsonApi {
     } else if (part === 'members' && id !== undefined && isMemberId(id)) {
       if (method === 'DELETE') await this.#remove(token, id, response);
       else notAllowed(response, 'DELETE');
-    } else sendJsonError(response, 404, 'not-found', 'no such path');
+    } else sendJsonError(response, 404, 'not-found', 'path not found');
   }
 
   async #create(request: HttpRequest, response: ServerResponse): Promise<void> {
@@ -130,19 +136,24 @@ export class JsonApi {
     const { size } = wanted;
     const { clusterSizeMax } = this.#options;
     if (!Number.isInteger(size) || size < 1 || size > clusterSizeMax) {
-      const text = `size must be a whole number from 1 to ${clusterSizeMax}`;
+      const text = `size must be an integer between 1 and ${clusterSizeMax}`;
       sendJsonError(response, 400, 'bad-size', text);
       return;
     }
     if (wanted.token !== null && !isToken(wanted.token)) {
       const text =
-        'a token has 8 to 64 letters, digits, - and _, and begins with a letter or digit';
+        'a token must have 8 to 64 letters, digits, hyphens or underscores, and start with a letter or digit';
       sendJsonError(response, 400, 'bad-token', text);
       return;
     }
     if (!this.#options.mayCreate(request)) {
       response.setHeader('Retry-After', '60');
-      sendJsonError(response, 429, 'too-many-requests', 'too many tokens from this address');
+      sendJsonError(
+        response,
+        429,
+        'too-many-requests',
+        'too many tokens created from this address',
+      );
       return;
     }
     const token = wanted.token ?? this.#options.newToken();
@@ -185,7 +196,7 @@ export class JsonApi {
       return;
     }
     if (this.#waiting.isFull) {
-      sendJsonError(response, 503, 'too-many-waiting', 'too many requests are waiting');
+      sendJsonError(response, 503, 'too-many-waiting', 'too many pending requests');
       return;
     }
     response.writeHead(200, {
@@ -220,7 +231,7 @@ export class JsonApi {
 
 function notAllowed(response: ServerResponse, allow: string): void {
   response.setHeader('Allow', allow);
-  sendJsonError(response, 405, 'method-not-allowed', `this path takes ${allow}`);
+  sendJsonError(response, 405, 'method-not-allowed', `method not allowed; use ${allow}`);
 }
 
 function wantedCluster(request: HttpRequest): { size: number; token: string | null } | null {

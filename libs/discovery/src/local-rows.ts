@@ -47,7 +47,7 @@ export function encodeRow(row: MetaRow | TokenRow | MemberRow): Uint8Array {
 }
 
 function corrupt(key: string, why: string): ConclaveError {
-  return new ConclaveError('corrupt', `the registry's row ${key} is corrupt: ${why}`);
+  return new ConclaveError('corrupt', `registry record ${key} is corrupt: ${why}`);
 }
 
 function fields(key: string, bytes: Uint8Array): Record<string, unknown> {
@@ -57,14 +57,14 @@ function fields(key: string, bytes: Uint8Array): Record<string, unknown> {
   } catch (error) {
     throw corrupt(key, (error as Error).message);
   }
-  if (typeof parsed !== 'object' || parsed === null) throw corrupt(key, 'it is no object');
+  if (typeof parsed !== 'object' || parsed === null) throw corrupt(key, 'expected a JSON object');
   return parsed as Record<string, unknown>;
 }
 
 function numberOf(key: string, row: Record<string, unknown>, name: string): number {
   const value = row[name];
   if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 0) {
-    throw corrupt(key, `${name} is no number`);
+    throw corrupt(key, `${name} is not a number`);
   }
   return value;
 }
@@ -74,7 +74,7 @@ export function decodeMeta(bytes: Uint8Array): MetaRow {
   const row = fields('meta', bytes);
   const format = numberOf('meta', row, 'format');
   if (format !== REGISTRY_FORMAT) {
-    const text = `the registry has unknown format ${format}, this program knows ${REGISTRY_FORMAT}`;
+    const text = `the registry has unknown format ${format}; this version supports format ${REGISTRY_FORMAT}`;
     throw new ConclaveError('unknown-format', text);
   }
   return { format, index: numberOf('meta', row, 'index') };
@@ -94,7 +94,7 @@ export function decodeToken(key: string, bytes: Uint8Array): TokenRow {
 export function decodeMember(key: string, bytes: Uint8Array): MemberRow {
   const row = fields(key, bytes);
   const { value } = row;
-  if (typeof value !== 'string') throw corrupt(key, 'value is no text');
+  if (typeof value !== 'string') throw corrupt(key, 'value is not a string');
   return {
     value,
     createdIndex: numberOf(key, row, 'createdIndex'),

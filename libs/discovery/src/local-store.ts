@@ -248,7 +248,7 @@ export class LocalStore implements RegistryStore {
       this.#bytes -= id.length + value.length;
     }
     this.#tokens.delete(token);
-    assert(this.#bytes >= 0, 'bytes of the registry are counted in and out alike');
+    assert(this.#bytes >= 0, 'the registry size is not negative');
   }
 
   #isOver(row: TokenRow): boolean {
@@ -264,7 +264,7 @@ export class LocalStore implements RegistryStore {
   /** Plans when its turn has come, writes, flushes, and only then shows the change. */
   #change(plan: () => Plan | StoreRefusal): Promise<Changed> {
     if (this.#queued >= QUEUE_MAX) {
-      return Promise.reject(new StoreError('too many changes wait to be written'));
+      return Promise.reject(new StoreError('too many pending writes'));
     }
     this.#queued++;
     const turn = this.#tail.then(async (): Promise<Changed> => {
@@ -298,7 +298,7 @@ export class LocalStore implements RegistryStore {
           resolve();
           return;
         }
-        this.#failure = `the registry cannot be written: ${failure.message}`;
+        this.#failure = `failed to write to the registry: ${failure.message}`;
         this.#ports.failed(this.#failure);
         reject(new StoreError(this.#failure));
       });

@@ -54,7 +54,7 @@ export class MemberFinder {
           throw error;
         }
         if (this.#isClosed) return;
-        this.#tell('warn', 'cannot find the members by the discovery token', error.message);
+        this.#tell('warn', 'failed to find members through discovery', error.message);
         await this.#sleep(RETRY_MS[Math.min(failed++, RETRY_MS.length - 1)] ?? REST_MS);
       }
     }
@@ -67,7 +67,7 @@ export class MemberFinder {
     const urls = founders.flatMap(({ value }) => parseRegistration(value)?.peerURLs ?? []);
     if (this.#isClosed) return true;
     if (urls.length > 0) {
-      this.#tell('info', 'found members by the discovery token', urls.join(','));
+      this.#tell('info', 'found members through discovery', urls.join(','));
       this.#ports.found(urls);
     }
     if (founders.length >= size) return true;

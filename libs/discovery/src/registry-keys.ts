@@ -195,7 +195,7 @@ export class RegistryKeys implements CallHandler {
       return nothing;
     }
     if (this.#waiting.isFull) {
-      answer.fail(RAFT_INTERNAL, 'too many requests are waiting', index);
+      answer.fail(RAFT_INTERNAL, 'too many pending requests', index);
       return nothing;
     }
     if (answer.isOver) return nothing;
@@ -216,7 +216,8 @@ export class RegistryKeys implements CallHandler {
           // Once the head is out, an empty body makes the client ask again, and be told then.
           if (isBegun) answer.end();
           else if (found === 'gone') answer.fail(KEY_NOT_FOUND, missing(target, view), view.index);
-          else answer.fail(RAFT_INTERNAL, 'a member was removed; look again', view.index);
+          else
+            answer.fail(RAFT_INTERNAL, 'a member was removed; list the members again', view.index);
           return true;
         }
         begin(view.index);
@@ -245,14 +246,14 @@ export class RegistryKeys implements CallHandler {
     }
     const { valueBytesMax } = this.#limits;
     if (Buffer.byteLength(value) > valueBytesMax) {
-      answer.fail(INVALID_FIELD, `value is above ${valueBytesMax} bytes`, 0);
+      answer.fail(INVALID_FIELD, `value exceeds ${valueBytesMax} bytes`, 0);
       return;
     }
     const { token, id } = target;
     const changed = await this.#store.putMember(token, id, value, mode);
     if (changed.ok) {
       const { member, before, index } = changed;
-      if (member === null) throw new Error('a registration that was made is told');
+      if (member === null) throw new Error('a successful registration must return the member');
       const prevNode = before === null ? {} : { prevNode: memberNode(token, before) };
       const event: V2Event = { action: mode, node: memberNode(token, member), ...prevNode };
       answer.end({ index, event, created: before === null });
@@ -269,7 +270,7 @@ export class RegistryKeys implements CallHandler {
   async #putSize(token: string, value: string, mode: PutMode, answer: KeyCall): Promise<void> {
     const size = /^\d{1,4}$/.test(value) ? Number(value) : 0;
     if (size < 1 || size > this.#limits.clusterSizeMax) {
-      const cause = `size is a number from 1 to ${this.#limits.clusterSizeMax}`;
+      const cause = `size must be an integer between 1 and ${this.#limits.clusterSizeMax}`;
       answer.fail(INVALID_FIELD, cause, 0);
       return;
     }
@@ -283,7 +284,7 @@ export class RegistryKeys implements CallHandler {
       const node = { key: sizePath(token), value, modifiedIndex: index, createdIndex: index };
       answer.end({ index, event: { action: mode, node }, created: true });
     } else if (changed.code === 'token-exists') answer.fail(KEY_EXISTS, sizePath(token), index);
-    else answer.fail(RAFT_INTERNAL, `no room: ${changed.code}`, index);
+    else answer.fail(RAFT_INTERNAL, `registry limit reached: ${changed.code}`, index);
   }
 
   async #delete(target: V2Target, request: V2Request, answer: KeyCall): Promise<void> {

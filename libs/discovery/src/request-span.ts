@@ -65,6 +65,6 @@ export function beginSpan(
 
 export function endSpan(span: TraceSpan, status: number, isWhole: boolean): void {
   span.set('http.response.status_code', status);
-  if (!isWhole) span.end('the client went away or its time was up');
+  if (!isWhole) span.end('the client disconnected or timed out');
   else span.end(status >= 500 ? `status ${status}` : '');
 }

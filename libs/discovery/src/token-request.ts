@@ -37,7 +37,7 @@ export function askToken(wanted: TokenRequest): Promise<TokenAnswer> {
       reject(new DiscoveryUnavailable(why));
       current?.destroy();
     };
-    const timer = setTimeout(() => fail('no answer in time'), timerMs(wanted.timeoutMs));
+    const timer = setTimeout(() => fail('request timed out'), timerMs(wanted.timeoutMs));
     wanted.started?.(() => fail('cancelled'));
     const begin = (request: ClientRequest): void => {
       current = request;
@@ -65,7 +65,7 @@ export function askToken(wanted: TokenRequest): Promise<TokenAnswer> {
           return;
         }
         socket.destroy();
-        fail(`the proxy refused with status ${response.statusCode}`);
+        fail(`the proxy rejected the connection with HTTP status ${response.statusCode}`);
       });
       tunnel.end();
     } else begin(send(wanted, null, answered));
@@ -124,7 +124,7 @@ function readAnswer(
   let bytes = 0;
   response.on('data', (chunk: Buffer) => {
     bytes += chunk.length;
-    if (bytes > BODY_BYTES_MAX) fail('the answer is too large');
+    if (bytes > BODY_BYTES_MAX) fail('the response is too large');
     else chunks.push(chunk);
   });
   response.on('error', (error) => fail(error.message));

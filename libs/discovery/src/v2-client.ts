@@ -55,7 +55,7 @@ export class V2TokenClient implements TokenClient {
     const sized = await this.#get('/_config/size', false);
     if ('errorCode' in sized.event) {
       if (sized.event.errorCode === KEY_NOT_FOUND) throw new DiscoveryError('size-not-found');
-      throw new DiscoveryUnavailable(`error ${sized.event.errorCode}`);
+      throw new DiscoveryUnavailable(`v2 error code ${sized.event.errorCode}`);
     }
     const text = sized.event.node.value;
     const size = /^\d{1,9}$/.test(text) ? Number(text) : 0;
@@ -133,7 +133,7 @@ export class V2TokenClient implements TokenClient {
     started: (cancel: () => void) => void = () => undefined,
   ): Promise<TokenAnswer> {
     const answer = await askToken({ method, url, form, proxy: this.#proxy, timeoutMs, started });
-    if (answer.status >= 500) throw new DiscoveryUnavailable(`status ${answer.status}`);
+    if (answer.status >= 500) throw new DiscoveryUnavailable(`HTTP status ${answer.status}`);
     return answer;
   }
 }
@@ -169,7 +169,7 @@ function eventOf({ status, body }: TokenAnswer): V2Answer {
   try {
     parsed = JSON.parse(body);
   } catch {
-    throw new DiscoveryError('bad-endpoint', `status ${status}`);
+    throw new DiscoveryError('bad-endpoint', `HTTP status ${status}`);
   }
   const fields = (typeof parsed === 'object' && parsed !== null ? parsed : {}) as {
     readonly node?: unknown;
@@ -182,7 +182,7 @@ function eventOf({ status, body }: TokenAnswer): V2Answer {
     return { errorCode: fields.errorCode, text };
   }
   if (typeof fields.node !== 'object' || fields.node === null) {
-    throw new DiscoveryError('bad-endpoint', `status ${status}`);
+    throw new DiscoveryError('bad-endpoint', `HTTP status ${status}`);
   }
   return { node: nodeOf(fields.node) };
 }

@@ -235,7 +235,10 @@ export class PortListener {
     const taker = this.#protocols[protocol];
     const peer = identityOf(socket);
     if (taker === null) {
-      this.#reject(peer, `${protocol} is not spoken here; is it a client at a peer port?`);
+      this.#reject(
+        peer,
+        `this port does not serve ${protocol}; check that the client uses the correct port`,
+      );
       socket.destroy();
       return;
     }
@@ -263,7 +266,7 @@ export class PortListener {
 }
 
 function withoutCertificate(url: string): ListenError {
-  const text = `cannot listen at ${url}: there is no certificate; name one with its key (--cert-file, --key-file)`;
+  const text = `cannot listen at ${url}: no TLS certificate is configured; set --cert-file and --key-file`;
   return new ListenError('no-certificate', text, { url });
 }
 

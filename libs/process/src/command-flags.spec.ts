@@ -24,7 +24,7 @@ describe('flags', () => {
   test.each([
     [['--what'], 'unknown flag --what'],
     [['--rev'], '--rev needs a value'],
-    [['--all=maybe'], '--all takes no value, or true or false, not maybe'],
+    [['--all=maybe'], '--all must be true or false, got maybe'],
     [['--1'], 'unexpected --1'],
     // What may be a password is not repeated.
     [['--pasword=secret'], 'unknown flag --pasword'],

@@ -53,7 +53,7 @@ export function readFlags(args: readonly string[], spec: FlagSpec): Flags | stri
       const isOn = value === null || parseBool(value) === true;
       (isOn ? switches : switchedOff).add(name);
       (isOn ? switchedOff : switches).delete(name);
-    } else return `--${name} takes no value, or true or false, not ${value}`;
+    } else return `--${name} must be true or false, got ${value}`;
   }
   const values = new Map([...every].map(([name, given]) => [name, given.at(-1) as string]));
   return { values, every, switches, switchedOff, words };

@@ -32,7 +32,7 @@ export function readDialSecrets(given: DialFiles, prefix: string): DialSecrets |
       // A secure context takes a bundle that holds nothing, and then believes nobody.
       if (name !== 'key') new X509Certificate(bytes);
     } catch {
-      throw new Error(`${flag}: ${file} is no certificate`);
+      throw new Error(`${flag}: ${file} is not a valid certificate`);
     }
     tls[name] = bytes;
   }

@@ -47,6 +47,11 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   h: 3_600_000,
 };
 
+/** The flag's description for `--help`, followed by the allowed values of an enum. */
+export function flagHelp({ help, values }: Flag): string {
+  return values === undefined ? help : `${help} One of: ${values.join(', ')}.`;
+}
+
 /** Go's boolean syntax; null if it is none. */
 export function parseBool(text: string): boolean | null {
   if (TRUE.has(text)) return true;
@@ -106,7 +111,7 @@ export function checkValue(flag: Flag, text: string): CheckedValue {
     case 'enum':
       return flag.values?.includes(text)
         ? good(text)
-        : bad(`invalid value, not one of ${flag.values?.join(', ')}`);
+        : bad(`invalid value, expected one of ${flag.values?.join(', ')}`);
     case 'string':
     case 'list':
       return good(text);

@@ -14,6 +14,7 @@ export {
   type Flag,
   type FlagType,
   checkValue,
+  flagHelp,
   nearest,
   parseBool,
   parseDurationMs,

@@ -20,32 +20,36 @@ export const LOG_FLAGS: readonly Flag[] = Object.freeze([
     type: 'enum',
     fallback: 'info',
     values: ['debug', 'info', 'warn', 'error', 'panic', 'fatal'],
-    help: 'Lowest level.',
+    help: 'Minimum level of the messages to log.',
   },
   {
     name: 'log-format',
     type: 'enum',
     fallback: 'json',
     values: ['json', 'console'],
-    help: 'Form of log lines.',
+    help: 'Log format.',
   },
   {
     name: 'log-outputs',
     type: 'list',
     fallback: 'default',
-    help: 'stdout, stderr, systemd/journal, or files; default is stderr.',
+    help:
+      'Comma-separated log destinations: stdout, stderr, systemd/journal or file paths. ' +
+      '"default" means stderr.',
   },
   {
     name: 'enable-log-rotation',
     type: 'bool',
     fallback: 'false',
-    help: 'Rotate the one file of --log-outputs.',
+    help: 'Rotate the log file. --log-outputs must contain exactly one file path.',
   },
   {
     name: 'log-rotation-config-json',
     type: 'string',
     fallback: LOG_ROTATION_DEFAULT,
-    help: 'When to rotate (maxsize: MB), and what is kept (maxage: days; maxbackups; 0: all).',
+    help:
+      'Log rotation settings as JSON: maxsize (megabytes per file), maxage (days to retain) and ' +
+      'maxbackups (files to retain). A maxage or maxbackups of 0 means no limit.',
   },
 ]);
 

@@ -169,8 +169,8 @@ test('what breaks in the middle of a stop ends at once, with 1 and one line', as
   port.signal('SIGTERM');
   port.signal('uncaughtException', new Error('a bug'));
   port.signal('uncaughtException', new Error('another'));
-  const told = port.done.filter((line) => line.startsWith('internal fault'));
-  expect([told, port.done.at(-1)]).toEqual([['internal fault: a bug'], 'exit 1']);
+  const told = port.done.filter((line) => line.startsWith('internal error'));
+  expect([told, port.done.at(-1)]).toEqual([['internal error: a bug'], 'exit 1']);
   end();
 });
 
@@ -207,7 +207,7 @@ test('a stop that hangs ends with 1 in its time, and says so', async () => {
     jest.advanceTimersByTime(4_499);
     expect(port.done.at(-1)).not.toBe('exit 1');
     jest.advanceTimersByTime(1);
-    const text = 'the stop took longer than 4500 ms: ended in the middle of it';
+    const text = 'graceful shutdown timed out after 4500 ms; exiting';
     expect(port.done.slice(-2)).toEqual([text, 'exit 1']);
   } finally {
     jest.useRealTimers();

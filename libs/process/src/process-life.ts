@@ -133,7 +133,7 @@ class RunningProcess implements Life {
     this.#stopMsMax = stopMsMax;
     this.#port = port;
     port.on('uncaughtException', (error) => {
-      this.fatal(`internal fault: ${error.message}`, error);
+      this.fatal(`internal error: ${error.message}`, error);
     });
     // Node's own listener prints plain text to stderr. It is absent under --no-warnings.
     if (port.listenerCount('warning') > 0) {
@@ -185,7 +185,7 @@ class RunningProcess implements Life {
     this.#isEnding = true;
     this.telemetry.log('info', 'received signal; shutting down', { signal });
     const late = setTimeout(() => {
-      const text = `the stop took longer than ${this.#stopMsMax} ms: ended in the middle of it`;
+      const text = `graceful shutdown timed out after ${this.#stopMsMax} ms; exiting`;
       this.telemetry.log('error', text);
       this.#exit(1);
     }, this.#stopMsMax);

@@ -4,13 +4,15 @@
  */
 import { type FlagFault, flagFault, invalidValue, readArguments } from './arguments.js';
 import { FlagReader } from './flag-reader.js';
-import { type Flag, checkValue, nearest, parseWaitMs } from './flag-values.js';
+import { type Flag, checkValue, flagHelp, nearest, parseWaitMs } from './flag-values.js';
 import { logFormatArgument, withLogFormat } from './log-flags.js';
 import type { Loaded } from './process-life.js';
 
 /** A program and its flags; the environment has each as `<envPrefix><NAME>`. */
 export interface ServiceFlags {
   readonly program: string;
+  /** One sentence for `--help`. */
+  readonly summary: string;
   readonly envPrefix: string;
   readonly flags: readonly Flag[];
 }
@@ -23,9 +25,12 @@ type ServiceFlagsRead =
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /** The answer to `--help`. */
-export function serviceUsage({ program, flags }: ServiceFlags): string {
-  const rows = flags.map((f) => `  --${f.name} '${f.fallback}'\n    ${f.help}`);
-  return ['Usage:', '', `  ${program} [flags]`, '', ...rows].join('\n');
+export function serviceUsage({ program, summary, envPrefix, flags }: ServiceFlags): string {
+  const rows = flags.map((f) => `  --${f.name} '${f.fallback}'\n    ${flagHelp(f)}`);
+  const variables = `Each flag can also be set with an environment variable: --log-level is ${envPrefix}LOG_LEVEL.`;
+  return ['Usage:', '', `  ${program} [flags]`, `    ${summary}`, '', variables, '', ...rows].join(
+    '\n',
+  );
 }
 
 /** Parses flags and environment variables, then calls `build` to validate them together. */

@@ -21,7 +21,8 @@ export function tellReady(env: Readonly<Record<string, string | undefined>>, pro
   } catch (error) {
     probe.log('error', 'failed to notify systemd for readiness', {
       error: (error as Error).message,
-      advice: 'a unit of Type=notify is stopped after TimeoutStartSec; Type=exec needs no message',
+      advice:
+        'systemd stops a Type=notify unit after TimeoutStartSec without this notification; use Type=exec instead',
     });
   }
 }

@@ -19,40 +19,82 @@ function flagsOf(rows: readonly Row[]): readonly Flag[] {
 
 /** Of every program that serves clients: how it does so by `https`. */
 export const CLIENT_TLS_FLAGS = flagsOf([
-  ['cert-file', 'string', 'PEM file: the certificate for https listeners, with its chain.'],
-  ['key-file', 'string', 'PEM file: its key.'],
+  ['cert-file', 'string', 'Path to the PEM certificate chain for https client listeners.'],
+  ['key-file', 'string', 'Path to the PEM private key for --cert-file.'],
   [
     'trusted-ca-file',
     'string',
-    'PEM file of authorities; with it, only clients with a certificate of theirs may connect.',
+    'Path to the PEM CA bundle used to verify clients. If set, TLS clients must present a ' +
+      'certificate signed by one of these CAs.',
   ],
-  ['client-cert-auth', 'bool', 'Clients must show a certificate, and its common name is the user.'],
-  ['client-crl-file', 'string', 'PEM or DER file: certificates of clients that are revoked.'],
-  ['client-cert-allowed-hostname', 'list', 'Host names; a client has one in its certificate.'],
+  [
+    'client-cert-auth',
+    'bool',
+    'Require client certificates, and use the common name (CN) as the user name.',
+  ],
+  [
+    'client-crl-file',
+    'string',
+    'Path to the certificate revocation list (PEM or DER) for client certificates.',
+  ],
+  [
+    'client-cert-allowed-hostname',
+    'list',
+    'Comma-separated host names. A client certificate must be valid for one of them.',
+  ],
 ]);
 
 /** How members and gateways speak to each other by `https`. */
 export const LINK_TLS_FLAGS = flagsOf([
-  ['peer-cert-file', 'string', 'PEM file: the certificate shown to members, with its chain.'],
-  ['peer-key-file', 'string', 'PEM file: its key.'],
-  ['peer-trusted-ca-file', 'string', 'PEM file of authorities that members are judged by.'],
+  ['peer-cert-file', 'string', 'Path to the PEM certificate chain presented to peers.'],
+  ['peer-key-file', 'string', 'Path to the PEM private key for --peer-cert-file.'],
+  ['peer-trusted-ca-file', 'string', 'Path to the PEM CA bundle used to verify peers.'],
 ]);
 
 /** What a member says beyond that. */
 export const PEER_TLS_FLAGS = flagsOf([
-  ['peer-client-cert-file', 'string', 'PEM file: another certificate for connections it opens.'],
-  ['peer-client-key-file', 'string', 'PEM file: its key.'],
-  ['peer-client-cert-auth', 'bool', 'Members and gateways must show a certificate.'],
-  ['peer-crl-file', 'string', 'PEM or DER file: certificates of members that are revoked.'],
-  ['peer-cert-allowed-cn', 'list', 'Common names; a member has one in its certificate.'],
-  ['peer-cert-allowed-hostname', 'list', 'Host names; a member has one in its certificate.'],
+  [
+    'peer-client-cert-file',
+    'string',
+    'Path to a separate PEM certificate for outgoing peer connections. Defaults to ' +
+      '--peer-cert-file.',
+  ],
+  ['peer-client-key-file', 'string', 'Path to the PEM private key for --peer-client-cert-file.'],
+  [
+    'peer-client-cert-auth',
+    'bool',
+    'Require certificates from members and gateways that connect to the peer port.',
+  ],
+  [
+    'peer-crl-file',
+    'string',
+    'Path to the certificate revocation list (PEM or DER) for peer certificates.',
+  ],
+  [
+    'peer-cert-allowed-cn',
+    'list',
+    'Comma-separated common names (CN). A peer certificate must have one of them.',
+  ],
+  [
+    'peer-cert-allowed-hostname',
+    'list',
+    'Comma-separated host names. A peer certificate must be valid for one of them.',
+  ],
 ]);
 
 /** Of all connections with TLS. */
 export const CIPHER_FLAGS = flagsOf([
-  ['cipher-suites', 'list', "Suites for TLS 1.2 by Go's names; by default all that are safe."],
-  ['tls-min-version', 'string', 'TLS1.2 or TLS1.3.', 'TLS1.2'],
-  ['tls-max-version', 'string', 'TLS1.2 or TLS1.3; by default the newest.'],
+  [
+    'cipher-suites',
+    'list',
+    'Comma-separated TLS 1.2 cipher suites, named as in Go. Defaults to a set of secure suites.',
+  ],
+  ['tls-min-version', 'string', 'Minimum TLS version: TLS1.2 or TLS1.3.', 'TLS1.2'],
+  [
+    'tls-max-version',
+    'string',
+    'Maximum TLS version: TLS1.2 or TLS1.3. Defaults to the latest version.',
+  ],
 ]);
 
 const VERSIONS: readonly string[] = ['TLS1.2', 'TLS1.3'] satisfies TlsVersion[];
@@ -75,7 +117,7 @@ export function readClientTls(
   const http = read.has('listen-client-http-urls') ? read.urls('listen-client-http-urls') : [];
   const metrics = read.urls('listen-metrics-urls').filter(isSecure);
   if (files?.clientCertAuth === true && files.trustedCaFile === '') {
-    const judges = 'clients are judged by the authorities that Node knows';
+    const judges = 'client certificates are verified against the default CAs of Node.js';
     told.warnings.push(`--client-cert-auth without --trusted-ca-file: ${judges}`);
   }
   checkListeners([...read.urls('listen-client-urls'), ...http, ...metrics], files, 'client', told);

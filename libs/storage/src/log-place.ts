@@ -48,7 +48,7 @@ export function findLog(member: string, wanted: string | null): string {
   if (found !== undefined && other !== undefined) {
     throw storageError(
       'foreign',
-      `both ${found} and ${other} hold a log, and only one can be this member's: move the other away`,
+      `both ${found} and ${other} contain a WAL; move away the one that does not belong to this member`,
     );
   }
   if (
@@ -59,15 +59,15 @@ export function findLog(member: string, wanted: string | null): string {
       'missing',
       recorded === ownLogPlace(member)
         ? `${recorded} is missing`
-        : `the log of this member is not in ${recorded}: name its directory in --wal-dir`,
+        : `the WAL of this member was not found in ${recorded}; set --wal-dir to its directory`,
     );
   }
   const place = found ?? recorded;
   if (wanted !== null && !isSamePath(place, wanted)) {
     throw storageError(
       'missing',
-      `the log of this member is in ${place}, not in ${wanted}: move all files of it there before the ` +
-        'start, or leave --wal-dir as it was',
+      `the WAL of this member is in ${place}, not in ${wanted}; move all of its files before ` +
+        'starting the member, or restore the previous --wal-dir',
     );
   }
   return place;
@@ -78,14 +78,14 @@ export function checkNewLogPlace(member: string, place: string): void {
   if (!path.relative(canonicalPath(place), canonicalPath(member)).startsWith('..')) {
     throw storageError(
       'foreign',
-      `--wal-dir ${place} is no directory of its own: the data are in it`,
+      `--wal-dir ${place} contains the data directory; use a dedicated directory`,
     );
   }
   if (!holdsLog(place) || isSamePath(recordedLogPlace(member), place)) return;
   throw storageError(
     'foreign',
-    `${place} holds the log of a member, and ${path.dirname(member)} no data: name the data directory ` +
-      'that belongs to it; if that is lost, empty both, then remove and add this member',
+    `${place} contains a WAL, but ${path.dirname(member)} has no member data; set --data-dir to the ` +
+      'matching directory, or, if it is lost, empty both directories, then remove and re-add this member',
   );
 }
 

@@ -39,8 +39,8 @@ export function makeDataDirectory(directory: string): string[] {
     const mode = fs.statSync(directory).mode & 0o777;
     if (process.platform !== 'win32' && (mode & 0o077) !== 0) {
       warnings.push(
-        `directory ${directory} can be entered by others (mode 0${mode.toString(8)}); ` +
-          `0700 keeps the data private: chmod 0700 ${directory}`,
+        `directory ${directory} is accessible by other users (mode 0${mode.toString(8)}); ` +
+          `to restrict access, run: chmod 0700 ${directory}`,
       );
     }
     fs.accessSync(directory, fs.constants.R_OK | fs.constants.W_OK | fs.constants.X_OK);
@@ -48,10 +48,10 @@ export function makeDataDirectory(directory: string): string[] {
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException;
     if (code === 'EROFS' || code === 'EACCES' || code === 'EPERM') {
-      throw storageError('read-only', `data directory ${directory} cannot be written: ${message}`);
+      throw storageError('read-only', `data directory ${directory} is not writable: ${message}`);
     }
     if (code === 'ENOENT') {
-      throw storageError('no-directory', `data directory ${directory} cannot be made`, error);
+      throw storageError('no-directory', `data directory ${directory} cannot be created`, error);
     }
     if (code === 'ENOTDIR' || code === 'EEXIST') {
       throw storageError('no-directory', `data directory ${directory} is not a directory`, error);

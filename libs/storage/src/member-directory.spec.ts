@@ -53,7 +53,7 @@ test('a running member can be looked at without its lock', async () => {
 });
 
 test.each([
-  ['/proc/conclave/data', 'cannot be made'],
+  ['/proc/conclave/data', 'cannot be created'],
   ['/dev/null/data', 'is not a directory'],
 ])('%s can never be made, and that is said at once', async (directory, why) => {
   const fault = { code: 'no-directory', message: `data directory ${directory} ${why}` };
@@ -194,7 +194,9 @@ test('an etcd that was started on the data of a member by mistake keeps nobody f
   fs.mkdirSync(path.join(dataDirectory, 'member', 'wal'));
   const directory = await open(dataDirectory);
   expect(directory.identity).toEqual(IDENTITY);
-  expect(directory.warnings).toEqual([expect.stringMatching(/wal is of an etcd .*: remove it$/)]);
+  expect(directory.warnings).toEqual([
+    expect.stringMatching(/wal was created by etcd .*; you can delete it$/),
+  ]);
   await directory.close();
 });
 
@@ -269,7 +271,7 @@ test('beside a restore that did not finish nobody starts, unless only its last s
   const restoring = path.join(dataDirectory, 'restoring');
   fs.mkdirSync(path.join(restoring, 'member'), { recursive: true });
   await expect(open(dataDirectory)).rejects.toMatchObject({
-    message: `a restore into ${dataDirectory} did not finish: run it again, or remove ${restoring}`,
+    message: `a restore into ${dataDirectory} did not finish; run the restore again, or delete ${restoring}`,
   });
   fs.rmdirSync(path.join(restoring, 'member'));
   const directory = await open(dataDirectory);
@@ -329,8 +331,8 @@ describe('a log in a directory of its own', () => {
     await expect(logOf(data, next)).rejects.toMatchObject({
       code: 'missing',
       message:
-        `the log of this member is in ${old}, not in ${next}: move all files of it there before the ` +
-        'start, or leave --wal-dir as it was',
+        `the WAL of this member is in ${old}, not in ${next}; move all of its files before ` +
+        'starting the member, or restore the previous --wal-dir',
     });
     fs.renameSync(old, next);
     await expect(logOf(data)).rejects.toMatchObject({ code: 'missing' });
@@ -356,7 +358,7 @@ describe('a log in a directory of its own', () => {
     const empty = path.join(temporaryDirectory(), 'data');
     await expect(logOf(empty, place)).rejects.toMatchObject({ code: 'foreign' });
     expect(fs.readdirSync(place)).toEqual([SEGMENT]);
-    await expect(logOf(empty, empty)).rejects.toThrow('no directory of its own');
+    await expect(logOf(empty, empty)).rejects.toThrow('contains the data directory');
   });
 
   test('is emptied of what an unfinished birth left, and of nothing else', async () => {
@@ -379,8 +381,8 @@ test('a directory open to others is used with a warning', async () => {
   fs.chmodSync(dataDirectory, 0o777);
   const directory = await open(dataDirectory);
   expect(directory.warnings).toEqual([
-    `directory ${dataDirectory} can be entered by others (mode 0777); ` +
-      `0700 keeps the data private: chmod 0700 ${dataDirectory}`,
+    `directory ${dataDirectory} is accessible by other users (mode 0777); ` +
+      `to restrict access, run: chmod 0700 ${dataDirectory}`,
   ]);
   await directory.close();
 });

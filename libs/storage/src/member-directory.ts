@@ -255,9 +255,9 @@ export class MemberDirectory implements DataDirectory {
     if (identity === null) {
       throw storageError(
         'missing',
-        `identity ${identityFile} is missing, but ` +
-          `${names.filter((n) => n !== 'lock').join(', ')} ` +
-          'is there: restore it, or remove and add this member with an empty directory',
+        `identity ${identityFile} is missing, but the directory contains ` +
+          `${names.filter((n) => n !== 'lock').join(', ')}; ` +
+          'restore the file, or remove this member and add it again with an empty data directory',
       );
     }
     this.#identity = decodeIdentity(identity, identityFile);
@@ -306,7 +306,7 @@ function refuseHalfRestored(directory: string): void {
   }
   throw storageError(
     'missing',
-    `a restore into ${directory} did not finish: run it again, or remove ${restoring}`,
+    `a restore into ${directory} did not finish; run the restore again, or delete ${restoring}`,
   );
 }
 
@@ -318,7 +318,7 @@ function judgeForeign(member: string): readonly string[] {
   const place = etcdPlace(member);
   if (place === null) return [];
   if (fs.existsSync(path.join(member, 'identity'))) {
-    return [`${place} is of an etcd that was started here; this member does not use it: remove it`];
+    return [`${place} was created by etcd and is not used by this member; you can delete it`];
   }
   throw storageError(
     'foreign',

@@ -352,6 +352,7 @@ test.each([
     'this system uses musl',
   ],
   ["Cannot find addon '.'\nCandidates:\n- prebuilds/linux-s390x/a.node", 'has no prebuilt binary'],
+  ["Cannot find module '/opt/prebuilds/linux-s390x/a.node'", 'has no prebuilt binary'],
   ['invalid ELF header', 'cannot load RocksDB: Cannot load addon: invalid ELF header'],
 ])('explains the loader error %j', (loaderError, explanation) => {
   const load = (): never => {

@@ -114,7 +114,7 @@ function explainLoadError(text: string): string | null {
       '(Debian, Ubuntu) or "dnf install -y libatomic" (Fedora, RHEL)'
     );
   }
-  if (text.includes('Cannot find addon')) {
+  if (/Cannot find (addon|module .*prebuilds)/.test(text)) {
     return (
       `the rocksdb-native package has no prebuilt binary for ${process.platform}-${process.arch}; ` +
       'use x64 or arm64 Linux, or reinstall Conclave if node_modules was copied from another platform'

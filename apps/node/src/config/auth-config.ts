@@ -52,7 +52,7 @@ function readToken(text: string, ttlSeconds: number, told: Told): TokenConfig {
   }
   if (text !== '') {
     const known = 'simple, or jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m';
-    told.faults.push(`--auth-token ${text}: auth: invalid auth options (it is ${known})`);
+    told.faults.push(`--auth-token ${text}: auth: invalid auth options (expected ${known})`);
   }
   return { type: 'none' };
 }
@@ -77,7 +77,7 @@ function readJwt(parts: readonly string[], told: Told): JwtConfig {
   const privateKeyFile = options.get('priv-key') ?? '';
   if (privateKeyFile === '' && (publicKeyFile === '' || algorithm.startsWith('HS'))) {
     told.faults.push(
-      '--auth-token: auth: missing key data (priv-key=FILE, or pub-key=FILE to verify)',
+      '--auth-token: auth: missing key data (set priv-key=FILE, or pub-key=FILE to only verify tokens)',
     );
   }
   const ttl = options.get('ttl') || JWT_TTL;

@@ -21,8 +21,9 @@ export function autoCompactionPolicy(
   const isNumber = /^\d+$/.test(retention);
   const amount = isNumber ? Number(retention) : parseDurationMs(retention);
   if (amount === null || (mode === 'revision' && !isNumber)) {
-    const what = mode === 'revision' ? 'a number of revisions' : 'hours or a duration';
-    faults.push(`--auto-compaction-retention ${JSON.stringify(retention)} is not ${what}`);
+    const what =
+      mode === 'revision' ? 'a number of revisions' : 'a number of hours or a duration such as 30m';
+    faults.push(`--auto-compaction-retention must be ${what}, got ${JSON.stringify(retention)}`);
     return null;
   }
   if (mode === 'revision') {

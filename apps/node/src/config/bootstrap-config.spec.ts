@@ -60,8 +60,8 @@ test.each([
   [['--discovery-token', 'x', '--discovery-endpoints', 'a:1,'], 'must not contain empty endpoints'],
   [[...V3, '--discovery-proxy', 'http://p:1'], 'both v2 discovery settings (discovery, discovery-'],
   [[...V3, '--discovery-cert', 'c'], 'both --discovery-cert and --discovery-key must be set'],
-  [['--discovery', 'nonsense'], '--discovery: nonsense is no http or https URL'],
-  [['--discovery', 'http://h:1/'], '--discovery: http://h:1/ has no token'],
+  [['--discovery', 'nonsense'], '--discovery: nonsense is not a valid http or https URL'],
+  [['--discovery', 'http://h:1/'], '--discovery: http://h:1/ does not include a token'],
 ])('%j is refused', (args, text) => {
   expect(faults(args)).toContain(text);
 });

@@ -68,9 +68,11 @@ export function readBootstrap(read: FlagReader, settings: Settings, faults: stri
 function readV2(read: FlagReader, faults: string[]): Bootstrap {
   const url = read.text('discovery');
   const proxy = read.text('discovery-proxy');
-  if (!isHttp(url)) faults.push(`--discovery: ${url} is no http or https URL`);
-  else if (new URL(url).pathname === '/') faults.push(`--discovery: ${url} has no token`);
-  if (proxy !== '' && !isHttp(proxy)) faults.push(`--discovery-proxy: ${proxy} is no http URL`);
+  if (!isHttp(url)) faults.push(`--discovery: ${url} is not a valid http or https URL`);
+  else if (new URL(url).pathname === '/')
+    faults.push(`--discovery: ${url} does not include a token`);
+  if (proxy !== '' && !isHttp(proxy))
+    faults.push(`--discovery-proxy: ${proxy} is not a valid http or https URL`);
   return { type: 'v2', url, proxy: proxy === '' ? null : proxy };
 }
 
@@ -91,7 +93,7 @@ function readV3(read: FlagReader, faults: string[]): Bootstrap {
   });
   for (const endpoint of endpoints) {
     if (!isHttp(endpoint))
-      faults.push(`--discovery-endpoints: ${endpoint} is no http or https URL`);
+      faults.push(`--discovery-endpoints: ${endpoint} is not a valid http or https URL`);
   }
   const user = read.text('discovery-user');
   const colon = user.indexOf(':');

@@ -85,7 +85,7 @@ test('an unknown key is a warning that names the nearest known one', () => {
     'config file: unknown key peer-transport-security.cert_file is ignored ' +
       '(did you mean peer-transport-security.cert-file?)',
     'config file: unknown key zzz is ignored',
-    '--proxy-dial-timeout has no effect: --proxy is off',
+    '--proxy-dial-timeout has no effect: the v2 proxy is not supported',
   ]);
 });
 
@@ -112,7 +112,7 @@ tls-max-version: 'TLS1.3'
 test('where it listens is enough, and a warning says what clients are told', () => {
   const { config: taken, warnings } = run('listen-client-urls: http://127.0.0.1:1\n');
   expect(taken.advertiseClientURLs).toEqual(['http://localhost:2379']);
-  expect(warnings).toEqual([expect.stringContaining('clients are told http://localhost:2379')]);
+  expect(warnings).toEqual([expect.stringContaining('advertising http://localhost:2379')]);
 });
 
 test('sections say TLS of clients and of peers', () => {
@@ -148,10 +148,10 @@ test('a file of Windows is read as it was typed', () => {
 });
 
 test.each([
-  ['- a\n', 'must hold a mapping'],
+  ['- a\n', 'must contain a mapping'],
   ['a: [', 'cannot parse the config file'],
-  ['name: {a: b}\n', 'config file: name: it must be a plain value'],
-  ['log-outputs: [[a], b]\n', 'config file: log-outputs: it must be a plain value'],
+  ['name: {a: b}\n', 'config file: name: expected a scalar'],
+  ['log-outputs: [[a], b]\n', 'config file: log-outputs: expected a scalar'],
   ['snapshot-count: many\n', 'config file: snapshot-count: "many": parse error'],
   ['pre-vote: maybe\n', 'config file: pre-vote: "maybe": parse error'],
   ['discovery-config: x\n', 'config file: discovery-config must be a mapping'],

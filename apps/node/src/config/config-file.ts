@@ -68,7 +68,8 @@ export function settingsOfFile(bytes: Uint8Array): Given {
   const warnings: string[] = [];
   const document = parseYaml(file.text, warnings);
   if (typeof document === 'string') return fail(`cannot parse the config file: ${document}`);
-  if (document === null) return fail('the config file must hold a mapping of flag names to values');
+  if (document === null)
+    return fail('the config file must contain a mapping of flag names to values');
   const settings = new Map<string, string>();
   const faults: string[] = [];
   for (const [key, value] of leavesOf(document)) {
@@ -87,7 +88,7 @@ export function settingsOfFile(bytes: Uint8Array): Given {
       warnings.push(`config file: unknown key ${key} is ignored${hint}`);
     }
   }
-  if (settings.size === 0) warnings.push('config file: it sets nothing; all is at its default');
+  if (settings.size === 0) warnings.push('config file: no settings found; using the defaults');
   tellClientUrls(settings, warnings);
   if (faults.length === 0) return { type: 'read', settings, warnings };
   return withLogFormat(flagFault(faults.join('\n'), 1), settings.get('log-format'));
@@ -99,7 +100,7 @@ function tellClientUrls(settings: Map<string, string>, warnings: string[]): void
   if (!settings.has('listen-client-urls') || settings.has(name)) return;
   const told = FLAGS.get(name)?.fallback ?? '';
   settings.set(name, told);
-  warnings.push(`config file: ${name} is not set: clients are told ${told}`);
+  warnings.push(`config file: ${name} is not set; advertising ${told}`);
 }
 
 function fail(text: string): Given {
@@ -114,7 +115,7 @@ function parseYaml(text: string, warnings: string[]): Mapping | string | null {
   const fault = first.errors[0];
   if (fault !== undefined) return (fault.message.split('\n')[0] as string).replace(/:$/, '');
   if (documents.length > 1) {
-    warnings.push('config file: only its first document is read, not what follows the next ---');
+    warnings.push('config file: ignoring all YAML documents after the first');
   }
   try {
     const value: unknown = first.toJS() ?? {};
@@ -146,7 +147,8 @@ function* leavesOf(mapping: Mapping, above = ''): Generator<readonly [string, un
 function readValue(settings: Map<string, string>, flag: Flag, value: unknown): string | null {
   if (value === null) return null;
   const parts = Array.isArray(value) ? value : [value];
-  if (parts.some((part) => typeof part === 'object')) return 'it must be a plain value';
+  if (parts.some((part) => typeof part === 'object'))
+    return 'expected a scalar or a list of scalars';
   const text = asOnCommandLine(flag, parts.map(String).join(','), typeof value === 'number');
   const checked = checkValue(flag, text);
   if (!checked.ok) return `${JSON.stringify(text)}: ${checked.reason}`;

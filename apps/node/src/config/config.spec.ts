@@ -190,11 +190,15 @@ describe('flags', () => {
     ],
     [['--auto-compaction-mode', 'x'], 1, 'unknown auto-compaction-mode "x"'],
     [['--auto-compaction-mode', ''], 1, 'undefined auto-compaction-mode'],
-    [['--auto-compaction-retention', 'x'], 1, '"x" is not hours or a duration'],
+    [
+      ['--auto-compaction-retention', 'x'],
+      1,
+      'a number of hours or a duration such as 30m, got "x"',
+    ],
     [
       ['--auto-compaction-mode', 'revision', '--auto-compaction-retention', '5m'],
       1,
-      '"5m" is not a number of revisions',
+      'must be a number of revisions, got "5m"',
     ],
     [['--feature-gates', 'Nope=true'], 1, 'unrecognized feature gate: Nope'],
     [['--feature-gates', 'Nope'], 1, 'missing bool value for Nope'],
@@ -250,7 +254,7 @@ describe('environment', () => {
     const [code, text] = fault([], { ETCD_DATA_DIR: '/var/lib/etcd\r' });
     expect(code).toBe(1);
     expect(text).toContain(
-      'invalid value "/var/lib/etcd\\r" for ETCD_DATA_DIR: it ends with a carri',
+      'invalid value "/var/lib/etcd\\r" for ETCD_DATA_DIR: the value ends with a carri',
     );
   });
 

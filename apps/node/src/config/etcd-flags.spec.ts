@@ -43,15 +43,15 @@ test.each(['3.4', '3.5', '3.6', '3.7', '3.8'])(
 );
 
 test.each([
-  [['--max-wals', '9'], '--max-wals has no effect: the log is cut by --snapshot-count'],
-  [['--unsafe-no-fsync'], '--unsafe-no-fsync has no effect: what is acknowledged is always on'],
   [
-    ['--experimental-memory-mlock'],
-    '--memory-mlock has no effect: memory is not locked; turn swap',
+    ['--max-wals', '9'],
+    '--max-wals has no effect: WAL retention is controlled by --snapshot-count',
   ],
-  [['--backend-batch-interval', '1s'], 'has no effect: the state is in RocksDB'],
-  [['--debug'], '--debug has no effect: it is a flag of an older etcd'],
-  [['--logger=capnslog'], '--logger capnslog has no effect: log lines are as of zap'],
+  [['--unsafe-no-fsync'], '--unsafe-no-fsync has no effect: writes are always synced'],
+  [['--experimental-memory-mlock'], '--memory-mlock has no effect: Conclave does not lock memory'],
+  [['--backend-batch-interval', '1s'], 'has no effect: Conclave uses RocksDB'],
+  [['--debug'], '--debug has no effect: the flag was removed from etcd'],
+  [['--logger=capnslog'], '--logger capnslog has no effect: logs always use the zap format'],
   [['--feature-gates=PriorityRequest=true'], 'feature gate PriorityRequest=true has no effect: '],
   [['--feature-gates=FastLeaseKeepAlive=false'], 'FastLeaseKeepAlive=false has no effect: '],
 ])('%j is taken, and a warning says why it changes nothing', (args, text) => {

@@ -12,18 +12,30 @@ export interface Gate {
 
 /** etcd's gates. Those of alpha stage are off by default, those of beta stage on. */
 export const GATES: ReadonlyMap<string, Gate> = new Map([
-  ['StopGRPCServiceOnDefrag', { stage: 'AllAlpha', why: 'a defragmentation stops nothing' }],
+  [
+    'StopGRPCServiceOnDefrag',
+    { stage: 'AllAlpha', why: 'defragmentation does not block requests' },
+  ],
   ['InitialCorruptCheck', { stage: 'AllAlpha', why: null }],
   ['CompactHashCheck', { stage: 'AllAlpha', why: null }],
-  ['TxnModeWriteWithSharedBuffer', { stage: 'AllBeta', why: 'transactions copy nothing anyway' }],
+  [
+    'TxnModeWriteWithSharedBuffer',
+    { stage: 'AllBeta', why: 'transactions do not copy a read buffer' },
+  ],
   ['LeaseCheckpoint', { stage: 'AllAlpha', why: null }],
   ['LeaseCheckpointPersist', { stage: 'AllAlpha', why: null }],
-  ['SetMemberLocalAddr', { stage: 'AllAlpha', why: 'the system chooses it' }],
+  [
+    'SetMemberLocalAddr',
+    { stage: 'AllAlpha', why: 'the operating system selects the local address' },
+  ],
   [
     'FastLeaseKeepAlive',
-    { stage: 'AllBeta', why: 'a renewal writes nothing and is not refused under load' },
+    { stage: 'AllBeta', why: 'lease keepalives are never rejected under load' },
   ],
-  ['PriorityRequest', { stage: 'AllAlpha', why: 'a lease is revoked under load in any case' }],
+  [
+    'PriorityRequest',
+    { stage: 'AllAlpha', why: 'lease revocations are never rejected under load' },
+  ],
 ]);
 
 const OLDER_FLAGS: readonly (readonly [string, string])[] = [

@@ -4,8 +4,8 @@ import { FLAGS } from './flag-table.js';
 
 /** Values of flags that are built, which older releases of etcd took. */
 const OLD_VALUES: readonly (readonly [flag: string, value: string, why: string])[] = [
-  ['discovery-fallback', 'proxy', 'a member whose token cannot be used ends'],
-  ['logger', 'capnslog', 'log lines are as of zap'],
+  ['discovery-fallback', 'proxy', 'the member exits if discovery fails'],
+  ['logger', 'capnslog', 'logs always use the zap format'],
 ];
 
 export function checkSupport(settings: Settings, faults: string[], warnings: string[]): void {
@@ -20,7 +20,7 @@ export function checkSupport(settings: Settings, faults: string[], warnings: str
   }
   const proxy = settings.get('proxy') ?? 'off';
   if (proxy !== 'off') {
-    faults.push(`--proxy ${proxy} is not supported: conclave-gateway stands before members`);
+    faults.push(`--proxy ${proxy} is not supported; use conclave-gateway instead`);
   }
 }
 

@@ -16,7 +16,7 @@ test.each([
   ['http://a b:1', 'URL address does not have the form "host:port": http://a b:1'],
   ['http://10.0.0.1:2380/x', 'URL must not contain a path: http://10.0.0.1:2380/x'],
   ['https://10.0.0.1:2380', null],
-  ['unixs://', 'unixs:// names no socket file'],
+  ['unixs://', 'unixs:// does not include a socket path'],
 ])('%s among the founders: %p', (url, fault) => {
   expect(peerUrlFault(url)).toBe(fault);
 });

@@ -16,7 +16,9 @@ export function parseInitialCluster(text: string, faults: string[]): InitialMemb
       .trim()
       .replace(/\/$/, '');
     if (at < 1 || url === '') {
-      faults.push(`error setting up initial cluster: malformed entry "${part}" (name=url)`);
+      faults.push(
+        `error setting up initial cluster: malformed entry "${part}" (expected name=url)`,
+      );
       continue;
     }
     const fault = peerUrlFault(url);
@@ -38,7 +40,7 @@ export function peerUrlFault(url: string): string | null {
   switch (scheme.toLowerCase()) {
     case 'unix':
     case 'unixs':
-      return rest === '' ? `${url} names no socket file` : null;
+      return rest === '' ? `${url} does not include a socket path` : null;
     case 'http':
     case 'https':
       break;

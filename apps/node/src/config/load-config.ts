@@ -1,5 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { type FlagFault, flagFault, logFormatArgument, withLogFormat } from '@conclave/process';
+import {
+  type FlagFault,
+  flagFault,
+  flagHelp,
+  logFormatArgument,
+  withLogFormat,
+} from '@conclave/process';
 import { settingsOfFile } from './config-file.js';
 import { FLAG_GROUPS, type NodeFlag } from './flag-table.js';
 import { validate } from './node-config.js';
@@ -70,13 +76,22 @@ function finish(parsed: Given): LoadResult {
   return { type: 'run', config: result.config, warnings };
 }
 
-function meaningOf({ support, help }: NodeFlag): string {
+function meaningOf(flag: NodeFlag): string {
+  const { support, help } = flag;
   if (support === 'ignored') return `No effect: ${help}.`;
-  return support === 'default-only' ? `${help} (not supported yet)` : help;
+  return support === 'default-only' ? `${help} Not supported yet.` : flagHelp(flag);
 }
 
 export function usage(): string {
-  const lines = ['Usage:', '', '  conclave-node [flags]', '    Start a member.', ''];
+  const lines = [
+    'Usage:',
+    '',
+    '  conclave-node [flags]',
+    '    Start a member of a Conclave cluster.',
+    '',
+    'Each flag can also be set with an environment variable: --data-dir is CONCLAVE_DATA_DIR or ETCD_DATA_DIR.',
+    '',
+  ];
   for (const [title, flags] of FLAG_GROUPS) {
     lines.push(`${title}:`);
     for (const flag of flags) {
@@ -84,7 +99,10 @@ export function usage(): string {
     }
     lines.push('');
   }
-  lines.push('  --config-file', '    YAML or JSON file; all other flags are ignored then.');
+  lines.push(
+    '  --config-file',
+    '    Path to a YAML or JSON configuration file. If set, all other flags and variables are ignored.',
+  );
   lines.push('  --version', '    Print the version and exit.');
   return lines.join('\n');
 }

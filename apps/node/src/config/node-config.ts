@@ -252,7 +252,9 @@ function checkConfig(settings: Settings, config: NodeConfig, faults: string[]): 
     }
   }
   if (config.reusePort && !canReusePort()) {
-    faults.push(`--socket-reuse-port needs Node 22.12 or newer; this is ${process.versions.node}`);
+    faults.push(
+      `--socket-reuse-port requires Node.js 22.12 or later, but this is ${process.versions.node}`,
+    );
   }
   const { electionMs, heartbeatMs } = config;
   if (heartbeatMs < 1) faults.push(`--heartbeat-interval must be >0 (set to ${heartbeatMs}ms)`);
@@ -282,7 +284,7 @@ function progressMs(read: FlagReader, warnings: string[]): number {
   if (ms <= 0) return PROGRESS_MS_DEFAULT;
   if (ms >= PROGRESS_MS_MIN) return ms;
   warnings.push(
-    `--watch-progress-notify-interval ${ms}ms is too short: it is ${PROGRESS_MS_MIN}ms now`,
+    `--watch-progress-notify-interval ${ms}ms is below the minimum; using ${PROGRESS_MS_MIN}ms`,
   );
   return PROGRESS_MS_MIN;
 }

@@ -43,12 +43,13 @@ export function parseArguments(args: readonly string[]): Given {
 
 /** `name`: as it was given. */
 export function obsoleteText(name: string): string {
-  return `${name} has no effect: it is a flag of an older etcd`;
+  return `${name} has no effect: the flag was removed from etcd`;
 }
 
 const CARRIAGE_RETURN = {
   ok: false,
-  reason: 'it ends with a carriage return; save the file it comes from with the line ends of Unix',
+  reason:
+    'the value ends with a carriage return; convert the environment file to Unix (LF) line endings',
 } as const;
 
 /** Variables of the container's own, not flags. */

@@ -73,6 +73,6 @@ test('the list has every name once, sorted, with its terms', async () => {
 test.each(['nowhere', '127.0.0.1:99999', '127.0.0.1:x'])(
   'the address %s is refused with one line',
   async (address) => {
-    await expect(serveFailpoints(failpoints, address)).rejects.toThrow('not a host and a port');
+    await expect(serveFailpoints(failpoints, address)).rejects.toThrow('expected host:port');
   },
 );

@@ -12,7 +12,7 @@ export function serveFailpoints(failpoints: Failpoints, address: string): Promis
   const at = address.lastIndexOf(':');
   const port = Number(address.slice(at + 1));
   if (at < 0 || !/^\d+$/.test(address.slice(at + 1)) || port > 65_535) {
-    return Promise.reject(new Error(`listen tcp: address ${address}: not a host and a port`));
+    return Promise.reject(new Error(`listen tcp: address ${address}: expected host:port`));
   }
   const host = address.slice(0, at).replace(/^\[|\]$/g, '');
   const server = createServer((request, response) => {
