@@ -1,5 +1,5 @@
-// Installs dependencies if node_modules does not match package-lock.json. Every npm script runs this first, so
-// each works on a fresh clone.
+// Installs dependencies if node_modules does not match package-lock.json. Every npm script runs
+// this first, so each works on a fresh clone.
 import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -54,7 +54,7 @@ if (installed() !== wanted()) {
 }
 linkRooms(root);
 
-/** Only warns: gateways and clients work without RocksDB, and a member explains the failure when it starts. */
+/** Only warns: gateways and clients work without RocksDB, and a member explains the failure. */
 function checkNativeLibrary() {
   const script =
     "try { require('rocksdb-native') } catch (e) { console.log((e.cause ?? e).message) }";
