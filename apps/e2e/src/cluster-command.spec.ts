@@ -144,7 +144,7 @@ test('with --tls it tells what clients need, and serves nobody else', async () =
   const data = mkdtempSync(join(tmpdir(), 'conclave-cluster-'));
   const command = await startCluster(data, '--tls');
   try {
-    const needed = /clients need (.+)$/m;
+    const needed = /connect with (.+)$/m;
     await until('it tells', () => needed.test(command.output));
     const files = needed.exec(command.output)?.[1]?.split(' ') ?? [];
     const { gateways, members } = JSON.parse(

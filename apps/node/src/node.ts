@@ -368,7 +368,7 @@ export class ConclaveNode {
   #released(): Promise<boolean> {
     return new Promise((resolve) => {
       const timer = setTimeout(() => {
-        this.#telemetry.log('warn', 'a snapshot is still being read at the stop');
+        this.#telemetry.log('warn', 'shutting down while a snapshot is still being read');
         resolve(false);
       }, CLOSE_MS);
       this.#member.close(() => {
