@@ -214,6 +214,12 @@ export const MIGRATE_FILES = [
   ...flagsOf([
     ['from-data-dir', 'DIR', '', 'data directory of an etcd that does not run'],
     ['wal-dir', 'DIR', '', "that etcd's, if it was started with one"],
+    [
+      'etcd-version',
+      'X.Y.Z',
+      '',
+      'etcd release that wrote the directory; needed only if a WAL entry depends on it',
+    ],
   ]),
   ...NEW_MEMBER,
 ];

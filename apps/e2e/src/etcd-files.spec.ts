@@ -57,7 +57,8 @@ function clusterOf(members: number, ...args: string[]): Promise<TestCluster> {
     before: async (cluster) => {
       for (const member of cluster.members) {
         const made = await conclavectl(...args, ...memberFlags(cluster, member));
-        expect(made).toMatchObject({ code: 0, stderr: '' });
+        const stderr = made.stderr.replace(/^skipped WAL requests .*\n/gm, '');
+        expect({ ...made, stderr }).toMatchObject({ code: 0, stderr: '' });
       }
     },
   });

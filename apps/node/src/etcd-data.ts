@@ -1,6 +1,11 @@
-/** A member that is started on the data of an etcd ends at once, and says how they are moved. */
+/**
+ * Handles etcd's files in the data directory at start-up. A directory made by `etcdutl snapshot restore` is
+ * converted. One that etcd has run on is rejected: members stop at different indexes, so all new members
+ * must be created from the same directory.
+ */
 import * as path from 'node:path';
-import { ConclaveError, shellWord } from '@conclave/base';
+import { ConclaveError, type Probe, shellWord } from '@conclave/base';
+import { convertRestoredDirectory } from '@conclave/migration';
 import { holdsEtcd } from '@conclave/storage';
 import type { NodeConfig } from './config/node-config.js';
 
@@ -13,7 +18,20 @@ const DEFAULT_NAME = 'default';
 const DEFAULT_TOKEN = 'etcd-cluster';
 const DEFAULT_URL = 'http://localhost:2380';
 
-export function refuseEtcdData(config: Flags): void {
+export async function convertOrRejectEtcdData(config: Flags, probe: Probe): Promise<void> {
+  const conversion = await convertRestoredDirectory(config, () =>
+    probe.log('info', 'converting a data directory restored by etcdutl', {
+      'data-dir': config.dataDir,
+    }),
+  );
+  if (conversion !== null) {
+    const { revision, keys, retained } = conversion;
+    probe.log('info', 'converted a data directory restored by etcdutl', {
+      revision,
+      keys,
+      advice: `etcd's files were moved to ${retained}; delete them when they are no longer needed`,
+    });
+  }
   if (!holdsEtcd(config.dataDir)) return;
   const walDir = config.walDir === null ? '' : ' and without --wal-dir';
   throw new ConclaveError(

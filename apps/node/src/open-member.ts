@@ -17,7 +17,7 @@ import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
 import { MemberDirectory, clusterId, holdsMember, memberId } from '@conclave/storage';
 import { foundingMembers } from './bootstrap.js';
 import type { InitialMember, NodeConfig } from './config/node-config.js';
-import { refuseEtcdData } from './etcd-data.js';
+import { convertOrRejectEtcdData } from './etcd-data.js';
 import { fetchCluster } from './peer-http.js';
 import { findAt } from './same-places.js';
 
@@ -49,7 +49,7 @@ interface Birth {
 
 /** Opens the data directory, or makes it. Throws a ConclaveError or Error with one clear line. */
 export async function openMember(given: NodeConfig, ports: OpenPorts): Promise<OpenedNode> {
-  refuseEtcdData(given);
+  await convertOrRejectEtcdData(given, ports.probe);
   if (!holdsMember(given.dataDir)) await checkAdvertised(given);
   const home = await MemberDirectory.open(given.dataDir, given.walDir);
   for (const warning of home.warnings) ports.probe.log('warn', warning);

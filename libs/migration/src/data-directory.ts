@@ -18,7 +18,7 @@ import { openDatabase } from './open-database.js';
 import { type SavedState, clusterVersion, newestSaved } from './v2-keys.js';
 import { EtcdWal } from './wal.js';
 
-const ConfChangeType = { ADD_NODE: 0, REMOVE_NODE: 1, ADD_LEARNER: 3 } as const;
+export const ConfChangeType = { ADD_NODE: 0, REMOVE_NODE: 1, ADD_LEARNER: 3 } as const;
 
 export interface EtcdPlaces {
   /** Holds `member/`. */
@@ -37,6 +37,8 @@ export class EtcdDirectory {
   readonly applied: Index;
   /** Of the last entry that is committed, by what this directory tells. */
   readonly committed: Index;
+  /** Whether this member is the only voter, as of the last committed entry. */
+  readonly isSingleMember: boolean;
 
   private constructor(parts: Omit<EtcdDirectory, 'close'>) {
     this.database = parts.database;
@@ -44,6 +46,7 @@ export class EtcdDirectory {
     this.saved = parts.saved;
     this.applied = parts.applied;
     this.committed = parts.committed;
+    this.isSingleMember = parts.isSingleMember;
   }
 
   /** Throws an Error for the operator. */
@@ -64,15 +67,16 @@ export class EtcdDirectory {
       wal = await EtcdWal.read(walPlace, onProgress);
       const saved = newestSaved(snap, wal);
       if (database === null) {
-        const committed = committedIndex(new Set(saved?.voters), wal, saved?.index ?? 0);
-        refuseLostDatabase(file, saved, wal, committed);
-        return new EtcdDirectory({ database, wal, saved, applied: committed, committed });
+        const end = committedEnd(new Set(saved?.voters), wal, saved?.index ?? 0);
+        refuseLostDatabase(file, saved, wal, end.committed);
+        return new EtcdDirectory({ database, wal, saved, applied: end.committed, ...end });
       }
       database = await newest(database, snap, wal);
       const applied = await appliedBy(database);
       refuseGap(wal, applied);
-      const committed = committedIndex(await votersOf(database), wal, applied);
-      return new EtcdDirectory({ database, wal, saved, applied, committed });
+      const voters = withoutStaleVoters(await votersOf(database), saved, wal, applied);
+      const end = committedEnd(voters, wal, applied);
+      return new EtcdDirectory({ database, wal, saved, applied, ...end });
     } catch (error) {
       database?.close();
       wal?.close();
@@ -140,7 +144,11 @@ function refuseGap(wal: EtcdWal, applied: Index): void {
 }
 
 /** `voters`: as of entry `from`. */
-function committedIndex(voters: Set<bigint>, wal: EtcdWal, from: Index): Index {
+function committedEnd(
+  voters: Set<bigint>,
+  wal: EtcdWal,
+  from: Index,
+): Pick<EtcdDirectory, 'committed' | 'isSingleMember'> {
   const told = Math.max(from, Math.min(wal.commit, wal.last));
   for (let index = from + 1; index <= told; index++) changeVoters(voters, wal, index);
   let committed = told;
@@ -148,7 +156,26 @@ function committedIndex(voters: Set<bigint>, wal: EtcdWal, from: Index): Index {
     committed++;
     changeVoters(voters, wal, committed);
   }
-  return committed;
+  return { committed, isSingleMember: decidesAlone(voters, wal) };
+}
+
+/**
+ * A restore by etcd 3.4 leaves the old cluster's members in the database and does not add the new ones, so
+ * the Raft snapshot decides who votes. The database only confirms the additions after that snapshot, since
+ * etcd may have rejected them.
+ */
+function withoutStaleVoters(
+  stored: Set<bigint>,
+  saved: SavedState | null,
+  wal: EtcdWal,
+  applied: Index,
+): Set<bigint> {
+  if (saved === null || saved.index > applied) return stored;
+  const voters = new Set(saved.voters);
+  for (let index = saved.index + 1; index <= Math.min(applied, wal.last); index++) {
+    changeVoters(voters, wal, index);
+  }
+  return new Set([...voters].filter((id) => stored.has(id) || saved.voters.includes(id)));
 }
 
 function decidesAlone(voters: ReadonlySet<bigint>, wal: EtcdWal): boolean {

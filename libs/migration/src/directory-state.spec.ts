@@ -2,7 +2,7 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type EngineRow, decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { type EngineRow, crc32c, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { KvStore } from '@conclave/mvcc';
 import { MemoryEngine } from '@conclave/testkit';
 import {
@@ -11,6 +11,8 @@ import {
   AlarmRequest,
   AlarmType,
   AuthUserAddRequest,
+  EtcdSnapFile,
+  EtcdSnapshot,
   KeyValue,
   PutRequest,
   RangeRequest,
@@ -107,6 +109,21 @@ test('a state that was received and not yet put in its place is the newest', asy
   );
   database(snap('000000000000005a.snap.db'), 90, 'received');
   expect(await valueIn(await taken())).toBe('newest@3');
+});
+
+test("the old cluster's members, which a restore by etcd 3.4 leaves in the database, do not vote", async () => {
+  database(snap('db'), 1, 'restored');
+  const snapshot = EtcdSnapshot.create({});
+  const metadata = { index: 1, term: 1, confState: { voters: [9n], learners: [] } };
+  const data = EtcdSnapshot.encode({ ...snapshot, metadata });
+  const name = `${'1'.padStart(16, '0')}-${'1'.padStart(16, '0')}.snap`;
+  fs.writeFileSync(snap(name), EtcdSnapFile.encode({ crc: crc32c(data), data }));
+  new WalWriter(join(dataDir, 'member', 'wal'), 9n)
+    .entry(1, 1)
+    .state(1, 1)
+    .entry(2, 2, put('acknowledged'))
+    .write();
+  expect(await valueIn(await taken())).toBe('acknowledged@3');
 });
 
 test('a log that does not reach back to the database is refused', async () => {

@@ -5,33 +5,53 @@ import { RowWriter } from './engine-writes.js';
 import type { FilledState, StateSource } from './new-member.js';
 import type { ProgressReporter } from './progress-reporter.js';
 import { EtcdDirectory, type EtcdPlaces } from './data-directory.js';
+import type { EtcdRelease } from './etcd-release.js';
+import { findInstalledEtcd } from './installed-etcd.js';
 import { replay } from './replay.js';
-import { takeAlarms, takeState } from './taken-state.js';
+import { takeState } from './taken-state.js';
 import { takeV2Keys } from './v2-keys.js';
 
 /** Of a store that nothing was written to. */
 const FIRST_REVISION = 1;
 
+export interface EtcdSource extends EtcdPlaces {
+  /** The release that wrote the directory, if the operator specified it. */
+  readonly release?: EtcdRelease | null;
+  /** A value of PATH in which to look for etcd if the release is needed but not specified. */
+  readonly searchPath?: string;
+}
+
 export class EtcdDirectoryState implements StateSource {
   readonly feature = FEATURE_SUPPORTED;
   readonly #directory: EtcdDirectory;
+  readonly #source: EtcdSource;
+  #notices: readonly string[] = [];
 
-  private constructor(directory: EtcdDirectory) {
+  private constructor(directory: EtcdDirectory, source: EtcdSource) {
     this.#directory = directory;
+    this.#source = source;
   }
 
-  static async open(places: EtcdPlaces, bar: ProgressReporter): Promise<EtcdDirectoryState> {
+  static async open(source: EtcdSource, bar: ProgressReporter): Promise<EtcdDirectoryState> {
     const show = (bytes: number, of: number): void => bar.show(bytes, of);
-    return new EtcdDirectoryState(await EtcdDirectory.open(places, show));
+    return new EtcdDirectoryState(await EtcdDirectory.open(source, show), source);
   }
 
-  /** Requests at the end of the log that only this member is known to have. */
-  get undecided(): number {
+  /** Lines for the operator about the WAL entries that had no effect. Complete after `fill`. */
+  get notices(): readonly string[] {
+    return this.#notices;
+  }
+
+  #uncommittedNotices(): readonly string[] {
     const { wal, committed } = this.#directory;
     let requests = 0;
-    // A leader's first entry asks for nothing.
+    // A leader's first entry is empty.
     for (let i = committed + 1; i <= wal.last; i++) if (wal.entry(i).data.length > 0) requests++;
-    return requests;
+    if (requests === 0) return [];
+    return [
+      `not migrated: requests at the end of the WAL (${requests}) that this member does not know to be ` +
+        'committed. If members were killed, start that cluster once more, stop it, and migrate again',
+    ];
   }
 
   async fill(engine: Engine, bar: ProgressReporter): Promise<FilledState> {
@@ -40,12 +60,20 @@ export class EtcdDirectoryState implements StateSource {
     let revision: Revision = FIRST_REVISION;
     if (database !== null) {
       revision = await takeState(database, writer, (bytes, of) => bar.show(bytes, of));
-      if (committed > applied) await takeAlarms(database, writer);
     }
     const v2 = takeV2Keys(saved, wal, committed);
     if (v2 !== null) await writer.add(v2Rows(v2));
     await writer.end();
-    if (committed > applied) revision = await replay(engine, wal, this.#directory, this.feature);
+    this.#notices = this.#uncommittedNotices();
+    if (database !== null && committed > applied) {
+      const { release = null, searchPath = '' } = this.#source;
+      const replayed = await replay(engine, this.#directory, database, this.feature, {
+        release,
+        findInstalled: () => findInstalledEtcd(searchPath, wal.lastWriteMs),
+      });
+      revision = replayed.revision;
+      this.#notices = [...replayed.notices, ...this.#notices];
+    }
     return { revision, hash: null };
   }
 

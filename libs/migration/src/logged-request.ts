@@ -1,21 +1,12 @@
-/**
- * A request as an etcd's log has it, made what our log would have: the same bytes, but for two things.
- *
- * Up to 3.4 an etcd wrote new passwords into its log, and each member hashed them for itself; they are hashed
- * here. And requests of the v2 API stand between those of v3.
- */
+/** Classifies the requests in etcd's WAL, and hashes the plaintext passwords of older releases. */
 import { encodeBase64 } from '@conclave/auth';
-import { EMPTY_BYTES } from '@conclave/base';
 import {
   AuthUserAddRequest,
   AuthUserChangePasswordRequest,
   RequestField,
   decodeInternalRaftRequest,
-  encodeInternalRaftRequest,
 } from '@conclave/wire';
-
-/** What an entry carries that asks for nothing. */
-export const EMPTY_REQUEST = EMPTY_BYTES;
+import type { EtcdRelease } from './etcd-release.js';
 
 /** Types of entries: what they change. */
 export const EtcdEntryType = { NORMAL: 0, CONF_CHANGE: 1 } as const;
@@ -26,22 +17,28 @@ const BCRYPT_COST = 10;
 const ID_TAG = 0x08;
 const METHOD_TAG = 0x12;
 
-export async function requestOf(data: Uint8Array): Promise<Uint8Array> {
-  if (data.length === 0 || isV2(data)) return EMPTY_REQUEST;
-  const { header, field, body } = decodeInternalRaftRequest(data);
+/**
+ * Returns the request body with a hash in place of a plaintext password. Up to etcd 3.4 the WAL holds
+ * plaintext, and even an empty password is hashed. From 3.5 on, an empty password disables password login.
+ */
+export async function withHashedPassword(
+  field: number,
+  body: Uint8Array,
+  clusterVersion: EtcdRelease | null,
+): Promise<Uint8Array> {
+  const hashesEmpty = clusterVersion !== null && clusterVersion.minor < 5;
+  const needsHash = (request: AuthUserAddRequest | AuthUserChangePasswordRequest): boolean =>
+    request.hashedPassword === '' && (hashesEmpty || request.password !== '');
   if (field === RequestField.AUTH_USER_ADD) {
     const request = AuthUserAddRequest.decode(body);
-    if (request.options?.noPassword === true || request.hashedPassword !== '') return data;
-    const hashed = AuthUserAddRequest.encode(await withHash(request));
-    return encodeInternalRaftRequest(header, field, hashed);
+    if (request.options?.noPassword === true || !needsHash(request)) return body;
+    return AuthUserAddRequest.encode(await withHash(request));
   }
   if (field === RequestField.AUTH_USER_CHANGE_PASSWORD) {
     const request = AuthUserChangePasswordRequest.decode(body);
-    if (request.hashedPassword !== '') return data;
-    const hashed = AuthUserChangePasswordRequest.encode(await withHash(request));
-    return encodeInternalRaftRequest(header, field, hashed);
+    if (needsHash(request)) return AuthUserChangePasswordRequest.encode(await withHash(request));
   }
-  return data;
+  return body;
 }
 
 /** Whether an entry of v3 is what a member says of itself, or the version of the cluster. */

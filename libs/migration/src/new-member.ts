@@ -14,7 +14,13 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { type Engine, NO_PROBE, type Revision, hexId } from '@conclave/base';
-import { type FoundingFlags, bear, foundersOf, restoredWith } from '@conclave/member';
+import {
+  type FoundingFlags,
+  type KnownPeer,
+  bear,
+  foundersOf,
+  restoredWith,
+} from '@conclave/member';
 import { bumpedRevisionRow } from '@conclave/mvcc';
 import { StateMachine, restoredRows } from '@conclave/statemachine';
 import { MemberDirectory, RESTORING, clusterId, makeDirectory, memberId } from '@conclave/storage';
@@ -31,6 +37,13 @@ export interface NewMember extends Pick<FoundingFlags, 'name' | 'initialCluster'
   readonly bumpRevision: number;
   /** A directory for the log alone, which is not there yet; without one it is in `dataDir`. */
   readonly walDir?: string;
+}
+
+/** The new cluster, and which of its members a directory belongs to. */
+export interface NewCluster extends Pick<NewMember, 'bumpRevision'> {
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  readonly members: readonly KnownPeer[];
 }
 
 /** What a state is, once it is whole. */
@@ -76,9 +89,10 @@ export async function makeMember(
     makeDirectories(dataDir, made);
     const report = await build(path.join(dataDir, RESTORING), source, member, bar);
     fs.renameSync(path.join(dataDir, RESTORING, 'member'), path.join(dataDir, 'member'));
-    for (const directory of [dataDir, path.join(dataDir, RESTORING)]) sync(directory);
+    for (const directory of [dataDir, path.join(dataDir, RESTORING)]) syncDirectory(directory);
     fs.rmdirSync(path.join(dataDir, RESTORING));
-    for (const directory of [dataDir, ...made.map((name) => path.dirname(name))]) sync(directory);
+    for (const directory of [dataDir, ...made.map((name) => path.dirname(name))])
+      syncDirectory(directory);
     return report;
   } catch (error) {
     fs.rmSync(path.join(dataDir, RESTORING), { recursive: true, force: true });
@@ -121,7 +135,7 @@ async function build(
 ): Promise<NewMemberReport> {
   // What a killed run left is of no use. `directory` goes last: it says that `member` is no member's.
   makeDirectory(directory);
-  sync(path.dirname(directory));
+  syncDirectory(path.dirname(directory));
   const moved = path.join(path.dirname(directory), 'member');
   for (const left of [moved, directory]) fs.rmSync(left, { recursive: true, force: true });
   const home = await MemberDirectory.open(directory, walDir ?? null);
@@ -129,49 +143,55 @@ async function build(
     const members = foundersOf(flags, (urls) => memberId(urls, token));
     const self = members.find((m) => m.name === name);
     if (self === undefined) throw new Error(`couldn't find local name "${name}"`);
-    const ids = members.map((m) => m.id);
-    const identity = {
-      clusterId: clusterId(ids),
-      memberId: self.id,
-      incarnation: randomBytes(8).readBigUInt64BE() | 1n,
-    };
-    const beginning = restoredWith(ids);
-    const state = await new Promise<StateReport>((resolve, reject) => {
-      let report: StateReport;
-      const fill = async (engine: Engine): Promise<void> => {
-        const filled = await source.fill(engine, bar);
-        const rows = restoredRows({ ...beginning.cut, feature: source.feature, members });
-        await writeRows(engine, rows);
-        const revision = filled.revision + bumpRevision;
-        if (bumpRevision > 0) await writeRows(engine, [bumpedRevisionRow(revision)]);
-        await ended((done) => engine.flush(done));
-        report = await readBack(engine);
-        compare(report, { revision, hash: bumpRevision > 0 ? null : filled.hash });
-      };
-      bear(
-        home,
-        identity,
-        beginning,
-        { logSegmentBytes: LOG_SEGMENT_BYTES },
-        (engine, filled) => {
-          const close = (): Promise<void> => closed(engine);
-          const failed = (error: unknown): Promise<void> => close().then(() => reject(error));
-          fill(engine).then(() => close().then(() => filled(null)), failed);
-        },
-        (failure, log) => {
-          if (log === null) reject(failure);
-          else ended((done) => log.close(done)).then(() => resolve(report), reject);
-        },
-      );
-    });
-    return {
-      ...state,
-      clusterId: hexId(identity.clusterId),
-      memberId: hexId(identity.memberId),
-    };
+    const ids = { clusterId: clusterId(members.map((m) => m.id)), memberId: self.id };
+    return await fillMember(home, source, { ...ids, members, bumpRevision }, bar);
   } finally {
     await home.close();
   }
+}
+
+/** Creates the log, the state and the identity in an empty member directory, and verifies the state. */
+export async function fillMember(
+  home: MemberDirectory,
+  source: StateSource,
+  { members, bumpRevision, ...ids }: NewCluster,
+  bar: ProgressReporter,
+): Promise<NewMemberReport> {
+  const identity = { ...ids, incarnation: randomBytes(8).readBigUInt64BE() | 1n };
+  const beginning = restoredWith(members.map((m) => m.id));
+  const state = await new Promise<StateReport>((resolve, reject) => {
+    let report: StateReport;
+    const fill = async (engine: Engine): Promise<void> => {
+      const filled = await source.fill(engine, bar);
+      const rows = restoredRows({ ...beginning.cut, feature: source.feature, members });
+      await writeRows(engine, rows);
+      const revision = filled.revision + bumpRevision;
+      if (bumpRevision > 0) await writeRows(engine, [bumpedRevisionRow(revision)]);
+      await ended((done) => engine.flush(done));
+      report = await readBack(engine);
+      compare(report, { revision, hash: bumpRevision > 0 ? null : filled.hash });
+    };
+    bear(
+      home,
+      identity,
+      beginning,
+      { logSegmentBytes: LOG_SEGMENT_BYTES },
+      (engine, filled) => {
+        const close = (): Promise<void> => closed(engine);
+        const failed = (error: unknown): Promise<void> => close().then(() => reject(error));
+        fill(engine).then(() => close().then(() => filled(null)), failed);
+      },
+      (failure, log) => {
+        if (log === null) reject(failure);
+        else ended((done) => log.close(done)).then(() => resolve(report), reject);
+      },
+    );
+  });
+  return {
+    ...state,
+    clusterId: hexId(identity.clusterId),
+    memberId: hexId(identity.memberId),
+  };
 }
 
 type StateReport = Pick<NewMemberReport, 'revision' | 'compactRevision' | 'hash' | 'keys'>;
@@ -214,7 +234,7 @@ function compare(state: StateReport, { revision, hash }: FilledState): void {
   }
 }
 
-function sync(directory: string): void {
+export function syncDirectory(directory: string): void {
   const fd = fs.openSync(directory, 'r');
   fs.fsyncSync(fd);
   fs.closeSync(fd);

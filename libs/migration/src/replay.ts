@@ -1,84 +1,225 @@
 /**
- * Applies the entries of an etcd's log to a state that was taken from its database, by the very state machine
- * a member runs. What etcd refused when it applied them is refused here as well: rights and alarms count.
+ * Replays the committed WAL entries that etcd's database does not contain yet, with the outcome that they
+ * had in etcd. Every rejected entry is reported, and an entry with an uncertain outcome stops the replay.
  *
- * Left out: changes of members, who are not taken along, and requests of the v2 API.
+ * Membership changes are not replayed, and v2 requests are handled in `v2-keys.ts`.
  */
+import type { Caller } from '@conclave/auth';
+import { type Engine, type Index, type Revision, decodeUtf8 } from '@conclave/base';
+import { EtcdBucket } from '@conclave/bbolt';
 import {
-  type Engine,
-  type Index,
-  NO_PROBE,
-  type Revision,
-  type Term,
-  assert,
-} from '@conclave/base';
-import { StateMachine, forgetOldCluster, restoredRows } from '@conclave/statemachine';
-import { type Entry, EntryType } from '@conclave/wire';
-import { writeOps, writeRows } from './engine-writes.js';
-import { EMPTY_REQUEST, EtcdEntryType, requestOf } from './logged-request.js';
-import type { EtcdWal } from './wal.js';
+  type ApplyErrorCode,
+  type Command,
+  decodeCommand,
+  operationOf,
+} from '@conclave/statemachine';
+import type { EtcdDatabase } from '@conclave/storage';
+import { AlarmMember, DecodeError, RequestField, decodeInternalRaftRequest } from '@conclave/wire';
+import type { EtcdDirectory } from './data-directory.js';
+import { type EtcdRelease, formatRelease, isSameMinor, parseRelease } from './etcd-release.js';
+import type { InstalledEtcd } from './installed-etcd.js';
+import { EtcdEntryType, isV2, withHashedPassword } from './logged-request.js';
+import { ReplayMachine } from './replay-machine.js';
+import {
+  type Outcome,
+  SourceModel,
+  describeCode,
+  rangeDisagreement,
+  uncertain,
+} from './source-model.js';
+import { versionSetBy } from './v2-keys.js';
 
-/** Rows are written once so much has come together. */
-const BATCH_BYTES = 4 * 1024 * 1024;
-const BATCH_ENTRIES = 1_000;
-const NOBODY = {
-  voters: [],
-  learners: [],
-  votersOutgoing: [],
-  learnersNext: [],
-  autoLeave: false,
-} as const;
+/** Requests that change no keys, leases, users or roles. */
+const SKIPPED_FIELDS: ReadonlySet<number> = new Set([
+  RequestField.RANGE,
+  RequestField.AUTHENTICATE,
+  RequestField.AUTH_STATUS,
+  RequestField.AUTH_USER_GET,
+  RequestField.AUTH_USER_LIST,
+  RequestField.AUTH_ROLE_GET,
+  RequestField.AUTH_ROLE_LIST,
+  RequestField.CLUSTER_MEMBER_ATTR_SET,
+  RequestField.DOWNGRADE_INFO_SET,
+  RequestField.DOWNGRADE_VERSION_TEST,
+]);
 
-export interface ReplayRange {
-  /** Of the last entry that the state holds. */
-  readonly applied: Index;
-  /** Of the last one to be applied. */
-  readonly committed: Index;
+/** Errors that follow from the data alone and that every etcd release returns for the same request. */
+const COMMON_ERRORS: ReadonlySet<ApplyErrorCode> = new Set([
+  'compacted',
+  'future-revision',
+  'key-not-found',
+  'lease-not-found',
+  'lease-exists',
+  'lease-ttl-too-large',
+  'root-user-missing',
+  'root-role-missing',
+  'user-exists',
+  'user-empty',
+  'user-not-found',
+  'role-exists',
+  'role-empty',
+  'role-not-found',
+  'role-not-granted',
+  'permission-not-given',
+  'permission-not-granted',
+  'bad-auth-management',
+]);
+
+export interface ReplayOptions {
+  /** The release that wrote the directory, if the operator specified it. */
+  readonly release: EtcdRelease | null;
+  /** Called at most once, and only if `release` is null and an outcome depends on the patch release. */
+  readonly findInstalled: () => InstalledEtcd | null;
 }
 
-/** Answers the revision reached. Of the old cluster's members nothing is left. */
+export interface ReplayResult {
+  readonly revision: Revision;
+  /** Lines for the operator: assumptions that were made, and the rejected entries by reason. */
+  readonly notices: readonly string[];
+}
+
+/** `engine` holds the contents of `database`. Throws an Error for the operator. */
 export async function replay(
   engine: Engine,
-  wal: EtcdWal,
-  { applied, committed }: ReplayRange,
+  directory: EtcdDirectory,
+  database: EtcdDatabase,
   feature: number,
-): Promise<Revision> {
-  const place = { index: applied, term: 0, confState: NOBODY, feature, members: [] };
-  await writeRows(engine, restoredRows(place));
-  const machine = await load(engine);
-  let term: Term = 0;
-  for (let index = applied + 1; index <= committed; index++) {
-    const logged = wal.entry(index);
-    assert(logged.term >= term, 'terms of a log do not fall');
-    term = logged.term;
-    const isRequest = logged.type === EtcdEntryType.NORMAL;
-    const data = isRequest ? await requestOf(logged.data) : EMPTY_REQUEST;
-    await apply(machine, { index, term, type: EntryType.NORMAL, data });
-    const isFull = machine.overlayBytes > BATCH_BYTES || (index - applied) % BATCH_ENTRIES === 0;
-    if (!isFull && index < committed) continue;
-    await writeOps(engine, machine.takeBatch().ops);
-    machine.batchDone();
+  options: ReplayOptions,
+): Promise<ReplayResult> {
+  const machine = await ReplayMachine.load(engine, feature);
+  const version = await database.value(EtcdBucket.cluster, 'clusterVersion');
+  const model = new SourceModel({
+    auth: machine.auth,
+    keysOf: machine.keysOf,
+    alarms: await readAlarms(database),
+    clusterVersion: version === null ? null : parseRelease(decodeUtf8(version)),
+    isSingleMember: directory.isSingleMember,
+  });
+  const replayer = new Replayer(machine, model, options);
+  for (let index = directory.applied + 1; index <= directory.committed; index++) {
+    const { type, data } = directory.wal.entry(index);
+    if (type !== EtcdEntryType.NORMAL || data.length === 0) continue;
+    try {
+      await replayer.replayEntry(index, data);
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      throw uncertainEntry(`${index}`, `it cannot be decoded (${error.message})`, false);
+    }
   }
-  await writeOps(engine, forgetOldCluster());
-  return machine.store.revision;
+  checkRelease(options.release, model.clusterVersion);
+  return { revision: await machine.finish(), notices: replayer.notices };
 }
 
-function load(engine: Engine): Promise<StateMachine> {
-  return new Promise((resolve, reject) => {
-    const refuse = (text: string): void => reject(new Error(text));
-    const scheduler = { yieldTo: (task: () => void) => void setImmediate(task) };
-    const ports = { engine, scheduler, probe: NO_PROBE, failed: refuse };
-    const machine = new StateMachine({ store: {} }, ports);
-    machine.load((failure) => {
-      if (failure === null) resolve(machine);
-      else refuse(`the state does not load: ${failure}`);
+class Replayer {
+  readonly #machine: ReplayMachine;
+  readonly #model: SourceModel;
+  readonly #options: ReplayOptions;
+  /** Undefined until it is needed. */
+  #installed: InstalledEtcd | null | undefined;
+  readonly #assumptions: string[] = [];
+  readonly #rejected = new Map<string, { readonly first: Index; count: number }>();
+
+  constructor(machine: ReplayMachine, model: SourceModel, options: ReplayOptions) {
+    this.#machine = machine;
+    this.#model = model;
+    this.#options = options;
+    if (options.release !== null) model.setRelease(options.release);
+  }
+
+  get notices(): readonly string[] {
+    const rejections = [...this.#rejected].map(([reason, { first, count }]) => {
+      const entries = count === 1 ? `entry ${first}` : `${count} entries, from entry ${first}`;
+      return `skipped WAL requests that etcd rejected or had already stored: ${reason} (${entries})`;
     });
-  });
+    return [...this.#assumptions, ...rejections];
+  }
+
+  async replayEntry(index: Index, data: Uint8Array): Promise<void> {
+    const model = this.#model;
+    if (isV2(data)) return model.setClusterVersion(parseRelease(versionSetBy(data) ?? ''));
+    const { header, field, body: logged } = decodeInternalRaftRequest(data);
+    if (SKIPPED_FIELDS.has(field)) return;
+    const body = await withHashedPassword(field, logged, model.clusterVersion);
+    const command = decodeCommand(field, body);
+    if (command.type === 'alarm') return model.applyAlarm(command.request);
+    if (command.type === 'cluster-version') {
+      return model.setClusterVersion(parseRelease(command.request.ver));
+    }
+    const caller = { username: header.username, revision: header.authRevision };
+    let outcome = this.#decide(index, command, field, caller);
+    if (outcome.type === 'accepted') outcome = await this.#apply(command, field, body);
+    if (outcome.type === 'uncertain') {
+      const user = caller.username === '' ? '' : ` by user ${JSON.stringify(caller.username)}`;
+      const canSpecify = outcome.dependsOnPatch && this.#options.release === null;
+      checkRelease(this.#options.release, model.clusterVersion);
+      throw uncertainEntry(`${index} (${operationOf(field)}${user})`, outcome.reason, canSpecify);
+    }
+    if (outcome.type === 'rejected') {
+      const reason = `${operationOf(field)}, ${describeCode(outcome.code)}`;
+      const tally = this.#rejected.get(reason) ?? { first: index, count: 0 };
+      tally.count++;
+      this.#rejected.set(reason, tally);
+    }
+  }
+
+  #decide(index: Index, command: Command, field: number, caller: Caller): Outcome {
+    if (command.type === 'unknown' || field >= RequestField.SESSION_OPEN) {
+      return uncertain(`its request type (field ${field}) is not known`, false);
+    }
+    const model = this.#model;
+    const outcome = model.outcome(command, caller);
+    if (outcome.type !== 'uncertain' || !outcome.dependsOnPatch) return outcome;
+    if (this.#options.release !== null || this.#installed !== undefined) return outcome;
+    this.#installed = this.#options.findInstalled();
+    if (this.#installed === null || model.clusterVersion === null) return outcome;
+    const { file, release } = this.#installed;
+    model.setRelease(release);
+    this.#assumptions.push(
+      `the outcome of WAL entry ${index} depends on the etcd release; assumed ${formatRelease(release)}, ` +
+        `the version of ${file}. If another release wrote the directory, migrate again with --etcd-version`,
+    );
+    return model.outcome(command, caller);
+  }
+
+  async #apply(command: Command, field: number, body: Uint8Array): Promise<Outcome> {
+    const code = await this.#machine.apply(command, field, body);
+    if (code === null) {
+      if (command.type === 'auth') this.#model.authChanged();
+      return { type: 'accepted' };
+    }
+    if (!COMMON_ERRORS.has(code)) {
+      return uncertain(`Conclave rejects it (${describeCode(code)}), but etcd may not have`, false);
+    }
+    const isRangeError = field === RequestField.TXN && /^(compacted|future-revision)$/.test(code);
+    if (isRangeError && this.#model.membersMayDisagreeOnRanges) return rangeDisagreement(code);
+    return { type: 'rejected', code };
+  }
 }
 
-async function apply(machine: StateMachine, entry: Entry): Promise<void> {
-  await new Promise<void>((resolve) => {
-    if (machine.prefetch(entry, resolve)) resolve();
-  });
-  machine.apply(entry, 0);
+async function readAlarms(database: EtcdDatabase): Promise<readonly AlarmMember[]> {
+  const alarms: AlarmMember[] = [];
+  for await (const rows of database.rows(EtcdBucket.alarm)) {
+    alarms.push(...rows.map(({ key }) => AlarmMember.decode(key)));
+  }
+  return alarms;
+}
+
+function checkRelease(release: EtcdRelease | null, clusterVersion: EtcdRelease | null): void {
+  if (release === null || clusterVersion === null || isSameMinor(release, clusterVersion)) return;
+  const { major, minor } = clusterVersion;
+  throw new Error(
+    `--etcd-version is ${formatRelease(release)}, but the WAL was written by an etcd ${major}.${minor} ` +
+      'cluster: correct the flag or omit it',
+  );
+}
+
+function uncertainEntry(entry: string, reason: string, canSpecifyRelease: boolean): Error {
+  const start = canSpecifyRelease
+    ? 'Specify the release that wrote the directory with --etcd-version X.Y.Z, or start'
+    : 'Start';
+  return new Error(
+    `cannot determine whether etcd applied WAL entry ${entry}: ${reason}. Nothing was migrated. ${start} ` +
+      'etcd on the directory, run `etcdctl snapshot save`, and restore that file with ' +
+      '`conclavectl snapshot restore`',
+  );
 }

@@ -6,9 +6,9 @@ import type { EngineRow, Revision } from '@conclave/base';
 import { EtcdBucket } from '@conclave/bbolt';
 import { MAX_TTL_SECONDS } from '@conclave/lease';
 import { TakenVersions } from '@conclave/mvcc';
-import { TAKEN_BUCKETS, takenAlarmRow, takenAuthRow, takenRow } from '@conclave/statemachine';
+import { TAKEN_BUCKETS, takenAuthRow, takenRow } from '@conclave/statemachine';
 import type { EtcdDatabase, Progress } from '@conclave/storage';
-import { AlarmMember, Lease } from '@conclave/wire';
+import { Lease } from '@conclave/wire';
 import type { RowWriter } from './engine-writes.js';
 
 /** Writes them all; the revision that the state is at. Throws an Error for the operator. */
@@ -41,14 +41,6 @@ export async function takeState(
   await writer.add(versions.end());
   await writer.add([...versions.missingLeases].map(lastingLease));
   return Math.max(1, versions.revision, scheduled);
-}
-
-/** The alarms that are raised: until they are put down, the log behind is applied under them. */
-export async function takeAlarms(database: EtcdDatabase, writer: RowWriter): Promise<void> {
-  for await (const rows of database.rows(EtcdBucket.alarm)) {
-    const alarms = rows.map(({ key }) => AlarmMember.decode(key));
-    await writer.add(alarms.map(({ memberID, alarm }) => takenAlarmRow(memberID, alarm)));
-  }
 }
 
 function leaseId(database: EtcdDatabase, key: Uint8Array): bigint {

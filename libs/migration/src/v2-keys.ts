@@ -47,7 +47,7 @@ export function takeV2Keys(
   if (saved !== null && saved.store.length === 0) return null;
   const store = saved === null ? new V2Store() : readEtcdStore(decodeUtf8(saved.store));
   if (typeof store === 'string') throw new Error(`${saved?.file} is refused: ${store}`);
-  for (let index = (saved?.index ?? 0) + 1; index <= committed; index++) {
+  for (let index = (saved?.index ?? 0) + 1; index <= Math.min(committed, wal.last); index++) {
     const { type, data } = wal.entry(index);
     if (type === EtcdEntryType.NORMAL && isV2(data)) {
       applyEtcdRequest(store, V2Request.decode(data));
@@ -65,12 +65,17 @@ export function takeV2Keys(
 export function clusterVersion(saved: SavedState | null, wal: EtcdWal, committed: Index): string {
   for (let index = committed; index > (saved?.index ?? wal.first - 1); index--) {
     const { type, data } = wal.entry(index);
-    if (type !== EtcdEntryType.NORMAL || !isV2(data)) continue;
-    const { path: key, val } = V2Request.decode(data);
-    if (key === VERSION_KEY) return val;
+    const version = type === EtcdEntryType.NORMAL && isV2(data) ? versionSetBy(data) : null;
+    if (version !== null) return version;
   }
   const text = decodeUtf8(saved?.store ?? EMPTY_BYTES);
   return /"Path":"\/0\/version"[^{}]*"Value":"([^"]*)"/.exec(text)?.[1] ?? '';
+}
+
+/** The cluster version that a v2 request sets; null for any other v2 request. */
+export function versionSetBy(data: Uint8Array): string | null {
+  const { path: key, val } = V2Request.decode(data);
+  return key === VERSION_KEY ? val : null;
 }
 
 function readSaved(file: string): SavedState | null {

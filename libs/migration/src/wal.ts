@@ -43,17 +43,29 @@ export class EtcdWal {
     directory: string,
     onProgress: (bytes: number, of: number) => void,
   ): Promise<EtcdWal> {
-    const names = fs.readdirSync(directory).filter((name) => WAL_NAME.test(name));
+    const names = EtcdWal.filesIn(directory);
     if (names.length === 0) throw new Error(`${directory} holds no write-ahead log of etcd`);
-    const wal = new EtcdWal(directory, names.sort());
+    const wal = new EtcdWal(directory, names);
     await wal.#read(onProgress);
     return wal;
   }
 
+  /** The names of the WAL files in `directory`, oldest first. */
+  static filesIn(directory: string): readonly string[] {
+    if (!fs.existsSync(directory)) return [];
+    return fs
+      .readdirSync(directory)
+      .filter((name) => WAL_NAME.test(name))
+      .sort();
+  }
+
   static isIn(directory: string): boolean {
-    return (
-      fs.existsSync(directory) && fs.readdirSync(directory).some((name) => WAL_NAME.test(name))
-    );
+    return EtcdWal.filesIn(directory).length > 0;
+  }
+
+  /** When etcd last wrote to the WAL, in milliseconds since the epoch. */
+  get lastWriteMs(): number {
+    return fs.statSync(path.join(this.directory, this.#names.at(-1) as string)).mtimeMs;
   }
 
   /** Whose log it is. */

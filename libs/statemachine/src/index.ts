@@ -1,5 +1,5 @@
 /** Apply: committed entry in; result, events and one write batch out. Start at README.md. */
-export { operationOf } from './command.js';
+export { type Command, decodeCommand, operationOf } from './command.js';
 export {
   ETCD_ROWS,
   type EtcdTables,
@@ -12,7 +12,7 @@ export { forgetOldCluster, restoredRows, survivesRestore } from './restored-stat
 export { STATE_FORMAT, readSnapshotHead } from './rows.js';
 export { SESSION_LIMITS, type SessionLimits } from './sessions.js';
 export { StateMachine, type StateMachineOptions, type StateMachinePorts } from './state-machine.js';
-export { TAKEN_BUCKETS, takenAlarmRow, takenAuthRow, takenRow } from './taken-rows.js';
+export { TAKEN_BUCKETS, takenAuthRow, takenRow } from './taken-rows.js';
 export { v2Rows } from './v2-rows.js';
 export type {
   Alarm,

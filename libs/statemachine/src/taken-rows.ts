@@ -2,10 +2,10 @@
  * Rows of this room out of those that an etcd has stored: leases, users and roles are etcd's own messages
  * there and here, under the same names. What a row says is judged by whoever loads the state.
  */
-import { type ByteString, EMPTY_BYTES, type EngineRow, assertDefined } from '@conclave/base';
+import { type ByteString, type EngineRow, assertDefined } from '@conclave/base';
 import { EtcdBucket } from '@conclave/bbolt';
 import { ETCD_ROWS } from './etcd-rows.js';
-import { AUTH_KEY, alarmKey, encodeNumbers } from './rows.js';
+import { AUTH_KEY, encodeNumbers } from './rows.js';
 
 const KINDS = new Map(ETCD_ROWS.map(({ bucket, lo }) => [bucket, lo]));
 
@@ -22,9 +22,4 @@ export function takenRow(bucket: ByteString, { key, value }: EngineRow): EngineR
 /** Whether authentication is on, and how often users and roles have changed. */
 export function takenAuthRow(enabled: boolean, revision: number): EngineRow {
   return { key: AUTH_KEY, value: encodeNumbers(enabled ? 1 : 0, revision) };
-}
-
-/** An alarm that is raised. */
-export function takenAlarmRow(memberId: bigint, alarm: number): EngineRow {
-  return { key: alarmKey(memberId, alarm), value: EMPTY_BYTES };
 }

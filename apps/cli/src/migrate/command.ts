@@ -1,5 +1,5 @@
 /** `conclavectl migrate`: out of the files of an etcd, or live (`live.ts`). */
-import { EtcdDirectoryState, makeMember } from '@conclave/migration';
+import { EtcdDirectoryState, makeMember, parseRelease } from '@conclave/migration';
 import { readFlags } from '@conclave/process';
 import { MIGRATE_FILES, specOf } from '../flag-table.js';
 import type { Output } from '../output.js';
@@ -58,19 +58,17 @@ async function migrateFiles(
   if (typeof member === 'string') return member;
   const progress = bar('migrating', err);
   const walDir = flags.values.get('wal-dir') ?? null;
-  let undecided = 0;
-  const open = async (): Promise<EtcdDirectoryState> => {
-    const state = await EtcdDirectoryState.open({ dataDir, walDir }, progress);
-    undecided = state.undecided;
-    return state;
-  };
+  const version = flags.values.get('etcd-version');
+  const release = version === undefined ? null : parseRelease(version);
+  if (version !== undefined && release === null) {
+    return `--etcd-version must be a full version such as 3.5.21, got "${version}"`;
+  }
+  const source = { dataDir, walDir, release, searchPath: process.env['PATH'] ?? '' };
+  let state: EtcdDirectoryState | undefined;
+  const open = async (): Promise<EtcdDirectoryState> =>
+    (state = await EtcdDirectoryState.open(source, progress));
   const report = await makeMember(member, open, progress);
   for (const line of madeLines('migrated', report, member)) out.line(line);
-  if (undecided > 0) {
-    err.line(
-      `not taken: requests at the end of the log (${undecided}), of which this directory does not tell that ` +
-        'they are committed. If members were killed, start that cluster once more and stop it, then migrate again',
-    );
-  }
+  for (const line of state?.notices ?? []) err.line(line);
   return null;
 }

@@ -516,12 +516,14 @@ export interface WalConfChange {
   ID: bigint;
   type: number;
   nodeID: bigint;
+  context: Uint8Array;
 }
 
 const WalConfChangeFields: FieldNames = new Map([
   [1, 'ID'],
   [2, 'Type'],
   [3, 'Node_ID'],
+  [4, 'Context'],
 ]);
 
 export function newWalConfChange(): WalConfChange {
@@ -529,6 +531,7 @@ export function newWalConfChange(): WalConfChange {
     ID: 0n,
     type: 0,
     nodeID: 0n,
+    context: EMPTY_BYTES,
   };
 }
 
@@ -542,6 +545,9 @@ export function sizeWalConfChange(m: WalConfChange): number {
   }
   if (m.nodeID !== 0n) {
     n += 1 + sizeBigint(m.nodeID);
+  }
+  if (m.context.length !== 0) {
+    n += 1 + sizeBytes(m.context);
   }
   return n;
 }
@@ -563,6 +569,10 @@ export function writeWalConfChange(
     out[at++] = 24;
     at = writeBigint(m.nodeID, out, at);
   }
+  if (m.context.length !== 0) {
+    out[at++] = 34;
+    at = writeBytes(m.context, out, at);
+  }
   return at;
 }
 
@@ -580,6 +590,10 @@ export function mergeWalConfChange(r: Reader, m: WalConfChange): void {
       }
       case 24: {
         m.nodeID = r.uint64();
+        break;
+      }
+      case 34: {
+        m.context = r.view();
         break;
       }
       default:
