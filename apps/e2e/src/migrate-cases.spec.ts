@@ -110,7 +110,7 @@ describe('a live migration', () => {
     expect(kvs[0]).toMatchObject({ createRevision: 5, modRevision: 9, version: 3 });
     const lost = ['migrate', 'switch', '--source-lost', '--to', cluster.endpoints];
     expect((await conclavectl(...lost)).stdout).toContain('opened at revision 9');
-    expect((await conclavectl(...lost)).stderr).toContain('--to follows nobody');
+    expect((await conclavectl(...lost)).stderr).toContain('no migration is in progress on --to');
     expect((await client.put({ key: kv.key })).header?.revision).toBe(10);
     client.close();
   }, 120_000);

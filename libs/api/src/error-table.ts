@@ -205,15 +205,15 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
   'import-copying': row(Status.UNAVAILABLE, STORE_FILLING),
   'import-not-empty': row(
     Status.FAILED_PRECONDITION,
-    'conclave: only a cluster that never had a key, a lease or a user can take the place of another one',
+    'conclave: the target of a migration must be a new cluster that has never had a key, a lease or a user',
   ),
   'import-unknown': row(
     Status.FAILED_PRECONDITION,
-    'conclave: this import is not under way: another one took its place, or it has ended',
+    'conclave: this migration is no longer in progress: it was completed, aborted or started over',
   ),
   'import-order': row(
     Status.FAILED_PRECONDITION,
-    'conclave: what was sent does not follow on what is here',
+    'conclave: the imported revisions do not continue the history that this cluster holds',
   ),
   'session-unknown': row(Status.FAILED_PRECONDITION, SESSION_UNKNOWN),
   'sequence-too-low': row(Status.FAILED_PRECONDITION, SEQUENCE_BELOW_MARK),

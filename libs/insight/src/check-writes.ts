@@ -11,7 +11,8 @@ const MIGRATING: Finding = {
   why: 'writes and lease renewals are rejected until the switch, and reads are rejected during the initial copy',
   cure:
     'to finish the migration, run: conclavectl migrate switch --from SOURCE --to TARGET; ' +
-    'if it was interrupted, resume it with: conclavectl migrate --from SOURCE --to TARGET (see docs/MIGRATE.md)',
+    'if it was interrupted, resume it with: conclavectl migrate --from SOURCE --to TARGET; ' +
+    'to abandon it and empty this cluster, run: conclavectl migrate abort --to TARGET (see docs/MIGRATE.md)',
 };
 
 export function checkStatusErrors({ members }: ClusterFacts): readonly Finding[] {

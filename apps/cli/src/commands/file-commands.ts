@@ -98,7 +98,7 @@ another release of etcd.`,
       'migrate --from-data-dir /var/lib/etcd --data-dir /var/lib/conclave',
       'migrate --from 10.0.0.1:2379 --to 10.0.0.2:2379',
     ],
-    words: [['switch'], 'none'],
+    words: [['switch', 'abort'], 'none'],
     load: migrate,
   },
   {
@@ -110,6 +110,18 @@ another release of etcd.`,
     about: `With the flags of migrate. It waits until nobody writes to --from, compares both and lets clients write
 to --to.`,
     examples: ['migrate switch --from 10.0.0.1:2379 --to 10.0.0.2:2379 --stop-writes'],
+    load: migrate,
+  },
+  {
+    path: 'migrate abort',
+    usage: '--to LIST',
+    summary: 'Abandons a live migration and empties its target',
+    group: 'files',
+    flags: MIGRATE_LIVE.filter(({ name }) => name === 'to'),
+    about: `Deletes the keys, leases, users and roles that the migration has copied to --to, which then accepts
+writes again. It takes the connection flags of migrate, does not contact the source, and changes
+nothing if no migration is in progress.`,
+    examples: ['migrate abort --to 10.0.0.2:2379'],
     load: migrate,
   },
   {

@@ -17,7 +17,7 @@ import {
 } from '@conclave/wire';
 import { type Revision, bytesOf, leasesIn } from './history.js';
 import type { ProgressBar } from '../snapshot/progress-bar.js';
-import type { Side } from './side.js';
+import { type Side, isTooLarge } from './side.js';
 import type { SourceSnapshot } from './source-snapshot.js';
 import { ORPHAN_TTL, StaleTargetError, type Target } from './target.js';
 
@@ -33,6 +33,8 @@ const FEATURE_RETRY_MS = 500;
 export interface ConclaveTargetPorts {
   readonly source: Side;
   readonly target: Side;
+  /** Stops the first copy. */
+  readonly signal: AbortSignal;
   /** A new snapshot of the source. */
   snapshot(): Promise<SourceSnapshot>;
 }
@@ -47,6 +49,7 @@ export class ConclaveTarget implements Target {
   readonly #ports: ConclaveTargetPorts;
   readonly #id: string;
   readonly #leases: Set<bigint>;
+  readonly recopyAdvice = 'Add --start-over to copy --from again';
   revision: number;
   compactRevision: number;
 
@@ -78,8 +81,8 @@ export class ConclaveTarget implements Target {
     const { target } = ports;
     const snapshot = await ports.snapshot();
     try {
-      const id = randomUUID();
-      await begin(target, id);
+      ports.signal.throwIfAborted();
+      const { id } = await begin(target);
       const step = (fields: Partial<ImportRequest>): Promise<ImportResponse> =>
         target.ask(ImportService.step, { id, step: ImportStep.COPY, ...fields });
       for await (const leases of snapshot.leases()) await step({ leases: [...leases] });
@@ -88,7 +91,10 @@ export class ConclaveTarget implements Target {
       let copied = 0;
       for await (const versions of piecesOf(snapshot.versions(bar))) {
         await sent;
-        sent = step({ versions });
+        ports.signal.throwIfAborted();
+        sent = step({ versions }).catch((error: unknown) => {
+          throw copyFailure(error, versions);
+        });
         copied += versions.length;
         sent.catch(() => undefined);
       }
@@ -100,6 +106,18 @@ export class ConclaveTarget implements Target {
       bar.end();
       snapshot.close();
     }
+  }
+
+  /** Ends the import with an empty copy, and returns the revision that the cluster is left at. */
+  static async discard(target: Side): Promise<number> {
+    const { id, revision: served } = await begin(target);
+    // Revisions never decrease, and clients may have read the copy. Compacting past the revision
+    // that their watches expect next cancels those watches, and invalidates cached reads.
+    const compactRevision = served > 1 ? served + 2 : 0;
+    const open = { id, step: ImportStep.OPEN, compactRevision };
+    const { revision } = await target.ask(ImportService.step, open);
+    await end(target, id, revision, async () => (await ConclaveTarget.stateOf(target))?.id === '');
+    return revision;
   }
 
   async write(revisions: readonly Revision[]): Promise<void> {
@@ -134,8 +152,8 @@ export class ConclaveTarget implements Target {
     const gone = [...there].filter((id) => !ttls.has(id));
     const leases = [...ttls].map(([ID, TTL]) => Lease.create({ ID, TTL }));
     for (let at = 0; at < Math.max(leases.length, gone.length); at += LEASES_PER_STEP) {
-      const end = at + LEASES_PER_STEP;
-      await this.#follow({ leases: leases.slice(at, end), goneLeases: gone.slice(at, end) });
+      const to = at + LEASES_PER_STEP;
+      await this.#follow({ leases: leases.slice(at, to), goneLeases: gone.slice(at, to) });
     }
     for (const id of gone) this.#leases.delete(id);
   }
@@ -160,19 +178,20 @@ export class ConclaveTarget implements Target {
     return this.#ports.target.hash(0);
   }
 
-  async open(revision: number): Promise<void> {
-    const { target } = this.#ports;
-    try {
-      await target.ask(ImportService.step, { id: this.#id, step: ImportStep.END, revision });
-    } catch (error) {
-      // It was done, and the answer got lost.
-      if (!(await this.isOpen())) throw error;
-    }
+  open(revision: number): Promise<void> {
+    return end(this.#ports.target, this.#id, revision, () => this.isOpen());
   }
 
   async isOpen(): Promise<boolean> {
-    const state = await ConclaveTarget.stateOf(this.#ports.target);
-    return state?.id === '';
+    const { target } = this.#ports;
+    const state = await ConclaveTarget.stateOf(target);
+    if (state?.id !== '') return false;
+    // `discard` leaves no keys at a compacted revision that the copy never reached.
+    const { compactRevision } = state;
+    if (compactRevision > this.revision && (await target.keyCount(compactRevision)) === 0) {
+      throw new Error('the migration was aborted by another command');
+    }
+    return true;
   }
 
   close(): void {
@@ -181,10 +200,14 @@ export class ConclaveTarget implements Target {
 
   async #follow(fields: Partial<ImportRequest>): Promise<void> {
     const request = { id: this.#id, step: ImportStep.FOLLOW, ...fields };
-    let state = await this.#ports.target.ask(ImportService.step, request);
+    const send = (): Promise<ImportResponse> =>
+      this.#ports.target.ask(ImportService.step, request).catch((error: unknown) => {
+        throw copyFailure(error, fields.versions ?? []);
+      });
+    let state = await send();
     const last = fields.versions?.at(-1)?.kv?.modRevision ?? 0;
     // What was refused half way is refused again from its beginning, with the reason.
-    if (state.revision < last) state = await this.#ports.target.ask(ImportService.step, request);
+    if (state.revision < last) state = await send();
     this.revision = state.revision;
     this.compactRevision = Math.max(0, state.compactRevision);
     for (const { ID } of fields.leases ?? []) this.#leases.add(ID);
@@ -199,17 +222,47 @@ export class ConclaveTarget implements Target {
   }
 }
 
-async function begin(target: Side, id: string): Promise<void> {
+/** Starts a new import, which replaces any earlier one. */
+async function begin(target: Side): Promise<ImportResponse> {
+  const id = randomUUID();
   for (let tried = 0; ; tried++) {
     try {
-      await target.ask(ImportService.step, { id, step: ImportStep.BEGIN });
-      return;
+      return await target.ask(ImportService.step, { id, step: ImportStep.BEGIN });
     } catch (error) {
       const isEarly = error instanceof GrpcCallError && error.code === Status.UNIMPLEMENTED;
       if (!isEarly || tried === FEATURE_TRIES) throw error;
       await pause(FEATURE_RETRY_MS);
     }
   }
+}
+
+async function end(
+  target: Side,
+  id: string,
+  revision: number,
+  hasEnded: () => Promise<boolean>,
+): Promise<void> {
+  try {
+    await target.ask(ImportService.step, { id, step: ImportStep.END, revision });
+  } catch (error) {
+    // If the first response was lost, the retry is rejected although the step succeeded.
+    if (!(await hasEnded())) throw error;
+  }
+}
+
+/** Adds the rejected revisions, and the fix where it is known, to the target's error. */
+function copyFailure(error: unknown, versions: readonly ImportVersion[]): unknown {
+  if (!(error instanceof GrpcCallError) || versions.length === 0) return error;
+  const [first, last] = [versions[0]?.kv?.modRevision, versions.at(-1)?.kv?.modRevision];
+  const revisions = first === last ? `revision ${first}` : `revisions ${first} to ${last}`;
+  const hasBumpMarker = versions.some(({ kv }) => kv?.key.length === 0);
+  let fix = '';
+  if (isTooLarge(error))
+    fix = '. Set --max-request-bytes on --to (members and gateways) as high as on --from';
+  else if (hasBumpMarker && error.code === Status.FAILED_PRECONDITION) {
+    fix = '. --from was restored with --bump-revision: upgrade all members of --to to this release';
+  }
+  return new Error(`--to rejected ${revisions}: ${error.message}${fix}`);
 }
 
 async function* piecesOf(

@@ -29,6 +29,8 @@ export class EtcdTarget implements Target {
   readonly #source: Side;
   readonly #target: Side;
   readonly #keeper: LeaseKeeper;
+  readonly recopyAdvice =
+    'It has to be started on a snapshot of --from first, with no other writers: see docs/MIGRATE.md';
   revision: number;
   compactRevision: number;
 

@@ -30,6 +30,9 @@ test.each([
   [[...SIDES, '--stop-writes'], '--stop-writes goes with migrate switch'],
   [[...SIDES, '--source-lost'], '--source-lost goes with migrate switch'],
   [['switch', ...SIDES, '--source-lost'], '--source-lost goes without --from'],
+  [['abort', ...SIDES], 'migrate abort takes --to LIST and no --from'],
+  [['abort'], 'migrate abort takes --to LIST and no --from'],
+  [['abort', '--to', 'c:1', '--source-lost'], '--source-lost goes with migrate switch'],
   [[...SIDES, '--from-nonsense'], 'unknown flag --from-nonsense'],
 ])('%j is refused', (args, text) => {
   expect(readLiveMigration(args, {})).toContain(text);

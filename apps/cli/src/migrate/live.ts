@@ -4,7 +4,9 @@ import { type Connection, type Environment, readConnection } from '../connection
 import { Endpoints } from '../endpoints.js';
 import { CONNECTION, type CliFlag, MIGRATE_LIVE, specOf } from '../flag-table.js';
 import type { Output } from '../output.js';
+import { troubleText } from '../snapshot/command.js';
 import { type MigrationOptions, migrate } from './migration.js';
+import { abortMigration, interruptedText, recoveryText } from './recovery.js';
 import { Report } from './report.js';
 import { Side } from './side.js';
 import { openAlone } from './switch.js';
@@ -26,7 +28,9 @@ const SPEC = specOf([
 ]);
 
 export interface LiveMigration extends Omit<MigrationOptions, 'signal'> {
-  /** Null: it is lost. */
+  /** `migrate abort`. */
+  readonly aborts: boolean;
+  /** Null with `migrate abort` and `--source-lost`. */
   readonly from: Connection | null;
   readonly to: Connection;
 }
@@ -39,10 +43,13 @@ export function readLiveMigration(
   const flags = readFlags(args, SPEC);
   if (typeof flags === 'string') return flags;
   const [word, ...more] = flags.words;
-  if (more.length > 0 || (word !== undefined && word !== 'switch')) {
+  const [switches, aborts] = [word === 'switch', word === 'abort'];
+  if (more.length > 0 || (word !== undefined && !switches && !aborts)) {
     return `unexpected ${more[0] ?? word}`;
   }
-  const switches = word === 'switch';
+  if (aborts && (flags.values.has('from') || !flags.values.has('to'))) {
+    return 'migrate abort takes --to LIST and no --from';
+  }
   const [stopsWrites, isLost] = [
     flags.switches.has('stop-writes'),
     flags.switches.has('source-lost'),
@@ -50,7 +57,7 @@ export function readLiveMigration(
   if (stopsWrites && !switches) return '--stop-writes goes with migrate switch';
   if (isLost && !switches) return '--source-lost goes with migrate switch';
   if (isLost && flags.values.has('from')) return '--source-lost goes without --from';
-  const from = isLost ? null : sideOf(flags, 'from', environment);
+  const from = isLost || aborts ? null : sideOf(flags, 'from', environment);
   if (typeof from === 'string') return from;
   const to = sideOf(flags, 'to', environment);
   if (typeof to === 'string') return to;
@@ -61,6 +68,7 @@ export function readLiveMigration(
     from,
     // Users come with their passwords, so whoever may ask the source may ask the target.
     to: to.login === null ? { ...to, login: from?.login ?? null } : to,
+    aborts,
     switches,
     stopsWrites,
     startsOver: flags.switches.has('start-over'),
@@ -90,7 +98,7 @@ function sideOf(flags: Flags, side: 'from' | 'to', environment: Environment): Co
 }
 
 export async function migrateLive(
-  { from, to, ...options }: LiveMigration,
+  { from, to, aborts, ...options }: LiveMigration,
   out: Output,
   err: Output,
 ): Promise<void> {
@@ -99,17 +107,29 @@ export async function migrateLive(
   const target = new Side('--to', new Endpoints(to), say);
   const source = from === null ? null : new Side('--from', new Endpoints(from), say);
   const stops = new AbortController();
+  const exit = (): void => {
+    report.end();
+    err.line(`conclavectl: ${source === null ? 'interrupted' : interruptedText(target)}`);
+    err.flush();
+    process.exit(1);
+  };
+  let exitTimer: NodeJS.Timeout | undefined;
   const stop = (): void => {
     stops.abort();
-    // What is under way may wait for somebody who does not answer.
-    setTimeout(() => process.exit(1), END_MS).unref();
+    // Requests to an unreachable server are retried indefinitely.
+    exitTimer ??= setTimeout(exit, END_MS);
   };
   const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
   for (const name of SIGNALS) process.once(name, stop);
   try {
-    if (source === null) await openAlone(target, report);
+    if (source === null) await (aborts ? abortMigration : openAlone)(target, report);
     else await migrate(source, target, { ...options, signal: stops.signal }, report);
+  } catch (error) {
+    if (source === null) throw error;
+    if (stops.signal.aborted) throw new Error(interruptedText(target));
+    throw new Error(troubleText(error) + (await recoveryText(target)));
   } finally {
+    clearTimeout(exitTimer);
     for (const name of SIGNALS) process.off(name, stop);
     report.end();
     for (const side of [source, target]) side?.endpoints.close();

@@ -12,8 +12,10 @@ import type { Report } from './report.js';
 import type { Side } from './side.js';
 import { SourceSnapshot } from './source-snapshot.js';
 import { switchOver } from './switch.js';
-import { StaleTargetError, type Target } from './target.js';
+import { StaleTargetError, type Target, areComparable } from './target.js';
 
+const NEW_CLUSTER_ADVICE =
+  'Name a new and empty cluster, or one that was started on a snapshot of --from: see docs/MIGRATE.md';
 const OPENED_ELSEWHERE = 'the target was opened by another program: this one is done';
 
 /** How often it is looked how far behind the target is, and whether the source was compacted. */
@@ -63,23 +65,27 @@ export async function migrate(
 async function prepare(
   source: Side,
   target: Side,
-  { tempDir, startsOver }: MigrationOptions,
+  { tempDir, startsOver, signal }: MigrationOptions,
   report: Report,
 ): Promise<Target | null> {
   const ports = {
     source,
     target,
+    signal,
     snapshot: () => SourceSnapshot.take(source, tempDir, report.bar('receiving')),
   };
   const state = await ConclaveTarget.stateOf(target);
   if (state !== null && state.id !== '' && !state.copying && !startsOver) {
     const resumed = await ConclaveTarget.resume(ports, state);
-    await compareHistory(source, target, resumed);
+    await compareHistory(source, target, resumed, resumed.recopyAdvice);
     report.say(`going on behind revision ${resumed.revision}`);
     return resumed;
   }
   const isEmpty = state !== null && state.id === '' && state.revision === 1;
   if (state !== null && (state.id !== '' || isEmpty)) {
+    // The target would reject such a copy only at its end, having discarded the previous one.
+    const newest = await source.revision();
+    if (newest < state.revision) throw new Error(sourceBehindText(newest, state.revision));
     const startMs = performance.now();
     const { target: filled, copied } = await ConclaveTarget.fill(ports, report.bar('copying'));
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
@@ -89,7 +95,8 @@ async function prepare(
   }
   const resumed = await EtcdTarget.open(source, target);
   try {
-    await compareHistory(source, target, resumed, state !== null);
+    const advice = state === null ? resumed.recopyAdvice : NEW_CLUSTER_ADVICE;
+    await compareHistory(source, target, resumed, advice);
     if (await source.isSameAs(target)) {
       throw new Error('--from and --to are the same cluster: --to is the new one');
     }
@@ -106,32 +113,43 @@ async function compareHistory(
   source: Side,
   target: Side,
   held: Target,
-  isConclave = true,
+  advice: string,
 ): Promise<void> {
   const { revision } = held;
-  const advice = adviceFor(held, isConclave);
-  const other = `--to is at revision ${revision}, with something else than --from. ${advice}`;
+  const mismatch = `--to differs from --from at revision ${revision}. ${advice}`;
   const newest = await source.revision();
-  if (newest < revision) throw new Error(other);
+  if (newest < revision) {
+    throw new Error(held instanceof EtcdTarget ? mismatch : sourceBehindText(newest, revision));
+  }
   const compacted = await source.compactRevision(held.compactRevision);
-  if (compacted > revision && held instanceof EtcdTarget) {
+  if (compacted > revision) {
+    // A Conclave target is copied again when its watch is canceled.
+    if (!(held instanceof EtcdTarget)) return;
     throw new Error(
       `--to is at revision ${revision}, and --from was compacted at ${compacted}. ${advice}`,
     );
   }
-  // At its compacted revision an etcd 3.4 tells no hash; the comparison before the switch tells all.
-  if (compacted >= revision) return;
-  if (compacted > held.compactRevision) await held.compact(compacted);
-  const [theirs, ours] = [await source.hash(revision), await target.hash(revision)];
-  const isComparable = theirs.compactRevision === ours.compactRevision;
-  if (isComparable && theirs.hash !== ours.hash) throw new Error(other);
+  // etcd 3.4 returns no hash at its compacted revision.
+  if (compacted < revision && held.compactRevision < revision) {
+    if (compacted > held.compactRevision) await held.compact(compacted);
+    const [theirs, ours] = [await source.hash(revision), await target.hash(revision)];
+    if (areComparable(theirs, ours)) {
+      if (theirs.hash !== ours.hash) throw new Error(mismatch);
+      return;
+    }
+  }
+  // A weaker check; the switch always compares hashes.
+  if ((await source.keyCount(revision)) !== (await target.keyCount(revision))) {
+    throw new Error(mismatch);
+  }
 }
 
-function adviceFor(held: Target, isConclave: boolean): string {
-  if (!(held instanceof EtcdTarget)) return '--start-over fills it anew';
-  return isConclave
-    ? 'Name a new and empty cluster, or one that was started on a snapshot of --from: docs/MIGRATE.md shows how'
-    : 'It has to be started on a snapshot of --from first, and nobody may write there: docs/MIGRATE.md shows how';
+function sourceBehindText(sourceRevision: number, targetRevision: number): string {
+  return (
+    `--from is at revision ${sourceRevision}, below revision ${targetRevision} of --to: it is a ` +
+    'different cluster, or was restored from an older snapshot. Revisions cannot decrease, so ' +
+    'to migrate this source, start --to on empty data directories'
+  );
 }
 
 class Follower {
@@ -149,6 +167,7 @@ class Follower {
 
   async run(): Promise<void> {
     const { switches, stopsWrites, signal } = this.#options;
+    signal.throwIfAborted();
     const stops = new AbortController();
     const stop = (): void => stops.abort();
     signal.addEventListener('abort', stop);
@@ -168,7 +187,7 @@ class Follower {
       this.#report.end();
       await Promise.allSettled(running);
     }
-    if (signal.aborted) throw new Error('interrupted: the same command goes on from here');
+    signal.throwIfAborted();
   }
 
   /** Writes what the source's watch tells, until another program opens the target. */
@@ -191,7 +210,9 @@ class Follower {
    */
   async #look(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      this.#report.lag(this.#target.revision, await this.#source.revision());
+      const [held, newest] = [this.#target.revision, await this.#source.revision()];
+      if (newest < held) throw new Error(sourceBehindText(newest, held));
+      this.#report.lag(held, newest);
       const { compactRevision, revision } = this.#target;
       const compacted = await this.#source.compactRevision(compactRevision);
       if (signal.aborted || (await this.#target.isOpen())) return;

@@ -83,6 +83,23 @@ export class Side {
     return header?.revision ?? 0;
   }
 
+  /** The number of keys at a revision that has not been compacted. */
+  async keyCount(revision: number): Promise<number> {
+    const all = { key: FIRST_KEY, rangeEnd: FIRST_KEY, countOnly: true, revision };
+    return (await this.ask(KvService.range, all, HASH_TIMEOUT_MS)).count;
+  }
+
+  /** Whether a revision, at most the current one, can no longer be read. */
+  async isCompacted(revision: number): Promise<boolean> {
+    try {
+      await this.ask(KvService.range, { key: FIRST_KEY, countOnly: true, revision });
+      return false;
+    } catch (error) {
+      if (error instanceof GrpcCallError && error.code === Status.OUT_OF_RANGE) return true;
+      throw error;
+    }
+  }
+
   /** HashKV at a revision that is the newest, or was not compacted. */
   async hash(revision: number): Promise<HashKVResponse> {
     for (;;) {
@@ -104,12 +121,7 @@ export class Side {
    */
   async compactRevision(known: number): Promise<number> {
     const revision = Math.max(1, known);
-    try {
-      await this.ask(KvService.range, { key: FIRST_KEY, countOnly: true, revision });
-      return known;
-    } catch (error) {
-      if (!(error instanceof GrpcCallError) || error.code !== Status.OUT_OF_RANGE) throw error;
-    }
+    if (!(await this.isCompacted(revision))) return known;
     const stream = await this.#watch({ startRevision: revision });
     const timer = setTimeout(() => stream.cancel(), PROBE_TIMEOUT_MS);
     try {
@@ -230,9 +242,14 @@ export class Side {
   }
 }
 
+/** Whether a request exceeded the server's --max-request-bytes, or its gRPC message limit. */
+export function isTooLarge({ message }: GrpcCallError): boolean {
+  return /request is too large|message larger than max/.test(message);
+}
+
 /** Whether it may go well another time: nobody was reached, or nobody leads. */
 export function isPassing(error: unknown): boolean {
-  if (!(error instanceof GrpcCallError)) return false;
+  if (!(error instanceof GrpcCallError) || isTooLarge(error)) return false;
   if (error.code === Status.UNAVAILABLE || error.code === Status.DEADLINE_EXCEEDED) return true;
   return error.origin !== 'handler' || error.message === 'etcdserver: too many requests';
 }

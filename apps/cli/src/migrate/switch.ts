@@ -11,7 +11,7 @@ import { EventType, ImportService, ImportStep } from '@conclave/wire';
 import { LeaseKeeper } from './lease-keeper.js';
 import type { Report } from './report.js';
 import type { Side } from './side.js';
-import type { Target } from './target.js';
+import { type Target, areComparable } from './target.js';
 
 /** Without a new revision for so long, the source counts as quiet. */
 const QUIET_MS = 2_000;
@@ -64,9 +64,12 @@ export async function switchOver(
 export async function openAlone(target: Side, report: Report): Promise<void> {
   const state = await target.ask(ImportService.state, {});
   const { id, copying, revision } = state;
-  if (id === '') throw new Error('--to follows nobody: its clients may write');
+  if (id === '') throw new Error('no migration is in progress on --to; it already accepts writes');
   if (copying) {
-    throw new Error('--to has only a part of the keys: start a new cluster on a backup of --from');
+    throw new Error(
+      'the first copy is incomplete, so --to cannot be opened: restore a backup of the source, ' +
+        'or empty --to with `conclavectl migrate abort`',
+    );
   }
   await target.ask(ImportService.step, { id, step: ImportStep.END, revision });
   report.say(
@@ -114,14 +117,30 @@ async function makeEqual(
   if (advice !== null) throw new Error(advice);
   const compacted = await source.compactRevision(target.compactRevision);
   if (compacted > target.compactRevision) await target.compact(compacted);
-  // Of the present, since an etcd 3.4 tells none at the compacted revision.
-  const [theirs, ours] = [await source.hash(0), await target.hash()];
+  // Revision 0 means the current one. etcd 3.4 needs it at its compacted revision; otherwise it is
+  // avoided, because after a compaction at 0 later releases return that compaction's cached hash.
+  const theirs = await source.hash(compacted === revision ? 0 : revision);
+  const ours = await target.hash();
   if ((await source.revision()) !== revision || target.revision !== revision) return false;
-  if (theirs.compactRevision !== ours.compactRevision) return false;
+  if (!areComparable(theirs, ours)) {
+    const { compactRevision } = ours;
+    // Either a compaction is still being applied, or the source is not compacted as far.
+    if (compactRevision <= 1 || (await source.isCompacted(compactRevision - 1))) {
+      report.say(
+        `HashKV reports compacted revision ${theirs.compactRevision} on --from and ` +
+          `${compactRevision} on --to: comparing again`,
+      );
+      return false;
+    }
+    throw new Error(
+      `--to is compacted at revision ${compactRevision} and --from is not, so their hashes ` +
+        `cannot be compared: compact --from at revision ${compactRevision} and switch again`,
+    );
+  }
   if (theirs.hash !== ours.hash) {
     throw new Error(
       `--to differs from --from at revision ${revision}: HashKV ${ours.hash} and ${theirs.hash}. Nothing was ` +
-        'switched; fill --to anew',
+        `switched. ${target.recopyAdvice}`,
     );
   }
   report.say(`equal at revision ${revision}: HashKV ${ours.hash}`);

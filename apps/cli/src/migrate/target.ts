@@ -12,6 +12,8 @@ export interface Target {
   /** The last revision that it holds whole. */
   readonly revision: number;
   readonly compactRevision: number;
+  /** What the operator must do if the copy does not match the source. */
+  readonly recopyAdvice: string;
   /** Writes revisions behind it, in order. Done twice is done once. */
   write(revisions: readonly Revision[]): Promise<void>;
   compact(revision: number): Promise<void>;
@@ -26,9 +28,14 @@ export interface Target {
   hash(): Promise<HashKVResponse>;
   /** Clients may write. `revision`: at which both were found equal. */
   open(revision: number): Promise<void>;
-  /** Another program has opened it meanwhile. */
+  /** Whether another command has completed the migration. Throws if one has aborted it. */
   isOpen(): Promise<boolean>;
   close(): void;
+}
+
+/** Whether two hashes of one revision cover the same history. A compaction at 0 or 1 deletes nothing. */
+export function areComparable(a: HashKVResponse, b: HashKVResponse): boolean {
+  return Math.max(1, a.compactRevision) === Math.max(1, b.compactRevision);
 }
 
 /** The target cannot go on from where it is: it has to be filled anew. */

@@ -44,7 +44,8 @@ function partOf(
   glob: KeyGlob | null,
 ): Part | AccessErrorCode {
   const prefix = toByteString(request.prefix);
-  const all = { key: prefix, end: prefixEnd(prefix) };
+  // The empty key is not a client's key: it holds the marker of a revision bump.
+  const all = { key: prefix === '' ? '\0' : prefix, end: prefixEnd(prefix) };
   const matching = glob === null ? all : glob.within(all);
   const readable = api.access.readableKeys(call.head);
   if (typeof readable === 'string') return readable;

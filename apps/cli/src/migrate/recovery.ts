@@ -1,0 +1,47 @@
+/**
+ * Ways out of a live migration that failed or was interrupted. The target rejects writes until the
+ * migration is either completed or aborted, so every failure names both.
+ */
+import { ImportService } from '@conclave/wire';
+import { ConclaveTarget } from './conclave-target.js';
+import type { Report } from './report.js';
+import type { Side } from './side.js';
+
+/** The target may be the reason for the failure, so it gets one short attempt. */
+const STATE_TIMEOUT_MS = 2_000;
+
+/** `conclavectl migrate abort`. Throws an Error for the operator. */
+export async function abortMigration(target: Side, report: Report): Promise<void> {
+  const state = await ConclaveTarget.stateOf(target);
+  if (state === null) {
+    throw new Error('--to is not a Conclave cluster: to discard its copy, delete its data');
+  }
+  if (state.id === '') throw new Error('no migration is in progress on --to; nothing was changed');
+  const revision = await ConclaveTarget.discard(target);
+  report.say(`migration aborted: --to is empty at revision ${revision} and accepts writes`);
+  if (revision > 1) report.say('to migrate again, start --to on empty data directories');
+}
+
+export function interruptedText(target: Side): string {
+  return `interrupted\n${commandsText(target, 'run the same command again')}`;
+}
+
+/** Lines to append to an error; empty if the target is unreachable or has no migration. */
+export async function recoveryText(target: Side): Promise<string> {
+  const state = await target.endpoints
+    .ask(ImportService.state, {}, { timeoutMs: STATE_TIMEOUT_MS })
+    .catch(() => null);
+  if (state === null || state.id === '') return '';
+  const rejected = state.copying ? 'reads and writes' : 'writes';
+  return (
+    `\nThe migration is incomplete, and --to rejects ${rejected}.\n` +
+    commandsText(target, 'fix the cause and run the same command again')
+  );
+}
+
+function commandsText(target: Side, resume: string): string {
+  return (
+    `To resume the migration, ${resume}.\n` +
+    `To abandon it, run: conclavectl migrate abort --to ${target.endpoints.urls.join(',')}`
+  );
+}
