@@ -1,8 +1,9 @@
-// Builds the npm package @conclave/client, what programs import to talk to a cluster, from room sdk into
-// dist/packages/client (or `--out FOLDER`): for Node as ES module and as CommonJS, for browsers, each with its
-// types. Prints what a browser loads, and fails if that is more than it may be.
+// Builds the npm package @conclave/client from libs/sdk into dist/packages/client (or `--out FOLDER`): an ES
+// module and a CommonJS bundle for Node, a browser bundle, and type declarations. Fails if the browser
+// bundle exceeds its size limit. `--pack` also writes the tarball, next to the folder.
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
+import { isBuiltin } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
@@ -11,12 +12,12 @@ import { FOR_BROWSERS } from './for-browsers.mjs';
 import { linkRooms } from './link-rooms.mjs';
 import { noticesOf } from './notices.mjs';
 
-/** For browsers, compressed by gzip. */
+/** Size limit of the browser bundle after gzip. */
 const BROWSER_BYTES_MAX = 40_000;
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
 const out = path.resolve(valueOf('--out') ?? path.join(root, 'dist/packages/client'));
-const room = path.join(root, 'libs/sdk');
+const sdk = path.join(root, 'libs/sdk');
 linkRooms(root);
 
 function valueOf(option) {
@@ -37,8 +38,29 @@ const NODE = {
   ...SHARED,
   platform: 'node',
   target: 'node20',
-  // What `ws` takes if it is there.
-  external: ['bufferutil', 'utf-8-validate'],
+  // Removes the `require` calls for the optional native add-ons of `ws`.
+  define: { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' },
+};
+
+/**
+ * Turns each `require` of a Node built-in (`ws` is CommonJS) into a static import. The usual alternative,
+ * `createRequire(import.meta.url)`, throws when an application bundles the ES module into CommonJS.
+ */
+const BUILTINS_AS_IMPORTS = {
+  name: 'builtins-as-imports',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^[^.]/ }, ({ path: name, kind, namespace }) => {
+      if (kind !== 'require-call' || !isBuiltin(name)) return null;
+      const next = namespace === 'required-builtin' ? 'imported-builtin' : 'required-builtin';
+      return { path: name.replace(/^(node:)?/, 'node:'), namespace: next };
+    });
+    onLoad({ filter: /./, namespace: 'required-builtin' }, ({ path: name }) => ({
+      contents: `module.exports = require('${name}').default;`,
+    }));
+    onLoad({ filter: /./, namespace: 'imported-builtin' }, ({ path: name }) => ({
+      contents: `export { default } from '${name}';`,
+    }));
+  },
 };
 
 async function bundles() {
@@ -48,10 +70,7 @@ async function bundles() {
       ...NODE,
       format: 'esm',
       outfile: path.join(out, 'esm/index.js'),
-      // `ws` is CommonJS and asks for parts of Node by `require`.
-      banner: {
-        js: "import { createRequire } from 'node:module';\nconst require = createRequire(import.meta.url);",
-      },
+      plugins: [BUILTINS_AS_IMPORTS],
     }),
     build({
       ...SHARED,
@@ -66,7 +85,7 @@ async function bundles() {
   return built.map(({ metafile }) => metafile);
 }
 
-/** Bytes that each source file has in a bundle, before compression. */
+/** Each source file's uncompressed size in a bundle, largest first. */
 function shares(metafile) {
   const [{ inputs }] = Object.values(metafile.outputs);
   return Object.entries(inputs)
@@ -76,17 +95,19 @@ function shares(metafile) {
 }
 
 /**
- * The declarations that the entry leads to, with a folder for each room. The compiler has written them; only
- * the names of rooms become paths.
+ * Copies the declaration files that the entry point needs, into one folder per workspace package, and
+ * replaces imports of workspace packages with relative paths.
  */
 function declarations(folder) {
-  const left = [path.join(room, 'dist/index.d.ts')];
+  const left = [path.join(sdk, 'dist/index.d.ts')];
   const seen = new Set(left);
   for (let file = left.pop(); file !== undefined; file = left.pop()) {
     const find = (name) => {
       const own = /^@conclave\/([\w-]+)$/.exec(name);
       if (own === null && !name.startsWith('.')) {
-        throw new Error(`${path.relative(root, file)}: the types need ${name}`);
+        throw new Error(
+          `${path.relative(root, file)}: the published types must not import ${name}`,
+        );
       }
       const target = own
         ? path.join(root, 'libs', own[1], 'dist/index.d.ts')
@@ -124,7 +145,7 @@ function manifest() {
   return {
     name: '@conclave/client',
     version,
-    description: 'The client of Conclave, which speaks to etcd, too: Node and browsers',
+    description: 'Client for Conclave and etcd, for Node.js and browsers',
     license,
     keywords: ['conclave', 'etcd', 'etcd3', 'lock', 'leader election', 'service discovery'],
     engines,
@@ -165,12 +186,27 @@ write(
   ),
 );
 fs.copyFileSync(path.join(root, 'LICENSE'), path.join(out, 'LICENSE'));
-fs.copyFileSync(path.join(room, 'package-readme.md'), path.join(out, 'README.md'));
+fs.copyFileSync(path.join(sdk, 'package-readme.md'), path.join(out, 'README.md'));
 
 const bytes = gzipSync(fs.readFileSync(path.join(out, 'esm/browser.js')), { level: 9 }).length;
-console.log(`${path.relative(process.cwd(), out)}: ${bytes} bytes for browsers, by gzip`);
+console.log(`${path.relative(process.cwd(), out)}: ${bytes} bytes for browsers (gzip)`);
 if (bytes > BROWSER_BYTES_MAX) {
-  console.error(`more than ${BROWSER_BYTES_MAX}; before compression it is made of`);
+  console.error(`the limit is ${BROWSER_BYTES_MAX} bytes; largest inputs before compression:`);
   console.error(shares(metafiles.at(-1)).slice(0, 40).join('\n'));
-  process.exitCode = 1;
+  process.exit(1);
+}
+
+if (process.argv.includes('--pack')) {
+  const packed = spawnSync('npm', ['pack', '--silent', '--pack-destination', '..'], {
+    cwd: out,
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+    shell: process.platform === 'win32',
+  });
+  if (packed.status !== 0) {
+    console.error(`npm pack failed in ${out}`);
+    process.exit(1);
+  }
+  const tarball = path.join(path.dirname(out), packed.stdout.trim());
+  console.log(`To install the client in your project, run: npm install ${tarball}`);
 }

@@ -1,8 +1,9 @@
-/** The package as strangers get it: small for browsers, without anything of Node there, typed in both module kinds. */
+/** Tests the published package: its browser bundle, its types, and each way to load it. */
 const { spawnSync } = require('node:child_process');
 const fs = require('node:fs');
 const { tmpdir } = require('node:os');
 const { join } = require('node:path');
+const { buildSync } = require('esbuild');
 
 const ROOT = join(__dirname, '..');
 const PROGRAM = `
@@ -26,7 +27,12 @@ let output;
 beforeAll(() => {
   home = fs.mkdtempSync(join(tmpdir(), 'conclave-client-'));
   folder = join(home, 'node_modules/@conclave/client');
-  const built = run(process.execPath, [join(ROOT, 'tools/client-package.mjs'), '--out', folder]);
+  const built = run(process.execPath, [
+    join(ROOT, 'tools/client-package.mjs'),
+    '--out',
+    folder,
+    '--pack',
+  ]);
   output = built.output;
   expect(built).toMatchObject({ status: 0 });
 });
@@ -38,7 +44,7 @@ function run(command, args) {
   return { status: done.status, output: `${done.stdout}${done.stderr}` };
 }
 
-test('a browser loads at most 40 kB, and nothing of Node', () => {
+test('the browser bundle is at most 40 kB and uses no Node API', () => {
   const [, bytes] = /: (\d+) bytes for browsers/.exec(output);
   expect(Number(bytes)).toBeLessThanOrEqual(40_000);
   const text = fs.readFileSync(join(folder, 'esm/browser.js'), 'utf8');
@@ -49,8 +55,8 @@ test('a browser loads at most 40 kB, and nothing of Node', () => {
 test.each([
   ['an ES module', 'main.mts', 'nodenext'],
   ['CommonJS', 'main.cts', 'nodenext'],
-  ['what a bundler takes', 'main.ts', 'bundler'],
-])("its types are right for a strict compiler that has no types of Node's: %s", (_, file, how) => {
+  ['bundler resolution', 'main.ts', 'bundler'],
+])('the types compile in strict mode without @types/node: %s', (_, file, how) => {
   fs.writeFileSync(join(home, file), PROGRAM);
   const kind = how === 'bundler' ? 'esnext' : how;
   const options = {
@@ -75,17 +81,45 @@ test.each([
   expect(run(process.execPath, args)).toEqual({ status: 0, output: '' });
 });
 
-test('npm packs it, with its licence and what it says of itself', () => {
-  const packed = run('npm', ['pack', '--dry-run', '--json', folder]);
-  const [{ name, files }] = JSON.parse(packed.output);
-  expect(name).toBe('@conclave/client');
-  const names = files.map((file) => file.path);
+test.each([
+  ['cjs', 'bundle.cjs'],
+  ['esm', 'bundle.mjs'],
+])('an application that esbuild bundles as %s can use both transports', (format, file) => {
+  // Each server drops the connection, so reaching it shows that the transport's code has loaded.
+  const contents = `
+    import { createServer } from 'node:net';
+    import { Client } from '@conclave/client';
+    for (const scheme of ['http', 'ws']) {
+      const server = createServer((socket) => {
+        console.log(scheme);
+        client.close();
+        socket.destroy();
+        server.close();
+      });
+      let client;
+      server.listen(0, '127.0.0.1', () => {
+        client = new Client(scheme + '://127.0.0.1:' + server.address().port);
+        client.kv.get('a').catch(() => server.close());
+      });
+    }`;
+  const stdin = { contents, resolveDir: home };
+  buildSync({ stdin, bundle: true, platform: 'node', format, outfile: join(home, file) });
+  const { status, output: printed } = run(process.execPath, [file]);
+  expect({ status, lines: printed.trim().split('\n').sort() }).toEqual({
+    status: 0,
+    lines: ['http', 'ws'],
+  });
+});
+
+test('--pack writes a tarball that includes the license and the README', () => {
+  const [, tarball] = /npm install (.+\.tgz)$/m.exec(output);
+  const names = run('tar', ['-tzf', tarball]).output.split('\n');
   for (const wanted of ['LICENSE', 'README.md', 'THIRD-PARTY-NOTICES.txt', 'cjs/index.js']) {
-    expect(names).toContain(wanted);
+    expect(names).toContain(`package/${wanted}`);
   }
 });
 
-test('its reference in the docs is what the types say: node tools/sdk-page.mjs', () => {
+test('the API reference is up to date (node tools/sdk-page.mjs)', () => {
   const checked = run(process.execPath, [join(ROOT, 'tools/sdk-page.mjs'), '--check']);
   expect(checked).toEqual({ status: 0, output: '' });
 });
