@@ -100,7 +100,7 @@ test('config-reload: a new value is applied, one that does not fit is told', asy
   await client.kv.put('app/config', '{"greeting":"hello","everyMs":20}');
   await says(one, 'hello\nhello\n');
   await client.kv.put('app/config', '{"greeting":7}');
-  await says(one, 'greeting is no text; the last good value stays');
+  await says(one, 'greeting is no text; ignoring this value');
   await client.kv.put('app/config', '{"greeting":"good day","everyMs":20}');
   await says(one, 'good day\ngood day\n');
 });

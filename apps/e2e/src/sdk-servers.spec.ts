@@ -4,6 +4,8 @@
  */
 import { Client, type ClientOptions, prefix, put, when } from '@conclave/sdk';
 import { TestCluster } from './testing/cluster.js';
+import { freePorts } from './testing/ports.js';
+import { TestProcess } from './testing/process.js';
 import { etcdVersion } from './testing/reference-etcd.js';
 import { StockEtcd } from './testing/stock-etcd.js';
 
@@ -54,6 +56,25 @@ describe.each(Object.entries(SERVERS))('%s', (_name, start) => {
       code: 'invalid-argument',
       message: 'etcdserver: key is not provided',
     });
+  });
+
+  test('watches through etcd grpc-proxy receive their own events', async () => {
+    const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+    const flags = ['--endpoints', server.endpoints, '--listen-addr', address];
+    const proxy = new TestProcess('etcd', ['grpc-proxy', 'start', ...flags]);
+    const proxied = new Client({ endpoints: address, timeoutMs: 30_000 });
+    try {
+      const keys = Array.from({ length: 20 }, (_, i) => `proxied/${i}`);
+      const watches = keys.map((key) => proxied.watch(key));
+      await Promise.all(watches.map(({ started }) => started));
+      watches.shift()?.close();
+      for (const key of keys) await client.kv.put(key, '');
+      const batches = await Promise.all(watches.map((watch) => watch.batches().next()));
+      expect(batches.map(({ value }) => value?.events[0]?.entry.key)).toEqual(keys.slice(1));
+    } finally {
+      proxied.close();
+      await proxy.stop('SIGKILL');
+    }
   });
 
   test('a revision larger than a message comes whole, and a watch of it can be slow', async () => {

@@ -43,6 +43,8 @@ export interface ClientErrorDetails {
   readonly endpoint?: string | null;
   readonly cause?: unknown;
   readonly compactRevision?: number;
+  readonly outcomeUnknown?: boolean;
+  /** @deprecated Use `outcomeUnknown`. */
   readonly isUnsure?: boolean;
   readonly origin?: EndOrigin;
 }
@@ -54,6 +56,8 @@ export class ClientError extends ConclaveError<ClientErrorCode> {
   /** With `compacted`: the oldest revision that can still be asked for, where it was told. */
   readonly compactRevision: number | null;
   /** Of a write: it may have been carried out, nobody knows. False: it certainly was not. */
+  readonly outcomeUnknown: boolean;
+  /** @deprecated Use `outcomeUnknown`. */
   readonly isUnsure: boolean;
   /** `handler`: a server said it, or this client; `unsent`, `lost`: nobody answered. */
   readonly origin: EndOrigin;
@@ -63,7 +67,8 @@ export class ClientError extends ConclaveError<ClientErrorCode> {
     this.status = details.status ?? null;
     this.endpoint = details.endpoint ?? null;
     this.compactRevision = details.compactRevision ?? null;
-    this.isUnsure = details.isUnsure ?? false;
+    this.outcomeUnknown = details.outcomeUnknown ?? details.isUnsure ?? false;
+    this.isUnsure = this.outcomeUnknown;
     this.origin = details.origin ?? 'handler';
   }
 }

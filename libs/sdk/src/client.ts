@@ -19,6 +19,8 @@ import { type Key, type KeyRange, KeySpace } from './key-space.js';
 import { Kv } from './kv.js';
 import type { Lease } from './lease/lease.js';
 import { type LeaseOptions, Leases } from './lease/leases.js';
+import { warnAboutUnknownOptions } from './option-names.js';
+import type { Basis } from './recipes/basis.js';
 import { Recipes } from './recipes/recipes.js';
 import { SpareLeases } from './recipes/spare-leases.js';
 import { WatchHub } from './watch/watch-hub.js';
@@ -43,6 +45,8 @@ export interface ClientOptions {
   /** Milliseconds between signs of life of a connection with something under way; 10,000 at least. */
   readonly pingIntervalMs?: number;
   /** How often all endpoints are tried for a request; by default until its time is over. */
+  readonly maxAttemptsPerEndpoint?: number;
+  /** @deprecated Use `maxAttemptsPerEndpoint`. */
   readonly roundsMax?: number;
   /** All keys are below it, see `namespace`. */
   readonly prefix?: Key;
@@ -57,6 +61,22 @@ const DIAL_TIMEOUT_MS = 2_000;
 const ENDPOINTS_MAX = 100;
 const CLIENT_PORT = 2379;
 const LOCAL = '127.0.0.1';
+const CLIENT_OPTIONS = [
+  'endpoints',
+  'tls',
+  'user',
+  'token',
+  'prefix',
+  'timeoutMs',
+  'dialTimeoutMs',
+  'pingIntervalMs',
+  'maxAttemptsPerEndpoint',
+  'roundsMax',
+  'signal',
+  'metadata',
+  'channel',
+  'dial',
+];
 
 export class Client extends Recipes {
   readonly kv: Kv;
@@ -87,6 +107,11 @@ export class Client extends Recipes {
     this.maintenance = new Maintenance(this.#caller);
     this.spareLeases = parent?.spareLeases ?? new SpareLeases(this.leases);
     if (parent === undefined && said.signal !== undefined) closeBy(said.signal, this.#caller);
+  }
+
+  /** @internal */
+  get caller(): Basis['caller'] {
+    return this.#caller;
   }
 
   /** The same cluster, as if there were only the keys below `prefix`, and they had no prefix. */
@@ -152,10 +177,15 @@ export class Client extends Recipes {
    * Asks these from now on, the first one first. One without a scheme has that of the endpoints so far.
    * What is under way elsewhere goes on.
    */
-  useEndpoints(urls: readonly string[]): void {
+  setEndpoints(urls: readonly string[]): void {
     if (urls.length === 0) return;
     const scheme = /^\w+(?=:\/\/)/.exec(this.endpoint)?.[0] ?? 'http';
     this.#caller.channels.use(urls.map((url) => urlOf(url, scheme)));
+  }
+
+  /** @deprecated Use `setEndpoints`. */
+  useEndpoints(urls: readonly string[]): void {
+    this.setEndpoints(urls);
   }
 
   /**
@@ -201,11 +231,13 @@ function callerFor(options: ClientOptions): Caller {
   const { user, token } = options;
   const settings: CallerSettings = {
     timeoutMs: options.timeoutMs ?? TIMEOUT_MS,
-    roundsMax: options.roundsMax ?? Infinity,
+    maxAttemptsPerEndpoint: options.maxAttemptsPerEndpoint ?? options.roundsMax ?? Infinity,
     metadata: options.metadata ?? null,
     logIn: loginFor(user, token),
   };
-  return new Caller(channelsFor(options), settings);
+  const channels = channelsFor(options);
+  warnAboutUnknownOptions('new Client()', options, CLIENT_OPTIONS);
+  return new Caller(channels, settings);
 }
 
 function loginFor(user: ClientOptions['user'], token: string | undefined): CallerSettings['logIn'] {

@@ -25,10 +25,11 @@ export {
   type SortBy,
 } from './operations.js';
 export { bytes, type Codec, json, text } from './recipes/codec.js';
-export type { Election, ElectionOptions, Leadership } from './recipes/election.js';
+export type { CampaignOptions, Election, ElectionOptions, Leadership } from './recipes/election.js';
+export type { StreamOptions, TypedFollowOptions } from './recipes/follow.js';
 export type { Lock, LockOptions } from './recipes/lock.js';
 export type { WaitOptions } from './recipes/pause.js';
-export type { RegisterOptions, Registration } from './recipes/register.js';
+export type { RegisterOptions, Registration, TypedRegisterOptions } from './recipes/register.js';
 export type { SchemaIssue, SchemaResult, StandardSchema } from './recipes/standard-schema.js';
 export type { Tx } from './recipes/transact.js';
 export type { FollowOptions, TypedKey } from './recipes/typed-key.js';

@@ -1,9 +1,11 @@
 /** Keys and values: read, write, delete, list, and transactions. */
-import { KvService, type RangeRequest } from '@conclave/wire';
+import { KvService, type RangeRequest, type TxnResponse } from '@conclave/wire';
 import type { Caller, RequestOptions } from './calls/caller.js';
 import type { Entry } from './entry.js';
 import { type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
+import { type LeasesByTtl, NO_LEASES, withTtlLeases } from './lease/ttl-leases.js';
 import {
+  DELETE_OPTIONS,
   type DeleteOptions,
   deleteRequest,
   type DeleteResult,
@@ -12,13 +14,17 @@ import {
   type ListOptions,
   type ListResult,
   listResult,
+  PUT_OPTIONS,
   type PutOptions,
   putRequest,
   type PutResult,
   putResult,
   rangeRequest,
+  READ_OPTIONS,
   revisionOf,
+  ttlOf,
 } from './operations.js';
+import { REQUEST_OPTIONS, warnAboutUnknownOptions } from './option-names.js';
 import {
   type Operations,
   type ResultsOf,
@@ -30,6 +36,14 @@ import {
 const NOTHING = Object.freeze({});
 /** Entries of a page of `stream`, unless told otherwise. */
 const PAGE_ENTRIES = 1_000;
+const SUPPORTED = {
+  read: [...READ_OPTIONS, ...REQUEST_OPTIONS],
+  stream: [...READ_OPTIONS.filter((name) => name !== 'sort'), ...REQUEST_OPTIONS],
+  put: [...PUT_OPTIONS, ...REQUEST_OPTIONS],
+  delete: [...DELETE_OPTIONS, ...REQUEST_OPTIONS],
+  compact: ['physical', ...REQUEST_OPTIONS],
+  transaction: ['if', 'do', 'else'],
+};
 
 export class Kv {
   readonly #caller: Caller;
@@ -43,6 +57,7 @@ export class Kv {
 
   /** The entry, or null where there is no such key. */
   async get(key: Key, options: GetOptions & RequestOptions = NOTHING): Promise<Entry | null> {
+    warnAboutUnknownOptions('kv.get()', options, SUPPORTED.read);
     const request = rangeRequest(this.#space, key, options);
     const answer = await this.#caller.ask(KvService.range, request, options);
     return this.#space.entryOrNull(answer.kvs[0]);
@@ -54,8 +69,15 @@ export class Kv {
     value: Value,
     options: PutOptions & RequestOptions = NOTHING,
   ): Promise<PutResult> {
+    warnAboutUnknownOptions('kv.put()', options, SUPPORTED.put);
     const request = putRequest(this.#space, key, value, options);
-    return putResult(this.#space, await this.#caller.ask(KvService.put, request, options));
+    const ttl = ttlOf(options);
+    const response = await (ttl === null
+      ? this.#caller.ask(KvService.put, request, options)
+      : withTtlLeases(this.#caller, [ttl], options, (leases, remaining) =>
+          this.#caller.ask(KvService.put, { ...request, lease: leases.get(ttl) ?? 0n }, remaining),
+        ));
+    return putResult(this.#space, response);
   }
 
   /** Deletes a key, or all keys of a range. */
@@ -63,6 +85,7 @@ export class Kv {
     range: Key | KeyRange,
     options: DeleteOptions & RequestOptions = NOTHING,
   ): Promise<DeleteResult> {
+    warnAboutUnknownOptions('kv.delete()', options, SUPPORTED.delete);
     const request = deleteRequest(this.#space, range, options);
     const answer = await this.#caller.ask(KvService.deleteRange, request, options);
     return deleteResult(this.#space, answer);
@@ -73,6 +96,7 @@ export class Kv {
     range: Key | KeyRange,
     options: ListOptions & RequestOptions = NOTHING,
   ): Promise<ListResult> {
+    warnAboutUnknownOptions('kv.list()', options, SUPPORTED.read);
     const request = rangeRequest(this.#space, range, options);
     return listResult(this.#space, await this.#caller.ask(KvService.range, request, options));
   }
@@ -82,6 +106,7 @@ export class Kv {
     range: Key | KeyRange,
     options: GetOptions & RequestOptions = NOTHING,
   ): Promise<number> {
+    warnAboutUnknownOptions('kv.count()', options, SUPPORTED.read);
     const request = { ...rangeRequest(this.#space, range, options), countOnly: true };
     return (await this.#caller.ask(KvService.range, request, options)).count;
   }
@@ -95,8 +120,10 @@ export class Kv {
     range: Key | KeyRange,
     options: Omit<ListOptions, 'sort'> & RequestOptions = NOTHING,
   ): AsyncGenerator<Entry, void, undefined> {
-    const limit = options.limit ?? PAGE_ENTRIES;
-    let request: RangeRequest = rangeRequest(this.#space, range, { ...options, limit });
+    warnAboutUnknownOptions('kv.stream()', options, SUPPORTED.stream);
+    // Each page continues after the last key of the previous one, which requires key order.
+    const { sort: _, limit = PAGE_ENTRIES, ...filters }: ListOptions = options;
+    let request: RangeRequest = rangeRequest(this.#space, range, { ...filters, limit });
     for (;;) {
       const answer = await this.#caller.ask(KvService.range, request, options);
       for (const row of answer.kvs) yield this.#space.entryOf(row);
@@ -122,12 +149,19 @@ export class Kv {
     transaction: Transaction<Done, Otherwise>,
     options: RequestOptions = NOTHING,
   ): Promise<TransactionResult<Done, Otherwise>> {
-    const request = txnRequest(this.#space, transaction);
-    const answer = await this.#caller.ask(KvService.txn, request, options);
+    warnAboutUnknownOptions('kv.txn()', transaction, SUPPORTED.transaction);
+    warnAboutUnknownOptions('kv.txn()', options, REQUEST_OPTIONS);
+    const branch = (succeeded: boolean): Operations =>
+      (succeeded ? transaction.do : transaction.else) ?? [];
+    const send = (leases: LeasesByTtl, requestOptions: RequestOptions): Promise<TxnResponse> =>
+      this.#caller.ask(KvService.txn, txnRequest(this.#space, transaction, leases), requestOptions);
+    const ttls = ttlsOf([...branch(true), ...branch(false)]);
+    const answer = await (ttls.length === 0
+      ? send(NO_LEASES, options)
+      : withTtlLeases(this.#caller, ttls, options, send, (txn) => ttlsOf(branch(txn.succeeded))));
     const { succeeded } = answer;
     const revision = revisionOf(answer);
-    const operations: Operations = (succeeded ? transaction.do : transaction.else) ?? [];
-    const results = operations.map((operation, i) =>
+    const results = branch(succeeded).map((operation, i) =>
       operation.read(answer.responses[i]?.response ?? null, this.#space, revision),
     );
     return { succeeded, revision, results: results as ResultsOf<Done> & ResultsOf<Otherwise> };
@@ -138,7 +172,12 @@ export class Kv {
     revision: number,
     options: { readonly physical?: boolean } & RequestOptions = NOTHING,
   ): Promise<void> {
+    warnAboutUnknownOptions('kv.compact()', options, SUPPORTED.compact);
     const request = { revision, physical: options.physical ?? false };
     await this.#caller.ask(KvService.compact, request, options);
   }
+}
+
+function ttlsOf(operations: Operations): number[] {
+  return operations.map(({ ttl }) => ttl).filter((ttl) => ttl != null);
 }

@@ -18,6 +18,9 @@ import {
 import { ClientError } from './client-error.js';
 import type { Entry } from './entry.js';
 import { bytesOf, type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
+import { wholeSeconds } from './lease/lease.js';
+import type { LeasesByTtl } from './lease/ttl-leases.js';
+import { warnAboutUnknownOptions, warnOnce } from './option-names.js';
 
 export interface GetOptions {
   /** As it was at this revision. */
@@ -27,6 +30,12 @@ export interface GetOptions {
 }
 
 export interface PutOptions {
+  /**
+   * Deletes the key after this many seconds, even if this process is still running. The client grants a
+   * new lease for it, which costs one extra request. The server may raise a short TTL to its minimum,
+   * about 2 s. 0 means no expiry. Ignored, with a warning, if `lease` or `keepLease` is set.
+   */
+  readonly ttl?: number | undefined;
   /** The key goes when this lease ends. */
   readonly lease?: bigint | { readonly id: bigint };
   /** Keeps the lease that the key has. */
@@ -83,13 +92,30 @@ export interface ListResult {
 /** One part of a transaction, made by `get`, `list`, `put` and `del`. */
 export interface Operation<Result = unknown> {
   /** @internal */
-  readonly request: (space: KeySpace) => RequestOp['request'];
+  readonly request: (space: KeySpace, leases: LeasesByTtl) => RequestOp['request'];
+  /** @internal The TTL for which `request` needs a lease. */
+  readonly ttl?: number | null;
   /** @internal `revision`: of the store, which the parts of an answer do not tell. */
   readonly read: (answer: ResponseOp['response'], space: KeySpace, revision: number) => Result;
 }
 
+export const READ_OPTIONS = [
+  'revision',
+  'serializable',
+  'limit',
+  'sort',
+  'keysOnly',
+  'minRevision',
+  'maxRevision',
+  'minCreateRevision',
+  'maxCreateRevision',
+];
+export const PUT_OPTIONS = ['ttl', 'lease', 'keepLease', 'previous'];
+export const DELETE_OPTIONS = ['previous'];
+
 /** The entry of a key, or null. */
 export function get(key: Key, options: GetOptions = {}): Operation<Entry | null> {
+  warnAboutUnknownOptions('get()', options, READ_OPTIONS);
   return {
     request: (space) => ({
       $case: 'requestRange',
@@ -104,6 +130,7 @@ export function get(key: Key, options: GetOptions = {}): Operation<Entry | null>
 
 /** The entries of a range. */
 export function list(range: Key | KeyRange, options: ListOptions = {}): Operation<ListResult> {
+  warnAboutUnknownOptions('list()', options, READ_OPTIONS);
   return {
     request: (space) => ({
       $case: 'requestRange',
@@ -117,10 +144,19 @@ export function list(range: Key | KeyRange, options: ListOptions = {}): Operatio
 }
 
 export function put(key: Key, value: Value, options: PutOptions = {}): Operation<PutResult> {
+  warnAboutUnknownOptions('put()', options, PUT_OPTIONS);
+  const ttl = ttlOf(options);
   return {
-    request: (space) => ({
+    ttl,
+    request: (space, leases) => ({
       $case: 'requestPut',
-      requestPut: putRequest(space, key, value, options),
+      requestPut: putRequest(
+        space,
+        key,
+        value,
+        options,
+        ttl === null ? undefined : leases.get(ttl),
+      ),
     }),
     read(answer, space, revision) {
       if (answer?.$case !== 'responsePut') throw misfit('put');
@@ -131,6 +167,7 @@ export function put(key: Key, value: Value, options: PutOptions = {}): Operation
 
 /** Deletes a key, or all keys of a range. */
 export function del(range: Key | KeyRange, options: DeleteOptions = {}): Operation<DeleteResult> {
+  warnAboutUnknownOptions('del()', options, DELETE_OPTIONS);
   return {
     request: (space) => ({
       $case: 'requestDeleteRange',
@@ -167,6 +204,7 @@ export function rangeRequest(
 ): RangeRequest {
   const { key, end } = space.rangeOf(range);
   const { sort } = options;
+  if (sort !== undefined) warnAboutUnknownOptions('sort', sort, ['by', 'descending']);
   return {
     key,
     rangeEnd: end,
@@ -202,17 +240,35 @@ export function listResult(
   };
 }
 
+/** The TTL for which a put needs a new lease, or null. 0 means no expiry, as it does for a lease id. */
+export function ttlOf({ ttl, lease, keepLease }: PutOptions): number | null {
+  if (ttl == null || ttl === 0) return null;
+  if (leaseId(lease) === 0n && keepLease !== true) return wholeSeconds(ttl);
+  warnOnce(
+    'put() ignores "ttl" if "lease" or "keepLease" is set, because a key has only one lease',
+  );
+  return null;
+}
+
+function leaseId(lease: PutOptions['lease']): bigint {
+  if (lease === undefined) return 0n;
+  const id = typeof lease === 'bigint' ? lease : lease?.id;
+  if (id !== undefined) return id;
+  const got = lease instanceof Promise ? 'a promise; await it first' : typeof lease;
+  throw new ClientError('invalid-argument', `lease must be a Lease or a bigint id, got ${got}`);
+}
+
 export function putRequest(
   space: KeySpace,
   key: Key,
   value: Value,
   options: PutOptions,
+  lease = leaseId(options.lease),
 ): PutRequest {
-  const { lease } = options;
   return {
     key: space.keyOf(key),
     value: bytesOf(value),
-    lease: lease === undefined ? 0n : typeof lease === 'bigint' ? lease : lease.id,
+    lease,
     prevKv: options.previous ?? false,
     ignoreValue: false,
     ignoreLease: options.keepLease ?? false,

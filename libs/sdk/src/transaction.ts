@@ -1,6 +1,7 @@
 /** Transactions: conditions, what is done if all hold, and what if not. */
 import { type Compare, CompareResult, CompareTarget, type TxnRequest } from '@conclave/wire';
 import { bytesOf, type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
+import type { LeasesByTtl } from './lease/ttl-leases.js';
 import type { Operation } from './operations.js';
 
 /** A comparison of what is there with what is expected, made by `when`. */
@@ -100,9 +101,10 @@ export type TransactionResult<Done extends Operations, Otherwise extends Operati
 export function txnRequest(
   space: KeySpace,
   transaction: Transaction<Operations, Operations>,
+  leases: LeasesByTtl,
 ): TxnRequest {
   const requests = (all: Operations = []): TxnRequest['success'] =>
-    all.map((operation) => ({ request: operation.request(space) }));
+    all.map((operation) => ({ request: operation.request(space, leases) }));
   return {
     compare: (transaction.if ?? []).map((condition) => condition.compare(space)),
     success: requests(transaction.do),

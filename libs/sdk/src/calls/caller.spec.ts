@@ -216,7 +216,7 @@ test('a login that takes its time does not take that of a request', async () => 
   expect(await fault).toMatchObject({
     code: 'timeout',
     isUnsure: false,
-    message: 'the login took longer than 50 ms',
+    message: 'could not authenticate within 50 ms',
   });
 });
 

@@ -27,7 +27,7 @@ export interface RequestOptions {
 export interface CallerSettings {
   readonly timeoutMs: number;
   /** How often all endpoints are tried; by default until the time is over. */
-  readonly roundsMax: number;
+  readonly maxAttemptsPerEndpoint: number;
   /** Asked for each request: what goes along with it. */
   readonly metadata: (() => Readonly<Record<string, string>>) | null;
   /** Gives a token; null: nobody logs in. */
@@ -50,6 +50,8 @@ export class Caller {
   readonly credentials: Credentials;
   /** Told when the client is closed. */
   readonly closers = new Set<() => void>();
+  /** Why the latest attempt to reach the cluster failed; null once a server responds. */
+  lastFailure: ClientError | null = null;
   #isClosed = false;
 
   constructor(channels: Channels, settings: CallerSettings) {

@@ -53,7 +53,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
   #isOver = false;
   #hasNewToken = false;
   /** Of a write: a try may have been received, and was not answered. */
-  #isUnsure = false;
+  #outcomeUnknown = false;
   /** Why an endpoint could not be asked, or went away: it tells more than that the time is over. */
   #trouble = '';
   #timer: ReturnType<typeof setTimeout> | null = null;
@@ -150,10 +150,8 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
   #logIn(): void {
     this.#endWithClient();
     if (this.#timeoutMs !== Infinity) {
-      const text = `the login took longer than ${Math.round(this.#timeoutMs)} ms`;
-      const late = errorOfStatus(Status.DEADLINE_EXCEEDED, text, { origin: 'unsent' });
       const left = Math.max(0, this.#deadline - performance.now());
-      this.#timer = setTimeout(() => this.#fail(late), timerMs(left));
+      this.#timer = setTimeout(() => this.#fail(this.#loginTimeout()), timerMs(left));
     }
     this.#caller.credentials.renewed().then(
       () => {
@@ -162,6 +160,13 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
       },
       (error) => this.#fail(error),
     );
+  }
+
+  #loginTimeout(): ClientError {
+    const cause = this.#caller.lastFailure ?? undefined;
+    const reason = cause === undefined ? '' : `: ${cause.message}`;
+    const text = `could not authenticate within ${Math.round(this.#timeoutMs)} ms${reason}`;
+    return errorOfStatus(Status.DEADLINE_EXCEEDED, text, { origin: 'unsent', cause });
   }
 
   #allMetadata(): Metadata {
@@ -180,6 +185,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
   }
 
   #succeed(): void {
+    this.#caller.lastFailure = null;
     if (this.#urls.length > 1) this.#caller.channels.prefer(this.#url);
     if (this.#answer === null) {
       return this.#fail(this.#unreadable('has no message'));
@@ -196,7 +202,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
 
   #unreadable(why: string, cause?: unknown): ClientError {
     const text = `the answer of ${this.#method.path} ${why}`;
-    return errorOfStatus(Status.INTERNAL, text, { cause, isUnsure: this.#isWrite });
+    return errorOfStatus(Status.INTERNAL, text, { cause, outcomeUnknown: this.#isWrite });
   }
 
   #judge(status: StatusCode, message: string, origin: EndOrigin): void {
@@ -210,14 +216,16 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     }
     const isMissing = status === Status.UNAVAILABLE || status === Status.DEADLINE_EXCEEDED;
     const mayRepeat = origin === 'unsent' || (isMissing && this.#isRepeatable);
-    if (origin === 'lost' || (isMissing && origin !== 'unsent')) this.#isUnsure = this.#isWrite;
+    if (origin === 'lost' || (isMissing && origin !== 'unsent'))
+      this.#outcomeUnknown = this.#isWrite;
     const error = errorOfStatus(status, message, {
       endpoint: this.#url,
-      isUnsure: this.#isUnsure,
+      outcomeUnknown: this.#outcomeUnknown,
       origin,
     });
     if (isMissing) channels.avoid(this.#url);
     if (status === Status.UNAVAILABLE) this.#trouble = message;
+    if (isMissing || origin === 'handler') this.#caller.lastFailure = isMissing ? error : null;
     if (!mayRepeat) return this.#fail(error);
     this.#tried++;
     if (this.#tried < this.#urls.length) queueMicrotask(() => this.#goOn(error));
@@ -231,7 +239,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
 
   #waitForRound(error: ClientError): void {
     this.#rounds++;
-    if (this.#rounds >= this.#caller.settings.roundsMax) return this.#fail(error);
+    if (this.#rounds >= this.#caller.settings.maxAttemptsPerEndpoint) return this.#fail(error);
     const ms = backoffMs(this.#rounds);
     if (performance.now() + ms >= this.#deadline) return this.#fail(this.#timeout(error));
     this.#endWithClient();
@@ -260,7 +268,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
       status: last.status,
       endpoint: last.endpoint,
       origin: last.origin,
-      isUnsure: last.isUnsure,
+      outcomeUnknown: last.outcomeUnknown,
       cause: last,
     });
   }

@@ -149,3 +149,10 @@ export async function revokeLease(caller: Caller, id: bigint): Promise<void> {
     if (!(error instanceof ClientError && error.code === 'not-found')) throw error;
   }
 }
+
+/** Validates a TTL and rounds it up, since the protocol counts in whole seconds. */
+export function wholeSeconds(ttl: number): number {
+  if (ttl > 0 && Number.isFinite(ttl)) return Math.ceil(ttl);
+  const got = typeof ttl === 'string' ? `the string "${ttl}"` : ttl;
+  throw new ClientError('invalid-argument', `ttl must be a positive number of seconds, got ${got}`);
+}

@@ -1,9 +1,9 @@
 /** Leases: granted, looked at, listed and revoked. */
 import { LeaseService } from '@conclave/wire';
 import type { Caller, RequestOptions } from '../calls/caller.js';
-import { ClientError } from '../client-error.js';
 import type { KeySpace } from '../key-space.js';
-import { Lease, revokeLease } from './lease.js';
+import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../option-names.js';
+import { Lease, revokeLease, wholeSeconds } from './lease.js';
 import { Stopwatch } from './stopwatch.js';
 
 export interface LeaseOptions extends RequestOptions {
@@ -35,11 +35,9 @@ export class Leases {
   /** A lease that is kept alive from here until it is revoked, or the client closed. */
   async grant(options: LeaseOptions): Promise<Lease> {
     const { ttl, id = 0n } = options;
-    if (!(ttl > 0 && Number.isFinite(ttl))) {
-      throw new ClientError('invalid-argument', `lease: a ttl of ${ttl} is no number of seconds`);
-    }
+    const request = { TTL: wholeSeconds(ttl), ID: id };
+    warnAboutUnknownOptions('lease()', options, ['ttl', 'id', ...REQUEST_OPTIONS]);
     const since = new Stopwatch();
-    const request = { TTL: Math.ceil(ttl), ID: id };
     // Without an id, one that was granted unheard is a lease that nobody renews.
     const traits = id === 0n ? { isRepeatable: true } : {};
     const answer = await this.#caller.ask(LeaseService.leaseGrant, request, options, traits);

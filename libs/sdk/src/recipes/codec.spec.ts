@@ -28,7 +28,7 @@ test('text and bytes are what they were', () => {
 test('JSON without a schema is as it is; what JSON cannot say is refused', async () => {
   expect(await json().decode(utf8('{"a":[1]}'))).toEqual({ a: [1] });
   expect(await json().encode({ a: [1] })).toBe('{"a":[1]}');
-  await expect(json().encode(undefined)).rejects.toThrow('JSON has no undefined');
+  await expect(json().encode(undefined)).rejects.toThrow('cannot encode undefined as JSON');
   await expect(json().decode(utf8('{'))).rejects.toThrow(SyntaxError);
 });
 

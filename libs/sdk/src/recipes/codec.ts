@@ -1,13 +1,14 @@
-/**
- * Codecs: how a value becomes the bytes under a key, and back. `json(schema)` takes the schema of any
- * library that speaks Standard Schema, and lets nothing pass that does not fit: neither what is read nor
- * what is written.
- */
+/** Codecs convert between application values and the bytes that are stored under a key. */
+import { decodeUtf8 } from '@conclave/base';
+import { ClientError } from '../client-error.js';
+import type { Entry } from '../entry.js';
+import type { Key, Value } from '../key-space.js';
 import { describeIssues, type StandardSchema } from './standard-schema.js';
 
 /**
- * `Out` is what is read. `In` is what may be written; the two differ only where a schema transforms.
- * Either way may throw, and may take its time: a schema can be asynchronous.
+ * Converts values to and from bytes. `Out` is the type that is read and `In` the type that is written;
+ * they differ only if a schema transforms values. Both methods may be asynchronous, and throw to reject
+ * a value.
  */
 export interface Codec<Out, In = Out> {
   encode(value: In): string | Uint8Array | Promise<string | Uint8Array>;
@@ -16,29 +17,29 @@ export interface Codec<Out, In = Out> {
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** UTF-8. Bytes that are none are refused. */
+/** The codec for UTF-8 text. It rejects invalid UTF-8. */
 export const text: Codec<string> = {
   encode: (value) => value,
   decode: (bytes) => UTF8.decode(bytes),
 };
 
-/** The bytes as they are. */
+/** The codec that passes bytes through unchanged. */
 export const bytes: Codec<Uint8Array> = {
   encode: (value) => value,
   decode: (value) => value,
 };
 
-/** JSON that nobody checks: `T` is a promise of the caller's. */
+/** Returns a JSON codec. Without a schema, values are not validated and `T` is only an assertion. */
 export function json<T = unknown>(): Codec<T>;
-/** JSON that fits a schema. */
+/** Returns a JSON codec that validates each value against `schema`, both on reads and on writes. */
 export function json<In, Out>(schema: StandardSchema<In, Out>): Codec<Out, In>;
 export function json(schema?: StandardSchema): Codec<unknown> {
   return {
     async encode(value) {
-      // What is stored is what was given: a transformed value would be transformed twice by its reader.
+      // Store the input, not the schema's output, which a reader would transform a second time.
       if (schema !== undefined) await checked(schema, value);
       const encoded = JSON.stringify(value) as string | undefined;
-      if (encoded === undefined) throw new TypeError(`JSON has no ${typeof value}`);
+      if (encoded === undefined) throw new TypeError(`cannot encode ${typeof value} as JSON`);
       return encoded;
     },
     async decode(value) {
@@ -52,4 +53,63 @@ async function checked<Out>(schema: StandardSchema<unknown, Out>, value: unknown
   const result = await schema['~standard'].validate(value);
   if (result.issues !== undefined) throw new TypeError(describeIssues(result.issues));
   return result.value;
+}
+
+export function checkCodec(
+  codec: Partial<Codec<unknown, never>>,
+  method: 'encode' | 'decode',
+): void {
+  if (typeof codec?.[method] === 'function') return;
+  throw new ClientError(
+    'invalid-argument',
+    `codec has no ${method}() method; pass text, bytes, json() or json(schema)`,
+  );
+}
+
+/** Rejects with code `invalid-value` if the codec throws. */
+export async function encodeValue<In>(
+  codec: Pick<Codec<unknown, In>, 'encode'>,
+  key: Key,
+  value: In,
+): Promise<Value> {
+  try {
+    return await codec.encode(value);
+  } catch (error) {
+    throw invalidValue(`for key "${typeof key === 'string' ? key : decodeUtf8(key)}"`, error);
+  }
+}
+
+/** Rejects with code `invalid-value` if the codec throws. */
+export async function decodeEntry<Out>(
+  codec: Pick<Codec<Out>, 'decode'>,
+  entry: Entry,
+): Promise<Out> {
+  try {
+    return await codec.decode(entry.value);
+  } catch (error) {
+    throw invalidValue(`in key "${entry.key}" at revision ${entry.revision}`, error);
+  }
+}
+
+/** Like `decodeEntry`, but passes the error to `onInvalid` and returns null. */
+export async function decodeOrReport<Out>(
+  codec: Pick<Codec<Out>, 'decode'>,
+  entry: Entry,
+  onInvalid: (error: ClientError, entry: Entry) => void = logInvalidValue,
+): Promise<{ readonly value: Out } | null> {
+  try {
+    return { value: await decodeEntry(codec, entry) };
+  } catch (error) {
+    onInvalid(error as ClientError, entry);
+    return null;
+  }
+}
+
+function logInvalidValue({ message }: ClientError): void {
+  console.warn(`${message}; ignoring this value`);
+}
+
+function invalidValue(location: string, cause: unknown): ClientError {
+  const reason = cause instanceof Error ? cause.message : String(cause);
+  return new ClientError('invalid-value', `invalid value ${location}: ${reason}`, { cause });
 }

@@ -57,3 +57,54 @@ test('observers see each leader, each value, and that there is none', async () =
   }
   expect(seen).toEqual([null, 'alice', 'alice 2', 'bob', null]);
 });
+
+const aborted = (signal: AbortSignal): Promise<unknown> =>
+  new Promise((resolve) => signal.addEventListener('abort', resolve));
+
+test("a campaign's ttl overrides the election's", async () => {
+  const election = client.election('office', { ttl: 20 });
+  await election.campaign('alice', { ttl: 40 });
+  expect((await client.leases.info((await election.leader())?.lease ?? 0n))?.grantedTtl).toBe(40);
+});
+
+test('runAsLeader settles as its function does, and resigns', async () => {
+  const election = client.election('office');
+  const leader = await election.runAsLeader('alice', () => election.leader());
+  expect(leader?.text()).toBe('alice');
+  const failing = election.runAsLeader('alice', () => Promise.reject(new Error('broken')));
+  await expect(failing).rejects.toThrow('broken');
+  expect(await election.leader()).toBeNull();
+});
+
+test('runAsLeader runs its function again after leadership was lost', async () => {
+  const tokens: number[] = [];
+  const result = await client.election('office').runAsLeader('alice', async (leadership) => {
+    const { signal, token, key } = leadership;
+    if (tokens.push(token) === 3) return 'finished';
+    await Promise.all([aborted(signal), client.kv.delete(key)]);
+    // A function may react to the signal by throwing or by returning.
+    if (tokens.length === 1) signal.throwIfAborted();
+    return 'interrupted';
+  });
+  expect(result).toBe('finished');
+  expect(new Set(tokens).size).toBe(3);
+});
+
+test('a signal stops the function of runAsLeader, which then resigns and rejects', async () => {
+  const election = client.election('office');
+  const control = new AbortController();
+  const running = election.runAsLeader('alice', { signal: control.signal }, async ({ signal }) => {
+    await Promise.all([aborted(signal), control.abort(new Error('shutting down'))]);
+    expect((await election.leader())?.text()).toBe('alice');
+  });
+  await expect(running).rejects.toThrow('shutting down');
+  expect(await election.leader()).toBeNull();
+});
+
+test('runAsLeader rejects when the client is closed', async () => {
+  const closing = new Client({ channel: member.channel });
+  const running = closing
+    .election('office')
+    .runAsLeader('alice', ({ signal }) => Promise.all([aborted(signal), closing.close()]));
+  await expect(running).rejects.toMatchObject({ code: 'closed' });
+});

@@ -1,76 +1,137 @@
-/**
- * Elections: one leader at a time among those who campaign, and everybody can see who. The queue is that of
- * locks, so what is said there about late holders and tokens is true of late leaders.
- */
+/** Leader election. Candidates use the same queue as locks, and the holder is the leader. */
 import type { RequestOptions } from '../calls/caller.js';
 import type { Entry } from '../entry.js';
 import { prefix, type Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
 import { put } from '../operations.js';
+import { warnAboutUnknownOptions } from '../option-names.js';
 import type { Basis } from './basis.js';
-import { isCompacted } from './follow.js';
-import { Lock, TTL_DEFAULT, turnOf } from './lock.js';
+import { isCompacted, type StreamOptions } from './follow.js';
+import { acquireTicket, Lock, TTL_DEFAULT } from './lock.js';
+import { lostError, type Ticket } from './lock-queue.js';
 import type { WaitOptions } from './pause.js';
-import { lostError, type Turn } from './turn.js';
 
+/** Options for `client.election()`. */
 export interface ElectionOptions {
-  /** Seconds until another one can lead if the leader dies. Default 15. */
+  /** Seconds after which a leader that stops renewing its lease is replaced. Default: 15. */
   readonly ttl?: number;
 }
 
+/** Options for `campaign()` and `runAsLeader()`. */
+export interface CampaignOptions extends WaitOptions {
+  /** Overrides the election's TTL for this candidate. */
+  readonly ttl?: number;
+  /** If false, rejects with code `taken` instead of waiting if there is a leader. Default: true. */
+  readonly wait?: boolean;
+}
+
+const CAMPAIGN_OPTIONS = ['ttl', 'wait', 'signal', 'timeoutMs'];
+
+/** A named leader election. Candidates become the leader in the order in which they campaigned. */
 export class Election {
   readonly name: string;
   readonly #basis: Basis;
   readonly #ttl: number;
 
   /** @internal */
-  constructor(basis: Basis, name: string, { ttl = TTL_DEFAULT }: ElectionOptions = {}) {
+  constructor(basis: Basis, name: string, options: ElectionOptions = {}) {
+    warnAboutUnknownOptions('election()', options, ['ttl']);
     this.#basis = basis;
-    this.#ttl = ttl;
+    this.#ttl = options.ttl ?? TTL_DEFAULT;
     this.name = name;
   }
 
-  /** Resolves when it leads. `value` is what others see of it, an address for example. */
-  async campaign(value: Value, options: WaitOptions = {}): Promise<Leadership> {
-    const asked = { ...options, ttl: this.#ttl, value };
-    return new Leadership(this.#basis, await turnOf(this.#basis, this.name, asked));
+  /**
+   * Resolves when this client is the leader. `value`, such as an address, is what `leader()` and
+   * `observe()` return to other clients. The caller must `resign()`.
+   */
+  async campaign(value: Value, options: CampaignOptions = {}): Promise<Leadership> {
+    warnAboutUnknownOptions('campaign()', options, CAMPAIGN_OPTIONS);
+    return new Leadership(this.#basis, await this.#win(value, options));
   }
 
-  /** Who leads: `text()` is its value, `createRevision` its token. Null: nobody. */
+  /**
+   * Campaigns, runs `work` while this client is the leader, and then resigns. `work` must stop when
+   * `leadership.signal` aborts.
+   *
+   * If `work` finishes while this client is still the leader, the promise settles with its result or
+   * error. If leadership was lost first, that outcome is discarded: the client campaigns again, through
+   * outages of any length, and calls `work` again. Two calls never overlap within this process.
+   *
+   *     await election.runAsLeader(address, async ({ signal }) => runScheduler(signal));
+   */
+  runAsLeader<R>(value: Value, work: (leadership: Leadership) => R | Promise<R>): Promise<R>;
+  /**
+   * `options.signal` also aborts `leadership.signal`, and the promise then rejects with its reason once
+   * `work` has finished. `timeoutMs` and `wait` apply to the first campaign only.
+   */
+  runAsLeader<R>(
+    value: Value,
+    options: CampaignOptions,
+    work: (leadership: Leadership) => R | Promise<R>,
+  ): Promise<R>;
+  async runAsLeader<R>(
+    value: Value,
+    ...rest: [LeaderWork<R>] | [CampaignOptions, LeaderWork<R>]
+  ): Promise<R> {
+    const [options, work]: [CampaignOptions, LeaderWork<R>] =
+      rest.length === 1 ? [{}, rest[0]] : rest;
+    warnAboutUnknownOptions('runAsLeader()', options, CAMPAIGN_OPTIONS);
+    for (let campaign = options; ; campaign = { ...options, wait: true, timeoutMs: Infinity }) {
+      const ticket = await this.#win(value, campaign);
+      const leadership = new Leadership(this.#basis, ticket, options.signal);
+      try {
+        const result = await work(leadership);
+        if (leadership.remainingMs > 0) return result;
+      } catch (error) {
+        if (leadership.remainingMs > 0) throw error;
+      } finally {
+        await leadership.resign();
+      }
+      options.signal?.throwIfAborted();
+    }
+  }
+
+  /**
+   * Returns the leader's entry, or null if there is no leader. `text()` is the leader's value and
+   * `createRevision` is its fencing token.
+   */
   async leader(options?: RequestOptions): Promise<Entry | null> {
     return (await this.#read(options)).leader;
   }
 
-  /** Who leads, and then each change: another leader, another value, or nobody (null). */
-  async *observe({ signal }: Pick<WaitOptions, 'signal'> = {}): AsyncGenerator<
-    Entry | null,
-    void,
-    undefined
-  > {
-    let shown = -1;
-    let patience: { readonly timeoutMs?: number } = {};
+  /** Yields the current leader, then each change of leader or value. Null means that there is no leader. */
+  async *observe(options: StreamOptions = {}): AsyncGenerator<Entry | null, void, undefined> {
+    warnAboutUnknownOptions('observe()', options, ['signal', 'timeoutMs']);
+    let { timeoutMs } = options;
+    const { signal } = options;
+    let yieldedRevision = -1;
     for (;;) {
-      const { leader, revision } = await this.#read({ signal, ...patience });
-      if (shown !== (leader?.revision ?? 0)) yield leader;
-      shown = leader?.revision ?? 0;
-      patience = { timeoutMs: Infinity };
-      const queue = leader === null ? prefix(`${this.name}/`) : leader.keyBytes;
-      const watch = this.#basis.watch(queue, { revision: revision + 1, signal, ...patience });
+      const { leader, revision } = await this.#read({ signal, timeoutMs });
+      if (yieldedRevision !== (leader?.revision ?? 0)) yield leader;
+      yieldedRevision = leader?.revision ?? 0;
+      timeoutMs = Infinity;
+      const range = leader === null ? prefix(`${this.name}/`) : leader.keyBytes;
+      const watch = this.#basis.watch(range, { revision: revision + 1, signal, timeoutMs });
       try {
-        // Who leads after a leader, or after nobody, is to be read.
-        let isOver = true;
+        let isLeaderChanged = false;
         for await (const { type, entry } of watch) {
-          isOver = false;
-          if (type === 'delete' || leader === null) break;
-          isOver = true;
-          shown = entry.revision;
+          isLeaderChanged = type === 'delete' || leader === null;
+          if (isLeaderChanged) break;
+          yieldedRevision = entry.revision;
           yield entry;
         }
-        if (isOver) return;
+        // Otherwise the watch ended because the client was closed.
+        if (!isLeaderChanged) return;
       } catch (error) {
         if (!isCompacted(error)) throw error;
       }
     }
+  }
+
+  #win(value: Value, options: CampaignOptions): Promise<Ticket> {
+    const lockOptions = { ...options, ttl: options.ttl ?? this.#ttl, holders: 1, value };
+    return acquireTicket(this.#basis, this.name, `win election "${this.name}"`, lockOptions);
   }
 
   async #read(options?: RequestOptions): Promise<{ leader: Entry | null; revision: number }> {
@@ -81,19 +142,21 @@ export class Election {
   }
 }
 
-/** Leading, until `resign` or `signal`. Its `token` is higher than that of every leader before. */
+type LeaderWork<R> = (leadership: Leadership) => R | Promise<R>;
+
+/** This client's term as the leader. `signal`, `token` and `held` work as they do for a `Lock`. */
 export class Leadership extends Lock {
   readonly #basis: Basis;
   readonly #lease: Lease;
 
   /** @internal */
-  constructor(basis: Basis, turn: Turn) {
-    super(turn);
+  constructor(basis: Basis, ticket: Ticket, stop?: AbortSignal) {
+    super(ticket, stop);
     this.#basis = basis;
-    this.#lease = turn.lease;
+    this.#lease = ticket.lease;
   }
 
-  /** Changes what others see of the leader. Rejects with code `lost` if it leads no more. */
+  /** Changes the leader's value. Rejects with code `lost` if this client is no longer the leader. */
   async proclaim(value: Value, options?: RequestOptions): Promise<void> {
     const lease = this.#lease;
     const change = { if: [this.held], do: [put(this.key, value, { lease })] };
@@ -101,7 +164,7 @@ export class Leadership extends Lock {
     if (!succeeded) throw lostError(this.key);
   }
 
-  /** The next one leads. It never rejects, as `release`. */
+  /** Gives up leadership so that the next candidate can take over. Like `release()`, it never rejects. */
   resign(): Promise<void> {
     return this.release();
   }

@@ -1,4 +1,4 @@
-import { Client, type Entry, prefix, put } from '../index.js';
+import { Client, type Entry, json, prefix, put } from '../index.js';
 import { MemoryMember } from '../testing/memory-member.js';
 
 let member: MemoryMember;
@@ -56,4 +56,22 @@ test('a signal ends it with its reason, a closed client in good order', async ()
   const closed = other.next();
   closing.close();
   expect(await closed).toEqual({ done: true, value: undefined });
+});
+
+test('a codec decodes each value, and an invalid one leaves the last valid value in place', async () => {
+  await client.kv.txn({ do: [put('s/a', '{"port":1}'), put('s/b', 'not JSON')] });
+  const invalid: string[] = [];
+  const following = client.follow(prefix('s/'), {
+    codec: json<{ port: number }>(),
+    onInvalid: ({ code }, { key }) => invalid.push(`${code} ${key}`),
+  });
+  const next = async (): Promise<object> =>
+    Object.fromEntries((await following.next()).value ?? []);
+  expect(await next()).toEqual({ 's/a': { port: 1 } });
+  await client.kv.txn({ do: [put('s/a', '{'), put('s/b', '{"port":2}')] });
+  expect(await next()).toEqual({ 's/a': { port: 1 }, 's/b': { port: 2 } });
+  await client.kv.delete('s/a');
+  expect(await next()).toEqual({ 's/b': { port: 2 } });
+  expect(invalid).toEqual(['invalid-value s/b', 'invalid-value s/a']);
+  await following.return();
 });

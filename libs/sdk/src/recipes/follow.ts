@@ -1,38 +1,57 @@
 /**
- * What there is and what becomes of it, for as long as a program wants to know: through lost connections,
- * restarts, and compactions that went over a reader that was away. Whoever lists and watches by himself
- * gets this wrong once.
+ * List-then-watch that survives reconnects, restarts and compaction. `follow()` and `TypedKey.values()`
+ * are both built on `changesOf`.
  */
 import { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
 import type { Key, KeyRange } from '../key-space.js';
+import { warnAboutUnknownOptions } from '../option-names.js';
 import type { WatchEvent } from '../watch/delivery.js';
 import type { Basis } from './basis.js';
+import { checkCodec, type Codec, decodeOrReport } from './codec.js';
 import { FirstOf } from './pause.js';
 
-/**
- * `all`: how it stands, first of all and when a part of the changes is no longer kept. `some`: of one
- * revision.
- */
-export type Change =
-  | { readonly kind: 'all'; readonly entries: readonly Entry[] }
-  | { readonly kind: 'some'; readonly events: readonly WatchEvent[] };
+/** Options for `client.follow()`, `key.values()` and `election.observe()`. */
+export interface StreamOptions {
+  /** Ends the loop, which throws the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+  /**
+   * Timeout of the initial read, in milliseconds. Default: the client's `timeoutMs`. After that read, the
+   * loop waits through outages of any length.
+   */
+  readonly timeoutMs?: number | undefined;
+}
 
-/** An outage at the beginning is told; later ones are waited for. Ends when the client is closed. */
+/** Options for `client.follow()` with a codec. */
+export interface TypedFollowOptions<T> extends StreamOptions {
+  /** Decodes each value, once per change. The map then holds decoded values instead of entries. */
+  readonly codec: Pick<Codec<T>, 'decode'>;
+  /**
+   * Called for a value that the codec rejects. The key keeps its last valid value, or is left out if it
+   * never had one. Default: log with `console.warn`.
+   */
+  readonly onInvalid?: (error: ClientError, entry: Entry) => void;
+}
+
+/** A snapshot comes first, and again after a compaction. `events` are those of one revision. */
+export type Change =
+  | { readonly kind: 'snapshot'; readonly entries: readonly Entry[] }
+  | { readonly kind: 'events'; readonly events: readonly WatchEvent[] };
+
+/** Only the initial read can time out. The generator returns when the client is closed. */
 export async function* changesOf(
   basis: Basis,
   range: Key | KeyRange,
-  signal: AbortSignal | undefined,
+  { signal, timeoutMs }: StreamOptions,
 ): AsyncGenerator<Change, void, undefined> {
-  let patience: { readonly timeoutMs?: number } = {};
   for (;;) {
     const sort = { by: 'createRevision' } as const;
-    const { entries, revision } = await basis.kv.list(range, { sort, signal, ...patience });
-    yield { kind: 'all', entries };
-    patience = { timeoutMs: Infinity };
+    const { entries, revision } = await basis.kv.list(range, { sort, signal, timeoutMs });
+    yield { kind: 'snapshot', entries };
+    timeoutMs = Infinity;
     try {
-      const watch = basis.watch(range, { revision: revision + 1, signal, ...patience });
-      for await (const { events } of watch.batches()) yield { kind: 'some', events };
+      const watch = basis.watch(range, { revision: revision + 1, signal, timeoutMs });
+      for await (const { events } of watch.batches()) yield { kind: 'events', events };
       return;
     } catch (error) {
       if (!isCompacted(error)) throw error;
@@ -40,76 +59,93 @@ export async function* changesOf(
   }
 }
 
-/** What was asked for is no longer kept: to be read anew. */
 export function isCompacted(error: unknown): boolean {
   return error instanceof ClientError && error.code === 'compacted';
 }
 
-/**
- * All entries of a range by key, in the order in which they were made; and again whenever something has
- * changed. Whoever is slow gets the newest state next, not each one in between.
- */
+/** An existing key. `decoded` is null if none of its values has been valid. */
+interface Row {
+  readonly entry: Entry;
+  readonly decoded: { readonly value: unknown } | null;
+}
+
 export async function* follow(
   basis: Basis,
   range: Key | KeyRange,
-  signal?: AbortSignal,
-): AsyncGenerator<ReadonlyMap<string, Entry>, void, undefined> {
-  const state = new Map<string, Entry>();
-  const news = new News();
-  const end = new FirstOf(signal);
+  options: Partial<TypedFollowOptions<unknown>>,
+): AsyncGenerator<ReadonlyMap<string, unknown>, void, undefined> {
+  warnAboutUnknownOptions('follow()', options, ['codec', 'onInvalid', 'signal', 'timeoutMs']);
+  const { codec, onInvalid, timeoutMs } = options;
+  if (codec !== undefined) checkCodec(codec, 'decode');
+  const rows = new Map<string, Row>();
+  const updates = new UpdateSignal();
+  const end = new FirstOf(options.signal);
+
+  const rowOf = async (entry: Entry): Promise<Row> => {
+    if (codec === undefined) return { entry, decoded: { value: entry } };
+    const known = rows.get(entry.key);
+    if (known?.entry.revision === entry.revision) return known;
+    const lastValid = known?.entry.createRevision === entry.createRevision ? known.decoded : null;
+    return { entry, decoded: (await decodeOrReport(codec, entry, onInvalid)) ?? lastValid };
+  };
   const read = async (): Promise<void> => {
-    for await (const change of changesOf(basis, range, end.signal)) {
-      applyTo(state, change);
-      news.tell();
+    for await (const change of changesOf(basis, range, { signal: end.signal, timeoutMs })) {
+      const events =
+        change.kind === 'events'
+          ? change.events
+          : change.entries.map((entry) => ({ type: 'put', entry }));
+      // Decode first and apply afterwards, so that the consumer never sees part of a revision.
+      const changed: [string, Row | null][] = [];
+      for (const { type, entry } of events) {
+        changed.push([entry.key, type === 'put' ? await rowOf(entry) : null]);
+      }
+      if (change.kind === 'snapshot') rows.clear();
+      for (const [key, row] of changed) {
+        if (row === null) rows.delete(key);
+        else rows.set(key, row);
+      }
+      updates.notify();
     }
   };
   read().then(
-    () => news.end(null),
-    (reason: unknown) => news.end({ reason }),
+    () => updates.end(null),
+    (reason: unknown) => updates.end({ reason }),
   );
   try {
-    while (await news.next()) yield new Map(state);
+    while (await updates.next()) {
+      const values = new Map<string, unknown>();
+      for (const [key, { decoded }] of rows) if (decoded !== null) values.set(key, decoded.value);
+      yield values;
+    }
   } finally {
-    end.abort(new ClientError('cancelled', 'nobody follows any more'));
+    end.abort(new ClientError('cancelled', 'the follow() loop has ended'));
   }
 }
 
-function applyTo(state: Map<string, Entry>, change: Change): void {
-  if (change.kind === 'all') {
-    state.clear();
-    for (const entry of change.entries) state.set(entry.key, entry);
-    return;
-  }
-  for (const { type, entry } of change.events) {
-    if (type === 'put') state.set(entry.key, entry);
-    else state.delete(entry.key);
-  }
-}
-
-/** Wakes a reader once, however much has happened since it last looked. */
-class News {
-  #isNew = false;
-  #end: { readonly fault: { readonly reason: unknown } | null } | null = null;
+/** Wakes one consumer, and coalesces the notifications that arrive while it is busy. */
+class UpdateSignal {
+  #hasUpdate = false;
+  #end: { readonly failure: { readonly reason: unknown } | null } | null = null;
   #wake: () => void = () => {};
 
-  tell(): void {
-    this.#isNew = true;
+  notify(): void {
+    this.#hasUpdate = true;
     this.#wake();
   }
 
-  end(fault: { readonly reason: unknown } | null): void {
-    this.#end = { fault };
+  end(failure: { readonly reason: unknown } | null): void {
+    this.#end = { failure };
     this.#wake();
   }
 
-  /** False: nothing comes any more. Rejects with the reason, if that is a fault. */
+  /** Resolves with true for an update and with false at the end. Rejects if the producer failed. */
   async next(): Promise<boolean> {
-    while (!this.#isNew && this.#end === null) {
+    while (!this.#hasUpdate && this.#end === null) {
       await new Promise<void>((resolve) => (this.#wake = resolve));
     }
-    const isNew = this.#isNew;
-    this.#isNew = false;
-    if (!isNew && this.#end?.fault != null) throw this.#end.fault.reason;
-    return isNew;
+    const hasUpdate = this.#hasUpdate;
+    this.#hasUpdate = false;
+    if (!hasUpdate && this.#end?.failure != null) throw this.#end.failure.reason;
+    return hasUpdate;
   }
 }

@@ -125,3 +125,34 @@ test('one lock after the other shares a lease, and costs no other writes than it
   expect(await other.leases.list()).toHaveLength(before + 1);
   client.close();
 });
+
+test('a timeout names the holder, or the outage if the cluster has become unreachable', async () => {
+  const gate = new GatedChannel(member.channel);
+  const client = new Client({ channel: gate });
+  const lock = await other.acquire('a', { value: 'host-7' });
+  // The deadline is fired by hand, once the waiter is known to be in the queue.
+  const timeOut = async (before: () => unknown): Promise<unknown> => {
+    const timers = jest.spyOn(globalThis, 'setTimeout');
+    const waiting = client.acquire('a', { timeoutMs: 60_000 }).catch((error: unknown) => error);
+    const [expire] = timers.mock.calls.find(([, ms]) => ms === 60_000) as unknown as [() => void];
+    timers.mockRestore();
+    await until(() => member.member.watches.watcherCount === 1);
+    await before();
+    expire();
+    return waiting;
+  };
+  expect(await timeOut(() => {})).toMatchObject({
+    code: 'timeout',
+    message: expect.stringContaining('it was held by host-7'),
+  });
+  const outage = async (): Promise<void> => {
+    gate.isShut = true;
+    await client.kv.get('a', { timeoutMs: 1 }).catch(() => {});
+  };
+  expect(await timeOut(outage)).toMatchObject({
+    code: 'timeout',
+    message: expect.stringContaining('the cluster is unavailable: the gate is shut'),
+  });
+  await lock.release();
+  client.close();
+});

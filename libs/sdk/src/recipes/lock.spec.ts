@@ -103,7 +103,10 @@ test('a holder is told when its key is deleted, and its writes count no more', a
 test('who will not wait is refused at once, told who has it, and leaves nothing', async () => {
   const lock = await one.acquire('a', { value: 'host-7' });
   const refused = two.acquire('a', { wait: false });
-  await expect(refused).rejects.toMatchObject({ code: 'taken', message: 'a is taken by host-7' });
+  await expect(refused).rejects.toMatchObject({
+    code: 'taken',
+    message: 'lock "a" is held by host-7',
+  });
   expect(await keysBelow('a')).toEqual([lock.key]);
   await lock.release();
   await (await two.acquire('a', { wait: false })).release();
@@ -161,7 +164,7 @@ test('a semaphore has so many holders, and each release lets one more in', async
 test('a key that is no lock and would block the queue for ever is named', async () => {
   await one.kv.put('jobs/report', 'x');
   const blocked = one.acquire('jobs');
-  await expect(blocked).rejects.toThrow('jobs/report stands in the queue of jobs');
+  await expect(blocked).rejects.toThrow('key "jobs/report" has no lease');
   expect(await keysBelow('jobs')).toEqual(['jobs/report']);
 });
 

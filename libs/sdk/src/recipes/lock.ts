@@ -1,121 +1,126 @@
-/**
- * Locks and semaphores: at most so many holders at a time, across processes and machines.
- *
- * A holder can lose its lock and not know it yet: its process stood still, or the network did, for longer
- * than the TTL. So no lock by itself keeps two from writing. The token does, where it is checked: see
- * `Lock.token`.
- */
-import type { Value } from '../key-space.js';
+/** Distributed locks and semaphores, built on the queue in `lock-queue.ts`. */
+import { ClientError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
+import type { Value } from '../key-space.js';
+import { warnAboutUnknownOptions } from '../option-names.js';
 import { type Condition, when } from '../transaction.js';
 import type { Basis } from './basis.js';
-import { ClientError } from '../client-error.js';
+import { type Ticket, waitInQueue } from './lock-queue.js';
 import { FirstOf, type WaitOptions } from './pause.js';
-import { takeTurn, type Turn } from './turn.js';
 
-/** The TTL of locks, leaderships and registrations, in seconds, if nothing is said. */
+/** The default TTL of locks, leaderships and registrations, in seconds. */
 export const TTL_DEFAULT = 15;
-const HOLDERS_MAX = 100;
+const MAX_HOLDERS = 100;
+const LOCK_OPTIONS = ['ttl', 'holders', 'wait', 'value', 'signal', 'timeoutMs'];
 
+/** Options for `client.lock()` and `client.acquire()`. */
 export interface LockOptions extends WaitOptions {
-  /** Seconds until others can have it if this process dies. Default 15. */
+  /** Seconds after which the lock is released if this process stops renewing it. Default: 15. */
   readonly ttl?: number;
-  /** A semaphore: so many hold it at a time. All must say the same. Default 1. */
+  /**
+   * How many clients may hold the lock at the same time, from 1 to 100. A value above 1 makes it a
+   * semaphore. All clients must use the same value. Default: 1.
+   */
   readonly holders?: number;
-  /** False: if it is taken, rejects with a `ClientError` of code `taken`. Default true. */
+  /** If false, rejects with code `taken` instead of waiting for a lock that is held. Default: true. */
   readonly wait?: boolean;
-  /** Who we are, for whoever looks at the keys. */
+  /** The value of the lock's key, such as a hostname. It identifies the holder in other clients' errors. */
   readonly value?: Value;
 }
 
+/**
+ * A lock that this client has acquired. A holder that is paused or partitioned for longer than the TTL
+ * loses the lock and may notice too late, so protect writes with `held` or `token`.
+ */
 export class Lock {
   readonly name: string;
-  /** The key that holds it: `name/<lease in hex>`. */
+  /** The key that represents this holder: `<name>/<lease id in hex>`. */
   readonly key: string;
   /**
-   * The fencing token: the store's revision when this holder queued up. Who holds the lock later has a
-   * higher one. A resource that remembers the highest token it has seen, and refuses lower ones, is safe
-   * from late holders.
+   * The fencing token: the revision at which `key` was created. Every later holder has a higher token. An
+   * external resource can reject a stale holder by refusing tokens below the highest that it has seen.
    */
   readonly token: number;
-  /** True in a transaction as long as the lock is held: `kv.txn({ if: [held], do: [put(…)] })`. */
+  /** A transaction condition that is true while the lock is held: `kv.txn({ if: [lock.held], … })`. */
   readonly held: Condition;
-  readonly #turn: Turn;
+  readonly #ticket: Ticket;
   readonly #end: FirstOf;
   readonly #released = new AbortController();
   #isWatched = false;
 
-  /** @internal */
-  constructor(turn: Turn) {
-    this.#turn = turn;
-    this.#end = new FirstOf(turn.lease.signal);
-    this.name = turn.name;
-    this.key = turn.key;
-    this.token = turn.revision;
-    this.held = when(turn.key).createRevision.is(turn.revision);
+  /** @internal `stop` aborts `signal` too. */
+  constructor(ticket: Ticket, stop?: AbortSignal) {
+    this.#ticket = ticket;
+    this.#end = new FirstOf(ticket.lease.signal, stop);
+    this.name = ticket.name;
+    this.key = ticket.key;
+    this.token = ticket.revision;
+    this.held = when(ticket.key).createRevision.is(ticket.revision);
   }
 
-  /** Aborts as soon as the lock may be lost, with a `ClientError` of code `lost`. Not by `release`. */
+  /**
+   * Aborts with code `lost` as soon as the lock may have been lost, or with code `closed` when the client
+   * is closed. `release()` does not abort it.
+   */
   get signal(): AbortSignal {
     if (!this.#isWatched) this.#watch();
     return this.#end.signal;
   }
 
   /**
-   * Milliseconds for which the lock is certainly held if no server answers any more. `signal` can be late
-   * in a process that was busy or asleep; this is not.
+   * Milliseconds until the lock's lease can expire if no further renewal succeeds. Unlike `signal`, it is
+   * accurate immediately after the process was paused.
    */
   get remainingMs(): number {
-    return this.#end.signal.aborted ? 0 : this.#turn.lease.remainingMs;
+    return this.#end.signal.aborted ? 0 : this.#ticket.lease.remainingMs;
   }
 
-  /**
-   * Gives it to who comes next. Never rejects: if the store cannot be reached, the lock is free when its
-   * TTL is over.
-   */
+  /** Releases the lock. Never rejects: if the cluster is unreachable, the lock expires after its TTL. */
   release(): Promise<void> {
     this.#end.end();
     this.#released.abort();
-    return this.#turn.leave();
+    return this.#ticket.leave();
   }
 
+  /** Releases the lock at the end of an `await using` block. */
   async [asyncDispose](): Promise<void> {
     await this.release();
   }
 
-  /** The lease tells most losses; that somebody deletes the key, only a watch. */
+  /** The lease reports its own expiry, but only a watch detects that the key was deleted. */
   #watch(): void {
     this.#isWatched = true;
-    this.#turn.lost(this.#released.signal).then(
+    this.#ticket.lost(this.#released.signal).then(
       (reason) => this.#end.abort(reason),
-      // It was released, or the client was closed: then the lease tells.
+      // The lock was released, or the client was closed, which aborts the lease's signal.
       () => {},
     );
   }
 }
 
-/** Waits for the lock and hands it over: whoever takes it must `release` it. */
 export async function acquire(
   basis: Basis,
   name: string,
   options: LockOptions = {},
 ): Promise<Lock> {
-  return new Lock(await turnOf(basis, name, options));
+  warnAboutUnknownOptions('lock()', options, LOCK_OPTIONS);
+  return new Lock(await acquireTicket(basis, name, `acquire lock "${name}"`, options));
 }
 
-export async function turnOf(basis: Basis, name: string, options: LockOptions): Promise<Turn> {
-  const { ttl = TTL_DEFAULT, holders = 1, wait = true, value = '', signal, timeoutMs } = options;
-  refuseBadHolders(holders);
-  const limit = new FirstOf(signal);
-  if (timeoutMs !== undefined) limit.abortAfter(timeoutMs, () => lateError(name, timeoutMs));
-  try {
-    return await takeTurn(basis, name, { ttl, holders, wait, value }, limit.signal);
-  } finally {
-    limit.end();
+export function acquireTicket(
+  basis: Basis,
+  name: string,
+  action: string,
+  options: LockOptions,
+): Promise<Ticket> {
+  const { ttl = TTL_DEFAULT, holders = 1, wait = true, value = '' } = options;
+  if (!(Number.isInteger(holders) && holders >= 1 && holders <= MAX_HOLDERS)) {
+    const message = `holders must be an integer from 1 to ${MAX_HOLDERS}, got ${holders}`;
+    throw new ClientError('invalid-argument', message);
   }
+  return waitInQueue(basis, name, action, { ttl, holders, wait, value }, options);
 }
 
-/** Does the work while it holds the lock, and gives what the work gives. */
 export async function withLock<R>(
   basis: Basis,
   name: string,
@@ -128,13 +133,4 @@ export async function withLock<R>(
   } finally {
     await lock.release();
   }
-}
-
-function refuseBadHolders(holders: number): void {
-  if (Number.isInteger(holders) && holders >= 1 && holders <= HOLDERS_MAX) return;
-  throw new ClientError('invalid-argument', `holders: ${holders} is not from 1 to ${HOLDERS_MAX}`);
-}
-
-function lateError(name: string, timeoutMs: number): ClientError {
-  return new ClientError('timeout', `${name}: others had it for all of ${timeoutMs} ms`);
 }

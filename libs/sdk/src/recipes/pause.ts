@@ -1,24 +1,20 @@
-/** Waiting that ends early: by a program's signal, by a time, by what happens meanwhile. */
+/** Waits that can be cancelled by signals and timeouts. */
 import { timerMs } from '@conclave/base';
 import { type Abortable, offAbort, onAbort } from '../calls/abort.js';
-import { backoffMs } from '../calls/single-request.js';
-import { ClientError } from '../client-error.js';
 
-const PATIENCE_MS = 5_000;
-/** `not-found` is the lease of a key: it ended, and nobody here has heard. */
-const PASSING: readonly string[] = ['unavailable', 'timeout', 'lost', 'not-found'];
-const CONFLICTS_MAX = 32;
-const CONFLICT_MS_FIRST = 4;
-const CONFLICT_MS_MOST = 250;
-
+/** Options for calls that wait for other clients. */
 export interface WaitOptions {
-  /** Ends the waiting: the promise rejects with the signal's reason. */
+  /** Cancels the wait. The promise rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** Ends the waiting with a `ClientError` of code `timeout`. Default: it waits as long as it takes. */
+  /**
+   * Total time limit in milliseconds, after which the call rejects with code `timeout`. By default, the
+   * call waits indefinitely once it has joined the queue, and fails if it cannot join within the
+   * client's `timeoutMs` (at least 5,000).
+   */
   readonly timeoutMs?: number | undefined;
 }
 
-/** Aborts when the first of several signals does, and lets go of them at `end`. */
+/** Aborts when any of several signals does. Call `end` to remove its listeners from them. */
 export class FirstOf implements Abortable {
   readonly #control = new AbortController();
   readonly #signals: readonly AbortSignal[];
@@ -46,19 +42,23 @@ export class FirstOf implements Abortable {
     this.#control.abort(reason);
   }
 
-  /** Aborts after `ms` with what `reason` makes; `Infinity`: never, and no timer lasts so long. */
+  /** Aborts after `ms` with the error that `reason` returns. `Infinity` sets no timer. */
   abortAfter(ms: number, reason: () => Error): this {
     if (ms !== Infinity) this.#timer = setTimeout(() => this.abort(reason()), timerMs(ms));
     return this;
   }
 
-  end(): void {
+  clearTimer(): void {
     clearTimeout(this.#timer);
+  }
+
+  end(): void {
+    this.clearTimer();
     for (const signal of this.#signals) offAbort(signal, this);
   }
 }
 
-/** Resolves after `ms`; rejects with the reason of the signal. */
+/** Resolves after `ms`, or rejects with the signal's reason. */
 export function pause(ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted === true) return reject(signal.reason as Error);
@@ -74,43 +74,4 @@ export function pause(ms: number, signal?: AbortSignal): Promise<void> {
     }, timerMs(ms));
     if (signal !== undefined) onAbort(signal, waiting);
   });
-}
-
-/**
- * Before what somebody else was quicker with is tried again: by chance, so that those who met do not meet
- * again. `conflicts` counts from 1; after too many it gives up, with code `conflict`.
- */
-export function pauseAfterConflict(conflicts: number, signal?: AbortSignal): Promise<void> {
-  if (conflicts === CONFLICTS_MAX) {
-    const text = `others changed the same keys ${conflicts} times while this tried to`;
-    return Promise.reject(new ClientError('conflict', text));
-  }
-  const most = Math.min(CONFLICT_MS_MOST, CONFLICT_MS_FIRST * 2 ** conflicts);
-  return pause(Math.random() * most, signal);
-}
-
-/** What another try may mend: an outage, or a lease that was lost in one. */
-export function isPassing(error: unknown): boolean {
-  return error instanceof ClientError && PASSING.includes(error.code);
-}
-
-/**
- * Tries again what may be done twice, while it fails by something that passes: for 5 s, so that a new
- * leader or a restart is not noticed, or for as long as `isPatient` says.
- */
-export async function insist<T>(
-  attempt: () => Promise<T>,
-  signal: AbortSignal,
-  isPatient: () => boolean = () => false,
-): Promise<T> {
-  const begun = performance.now();
-  for (let failures = 1; ; failures++) {
-    try {
-      return await attempt();
-    } catch (error) {
-      const isLate = performance.now() - begun > PATIENCE_MS && !isPatient();
-      if (signal.aborted || isLate || !isPassing(error)) throw error;
-    }
-    await pause(backoffMs(failures), signal);
-  }
 }

@@ -1,15 +1,14 @@
-/** The part of a client that stands on its other parts: what programs do with a store, each in one call. */
+/** The methods of `Client` that combine keys, watches and leases into higher-level patterns. */
 import type { RequestOptions } from '../calls/caller.js';
 import type { Client } from '../client.js';
-import { ClientError } from '../client-error.js';
 import type { Entry } from '../entry.js';
 import type { Key, KeyRange, Value } from '../key-space.js';
 import type { Basis } from './basis.js';
-import { type Codec, text } from './codec.js';
+import { checkCodec, type Codec, text } from './codec.js';
 import { Election, type ElectionOptions } from './election.js';
-import { follow } from './follow.js';
+import { follow, type StreamOptions, type TypedFollowOptions } from './follow.js';
 import { acquire, type Lock, type LockOptions, withLock } from './lock.js';
-import { register, type RegisterOptions, type Registration } from './register.js';
+import { type RegisterOptions, Registration, type TypedRegisterOptions } from './register.js';
 import type { SpareLeases } from './spare-leases.js';
 import { transact, type Tx } from './transact.js';
 import { TypedKey } from './typed-key.js';
@@ -18,38 +17,50 @@ export abstract class Recipes implements Basis {
   abstract readonly kv: Client['kv'];
   /** @internal */
   abstract readonly spareLeases: SpareLeases;
-  abstract watch(...how: Parameters<Client['watch']>): ReturnType<Client['watch']>;
+  /** @internal */
+  abstract readonly caller: Basis['caller'];
+  abstract watch(...args: Parameters<Client['watch']>): ReturnType<Client['watch']>;
 
-  /** One key as text. */
+  /** Returns a handle for one key whose value is UTF-8 text. */
   key(name: Key): TypedKey<string, string>;
-  /** One key with a type: `client.key('app/config', json(schema))`. */
+  /** Returns a handle for one key whose value a codec converts: `client.key('config', json(schema))`. */
   key<Out, In = Out>(name: Key, codec: Codec<Out, In>): TypedKey<Out, In>;
   key(name: Key, codec: Codec<unknown, never> = text): TypedKey<unknown, never> {
-    if (typeof codec.decode !== 'function') {
-      throw new ClientError('invalid-argument', 'key: a codec is text, bytes or json()');
-    }
+    checkCodec(codec, 'decode');
     return new TypedKey(this, name, codec);
   }
 
   /**
-   * What there is below a prefix, or in another range, by key; and again whenever something has changed.
-   * Whoever is slow gets the newest state next, not each one in between.
+   * Yields a map from key to decoded value, and a new map after each change.
    *
-   *     for await (const entries of client.follow(prefix('service/api/'))) balance([...entries.values()]);
+   *     for await (const services of client.follow(prefix('service/'), { codec: json(schema) })) { … }
+   */
+  follow<T>(
+    range: Key | KeyRange,
+    options: TypedFollowOptions<T>,
+  ): AsyncGenerator<ReadonlyMap<string, T>, void, undefined>;
+  /**
+   * Yields a map of all entries in a range, in creation order, and a new map after each change. A slow
+   * consumer skips intermediate states. The loop survives reconnects and compaction.
+   *
+   *     for await (const entries of client.follow(prefix('service/'))) console.log([...entries.keys()]);
    */
   follow(
     range: Key | KeyRange,
-    options: { readonly signal?: AbortSignal } = {},
-  ): AsyncGenerator<ReadonlyMap<string, Entry>, void, undefined> {
-    return follow(this, range, options.signal);
+    options?: StreamOptions,
+  ): AsyncGenerator<ReadonlyMap<string, Entry>, void, undefined>;
+  follow(
+    range: Key | KeyRange,
+    options: Partial<TypedFollowOptions<unknown>> = {},
+  ): AsyncGenerator<ReadonlyMap<string, unknown>, void, undefined> {
+    return follow(this, range, options);
   }
 
   /**
-   * Waits for the lock, does the work while holding it, and gives what the work gives.
+   * Acquires a lock, runs `work`, releases the lock even if `work` throws, and returns its result. See
+   * `Lock` for how to stay safe if the lock is lost.
    *
    *     await client.lock('jobs/nightly', async ({ token, signal }) => { … });
-   *
-   * `signal` aborts as soon as the lock may be lost; `token` makes the work safe even then, see `Lock.token`.
    */
   lock<R>(name: string, work: (lock: Lock) => R | Promise<R>): Promise<R>;
   lock<R>(name: string, options: LockOptions, work: (lock: Lock) => R | Promise<R>): Promise<R>;
@@ -61,27 +72,42 @@ export abstract class Recipes implements Basis {
     return withLock(this, name, options, work);
   }
 
-  /** Waits for the lock and hands it over: whoever takes it must `release` it. */
+  /** Acquires a lock and returns it. The caller must `release()` it. */
   acquire(name: string, options?: LockOptions): Promise<Lock> {
     return acquire(this, name, options);
   }
 
-  /** One leader among many. */
+  /** Returns a handle for a leader election. It sends no request. */
   election(name: string, options?: ElectionOptions): Election {
     return new Election(this, name, options);
   }
 
   /**
-   * Keeps a key there as long as this process lives, also over outages.
+   * Registers a key whose value a codec encodes.
+   *
+   *     await client.register('service/api/1', { host, port }, { codec: json(schema) });
+   */
+  register<T>(name: string, value: T, options: TypedRegisterOptions<T>): Promise<Registration<T>>;
+  /**
+   * Creates a key that exists while this process is running, and restores it after an outage. Resolves
+   * when the key has been written.
    *
    *     await client.register('service/api/1', address, { ttl: 15 });
    */
-  register(name: string, value: Value, options?: RegisterOptions): Promise<Registration> {
-    return register(this, name, value, options);
+  register(name: string, value: Value, options?: RegisterOptions): Promise<Registration>;
+  async register<T>(
+    name: string,
+    value: T,
+    options: Partial<TypedRegisterOptions<T>> = {},
+  ): Promise<Registration<T>> {
+    return new Registration(this, name, options).start(value);
   }
 
   /**
-   * Reads and writes several keys as if nobody else were there; see `Tx`.
+   * Runs `work` as a serializable transaction and returns its result. If a key that it read has changed by
+   * the time it commits, `work` runs again, so it must have no other side effects. After 32 attempts the
+   * call rejects with code `conflict`. If `work` throws, nothing is written. `timeoutMs` applies to each
+   * request; use `signal` to limit the total time.
    *
    *     await client.transact(async (tx) => {
    *       const from = Number((await tx.get('accounts/a'))?.text());

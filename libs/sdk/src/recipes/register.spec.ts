@@ -1,5 +1,5 @@
 import type { Channel } from '@conclave/base';
-import { Client, prefix } from '../index.js';
+import { Client, json, prefix } from '../index.js';
 import { GatedChannel } from '../testing/gated-channel.js';
 import { MemoryMember } from '../testing/memory-member.js';
 import { until } from '../testing/until.js';
@@ -101,4 +101,26 @@ test('a signal takes it away, and a key that another one has put since stays', a
   expect(await said()).toBe('new');
   await next.unregister();
   await expect(client.register('a', '', { signal: control.signal })).rejects.toThrow('aborted');
+});
+
+test('a codec encodes the initial value and updates, and a rejected value changes nothing', async () => {
+  const codec = json<object | undefined>();
+  const registration = await client.register('service/api/1', { port: 1 }, { codec });
+  expect(await said()).toBe('{"port":1}');
+  await registration.update({ port: 2 });
+  await expect(registration.update(undefined)).rejects.toMatchObject({ code: 'invalid-value' });
+  expect(await said()).toBe('{"port":2}');
+  await registration.unregister();
+});
+
+test('the latest update wins even if an earlier one is encoded later', async () => {
+  const codec = { encode: (value: string | Promise<string>) => value };
+  const registration = await client.register('service/api/1', 'first', { codec });
+  let finish: (value: string) => void = () => {};
+  const slow = registration.update(new Promise((resolve) => (finish = resolve)));
+  await registration.update('latest');
+  finish('earlier');
+  await slow;
+  expect(await said()).toBe('latest');
+  await registration.unregister();
 });

@@ -1,127 +1,153 @@
-/**
- * Registrations: a key that is there as long as this process is, and says where it is to be found. If its
- * lease is lost, in a long outage or because the process stood still, it comes back by itself.
- */
+/** Service registration: a key on a lease that is created again whenever the lease is lost. */
 import { offAbort, onAbort } from '../calls/abort.js';
 import { backoffMs } from '../calls/single-request.js';
 import { ClientError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
 import type { Value } from '../key-space.js';
 import type { Lease } from '../lease/lease.js';
+import { warnAboutUnknownOptions } from '../option-names.js';
 import type { Basis } from './basis.js';
+import { checkCodec, type Codec, encodeValue } from './codec.js';
 import { TTL_DEFAULT } from './lock.js';
-import { FirstOf, insist, pause } from './pause.js';
+import { FirstOf, pause } from './pause.js';
+import { retryTransient } from './retry.js';
 import { abandon } from './spare-leases.js';
 
+/** Options for `client.register()`. */
 export interface RegisterOptions {
-  /** Seconds that the key outlives a process that dies. Default 15. */
+  /** Seconds after which the key is deleted if this process stops renewing it. Default: 15. */
   readonly ttl?: number;
-  /** Takes the key away, as `unregister` does. */
+  /** Cancels a pending `register()`, or deletes the key as `unregister()` does. */
   readonly signal?: AbortSignal;
-  /** Told when the key could not be put again; it goes on trying. */
+  /**
+   * Time limit for the first write of the key, in milliseconds. Default: the client's `timeoutMs`, but at
+   * least 5,000.
+   */
+  readonly timeoutMs?: number;
+  /** Called each time an attempt to restore the key fails. The client keeps retrying. */
   readonly onError?: (error: unknown) => void;
 }
 
-/** After an outage not all come back in the same moment. */
-const RETURN_MS = 1_000;
+/** Options for `client.register()` with a codec. */
+export interface TypedRegisterOptions<T> extends RegisterOptions {
+  /** Encodes the initial value and each value passed to `update()`. */
+  readonly codec: Pick<Codec<unknown, T>, 'encode'>;
+}
 
-export class Registration {
+const REGISTER_OPTIONS = ['ttl', 'codec', 'signal', 'timeoutMs', 'onError'];
+/** Spreads out the clients that register again after the same outage. */
+const MAX_JITTER_MS = 1_000;
+
+/**
+ * A key that exists while this process is running. If its lease is lost, for example in a long outage,
+ * the client creates the key again.
+ */
+export class Registration<T = Value> {
+  /** The registered key. */
   readonly name: string;
   readonly #basis: Basis;
-  readonly #options: RegisterOptions;
+  readonly #options: Partial<TypedRegisterOptions<T>>;
   readonly #end = new AbortController();
-  readonly #aborting = { aborted: () => void this.unregister() };
-  #value: Value;
+  readonly #abortListener = { aborted: () => void this.unregister() };
+  #value: Value = '';
+  /** Calls of `update` are numbered, because an asynchronous codec may finish them out of order. */
+  #lastUpdateStarted = 0;
+  #lastUpdateEncoded = 0;
   #lease: Lease | null = null;
 
   /** @internal */
-  constructor(basis: Basis, name: string, value: Value, options: RegisterOptions) {
+  constructor(basis: Basis, name: string, options: Partial<TypedRegisterOptions<T>>) {
+    warnAboutUnknownOptions('register()', options, REGISTER_OPTIONS);
+    if (options.codec !== undefined) checkCodec(options.codec, 'encode');
     this.#basis = basis;
     this.#options = options;
-    this.#value = value;
     this.name = name;
   }
 
-  /** Says something else from now on. If the key is away at the moment, it comes back with this. */
-  async update(value: Value): Promise<void> {
-    this.#value = value;
+  /** Changes the value. If the key is currently missing, it is restored with the new value. */
+  async update(value: T): Promise<void> {
+    const { codec } = this.#options;
+    const sequence = ++this.#lastUpdateStarted;
+    const encoded =
+      codec === undefined ? (value as Value) : await encodeValue(codec, this.name, value);
+    if (sequence < this.#lastUpdateEncoded) return;
+    this.#lastUpdateEncoded = sequence;
+    this.#value = encoded;
     const lease = this.#lease;
     if (lease === null || lease.signal.aborted) return;
     try {
-      await this.#basis.kv.put(this.name, value, { lease });
+      await this.#basis.kv.put(this.name, encoded, { lease });
     } catch (error) {
-      // The lease is gone, and the next renewal will tell: the key comes back then.
+      // The lease has expired. Its next renewal detects that, and the key is then restored.
       if (!(error instanceof ClientError && error.code === 'not-found')) throw error;
     }
   }
 
   /**
-   * Takes the key away: at once, or when its TTL is over if the store cannot be reached. Never rejects. If
-   * another process has put the same key since, it stays.
+   * Deletes the key, unless another client has overwritten it. Never rejects: if the cluster is
+   * unreachable, the key expires after its TTL.
    */
   async unregister(): Promise<void> {
-    this.#stop();
+    const { signal } = this.#options;
+    if (signal !== undefined) offAbort(signal, this.#abortListener);
+    this.#end.abort();
     if (this.#lease !== null) await abandon(this.#lease);
   }
 
-  #stop(): void {
-    const { signal } = this.#options;
-    if (signal !== undefined) offAbort(signal, this.#aborting);
-    this.#end.abort();
-  }
-
+  /** Unregisters at the end of an `await using` block. */
   async [asyncDispose](): Promise<void> {
     await this.unregister();
   }
 
-  /** @internal */
-  async begin(): Promise<this> {
+  /** @internal Resolves when the key has been written for the first time. */
+  async start(value: T): Promise<this> {
     const { signal } = this.#options;
-    signal?.throwIfAborted();
-    if (signal !== undefined) onAbort(signal, this.#aborting);
-    try {
-      await insist(() => this.#put(), this.#end.signal);
-    } catch (error) {
-      this.#stop();
-      throw error;
+    await this.update(value);
+    const action = `register "${this.name}"`;
+    await retryTransient(this.#basis, action, this.#options, (attempt) =>
+      this.#put(attempt.signal),
+    );
+    if (signal?.aborted === true) {
+      void this.unregister();
+      throw signal.reason;
     }
-    void this.#keep();
+    if (signal !== undefined) onAbort(signal, this.#abortListener);
+    void this.#restoreWhenLost();
     return this;
   }
 
-  async #put(): Promise<Lease> {
-    const { signal } = this.#end;
+  async #put(signal: AbortSignal): Promise<void> {
     const lease = await this.#basis.spareLeases.take(this.#options.ttl ?? TTL_DEFAULT, signal);
     try {
-      // Again, if something else was said meanwhile.
-      for (let said: Value | null = null; said !== this.#value;) {
-        said = this.#value;
-        await this.#basis.kv.put(this.name, said, { lease, signal });
-      }
+      // Repeat the put if `update` changed the value while it was in flight.
+      let written: Value;
+      do {
+        written = this.#value;
+        await this.#basis.kv.put(this.name, written, { lease, signal });
+      } while (written !== this.#value);
       signal.throwIfAborted();
     } catch (error) {
       void abandon(lease);
       throw error;
     }
-    return (this.#lease = lease);
+    this.#lease = lease;
   }
 
-  /** Resolves when the lease is lost, or nobody needs it any more. */
+  /** Resolves when the lease is lost or the key is unregistered. */
   async #lost(): Promise<void> {
     const either = new FirstOf(this.#lease?.signal, this.#end.signal).signal;
     if (either.aborted) return;
     await new Promise((resolve) => either.addEventListener('abort', resolve, { once: true }));
   }
 
-  /** Puts it again whenever its lease is lost. */
-  async #keep(): Promise<void> {
+  async #restoreWhenLost(): Promise<void> {
     const { signal } = this.#end;
     let failures = 0;
     while (!signal.aborted) {
       try {
         await this.#lost();
-        await pause(failures === 0 ? Math.random() * RETURN_MS : backoffMs(failures), signal);
-        await this.#put();
+        await pause(failures === 0 ? Math.random() * MAX_JITTER_MS : backoffMs(failures), signal);
+        await this.#put(signal);
         failures = 0;
       } catch (error) {
         if (signal.aborted || (error instanceof ClientError && error.code === 'closed')) return;
@@ -130,14 +156,4 @@ export class Registration {
       }
     }
   }
-}
-
-/** Resolves when the key is there for the first time. */
-export function register(
-  basis: Basis,
-  name: string,
-  value: Value,
-  options: RegisterOptions = {},
-): Promise<Registration> {
-  return new Registration(basis, name, value, options).begin();
 }

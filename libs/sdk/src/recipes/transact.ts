@@ -11,9 +11,10 @@ import { ClientError } from '../client-error.js';
 import { Entry } from '../entry.js';
 import { bytesOf, type Key, type Value } from '../key-space.js';
 import { del, get, type Operation, put, type PutOptions } from '../operations.js';
+import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../option-names.js';
 import { when } from '../transaction.js';
 import type { Basis } from './basis.js';
-import { pauseAfterConflict } from './pause.js';
+import { pauseAfterConflict } from './retry.js';
 
 /** Runs that begin with what the one before found. */
 const GROUND_RUNS = 2;
@@ -126,6 +127,7 @@ export async function transact<R>(
   work: (tx: Tx) => R | Promise<R>,
   options: RequestOptions = {},
 ): Promise<R> {
+  warnAboutUnknownOptions('transact()', options, REQUEST_OPTIONS);
   let ground: Ground | null = null;
   for (let conflicts = 1; ; conflicts++) {
     const tx = new Tx(basis, options, ground);

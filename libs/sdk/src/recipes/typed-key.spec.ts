@@ -35,7 +35,7 @@ test('a key without a codec is text, and what is no codec is refused at once', a
   await client.key('a').put('ä');
   expect(await client.key('a').get()).toBe('ä');
   const noCodec = json as unknown as typeof text;
-  expect(() => client.key('a', noCodec)).toThrow('key: a codec is text, bytes or json()');
+  expect(() => client.key('a', noCodec)).toThrow('codec has no decode() method');
 });
 
 test('a key is read, written and deleted by its type', async () => {
@@ -55,7 +55,7 @@ test('a value that does not fit is refused both ways, and named', async () => {
   const { revision } = await client.kv.put('app/config', '{}');
   await expect(key.get()).rejects.toMatchObject({
     ...refused,
-    message: `app/config at revision ${revision} does not fit: port: expected`,
+    message: `invalid value in key "app/config" at revision ${revision}: port: expected`,
   });
 });
 

@@ -47,12 +47,14 @@ export class WatchHub implements WatchStreamEvents {
   #timer: ReturnType<typeof setTimeout> | null = null;
   /** Streams lost since one has worked for a while. */
   #failures = 0;
-  /** Why the last one was lost. */
-  lastFault: ClientError | null = null;
 
   constructor(caller: Caller) {
     this.#caller = caller;
     caller.closers.add(() => this.#close());
+  }
+
+  get lastFailure(): ClientError | null {
+    return this.#caller.lastFailure;
   }
 
   /** Begins it, or goes on with it. */
@@ -132,9 +134,8 @@ export class WatchHub implements WatchStreamEvents {
 
   lost(stream: WatchStream, status: StatusCode, message: string, left: readonly Watcher[]): void {
     this.#drop(stream);
-    if (stream.workedMs > STEADY_MS) this.#failures = 0;
+    if (stream.uptimeMs > STEADY_MS) this.#failures = 0;
     const fault = errorOfStatus(status, message, { endpoint: stream.endpoint });
-    this.lastFault = fault;
     const again: Watcher[] = [];
     for (const watcher of left) {
       this.#streams.delete(watcher);
@@ -142,19 +143,20 @@ export class WatchHub implements WatchStreamEvents {
       if (!isFinal || this.#hasOldToken(stream, watcher, status, message)) again.push(watcher);
       else watcher.delivery.fail(fault);
     }
+    if (again.length > 0) this.#caller.lastFailure = fault;
     this.#again(again);
   }
 
-  notLoggedIn(stream: WatchStream, error: unknown, left: readonly Watcher[]): void {
+  loginFailed(stream: WatchStream, error: unknown, left: readonly Watcher[]): void {
     const isRefused = error instanceof ClientError && error.code === 'unauthenticated';
-    if (isRefused) return this.spoilt(stream, error, left);
+    if (isRefused) return this.openFailed(stream, error, left);
     this.#drop(stream);
     for (const watcher of left) this.#streams.delete(watcher);
-    if (error instanceof ClientError) this.lastFault = error;
+    if (error instanceof ClientError) this.#caller.lastFailure = error;
     this.#again(left);
   }
 
-  spoilt(stream: WatchStream, error: unknown, left: readonly Watcher[]): void {
+  openFailed(stream: WatchStream, error: unknown, left: readonly Watcher[]): void {
     this.#drop(stream);
     for (const watcher of left) this.#streams.delete(watcher);
     for (const watcher of left) watcher.delivery.fail(error);

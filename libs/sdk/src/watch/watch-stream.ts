@@ -1,9 +1,11 @@
 /**
- * One Watch call to one server, with any number of watchers on it. What ends, it tells the hub; what is to go
- * on elsewhere the hub places anew.
+ * One Watch RPC to one server, shared by any number of watchers. It reports every failure to the hub,
+ * which decides whether to resume the affected watchers on another stream.
  *
- * Invariant: a server answers the creation of watchers in the order in which they were asked for, so one that
- * it refuses without an id is the first that waits.
+ * Only the `created` response determines a watcher's id. etcd and Conclave use the id in the request and
+ * respond in request order. `etcd grpc-proxy` does neither: it assigns ids from 0 and responds in any
+ * order. So create requests are sent one at a time until the server has returned a requested id, and are
+ * pipelined from then on. Either way, a `created` response belongs to the oldest request in flight.
  */
 import {
   type ClientCall,
@@ -19,39 +21,56 @@ import type { Caller } from '../calls/caller.js';
 import type { Watcher } from './watcher.js';
 
 export interface WatchStreamEvents {
-  /** The server ended this one; it is on no stream any more. */
+  /** The server rejected or canceled the watcher, which has been removed from the stream. */
   refused(stream: WatchStream, watcher: Watcher, response: WatchResponse): void;
-  /** Nothing follows; `left` were on it. */
-  lost(stream: WatchStream, status: StatusCode, message: string, left: readonly Watcher[]): void;
-  /** The program's own settings, or a function of its own, keep it from being opened anywhere. */
-  spoilt(stream: WatchStream, error: unknown, left: readonly Watcher[]): void;
-  /** No token is to be had. */
-  notLoggedIn(stream: WatchStream, error: unknown, left: readonly Watcher[]): void;
+  /** The stream ended while `watchers` were still on it. */
+  lost(
+    stream: WatchStream,
+    status: StatusCode,
+    message: string,
+    watchers: readonly Watcher[],
+  ): void;
+  /** The application's settings or callbacks threw, so no endpoint can open the stream. */
+  openFailed(stream: WatchStream, error: unknown, watchers: readonly Watcher[]): void;
+  /** The client could not obtain an authentication token. */
+  loginFailed(stream: WatchStream, error: unknown, watchers: readonly Watcher[]): void;
 }
 
-/** A member that has lost its leader ends the stream instead of keeping it, silent. */
-const HAS_LEADER: Metadata = new Map([['hasleader', 'true']]);
+/** A watcher's membership in this stream. */
+interface Subscription {
+  readonly watcher: Watcher;
+  readonly requestedId: number;
+  /** The id that the server assigned; null until the `created` response arrives. */
+  id: number | null;
+}
+
+/** Makes a member end the stream when it has no leader, instead of keeping it open without events. */
+const REQUIRE_LEADER: Metadata = new Map([['hasleader', 'true']]);
 
 export class WatchStream implements ClientCallEvents {
   readonly #caller: Caller;
   readonly #events: WatchStreamEvents;
   readonly #metadata: Metadata;
-  readonly #watchers = new Map<number, Watcher>();
-  readonly #ids = new Map<Watcher, number>();
-  /** Ids whose creation was not answered. */
-  readonly #asked = new Fifo<number>();
-  readonly #outbox = new Fifo<Uint8Array>();
+  readonly #subscriptions = new Map<Watcher, Subscription>();
+  readonly #watchersById = new Map<number, Watcher>();
+  /** Subscriptions whose create request has not been sent, oldest first. */
+  readonly #unsent = new Set<Subscription>();
+  /** Subscriptions that are waiting for a `created` response, including those removed since. */
+  readonly #creating = new Fifo<Subscription>();
+  readonly #idsToCancel = new Fifo<number>();
+  /** Whether the server uses requested ids; null until it has accepted a watcher. */
+  #usesRequestedIds: boolean | null = null;
   #call: ClientCall | null = null;
   #isFull = false;
   #isOver = false;
-  #lastId = 0;
-  /** By `performance.now()`: when the server took the first watcher. */
-  #worksSince: number | null = null;
+  #lastRequestedId = 0;
+  /** When the server accepted the first watcher, by `performance.now()`. */
+  #establishedAt: number | null = null;
   endpoint = '';
-  /** What it was opened with. */
+  /** The credentials that the stream was opened with. */
   credentials: Metadata = EMPTY_METADATA;
 
-  /** `metadata`: of the call, besides what every call has. */
+  /** `metadata` is sent in addition to the client's own. */
   constructor(caller: Caller, events: WatchStreamEvents, metadata: Metadata) {
     this.#caller = caller;
     this.#events = events;
@@ -59,11 +78,11 @@ export class WatchStream implements ClientCallEvents {
   }
 
   get isEmpty(): boolean {
-    return this.#watchers.size === 0;
+    return this.#subscriptions.size === 0;
   }
 
-  get workedMs(): number {
-    return this.#worksSince === null ? 0 : performance.now() - this.#worksSince;
+  get uptimeMs(): number {
+    return this.#establishedAt === null ? 0 : performance.now() - this.#establishedAt;
   }
 
   open(): void {
@@ -73,7 +92,7 @@ export class WatchStream implements ClientCallEvents {
       credentials.renewed().then(
         () => this.open(),
         (error) => {
-          if (!this.#isOver) this.#events.notLoggedIn(this, error, this.#finish());
+          if (!this.#isOver) this.#events.loginFailed(this, error, this.#finish());
         },
       );
       return;
@@ -84,12 +103,12 @@ export class WatchStream implements ClientCallEvents {
     try {
       const metadata = new Map([
         ...this.#caller.metadataOf(this.#metadata),
-        ...HAS_LEADER,
+        ...REQUIRE_LEADER,
         ...this.credentials,
       ]);
       call = channels.to(this.endpoint).open(WatchService.watch.path, metadata, null, this);
     } catch (error) {
-      return this.#events.spoilt(this, error, this.#finish());
+      return this.#events.openFailed(this, error, this.#finish());
     }
     if (this.#isOver) return;
     this.#call = call;
@@ -97,20 +116,18 @@ export class WatchStream implements ClientCallEvents {
   }
 
   add(watcher: Watcher): void {
-    const id = ++this.#lastId;
-    this.#watchers.set(id, watcher);
-    this.#ids.set(watcher, id);
-    this.#asked.push(id);
-    this.#send(watcher.request(id));
+    const subscription = { watcher, requestedId: ++this.#lastRequestedId, id: null };
+    this.#subscriptions.set(watcher, subscription);
+    this.#unsent.add(subscription);
+    this.#flush();
   }
 
-  /** Its events, if some are on their way, are heard no more. */
+  /** Cancels the watcher. Events that are already in flight are dropped. */
   remove(watcher: Watcher): void {
-    const id = this.#ids.get(watcher);
-    if (id === undefined) return;
-    this.#forget(id, watcher);
-    const cancelRequest = { watchId: id };
-    this.#send(WatchRequest.encode({ requestUnion: { $case: 'cancelRequest', cancelRequest } }));
+    const id = this.#forget(watcher);
+    if (id === null) return;
+    this.#idsToCancel.push(id);
+    this.#flush();
   }
 
   pause(): void {
@@ -121,14 +138,13 @@ export class WatchStream implements ClientCallEvents {
     this.#call?.resumeInput();
   }
 
-  /** Nobody needs it. */
   close(): void {
     if (this.#isOver) return;
     this.#finish();
     this.#call?.cancel();
   }
 
-  // ---- what the channel tells
+  // ---- ClientCallEvents
 
   message(bytes: Uint8Array): void {
     if (this.#isOver) return;
@@ -136,19 +152,19 @@ export class WatchStream implements ClientCallEvents {
     try {
       response = WatchResponse.decode(bytes);
     } catch {
-      this.ended(Status.INTERNAL, 'an answer of the watch cannot be read');
+      this.ended(Status.INTERNAL, 'cannot decode a watch response');
       this.#call?.cancel();
       return;
     }
     if (response.created) this.#created(response);
-    else this.#take(response);
+    else this.#dispatch(response);
   }
 
   ended(status: StatusCode, message: string): void {
     if (this.#isOver) return;
-    const left = this.#finish();
+    const watchers = this.#finish();
     if (status !== Status.OK) this.#caller.channels.avoid(this.endpoint);
-    this.#events.lost(this, status, message, left);
+    this.#events.lost(this, status, message, watchers);
   }
 
   drained(): void {
@@ -157,49 +173,76 @@ export class WatchStream implements ClientCallEvents {
   }
 
   #created(response: WatchResponse): void {
-    const id = this.#asked.shift() ?? 0;
-    const watcher = this.#watchers.get(id);
-    // It was given up meanwhile.
-    if (watcher === undefined) return;
+    const subscription = this.#creating.shift();
+    if (subscription === undefined) return;
+    const { watcher, requestedId } = subscription;
+    const isRemoved = this.#subscriptions.get(watcher) !== subscription;
     if (response.canceled) {
-      this.#forget(id, watcher);
-      this.#events.refused(this, watcher, response);
-      return;
+      if (!isRemoved) this.#refuse(watcher, response);
+    } else {
+      this.#usesRequestedIds ??= response.watchId === requestedId;
+      this.#establishedAt ??= performance.now();
+      this.#caller.lastFailure = null;
+      if (isRemoved) this.#idsToCancel.push(response.watchId);
+      else {
+        subscription.id = response.watchId;
+        this.#watchersById.set(response.watchId, watcher);
+        watcher.created(response.header?.revision ?? 0);
+      }
     }
-    watcher.created(response.header?.revision ?? 0);
-    this.#worksSince ??= performance.now();
+    this.#flush();
   }
 
-  #take(response: WatchResponse): void {
-    const watcher = this.#watchers.get(response.watchId);
+  #dispatch(response: WatchResponse): void {
+    const watcher = this.#watchersById.get(response.watchId);
     if (watcher === undefined) return;
-    if (response.canceled) {
-      this.#forget(response.watchId, watcher);
-      this.#events.refused(this, watcher, response);
-    } else watcher.take(response);
+    if (response.canceled) this.#refuse(watcher, response);
+    else watcher.take(response);
   }
 
-  #forget(id: number, watcher: Watcher): void {
-    this.#watchers.delete(id);
-    this.#ids.delete(watcher);
+  #refuse(watcher: Watcher, response: WatchResponse): void {
+    this.#forget(watcher);
+    this.#events.refused(this, watcher, response);
+  }
+
+  /** Returns the id that the server assigned to the watcher, if it has one yet. */
+  #forget(watcher: Watcher): number | null {
+    const subscription = this.#subscriptions.get(watcher);
+    if (subscription === undefined) return null;
+    this.#subscriptions.delete(watcher);
+    this.#unsent.delete(subscription);
+    if (subscription.id !== null) this.#watchersById.delete(subscription.id);
+    return subscription.id;
   }
 
   #finish(): Watcher[] {
     this.#isOver = true;
-    const left = [...this.#watchers.values()];
-    this.#watchers.clear();
-    this.#ids.clear();
-    return left;
-  }
-
-  #send(message: Uint8Array): void {
-    this.#outbox.push(message);
-    this.#flush();
+    const watchers = [...this.#subscriptions.keys()];
+    this.#subscriptions.clear();
+    this.#watchersById.clear();
+    this.#unsent.clear();
+    return watchers;
   }
 
   #flush(): void {
-    while (this.#call !== null && !this.#isFull && this.#outbox.length > 0) {
-      this.#isFull = !this.#call.send(this.#outbox.shift() as Uint8Array);
+    while (this.#call !== null && !this.#isFull && !this.#isOver) {
+      const request = this.#nextRequest();
+      if (request === null) return;
+      this.#isFull = !this.#call.send(request);
     }
+  }
+
+  #nextRequest(): Uint8Array | null {
+    const watchId = this.#idsToCancel.shift();
+    if (watchId !== undefined) {
+      const cancelRequest = { watchId };
+      return WatchRequest.encode({ requestUnion: { $case: 'cancelRequest', cancelRequest } });
+    }
+    if (this.#creating.length > 0 && this.#usesRequestedIds !== true) return null;
+    const [subscription] = this.#unsent;
+    if (subscription === undefined) return null;
+    this.#unsent.delete(subscription);
+    this.#creating.push(subscription);
+    return subscription.watcher.request(subscription.requestedId);
   }
 }

@@ -4,6 +4,7 @@ import { type Abortable, offAbort, onAbort } from '../calls/abort.js';
 import { ClientError } from '../client-error.js';
 import { dispose } from '../disposal.js';
 import type { Key, KeyRange, KeySpace } from '../key-space.js';
+import { warnAboutUnknownOptions, warnOnce } from '../option-names.js';
 import { Delivery, type DeliveryEvents, type WatchBatch, type WatchEvent } from './delivery.js';
 import type { WatchHub } from './watch-hub.js';
 import { Watcher } from './watcher.js';
@@ -30,6 +31,16 @@ export interface WatchOptions {
 }
 
 const BUFFER_BYTES = 1024 * 1024;
+const WATCH_OPTIONS = [
+  'revision',
+  'previous',
+  'only',
+  'progress',
+  'signal',
+  'timeoutMs',
+  'bufferBytes',
+  'metadata',
+];
 
 export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortable {
   /** The first revision that it gives, once a server has taken it: every change from there on is told. */
@@ -50,6 +61,7 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
     options: WatchOptions,
     timeoutMs: number,
   ) {
+    warnAboutUnknownOptions('watch()', options, WATCH_OPTIONS);
     const { revision = 0, signal, bufferBytes = BUFFER_BYTES } = options;
     if (options.revision !== undefined && !(Number.isSafeInteger(revision) && revision > 0)) {
       throw new ClientError('invalid-argument', `watch: ${options.revision} is no revision`);
@@ -61,6 +73,9 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
       progress: options.progress ?? false,
       metadata: options.metadata ?? EMPTY_METADATA,
     };
+    if (![null, 'put', 'delete'].includes(settings.only)) {
+      warnOnce(`watch() treats only: "${settings.only}" as "delete"; use "put" or "delete"`);
+    }
     // Servers refuse it everywhere else, and take it for the key `\0` here.
     if (settings.range.key.length === 0 && settings.range.end.length === 0) {
       throw new ClientError('invalid-argument', "watch: the key is empty; prefix('') has all keys");
@@ -141,10 +156,10 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
 
   #late(timeoutMs: number): void {
     if (this.#watcher.hasBegun) return;
-    const { lastFault } = this.#hub;
-    const why = lastFault === null ? '' : `: ${lastFault.message}`;
+    const { lastFailure } = this.#hub;
+    const why = lastFailure === null ? '' : `: ${lastFailure.message}`;
     const message = `no server has taken the watch within ${timeoutMs} ms${why}`;
-    const reason = new ClientError('unavailable', message, { cause: lastFault });
+    const reason = new ClientError('unavailable', message, { cause: lastFailure });
     this.#delivery.stop({ reason });
   }
 }

@@ -1,0 +1,105 @@
+import { Client, json, prefix, put, when } from './index.js';
+import { MemoryMember } from './testing/memory-member.js';
+import { until } from './testing/until.js';
+
+let member: MemoryMember;
+let client: Client;
+let warnings: string[];
+
+beforeAll(async () => {
+  member = await MemoryMember.start();
+  client = new Client({ channel: member.channel });
+});
+beforeEach(() => {
+  warnings = [];
+  jest.spyOn(console, 'warn').mockImplementation((message: string) => void warnings.push(message));
+});
+afterEach(async () => {
+  jest.restoreAllMocks();
+  await client.kv.delete(prefix(''));
+  for (const id of await client.leases.list()) await client.leases.revoke(id);
+});
+afterAll(() => {
+  client.close();
+  return member.stop();
+});
+
+async function ttlOf(key: string): Promise<number | undefined> {
+  const entry = await client.kv.get(key);
+  return (await client.leases.info(entry?.lease ?? 0n))?.grantedTtl;
+}
+
+describe('ttl', () => {
+  test('the key expires although the client is still open', async () => {
+    await client.kv.put('a', '1', { ttl: 1 });
+    const deletions = client.watch('a', { only: 'delete' });
+    expect((await deletions.batches().next()).value?.events[0]?.entry.key).toBe('a');
+    deletions.close();
+  });
+
+  test('every way to put a key applies it', async () => {
+    await client.kv.put('a', '1', { ttl: 29.5 });
+    await client.kv.txn({ do: [put('b', '1', { ttl: 40 })] });
+    await client.key('c', json()).put(1, { ttl: 50 });
+    await client.key('d', json()).update(() => 1, { ttl: 60, timeoutMs: 5_000 });
+    await client.transact((tx) => tx.put('e', '1', { ttl: 70 }));
+    expect(await Promise.all([...'abcde'].map(ttlOf))).toEqual([30, 40, 50, 60, 70]);
+    expect(warnings).toEqual([]);
+  });
+
+  test('a transaction keeps one lease per TTL, and none for the branch that did not run', async () => {
+    await client.kv.txn({
+      if: [when('a').exists()],
+      do: [put('a', '1', { ttl: 30 }), put('b', '1', { ttl: 40 })],
+      else: [put('a', '2', { ttl: 40 }), put('b', '2', { ttl: 40 })],
+    });
+    await until(async () => (await client.leases.list()).length === 1);
+    expect([await ttlOf('a'), await ttlOf('b')]).toEqual([40, 40]);
+  });
+
+  test('a rejected put leaves no lease', async () => {
+    await expect(client.kv.put('', '1', { ttl: 30 })).rejects.toThrow('key is not provided');
+    await until(async () => (await client.leases.list()).length === 0);
+  });
+
+  test('0 means no expiry, a lease takes precedence, and other values are rejected', async () => {
+    await client.kv.put('a', '1', { ttl: 0 });
+    expect((await client.kv.get('a'))?.lease).toBe(0n);
+    await client.kv.put('a', '1', { ttl: 30, lease: await client.lease({ ttl: 90 }) });
+    expect(await ttlOf('a')).toBe(90);
+    expect(warnings).toEqual([expect.stringContaining('put() ignores "ttl"')]);
+    for (const ttl of [-1, NaN, Infinity, '30' as never]) {
+      await expect(client.kv.put('a', '1', { ttl })).rejects.toThrow('ttl must be a positive');
+    }
+  });
+});
+
+test('an unsupported option is logged once, and the call still succeeds', async () => {
+  const options = { prefix: true, unset: undefined } as object;
+  for (let i = 0; i < 2; i++) expect((await client.kv.delete('a', options)).deleted).toBe(0);
+  expect(warnings).toEqual([
+    '@conclave/client: kv.delete() ignores the option "prefix"; it supports previous, signal, timeoutMs, endpoint, metadata',
+  ]);
+});
+
+test.each<[string, (options: object) => unknown]>([
+  ['new Client()', (options) => new Client(options).close()],
+  ['kv.get()', (options) => client.kv.get('a', options)],
+  ['kv.put()', (options) => client.kv.put('a', '', options)],
+  ['kv.list()', (options) => client.kv.list('a', options)],
+  ['kv.txn()', (options) => client.kv.txn(options)],
+  ['put()', (options) => put('a', '', options)],
+  ['watch()', (options) => client.watch('a', options).close()],
+  ['lease()', async (options) => (await client.lease({ ttl: 5, ...options })).revoke()],
+  ['lock()', (options) => client.lock('a', options, () => {})],
+  ['campaign()', async (options) => (await client.election('a').campaign('', options)).resign()],
+  ['register()', async (options) => (await client.register('a', '', options)).unregister()],
+])('%s names an unsupported option', async (method, call) => {
+  await call({ typo: 1 });
+  expect(warnings).toEqual([expect.stringContaining(`: ${method} ignores the option "typo"`)]);
+});
+
+test('a lease that was not awaited is named in the error', async () => {
+  const lease = Promise.resolve() as never;
+  await expect(client.kv.put('a', '', { lease })).rejects.toThrow('got a promise; await it first');
+});

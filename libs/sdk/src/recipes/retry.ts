@@ -1,0 +1,97 @@
+/** Retries for recipes: after transient failures, and after conflicts with other writers. */
+import { backoffMs } from '../calls/single-request.js';
+import { ClientError } from '../client-error.js';
+import type { Basis } from './basis.js';
+import { FirstOf, pause, type WaitOptions } from './pause.js';
+
+/** Long enough for a leader election or a restart, even if the client's request timeout is shorter. */
+const MIN_RETRY_MS = 5_000;
+/** `not-found` means that a lease expired before the client noticed. */
+const TRANSIENT_CODES: readonly string[] = ['unavailable', 'timeout', 'lost', 'not-found'];
+const MAX_CONFLICTS = 32;
+const CONFLICT_BASE_DELAY_MS = 4;
+const CONFLICT_MAX_DELAY_MS = 250;
+
+export interface Attempt {
+  /** Aborts when the caller's signal does, or at the time limit. */
+  readonly signal: AbortSignal;
+  /**
+   * Reports that the attempt has reached the cluster and is now waiting for other clients. This lifts the
+   * default time limit, but not an explicit `timeoutMs`, whose error will include `reason`.
+   */
+  blocked(reason: string): void;
+}
+
+/** True for errors that a retry may fix: an outage, or a lease that was lost during one. */
+export function isTransient(error: unknown): error is ClientError {
+  return error instanceof ClientError && TRANSIENT_CODES.includes(error.code);
+}
+
+/**
+ * Retries an idempotent operation while it fails with transient errors. One time limit covers all
+ * attempts: `options.timeoutMs`, or by default the client's request timeout, but at least 5 s. `action`
+ * describes the operation in the error, for example `acquire lock "a"`.
+ */
+export async function retryTransient<T>(
+  basis: Basis,
+  action: string,
+  options: WaitOptions,
+  run: (attempt: Attempt) => Promise<T>,
+): Promise<T> {
+  const { caller } = basis;
+  const isDefaultLimit = options.timeoutMs === undefined;
+  const limitMs = options.timeoutMs ?? Math.max(MIN_RETRY_MS, caller.settings.timeoutMs);
+  let blockedBy: string | null = null;
+  let lastError: ClientError | null = null;
+
+  const timeoutError = (): ClientError => {
+    // Any other request of this client may have timed out, so that alone is no evidence of an outage.
+    const outage = caller.lastFailure?.code === 'unavailable' ? caller.lastFailure : null;
+    const cause = outage ?? (blockedBy === null ? lastError : null);
+    const reason =
+      outage === null
+        ? (blockedBy ?? lastError?.message ?? 'no response from the cluster')
+        : `the cluster is unavailable: ${outage.message}`;
+    const code = isDefaultLimit && cause !== null ? cause.code : 'timeout';
+    return new ClientError(code, `could not ${action} within ${limitMs} ms: ${reason}`, {
+      cause: cause ?? undefined,
+      status: cause?.status ?? null,
+      endpoint: cause?.endpoint ?? null,
+      origin: cause?.origin ?? 'handler',
+    });
+  };
+  const limit = new FirstOf(options.signal).abortAfter(limitMs, timeoutError);
+  const { signal } = limit;
+  const blocked = (reason: string): void => {
+    blockedBy = reason;
+    if (isDefaultLimit) limit.clearTimer();
+  };
+
+  try {
+    for (let failures = 1; ; failures++) {
+      try {
+        return await run({ signal, blocked });
+      } catch (error) {
+        if (signal.aborted || !isTransient(error)) throw error;
+        blockedBy = null;
+        lastError = error;
+      }
+      await pause(backoffMs(failures), signal);
+    }
+  } finally {
+    limit.end();
+  }
+}
+
+/**
+ * Waits before a compare-and-swap is retried, for a random time so that the same writers do not collide
+ * again. `conflicts` counts from 1. Rejects with code `conflict` at the limit.
+ */
+export function pauseAfterConflict(conflicts: number, signal?: AbortSignal): Promise<void> {
+  if (conflicts === MAX_CONFLICTS) {
+    const message = `gave up after ${conflicts} attempts: other clients kept modifying the same keys`;
+    return Promise.reject(new ClientError('conflict', message));
+  }
+  const maxMs = Math.min(CONFLICT_MAX_DELAY_MS, CONFLICT_BASE_DELAY_MS * 2 ** conflicts);
+  return pause(Math.random() * maxMs, signal);
+}

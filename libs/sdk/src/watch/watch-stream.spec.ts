@@ -1,0 +1,85 @@
+import { type Channel, type ClientCallEvents, encodeUtf8, NO_CALL } from '@conclave/base';
+import { Event, KeyValue, WatchRequest, WatchResponse } from '@conclave/wire';
+import { Client, type Watch } from '../index.js';
+
+/** A Watch stream whose responses the test writes. */
+class ManualServer implements Channel {
+  readonly requests: string[] = [];
+  #events: ClientCallEvents | null = null;
+
+  open: Channel['open'] = (_method, _metadata, _timeoutMs, events) => {
+    this.#events = events;
+    const send = (bytes: Uint8Array): boolean => {
+      const request = WatchRequest.decode(bytes).requestUnion;
+      if (request?.$case === 'createRequest') {
+        this.requests.push(`create ${Buffer.from(request.createRequest.key)}`);
+      } else if (request?.$case === 'cancelRequest') {
+        this.requests.push(`cancel ${request.cancelRequest.watchId}`);
+      }
+      return true;
+    };
+    return { ...NO_CALL, send, cancel() {} };
+  };
+
+  respond(response: Partial<WatchResponse>): void {
+    this.#events?.message(WatchResponse.encode(WatchResponse.create(response)));
+  }
+
+  sendPut(watchId: number, key: string): void {
+    const kv = KeyValue.create({ key: encodeUtf8(key), modRevision: 5 });
+    this.respond({ watchId, events: [Event.create({ kv })] });
+  }
+}
+
+let server: ManualServer;
+let client: Client;
+
+beforeEach(() => {
+  server = new ManualServer();
+  client = new Client({ channel: server });
+});
+afterEach(() => client.close());
+
+const nextKey = async (watch: Watch): Promise<string | undefined> =>
+  (await watch[Symbol.asyncIterator]().next()).value?.entry.key;
+
+test('events and cancel requests use the ids that the server assigned', async () => {
+  const [a, b] = [client.watch('a'), client.watch('b')];
+  server.respond({ created: true, watchId: 0 });
+  server.respond({ created: true, watchId: 1 });
+  server.sendPut(1, 'b');
+  server.sendPut(0, 'a');
+  expect([await nextKey(a), await nextKey(b)]).toEqual(['a', 'b']);
+  a.close();
+  expect(server.requests.at(-1)).toBe('cancel 0');
+});
+
+test('a server that assigns its own ids receives one create request at a time', () => {
+  for (const key of ['a', 'b', 'c']) client.watch(key);
+  expect(server.requests).toEqual(['create a']);
+  server.respond({ created: true, watchId: 0 });
+  expect(server.requests).toEqual(['create a', 'create b']);
+});
+
+test('create requests are pipelined once the server has returned a requested id', () => {
+  for (const key of ['a', 'b', 'c']) client.watch(key);
+  server.respond({ created: true, watchId: 1 });
+  expect(server.requests).toEqual(['create a', 'create b', 'create c']);
+});
+
+test('a watch that is closed before it is created is canceled by its assigned id, or never sent', () => {
+  const [a, b] = [client.watch('a'), client.watch('b'), client.watch('c')];
+  a.close();
+  b.close();
+  server.respond({ created: true, watchId: 0 });
+  expect(server.requests).toEqual(['create a', 'cancel 0', 'create c']);
+});
+
+test('a rejected watch does not hold up the next one', async () => {
+  const [a, b] = [client.watch('a'), client.watch('b')];
+  server.respond({ created: true, canceled: true, watchId: -1, cancelReason: 'denied' });
+  await expect(a.started).rejects.toThrow('denied');
+  server.respond({ created: true, watchId: 0 });
+  server.sendPut(0, 'b');
+  expect(await nextKey(b)).toBe('b');
+});
