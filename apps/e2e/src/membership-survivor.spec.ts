@@ -87,7 +87,7 @@ test('one survivor goes on alone with all data, refuses the others, and is joine
   const empty = await cluster.newMember('m9');
   cluster.startMember(empty, ['--force-new-cluster']);
   expect(await empty.process.ended).toEqual({ code: 1, signal: null });
-  expect(empty.process.output).toContain('--force-new-cluster goes on with the data of a member');
+  expect(empty.process.output).toContain('--force-new-cluster requires existing member data');
   cluster.forget(empty);
 
   cluster.startMember(survivor, ['--force-new-cluster']);

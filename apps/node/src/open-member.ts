@@ -57,8 +57,8 @@ export async function openMember(given: NodeConfig, ports: OpenPorts): Promise<O
   if (identity === null && given.forceNewCluster) {
     throw new ConclaveError(
       'missing',
-      `--force-new-cluster goes on with the data of a member, and ${home.path} has none; ` +
-        'name the data directory of the survivor, or leave the flag out to begin an empty cluster',
+      `--force-new-cluster requires existing member data, but ${home.path} has none; ` +
+        'set --data-dir to the directory of a surviving member, or omit the flag to start an empty cluster',
     );
   }
   const told = identity === null ? await foundingMembers(given, ports.probe) : given.initialCluster;
@@ -151,8 +151,8 @@ async function join(
   const others = config.initialCluster.filter((m) => m.name !== config.name);
   if (others.length === 0) {
     throw new Error(
-      'cannot fetch cluster info from peer urls: --initial-cluster names no other member; name ' +
-        'the members that run, as `member list` shows them',
+      'cannot fetch cluster info from peer urls: --initial-cluster lists no other member; ' +
+        'list every member shown by `conclavectl member list`',
     );
   }
   const remote = await fetchCluster(
@@ -164,12 +164,15 @@ async function join(
   if (members.length !== config.initialCluster.length) {
     throw new Error(
       'error validating peerURLs from the other members: member count is unequal ' +
-        `(--initial-cluster names ${config.initialCluster.length}, the cluster has ` +
-        `${members.length}): name all that \`member list\` shows, this one too once it was added`,
+        `(--initial-cluster lists ${config.initialCluster.length}, the cluster has ` +
+        `${members.length}): add this member with \`conclavectl member add\`, then use the --initial-cluster value that it prints`,
     );
   }
   const own = [...config.advertisePeerURLs].sort().join();
   const self = await findAt(config.advertisePeerURLs, members);
-  if (!self) throw new Error(`no member of the cluster has the peer URLs ${own}`);
+  if (!self)
+    throw new Error(
+      `no member of the cluster has the peer URLs ${own}; --initial-advertise-peer-urls must match the URLs given to \`conclavectl member add\``,
+    );
   return { clusterId: remote.clusterId, memberId: self.id, known: members };
 }
