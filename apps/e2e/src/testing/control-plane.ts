@@ -10,6 +10,9 @@ import type { SecureCluster } from './secure-cluster.js';
 const TOKEN = 'administrator';
 const READY_MS = 120_000;
 
+/** A directory for files, and the list of processes that the test stops at its end. */
+export type Workspace = Pick<SecureCluster, 'directory' | 'started'>;
+
 export class ApiServer {
   readonly process: TestProcess;
   readonly #configFile: string;
@@ -29,20 +32,31 @@ export class ApiServer {
   }
 
   /** `name` has a certificate of the cluster, which is shown at `endpoints`. */
-  static async start(
+  static start(
     cluster: SecureCluster,
     name: string,
     endpoints: readonly string[],
   ): Promise<ApiServer> {
-    const [port] = await freePorts(1);
     const { certFile, keyFile } = cluster.files(name);
+    return ApiServer.startWith(cluster, name, [
+      ...[`--etcd-servers=${endpoints.join(',')}`, `--etcd-cafile=${cluster.caFile}`],
+      ...[`--etcd-certfile=${certFile}`, `--etcd-keyfile=${keyFile}`],
+    ]);
+  }
+
+  static async startWith(
+    cluster: Workspace,
+    name: string,
+    etcdFlags: readonly string[],
+  ): Promise<ApiServer> {
+    const [port] = await freePorts(1);
     const folder = join(cluster.directory, name);
+    mkdirSync(folder, { recursive: true });
     const tokens = join(folder, 'tokens.csv');
     writeFileSync(tokens, `${TOKEN},administrator,1,"system:masters"\n`);
     const { privateFile, publicFile } = accountKeys(cluster);
     const flags = [
-      ...[`--etcd-servers=${endpoints.join(',')}`, `--etcd-cafile=${cluster.caFile}`],
-      ...[`--etcd-certfile=${certFile}`, `--etcd-keyfile=${keyFile}`],
+      ...etcdFlags,
       ...['--bind-address=127.0.0.1', '--advertise-address=127.0.0.1', `--secure-port=${port}`],
       ...[`--cert-dir=${join(folder, 'served')}`, '--endpoint-reconciler-type=none'],
       ...['--authorization-mode=RBAC', `--token-auth-file=${tokens}`],
@@ -99,16 +113,16 @@ export class ApiServer {
 }
 
 /** It ends with the cluster. */
-function started(cluster: SecureCluster, file: string, flags: readonly string[]): TestProcess {
+function started(cluster: Workspace, file: string, flags: readonly string[]): TestProcess {
   const process = new TestProcess(file, flags);
   cluster.started.push(process);
   return process;
 }
 
-const made = new WeakMap<SecureCluster, { privateFile: string; publicFile: string }>();
+const made = new WeakMap<Workspace, { privateFile: string; publicFile: string }>();
 
 /** All API servers and controllers of a cluster sign and check service accounts by one pair. */
-function accountKeys(cluster: SecureCluster): { privateFile: string; publicFile: string } {
+function accountKeys(cluster: Workspace): { privateFile: string; publicFile: string } {
   const known = made.get(cluster);
   if (known !== undefined) return known;
   const folder = join(cluster.directory, 'accounts');
