@@ -17,6 +17,7 @@ import {
   allows,
   coversLease,
   readJwt,
+  withoutInvertedRanges,
 } from '@conclave/auth';
 import {
   type ByteString,
@@ -57,7 +58,12 @@ export class Access {
 
   /** False: everybody may do everything. */
   get isOn(): boolean {
-    return this.#replica.machine.auth.enabled;
+    return this.#replica.machine.auth.isEnforced;
+  }
+
+  /** True while users and roles are being loaded from a snapshot. No call may begin meanwhile. */
+  get isLoading(): boolean {
+    return this.#replica.machine.auth.isLoading;
   }
 
   callerOf({ metadata }: CallHead): Caller | AccessErrorCode {
@@ -79,6 +85,7 @@ export class Access {
   methodRefusal(right: MethodRight, head: CallHead): AccessErrorCode | null {
     if (right === 'open' || right === 'inside') return null;
     const caller = this.callerOf(head);
+    if (right === 'optional') return caller === 'bad-token' ? caller : null;
     if (typeof caller === 'string') return caller;
     const { auth } = this.#replica.machine;
     return right === 'admin' ? auth.adminRefusal(caller) : auth.userRefusal(caller);
@@ -99,7 +106,7 @@ export class Access {
     if (!this.isOn) return null;
     const rights = this.#rightsOf(head);
     if (typeof rights === 'string') return rights;
-    const asked = { type, request } as KeyRequest;
+    const asked = withoutInvertedRanges({ type, request } as KeyRequest);
     return allows(rights, asked, this.#keysOf) ? null : 'permission-denied';
   }
 
@@ -129,13 +136,17 @@ export class Access {
    * The index of the entry that made the caller's token known, if it is not applied here yet:
    * whoever logged in elsewhere may be faster than the log. 0: nothing to wait for.
    */
-  awaitedIndex({ metadata }: CallHead): Index {
-    if (this.#keys !== null) return 0;
-    const token = tokenOf(metadata);
-    if (token === undefined || token.charAt(TOKEN_LETTERS) !== '.') return 0;
-    const index = Number(token.slice(TOKEN_LETTERS + 1));
-    if (!Number.isInteger(index) || index > NUMBER_MAX) return 0;
+  awaitedIndex(head: CallHead): Index {
+    // The applied index is 0 until the snapshot has been loaded.
+    if (this.isLoading) return 1;
+    const token = this.simpleToken(head);
+    const index = token === undefined ? 0 : loginIndexOf(token);
     return index > this.#replica.machine.appliedIndex ? index : 0;
+  }
+
+  /** The token that the caller sent, valid or not. Undefined if there is none or tokens are JWTs. */
+  simpleToken({ metadata }: CallHead): string | undefined {
+    return this.#keys === null ? tokenOf(metadata) : undefined;
   }
 
   /** What says on another member who calls. */
@@ -176,6 +187,13 @@ export class Access {
   }
 }
 
+/** The index of the log entry that issued a simple token; 0 if the token is malformed. */
+export function loginIndexOf(token: string): Index {
+  if (token.charAt(TOKEN_LETTERS) !== '.') return 0;
+  const index = Number(token.slice(TOKEN_LETTERS + 1));
+  return Number.isInteger(index) && index > 0 && index <= NUMBER_MAX ? index : 0;
+}
+
 const TOKEN_NAMES = ['token', 'authorization'] as const;
 
 function tokenOf(metadata: Metadata): string | undefined {
@@ -198,7 +216,10 @@ class WatcherRights implements WatchRights {
   }
 
   refusal(range: KeyRange): string | null {
-    if (!this.#replica.machine.auth.enabled) return null;
+    const { isEnforced, isLoading } = this.#replica.machine.auth;
+    if (!isEnforced) return null;
+    // Clients and gateways respond to this reason by opening a new stream, which waits for the load.
+    if (isLoading) return reasonOf('bad-token');
     const caller = this.#callerNow();
     if (typeof caller === 'string') return reasonOf(caller);
     this.#username = caller.username;

@@ -1,3 +1,4 @@
+import { NOBODY } from '@conclave/auth';
 import type { ServerCall, ServerCallEvents } from '@conclave/base';
 import type { MethodRow } from '@conclave/wire';
 import { admit } from './admission.js';
@@ -7,7 +8,7 @@ test('a held call gets its message before the end that was waiting behind it', (
   const told: string[] = [];
   let applied = (): void => undefined;
   const api = {
-    access: { awaitedIndex: () => 7, methodRefusal: () => null },
+    access: { awaitedIndex: () => 7, methodRefusal: () => null, callerOf: () => NOBODY },
     requestTimeoutMs: 1_000,
     replica: {
       whenApplied: (_index: number, _ms: number, done: () => void) => {

@@ -1,11 +1,12 @@
 /**
- * Whether a call may begin, while authentication is on. Most may at once. A caller whose token is
- * still on its way through the log waits for it; and a refusal is not given before it was held
- * against the newest state: rights that were just granted, or authentication just switched off, at
- * another member, count here too.
+ * Admits or rejects a call while authentication is enabled. Most calls begin at once. Otherwise the
+ * call is held, with its messages buffered, for up to three steps:
  *
- * Meanwhile the call is held: what its client sends is kept, and given to its handler once it has
- * one.
+ * 1. If the login that issued its token is not applied here yet, the call waits for that entry.
+ *    If the member is loading a snapshot, the call waits for the users and roles in it.
+ * 2. If this member does not have the token, it fetches the token from the other members.
+ * 3. Before a rejection, a linearizable read makes sure that a permission that was just granted on
+ *    another member is taken into account.
  */
 import {
   type CallHead,
@@ -16,16 +17,24 @@ import {
   assert,
 } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
-import type { MethodRow } from '@conclave/wire';
+import { KvService, type MethodRow } from '@conclave/wire';
 import type { AccessErrorCode } from './access.js';
 import type { ApiContext } from './context.js';
-import { failureOf } from './error-table.js';
+import { type ApiErrorCode, failureOf } from './error-table.js';
 
 export type Begin = (call: ServerCall) => ServerCallEvents;
 
 /** Its caller is known, and may call this method: there is nothing to wait for. */
 export function mayBegin(api: ApiContext, row: MethodRow, head: CallHead): boolean {
-  return api.access.awaitedIndex(head) === 0 && refusalOf(api, row, head) === null;
+  if (api.access.awaitedIndex(head) !== 0 || refusalOf(api, row, head) !== null) return false;
+  // `refusalOf` has validated the token of every call but a watch stream.
+  return row.rule.shape !== 'watch' || missingToken(api, row, head) === undefined;
+}
+
+/** The caller's simple token, if the method needs it and this member does not have it. */
+function missingToken(api: ApiContext, row: MethodRow, head: CallHead): string | undefined {
+  if (row.right === 'open' || api.access.callerOf(head) !== 'bad-token') return undefined;
+  return api.access.simpleToken(head);
 }
 
 export function admit(
@@ -71,16 +80,11 @@ class HeldCall implements ServerCallEvents {
     this.#begin = begin;
   }
 
-  /** For the entry at `index` to be applied; 0: only for the newest state. */
+  /** Waits for the entry at `index` to be applied first; 0 if there is no such entry. */
   wait(index: number): void {
-    if (index === 0) return this.#confirm();
+    if (index === 0) return this.#fetchToken();
     const { replica, requestTimeoutMs } = this.#api;
-    const judge = (): void => {
-      if (this.#over) return;
-      if (refusalOf(this.#api, this.#row, this.#call.head) === null) this.#go();
-      else this.#confirm();
-    };
-    this.#hold(replica.whenApplied(index, requestTimeoutMs, judge));
+    this.#hold(replica.whenApplied(index, requestTimeoutMs, () => this.#fetchToken()));
   }
 
   message(bytes: Uint8Array): void {
@@ -105,18 +109,35 @@ class HeldCall implements ServerCallEvents {
     this.#handler?.drained();
   }
 
+  #fetchToken(): void {
+    if (this.#over) return;
+    const next = (): void => {
+      if (this.#over) return;
+      if (refusalOf(this.#api, this.#row, this.#call.head) === null) this.#go();
+      else this.#confirm();
+    };
+    const token = missingToken(this.#api, this.#row, this.#call.head);
+    if (token === undefined) next();
+    else this.#api.tokenSync.recover([token], next);
+  }
+
   #confirm(): void {
     const { replica, requestTimeoutMs } = this.#api;
     const judge = (): void => {
       if (this.#over) return;
       // Without a quorum the state that there is has to do.
       const refusal = refusalOf(this.#api, this.#row, this.#call.head);
-      if (refusal === null) return this.#go();
-      this.#over = true;
-      const { code, message } = failureOf(refusal);
-      this.#call.end(codeFor(this.#row, code), message);
+      // Whether a transaction needs a user depends on its body, so its handler rejects it.
+      if (refusal === null || this.#row.path === KvService.txn.path) return this.#go();
+      this.#reject(refusal);
     };
     this.#hold(replica.linearizableRead(requestTimeoutMs, judge));
+  }
+
+  #reject(error: ApiErrorCode): void {
+    this.#over = true;
+    const { code, message } = failureOf(error);
+    this.#call.end(codeFor(this.#row, code), message);
   }
 
   #hold(cancel: Cancel): void {
@@ -125,6 +146,7 @@ class HeldCall implements ServerCallEvents {
 
   #go(): void {
     assert(this.#handler === null, 'a call begins once');
+    if (this.#api.access.isLoading) return this.#reject('timeout');
     this.#cancel = null;
     const handler = this.#begin(this.#call);
     // This may hand over more at once, even the end: it is kept too, and comes behind the rest.

@@ -17,12 +17,19 @@ import {
   refuseCall,
   sendFramed,
 } from '@conclave/base';
-import { METHODS, METHOD_ROWS, MaintenanceService } from '@conclave/wire';
+import type { Cancel } from '@conclave/replica';
+import {
+  ElectionService,
+  LockService,
+  METHODS,
+  METHOD_ROWS,
+  MaintenanceService,
+} from '@conclave/wire';
 import { admit } from './admission.js';
 import { ApiContext } from './context.js';
 import { type ApiErrorCode, failureOf } from './error-table.js';
 import type { ApiOptions, ApiPorts } from './options.js';
-import { type OpenStream, SERVED, type Served, type StreamCall } from './served.js';
+import { type OpenStream, SERVED, type Served } from './served.js';
 import { LeaderLoss } from './stream-gate.js';
 import { UnaryCall } from './unary.js';
 import { entranceOf } from './whole/entrance.js';
@@ -36,6 +43,13 @@ const OF_THE_STORE: ReadonlySet<string> = new Set(
     return row.right === 'keys' || isHash || row.path === MaintenanceService.hashKV.path;
   }).map((row) => row.path),
 );
+
+/** Calls that may stay open for longer than the TTL of a token. */
+const LONG_LIVED: ReadonlySet<string> = new Set([
+  ...METHOD_ROWS.filter((row) => row.rule.kind === 'stream').map((row) => row.path),
+  LockService.lock.path,
+  ElectionService.campaign.path,
+]);
 
 export class Api implements CallHandler {
   readonly #api: ApiContext;
@@ -57,12 +71,27 @@ export class Api implements CallHandler {
       const failure = failureOf(refusal);
       return refuseCall(call, failure.code, failure.message);
     }
-    if (!this.#api.access.isOn) return this.#begin(served, call);
-    return admit(this.#api, served.row, call, (admitted) => this.#begin(served, admitted));
+    const { access } = this.#api;
+    if (!access.isOn && !access.isLoading) return this.#begin(served, call);
+    return admit(this.#api, served.row, call, (admitted) => this.#beginAdmitted(served, admitted));
+  }
+
+  /** Runs background work. Call it periodically, from the moment when the member has caught up. */
+  poll(): void {
+    this.#api.tokenSync.poll();
   }
 
   whole(head: CallHead): WholeHandler | null {
     return entranceOf(this.#api, head);
+  }
+
+  #beginAdmitted(served: Served, call: ServerCall): ServerCallEvents {
+    const { access, tokenSync } = this.#api;
+    const token = LONG_LIVED.has(served.row.path) ? access.simpleToken(call.head) : undefined;
+    if (token === undefined) return this.#begin(served, call);
+    const tracked = new TrackedCall(call);
+    tracked.onEnd(tokenSync.hold(token));
+    return tracked.events(this.#begin(served, tracked));
   }
 
   #begin(served: Served, call: ServerCall): ServerCallEvents {
@@ -94,17 +123,17 @@ export class Api implements CallHandler {
 
   #openStream(Stream: OpenStream, call: ServerCall): ServerCallEvents {
     if (call.head.metadata.get('hasleader') !== 'true') return new Stream(this.#api, call);
-    const guarded = new GuardedCall(call);
-    const stream = new Stream(this.#api, guarded);
-    guarded.guard(this.#leaderLoss, stream);
-    return guarded.events(stream);
+    const tracked = new TrackedCall(call);
+    const stream = new Stream(this.#api, tracked);
+    tracked.onEnd(this.#leaderLoss.watch(() => stream.lost()));
+    return tracked.events(stream);
   }
 }
 
-/** A stream's call that is watched over for loss of the leader until either side ends it. */
-class GuardedCall implements ServerCall {
+/** A call that runs a cleanup function when either side ends it. */
+class TrackedCall implements ServerCall {
   readonly #call: ServerCall;
-  #forget: (() => void) | null = null;
+  #cleanup: Cancel | null = null;
   #over = false;
 
   constructor(call: ServerCall) {
@@ -115,12 +144,13 @@ class GuardedCall implements ServerCall {
     return this.#call.head;
   }
 
-  guard(loss: LeaderLoss, stream: StreamCall): void {
-    if (!this.#over) this.#forget = loss.watch(() => stream.lost());
+  onEnd(cleanup: Cancel): void {
+    if (this.#over) cleanup();
+    else this.#cleanup = cleanup;
   }
 
-  /** The stream's own events, with an eye on the client going away. */
-  events(stream: StreamCall): ServerCallEvents {
+  /** Wraps the handler's events to detect cancellation by the client. */
+  events(stream: ServerCallEvents): ServerCallEvents {
     return {
       message: (bytes) => stream.message(bytes),
       halfClosed: () => stream.halfClosed(),
@@ -155,8 +185,8 @@ class GuardedCall implements ServerCall {
 
   #finish(): void {
     this.#over = true;
-    this.#forget?.();
-    this.#forget = null;
+    this.#cleanup?.();
+    this.#cleanup = null;
   }
 }
 

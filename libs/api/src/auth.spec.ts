@@ -10,7 +10,9 @@ import {
 import { Feature } from '@conclave/statemachine';
 import {
   AuthenticateResponse,
+  DeleteRangeRequest,
   LeaseTimeToLiveResponse,
+  PutRequest,
   WatchCreateRequest,
   WatchRequest,
   WatchResponse,
@@ -251,6 +253,15 @@ describe('a right that is taken back', () => {
     expect(others()).toEqual(['0', '1', '1']);
   });
 
+  test('by a snapshot cancels the watch when the snapshot is installed', () => {
+    const bench = new SecuredBench().enable();
+    const seen = watching(bench, bench.by('ann'));
+    bench.replica.machine.auth.change({ type: 'role-delete', request: { role: 'a' } });
+    bench.replica.watches.restored();
+    bench.replica.tasks.run();
+    expect(seen()).toEqual(['0', expect.stringContaining('permission denied')]);
+  });
+
   test('is also that of everybody, when authentication is switched on', () => {
     const bench = new SecuredBench();
     const seen = watching(bench, new Map());
@@ -341,4 +352,47 @@ test('a token decodes from the answer that etcd gives', () => {
   const bench = new SecuredBench().enable();
   const call = bench.ask(`${AUTH}/Authenticate`, { name: 'ann', password: 'ann' });
   expect(call.decoded(AuthenticateResponse)[0]?.header?.revision).toBe(1);
+});
+
+test('an inverted range is proposed in a form that every release permits for its key alone', () => {
+  const bench = new SecuredBench().enable();
+  const ann = bench.by('ann');
+  bench.ok(PUT, { key: b('a1') }, ann);
+  const remove = '/etcdserverpb.KV/DeleteRange';
+  expect(bench.ok(remove, { key: b('a1'), rangeEnd: b('0') }, ann).deleted).toBe(0);
+  const proposed = DeleteRangeRequest.decode(bench.replica.proposals.at(-1)?.body as Uint8Array);
+  expect(proposed).toMatchObject({ key: b('a1'), rangeEnd: b('a1') });
+  const outside = { key: b('c'), rangeEnd: b('a1') };
+  expect(bench.refused(remove, outside, ann)).toBe('7 etcdserver: permission denied');
+});
+
+test('an anonymous transaction is never proposed and never raises an alarm', () => {
+  const bench = new SecuredBench().enable();
+  bench.replica.proposals = [];
+  bench.size.inUse = Number.MAX_SAFE_INTEGER;
+  const txn = '/etcdserverpb.KV/Txn';
+  const put = { request: { $case: 'requestPut', requestPut: PutRequest.create({ key: b('a') }) } };
+  expect(bench.ok(txn).succeeded).toBe(true);
+  expect(bench.refused(txn, { success: [put] })).toBe('3 etcdserver: user name is empty');
+  expect(bench.replica.proposals).toEqual([]);
+});
+
+test('permissions are enforced while users and roles are being loaded from a snapshot', () => {
+  const bench = new SecuredBench().enable();
+  const request = { key: b('a'), serializable: true };
+  const openedBefore = bench.open(RANGE, bench.by('eve'));
+  const watch = bench.open(WATCH);
+  bench.replica.machine.auth.reset();
+  const createRequest = WatchCreateRequest.create({ key: b('a') });
+  bench.send(
+    watch,
+    WatchRequest.encode({ requestUnion: { $case: 'createRequest', createRequest } }),
+  );
+  expect(watch.decoded(WatchResponse)).toMatchObject([{ canceled: true }]);
+  bench.send(openedBefore, requestBytes(RANGE, request));
+  expect(openedBefore.ended?.message).toBe('etcdserver: user name is empty');
+  // The fake replica does not wait, so the held calls time out.
+  for (const method of [RANGE, '/etcdserverpb.Maintenance/Hash']) {
+    expect(bench.refused(method, request)).toBe('14 etcdserver: request timed out');
+  }
 });

@@ -96,7 +96,7 @@ export function userChangePassword(api: ApiContext, call: UnaryCall, body: Uint8
 }
 
 export function authStatus(api: ApiContext, call: UnaryCall): void {
-  read(api, call, 'open', () => {
+  read(api, call, 'optional', () => {
     const { enabled, revision } = api.replica.machine.auth;
     const response = AuthStatusResponse.create({ enabled, authRevision: revision });
     api.reply(call, AuthStatusResponse.encode(response));

@@ -23,6 +23,7 @@ import { SlowCalls } from './insight/slow-calls.js';
 import { type ApiOptions, type ApiPorts, QUOTA_BYTES_DEFAULT } from './options.js';
 import { writeSessionOf } from './session-metadata.js';
 import { SharedReads } from './shared-reads.js';
+import { TokenSync } from './token-sync.js';
 import type { UnaryCall } from './unary.js';
 import { V2Times } from './v2-times.js';
 
@@ -44,6 +45,7 @@ export class ApiContext {
   readonly replica: ReplicaView;
   readonly durations: Durations;
   readonly access: Access;
+  readonly tokenSync: TokenSync;
   readonly v2Times: V2Times;
   readonly outlines: Outlines;
   readonly slow: SlowCalls;
@@ -57,6 +59,7 @@ export class ApiContext {
     this.replica = ports.replica;
     this.durations = new Durations(ports.probe);
     this.access = new Access(ports.replica, ports.auth);
+    this.tokenSync = new TokenSync(ports.replica);
     this.v2Times = new V2Times(ports.replica);
     this.outlines = new Outlines(ports.replica, ports.scheduler);
     this.slow = new SlowCalls(ports.replica.clock.wallMs());

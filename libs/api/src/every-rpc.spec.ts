@@ -112,6 +112,8 @@ const REQUESTS: Readonly<Record<string, object>> = {
   '/conclave.Changes/Since': {},
   '/conclave.Session/Open': {},
   '/conclave.Session/Close': {},
+  '/conclave.Tokens/Renew': {},
+  '/conclave.Tokens/Fetch': {},
 };
 
 /** The edge answers these itself. */
@@ -124,6 +126,7 @@ type Who = 'nobody' | 'stranger' | 'eve' | 'ann' | 'root';
  */
 function refusalOf({ right }: MethodRow, who: Who): string | null {
   if (right === 'open' || right === 'inside' || who === 'root') return null;
+  if (right === 'optional' && who !== 'stranger') return null;
   if (who === 'nobody') return 'etcdserver: user name is empty';
   if (who === 'stranger') return 'etcdserver: invalid auth token';
   if (right === 'user') return null;

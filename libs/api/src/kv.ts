@@ -1,9 +1,11 @@
 /**
  * KV: Range, Put, DeleteRange, Txn, Compact.
  *
- * A write's own bytes go into the log unchanged; they are decoded once, for the checks. The size part
+ * A write's own bytes go into the log unchanged, except for inverted ranges (see
+ * `withoutInvertedRanges`); they are decoded once, for the checks. The size part
  * of the quota comes before every other check, as at etcd.
  */
+import { hasInvertedRange, withoutInvertedRanges } from '@conclave/auth';
 import { Extra, Status } from '@conclave/base';
 import type { KeyGlob, RangeResult } from '@conclave/mvcc';
 import {
@@ -75,20 +77,37 @@ export function put(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
 
 export function deleteRange(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   if (hasGlob(call.head.metadata)) return call.end(Status.INVALID_ARGUMENT, GLOB_READS_ONLY);
-  const fault = checkDelete(DeleteRangeRequest.decode(body));
+  const request = DeleteRangeRequest.decode(body);
+  const fault = checkDelete(request);
   if (fault !== null) return call.fail(fault);
-  api.write(call, RequestField.DELETE_RANGE, body);
+  const write = { type: 'delete-range', request } as const;
+  const isRewritten = api.access.isOn && hasInvertedRange(write);
+  const entry = isRewritten
+    ? DeleteRangeRequest.encode(withoutInvertedRanges(write).request)
+    : body;
+  api.write(call, RequestField.DELETE_RANGE, entry);
 }
 
 export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
+  const refusal = api.access.methodRefusal('keys', call.head);
+  if (refusal !== null) {
+    // As in etcd, a transaction without operations needs no user.
+    const isAllowed = refusal !== 'bad-token' && body.length === 0;
+    return isAllowed ? serveTxn(api, call, TxnRequest.create()) : call.fail(refusal);
+  }
   if (hasGlob(call.head.metadata)) return call.end(Status.INVALID_ARGUMENT, GLOB_READS_ONLY);
   const request = TxnRequest.decode(body);
   if (!api.hasRoomFor(call, txnCost(request))) return;
   const fault = checkTxn(request, api.options.maxTxnOps);
   if (fault !== null) return call.fail(fault);
+  const write = { type: 'txn', request } as const;
+  const proposed = api.access.isOn ? withoutInvertedRanges(write).request : request;
   if (call.head.metadata.get(Extra.FAILED_COMPARES) === 'true')
-    return txnTelling(api, call, request);
-  if (!isReadOnly(request)) return api.write(call, RequestField.TXN, body);
+    return txnTelling(api, call, proposed);
+  if (!isReadOnly(request)) {
+    const entry = proposed === request ? body : TxnRequest.encode(proposed);
+    return api.write(call, RequestField.TXN, entry);
+  }
   call.measure('ReadonlyTxn');
   if (isSerializable(request)) readTxn(api, call, request);
   else api.linearizable(call, () => readTxn(api, call, request));
@@ -105,7 +124,11 @@ function txnTelling(api: ApiContext, call: UnaryCall, request: TxnRequest): void
 
 function readTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
   const refusal = api.access.keyRefusal(call.head, 'txn', request);
-  if (refusal !== null) return call.fail(refusal);
+  if (refusal !== null) call.fail(refusal);
+  else serveTxn(api, call, request);
+}
+
+function serveTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
   const startMs = api.replica.nowMs;
   const span = call.head.trace?.child('engine read');
   api.replica.machine.store.readTxn(request, (result) => {

@@ -16,6 +16,7 @@ import {
   MaintenanceService,
   type MethodRow,
   SessionService,
+  TokensService,
   V2Service,
   WatchService,
 } from '@conclave/wire';
@@ -63,6 +64,7 @@ import { ObserveCall } from './observe.js';
 import { RangeStream } from './range-stream.js';
 import { sessionClose, sessionOpen } from './session.js';
 import { SnapshotCall } from './snapshot-call.js';
+import { fetchTokens, renewTokens } from './token-service.js';
 import type { ServedUnary, UnaryHandler } from './unary.js';
 import { doV2 } from './v2.js';
 import { v2Stats } from './v2-stats.js';
@@ -178,4 +180,5 @@ export const SERVED: ReadonlyMap<string, Served> = new Map([
   ...serve(V2Service, { do: doV2, wait: { stream: V2WaitCall }, stats: v2Stats }),
   ...serve(ChangesService, { since: changesSince }),
   ...serve(SessionService, { open: sessionOpen, close: sessionClose }),
+  ...serve(TokensService, { renew: renewTokens, fetch: fetchTokens }),
 ]);

@@ -58,6 +58,8 @@ export const FIRST_AUTH_REVISION = 1;
 
 export class AuthStore {
   #enabled = false;
+  #isLoading = false;
+  #wasEnabled = false;
   #revision = FIRST_AUTH_REVISION;
   #version = 0;
   readonly #users = new Map<string, UserRecord>();
@@ -69,6 +71,16 @@ export class AuthStore {
 
   get enabled(): boolean {
     return this.#enabled;
+  }
+
+  /** True between `reset` and `restored`, when `enabled`, users and roles are not reliable. */
+  get isLoading(): boolean {
+    return this.#isLoading;
+  }
+
+  /** Like `enabled`, but stays true while the store is being reloaded. Not for use at apply time. */
+  get isEnforced(): boolean {
+    return this.#enabled || (this.#isLoading && this.#wasEnabled);
   }
 
   /** Nothing was ever changed: there is nothing to write. */
@@ -203,6 +215,11 @@ export class AuthStore {
     this.#revision = revision;
   }
 
+  /** All rows have been restored. */
+  restored(): void {
+    this.#isLoading = false;
+  }
+
   takeChanges(): AuthChanges {
     const changes = {
       users: this.#changedUsers,
@@ -217,6 +234,8 @@ export class AuthStore {
 
   /** Forgets everything: another state takes its place. */
   reset(): void {
+    this.#wasEnabled = this.isEnforced;
+    this.#isLoading = true;
     this.#enabled = false;
     this.#revision = FIRST_AUTH_REVISION;
     this.#version++;

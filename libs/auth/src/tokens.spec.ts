@@ -29,6 +29,26 @@ describe('Tokens', () => {
     expect(tokens.size).toBe(3);
   });
 
+  test('a token in use is not the one that is evicted', () => {
+    const tokens = new Tokens(options);
+    for (const token of ['t1', 't2', 't3']) tokens.add(token, 'ann', 0);
+    tokens.use('t1', 20);
+    tokens.renew('t2', 20);
+    tokens.add('t4', 'ann', 20);
+    expect(tokens.list()).toEqual(['t4', 't2', 't1']);
+  });
+
+  test('local use is reported once per interval, and a remote renewal never', () => {
+    const tokens = new Tokens(options);
+    for (const token of ['local', 'remote']) tokens.add(token, 'ann', 0);
+    const reported = [5, 10, 15, 20].map((nowMs) => {
+      tokens.use('local', nowMs);
+      tokens.renew('remote', nowMs);
+      return tokens.takeUsed(10);
+    });
+    expect(reported).toEqual([[], ['local'], [], ['local']]);
+  });
+
   test('tokens that have ended do not pile up while others come', () => {
     const tokens = new Tokens({ ttlMs: 10, tokensMax: 100_000 });
     for (let i = 0; i < 10_000; i++) tokens.add(`t${i}`, 'ann', i);

@@ -149,6 +149,8 @@ export class Member {
       ...(ports.backupFiles === undefined ? {} : { backupFiles: ports.backupFiles }),
     });
     this.#answering = this.api;
+    // Listeners are also notified when the member has published itself, before it reports ready.
+    this.replica.onLeaderChange(() => this.#pollApi());
     this.#timed = this.#whatTakesTime();
   }
 
@@ -172,6 +174,10 @@ export class Member {
   close(done: () => void): void {
     this.#peers.close();
     this.#snapshots.close(() => this.#trail.close(done));
+  }
+
+  #pollApi(): void {
+    if (this.replica.published) this.api.poll();
   }
 
   /** Another one after a snapshot was installed. */
@@ -280,6 +286,7 @@ export class Member {
     return [
       (now) => this.#trail.tick(now),
       () => replica.poll(),
+      () => this.#pollApi(),
       (now) => compaction?.poll(now),
       (now) => check.poll(now),
       (now) => this.#snapshots.tick(now),

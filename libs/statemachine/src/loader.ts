@@ -43,6 +43,7 @@ export function loadState(
     }
     loadKinds(reader, parts, meta, 0, (fault) => {
       if (fault !== null) return done(fault, null);
+      parts.auth.restored();
       parts.v2.restored();
       parts.store.load((broken) => {
         if (broken !== null) return done(broken, null);

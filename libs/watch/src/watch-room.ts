@@ -140,6 +140,8 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
   }
 
   restored(): void {
+    // The snapshot may have revoked permissions. Check before any missed event is delivered.
+    this.rightsChanged();
     const revision = this.#ports.store.revision;
     assertLe(this.#published, revision, 'a snapshot does not go back');
     const missed = this.#published + 1;

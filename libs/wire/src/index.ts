@@ -21,6 +21,9 @@ export {
   SessionOpen,
   SessionOpenRequest,
   SessionOpenResponse,
+  TokenFetchRequest,
+  TokenFetchResponse,
+  TokenRenewRequest,
   V2Error,
   V2Request,
   V2Response,
@@ -223,6 +226,7 @@ export {
   LockService,
   MaintenanceService,
   SessionService,
+  TokensService,
   V2Service,
   WatchService,
 } from './generated/services.js';

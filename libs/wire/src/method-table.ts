@@ -16,6 +16,7 @@ import type {
   LockService,
   MaintenanceService,
   SessionService,
+  TokensService,
   V2Service,
   WatchService,
 } from './generated/services.js';
@@ -47,6 +48,7 @@ export type MethodTarget = 'leader' | 'voter' | 'any' | 'seen' | 'here';
  * What a caller must be allowed while authentication is on.
  *
  * - `open`: nothing; no token is looked at.
+ * - `optional`: no credentials are required, but a token that is sent must be valid.
  * - `user`: any valid user.
  * - `keys`: a valid user, with rights on every key that the request reads or writes, be it through a lease,
  *   a nested transaction or a previous value.
@@ -57,6 +59,7 @@ export type MethodTarget = 'leader' | 'voter' | 'any' | 'seen' | 'here';
  */
 export type MethodRight =
   | 'open'
+  | 'optional'
   | 'user'
   | 'keys'
   | 'admin'
@@ -165,7 +168,7 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
   'etcdserverpb.Auth': saidOf<typeof AuthService>({
     authEnable: [WRITE, 'admin'],
     authDisable: [WRITE, 'admin'],
-    authStatus: [READ, 'open'],
+    authStatus: [READ, 'optional'],
     authenticate: [READ, 'open'],
     userAdd: [WRITE, 'admin'],
     userGet: [READ, 'self-or-admin'],
@@ -223,6 +226,10 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
   'conclave.Session': saidOf<typeof SessionService>({
     open: [WRITE_AGAIN, 'inside'],
     close: [WRITE_AGAIN, 'inside'],
+  }),
+  'conclave.Tokens': saidOf<typeof TokensService>({
+    renew: [READ_ANY, 'inside', 'on learner'],
+    fetch: [READ_ANY, 'inside', 'on learner'],
   }),
 };
 

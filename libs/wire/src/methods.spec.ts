@@ -30,16 +30,18 @@ function paths(choose: (row: MethodRow) => boolean): string[] {
 
 test('what is open to everybody, and what no client may call, is this and no more', () => {
   expect(paths((row) => row.right === 'open')).toEqual([
-    '/etcdserverpb.Auth/AuthStatus',
     '/etcdserverpb.Auth/Authenticate',
     '/grpc.health.v1.Health/Check',
     '/grpc.health.v1.Health/List',
     '/grpc.health.v1.Health/Watch',
   ]);
+  expect(paths((row) => row.right === 'optional')).toEqual(['/etcdserverpb.Auth/AuthStatus']);
   expect(paths((row) => row.right === 'inside')).toEqual([
     '/conclave.Changes/Since',
     '/conclave.Session/Open',
     '/conclave.Session/Close',
+    '/conclave.Tokens/Renew',
+    '/conclave.Tokens/Fetch',
   ]);
 });
 

@@ -19,6 +19,7 @@ import {
   LockService,
   MaintenanceService,
   SessionService,
+  TokensService,
   V2Service,
   WatchService,
 } from './generated/services.js';
@@ -69,6 +70,7 @@ export const METHOD_ROWS: readonly MethodRow[] = [
   InsightService,
   ChangesService,
   SessionService,
+  TokensService,
 ].flatMap((service) =>
   Object.entries<MethodDescriptor>(service).map(([key, method]) =>
     rowOf(method, METHOD_TABLE[method.service]?.[key] as MethodSaid),

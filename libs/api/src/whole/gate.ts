@@ -11,7 +11,7 @@ export function goesDirectly({ api, head, row }: SharedHead, timeoutMs: number |
   const { access, replica } = api;
   if (replica.isLearner || replica.machine.importPhase !== 'none') return false;
   if (timeoutMs !== null && timeoutMs <= 0) return false;
-  return !access.isOn || mayBegin(api, row, head);
+  return (!access.isOn && !access.isLoading) || mayBegin(api, row, head);
 }
 
 export function unreadable(error: DecodeError): string {

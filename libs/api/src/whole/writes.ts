@@ -2,7 +2,7 @@
  * Writes of keys that come whole: of a gateway each under its place in a session, of a client outside
  * any.
  */
-import { type Caller, NOBODY } from '@conclave/auth';
+import { type Caller, NOBODY, hasInvertedRange } from '@conclave/auth';
 import { type Asker, Status, type WholeHandler, type WritePlace } from '@conclave/base';
 import {
   type GroupCancel,
@@ -28,8 +28,11 @@ import { goesDirectly, unreadable } from './gate.js';
 /** What is checked before a write of this kind is proposed, in etcd's order. */
 export interface WriteKind {
   readonly field: number;
-  /** `refused`: the call was told why. `no-write`: it only reads. Throws `DecodeError`. */
-  judge(api: ApiContext, call: DirectCall, body: Uint8Array): 'write' | 'refused' | 'no-write';
+  /**
+   * `refused`: the call has ended with an error. `general`: the request is read-only or must be
+   * rewritten, which the general handler does. Throws `DecodeError`.
+   */
+  judge(api: ApiContext, call: DirectCall, body: Uint8Array): 'write' | 'refused' | 'general';
 }
 
 function faultless(call: DirectCall, fault: Parameters<DirectCall['fail']>[0] | null) {
@@ -49,14 +52,19 @@ export const PUT: WriteKind = {
 
 export const DELETE_RANGE: WriteKind = {
   field: RequestField.DELETE_RANGE,
-  judge: (_api, call, body) => faultless(call, checkDelete(DeleteRangeRequest.decode(body))),
+  judge(api, call, body) {
+    const request = DeleteRangeRequest.decode(body);
+    if (api.access.isOn && hasInvertedRange({ type: 'delete-range', request })) return 'general';
+    return faultless(call, checkDelete(request));
+  },
 };
 
 export const TXN: WriteKind = {
   field: RequestField.TXN,
   judge(api, call, body) {
     const request = TxnRequest.decode(body);
-    if (isReadOnly(request)) return 'no-write';
+    if (isReadOnly(request)) return 'general';
+    if (api.access.isOn && hasInvertedRange({ type: 'txn', request })) return 'general';
     if (!api.hasRoomFor(call, txnCost(request))) return 'refused';
     return faultless(call, checkTxn(request, api.options.maxTxnOps));
   },
@@ -88,7 +96,7 @@ export class DirectWrites implements WholeHandler {
     const call = new WriteCall(this, this.#shared, asker, ticket, message, timeoutMs, place);
     try {
       const verdict = this.kind.judge(api, call, message);
-      if (verdict === 'no-write') return null;
+      if (verdict === 'general') return null;
       if (verdict === 'write') this.#gathered.push(call);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;

@@ -113,7 +113,10 @@ export class JsonGateway implements JsonExchangeHost {
     }
     const { metadata, timeoutMs } = head;
     const { path } = method.descriptor;
-    const peer = identityOf(request.socket);
+    const identity = identityOf(request.socket);
+    // As in etcd, a JSON client whose certificate has no common name is anonymous.
+    const isNameless = identity.certificate?.commonName === '';
+    const peer = isNameless ? { ...identity, certificate: null } : identity;
     const http = { method: 'POST', route };
     const exchange = new JsonExchange(
       { method: path, metadata, timeoutMs, peer, http },

@@ -17,6 +17,11 @@ export type ImportStep = number;
 
 export const ChangesSinceRequest: Compact = /* @__PURE__ */ compact('revision:n1');
 export const ChangesSinceResponse: Compact = /* @__PURE__ */ compact('header:m1 isOpen:o2 isComplete:o3 keys:b4', () => [ResponseHeader]);
+export const TokenRenewRequest: Compact = /* @__PURE__ */ compact('tokens:s*1');
+export const TokenRenewResponse: Compact = /* @__PURE__ */ compact('');
+export const TokenFetchRequest: Compact = /* @__PURE__ */ compact('tokens:s*1 appliedIndex:N2');
+export const TokenFetchResponse: Compact = /* @__PURE__ */ compact('tokens:m*1', () => [ValidToken]);
+export const ValidToken: Compact = /* @__PURE__ */ compact('token:s1 username:s2 remainingMs:N3');
 export const SessionOpenRequest: Compact = /* @__PURE__ */ compact('');
 export const SessionOpenResponse: Compact = /* @__PURE__ */ compact('');
 export const SessionCloseRequest: Compact = /* @__PURE__ */ compact('');

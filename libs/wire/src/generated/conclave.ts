@@ -252,6 +252,422 @@ export const ChangesSinceResponse: Codec<ChangesSinceResponse> = {
   },
 };
 
+/** `conclave.TokenRenewRequest` */
+export interface TokenRenewRequest {
+  tokens: string[];
+}
+
+const TokenRenewRequestFields: FieldNames = new Map([
+  [1, 'Tokens'],
+]);
+
+export function newTokenRenewRequest(): TokenRenewRequest {
+  return {
+    tokens: [],
+  };
+}
+
+export function sizeTokenRenewRequest(m: TokenRenewRequest): number {
+  let n = 0;
+  for (let i = 0, tokens = m.tokens; i < tokens.length; i++) {
+    n += 1 + sizeString(tokens[i] as string);
+  }
+  return n;
+}
+
+export function writeTokenRenewRequest(
+  m: TokenRenewRequest,
+  out: Uint8Array,
+  at: number,
+): number {
+  for (let i = 0, tokens = m.tokens; i < tokens.length; i++) {
+    out[at++] = 10;
+    at = writeString(tokens[i] as string, out, at);
+  }
+  return at;
+}
+
+export function mergeTokenRenewRequest(r: Reader, m: TokenRenewRequest): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.tokens.push(r.string());
+        break;
+      }
+      default:
+        r.other(tag, 'TokenRenewRequest', TokenRenewRequestFields);
+    }
+  }
+}
+
+export const TokenRenewRequest: Codec<TokenRenewRequest> = {
+  typeName: 'conclave.TokenRenewRequest',
+  create(fields) {
+    const m = newTokenRenewRequest();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeTokenRenewRequest(m);
+  },
+  write(m, out, at) {
+    return writeTokenRenewRequest(m, out, at);
+  },
+  encode(m) {
+    const size = sizeTokenRenewRequest(m);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeTokenRenewRequest(m, out, 0), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newTokenRenewRequest();
+    mergeTokenRenewRequest(r, m);
+    return m;
+  },
+};
+
+/** `conclave.TokenRenewResponse` */
+export type TokenRenewResponse = object;
+
+const TokenRenewResponseFields: FieldNames = new Map(
+);
+
+export function newTokenRenewResponse(): TokenRenewResponse {
+  return {};
+}
+
+export function sizeTokenRenewResponse(_m: TokenRenewResponse): number {
+  return 0;
+}
+
+export function writeTokenRenewResponse(
+  _m: TokenRenewResponse,
+  _out: Uint8Array,
+  at: number,
+): number {
+  return at;
+}
+
+export function mergeTokenRenewResponse(r: Reader, _m: TokenRenewResponse): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      default:
+        r.other(tag, 'TokenRenewResponse', TokenRenewResponseFields);
+    }
+  }
+}
+
+export const TokenRenewResponse: Codec<TokenRenewResponse> = {
+  typeName: 'conclave.TokenRenewResponse',
+  create(fields) {
+    const m = newTokenRenewResponse();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeTokenRenewResponse(m);
+  },
+  write(m, out, at) {
+    return writeTokenRenewResponse(m, out, at);
+  },
+  encode(m) {
+    const size = sizeTokenRenewResponse(m);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeTokenRenewResponse(m, out, 0), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newTokenRenewResponse();
+    mergeTokenRenewResponse(r, m);
+    return m;
+  },
+};
+
+/** `conclave.TokenFetchRequest` */
+export interface TokenFetchRequest {
+  tokens: string[];
+  appliedIndex: number;
+}
+
+const TokenFetchRequestFields: FieldNames = new Map([
+  [1, 'Tokens'],
+  [2, 'AppliedIndex'],
+]);
+
+export function newTokenFetchRequest(): TokenFetchRequest {
+  return {
+    tokens: [],
+    appliedIndex: 0,
+  };
+}
+
+export function sizeTokenFetchRequest(m: TokenFetchRequest): number {
+  let n = 0;
+  for (let i = 0, tokens = m.tokens; i < tokens.length; i++) {
+    n += 1 + sizeString(tokens[i] as string);
+  }
+  if (m.appliedIndex !== 0) {
+    n += 1 + sizeNumber(m.appliedIndex);
+  }
+  return n;
+}
+
+export function writeTokenFetchRequest(
+  m: TokenFetchRequest,
+  out: Uint8Array,
+  at: number,
+): number {
+  for (let i = 0, tokens = m.tokens; i < tokens.length; i++) {
+    out[at++] = 10;
+    at = writeString(tokens[i] as string, out, at);
+  }
+  if (m.appliedIndex !== 0) {
+    out[at++] = 16;
+    at = writeNumber(m.appliedIndex, out, at);
+  }
+  return at;
+}
+
+export function mergeTokenFetchRequest(r: Reader, m: TokenFetchRequest): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.tokens.push(r.string());
+        break;
+      }
+      case 16: {
+        m.appliedIndex = r.uint64Number();
+        break;
+      }
+      default:
+        r.other(tag, 'TokenFetchRequest', TokenFetchRequestFields);
+    }
+  }
+}
+
+export const TokenFetchRequest: Codec<TokenFetchRequest> = {
+  typeName: 'conclave.TokenFetchRequest',
+  create(fields) {
+    const m = newTokenFetchRequest();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeTokenFetchRequest(m);
+  },
+  write(m, out, at) {
+    return writeTokenFetchRequest(m, out, at);
+  },
+  encode(m) {
+    const size = sizeTokenFetchRequest(m);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeTokenFetchRequest(m, out, 0), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newTokenFetchRequest();
+    mergeTokenFetchRequest(r, m);
+    return m;
+  },
+};
+
+/** `conclave.TokenFetchResponse` */
+export interface TokenFetchResponse {
+  tokens: ValidToken[];
+}
+
+const TokenFetchResponseFields: FieldNames = new Map([
+  [1, 'Tokens'],
+]);
+
+export function newTokenFetchResponse(): TokenFetchResponse {
+  return {
+    tokens: [],
+  };
+}
+
+export function sizeTokenFetchResponse(m: TokenFetchResponse, sizes: Sizes): number {
+  let n = 0;
+  for (let i = 0, tokens = m.tokens; i < tokens.length; i++) {
+    const size = sizeValidToken(tokens[i] as ValidToken);
+    sizes.add(size);
+    n += 1 + sizeUint32(size) + size;
+  }
+  return n;
+}
+
+export function writeTokenFetchResponse(
+  m: TokenFetchResponse,
+  out: Uint8Array,
+  at: number,
+  sizes: Sizes,
+): number {
+  for (let i = 0, tokens = m.tokens; i < tokens.length; i++) {
+    out[at++] = 10;
+    at = writeUint32(sizes.next(), out, at);
+    at = writeValidToken(tokens[i] as ValidToken, out, at);
+  }
+  return at;
+}
+
+export function mergeTokenFetchResponse(r: Reader, m: TokenFetchResponse): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const v = newValidToken();
+        const outer = r.enter();
+        mergeValidToken(r, v);
+        r.leave(outer);
+        m.tokens.push(v);
+        break;
+      }
+      default:
+        r.other(tag, 'TokenFetchResponse', TokenFetchResponseFields);
+    }
+  }
+}
+
+export const TokenFetchResponse: Codec<TokenFetchResponse> = {
+  typeName: 'conclave.TokenFetchResponse',
+  create(fields) {
+    const m = newTokenFetchResponse();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeTokenFetchResponse(m, new Sizes());
+  },
+  write(m, out, at) {
+    const sizes = new Sizes();
+    sizeTokenFetchResponse(m, sizes);
+    return writeTokenFetchResponse(m, out, at, sizes);
+  },
+  encode(m) {
+    const sizes = new Sizes();
+    const size = sizeTokenFetchResponse(m, sizes);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeTokenFetchResponse(m, out, 0, sizes), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newTokenFetchResponse();
+    mergeTokenFetchResponse(r, m);
+    return m;
+  },
+};
+
+/** `conclave.ValidToken` */
+export interface ValidToken {
+  token: string;
+  username: string;
+  remainingMs: number;
+}
+
+const ValidTokenFields: FieldNames = new Map([
+  [1, 'Token'],
+  [2, 'Username'],
+  [3, 'RemainingMs'],
+]);
+
+export function newValidToken(): ValidToken {
+  return {
+    token: '',
+    username: '',
+    remainingMs: 0,
+  };
+}
+
+export function sizeValidToken(m: ValidToken): number {
+  let n = 0;
+  if (m.token !== '') {
+    n += 1 + sizeString(m.token);
+  }
+  if (m.username !== '') {
+    n += 1 + sizeString(m.username);
+  }
+  if (m.remainingMs !== 0) {
+    n += 1 + sizeNumber(m.remainingMs);
+  }
+  return n;
+}
+
+export function writeValidToken(
+  m: ValidToken,
+  out: Uint8Array,
+  at: number,
+): number {
+  if (m.token !== '') {
+    out[at++] = 10;
+    at = writeString(m.token, out, at);
+  }
+  if (m.username !== '') {
+    out[at++] = 18;
+    at = writeString(m.username, out, at);
+  }
+  if (m.remainingMs !== 0) {
+    out[at++] = 24;
+    at = writeNumber(m.remainingMs, out, at);
+  }
+  return at;
+}
+
+export function mergeValidToken(r: Reader, m: ValidToken): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.token = r.string();
+        break;
+      }
+      case 18: {
+        m.username = r.string();
+        break;
+      }
+      case 24: {
+        m.remainingMs = r.uint64Number();
+        break;
+      }
+      default:
+        r.other(tag, 'ValidToken', ValidTokenFields);
+    }
+  }
+}
+
+export const ValidToken: Codec<ValidToken> = {
+  typeName: 'conclave.ValidToken',
+  create(fields) {
+    const m = newValidToken();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeValidToken(m);
+  },
+  write(m, out, at) {
+    return writeValidToken(m, out, at);
+  },
+  encode(m) {
+    const size = sizeValidToken(m);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeValidToken(m, out, 0), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newValidToken();
+    mergeValidToken(r, m);
+    return m;
+  },
+};
+
 /** `conclave.SessionOpenRequest` */
 export type SessionOpenRequest = object;
 

@@ -13,6 +13,7 @@ import {
   LockService,
   MaintenanceService,
   SessionService,
+  TokensService,
   V2Service,
   WatchService,
 } from './services.js';
@@ -21,6 +22,7 @@ import {
 export const METHODS: readonly MethodDescriptor[] = [
   ...(Object.values(SessionService) as unknown as MethodDescriptor[]),
   ...(Object.values(ChangesService) as unknown as MethodDescriptor[]),
+  ...(Object.values(TokensService) as unknown as MethodDescriptor[]),
   ...(Object.values(V2Service) as unknown as MethodDescriptor[]),
   ...(Object.values(ImportService) as unknown as MethodDescriptor[]),
   ...(Object.values(ElectionService) as unknown as MethodDescriptor[]),

@@ -10,6 +10,10 @@ import {
   SessionCloseResponse,
   SessionOpenRequest,
   SessionOpenResponse,
+  TokenFetchRequest,
+  TokenFetchResponse,
+  TokenRenewRequest,
+  TokenRenewResponse,
   V2Request,
   V2Response,
   V2StatsRequest,
@@ -184,6 +188,30 @@ export const ChangesService = {
     serverStreaming: false,
     httpPaths: [],
   } as MethodDescriptor<ChangesSinceRequest, ChangesSinceResponse>,
+} as const;
+
+/** Methods of `conclave.Tokens`. */
+export const TokensService = {
+  renew: {
+    path: '/conclave.Tokens/Renew',
+    service: 'conclave.Tokens',
+    name: 'Renew',
+    request: TokenRenewRequest,
+    response: TokenRenewResponse,
+    clientStreaming: false,
+    serverStreaming: false,
+    httpPaths: [],
+  } as MethodDescriptor<TokenRenewRequest, TokenRenewResponse>,
+  fetch: {
+    path: '/conclave.Tokens/Fetch',
+    service: 'conclave.Tokens',
+    name: 'Fetch',
+    request: TokenFetchRequest,
+    response: TokenFetchResponse,
+    clientStreaming: false,
+    serverStreaming: false,
+    httpPaths: [],
+  } as MethodDescriptor<TokenFetchRequest, TokenFetchResponse>,
 } as const;
 
 /** Methods of `conclave.V2`. */
