@@ -62,7 +62,8 @@ function plain(text) {
 
 function page(name, summary, parts) {
   const head = `.TH ${name.toUpperCase()} 1 "" "Conclave ${of.CONCLAVE_VERSION}" "Conclave"`;
-  return `${[head, '.SH NAME', `${plain(name)} \\- ${plain(summary)}`, ...parts.flat()].join('\n')}\n`;
+  // Left-aligned, because troff cannot justify a line that holds only a long variable name.
+  return `${[head, '.ad l', '.SH NAME', `${plain(name)} \\- ${plain(summary)}`, ...parts.flat()].join('\n')}\n`;
 }
 
 /** A paragraph a line of the text that an empty line ends. */
@@ -89,22 +90,24 @@ function ctlPage() {
     ...examples.map((line) => plain(`conclavectl ${line}`)),
     ...(examples.length === 0 ? [] : ['.RE', '.fi']),
   ];
-  return page('conclavectl', 'the command line of Conclave, and of any etcd', [
+  return page('conclavectl', 'the command-line client for Conclave and etcd', [
     ['.SH SYNOPSIS', '\\fBconclavectl\\fR \\fICOMMAND\\fR [\\fIFLAGS\\fR] [\\fIARGUMENTS\\fR]'],
     Object.entries(of.GROUPS).flatMap(([group, title]) => {
       const some = shown.filter((row) => row.group === group);
       return some.length === 0 ? [] : [`.SH "${title.toUpperCase()}"`, ...some.flatMap(command)];
     }),
-    ['.SH "FLAGS OF A CONNECTION"', 'For every command that asks a cluster.'],
+    ['.SH "GLOBAL FLAGS"', 'These flags apply to every command that connects to a cluster.'],
     of.CONNECTION.flatMap(flag),
     ['.SH ENVIRONMENT', '.TP', '\\fBCONCLAVECTL_\\fIFLAG\\fR, \\fBETCDCTL_\\fIFLAG\\fR'],
-    [plain('A flag of a connection that is not on the line, as ETCDCTL_ENDPOINTS.')],
-    ['.TP', '\\fBNO_COLOR\\fR', 'No colours on a terminal, either.'],
+    [plain('Sets a global flag that is not on the command line, for example ETCDCTL_ENDPOINTS.')],
+    ['.TP', '\\fBNO_COLOR\\fR', 'Disables colored output.'],
     [
       '.SH "EXIT STATUS"',
-      '0 done, 1 trouble, 2 wrong usage. Commands that etcdctl has end as there:',
+      '0 success, 1 error, 2 invalid usage. Commands shared with etcdctl use its codes:',
     ],
-    ['2 cannot log in, 4 unknown output format, 5 a watch ended by the server, 128 bad arguments.'],
+    [
+      '2 login failed, 3 invalid input, 4 unsupported output format, 5 watch canceled by the server, 128 invalid arguments.',
+    ],
   ]);
 }
 

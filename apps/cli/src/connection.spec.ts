@@ -44,14 +44,17 @@ describe('connection', () => {
   });
 
   test.each([
-    [['--endpoints', ','], '--endpoints names none'],
-    [['--endpoints', 'ftp://a:1'], '--endpoints: ftp://a:1 is not host:port or a URL'],
-    [['--endpoints', 'a:b:c'], '--endpoints: http://a:b:c is not host:port or a URL'],
-    [['--command-timeout', 'soon'], '--command-timeout is a time such as 5s'],
+    [['--endpoints', ','], '--endpoints must list at least one endpoint'],
+    [
+      ['--endpoints', 'ftp://a:1'],
+      '--endpoints: ftp://a:1 is not a valid host:port or http(s) URL',
+    ],
+    [['--endpoints', 'a:b:c'], '--endpoints: http://a:b:c is not a valid host:port or http(s) URL'],
+    [['--command-timeout', 'soon'], '--command-timeout must be a duration such as 5s, got soon'],
     [['--cacert', '/nowhere/ca'], "no such file or directory, open '/nowhere/ca'"],
     [['--cacert', __filename], __filename],
     [['--cert', 'c'], 'KeyFile and CertFile must both be present[key: , cert: c]'],
-    [['--insecure-transport=perhaps'], '--insecure-transport takes no value'],
+    [['--insecure-transport=perhaps'], '--insecure-transport must be true or false'],
   ])('%j is refused', (args, text) => {
     expect(() => {
       const read = connection(args);

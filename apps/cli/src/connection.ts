@@ -58,21 +58,24 @@ export function endpointNames(list = '127.0.0.1:2379'): readonly string[] {
 export function readConnection(flags: Said, environment: Environment): Connection | string {
   const of = (name: string, otherwise: string): string =>
     settingOf(flags, environment, name) ?? otherwise;
+  const badDuration = (name: string): string =>
+    `--${name} must be a duration such as 5s, got ${of(name, '')}`;
   const tls = readTls(of);
   if (typeof tls === 'string') return tls;
   const endpoints = endpointNames(settingOf(flags, environment, 'endpoints')).map((text) =>
     text.includes('://') ? text : `${tls === null ? 'http' : 'https'}://${text}`,
   );
-  if (endpoints.length === 0) return '--endpoints names none';
-  if (endpoints.length > ENDPOINTS_MAX) return `--endpoints names more than ${ENDPOINTS_MAX}`;
+  if (endpoints.length === 0) return '--endpoints must list at least one endpoint';
+  if (endpoints.length > ENDPOINTS_MAX)
+    return `--endpoints must list at most ${ENDPOINTS_MAX} endpoints`;
   for (const url of endpoints) {
     if (!/^https?:\/\/[^/?#\s]+$/.test(url) || !URL.canParse(url))
-      return `--endpoints: ${url} is not host:port or a URL`;
+      return `--endpoints: ${url} is not a valid host:port or http(s) URL`;
   }
   const commandTimeoutMs = parseWaitMs(of('command-timeout', '5s'));
-  if (commandTimeoutMs === null) return '--command-timeout is a time such as 5s';
+  if (commandTimeoutMs === null) return badDuration('command-timeout');
   const dialTimeoutMs = parseWaitMs(of('dial-timeout', '2s'));
-  if (dialTimeoutMs === null) return '--dial-timeout is a time such as 2s';
+  if (dialTimeoutMs === null) return badDuration('dial-timeout');
   const answerBytesMax = parseGoInt(of('max-recv-bytes', '0'), 0);
   if (typeof answerBytesMax === 'string') return `--max-recv-bytes: ${answerBytesMax}`;
   const token = of('auth-jwt-token', '');
@@ -101,8 +104,10 @@ function loginOf(user: string, password: string): Login | null {
 function readTls(of: (name: string, otherwise: string) => string): Tls | string | null {
   const anyServer = parseBool(of('insecure-skip-tls-verify', 'false'));
   const isPlain = parseBool(of('insecure-transport', 'true'));
-  if (anyServer === null) return '--insecure-skip-tls-verify is true or false';
-  if (isPlain === null) return '--insecure-transport is true or false';
+  const badBoolean = (name: string): string =>
+    `--${name} must be true or false, got ${of(name, '')}`;
+  if (anyServer === null) return badBoolean('insecure-skip-tls-verify');
+  if (isPlain === null) return badBoolean('insecure-transport');
   const [certFile, keyFile, trustedCaFile] = [of('cert', ''), of('key', ''), of('cacert', '')];
   if ((certFile === '') !== (keyFile === '')) {
     return `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`;

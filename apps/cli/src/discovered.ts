@@ -66,7 +66,8 @@ export async function withDiscovered(
     }
   }
   err.flush();
-  if (found.length === 0) throw new ExitFault(faults.join('; ') || 'no endpoint was discovered', 1);
+  if (found.length === 0)
+    throw new ExitFault(faults.join('; ') || 'no endpoints found in the SRV records', 1);
   const end = args.indexOf('--');
   const at = end < 0 ? args.length : end;
   return [...args.slice(0, at), `--endpoints=${found.join(',')}`, ...args.slice(at)];

@@ -28,163 +28,167 @@ function flagsOf(rows: readonly Row[]): readonly CliFlag[] {
  * `ETCDCTL_<FLAG>`.
  */
 export const CONNECTION = flagsOf([
-  ['endpoints', 'LIST', '127.0.0.1:2379', 'where to connect, comma separated'],
-  ['command-timeout', 'D', '5s', 'for one request'],
-  ['dial-timeout', 'D', '2s', 'for one connection'],
-  ['cacert', 'FILE', '', 'CA that signs https endpoints'],
-  ['cert', 'FILE', '', 'client certificate for https endpoints'],
-  ['key', 'FILE', '', 'its key'],
-  ['insecure-skip-tls-verify', '', '', 'trust any certificate'],
-  ['insecure-transport', '', 'true', 'false: TLS also where an endpoint does not say https'],
-  ['user', 'NAME[:PASSWORD]', '', 'who asks; the password is asked for if it is not given'],
-  ['password', 'PASSWORD', '', 'of --user, which then is the name alone'],
-  ['auth-jwt-token', 'TOKEN', '', 'who asks, as a signed token instead of --user'],
-  ['discovery-srv', 'DOMAIN', '', 'take the endpoints from its SRV records', 'd'],
-  ['discovery-srv-name', 'NAME', '', 'of those, etcd-client-NAME and etcd-client-ssl-NAME'],
-  ['insecure-discovery', '', 'true', 'false: leave out endpoints without TLS'],
-  ['max-recv-bytes', 'N', '0', 'the largest answer that is taken; 0: 2 GiB'],
-  ['write-out', 'FORMAT', 'simple', 'simple, json, fields, protobuf, or table (of lists)', 'w'],
-  ['hex', '', '', 'keys and values as \\x61; ids are always in hex'],
-  ['max-request-bytes', 'N', '0', "etcdctl's; changes nothing: members have a limit"],
-  ['keepalive-time', 'D', '2s', "etcdctl's; changes nothing: a silent connection is noticed"],
-  ['keepalive-timeout', 'D', '6s', "etcdctl's; changes nothing"],
-  ['debug', '', '', "etcdctl's; changes nothing"],
+  ['endpoints', 'LIST', '127.0.0.1:2379', 'comma-separated list of endpoints'],
+  ['command-timeout', 'DURATION', '5s', 'timeout for each request'],
+  ['dial-timeout', 'DURATION', '2s', 'timeout for establishing a connection'],
+  ['cacert', 'FILE', '', 'CA bundle for verifying server certificates'],
+  ['cert', 'FILE', '', 'TLS client certificate'],
+  ['key', 'FILE', '', 'private key of the client certificate'],
+  ['insecure-skip-tls-verify', '', '', 'skip server certificate verification (insecure)'],
+  ['insecure-transport', '', 'true', 'if false, use TLS for endpoints that have no scheme'],
+  ['user', 'NAME[:PASSWORD]', '', 'user to authenticate as; prompts for the password if omitted'],
+  ['password', 'PASSWORD', '', 'password; if set, --user must be only the user name'],
+  ['auth-jwt-token', 'TOKEN', '', 'JWT to authenticate with, instead of --user'],
+  ['discovery-srv', 'DOMAIN', '', 'domain whose DNS SRV records list the endpoints', 'd'],
+  ['discovery-srv-name', 'NAME', '', 'suffix of the SRV service name, as in etcd-client-NAME'],
+  ['insecure-discovery', '', 'true', 'if false, ignore discovered endpoints without TLS'],
+  ['max-recv-bytes', 'N', '0', 'maximum response size in bytes; 0 means 2 GiB'],
+  ['write-out', 'FORMAT', 'simple', 'output format: simple, json, fields, protobuf or table', 'w'],
+  ['hex', '', '', 'print keys and values in hexadecimal'],
+  ['max-request-bytes', 'N', '0', 'ignored; accepted for etcdctl compatibility'],
+  ['keepalive-time', 'DURATION', '2s', 'ignored; accepted for etcdctl compatibility'],
+  ['keepalive-timeout', 'DURATION', '6s', 'ignored; accepted for etcdctl compatibility'],
+  ['debug', '', '', 'ignored; accepted for etcdctl compatibility'],
 ]);
 
 export const MEMBER = flagsOf([
-  ['peer-urls', 'URLS', '', 'where the other members reach it, comma separated'],
-  ['name', 'NAME', '', 'of the new member; by default that of the old one'],
-  ['learner', '', '', 'leave it a learner'],
-  ['wait-timeout', 'D', '10m', 'how long to wait until the new member has caught up'],
-  ['force', '', '', 'also one that answers, or that is no member any more'],
-  ['consistency', 'l|s', 'l', 'linearizable, or as the endpoint knows it'],
+  ['peer-urls', 'URLS', '', 'comma-separated peer URLs of the member'],
+  ['name', 'NAME', '', 'name of the new member; defaults to the name of the old one'],
+  ['learner', '', '', 'add the member as a learner and do not promote it'],
+  ['wait-timeout', 'DURATION', '10m', 'how long to wait for the new member to catch up'],
+  ['force', '', '', 'proceed if the old member is running or missing, or another learner exists'],
+  ['consistency', 'l|s', 'l', 'linearizable (l) or serializable (s) read'],
 ]);
 
 /** Of verbs that ask each endpoint for itself. */
 export const ENDPOINTS = flagsOf([
-  ['cluster', '', '', 'ask every endpoint that the members of the cluster announce'],
+  ['cluster', '', '', 'use all endpoints from the cluster member list'],
 ]);
 
 export const HASHKV = [
   ...ENDPOINTS,
-  ...flagsOf([['rev', 'N', '0', 'of what there is up to this revision; 0: the newest']]),
+  ...flagsOf([['rev', 'N', '0', 'highest revision to hash; 0 means the latest']]),
 ];
 
 export const DEFRAG = [
   ...ENDPOINTS,
-  ...flagsOf([['data-dir', 'DIR', '', 'the data directory of an etcd that does not run']]),
+  ...flagsOf([['data-dir', 'DIR', '', 'data directory of a stopped etcd member']]),
 ];
 
 /** Etcdutl's `migrate`. */
 export const MIGRATE_STORAGE = flagsOf([
-  ['data-dir', 'DIR', '', 'the data directory of an etcd that does not run'],
-  ['target-version', 'X.Y', '', 'release that is to start on it: 3.5 or newer'],
-  ['force', '', '', 'also where the log has entries that are newer'],
+  ['data-dir', 'DIR', '', 'data directory of a stopped etcd member'],
+  ['target-version', 'X.Y', '', 'etcd version to migrate the storage to; 3.5 or later'],
+  ['force', '', '', 'downgrade the storage even if the WAL has newer entries'],
 ]);
 
 /** Of commands that print what is in a file. */
 export const WRITE_OUT = flagsOf([
-  ['write-out', 'FORMAT', 'simple', 'simple, json, fields or table', 'w'],
+  ['write-out', 'FORMAT', 'simple', 'output format: simple, json, fields or table', 'w'],
 ]);
 
 /** Of a file. */
 export const FILE_HASH = flagsOf([
-  ['rev', 'N', '0', 'of what there is up to this revision; 0: the newest'],
+  ['rev', 'N', '0', 'highest revision to hash; 0 means the latest'],
 ]);
 
 export const COMPACTION = flagsOf([
-  ['physical', '', '', 'wait until the old revisions are removed from the disk'],
+  ['physical', '', '', 'wait until the old revisions are removed from storage'],
 ]);
 
 export const USER = flagsOf([
-  ['new-user-password', 'PASSWORD', '', 'instead of NAME:PASSWORD'],
-  ['no-password', '', '', 'for a user who has a certificate'],
-  ['interactive', '', 'true', 'ask twice for the password; false: it is one line of the input'],
-  ['detail', '', '', 'with what the roles permit'],
+  ['new-user-password', 'PASSWORD', '', 'password of the new user'],
+  ['no-password', '', '', 'create a user who authenticates only by certificate'],
+  ['interactive', '', 'true', 'prompt for the password; if false, read it from standard input'],
+  ['detail', '', '', 'also show the permissions of each role'],
 ]);
 
 export const ROLE = flagsOf([
-  ['prefix', '', '', 'of all keys that begin with KEY'],
-  ['from-key', '', '', 'of KEY and all keys behind it'],
+  ['prefix', '', '', 'apply to all keys with the prefix KEY'],
+  ['from-key', '', '', 'apply to all keys greater than or equal to KEY'],
 ]);
 
-const GLOB = 'KEY is a pattern, of * ** ? and \\';
+const GLOB = 'treat KEY as a glob pattern';
 
 export const GET = flagsOf([
-  ['prefix', '', '', 'all keys that begin with KEY'],
-  ['from-key', '', '', 'KEY and all keys behind it'],
+  ['prefix', '', '', 'select all keys with the prefix KEY'],
+  ['from-key', '', '', 'select all keys greater than or equal to KEY'],
   ['glob', '', '', GLOB],
-  ['rev', 'N', '0', 'as of this revision; 0: the newest'],
-  ['limit', 'N', '0', 'at most so many; 0: all'],
-  ['order', 'ORDER', '', 'ASCEND or DESCEND'],
-  ['sort-by', 'WHAT', 'KEY', 'CREATE, KEY, MODIFY, VALUE or VERSION'],
-  ['keys-only', '', '', 'without the values'],
-  ['count-only', '', '', 'how many there are; --write-out fields only'],
-  ['print-value-only', '', '', 'without the keys; --write-out simple only'],
-  ['min-mod-rev', 'N', '0', 'only keys last changed at this revision or later'],
-  ['max-mod-rev', 'N', '0', 'only keys last changed at this revision or earlier; 0: any'],
-  ['min-create-rev', 'N', '0', 'only keys made at this revision or later'],
-  ['max-create-rev', 'N', '0', 'only keys made at this revision or earlier; 0: any'],
-  ['stream', '', '', 'in pieces, which costs a member less memory; from etcd 3.7 on'],
-  ['consistency', 'l|s', 'l', 'linearizable, or as the endpoint knows it'],
+  ['rev', 'N', '0', 'revision to read; 0 means the latest'],
+  ['limit', 'N', '0', 'maximum number of keys; 0 means no limit'],
+  ['order', 'ORDER', '', 'sort order: ASCEND or DESCEND'],
+  ['sort-by', 'FIELD', 'KEY', 'sort by CREATE, KEY, MODIFY, VALUE or VERSION'],
+  ['keys-only', '', '', 'print only the keys'],
+  ['count-only', '', '', 'print only the number of keys; requires --write-out fields'],
+  ['print-value-only', '', '', 'print only the values; requires --write-out simple'],
+  ['min-mod-rev', 'N', '0', 'minimum modification revision'],
+  ['max-mod-rev', 'N', '0', 'maximum modification revision; 0 means no limit'],
+  ['min-create-rev', 'N', '0', 'minimum creation revision'],
+  ['max-create-rev', 'N', '0', 'maximum creation revision; 0 means no limit'],
+  ['stream', '', '', 'stream the response to save server memory (Conclave, or etcd 3.7 and later)'],
+  ['consistency', 'l|s', 'l', 'linearizable (l) or serializable (s) read'],
 ]);
 
 export const PUT = flagsOf([
-  ['lease', 'ID', '0', 'the key goes when this lease ends; in hex'],
-  ['prev-kv', '', '', 'with what was there before'],
-  ['ignore-value', '', '', 'the key keeps its value'],
-  ['ignore-lease', '', '', 'the key keeps its lease'],
+  ['lease', 'ID', '0', 'lease ID, in hexadecimal, to attach the key to'],
+  ['prev-kv', '', '', 'also print the previous key-value pair'],
+  ['ignore-value', '', '', 'keep the current value of the key'],
+  ['ignore-lease', '', '', 'keep the current lease of the key'],
 ]);
 
 export const DEL = flagsOf([
-  ['prefix', '', '', 'all keys that begin with KEY'],
-  ['from-key', '', '', 'KEY and all keys behind it'],
-  ['range', '', '', 'the two words are a range, and no mistake: without the warning'],
-  ['prev-kv', '', '', 'with what was there before'],
+  ['prefix', '', '', 'select all keys with the prefix KEY'],
+  ['from-key', '', '', 'select all keys greater than or equal to KEY'],
+  ['range', '', '', 'delete the range [KEY, END) without the warning and delay'],
+  ['prev-kv', '', '', 'also print the previous key-value pair'],
 ]);
 
-export const TXN = flagsOf([['interactive', '', '', 'say which part comes next', 'i']]);
+export const TXN = flagsOf([
+  ['interactive', '', '', 'prompt for each section of the transaction', 'i'],
+]);
 
 export const WATCH = flagsOf([
-  ['interactive', '', '', 'watches are typed, one a line: watch KEY, progress', 'i'],
-  ['prefix', '', '', 'all keys that begin with KEY'],
-  ['glob', '', 'true if KEY has a *', GLOB],
-  ['rev', 'N', '0', 'from this revision on; 0: from now on'],
-  ['prev-kv', '', '', 'with what was there before'],
-  ['progress-notify', '', '', 'also how far it is while nothing happens'],
+  ['interactive', '', '', 'read watch and progress commands from standard input', 'i'],
+  ['prefix', '', '', 'select all keys with the prefix KEY'],
+  ['glob', '', 'true if KEY contains *', GLOB],
+  ['rev', 'N', '0', 'revision to start from; 0 means new events only'],
+  ['prev-kv', '', '', 'also print the previous key-value pair'],
+  ['progress-notify', '', '', 'receive periodic progress notifications when there are no events'],
 ]);
 
-export const LEASE_TTL = flagsOf([['keys', '', '', 'with the keys that go with it']]);
+export const LEASE_TTL = flagsOf([['keys', '', '', 'also list the keys attached to the lease']]);
 
-export const LEASE_KEEP_ALIVE = flagsOf([['once', '', '', 'renew it once, and no longer']]);
+export const LEASE_KEEP_ALIVE = flagsOf([['once', '', '', 'renew the lease once and exit']]);
 
 export const LOCK = flagsOf([
-  ['ttl', 'N', '10', 'seconds after which it is free if nobody hears from us'],
+  ['ttl', 'N', '10', 'session TTL in seconds; the lock is released if the session expires'],
 ]);
 
-export const ELECT = flagsOf([['listen', '', '', 'only tell who leads', 'l']]);
+export const ELECT = flagsOf([
+  ['listen', '', '', 'observe the election instead of campaigning', 'l'],
+]);
 
 export const MIRROR = flagsOf([
-  ['prefix', 'PREFIX', '', 'only keys that begin with it'],
-  ['dest-prefix', 'PREFIX', 'that of --prefix', 'what stands in its place over there'],
-  ['no-dest-prefix', '', '', 'nothing does'],
-  ['rev', 'N', '0', 'only changes from this revision on; 0: all there is, too'],
-  ['max-txn-ops', 'N', '128', 'keys in one transaction at most'],
-  ['dest-cacert', 'FILE', '', 'CA that signs the destination'],
-  ['dest-cert', 'FILE', '', 'client certificate for it'],
-  ['dest-key', 'FILE', '', 'its key'],
-  ['dest-insecure-transport', '', 'true', 'false: TLS also where DESTINATION does not say https'],
-  ['dest-user', 'NAME[:PASSWORD]', '', 'who writes there'],
-  ['dest-password', 'PASSWORD', '', 'of --dest-user, which then is the name alone'],
+  ['prefix', 'PREFIX', '', 'mirror only keys with this prefix'],
+  ['dest-prefix', 'PREFIX', 'same as --prefix', 'prefix that replaces --prefix at the destination'],
+  ['no-dest-prefix', '', '', 'remove --prefix from the keys at the destination'],
+  ['rev', 'N', '0', 'revision to start from; 0 copies existing keys first'],
+  ['max-txn-ops', 'N', '128', 'maximum number of operations per transaction'],
+  ['dest-cacert', 'FILE', '', 'CA bundle for verifying the destination'],
+  ['dest-cert', 'FILE', '', 'TLS client certificate for the destination'],
+  ['dest-key', 'FILE', '', 'private key of --dest-cert'],
+  ['dest-insecure-transport', '', 'true', 'if false, use TLS when DESTINATION has no scheme'],
+  ['dest-user', 'NAME[:PASSWORD]', '', 'user to authenticate as at the destination'],
+  ['dest-password', 'PASSWORD', '', 'password; if set, --dest-user must be only the user name'],
 ]);
 
 /** Of both checks; the prefix differs. */
 const checkFlags = (prefix: string): readonly CliFlag[] =>
   flagsOf([
-    ['load', 'SIZE', 's', 's, m, l or xl'],
-    ['prefix', 'PREFIX', prefix, 'where keys are written; there must be none'],
-    ['auto-compact', '', '', 'compact when all is done'],
-    ['auto-defrag', '', '', 'defragment when all is done'],
+    ['load', 'SIZE', 's', 'workload size: s, m, l or xl'],
+    ['prefix', 'PREFIX', prefix, 'prefix for the test keys; must be unused'],
+    ['auto-compact', '', '', 'compact the history after the check'],
+    ['auto-defrag', '', '', 'defragment the endpoints after the check'],
   ]);
 
 export const CHECK_PERF = checkFlags('/etcdctl-check-perf/');
@@ -192,89 +196,79 @@ export const CHECK_DATASCALE = checkFlags('/etcdctl-check-datascale/');
 
 /** Of every command that makes a member of a new cluster around a state. */
 const NEW_MEMBER = flagsOf([
-  ['data-dir', 'DIR', 'NAME.etcd', 'must be empty or not there'],
-  ['name', 'NAME', 'default', 'of this member'],
-  ['initial-cluster', 'LIST', 'NAME=http://localhost:2380', 'name=url,... of all'],
-  ['initial-cluster-token', 'TOKEN', 'etcd-cluster', 'salt for the ids'],
-  ['initial-advertise-peer-urls', 'URLS', 'http://localhost:2380', 'of this one'],
-  ['bump-revision', 'N', '0', 'go on N revisions higher; with --mark-compacted'],
-  ['mark-compacted', '', '', 'all before is compacted; with --bump-revision'],
+  ['data-dir', 'DIR', 'NAME.etcd', 'directory to create; must be empty if it exists'],
+  ['name', 'NAME', 'default', 'name of this member'],
+  ['initial-cluster', 'LIST', 'NAME=http://localhost:2380', 'all members, as name=URL pairs'],
+  ['initial-cluster-token', 'TOKEN', 'etcd-cluster', 'token used to derive cluster and member IDs'],
+  ['initial-advertise-peer-urls', 'URLS', 'http://localhost:2380', 'peer URLs of this member'],
+  ['bump-revision', 'N', '0', 'increase the revision by N; requires --mark-compacted'],
+  ['mark-compacted', '', '', 'mark earlier revisions compacted; requires --bump-revision'],
 ]);
 
 export const RESTORE = [
   ...NEW_MEMBER,
   ...flagsOf([
-    ['wal-dir', 'DIR', '', 'a directory for the log alone; must not be there'],
-    ['skip-hash-check', '', '', 'of a file whose SHA-256 is missing or wrong'],
-    ['initial-memory-map-size', 'N', '', "etcdutl's; changes nothing"],
+    ['wal-dir', 'DIR', '', 'separate directory for the Raft log; must not exist'],
+    ['skip-hash-check', '', '', 'restore even if the SHA-256 checksum is missing or wrong'],
+    ['initial-memory-map-size', 'N', '', 'ignored; accepted for etcdutl compatibility'],
   ]),
 ];
 
 export const MIGRATE_FILES = [
   ...flagsOf([
-    ['from-data-dir', 'DIR', '', 'data directory of an etcd that does not run'],
-    ['wal-dir', 'DIR', '', "that etcd's, if it was started with one"],
-    [
-      'etcd-version',
-      'X.Y.Z',
-      '',
-      'etcd release that wrote the directory; needed only if a WAL entry depends on it',
-    ],
+    ['from-data-dir', 'DIR', '', 'data directory of a stopped etcd member'],
+    ['wal-dir', 'DIR', '', 'WAL directory of the etcd member, if it has a separate one'],
+    ['etcd-version', 'X.Y.Z', '', 'etcd version that wrote the directory, if WAL replay needs it'],
   ]),
   ...NEW_MEMBER,
 ];
 
 export const LOG_DUMP = flagsOf([
-  ['data-dir', 'DIR', '', "the member's data directory"],
-  ['from', 'N', 'the first there is', 'first index printed'],
-  ['to', 'N', 'the last there is', 'last index printed, included'],
-  ['decode', '', '', "the request's name and header id instead of its bytes"],
-  ['all', '', '', 'also entries that a later leader overwrote'],
+  ['data-dir', 'DIR', '', 'data directory of the member'],
+  ['from', 'N', 'oldest entry', 'first index to print'],
+  ['to', 'N', 'latest entry', 'last index to print, inclusive'],
+  ['decode', '', '', 'print the request type and ID instead of base64'],
+  ['all', '', '', 'include entries that a later leader overwrote'],
 ]);
 
 export const MIGRATE_LIVE = flagsOf([
-  ['from', 'LIST', '', 'endpoints of the running source, comma separated'],
-  ['to', 'LIST', '', 'endpoints of the cluster that takes its place'],
-  ['stop-writes', '', '', 'migrate switch: make --from refuse puts, by its alarm NOSPACE'],
-  ['source-lost', '', '', 'migrate switch: there is no --from any more; open --to as it is'],
-  ['start-over', '', '', 'fill --to anew, whatever an earlier migration has brought'],
-  ['temp-dir', 'DIR', "the system's", 'has room for a snapshot of --from'],
+  ['from', 'LIST', '', 'comma-separated endpoints of the source cluster'],
+  ['to', 'LIST', '', 'comma-separated endpoints of the target cluster'],
+  ['stop-writes', '', '', 'with migrate switch, raise NOSPACE on the source to stop puts'],
+  ['source-lost', '', '', 'with migrate switch, enable writes without contacting the source'],
+  ['start-over', '', '', 'discard the data of an earlier migration and copy again'],
+  ['temp-dir', 'DIR', '$TMPDIR', 'directory for a temporary snapshot of the source'],
 ]);
 
 export const CERTS = flagsOf([
-  ['hosts', 'LIST', '', 'names and addresses of members and gateways, comma separated'],
-  ['users', 'LIST', 'root', 'users of the cluster, each of whom gets a certificate'],
-  ['days', 'N', '365', 'how long certificates and lists are valid; the authority: ten years'],
+  ['hosts', 'LIST', '', 'comma-separated hostnames and IP addresses of members and gateways'],
+  ['users', 'LIST', 'root', 'comma-separated users to issue client certificates for'],
+  ['days', 'N', '365', 'validity of certificates and revocation lists, in days'],
 ]);
 
-const PREFIX = ['prefix', '', '', 'all keys that begin with KEY'] as const;
+const PREFIX = ['prefix', '', '', 'select all keys with the prefix KEY'] as const;
 
 export const DIFF = flagsOf([
-  [
-    'rev',
-    'N',
-    '',
-    'the older revision, and in a second --rev the newer one; by default the newest',
-  ],
+  ['rev', 'N', '', 'revision to compare from; repeat the flag for the revision to compare to'],
   PREFIX,
-  ['keys-only', '', '', 'without the values'],
+  ['keys-only', '', '', 'print only the keys'],
 ]);
 
 export const DOCTOR = flagsOf([
-  ['hash', '', '', 'compare the data of all members, also where that means to read gigabytes'],
+  ['hash', '', '', 'compare the data hashes of members even if the database exceeds 256 MiB'],
 ]);
 
-export const TOP = flagsOf([['interval', 'D', '2s', 'how often members are asked']]);
+export const TOP = flagsOf([['interval', 'DURATION', '2s', 'refresh interval']]);
 
-export const EXPORT = flagsOf([PREFIX, ['rev', 'N', 'the newest', 'as of this revision']]);
+export const EXPORT = flagsOf([PREFIX, ['rev', 'N', 'latest', 'revision to export']]);
 
 export const IMPORT = flagsOf([
-  ['prefix', 'PREFIX', '', 'only keys of the file that begin with it'],
-  ['dest-prefix', 'PREFIX', '', 'what stands in the place of --prefix in the cluster'],
-  ['only-absent', '', '', 'leave keys as they are that exist already'],
-  ['delete-others', '', '', 'delete the keys that the file would hold and does not'],
-  ['dry-run', '', '', 'change nothing; tell what would be changed'],
-  ['max-txn-ops', 'N', '128', "as the cluster's; so many keys are written at once"],
+  ['prefix', 'PREFIX', '', 'import only keys with this prefix'],
+  ['dest-prefix', 'PREFIX', '', 'prefix that replaces --prefix in the imported keys'],
+  ['only-absent', '', '', 'do not overwrite existing keys'],
+  ['delete-others', '', '', 'delete keys under the exported prefix that are not in the file'],
+  ['dry-run', '', '', 'print the changes without applying them'],
+  ['max-txn-ops', 'N', '128', "the cluster's limit on operations per transaction"],
 ]);
 
 /** What a command line of these flags takes. */

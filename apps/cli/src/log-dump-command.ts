@@ -14,7 +14,7 @@ export const logDumpCommand: Run = async ({ args, out, err }) => {
   };
   const options = readLogDump(args.slice(2));
   if (typeof options === 'string') {
-    trouble(`${options}; \`conclavectl help log dump\` tells more`);
+    trouble(`${options}; see \`conclavectl help log dump\``);
     return EXIT_USAGE;
   }
   const found = logDump(options, out);
@@ -27,14 +27,14 @@ export const logDumpCommand: Run = async ({ args, out, err }) => {
 export function readLogDump(args: readonly string[]): LogDumpOptions | string {
   const flags = readFlags(args, specOf(LOG_DUMP));
   if (typeof flags === 'string') return flags;
-  if (flags.words.length > 0) return `unexpected ${flags.words[0]}`;
+  if (flags.words.length > 0) return `unexpected argument: ${flags.words[0]}`;
   const dataDir = flags.values.get('data-dir');
   if (dataDir === undefined || dataDir === '') return '--data-dir is required';
   const from = readIndex(flags, 'from', 0);
   const to = readIndex(flags, 'to', Number.MAX_SAFE_INTEGER);
-  if (from === null) return `--from is an index, not ${flags.values.get('from')}`;
-  if (to === null) return `--to is an index, not ${flags.values.get('to')}`;
-  if (from > to) return `--from ${from} is above --to ${to}`;
+  if (from === null) return `--from must be a log index, got ${flags.values.get('from')}`;
+  if (to === null) return `--to must be a log index, got ${flags.values.get('to')}`;
+  if (from > to) return `--from ${from} is greater than --to ${to}`;
   const [decode, all] = [flags.switches.has('decode'), flags.switches.has('all')];
   return { dataDir, from, to, decode, all };
 }

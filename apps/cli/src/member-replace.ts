@@ -55,7 +55,7 @@ export async function replaceMember(
     } catch (error) {
       const isPassing = error instanceof GrpcCallError && PASSING.includes(error.message);
       if (!isPassing || tries === TRIES_MAX) throw error;
-      printer.say(`${error.message}; trying again`);
+      printer.say(`${error.message}; retrying`);
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
   }
@@ -73,7 +73,7 @@ async function replaceOnce(
   let newcomer = newcomerOf(verb, members);
   if (dead === undefined && newcomer?.isLearner === false) {
     return printer.print(
-      `${hexId(newcomer.ID)} is a voter, ${hexId(id)} is gone: nothing is left to do`,
+      `Member ${hexId(id)} was already replaced by voting member ${hexId(newcomer.ID)}; nothing to do`,
     );
   }
   const seen = await surveyed(endpoints, members);
@@ -87,11 +87,11 @@ async function replaceOnce(
     run.removalAsked = true;
     const answer = await endpoints.ask(ClusterService.memberRemove, { ID: id });
     printer.print(doneText(id, 'removed from', answer.header));
-  } else printer.say(`${hexId(id)} is no member, so it was removed before; going on`);
+  } else printer.say(`${hexId(id)} is not in the member list; skipping its removal`);
   const say = (line: string): void => printer.say(line);
   if (newcomer === undefined) {
     const { member, header } = await addLearner(endpoints, verb.peerURLs, say);
-    if (member === null) throw new Error('the answer names no member');
+    if (member === null) throw new Error('the MemberAdd response contains no member');
     printer.print(doneText(member.ID, 'added as learner to', header));
     newcomer = member;
   }

@@ -20,7 +20,7 @@ export function doneText(id: bigint, what: string, header: ResponseHeader | null
 export function startingText(name: string, added: Member, members: readonly Member[]): string {
   const start = { name, dataDirectory: 'DIR', clientURLs: 'CLIENT_URL' };
   return [
-    'start the new member, with an empty data directory and client URLs of its own:',
+    'Start the new member with an empty data directory and its own client URLs:',
     ...startingLines(start, added, members).map((line) => `  ${line}`),
   ].join('\n');
 }

@@ -29,7 +29,7 @@ test('while a cluster is unhealthy, the members that do not answer are named', a
   const endpoints = endpointsWithout('http://10.0.0.2:2379');
   await addLearner(endpoints, ['http://10.0.0.4:2380'], (line) => void said.push(line));
   expect(said).toEqual([
-    'the cluster is unhealthy: waiting until its members are connected for 5 s',
-    'no answer from m2 (2)',
+    'the cluster is unhealthy; waiting until all members have been connected for 5s',
+    'no response from m2 (2)',
   ]);
 });

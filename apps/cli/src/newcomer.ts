@@ -47,7 +47,10 @@ export async function promoteWhenReady(
       if (promoted !== null) return promoted.header;
     }
     if (performance.now() > deadlineMs) {
-      throw new Error(`${hexId(id)} is not ready yet (${said}); the same command goes on waiting`);
+      throw new Error(
+        `timed out waiting for the learner to catch up (${said}); ` +
+          `when it has, run \`conclavectl member promote ${hexId(id)}\``,
+      );
     }
     await new Promise((done) => setTimeout(done, LOOK_MS));
   }
@@ -71,9 +74,9 @@ export async function addLearner(
       const isPassing = (error as Error).message === 'etcdserver: unhealthy cluster';
       if (!isPassing || performance.now() > deadlineMs) throw error;
       if (!said) {
-        say('the cluster is unhealthy: waiting until its members are connected for 5 s');
+        say('the cluster is unhealthy; waiting until all members have been connected for 5s');
         const silent = await silentMembers(endpoints);
-        if (silent !== '') say(`no answer from ${silent}`);
+        if (silent !== '') say(`no response from ${silent}`);
       }
       await new Promise((done) => setTimeout(done, LOOK_MS));
     }
@@ -101,7 +104,7 @@ async function look(endpoints: Endpoints, id: bigint): Promise<State> {
   try {
     answer = await endpoints.ask(ClusterService.memberList, { linearizable: true });
   } catch (error) {
-    return { type: 'waiting', text: `the cluster does not answer: ${(error as Error).message}` };
+    return { type: 'waiting', text: `cannot list members: ${(error as Error).message}` };
   }
   const { members, header } = answer;
   const isStarted = members.some((m) => m.ID === id && m.isLearner && m.name !== '');

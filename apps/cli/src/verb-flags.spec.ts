@@ -15,7 +15,7 @@ test('flags stand anywhere, letters with their value, and words behind -- are wo
 
 test.each([
   ['--bogus=secret', 'unknown flag: --bogus'],
-  ['--pasword=secret', 'unknown flag: --pasword\ndid you mean --password?'],
+  ['--pasword=secret', 'unknown flag: --pasword\nHint: did you mean --password?'],
   ['-xsecret', "unknown shorthand flag: 'x' in -x"],
   ['--limit', 'flag needs an argument: --limit'],
   [

@@ -1,6 +1,6 @@
 /**
  * Flags and words of a verb that etcdctl has, with its words for what is wrong. What flag has which
- * kind of value is told by the table of flags: `N` is a whole number, `D` a time.
+ * kind of value is told by the table of flags: `N` is a whole number, `DURATION` a duration.
  */
 import { argumentsOf, nearest, parseBool, parseDurationMs } from '@conclave/process';
 import { ExitFault } from './command-fault.js';
@@ -62,7 +62,7 @@ export function readVerbFlags(args: readonly string[], table: readonly CliFlag[]
         const isLong = argument.text.startsWith('--');
         const meant = isLong ? nearest(name, names) : null;
         // On a line of its own: scripts compare the first.
-        const hint = meant === null ? '' : `\ndid you mean --${meant}?`;
+        const hint = meant === null ? '' : `\nHint: did you mean --${meant}?`;
         throw flagsFault(unknownText(argument.text) + hint);
       }
       set(flag, argument.text.slice(2));
@@ -93,7 +93,7 @@ function valueFault(flag: CliFlag, value: string): string | null {
     const number = parseGoInt(value, 0);
     return typeof number === 'string' ? fault(number) : null;
   }
-  if (flag.value !== 'D' || parseDurationMs(value) !== null) return null;
+  if (flag.value !== 'DURATION' || parseDurationMs(value) !== null) return null;
   return fault(`time: invalid duration ${JSON.stringify(value)}`);
 }
 

@@ -14,7 +14,7 @@ test('words that are no UTF-8 keep their bytes, or are refused', () => {
     new Uint8Array([0xc3, 0xa4]),
   ]);
   // Two words that look alike.
-  expect(() => wordBytes(['\ufffdb'], file)).toThrow('is no UTF-8');
-  expect(() => wordBytes(['c\ufffd'], file)).toThrow('is no UTF-8');
-  expect(() => wordBytes(['a\ufffd'], join(directory, 'none'))).toThrow('is no UTF-8');
+  expect(() => wordBytes(['\ufffdb'], file)).toThrow('is not valid UTF-8');
+  expect(() => wordBytes(['c\ufffd'], file)).toThrow('is not valid UTF-8');
+  expect(() => wordBytes(['a\ufffd'], join(directory, 'none'))).toThrow('is not valid UTF-8');
 });

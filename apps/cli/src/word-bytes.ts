@@ -16,7 +16,9 @@ export function wordBytes(words: readonly string[], file = '/proc/self/cmdline')
     if (!word.includes(LOST)) return encodeUtf8(word);
     const [bytes, ...more] = given.filter((one) => one.toString() === word);
     if (bytes !== undefined && more.every((one) => one.equals(bytes))) return bytes;
-    throw new TypedFault(`${JSON.stringify(word)} is no UTF-8; a txn takes it as "\\xff"`);
+    throw new TypedFault(
+      `${JSON.stringify(word)} is not valid UTF-8; use the txn command, which accepts escapes such as "\\xff"`,
+    );
   });
 }
 

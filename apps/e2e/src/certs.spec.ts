@@ -68,6 +68,6 @@ test('what is there is never overwritten by init', async () => {
   const before = readFileSync(join(certificates, 'ca.key'), 'utf8');
   const again = await certs('init', certificates, '--hosts', 'm.example.org');
   expect(again).toMatchObject({ code: 1, stdout: '' });
-  expect(again.stderr).toContain('is there already');
+  expect(again.stderr).toContain('already exists');
   expect(readFileSync(join(certificates, 'ca.key'), 'utf8')).toBe(before);
 });

@@ -85,10 +85,10 @@ describe.each([
       expect(ran.code).toBe(0);
       expect(ran.stderr).toBe(`revision ${from} to ${to}: 1 added, 2 changed, 1 deleted\n`);
       expect(ran.stdout.split('\n\n')).toEqual([
-        expect.stringMatching(/^changed d\/again .*, deleted between\)\n-x\n\+y$/),
+        expect.stringMatching(/^changed d\/again .*, deleted and recreated\)\n-x\n\+y$/),
         expect.stringMatching(/^deleted d\/gone .*\n-old$/),
         expect.stringMatching(/^changed d\/json (.*\n)+-  "b": 2\n\+  "b": 3\n }$/),
-        expect.stringMatching(/^added d\/new .*\n\(no text: 9 bytes\)$/),
+        expect.stringMatching(/^added d\/new .*\n\(binary: 9 bytes\)$/),
         '',
       ]);
       const json = await ctl(['diff', `--rev=${from}`, 'd/later', '-w', 'json']);
@@ -146,12 +146,12 @@ describe.each([
       const ran = await ctl(['edit', 'e'], '', editor('sed -i "s/1/2/" "$1"'));
       expect(ran).toMatchObject({
         code: 0,
-        stdout: expect.stringMatching(/^e is stored: revision/),
+        stdout: expect.stringMatching(/^e saved at revision/),
       });
       const { kvs } = await client.range({ key: encodeUtf8('e') });
       expect([decodeUtf8(kvs[0]?.value ?? new Uint8Array(0)), kvs[0]?.lease]).toEqual(['a: 2', ID]);
       const nothing = await ctl(['edit', 'e'], '', editor('true'));
-      expect(nothing).toMatchObject({ code: 0, stdout: '', stderr: 'nothing was changed\n' });
+      expect(nothing).toMatchObject({ code: 0, stdout: '', stderr: 'no changes made\n' });
       const made = await ctl(['edit', 'new'], '', editor('echo hello > "$1"'));
       expect([made.code, await value('new')]).toEqual([0, 'hello']);
     });
@@ -166,13 +166,13 @@ describe.each([
       const ran = await ctl(['edit', 'e'], 'e\n', lines);
       expect(ran.stderr).toContain('was changed (revision');
       expect(ran.stderr).toContain('-d: 4\n+d: four\n');
-      expect(ran.stderr).toContain('the text has both\n');
+      expect(ran.stderr).toContain('merged both changes\n');
       expect([ran.code, await value('e')]).toEqual([0, 'a: one\nb: 2\nc: 3\nd: four\n']);
     });
 
     test('never overwrites unasked, and keeps the text that it could not store', async () => {
       const keptText = ({ stderr }: Ran): string => {
-        const path = /your text is in (\S+)/.exec(stderr)?.[1] ?? '';
+        const path = /your edits are in (\S+)/.exec(stderr)?.[1] ?? '';
         const text = readFileSync(path, 'utf8');
         rmSync(join(path, '..'), { recursive: true });
         return text;
@@ -187,17 +187,17 @@ describe.each([
         editor(put2('e', 'again'), 'echo mine > "$1"'),
       );
       // Whoever interrupts the question hears nothing more.
-      expect(forced.stderr).toMatch(/nothing is stored yet; your text is in \/\S+\n/);
+      expect(forced.stderr).toMatch(/not saved yet; your edits are in \/\S+\n/);
       expect([forced.code, await value('e')]).toEqual([0, 'mine']);
       const failed = await ctl(['edit', 'e'], '', editor('echo half > "$1"', 'exit 3'));
-      expect(failed.stderr).toContain('ended with 3');
+      expect(failed.stderr).toContain('exited with status 3');
       expect([failed.code, keptText(failed), await value('e')]).toEqual([1, 'half\n', 'mine']);
     });
 
     test('asks before it stores what is no JSON any more, and edits bytes as digits', async () => {
       await put('e', '{"a":1}');
       const broken = await ctl(['edit', 'e'], 's\n', editor('echo "{" > "$1"'));
-      expect(broken.stderr).toContain('the value was JSON and is none now');
+      expect(broken.stderr).toContain('the value is no longer valid JSON');
       expect([broken.code, await value('e')]).toEqual([0, '{']);
       await client.put({ key: encodeUtf8('e'), value: Uint8Array.of(0, 255) });
       const refused = await ctl(['edit', 'e'], '', editor('touch "$1.opened"'));
@@ -257,7 +257,7 @@ describe.each([
       expect(part).toBeGreaterThan(0);
       const ran = await ctl(['import', file]);
       expect(ran.stdout).toBe(
-        `${KEYS - part} keys written, ${part} left, since they are the same\n`,
+        `${(KEYS - part).toLocaleString('en-US')} keys written, ${part.toLocaleString('en-US')} unchanged\n`,
       );
       const after = await all();
       expect(after.rows).toEqual(before.rows);
@@ -307,12 +307,12 @@ describe.each([
       await put('copy/b', 'kept');
       await put('copy/c', 'other');
       const trial = await ctl(['import', file, ...flags, '--only-absent', '--dry-run']);
-      expect(trial.stdout).toContain('would put copy/a\n1 keys written, 1 left');
+      expect(trial.stdout).toContain('would put copy/a\n1 key would be written, 1 already present');
       expect(await value('copy/a')).toBeNull();
       await ctl(['import', file, ...flags, '--only-absent']);
       expect([await value('copy/a'), await value('copy/b')]).toEqual(['1', 'kept']);
       const last = await ctl(['import', file, ...flags, '--delete-others']);
-      expect(last.stdout).toBe('1 keys written, 1 left, since they are the same, 1 deleted\n');
+      expect(last.stdout).toBe('1 key written, 1 unchanged, 1 deleted\n');
       const rows = (await client.range({ key: encodeUtf8('a'), rangeEnd: encodeUtf8('z') })).kvs;
       expect(rows.map((kv) => decodeUtf8(kv.key))).toEqual([
         ...['app/a', 'app/b', 'apple', 'copy/a', 'copy/b'],

@@ -58,9 +58,9 @@ test('a dead member is replaced by one command, which goes on after a cut', asyn
   cluster.forget(dead);
   const cut = await replace(slot, ['--wait-timeout', '100ms']);
   expect(cut.code).toBe(1);
-  expect(cut.stderr).toMatch(/is not ready yet .*; the same command goes on waiting\n$/);
+  expect(cut.stderr).toMatch(/timed out waiting for the learner .* member promote [\da-f]+`\n$/);
   // If the dead one led, the first answer may be that it changed: then the second run found it gone.
-  expect(cut.stdout + cut.stderr).toMatch(/removed from cluster|was removed before; going on/);
+  expect(cut.stdout + cut.stderr).toMatch(/removed from cluster|skipping its removal/);
   expect(cut.stdout).toContain(`conclave-node --name m4 --data-dir DIR`);
   expect(cut.stdout).toContain(`--initial-cluster m4=${slot.peerUrl},`);
   cluster.startMember(slot, EXISTING);
@@ -70,7 +70,7 @@ test('a dead member is replaced by one command, which goes on after a cut', asyn
   await healthy(slot);
   const again = await replace(slot);
   expect(again).toMatchObject({ code: 0 });
-  expect(again.stdout).toContain('nothing is left to do');
+  expect(again.stdout).toContain('nothing to do');
   // The dead one hears of it when it comes back.
   cluster.startMember(dead);
   await removed(dead);

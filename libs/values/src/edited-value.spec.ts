@@ -30,8 +30,8 @@ test('bytes are edited as digits, and only if asked for', () => {
     'fa fb fc fd fe ff 00 01 02 03 04 05 06 07 08 09\n0a 0b 0c 0d\n',
   );
   expect(edited(value, true, () => 'FF 0\n0')).toEqual(Uint8Array.of(255, 0));
-  expect(edited(value, true, () => 'f')).toContain('one digit is left');
-  expect(edited(value, true, () => 'fg')).toContain('"g" is no hexadecimal digit');
+  expect(edited(value, true, () => 'f')).toContain('odd number of hexadecimal digits');
+  expect(edited(value, true, () => 'fg')).toContain('"g" is not a hexadecimal digit');
 });
 
 test('changes of different lines go together, those of one do not', () => {

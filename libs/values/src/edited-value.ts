@@ -37,8 +37,8 @@ export function fromEdit(text: string, { hex, addsLineEnd }: EditForm): Uint8Arr
   if (!hex) return encodeUtf8(addsLineEnd ? text.replace(/\r?\n$/, '') : text);
   const digits = text.replace(/\s/g, '');
   const wrong = /[^0-9a-f]/i.exec(digits)?.[0];
-  if (wrong !== undefined) return `${JSON.stringify(wrong)} is no hexadecimal digit`;
-  if (digits.length % 2 === 1) return 'a byte has two hexadecimal digits, and one digit is left';
+  if (wrong !== undefined) return `${JSON.stringify(wrong)} is not a hexadecimal digit`;
+  if (digits.length % 2 === 1) return 'odd number of hexadecimal digits; each byte needs two';
   const value = new Uint8Array(digits.length / 2);
   for (let i = 0; i < value.length; i++) {
     value[i] = Number.parseInt(digits.slice(2 * i, 2 * i + 2), 16);

@@ -85,7 +85,7 @@ export class Importer {
     const { entries } = batch;
     const fates = batch.fates(await this.#store.commit(batch.request, entries));
     entries.forEach(({ key }, at) => {
-      this.#count(key, assertDefined(fates[at], 'each key has an answer'));
+      this.#count(key, assertDefined(fates[at], 'the transaction returns one response per key'));
     });
   }
 

@@ -16,7 +16,7 @@ test('of JSON in one line the field that changed is shown', () => {
     '+  "b": 3',
     ' }',
   ]);
-  expect(diffOf('{"a":1}', '{ "a": 1 }')).toEqual(['(white space of the JSON alone)']);
+  expect(diffOf('{"a":1}', '{ "a": 1 }')).toEqual(['(only JSON whitespace changed)']);
   // As numbers of JavaScript they are the same.
   expect(diffOf('[9007199254740992]', '[9007199254740993]')).toHaveLength(5);
 });
@@ -24,26 +24,28 @@ test('of JSON in one line the field that changed is shown', () => {
 test('short values stand below each other, and a lost line end is told', () => {
   expect(diffOf('off', 'on')).toEqual(['-off', '+on']);
   expect(diffOf('on', 'on')).toEqual([]);
-  expect(diffOf('on', 'on\n')).toEqual(['(a line end more)']);
-  expect(diffOf('on\n', 'on')).toEqual(['(a line end less)']);
+  expect(diffOf('on', 'on\n')).toEqual(['(trailing newline added)']);
+  expect(diffOf('on\n', 'on')).toEqual(['(trailing newline removed)']);
   expect(diffOf('', 'on')).toEqual(['+on']);
 });
 
 test('a key that came or went is shown whole', () => {
   expect(diffOf(null, 'a\nb\n')).toEqual(['+a', '+b']);
   expect(diffOf('[1]', null)).toEqual(['-[', '-  1', '-]']);
-  expect(diffOf(null, 'x\n'.repeat(300)).at(-1)).toBe('(100 lines more)');
+  expect(diffOf(null, 'x\n'.repeat(300)).at(-1)).toBe('(100 more lines)');
 });
 
 test('bytes are told by their size, and controls never reach the terminal', () => {
   const bytes = Uint8Array.of(0xff, 0);
-  expect(valueDiff(bytes, encodeUtf8('a'))).toEqual(['(no text: 2 bytes became 1 byte)']);
-  expect(diffOf(null, '\x1b[2J')).toEqual(['(no text: 4 bytes)']);
+  expect(valueDiff(bytes, encodeUtf8('a'))).toEqual(['(binary: 2 bytes -> 1 byte)']);
+  expect(diffOf(null, '\x1b[2J')).toEqual(['(binary: 4 bytes)']);
   expect(diffOf('a', '\u202eb\u009b')).toEqual(['-a', '+\\u202eb\\x9b']);
 });
 
 test('texts that have nothing in common cost a bounded time', () => {
   const long = (seed: number): string =>
     Array.from({ length: 20_000 }, (_, i) => `${seed} ${i}`).join('\n');
-  expect(diffOf(long(1), long(2))).toEqual([expect.stringContaining('(changed throughout: ')]);
+  expect(diffOf(long(1), long(2))).toEqual([
+    expect.stringContaining('(too many changes to show: '),
+  ]);
 });

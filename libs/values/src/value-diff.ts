@@ -24,14 +24,14 @@ export function valueDiff(before: Uint8Array | null, after: Uint8Array | null): 
     return bytes === null ? [] : wholeValue(bytes, mark);
   }
   if (equalBytes(before, after)) return [];
-  const sizes = `${sizeText(before)} became ${sizeText(after)}`;
+  const sizes = `${sizeText(before)} -> ${sizeText(after)}`;
   const texts = [linesTextOf(before), linesTextOf(after)] as const;
-  if (texts[0] === null || texts[1] === null) return [`(no text: ${sizes})`];
+  if (texts[0] === null || texts[1] === null) return [`(binary: ${sizes})`];
   const [from, to] = comparable(texts[0], texts[1]);
-  if (from === to) return ['(white space of the JSON alone)'];
+  if (from === to) return ['(only JSON whitespace changed)'];
   const limits = { context: CONTEXT, maxEditLength: EDITS_MAX, timeout: TIMEOUT_MS };
   const patch = structuredPatch('', '', from, to, undefined, undefined, limits);
-  if (patch === undefined) return [`(changed throughout: ${sizes})`];
+  if (patch === undefined) return [`(too many changes to show: ${sizes})`];
   const isOneHunk = patch.hunks.length === 1;
   const isShort = !from.slice(0, -1).includes('\n') && !to.slice(0, -1).includes('\n');
   return patch.hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => {
@@ -39,7 +39,7 @@ export function valueDiff(before: Uint8Array | null, after: Uint8Array | null): 
     // A line end is worth a word only where nothing else has changed.
     const said = lines.filter((line) => line !== NO_LINE_END).map(shownLine);
     const isLineEnd = said.length === 2 && said[0]?.slice(1) === said[1]?.slice(1);
-    if (isLineEnd) return [`(${to.endsWith('\n') ? 'a line end more' : 'a line end less'})`];
+    if (isLineEnd) return [`(trailing newline ${to.endsWith('\n') ? 'added' : 'removed'})`];
     return isOneHunk && isShort ? said : [head, ...said];
   });
 }
@@ -51,11 +51,11 @@ function comparable(before: string, after: string): readonly [string, string] {
 
 function wholeValue(bytes: Uint8Array, mark: string): readonly string[] {
   const text = linesTextOf(bytes);
-  if (text === null) return [`(no text: ${sizeText(bytes)})`];
+  if (text === null) return [`(binary: ${sizeText(bytes)})`];
   const lines = (indentedJson(text) ?? text).replace(/\n$/, '').split('\n');
   const shown = lines.slice(0, LINES_MAX).map((line) => shownLine(mark + line));
   const more = lines.length - shown.length;
-  return more === 0 ? shown : [...shown, `(${more} lines more)`];
+  return more === 0 ? shown : [...shown, `(${more} more ${more === 1 ? 'line' : 'lines'})`];
 }
 
 function shownLine(line: string): string {

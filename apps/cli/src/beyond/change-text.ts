@@ -28,7 +28,7 @@ export function valueLines(
 ): readonly string[] {
   const lines = valueDiff(before?.value ?? null, after?.value ?? null);
   const isSame = before !== null && after !== null && lines.length === 0;
-  return (isSame ? ['(the same value)'] : lines).map((line) => paintedLine(line, colours));
+  return (isSame ? ['(value unchanged)'] : lines).map((line) => paintedLine(line, colours));
 }
 
 export function changeJson(change: KeyChange, keysOnly: boolean): string {
@@ -49,12 +49,12 @@ function paintedLine(line: string, colours: Colours): string {
 }
 
 function keyOf({ before, after }: KeyChange): Uint8Array {
-  return assertDefined((before ?? after)?.key, 'a change is of a key');
+  return assertDefined((before ?? after)?.key, 'a change has a key');
 }
 
 function revisions({ before, after }: KeyChange): string {
   if (before === null) return ` (revision ${after?.modRevision})`;
-  if (after === null) return ` (was of revision ${before.modRevision})`;
-  const again = before.createRevision === after.createRevision ? '' : ', deleted between';
+  if (after === null) return ` (last modified at revision ${before.modRevision})`;
+  const again = before.createRevision === after.createRevision ? '' : ', deleted and recreated';
   return ` (revision ${before.modRevision} -> ${after.modRevision}${again})`;
 }

@@ -47,8 +47,8 @@ export function readDiff(
   const range = readRange(line.flags);
   if (typeof range === 'string') return usageFault(range);
   const [first, second, ...more] = line.flags.every.get('rev') ?? [];
-  if (first === undefined) return usageFault('diff needs --rev A, and --rev B if not the newest');
-  if (more.length > 0) return usageFault('diff compares two revisions, not more');
+  if (first === undefined) return usageFault('diff requires --rev, the revision to compare from');
+  if (more.length > 0) return usageFault('--rev can be given at most twice');
   const from = readRevision(first);
   if (typeof from === 'string') return usageFault(from);
   const to = second === undefined ? 0 : readRevision(second);

@@ -38,7 +38,8 @@ export function readEdit(
   const line = readOwnLine(args, environment, []);
   if (typeof line === 'string') return usageFault(line);
   const [word = '', more] = line.flags.words;
-  if (word === '' || more !== undefined) return usageFault('edit needs one KEY');
+  if (word === '' || more !== undefined)
+    return usageFault('edit requires exactly one KEY argument');
   return { type: 'edit', line, key: encodeUtf8(word), hex: line.flags.switches.has('hex') };
 }
 
@@ -57,7 +58,7 @@ export async function runEdit({ line, key, hex }: EditCommand, place: EditPlace)
     if (edit === null) {
       const size = found?.value.length ?? 0;
       throw new Error(
-        `no editor would leave the value as it is (${size} bytes): --hex edits it as hexadecimal digits`,
+        `the value (${size} bytes) is binary or contains control characters; use --hex to edit it`,
       );
     }
     const isJson = !hex && indentedJson(edit.text) !== null;
@@ -98,7 +99,7 @@ class EditSession {
   /** Rejects with where the text is, if there is one. */
   async run(base: Base): Promise<void> {
     const { file } = this.#edited;
-    let why = 'nothing was stored';
+    let why = 'the value was not saved';
     try {
       if (await this.#rounds(base)) return file.remove();
     } catch (error) {
@@ -108,7 +109,7 @@ class EditSession {
       file.remove();
       throw new Error(why);
     }
-    throw new Error(`${why}; your text is in ${file.path}`);
+    throw new Error(`${why}; your edits are in ${file.path}`);
   }
 
   /** True: the file is of no more use. */
@@ -118,7 +119,7 @@ class EditSession {
       const value = await this.#typed();
       if (value === null) return false;
       if (equalBytes(value, base.kv?.value ?? EMPTY_BYTES)) {
-        this.#say('nothing was changed');
+        this.#say('no changes made');
         return true;
       }
       const next = await this.#stored(value, base);
@@ -136,10 +137,13 @@ class EditSession {
       const value = fromEdit(text, form);
       if (typeof value !== 'string') {
         if (!isJson || indentedJson(text) !== null) return value;
-        const answer = this.#ask('the value was JSON and is none now', 'e: edit, s: store it so');
+        const answer = this.#ask(
+          'the value is no longer valid JSON',
+          'e: edit again, s: save anyway',
+        );
         if (answer === 's') return value;
         if (answer !== 'e') return null;
-      } else if (this.#ask(value, 'e: edit') !== 'e') return null;
+      } else if (this.#ask(value, 'e: edit again') !== 'e') return null;
     }
   }
 
@@ -150,22 +154,23 @@ class EditSession {
     for (;;) {
       const answer = await this.#store(value, seen);
       if (typeof answer === 'number') {
-        this.#place.out.line(`${shownBytes(key)} is stored: revision ${answer}`);
+        this.#place.out.line(`${shownBytes(key)} saved at revision ${answer}`);
         this.#place.out.flush();
         return true;
       }
       this.#showOther(seen, answer.kv);
       seen = answer.kv;
-      const choice = this.#ask(
-        'nothing is stored yet',
-        'e: edit again, o: store yours all the same',
-      );
+      const choice = this.#ask('not saved yet', 'e: edit again, o: overwrite');
       if (choice === 'o') continue;
       if (choice !== 'e') return false;
       const theirs = toEdit(seen?.value ?? null, this.#edited.form.hex)?.text ?? null;
       const both = theirs === null ? null : joined(base.text, file.text, theirs);
       if (both !== null) file.text = both;
-      this.#say(both === null ? 'the text is yours, without their change' : 'the text has both');
+      this.#say(
+        both === null
+          ? 'the changes conflict; reopening your version without the other change'
+          : 'merged both changes',
+      );
       return { kv: seen, text: theirs ?? '' };
     }
   }
@@ -194,15 +199,15 @@ class EditSession {
     const { colours } = this.#place;
     const key = shownBytes(this.#edited.key);
     const what = now === null ? 'deleted' : `changed (revision ${now.modRevision})`;
-    this.#say(colours.strong(`${key} was ${what} by somebody else meanwhile:`));
+    this.#say(colours.strong(`${key} was ${what} by another client while you were editing:`));
     for (const line of valueLines(seen, now, colours)) this.#say(line);
   }
 
   /** One letter; '' for Enter and where nobody answers. */
   #ask(what: string, choices: string): string {
     // Now, for an interrupt here ends us without another word.
-    this.#say(`${what}; your text is in ${this.#edited.file.path}`);
-    this.#place.err.text(`(${choices}, Enter: leave it) `);
+    this.#say(`${what}; your edits are in ${this.#edited.file.path}`);
+    this.#place.err.text(`(${choices}, Enter: cancel) `);
     return readLine().trim().toLowerCase().slice(0, 1);
   }
 

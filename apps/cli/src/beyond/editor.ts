@@ -47,9 +47,10 @@ export async function openEditor(path: string, environment: Environment): Promis
       child.on('close', resolve);
     });
     if (code === NO_COMMAND) {
-      throw new Error(`there is no editor ${editor}: name one in the variable EDITOR`);
+      throw new Error(`editor not found: ${editor}; set VISUAL or EDITOR to an installed editor`);
     }
-    if (code !== 0) throw new Error(`the editor ${editor} ended with ${code ?? 'a signal'}`);
+    if (code === null) throw new Error(`editor ${editor} was killed by a signal`);
+    if (code !== 0) throw new Error(`editor ${editor} exited with status ${code}`);
   } finally {
     for (const name of SIGNALS) process.off(name, ignore);
   }

@@ -2,6 +2,7 @@
 import { entryLine, headLine } from '@conclave/values';
 import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';
+import { countText } from '../count-text.js';
 import { Endpoints } from '../endpoints.js';
 import { EXPORT } from '../flag-table.js';
 import { suggestPrefix } from '../hints/prefix-hint.js';
@@ -46,7 +47,9 @@ export async function runExport(
 ): Promise<void> {
   const endpoints = new Endpoints(line.connection);
   const isWatched = process.stderr.isTTY && !process.stdout.isTTY;
-  const bar = new ProgressBar('exporting', isWatched ? err : null, (keys) => `${keys} keys`);
+  const bar = new ProgressBar('exporting', isWatched ? err : null, (keys) =>
+    countText(keys, 'key'),
+  );
   try {
     let all = -1;
     let done = 0;

@@ -25,7 +25,8 @@ export function readHistory(
   const line = readOwnLine(args, environment, []);
   if (typeof line === 'string') return usageFault(line);
   const [word = '', more] = line.flags.words;
-  if (word === '' || more !== undefined) return usageFault('history needs one KEY');
+  if (word === '' || more !== undefined)
+    return usageFault('history requires exactly one KEY argument');
   return { type: 'history', line, key: encodeUtf8(word) };
 }
 

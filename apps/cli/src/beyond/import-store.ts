@@ -34,7 +34,7 @@ export class PatientStore implements ImportStore {
     } catch (error) {
       const { message } = error as Error;
       if (message.includes('too many operations')) {
-        throw new Error(`${message}: give its --max-txn-ops`, { cause: error });
+        throw new Error(`${message}; set --max-txn-ops to the cluster's limit`, { cause: error });
       }
       const first = entries[0];
       if (first === undefined || !message.includes('too large')) throw error;

@@ -18,6 +18,7 @@ import {
 import { endOfPrefix } from '../auth-command-line.js';
 import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';
+import { countText } from '../count-text.js';
 import { Endpoints } from '../endpoints.js';
 import { IMPORT } from '../flag-table.js';
 import type { Output } from '../output.js';
@@ -50,17 +51,18 @@ export function readImport(
   if (typeof line === 'string') return usageFault(line);
   const { values, switches, words } = line.flags;
   const [path, more] = words;
-  if (path === undefined) return usageFault('import needs a FILE, or - for standard input');
-  if (more !== undefined) return usageFault(`unexpected ${more}`);
+  if (path === undefined)
+    return usageFault('import requires a FILE argument, or - for standard input');
+  if (more !== undefined) return usageFault(`unexpected argument: ${more}`);
   const ops = values.get('max-txn-ops') ?? String(TXN_OPS);
   const txnOps = /^\d{1,6}$/.test(ops) ? Number(ops) : 0;
   if (txnOps < 2 || txnOps > TXN_OPS_MAX) {
-    return usageFault(`--max-txn-ops is a number from 2 to ${TXN_OPS_MAX}, not ${ops}`);
+    return usageFault(`--max-txn-ops must be an integer from 2 to ${TXN_OPS_MAX}, got ${ops}`);
   }
   const destination = values.get('dest-prefix');
   const deletesOthers = switches.has('delete-others');
   if (deletesOthers && path === '-') {
-    return usageFault('--delete-others needs a FILE: standard input cannot be looked at first');
+    return usageFault('--delete-others requires a FILE; it cannot be used with standard input');
   }
   return {
     ...{ type: 'import', line, path: path === '-' ? null : path, deletesOthers, txnOps },
@@ -127,9 +129,14 @@ interface ImportCounts {
 }
 
 function countsText({ written, left, deleted }: ImportCounts, rules: ImportRules): string {
-  const why = rules.onlyAbsent ? 'left, since they exist' : 'left, since they are the same';
-  const rest = deleted === 0 ? '' : `, ${deleted} deleted`;
-  return `${written} keys written, ${left} ${why}${rest}${rules.dryRun ? ' (a dry run: nothing was changed)' : ''}`;
+  const parts = [
+    `${countText(written, 'key')} ${rules.dryRun ? 'would be written' : 'written'}`,
+    `${countText(left)} ${rules.onlyAbsent ? 'already present' : 'unchanged'}`,
+    ...(deleted === 0
+      ? []
+      : [`${countText(deleted)} ${rules.dryRun ? 'would be deleted' : 'deleted'}`]),
+  ];
+  return parts.join(', ') + (rules.dryRun ? ' (dry run)' : '');
 }
 
 /** All keys that the file would hold, as they are called in the cluster. Throws where nobody can know. */

@@ -71,7 +71,7 @@ async function* eventsFrom(
       const response = WatchResponse.decode(bytes);
       if (response.canceled) {
         if (response.compactRevision > 0) return response.compactRevision;
-        throw new Error(`the watch was ended: ${response.cancelReason}`);
+        throw new Error(`the server canceled the watch: ${response.cancelReason}`);
       }
       for (const { type, kv } of response.events) {
         if (kv === null || kv.modRevision > revision) return null;
@@ -86,7 +86,7 @@ async function* eventsFrom(
   } finally {
     clearInterval(asking);
   }
-  throw new Error('the watch ended early');
+  throw new Error('the watch closed before the history was complete');
 }
 
 const HAS_LEADER = new Map([['hasleader', 'true']]);

@@ -114,8 +114,8 @@ export async function keyAt(
 export class CompactedError extends Error {
   constructor(revision: number) {
     super(
-      `revision ${revision} has been compacted: the cluster keeps newer ones only; ` +
-        'conclavectl history KEY tells from which on',
+      `revision ${revision} has been compacted; ` +
+        'run `conclavectl history KEY` to see the oldest available revision',
     );
   }
 }
@@ -130,6 +130,6 @@ async function compactedTold(
     const isOutOfRange = error instanceof GrpcCallError && error.code === Status.OUT_OF_RANGE;
     if (!isOutOfRange) throw error;
     if (error.message.includes('compacted')) throw new CompactedError(revision);
-    throw new Error(`there is no revision ${revision} yet`, { cause: error });
+    throw new Error(`revision ${revision} is a future revision`, { cause: error });
   }
 }

@@ -39,7 +39,7 @@ export function readOwnLine(
   if (typeof connection === 'string') return connection;
   const format = settingOf(flags, environment, 'write-out') ?? 'simple';
   if (format !== 'simple' && format !== 'json') {
-    return `--write-out is simple or json here, not ${format}`;
+    return `--write-out must be simple or json for this command, got ${format}`;
   }
   return { flags, connection, isJson: format === 'json' };
 }
@@ -47,9 +47,9 @@ export function readOwnLine(
 /** `KEY`, `KEY --prefix`, or nothing: all keys. */
 export function readRange({ words, switches }: Flags): KeyRange | string {
   const [word, more] = words;
-  if (more !== undefined) return `unexpected ${more}`;
+  if (more !== undefined) return `unexpected argument: ${more}`;
   if (word === undefined || (word === '' && switches.has('prefix'))) return ALL_KEYS;
-  if (word === '') return 'a key is not empty';
+  if (word === '') return 'KEY must not be empty';
   const key = encodeUtf8(word);
   return { key, rangeEnd: switches.has('prefix') ? endOfPrefix(key) : EMPTY_BYTES };
 }
@@ -58,5 +58,5 @@ export function readRange({ words, switches }: Flags): KeyRange | string {
 export function readRevision(text: string): number | string {
   const revision = /^\d{1,16}$/.test(text) ? Number(text) : 0;
   const isOne = revision > 0 && Number.isSafeInteger(revision);
-  return isOne ? revision : `--rev is a revision, a number above 0, not ${text}`;
+  return isOne ? revision : `--rev must be a positive integer, got ${text}`;
 }

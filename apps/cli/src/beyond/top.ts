@@ -40,11 +40,11 @@ export function readTop(
   const line = readOwnLine(args, environment, TOP);
   if (typeof line === 'string') return usageFault(line);
   const [word] = line.flags.words;
-  if (word !== undefined) return usageFault(`unexpected ${word}`);
+  if (word !== undefined) return usageFault(`unexpected argument: ${word}`);
   const interval = line.flags.values.get('interval') ?? '2s';
   const intervalMs = parseWaitMs(interval);
   if (intervalMs === null || intervalMs < INTERVAL_MS_MIN) {
-    return usageFault(`--interval is a time such as 2s, 500ms at least, not ${interval}`);
+    return usageFault(`--interval must be a duration of at least 500ms, got ${interval}`);
   }
   return { type: 'top', line, intervalMs };
 }
@@ -94,7 +94,7 @@ async function live(first: TopSample, { sample, intervalMs, out, colours }: Scre
   const draw = (): void => {
     // A terminal that does not know its size says 0.
     const [columns, rows] = [stdout.columns || COLUMNS, stdout.rows || ROWS];
-    const head = fault === '' ? 'q: end' : `q: end; ${fault}`;
+    const head = fault === '' ? 'Press q to quit' : `Press q to quit. Error: ${fault}`;
     const lines = [cutText(head, columns), ...topLines(view, { columns, rows: rows - 1 }, colours)];
     const text = lines.map((text) => text + REST_OF_LINE).join('\n');
     out.text(HOME + text + REST_OF_SCREEN);

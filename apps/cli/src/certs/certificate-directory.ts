@@ -64,7 +64,7 @@ export function hostFault(host: string): string | null {
   const isNumber = /^[\d.]+$/.test(host);
   return isIP(host) !== 0 || (isName.test(host) && !isNumber && host.length <= 253)
     ? null
-    : `${host} is no host name and no address (without scheme and port)`;
+    : `${host} is not a valid hostname or IP address; omit the scheme and port`;
 }
 
 /** Null: it can be in a certificate and in the name of a file. */
@@ -72,7 +72,7 @@ export function userFault(name: string): string | null {
   // oxlint-disable-next-line no-control-regex -- these are what a file name must not have
   return /^[^/\\\x00-\x1f]{1,64}$/.test(name)
     ? null
-    : `${JSON.stringify(name)} is no name of 1 to 64 characters without slashes`;
+    : `${JSON.stringify(name)} is not a valid user name; use 1 to 64 characters without slashes`;
 }
 
 /** Makes the authority and all that it signs. Throws a `CertificateFault` when there is one already. */
@@ -81,8 +81,9 @@ export async function initCertificates(options: CertificateOptions): Promise<Mad
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   const found = readdirSync(directory).find((name) => /\.(crt|key)$/.test(name));
   if (found !== undefined) {
-    const advice = 'name another directory; `certs renew` makes new ones of the same authority';
-    throw new CertificateFault(`${join(directory, found)} is there already: ${advice}`);
+    const advice =
+      'use another directory, or run `conclavectl certs renew` to reissue the certificates';
+    throw new CertificateFault(`${join(directory, found)} already exists; ${advice}`);
   }
   const subject = { commonName: 'conclave authority', organization: ORGANIZATION };
   const authority = await makeAuthority(subject, AUTHORITY_DAYS);
@@ -95,7 +96,8 @@ export async function renewCertificates(options: CertificateOptions): Promise<Ma
   const { directory } = options;
   const files = filesOf(directory, 'ca');
   for (const file of [files.certFile, files.keyFile]) {
-    if (!existsSync(file)) throw new CertificateFault(`${file} is not there: it signs the others`);
+    if (!existsSync(file))
+      throw new CertificateFault(`${file} not found; the CA is required to sign certificates`);
   }
   const had = readdirSync(directory).flatMap((name) => USER.exec(name)?.[1] ?? []);
   const users = [...new Set([...had, ...options.users])].sort();
@@ -111,13 +113,13 @@ export function authorityIn({ certFile, keyFile }: PairFiles): CertificatePair {
     return new X509Certificate(pem).checkPrivateKey(own);
   });
   if (certificate !== undefined) return { certificate, key };
-  const advice = 'nothing was made; put the pair of one authority there';
-  throw new CertificateFault(`${keyFile} is the key of no certificate in ${certFile}: ${advice}`);
+  const advice = 'restore the matching CA certificate and key. Nothing was changed';
+  throw new CertificateFault(`${keyFile} does not match any certificate in ${certFile}; ${advice}`);
 }
 
 function hostsIn(file: string): readonly string[] {
   if (existsSync(file)) return readCertificate(readFileSync(file, 'utf8')).hosts;
-  throw new CertificateFault(`${file} is not there, and would say for which hosts: name --hosts`);
+  throw new CertificateFault(`${file} not found, so the hostnames are unknown; pass --hosts`);
 }
 
 async function sign(

@@ -31,16 +31,16 @@ test('a command line says where, for whom and for how long', () => {
 test.each([
   [[], 'unknown command: certs'],
   [['make', 'd'], 'unknown command: certs make'],
-  [['init'], 'certs init needs a directory'],
-  [['init', 'd'], '--hosts names the hosts of members and gateways'],
-  [['renew', 'd', '--hosts', ','], '--hosts names the hosts of members and gateways'],
-  [['init', 'd', 'e', '--hosts', 'a'], 'unexpected e'],
-  [['init', 'd', '--hosts', 'https://a:2379'], '--hosts: https://a:2379 is no host name'],
-  [['init', 'd', '--hosts', '300.1.1.1'], '--hosts: 300.1.1.1 is no host name'],
-  [['init', 'd', '--hosts', 'a', '--users', '../x'], '--users: "../x" is no name'],
-  [['revoke', 'd'], 'certs revoke needs a user'],
-  [['revoke', 'd', 'ann', '--users', 'bob'], 'certs revoke takes no --users'],
-  [['init', 'd', '--hosts', 'a', '--days', '0'], '--days is a number from 1 to 3650, not 0'],
+  [['init'], 'certs init requires a DIR argument'],
+  [['init', 'd'], '--hosts must list the hosts of the members and gateways'],
+  [['renew', 'd', '--hosts', ','], '--hosts must list the hosts of the members and gateways'],
+  [['init', 'd', 'e', '--hosts', 'a'], 'unexpected argument: e'],
+  [['init', 'd', '--hosts', 'https://a:2379'], '--hosts: https://a:2379 is not a valid hostname'],
+  [['init', 'd', '--hosts', '300.1.1.1'], '--hosts: 300.1.1.1 is not a valid hostname'],
+  [['init', 'd', '--hosts', 'a', '--users', '../x'], '--users: "../x" is not a valid user name'],
+  [['revoke', 'd'], 'certs revoke requires a user name'],
+  [['revoke', 'd', 'ann', '--users', 'bob'], 'certs revoke does not accept --users'],
+  [['init', 'd', '--hosts', 'a', '--days', '0'], '--days must be an integer from 1 to 3650, got 0'],
 ])('%j is refused', (args, text) => {
   expect(readCerts(args)).toContain(text);
 });
@@ -90,7 +90,7 @@ test('renewing signs with the authority whose key is there, and refuses a key wi
     writeFileSync(at('old', 'ca.crt'), text('new', 'ca.crt'));
     const before = text('old', 'member.crt');
     const renewing = renewCertificates({ ...none, directory: join(directory, 'old') });
-    await expect(renewing).rejects.toThrow('ca.key is the key of no certificate in');
+    await expect(renewing).rejects.toThrow('ca.key does not match any certificate in');
     expect(text('old', 'member.crt')).toBe(before);
   } finally {
     rmSync(directory, { recursive: true });
@@ -140,8 +140,8 @@ describe('revoking', () => {
     const other = mkdtempSync(join(tmpdir(), 'conclave-certs-'));
     await initCertificates({ directory: other, hosts: ['a'], users: ['mal'], days: 3 });
     await expect(revoke('mal')).rejects.toThrow('mal has no certificate in');
-    await expect(revoke(join(other, 'user-mal.crt'))).rejects.toThrow('is not of the authority');
-    await expect(revoke(at('member.crt'))).rejects.toThrow('is what every member shows');
+    await expect(revoke(join(other, 'user-mal.crt'))).rejects.toThrow('was not issued by the CA');
+    await expect(revoke(at('member.crt'))).rejects.toThrow('is the current member certificate');
     await expect(revoke('eve', 'mal')).rejects.toThrow(CertificateFault);
     expect(existsSync(at('user-eve.crt'))).toBe(true);
     expect(existsSync(at('revoked.crl'))).toBe(false);

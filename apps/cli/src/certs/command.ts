@@ -1,6 +1,7 @@
 /** `conclavectl certs init|renew|revoke`: reads the command line, does it, and tells the flags that use the files. */
 import { resolve } from 'node:path';
 import { type Flags, readFlags } from '@conclave/process';
+import { countText } from '../count-text.js';
 import { CERTS, specOf } from '../flag-table.js';
 import type { Output } from '../output.js';
 import {
@@ -38,7 +39,7 @@ export async function certsCommand(
   try {
     const read = readCerts(args);
     if (typeof read === 'string') {
-      err.line(`conclavectl: ${read}; \`conclavectl help certs\` tells more`);
+      err.line(`conclavectl: ${read}; see \`conclavectl help certs\``);
       return EXIT_USAGE;
     }
     if (read.verb === 'revoke') {
@@ -71,11 +72,11 @@ export function readCerts(args: readonly string[]): CertsCommand | string {
   if (verb !== 'init' && verb !== 'renew' && verb !== 'revoke') {
     return `unknown command: certs ${verb ?? ''}`.trimEnd();
   }
-  if (directory === undefined || directory === '') return `certs ${verb} needs a directory`;
+  if (directory === undefined || directory === '') return `certs ${verb} requires a DIR argument`;
   const days = readDays(flags);
   if (typeof days === 'string') return days;
   if (verb === 'revoke') return readRevoke(resolve(directory), rest, days, flags);
-  if (rest.length > 0) return `unexpected ${rest[0]}`;
+  if (rest.length > 0) return `unexpected argument: ${rest[0]}`;
   const listOf = (name: string): string[] | null => {
     const parts = flags.values.get(name)?.split(',') ?? null;
     return parts?.map((part) => part.trim()).filter((part) => part !== '') ?? null;
@@ -83,7 +84,7 @@ export function readCerts(args: readonly string[]): CertsCommand | string {
   const hosts = listOf('hosts');
   const users = listOf('users') ?? (verb === 'init' ? ['root'] : []);
   if (hosts === null ? verb === 'init' : hosts.length === 0) {
-    return '--hosts names the hosts of members and gateways, as a.example.org,10.0.0.1';
+    return '--hosts must list the hosts of the members and gateways, such as a.example.org,10.0.0.1';
   }
   for (const host of hosts ?? []) {
     const fault = hostFault(host);
@@ -102,24 +103,24 @@ function readRevoke(
   days: number,
   flags: Flags,
 ): CertsCommand | string {
-  if (names.length === 0) return 'certs revoke needs a user, or the file of a certificate';
+  if (names.length === 0) return 'certs revoke requires a user name or a certificate file';
   const other = ['hosts', 'users'].find((name) => flags.values.has(name));
-  if (other !== undefined) return `certs revoke takes no --${other}`;
+  if (other !== undefined) return `certs revoke does not accept --${other}`;
   return { verb: 'revoke', options: { directory, names, days } };
 }
 
 function readDays(flags: Flags): number | string {
   const days = flags.values.get('days') ?? '365';
   if (/^[1-9]\d{0,3}$/.test(days) && Number(days) <= DAYS_MAX) return Number(days);
-  return `--days is a number from 1 to ${DAYS_MAX}, not ${days}`;
+  return `--days must be an integer from 1 to ${DAYS_MAX}, got ${days}`;
 }
 
 function revocationText({ file, count }: Revoked): string {
   return [
-    `${count} revoked in ${file}`,
+    `${file} lists ${countText(count, 'revoked certificate')}`,
     `conclave-node: --client-crl-file=${file} --peer-crl-file=${file}`,
     `conclave-gateway: --client-crl-file=${file}`,
-    'whoever has these flags takes the next list without a restart; open connections stay',
+    'With these flags, later revocations apply without a restart. Existing connections stay open.',
   ].join('\n');
 }
 
@@ -138,14 +139,14 @@ function reportOf({ directory, users, validTo }: MadeCertificates): string {
     return `${title}:\n${flags.map((line) => `  ${line}`).join(' \\\n')}`;
   };
   return [
-    `certificates in ${directory}, valid until ${validTo.toISOString().slice(0, 10)}`,
-    part('conclave-node, with https in its URLs', [
+    `Wrote certificates to ${directory}, valid until ${validTo.toISOString().slice(0, 10)}`,
+    part('conclave-node flags (use https URLs)', [
       ...serving(member),
       `--peer-client-cert-auth ${trust}`,
       `--peer-cert-allowed-hostname=${PEER_NAME}`,
     ]),
-    part('conclave-gateway, with https in its URLs', [...serving(gateway), trust]),
-    part('conclave-discovery, with https in its URLs', [
+    part('conclave-gateway flags (use https URLs)', [...serving(gateway), trust]),
+    part('conclave-discovery flags (use https URLs)', [
       `--cert-file=${discovery.certFile} --key-file=${discovery.keyFile}`,
     ]),
     ...users.map((user) => {
@@ -153,6 +154,6 @@ function reportOf({ directory, users, validTo }: MadeCertificates): string {
       const files = `--cacert=${authority.certFile} --cert=${certFile} --key=${keyFile}`;
       return part(`etcdctl and conclavectl as ${user}`, [files]);
     }),
-    `${authority.keyFile} signs whatever it is asked to: no member needs it, keep it elsewhere`,
+    `${authority.keyFile} is the CA's private key. Store it securely; members do not need it.`,
   ].join('\n\n');
 }

@@ -38,7 +38,10 @@ export async function revokeCertificates(options: RevocationOptions): Promise<Re
   const { directory, names, days } = options;
   const files = filesOf(directory, 'ca');
   for (const file of [files.certFile, files.keyFile]) {
-    if (!existsSync(file)) throw new CertificateFault(`${file} is not there: it signs the list`);
+    if (!existsSync(file))
+      throw new CertificateFault(
+        `${file} not found; the CA is required to sign the revocation list`,
+      );
   }
   const authority = authorityIn(files);
   const known = await revocationsIn(directory);
@@ -73,8 +76,8 @@ async function revocationsIn(directory: string): Promise<readonly Revocation[]> 
   try {
     return await readRevocationList(readFileSync(file, 'utf8'));
   } catch (error) {
-    const advice = 'nothing was made; put the list there that members have';
-    throw new CertificateFault(`${file}: ${(error as Error).message}: ${advice}`);
+    const advice = 'restore the revocation list that the members use';
+    throw new CertificateFault(`${file}: ${(error as Error).message}; ${advice}`);
   }
 }
 
@@ -91,21 +94,22 @@ function serialOf(directory: string, name: string): string {
   const own = filesOf(directory, `user-${name}`).certFile;
   const file = existsSync(own) ? own : name;
   if (!existsSync(file)) {
-    const advice = 'name a user who has one there, or the file of a certificate';
-    throw new CertificateFault(`${name} has no certificate in ${directory}: ${advice}`);
+    const advice = 'pass the name of an existing user or the path of a certificate file';
+    throw new CertificateFault(`${name} has no certificate in ${directory}; ${advice}`);
   }
   const certificate = certificateIn(file);
   const authorities = readFileSync(filesOf(directory, 'ca').certFile, 'utf8');
   const isOurs = (authorities.match(CERTIFICATES) ?? []).some((pem) =>
     certificate.checkIssued(new X509Certificate(pem)),
   );
-  if (!isOurs) throw new CertificateFault(`${file} is not of the authority in ${directory}`);
+  if (!isOurs) throw new CertificateFault(`${file} was not issued by the CA in ${directory}`);
   for (const server of Object.keys(SERVERS)) {
     const used = filesOf(directory, server).certFile;
     if (!existsSync(used) || certificateIn(used).serialNumber !== certificate.serialNumber)
       continue;
-    const advice = 'keep a copy, `certs renew`, hand out the new one, then revoke the copy';
-    throw new CertificateFault(`${file} is what every ${server} shows: ${advice}`);
+    const advice =
+      'copy it, run `conclavectl certs renew`, deploy the new certificate, then revoke the copy';
+    throw new CertificateFault(`${file} is the current ${server} certificate; ${advice}`);
   }
   return certificate.serialNumber.toLowerCase();
 }

@@ -71,7 +71,7 @@ export const perfVerb: Verb<CheckAsked> = {
 
 /** No script may take it for a check that was passed. */
 function interrupted(): ExitFault {
-  return new ExitFault('interrupted: nothing was judged', 1);
+  return new ExitFault('interrupted before the check finished', 1);
 }
 
 /** The exit code. */

@@ -33,8 +33,10 @@ function peerURLsOf({ flags }: Line): readonly string[] {
 }
 
 function waitMsOf({ flags }: Line): number {
-  const waitMs = parseWaitMs(flags.values.get('wait-timeout') ?? '10m');
-  if (waitMs === null) throw new TypedFault('--wait-timeout is a time such as 10m');
+  const text = flags.values.get('wait-timeout') ?? '10m';
+  const waitMs = parseWaitMs(text);
+  if (waitMs === null)
+    throw new TypedFault(`--wait-timeout must be a duration such as 10m, got ${text}`);
   return waitMs;
 }
 
@@ -73,14 +75,16 @@ export const memberAddVerb: Verb<AddAsked> = {
       ? endpoints.ask(ClusterService.memberAdd, request)
       : addLearner(endpoints, peerURLs, say));
     const { member } = answer;
-    if (member === null) throw new Error('the answer names no member');
+    if (member === null) throw new Error('the MemberAdd response contains no member');
     printer.show(MemberAddResponse, answer);
     if (printer.form === 'simple') {
       out.line(`\n${joiningText(name, member, answer.members)}`);
       out.flush();
     }
     if (learner || plain) return;
-    say('start it with these and its own listen URLs; it is promoted once it has caught up');
+    say(
+      'Start the new member with these settings and its listen URLs. It will be promoted once it has caught up.',
+    );
     const promoted = await promoteWhenReady(endpoints, { id: member.ID, waitMs, say });
     say(doneText(member.ID, 'promoted in', promoted));
   },

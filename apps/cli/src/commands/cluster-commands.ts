@@ -27,69 +27,73 @@ const MEMBER_ROWS: readonly Command[] = [
     flags: flags('consistency'),
     examples: ['member list -w table'],
   }),
-  row('member add', 'NAME --peer-urls URLS', 'Adds a member into the cluster', {
+  row('member add', 'NAME --peer-urls URLS', 'Adds a member to the cluster', {
     flags: flags('peer-urls', 'learner', 'wait-timeout'),
-    about: `Adds a learner, tells how to start it, waits until it has caught up, and promotes it: so the quorum
-is never in danger. --learner leaves it a learner.`,
+    about: `Adds the member as a learner, prints the settings to start it with, waits for it to catch up, and then
+promotes it. A learner does not count toward quorum, so a member that fails to start cannot make the
+cluster unavailable.`,
     examples: ['member add n4 --peer-urls http://10.0.0.4:2380'],
   }),
-  row('member replace', 'ID --peer-urls URLS', 'Puts a new member in the place of a dead one', {
+  row('member replace', 'ID --peer-urls URLS', 'Replaces a failed member with a new one', {
     word: 'member',
     flags: flags('peer-urls', 'name', 'force', 'wait-timeout'),
-    about: `In the order that never endangers the quorum; cut in the middle, the same command goes on. It refuses
-a member that answers, and an id that is no member's (after a cut right behind the removal, too);
---force goes on all the same.`,
+    about: `Removes the failed member, adds a learner, waits for it to catch up, and then promotes it. If the
+command is interrupted, run it again to resume.
+
+--force is required if the old member still responds, if the cluster already has another learner, or
+if ID is not in the member list (for example, after an interruption just after the removal).`,
     examples: ['member replace 8e9e05c52164694d --peer-urls http://10.0.0.4:2380'],
   }),
   row('member remove', 'ID', 'Removes a member from the cluster', { word: 'member' }),
-  row('member update', 'ID --peer-urls URLS', 'Updates a member in the cluster', {
+  row('member update', 'ID --peer-urls URLS', 'Updates the peer URLs of a member', {
     word: 'member',
     flags: flags('peer-urls'),
   }),
-  row('member promote', 'ID', 'Promotes a non-voting member in the cluster', { word: 'member' }),
-  row('move-leader', 'ID', 'Transfers leadership to another member of the cluster', {
+  row('member promote', 'ID', 'Promotes a learner to a voting member', { word: 'member' }),
+  row('move-leader', 'ID', 'Transfers leadership to another member', {
     word: 'member',
-    about: 'ID is the member that is to lead. The leader has to be among --endpoints.',
+    about: 'ID is the new leader. --endpoints must include the current leader.',
   }),
 ];
 
-const TARGETS = 'TARGET_VERSION is written as 3.6.';
+const TARGETS = 'TARGET_VERSION has the form MAJOR.MINOR, for example 3.6.';
 
 export const CLUSTER_COMMANDS: readonly Command[] = [
   ...MEMBER_ROWS,
-  row('endpoint health', '', 'Checks whether the endpoints commit and have no alarm', {
+  row('endpoint health', '', 'Checks the health of each endpoint', {
+    about: 'An endpoint is healthy if it serves a linearizable read and no alarm is active.',
     flags: ENDPOINTS,
     examples: ['endpoint health --cluster'],
   }),
-  row('endpoint status', '', 'Tells version, size, leader and log of the endpoints', {
+  row('endpoint status', '', 'Shows the version, database size and Raft state of each endpoint', {
     flags: ENDPOINTS,
-    about: `In the simple form between commas: endpoint, ID, version, storage version, size, size in use,
-percentage not in use, quota, is leader, is learner, Raft term, Raft index, applied index, errors,
-target and state of a downgrade.`,
+    about: `The simple format prints these comma-separated fields: endpoint, ID, version, storage version,
+database size, size in use, percentage not in use, quota, is leader, is learner, Raft term, Raft index,
+Raft applied index, errors, downgrade target version, downgrade enabled.`,
     examples: ['endpoint status --cluster -w table'],
   }),
-  row('endpoint hashkv', '', 'Prints the hash over all keys and their history at the endpoints', {
+  row('endpoint hashkv', '', 'Prints the hash of the key-value history of each endpoint', {
     flags: HASHKV,
-    about: 'Members that agree have the same hash at the same revision.',
+    about: 'Consistent members report the same hash for the same revision.',
     examples: ['endpoint hashkv --cluster --rev 1000'],
   }),
   row('alarm list', '', 'Lists all alarms'),
   row('alarm disarm', '', 'Disarms all alarms'),
-  row('compaction', 'REVISION', 'Compacts the event history up to a revision', {
+  row('compaction', 'REVISION', 'Compacts the key-value history up to a revision', {
+    about: 'Compaction keeps current values and permanently deletes the history before REVISION.',
     flags: COMPACTION,
     examples: ['compaction 1000 --physical'],
   }),
-  row('defrag', '', 'Gives the space of compactions back to the disk', {
+  row('defrag', '', 'Reclaims the disk space freed by compaction', {
     flags: DEFRAG,
-    about:
-      '--data-dir writes the database of an etcd that does not run anew, without its free room.',
+    about: 'With --data-dir, defragments the database file of a stopped etcd member instead.',
     examples: ['defrag --cluster', 'defrag --data-dir /var/lib/etcd'],
   }),
-  row('downgrade validate', 'TARGET_VERSION', 'Validates a downgrade before it is started', {
+  row('downgrade validate', 'TARGET_VERSION', 'Checks whether the cluster can be downgraded', {
     about: TARGETS,
   }),
-  row('downgrade enable', 'TARGET_VERSION', 'Starts a downgrade of the cluster', {
+  row('downgrade enable', 'TARGET_VERSION', 'Starts a cluster downgrade', {
     about: TARGETS,
   }),
-  row('downgrade cancel', '', 'Cancels the downgrade of the cluster that is under way'),
+  row('downgrade cancel', '', 'Cancels the cluster downgrade in progress'),
 ];

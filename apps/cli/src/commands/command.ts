@@ -12,7 +12,7 @@ export const GROUPS = {
   concurrency: 'Concurrency commands',
   access: 'Authentication commands',
   files: 'Backup, migration and file commands',
-  insight: 'Insight commands',
+  insight: 'Diagnostic commands',
   utility: 'Utility commands',
 } as const;
 

@@ -42,8 +42,8 @@ export async function dispatch(call: Call): Promise<number> {
           args: ['help', ...path.split(' ')].filter(Boolean),
         });
       }
-      err.line('conclavectl: no command; `conclavectl help` tells what there is');
-      err.flush();
+      err.line('conclavectl: no command given');
+      printHint(err, 'run `conclavectl help` for a list of commands.');
       return EXIT_USAGE;
     }
   }

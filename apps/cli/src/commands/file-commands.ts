@@ -35,11 +35,11 @@ export const FILE_COMMANDS: readonly Command[] = [
   {
     path: 'snapshot save',
     usage: 'FILE',
-    summary: "Stores a backup of one member's state in a file",
+    summary: 'Saves a backup of the cluster to a file',
     group: 'files',
     connects: true,
-    about: `Receives it by way of FILE.part, which a second run goes on with; the file is compared by SHA-256 and
-durable before it has its name.`,
+    about: `Downloads a snapshot from one member to FILE.part, verifies its SHA-256 checksum, syncs it to disk and
+renames it to FILE. If the download is interrupted, run the command again to resume it.`,
     examples: ['snapshot save backup.db --endpoints 10.0.0.1:2379'],
     words: ['file', 'none'],
     load: snapshot,
@@ -47,11 +47,10 @@ durable before it has its name.`,
   {
     path: 'snapshot status',
     usage: 'FILE',
-    summary: 'Reads all of a backup and tells what is in it',
+    summary: 'Verifies a backup and prints a summary',
     group: 'files',
     flags: WRITE_OUT,
-    about: `Hash (that of HashKV), revision, total keys, total size, and the version of the program that made it.
-The snapshots of an etcd are read, too.`,
+    about: `Prints the hash, revision, total keys, total size and version of a Conclave backup or etcd snapshot.`,
     examples: ['snapshot status backup.db -w table'],
     words: ['file', 'none'],
     load: snapshot,
@@ -59,10 +58,10 @@ The snapshots of an etcd are read, too.`,
   {
     path: 'snapshot restore',
     usage: 'FILE --data-dir DIR',
-    summary: 'Makes the data directory of one member of a new cluster out of a backup',
+    summary: 'Restores a backup into a new data directory',
     group: 'files',
     flags: RESTORE,
-    about: 'Every member of the new cluster is restored from the same file.',
+    about: 'Creates one member of a new cluster. Restore every member from the same file.',
     examples: ['snapshot restore backup.db --data-dir /var/lib/conclave'],
     words: ['file', 'none'],
     load: snapshot,
@@ -70,11 +69,11 @@ The snapshots of an etcd are read, too.`,
   {
     path: 'hashkv',
     usage: 'FILE',
-    summary: 'Prints the hash over all keys and their history in a file',
+    summary: 'Prints the hash of the key-value history in a snapshot file',
     group: 'files',
     flags: [...FILE_HASH, ...WRITE_OUT],
-    about: `Of a snapshot, or a copy of an etcd's member/snap/db. It prints hash, revision and compacted revision;
-endpoint hashkv has the same hash at the same revisions.`,
+    about: `FILE is a snapshot or a copy of etcd's member/snap/db. Prints the hash, the hash revision and the compact
+revision. The hash matches the output of endpoint hashkv if both revisions are the same.`,
     examples: ['hashkv backup.db'],
     words: ['file', 'none'],
     load: async () => (await import('../etcdutl/file-verbs.js')).runFileHash,
@@ -82,18 +81,19 @@ endpoint hashkv has the same hash at the same revisions.`,
   {
     path: 'migrate',
     usage: '--from-data-dir DIR --data-dir DIR | --from LIST --to LIST',
-    summary: 'Moves an etcd into Conclave, out of its files or while it runs',
+    summary: 'Migrates an etcd cluster to Conclave, offline or live',
     group: 'files',
     flags: [...MIGRATE_FILES, ...MIGRATE_LIVE, ...MIGRATE_STORAGE.slice(1)],
-    about: `--from-data-dir makes the data directory of one member of a new cluster out of that of an etcd,
-which must not run and is not changed.
+    about: `Offline: --from-data-dir converts the data directory of a stopped etcd member into the data directory of
+one member of a new Conclave cluster. The source is not modified.
 
---from and --to copy a running etcd or Conclave into a running, empty Conclave, with its revisions,
-and follow it until the switch. An etcd as --to has to be started on a snapshot of --from.
-Flags of a connection are for both sides; --to-cacert and the like are for one.
+Live: --from and --to copy a running etcd or Conclave cluster into an empty Conclave cluster, preserving
+revisions, and then replicate changes until you run migrate switch. If the target is etcd, it must have
+been restored from a snapshot of the source. Connection flags such as --cacert apply to both clusters;
+add the prefix from- or to-, as in --to-cacert, to set one for a single cluster.
 
-With --target-version it is the migrate of etcdutl: the --data-dir of an etcd becomes that of
-another release of etcd.`,
+With --target-version, runs etcdutl migrate: changes the storage version of the etcd data directory
+given by --data-dir.`,
     examples: [
       'migrate --from-data-dir /var/lib/etcd --data-dir /var/lib/conclave',
       'migrate --from 10.0.0.1:2379 --to 10.0.0.2:2379',
@@ -104,11 +104,11 @@ another release of etcd.`,
   {
     path: 'migrate switch',
     usage: '--from LIST --to LIST',
-    summary: 'Ends a migration: compares both sides and opens the new one',
+    summary: 'Completes a live migration and enables writes on the target',
     group: 'files',
     flags: MIGRATE_LIVE,
-    about: `With the flags of migrate. It waits until nobody writes to --from, compares both and lets clients write
-to --to.`,
+    about: `Waits until writes to the source have stopped, verifies that both clusters have the same data, and then
+enables client writes on the target. Accepts the same connection flags as migrate.`,
     examples: ['migrate switch --from 10.0.0.1:2379 --to 10.0.0.2:2379 --stop-writes'],
     load: migrate,
   },
@@ -130,18 +130,19 @@ nothing if no migration is in progress.`,
     summary: "Prints the entries of a member's Raft log",
     group: 'files',
     flags: LOG_DUMP,
-    about: `One line an entry: index term kind base64, where kind is norm (the bytes are an InternalRaftRequest) or
-conf. It changes nothing and needs no lock, so the member may run.`,
+    about: `Prints one line per entry: index, term, type and base64 data. The type is norm (an InternalRaftRequest)
+or conf (a membership change). The command is read-only and takes no lock, so the member can be running.`,
     examples: ['log dump --data-dir /var/lib/conclave --decode'],
     load: dump,
   },
   {
     path: 'certs init',
     usage: 'DIR --hosts LIST [--users LIST]',
-    summary: 'Makes an authority, and certificates for members, gateways and users',
+    summary: 'Creates a CA and certificates for members, gateways and users',
     group: 'files',
     flags: CERTS,
-    about: 'It prints the flags that use them.',
+    about:
+      'Prints the flags that configure each program to use the files. The CA is valid for 10 years.',
     examples: ['certs init certs --hosts a.example.org,10.0.0.1 --users root,alice'],
     words: ['dir', 'none'],
     load: certs,
@@ -149,21 +150,22 @@ conf. It changes nothing and needs no lock, so the member may run.`,
   {
     path: 'certs renew',
     usage: 'DIR [--hosts LIST] [--users LIST]',
-    summary: 'Makes new certificates of the same authority',
+    summary: 'Reissues all certificates with the existing CA',
     group: 'files',
     flags: CERTS,
     about:
-      'Also for further hosts and users; members and gateways take new files without a restart.',
+      '--hosts replaces the list of hosts, and --users adds users. Members and gateways load the new files without a restart.',
     words: ['dir', 'none'],
     load: certs,
   },
   {
     path: 'certs revoke',
     usage: 'DIR USER...',
-    summary: 'Puts certificates of users into a list of those that count no more',
+    summary: 'Revokes the client certificates of users',
     group: 'files',
     flags: CERTS.filter(({ name }) => name === 'days'),
-    about: 'The file of a certificate may stand for USER.',
+    about:
+      'Adds each certificate to DIR/revoked.crl. USER can also be the path of a certificate file.',
     words: ['dir', 'file'],
     load: certs,
   },

@@ -4,13 +4,14 @@ import { CONNECTION, linesOf } from '../flag-table.js';
 import { type Command, GROUPS, type Program } from './command.js';
 
 const ABOUT: Readonly<Record<Program, string>> = {
-  conclavectl: 'conclavectl: the command line of Conclave, and of any etcd.',
-  etcdctl: 'etcdctl: a simple command line client for etcd3, by conclavectl.',
-  etcdutl: 'etcdutl: an administrative command line tool for etcd3, by conclavectl.',
+  conclavectl: 'conclavectl: the command-line client for Conclave and etcd.',
+  etcdctl: 'etcdctl: a command-line client for etcd v3, provided by conclavectl.',
+  etcdutl: 'etcdutl: an administration tool for etcd v3 data files, provided by conclavectl.',
 };
 
-const EXIT_CODES = `Exit codes: 0 done, 1 trouble, 2 wrong usage; of commands that etcdctl has, as its: 2 cannot log in,
-4 unknown output format, 5 a watch ended by the server, 128 bad arguments.`;
+const EXIT_CODES = `Exit codes: 0 success, 1 error, 2 invalid usage. Commands shared with etcdctl use its codes:
+2 login failed, 3 invalid input, 4 unsupported output format, 5 watch canceled by the server,
+128 invalid arguments.`;
 
 export class Help {
   readonly #program: Program;
@@ -70,14 +71,14 @@ export class Help {
   }
 
   options(): string {
-    return `The flags of a connection, for every command that asks a cluster. Each is also read from
-CONCLAVECTL_<FLAG> or ETCDCTL_<FLAG>, as ETCDCTL_ENDPOINTS.
+    return `Global flags apply to every command that connects to a cluster. To set one in the environment, use
+CONCLAVECTL_<FLAG> or ETCDCTL_<FLAG>, for example ETCDCTL_ENDPOINTS.
 
 ${linesOf(CONNECTION)}`;
   }
 
   #optionsLine(): string {
-    return `Use "${this.#program} options" for the flags of a connection: --endpoints, --user, --write-out, ...`;
+    return `Use "${this.#program} options" for global flags such as --endpoints, --user and --write-out.`;
   }
 
   #part(title: string, text: string): string {
@@ -92,9 +93,10 @@ ${linesOf(CONNECTION)}`;
 
 const COLUMNS = 100;
 
-/** Paragraphs, in lines that a terminal shows whole. */
+/** Wraps each paragraph to the terminal width. An indented paragraph is an example and stays as it is. */
 function filled(text: string): string {
   const fill = (paragraph: string): string => {
+    if (paragraph.startsWith(' ')) return paragraph;
     const lines = [''];
     for (const word of paragraph.split(/\s+/)) {
       const last = lines.at(-1) as string;

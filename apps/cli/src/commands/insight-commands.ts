@@ -13,23 +13,22 @@ export const INSIGHT_COMMANDS: readonly Command[] = [
   {
     path: 'doctor',
     usage: '',
-    summary: 'Asks a cluster what is wrong with it, and says what to do',
+    summary: 'Diagnoses cluster problems and recommends fixes',
     group: 'insight',
     flags: DOCTOR,
     connects: true,
-    about: `Looks at every member, by --endpoints and by the cluster's own list, and changes nothing. Each
-finding has what it is, why it matters and what helps.
+    about: `Checks the given endpoints and every member in the member list, without changing any data. Each
+finding describes the problem, its impact and the recommended action.
 
-Exit codes are those of checks for Nagios: 0 nothing to do, 1 warnings, 2 trouble, 3 it could not
-look.`,
+Exit codes follow the Nagios convention: 0 healthy, 1 warning, 2 critical, 3 the check could not run.`,
     examples: ['doctor --endpoints 10.0.0.1:2379', 'doctor -w json'],
     words: ['none'],
     load: load('runDoctorCall'),
   },
   {
     path: 'top',
-    usage: '[--interval D]',
-    summary: 'Shows the busiest prefixes, clients and watches, live',
+    usage: '[--interval DURATION]',
+    summary: 'Shows the busiest prefixes, clients and watches in real time',
     group: 'insight',
     flags: TOP,
     connects: true,
@@ -42,11 +41,12 @@ enabled, prefixes, clients and watches require the root role.`,
   {
     path: 'diff',
     usage: '--rev A [--rev B] [KEY [--prefix]]',
-    summary: 'Tells which keys were added, changed and deleted between two revisions',
+    summary: 'Shows the keys that were added, changed or deleted between two revisions',
     group: 'insight',
     flags: DIFF,
     connects: true,
-    about: 'Without a KEY it compares all keys, without a second --rev with the newest revision.',
+    about:
+      'If KEY is omitted, compares all keys. If B is omitted, compares A with the latest revision.',
     examples: ['diff --rev 120 --rev 135 app/ --prefix', 'diff --rev 120 --keys-only'],
     words: ['key', 'none'],
     load: load('runDiffCall'),
@@ -54,7 +54,7 @@ enabled, prefixes, clients and watches require the root role.`,
   {
     path: 'history',
     usage: 'KEY',
-    summary: 'Shows every kept revision of a key, and what changed in each',
+    summary: 'Shows the changes to a key, with their author and time',
     group: 'insight',
     connects: true,
     about: `Lists changes oldest first, including deletions, back to the last compaction. Each change shows its
@@ -66,12 +66,12 @@ time, user and client address if a member still has them in its audit log. etcd 
   {
     path: 'edit',
     usage: 'KEY',
-    summary: 'Opens a value in your editor, and stores it if nobody else has changed it',
+    summary: 'Edits the value of a key in your editor',
     group: 'keys',
     connects: true,
-    about: `The editor is $VISUAL or $EDITOR. If somebody else was quicker, you see what they changed and may edit
-again. What you typed is kept in a file if it cannot be stored. A value that is no text is edited as
-hexadecimal digits, with --hex.`,
+    about: `Opens the value in $VISUAL, $EDITOR or vi, and saves it only if the key has not changed in the
+meantime. On a conflict, shows the other change and lets you edit again or overwrite it. Unsaved edits
+are kept in a temporary file. Use --hex to edit a binary value.`,
     examples: ['edit app/config'],
     words: ['key', 'none'],
     load: load('runEditCall'),
@@ -79,11 +79,12 @@ hexadecimal digits, with --hex.`,
   {
     path: 'export',
     usage: '[KEY [--prefix]]',
-    summary: 'Writes keys and values as lines of JSON',
+    summary: 'Exports keys and values as JSON Lines',
     group: 'files',
     flags: EXPORT,
     connects: true,
-    about: 'All are of one revision. Without a KEY all keys are written.',
+    about:
+      'Writes the keys to standard output, as of a single revision. If KEY is omitted, exports all keys.',
     examples: ['export app/ --prefix > app.jsonl'],
     words: ['key', 'none'],
     load: load('runExportCall'),
@@ -91,12 +92,13 @@ hexadecimal digits, with --hex.`,
   {
     path: 'import',
     usage: 'FILE|-',
-    summary: 'Stores the keys of a file that export has written',
+    summary: 'Imports keys from a Conclave, etcdctl or Consul export',
     group: 'files',
     flags: IMPORT,
     connects: true,
-    about: `Only what is not there yet is written, so it may be done again, also after it broke off. Keys get no
-lease.`,
+    about: `Reads the output of conclavectl export, etcdctl get -w json or consul kv export, in UTF-8 or UTF-16.
+Use - to read standard input. Keys that already have the same value are skipped, so you can run the
+command again to resume an interrupted import. Leases are not imported.`,
     examples: [
       'import app.jsonl --dry-run',
       'import app.jsonl --prefix app/ --dest-prefix copy/',

@@ -26,18 +26,18 @@ const LEASE_RUNS = {
   'keep-alive': 'runKeepAlive',
 } as const;
 
-const PATTERNS = `In a pattern * stands for any characters between two slashes, ** for any at all, ? for one, and \\
-takes the meaning from the next.`;
+const PATTERNS = `In a pattern, * matches any characters except /, ** matches any characters, ? matches one
+character except /, and \\ escapes the next character.`;
 
 export const KEY_COMMANDS: readonly Command[] = [
   {
     path: 'get',
     usage: 'KEY [END]',
-    summary: 'Gets the key or a range of keys',
+    summary: 'Gets a key or a range of keys',
     group: 'keys',
     flags: GET,
     connects: true,
-    about: `END is the first key that is left out. ${PATTERNS}`,
+    about: `With END, gets the range [KEY, END). ${PATTERNS}`,
     examples: ['get app/config', 'get --prefix app/', "get --glob 'app/*/port' --print-value-only"],
     words: ['key', 'key'],
     load: load('runGet'),
@@ -45,12 +45,12 @@ export const KEY_COMMANDS: readonly Command[] = [
   {
     path: 'put',
     usage: 'KEY [VALUE]',
-    summary: 'Puts the given key into the store',
+    summary: 'Sets the value of a key',
     group: 'keys',
     flags: PUT,
     connects: true,
-    about: `Without VALUE it is read from standard input, whole and as it is. A KEY or VALUE that begins with - stands
-behind --.`,
+    about: `If VALUE is omitted, all of standard input is used as the value, unmodified. If KEY or VALUE begins
+with a dash, put -- before it.`,
     examples: ['put app/port 8080', 'put app/logo < logo.png', 'put -- app/offset -1'],
     words: ['key', 'none'],
     load: load('runPut'),
@@ -58,7 +58,7 @@ behind --.`,
   {
     path: 'del',
     usage: 'KEY [END]',
-    summary: 'Removes the specified key or range of keys [KEY, END)',
+    summary: 'Deletes a key or the range of keys [KEY, END)',
     group: 'keys',
     flags: DEL,
     connects: true,
@@ -69,42 +69,44 @@ behind --.`,
   {
     path: 'txn',
     usage: '',
-    summary: 'Processes all the requests of standard input in one transaction',
+    summary: 'Runs a transaction read from standard input',
     group: 'keys',
     flags: TXN,
     connects: true,
-    about: `Three parts, each ended by an empty line: conditions, requests for when they all hold, requests for when
-one does not. A condition compares ver, create, mod, val or lease of a key by = != < or >; a request
-is a get, put or del. Words may be quoted, with the escapes of Go.
+    about: `The input has three sections, each followed by an empty line: comparisons, requests to run if all
+comparisons succeed, and requests to run otherwise. A comparison tests the ver, create, mod, val or
+lease of a key with =, !=, < or >. A request is a get, put or del command. Quoted arguments can contain
+Go escape sequences. This input creates a key if it does not exist, and reads it otherwise:
 
   mod("app/port") = "0"
 
   put app/port 8080
 
-  get app/port
-
-`,
+  get app/port`,
     examples: ['txn < change.txt'],
     words: ['none'],
     load: load('runTxn'),
   },
   {
     path: 'watch',
-    usage: 'KEY [END]',
-    summary: 'Watches events on keys, a range, a prefix or a pattern',
+    usage: 'KEY [END] [-- COMMAND ARG...]',
+    summary: 'Watches a key, range, prefix or pattern for changes',
     group: 'keys',
     flags: WATCH,
     connects: true,
-    about: `A KEY with a * in it is a pattern. ${PATTERNS}`,
+    about: `A KEY that contains * is treated as a pattern. ${PATTERNS}
+
+COMMAND runs for each event, with ETCD_WATCH_KEY, ETCD_WATCH_VALUE, ETCD_WATCH_EVENT_TYPE and
+ETCD_WATCH_REVISION in its environment.`,
     examples: ['watch --prefix app/ --rev 100', "watch 'app/*/port'"],
     words: ['key', 'key'],
     load: load('runWatch'),
   },
-  lease('grant', 'TTL', 'Creates a lease of so many seconds'),
-  lease('revoke', 'ID', 'Ends a lease, and with it its keys'),
-  lease('timetolive', 'ID', 'Tells how long a lease still lives', LEASE_TTL),
+  lease('grant', 'TTL', 'Creates a lease with a TTL in seconds'),
+  lease('revoke', 'ID', 'Revokes a lease and deletes its keys'),
+  lease('timetolive', 'ID', 'Shows the remaining TTL of a lease', LEASE_TTL),
   lease('list', '', 'Lists all active leases'),
-  lease('keep-alive', 'ID', 'Keeps a lease alive until this command is ended', LEASE_KEEP_ALIVE),
+  lease('keep-alive', 'ID', 'Renews a lease until interrupted', LEASE_KEEP_ALIVE),
   {
     path: 'lock',
     usage: 'NAME [COMMAND ARG...]',
@@ -112,9 +114,9 @@ is a get, put or del. Words may be quoted, with the escapes of Go.
     group: 'concurrency',
     flags: LOCK,
     connects: true,
-    about: `Runs COMMAND with ETCD_LOCK_KEY and ETCD_LOCK_REV, gives the lock back, and ends with its exit code.
-Without COMMAND it prints the key and holds the lock until it is interrupted. Flags of COMMAND stand
-behind --.`,
+    about: `Runs COMMAND while holding the lock, with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment, then
+releases the lock and exits with the command's exit code. If COMMAND has flags, put -- before it.
+Without COMMAND, prints the lock key and holds the lock until interrupted.`,
     examples: ['lock jobs/nightly ./backup.sh', 'lock jobs/nightly -- rsync -a data/ host:data/'],
     words: ['key', 'none'],
     load: load('runLock'),
@@ -122,11 +124,11 @@ behind --.`,
   {
     path: 'elect',
     usage: 'NAME [PROPOSAL]',
-    summary: 'Observes and participates in leader election',
+    summary: 'Campaigns in or observes a leader election',
     group: 'concurrency',
     flags: ELECT,
     connects: true,
-    about: 'Prints the key once it leads, and leads until it is interrupted.',
+    about: 'Once elected, prints the leader key and remains the leader until interrupted.',
     examples: ['elect api/leader host-1', 'elect api/leader --listen'],
     words: ['key', 'none'],
     load: load('runElect'),

@@ -11,43 +11,44 @@ export const UTILITY_COMMANDS: readonly Command[] = [
   {
     path: 'help',
     usage: '[COMMAND]',
-    summary: 'Tells about any command',
+    summary: 'Shows help for a command',
     group: 'utility',
     load: load('runHelp'),
   },
   {
     path: 'options',
     usage: '',
-    summary: 'Shows the flags of a connection, which every command that asks a cluster takes',
+    summary: 'Lists the global flags',
     group: 'utility',
     load: load('runOptions'),
   },
   {
     path: 'etcdctl',
     usage: 'COMMAND',
-    summary: 'Does a command just as etcdctl does',
+    summary: 'Runs a command in etcdctl compatibility mode',
     group: 'utility',
-    about: `Where the two differ, this is etcdctl: member add adds a voter and does not wait for it, a * in a key is
-a *, and version tells the version of etcd. A link named etcdctl does the same.`,
+    about: `Uses etcdctl's behavior where conclavectl differs: member add adds a voting member and returns
+immediately, watch treats * as a literal character, and version prints the etcd version. Running
+conclavectl through a link named etcdctl has the same effect.`,
     examples: ['etcdctl member add n4 --peer-urls http://10.0.0.4:2380'],
     load: load('runHelp'),
   },
   {
     path: 'etcdutl',
     usage: 'COMMAND',
-    summary: 'Does a command just as etcdutl does',
+    summary: 'Runs a command in etcdutl compatibility mode',
     group: 'utility',
-    about: 'A link named etcdutl does the same.',
+    about: 'Running conclavectl through a link named etcdutl has the same effect.',
     examples: ['etcdutl snapshot status backup.db -w table'],
     load: load('runHelp'),
   },
   {
     path: 'completion',
     usage: 'bash|zsh|fish',
-    summary: 'Generates a completion script for a shell',
+    summary: 'Generates a shell completion script',
     group: 'utility',
-    about: `The script asks conclavectl, which knows its commands, flags and their values, and asks the cluster of
-the line for keys, members, users and roles.`,
+    about: `The script completes commands, flags and flag values. It also completes keys, member IDs, users and
+roles by querying the cluster that the command line or environment specifies.`,
     examples: [
       'completion bash > /etc/bash_completion.d/conclavectl',
       'completion zsh > "${fpath[1]}/_conclavectl"',
@@ -59,7 +60,7 @@ the line for keys, members, users and roles.`,
   {
     path: '__complete',
     usage: 'WORD...',
-    summary: 'Tells a shell what the last word may become',
+    summary: 'Prints completion candidates for the last argument',
     group: 'utility',
     hidden: true,
     load: async () => (await import('../completion/run.js')).runComplete,
@@ -74,12 +75,12 @@ the line for keys, members, users and roles.`,
   {
     path: 'make-mirror',
     usage: 'DESTINATION',
-    summary: 'Makes a mirror at the destination etcd cluster',
+    summary: 'Continuously mirrors keys to another cluster',
     group: 'utility',
     flags: MIRROR,
     connects: true,
-    about: `Copies all keys, and then every change as it comes, until it is interrupted; prints how many every 30 s.
-Leases are not copied. A destination that is away is waited for.`,
+    about: `Copies the existing keys, then replicates every change until interrupted. Prints the number of
+mirrored keys every 30 seconds. Leases are not copied. Retries while the destination is unavailable.`,
     examples: ['make-mirror --prefix app/ 10.0.1.1:2379'],
     words: ['none'],
     load: async () => (await import('./work-run.js')).runMirror,
@@ -87,23 +88,25 @@ Leases are not copied. A destination that is away is waited for.`,
   {
     path: 'check perf',
     usage: '',
-    summary: 'Checks the performance of the cluster, for a minute',
+    summary: 'Checks write throughput and latency for 60 seconds',
     group: 'utility',
     flags: CHECK_PERF,
     connects: true,
-    about: `Sizes are 150, 1,000, 8,000 and 15,000 puts a second. It fails where a tenth of them is missing, one takes
-longer than 500 ms, or their times scatter by more than 100 ms.`,
+    about: `The loads s, m, l and xl send 150, 1,000, 8,000 and 15,000 puts per second. The check fails if a
+request fails, throughput is 90% of the target or less, a request takes longer than 500 ms, or the
+standard deviation of latency exceeds 100 ms.`,
     words: ['none'],
     load: async () => (await import('./work-run.js')).runPerf,
   },
   {
     path: 'check datascale',
     usage: '',
-    summary: 'Checks the memory that data takes at the first endpoint',
+    summary: 'Measures the memory that the first endpoint uses to store a workload',
     group: 'utility',
     flags: CHECK_DATASCALE,
     connects: true,
-    about: 'Sizes are 10,000, 100,000, 1,000,000 and 3,000,000 keys of 1 kB.',
+    about:
+      'The loads s, m, l and xl write 10,000, 100,000, 1,000,000 and 3,000,000 key-value pairs of 1 KiB.',
     words: ['none'],
     load: async () => (await import('./work-run.js')).runDatascale,
   },

@@ -51,8 +51,10 @@ export const runCompletion: Run = async (call) => {
   const [shell = '', ...more] = call.args.slice(1);
   const script = more.length > 0 ? null : completionScript(shell, call.program);
   if (script !== null) return print(call, script);
-  const given = shell === '' ? '' : `, not ${[shell, ...more].join(' ')}`;
-  call.err.line(`conclavectl: completion takes one of ${[...SCRIPTS.keys()].join(', ')}${given}`);
+  const given = shell === '' ? '' : `, got ${[shell, ...more].join(' ')}`;
+  call.err.line(
+    `conclavectl: completion requires one of ${[...SCRIPTS.keys()].join(', ')}${given}`,
+  );
   call.err.flush();
   return EXIT_USAGE;
 };
@@ -60,7 +62,7 @@ export const runCompletion: Run = async (call) => {
 export const runVersion: Run = async (call) => {
   const [more] = wordsBehind(call);
   if (more !== undefined) {
-    call.err.line(`conclavectl: unexpected ${more}; \`conclavectl help\` tells what there is`);
+    call.err.line(`conclavectl: unexpected argument: ${more}`);
     call.err.flush();
     return EXIT_USAGE;
   }

@@ -19,11 +19,11 @@ const VALUES: Readonly<Record<string, WordKind>> = {
   DIR: 'dir',
   FORMAT: ['simple', 'json', 'fields', 'protobuf', 'table'],
   ORDER: ['ASCEND', 'DESCEND'],
-  WHAT: ['CREATE', 'KEY', 'MODIFY', 'VALUE', 'VERSION'],
+  FIELD: ['CREATE', 'KEY', 'MODIFY', 'VALUE', 'VERSION'],
 };
 
 const NOTHING: Wanted = { type: 'these', candidates: [] };
-const HELP: CliFlag = { name: 'help', value: '', fallback: '', help: 'tells about the command' };
+const HELP: CliFlag = { name: 'help', value: '', fallback: '', help: 'show help for this command' };
 
 /** `words`: of the line, without the program; the last one is being typed, and may be empty. */
 export function wantedAt(words: readonly string[], commands: readonly Command[]): Wanted {

@@ -10,7 +10,7 @@ export const SCRIPTS: ReadonlyMap<string, string> = new Map([
     String.raw`# bash completion for $PROGRAM
 _$PROGRAM() {
   local rest="$RB{COMP_LINE:0:COMP_POINT}" words=() word i
-  # The shell parts words at = and :, the program does not.
+  # Bash splits words at = and :, so rejoin them into the arguments that the program receives.
   for ((i = 0; i <= COMP_CWORD; i++)); do
     word="$RB{COMP_WORDS[i]}"
     if ((i == 0)) || [[ $rest == [[:space:]]* ]]; then
@@ -24,31 +24,31 @@ _$PROGRAM() {
     rest="$RB{rest#"$word"}"
   done
   local last=$(($RB{#words[@]} - 1)) program="$RB{words[0]/#\~/$HOME}"
-  local answer told breaks='' flag='' parted=''
+  local response directive breaks='' flag='' consumed=''
   words[last]="$RB{words[last]#[\"\']}"
   local typed="$RB{words[last]}"
   type -P "$program" >/dev/null || program=$PROGRAM
-  answer="$("$program" __complete "$RB{words[@]:1}" 2>/dev/null)" || return
-  told="$RB{answer##*:}"
+  response="$("$program" __complete "$RB{words[@]:1}" 2>/dev/null)" || return
+  directive="$RB{response##*:}"
   [[ $typed == --*=* ]] && flag="$RB{typed%%=*}="
   COMPREPLY=()
-  if (((told & 4) == 0)); then
+  if (((directive & 4) == 0)); then
     compopt -o filenames 2>/dev/null
     local kind=f
-    ((told & 16)) && kind=d
+    ((directive & 16)) && kind=d
     while IFS= read -r word; do
       COMPREPLY+=("$word")
     done < <(compgen -$kind -- "$RB{typed#"$flag"}")
     return
   fi
-  ((told & 2)) && compopt -o nospace 2>/dev/null
+  ((directive & 2)) && compopt -o nospace 2>/dev/null
   [[ $COMP_WORDBREAKS == *=* ]] && breaks+='='
   [[ $COMP_WORDBREAKS == *:* ]] && breaks+=':'
-  [[ -n $breaks && $typed == *[$breaks]* ]] && parted="$RB{typed%"$RB{typed##*[$breaks]}"}"
+  [[ -n $breaks && $typed == *[$breaks]* ]] && consumed="$RB{typed%"$RB{typed##*[$breaks]}"}"
   while IFS=$'\t' read -r word _; do
     word="$flag$word"
-    [[ $word != "$flag" && $word != "$flag":* ]] && COMPREPLY+=("$RB{word#"$parted"}")
-  done <<<"$answer"
+    [[ $word != "$flag" && $word != "$flag":* ]] && COMPREPLY+=("$RB{word#"$consumed"}")
+  done <<<"$response"
 }
 complete -F _$PROGRAM $PROGRAM`,
   ],
@@ -56,19 +56,19 @@ complete -F _$PROGRAM $PROGRAM`,
     'zsh',
     String.raw`#compdef $PROGRAM
 _$PROGRAM() {
-  local -a answer candidates space
-  local program=$RB{(Q)words[1]} told line word
+  local -a response candidates space
+  local program=$RB{(Q)words[1]} directive line word
   (( $+commands[$program] )) || [[ -x $program ]] || program=$PROGRAM
-  answer=("$RB{(@Q)words[2,CURRENT-1]}" "$RB{(Q)PREFIX}")
-  answer=("$RB{(@f)$("$program" __complete "$RB{(@)answer}" 2>/dev/null)}")
-  told=$RB{answer[-1]#:}
+  response=("$RB{(@Q)words[2,CURRENT-1]}" "$RB{(Q)PREFIX}")
+  response=("$RB{(@f)$("$program" __complete "$RB{(@)response}" 2>/dev/null)}")
+  directive=$RB{response[-1]#:}
   [[ $PREFIX == --*=* ]] && compset -P '--*='
-  if (( (told & 4) == 0 )); then
-    if (( told & 16 )); then _files -/; else _files; fi
+  if (( (directive & 4) == 0 )); then
+    if (( directive & 16 )); then _files -/; else _files; fi
     return
   fi
-  (( told & 2 )) && space=(-S '')
-  for line in "$RB{(@)answer[1,-2]}"; do
+  (( directive & 2 )) && space=(-S '')
+  for line in "$RB{(@)response[1,-2]}"; do
     word=$RB{$RB{line%%$'\t'*}//:/\\:}
     [[ $line == *$'\t'* ]] && word+=:$RB{line#*$'\t'}
     [[ -n $word ]] && candidates+=("$word")
@@ -89,17 +89,17 @@ function __$PROGRAM_complete
     set -l typed (commandline -ct)
     set -l program $words[1]
     type -q $program; or set program $PROGRAM
-    set -l answer ($program __complete $words[2..-1] "$typed" 2>/dev/null)
-    set -l told $answer[-1]
+    set -l response ($program __complete $words[2..-1] "$typed" 2>/dev/null)
+    set -l directive $response[-1]
     set -l flag (string match -r -- '^--[^=]+=' $typed)
     set -l value (string replace -r -- '^--[^=]+=' '' $typed)
-    switch "$told"
+    switch "$directive"
         case ':0'
             __fish_complete_path "$value" | string replace -r '^' -- "$flag"
         case ':16'
             __fish_complete_directories "$value" '' | string replace -r '^' -- "$flag"
         case '*'
-            for line in $answer[1..-2]
+            for line in $response[1..-2]
                 echo -- "$flag$line"
             end
     end

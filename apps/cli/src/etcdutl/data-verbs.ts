@@ -22,7 +22,7 @@ const MINOR_MIN = 5;
 export async function defragData(dataDir: string, err: Output): Promise<void> {
   if (fs.existsSync(path.join(dataDir, 'member', 'identity'))) {
     err.line(
-      `nothing to do: ${dataDir} is a data directory of Conclave, which gives the space back itself`,
+      `nothing to do: ${dataDir} is a Conclave data directory, and Conclave reclaims space automatically`,
     );
     return err.flush();
   }
@@ -38,7 +38,9 @@ export async function defragData(dataDir: string, err: Output): Promise<void> {
       database.close();
       bar.end();
     }
-    err.line(`${file}: ${bytesText(before)} before, ${bytesText(fs.statSync(file).size)} now`);
+    err.line(
+      `defragmented ${file} from ${bytesText(before)} to ${bytesText(fs.statSync(file).size)}`,
+    );
     err.flush();
   } catch (error) {
     const text = `Failed to defragment etcd data[${dataDir}] (${failureText(error)})`;
@@ -78,7 +80,8 @@ export async function migrateStorage(asked: StorageMigration, err: Output): Prom
   const directory = await EtcdDirectory.open({ dataDir, walDir: null }, () => undefined);
   try {
     const { database } = directory;
-    if (database === null) throw new ExitFault('an etcd 2 has no storage version', EXIT_TROUBLE);
+    if (database === null)
+      throw new ExitFault('an etcd v2 data directory has no storage version', EXIT_TROUBLE);
     const current = await storageMinor(database);
     if (current === minor) return say(`storage version up-to-date: 3.${minor}`);
     const newest = newestIn(directory);

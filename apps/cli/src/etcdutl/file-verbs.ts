@@ -42,7 +42,7 @@ async function hashOf(file: string, revision: number, onProgress: Progress): Pro
     const { head, end } = await readBackupFile(file);
     if (revision !== 0 && revision !== head.revision) {
       throw new Error(
-        `${file} is a backup of an old form, which knows its hash at ${head.revision}`,
+        `${file} uses an older backup format that has a hash only for revision ${head.revision}; omit --rev`,
       );
     }
     const { compactRevision } = head;
@@ -85,7 +85,7 @@ export const runStorageMigration: Run = (call) =>
       throw new ExitFault(`required flag(s) ${names} not set`, EXIT_TROUBLE);
     }
     const dataDir = values.get('data-dir') as string;
-    if (dataDir === '') throw new TypedFault('--data-dir is empty');
+    if (dataDir === '') throw new TypedFault('--data-dir must not be empty');
     const minor = readTarget(values.get('target-version') as string);
     await migrateStorage({ dataDir, minor, force: switches.has('force') }, call.err);
   });

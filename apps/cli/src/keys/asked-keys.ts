@@ -32,7 +32,7 @@ export function readKeys({ flags, words }: Line): AskedKeys {
   }
   if (flags.switches.has('glob')) {
     if (isPrefix || isOpen || end !== undefined) {
-      throw new TypedFault('--glob takes one pattern and nothing else');
+      throw new TypedFault('--glob cannot be combined with --prefix, --from-key or a range end');
     }
     return matching(key);
   }
@@ -55,7 +55,7 @@ export function namedKeys(
 export function matching(given: Uint8Array): AskedKeys {
   const pattern = toByteString(given);
   const matches = KeyGlob.parse(pattern);
-  if (typeof matches === 'string') throw new TypedFault(`no pattern for keys: ${matches}`);
+  if (typeof matches === 'string') throw new TypedFault(`invalid glob pattern: ${matches}`);
   const { key, end } = matches.range;
   return {
     key: key === '' ? ZERO : fromByteString(key),

@@ -55,7 +55,7 @@ export function readCompare(line: string): Compare {
   }
   if (compare.result < 0) {
     throw inputFault(
-      `malformed comparison: ${line} (unknown operator ${sign}; there are = != < >)`,
+      `malformed comparison: ${line} (unknown operator ${sign}; expected =, !=, < or >)`,
     );
   }
   if (of === undefined) {

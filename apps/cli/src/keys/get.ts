@@ -9,6 +9,7 @@ import { EMPTY_METADATA, Extra, type Metadata, toByteString } from '@conclave/ba
 import { KvService, RangeRequest, RangeResponse, SortOrder, SortTarget } from '@conclave/wire';
 import { EXIT_FORMAT, ExitFault, TypedFault } from '../command-fault.js';
 import { GET } from '../flag-table.js';
+import { printHint } from '../hints/print-hint.js';
 import type { Line, Place, Verb } from '../verb.js';
 import { numberOf } from '../verb-flags.js';
 import { type AskedKeys, readKeys } from './asked-keys.js';
@@ -60,8 +61,7 @@ export const getVerb: Verb<GetAsked> = {
     const answer = await getKeys(asked, place);
     place.printer.show(RangeResponse, answer, { valuesOnly });
     if (answer.kvs.length === 0 && !request.countOnly && mayBePattern(keys)) {
-      place.err.line('there is no key of this name; with --glob it is a pattern');
-      place.err.flush();
+      printHint(place.err, 'no key has this exact name. Add --glob to use it as a pattern.');
     }
   },
 };

@@ -17,7 +17,8 @@ export const putVerb: Verb<PutRequest> = {
   read: (line) =>
     readPut(line, () => {
       const value = readAllInput(VALUE_BYTES_MAX);
-      if (value.length > VALUE_BYTES_MAX) throw new TypedFault('the value has more than 512 MiB');
+      if (value.length > VALUE_BYTES_MAX)
+        throw new TypedFault('the value exceeds the limit of 512 MiB');
       return value;
     }),
   run: async (request, { endpoints, printer }) => {

@@ -18,7 +18,7 @@ export async function streamedRange(
       if (!isLost || i === endpoints.urls.length - 1) throw error;
     }
   }
-  throw new Error('no endpoint to ask');
+  throw new Error('no endpoints available');
 }
 
 async function rangeAt(

@@ -35,7 +35,7 @@ const OPERATIONS = {
 
 function readGet(line: Line): ReturnType<typeof readRange> {
   const keys = readKeys(line);
-  if (keys.glob !== null) throw new TypedFault('--glob is not for transactions');
+  if (keys.glob !== null) throw new TypedFault('--glob is not supported in transactions');
   return readRange(line, keys);
 }
 

@@ -61,6 +61,6 @@ export function readWatch(
 
 function patternOf(key: Uint8Array, end: Uint8Array | undefined, isPrefix: boolean): AskedKeys {
   if (isPrefix || end !== undefined)
-    throw new KeysFault('--glob takes one pattern and nothing else');
+    throw new KeysFault('--glob cannot be combined with --prefix or a range end');
   return matching(key);
 }

@@ -49,7 +49,7 @@ async function campaign(name: Uint8Array, value: Uint8Array, place: Place): Prom
   try {
     const request = { name, value, lease: session.lease };
     const { leader } = await session.acquire(ElectionService.campaign, request);
-    const { key } = assertDefined(leader, 'who campaigns until the end leads');
+    const { key } = assertDefined(leader, 'a completed campaign returns the leader key');
     printer.show(RangeResponse, await endpoints.ask(KvService.range, { key }));
     const lost = session.lost.then(() => 'lost');
     if ((await Promise.race([lost, session.stopped])) === 'lost') {

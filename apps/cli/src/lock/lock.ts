@@ -73,7 +73,9 @@ async function runLocked(
   let isRunning = true;
   void session.lost.then(() => {
     if (!isRunning) return;
-    err.line('Warning: the lock is lost, and another may hold it, while the command still runs');
+    err.line(
+      'Warning: the lock was lost while the command is still running; another client may now hold it',
+    );
     err.flush();
   });
   const { exitCode, fault } = await runCommand(command, {

@@ -24,7 +24,10 @@ test('whoever may ask the source asks the target, unless another user is named',
 
 test.each([
   [['--from', 'a:1'], 'needs --from LIST and --to LIST'],
-  [['--from', 'a:1/x', '--to', 'b:1'], '--from: http://a:1/x is not host:port or a URL'],
+  [
+    ['--from', 'a:1/x', '--to', 'b:1'],
+    '--from: http://a:1/x is not a valid host:port or http(s) URL',
+  ],
   [['--from', 'a:1,b:1', '--to', 'c:1,b:1'], 'http://b:1 is in --from and in --to'],
   [[...SIDES, 'back'], 'unexpected back'],
   [[...SIDES, '--stop-writes'], '--stop-writes goes with migrate switch'],

@@ -38,7 +38,7 @@ export const mirrorVerb: Verb<MirrorAsked> = {
     const txnOpsMax = flags.values.has('max-txn-ops')
       ? numberOf(flags, 'max-txn-ops')
       : TXN_OPS_MAX;
-    if (txnOpsMax < 1) throw new TypedFault('--max-txn-ops is 1 or more');
+    if (txnOpsMax < 1) throw new TypedFault(`--max-txn-ops must be at least 1, got ${txnOpsMax}`);
     const options = {
       ...{ prefix, revision: numberOf(flags, 'rev'), txnOpsMax },
       destPrefix: isBare || destPrefix.length > 0 ? destPrefix : prefix,
@@ -87,9 +87,7 @@ async function mirror({ to, options }: MirrorAsked, place: Place): Promise<void>
     throw new ExitFault(await copy.run(), 1);
   } catch (error) {
     if (copy.revision > 0) {
-      say(
-        `All up to revision ${copy.revision} is mirrored; --rev ${copy.revision + 1} goes on behind it.`,
-      );
+      say(`Mirrored up to revision ${copy.revision}. To resume, pass --rev ${copy.revision + 1}.`);
     }
     throw error;
   } finally {

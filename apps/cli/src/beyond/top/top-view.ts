@@ -70,14 +70,14 @@ function tablesOf({ members, prefixes, clients, watches }: TopView): readonly Ta
       ]),
     },
     {
-      heads: ['CLIENT', 'CALLS/S', 'ASKED/S', 'ANSWERED/S'],
+      heads: ['CLIENT', 'CALLS/S', 'RECEIVED/S', 'SENT/S'],
       rows: clients.map((row) => [
         row.client,
         ...[numberText(row.calls), sizeText(row.requestBytes), sizeText(row.answerBytes)],
       ]),
     },
     {
-      heads: ['WATCHED', 'WATCHES', 'EVENTS/S', 'BEHIND'],
+      heads: ['RANGE', 'WATCHES', 'EVENTS/S', 'LAGGING'],
       rows: watches.map((row) => [
         row.range,
         ...[row.watchers, row.events, row.lagging].map(numberText),

@@ -27,7 +27,7 @@ test('bytes are edited as digits', () => {
   const draft = draftOf(Uint8Array.of(255, 0));
   expect(draft.text).toBe('ff 00\n');
   expect(valueOf({ ...draft, text: 'ff 01' })).toEqual(Uint8Array.of(255, 1));
-  expect(valueOf({ ...draft, text: 'ff 0' })).toContain('one digit is left');
+  expect(valueOf({ ...draft, text: 'ff 0' })).toContain('odd number of hexadecimal digits');
 });
 
 test('what does not parse is said to be so', async () => {
