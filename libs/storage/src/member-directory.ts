@@ -322,8 +322,8 @@ function judgeForeign(member: string): readonly string[] {
   }
   throw storageError(
     'foreign',
-    `${member} holds data of etcd: \`conclavectl migrate --from-data-dir ${path.dirname(member)} ` +
-      '--data-dir NEW` makes a member of them',
+    `${member} contains etcd data; to convert it, run \`conclavectl migrate --from-data-dir ${path.dirname(member)} ` +
+      '--data-dir NEW`',
   );
 }
 
