@@ -16,14 +16,14 @@ const KEY = Buffer.from('bench/watched');
 
 /**
  * One run at a system that is up. `watchers` of one key are spread over `conns` connections with one
- * stream each; then the key is written `events` times, one each `everyMs` at most, of which `ahead` may be on
+ * stream each; then the key is written `events` times, of which `ahead` may be on
  * their way to the watchers. `latencyMs`: from a write to the last watcher that hears of it. `cpuSecondsEach`: of `pids`,
  * in their order.
  */
 export async function watchers({ endpoints, pids, tls = null, token = '' }, options) {
   const { watchers: count, conns, events, valSize = 256, timeoutMs = 60_000 } = options;
-  const { ahead = 4, everyMs = 0 } = options;
-  const run = new Run({ count, ahead, everyMs }, Buffer.alloc(valSize, 'v'));
+  const { ahead = 4 } = options;
+  const run = new Run({ count, ahead }, Buffer.alloc(valSize, 'v'));
   try {
     const open = (i) => run.connect(endpoints[i % endpoints.length], tls, token);
     const writer = await open(0);
@@ -72,7 +72,6 @@ class Run {
   latency = new Histogram();
   #count;
   #ahead;
-  #everyMs;
   #value;
   #connections = [];
   #counts = { created: 0, canceled: 0, events: 0 };
@@ -80,17 +79,15 @@ class Run {
   #call = newCall();
   #left = 0;
   #isWriting = false;
-  #isEarly = false;
   /** When each write left that some watcher has not heard of. */
   #sent = [];
   #done = 0;
   #failure = null;
   #wake = () => {};
 
-  constructor({ count, ahead, everyMs }, value) {
+  constructor({ count, ahead }, value) {
     this.#count = count;
     this.#ahead = ahead;
-    this.#everyMs = everyMs;
     this.#value = value;
   }
 
@@ -143,8 +140,7 @@ class Run {
         this.#done++;
         this.latency.record(performance.now() - this.#sent.shift());
       }
-      const isFree = !this.#isWriting && !this.#isEarly;
-      if (this.#left > 0 && isFree && this.#sent.length < this.#ahead) this.#put();
+      if (this.#left > 0 && !this.#isWriting && this.#sent.length < this.#ahead) this.#put();
     }
     this.#wake();
   }
@@ -155,12 +151,6 @@ class Run {
     this.#sent.push(performance.now());
     this.#writer.send(this.#call, PUT, putMessage(KEY, this.#value));
     this.#writer.flush();
-    if (this.#everyMs === 0) return;
-    this.#isEarly = true;
-    setTimeout(() => {
-      this.#isEarly = false;
-      this.#turn();
-    }, this.#everyMs);
   }
 
   #fail(why) {

@@ -27,10 +27,12 @@ describe('bench report', () => {
     await report('--quick', '--only', 'put-100');
     const written = readFileSync(page, 'utf8');
     expect(written).toMatch(/^# Title\n[\s\S]*\nby hand\n$/);
-    expect(written).toMatch(/^\| put, 100 clients \| [\d,]+\/s \| [\d,]+\/s \| \d+\.\d\d \(/m);
+    expect(written).toMatch(
+      /^\| Put throughput, 100 clients \| [\d,]+\/s \| [\d,]+\/s \| \d+\.\d\d \(/m,
+    );
     expect(readdirSync(join(docs, 'benchmarks'))).toEqual(['results.json']);
 
-    writeFileSync(page, written.replaceAll('put, 100 clients', 'lost'));
+    writeFileSync(page, written.replaceAll('Put throughput, 100 clients', 'lost'));
     await report('--from', join(docs, 'benchmarks/results.json'));
     expect(readFileSync(page, 'utf8')).toBe(written);
   }, 60_000);

@@ -1,5 +1,5 @@
-// `npm run bench -- report`: measures what scenarios.cjs names, and writes docs/BENCHMARKS.md's part of it, its
-// plots and the results that both are made of, in docs/benchmarks.
+// `npm run bench -- report`: runs the scenarios of scenarios.cjs, then updates the benchmarks page, its plots
+// and the raw results.
 import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -9,7 +9,7 @@ import rows from './rows.cjs';
 import { measureAll } from './runner.mjs';
 import scenarios from './scenarios.cjs';
 
-const { putPart, readReasons, writePart, writePlots } = page;
+const { putPart, writePart, writePlots } = page;
 const docs = fileURLToPath(new URL('../../../docs', import.meta.url));
 
 /**
@@ -21,8 +21,7 @@ export async function report(options, say, onStart) {
   const figures = await resultsOf(folder, options, say, onStart);
   const text = results.textOf(figures);
   if (options.results !== '') fs.writeFileSync(options.results, text);
-  const reasons = readReasons(read(folder, 'benchmarks/reasons.md') ?? '');
-  const part = writePart(figures, reasons);
+  const part = writePart(figures);
   if (options.docs !== '' || !options.quick) {
     const files = { 'results.json': text, ...writePlots(figures) };
     for (const [name, bytes] of Object.entries(files)) {

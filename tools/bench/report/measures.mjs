@@ -93,21 +93,6 @@ const fanOut = {
   },
 };
 
-/**
- * Then as many events at the same pace for one watcher: the member's part of an event is some microseconds,
- * and what else it does in that time must be the same.
- */
-const watched = {
-  async run(system, options) {
-    const many = await fanOut.run(system, options);
-    const { seconds, events } = many;
-    const target = { endpoints: system.endpoints, pids: pidsOf(system) };
-    const everyMs = (seconds * 1_000) / events;
-    const one = await watchers(target, { watchers: 1, conns: 1, events, everyMs });
-    return { ...many, memberCpuMsOfOne: (one.cpuSecondsEach[0] * 1_000) / events };
-  },
-};
-
 const range = {
   async run({ endpoints, members }, options) {
     const { ms, cpuMs, othersMaxMs } = await largeRange({ endpoints, pids: members }, options);
@@ -143,7 +128,6 @@ export const MEASURES = {
   throughSome,
   deletes,
   leasedPuts,
-  watched,
   atRest,
   range,
   start,

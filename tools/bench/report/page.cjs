@@ -1,6 +1,5 @@
 'use strict';
-// The part of docs/BENCHMARKS.md that is made from results: the answers row by row, with the reasons of those
-// that are missed; what each load cost; the plots.
+// Generates the tables and plots of the benchmarks page from measured results.
 
 const { plot } = require('./plots.cjs');
 const { etcdsOf, figureOf, ratioOf } = require('./results.cjs');
@@ -25,9 +24,9 @@ const withUnit = (n, unit) => (unit === '/s' ? `${whole(n)}/s` : `${digits(n)} $
 const row = (...cells) => `| ${cells.join(' | ')} |`;
 const head = (...cells) => [row(...cells), `|${cells.map(() => '---').join('|')}|`];
 
-/** The lines of the part; `reasons`: text by id of a row. */
-function writePart(results, reasons) {
-  const parts = [answers(results, reasons), loads(results), failures(results), images(results)];
+/** Returns the generated section as lines. */
+function writePart(results) {
+  const parts = [comparison(results), loads(results), failures(results), images(results)];
   return parts.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])).slice(1);
 }
 
@@ -38,54 +37,36 @@ function putPart(page, part) {
   return `${page.slice(0, from)}${BEGIN}\n\n${part.join('\n')}\n\n${page.slice(to)}`;
 }
 
-function answers(results, reasons) {
+function comparison(results) {
   const etcds = etcdsOf(results);
-  const lines = [machineLine(results), '', ...head('what', OURS, ...etcds, 'ratio', 'target', '')];
-  const missed = [];
+  const columns = ['Measurement', OURS, ...etcds, `${OURS} / ${etcds[0]}`, 'Better'];
+  const lines = [machineLine(results), '', ...head(...columns)];
   for (const one of ROWS) {
     const point = results.scenarios[one.scenario]?.at(-1);
-    const ours = figureOf(point, one.system, one.figure);
-    if (ours === null) continue;
-    const { base, ratio, isMet } = judge(one, point, etcds);
-    const before = base === null ? '' : `; ${one.base.name} ${withUnit(base.median, one.unit)}`;
-    const theirs = etcds.map((name) => figureOf(point, name, one.figure));
+    const values = [one.system, ...etcds].map((name) => figureOf(point, name, one.figure));
+    if (values[0] === null) continue;
+    const ratio = ratioOf(point, one, { system: etcds[0], figure: one.figure });
     lines.push(
       row(
-        one.what,
-        `${withUnit(ours.median, one.unit)}${before}`,
-        ...theirs.map((value) => (value === null ? '' : withUnit(value.median, one.unit))),
+        titleOf(one.what, point),
+        ...values.map((value) => (value === null ? '' : withUnit(value.median, one.unit))),
         ratio === null ? '' : spread(ratio, (n) => n.toFixed(2)),
-        targetText(one),
-        point.isQuick ? QUICK : isMet === null ? '' : isMet ? 'met' : '**missed**',
+        ratio === null || point.isQuick ? '' : winner(ratio, one.unit),
       ),
     );
-    if (isMet === false && !point.isQuick)
-      missed.push(`- ${one.what}: ${reasons[one.id] ?? 'nobody has said why yet'}`);
   }
-  return missed.length === 0 ? lines : [...lines, '', 'Missed, and why:', '', ...missed];
+  return lines;
 }
 
-/** `isMet` is null for a row without target, or without what it is compared with. */
-function judge(one, point, etcds) {
-  const { system, figure } = one;
-  const other = { system: one.base === undefined ? etcds[0] : system, figure, ...one.base };
-  const ratio = one.isAbsolute ? null : ratioOf(point, one, other);
-  const base = one.base === undefined ? null : figureOf(point, other.system, other.figure);
-  const judged = one.isAbsolute ? figureOf(point, system, figure) : ratio;
-  const { atMost, atLeast } = one;
-  if (judged === null || (atMost ?? atLeast) === undefined) return { base, ratio, isMet: null };
-  const isMet = atMost === undefined ? judged.median >= atLeast : judged.median <= atMost;
-  return { base, ratio, isMet };
-}
-
-function targetText({ atMost, atLeast, isAbsolute, unit }) {
-  if ((atMost ?? atLeast) === undefined) return '';
-  return `${atMost === undefined ? '≥' : '≤'} ${atMost ?? atLeast} ${isAbsolute ? unit : '×'}`;
+/** A system is named only if it won every pair of runs. */
+function winner({ min, max }, unit) {
+  if (min <= 1 && max >= 1) return 'within noise';
+  return min > 1 === (unit === '/s') ? OURS : '**etcd**';
 }
 
 function machineLine({ machine }) {
   const { cpus, model, memoryGib, node } = machine;
-  return `${cpus} cores (${model}), ${memoryGib} GiB, Node ${node}.`;
+  return `Hardware: ${cpus} cores (${model}), ${memoryGib} GiB, Node ${node}.`;
 }
 
 /** What stands behind the rates: latencies, CPU and memory of each system under each load. */
@@ -103,7 +84,15 @@ function loads(results) {
       name = '';
     }
   }
-  const columns = ['load', 'system', 'p50', 'p99', 'p99.9 ms', 'CPU s per 100,000', 'memory MiB'];
+  const columns = [
+    'Load',
+    'System',
+    'p50 (ms)',
+    'p99 (ms)',
+    'p99.9 (ms)',
+    'CPU per 100,000 requests (s)',
+    'Memory (MiB)',
+  ];
   return lines.length === 0 ? [] : [...head(...columns), ...lines];
 }
 
@@ -147,15 +136,4 @@ function writePlots(results) {
   return Object.fromEntries(plots);
 }
 
-/** Of a Markdown file: the text below each heading, on one line, by the heading. */
-function readReasons(text) {
-  const parts = text.split(/^## /m).slice(1);
-  return Object.fromEntries(
-    parts.map((part) => {
-      const [id, ...lines] = part.split('\n');
-      return [id.trim(), lines.join(' ').replace(/\s+/g, ' ').trim()];
-    }),
-  );
-}
-
-module.exports = { BEGIN, END, putPart, readReasons, writePart, writePlots };
+module.exports = { BEGIN, END, putPart, writePart, writePlots };

@@ -1,5 +1,5 @@
 'use strict';
-const { BEGIN, END, putPart, readReasons, writePart, writePlots } = require('./page.cjs');
+const { BEGIN, END, putPart, writePart, writePlots } = require('./page.cjs');
 const { merge, textOf } = require('./results.cjs');
 const { ROWS } = require('./rows.cjs');
 const { GATEWAY, OURS, SCENARIOS } = require('./scenarios.cjs');
@@ -34,30 +34,30 @@ const results = {
 const linesWith = (lines, text) => lines.filter((line) => line.includes(text));
 
 describe('the page of the report', () => {
-  const part = writePart(results, { 'put-1': 'The disk alone takes that long.' });
+  const part = writePart(results);
 
-  it('compares with the newest etcd, by the median of pairs, and says if the target is met', () => {
-    expect(linesWith(part, '| what |')).toEqual([
-      `| what | Conclave | ${NEW} | ${OLD} | ratio | target |  |`,
+  it('compares with the newest etcd, by the median of paired runs', () => {
+    expect(linesWith(part, '| Measurement |')).toEqual([
+      `| Measurement | Conclave | ${NEW} | ${OLD} | Conclave / ${NEW} | Better |`,
     ]);
-    expect(linesWith(part, 'put, 100 clients')).toEqual([
-      '| put, 100 clients | 200/s | 50/s | 9/s | 3.00 (2.00 to 4.00) | ≥ 2.5 × | met |',
+    expect(linesWith(part, 'Put throughput, 100 clients')).toEqual([
+      '| Put throughput, 100 clients | 200/s | 50/s | 9/s | 3.00 (2.00 to 4.00) | Conclave |',
     ]);
   });
 
-  it('compares what goes through a gateway with what comes straight', () => {
-    expect(linesWith(part, "the member's CPU for 100,000")).toEqual([
-      "| get through a gateway: the member's CPU for 100,000 | 0.60 s; straight 2.00 s | 5.00 s |  " +
-        '| 0.30 (0.30 to 0.30) | ≤ 0.4 × | met |',
+  it('treats a lower cost as better', () => {
+    expect(linesWith(part, 'Member CPU per 100,000 gateway gets')).toEqual([
+      '| Member CPU per 100,000 gateway gets | 0.60 s | 5.00 s |  | 0.12 (0.12 to 0.12) | Conclave |',
     ]);
   });
 
-  it('gives the reason of each row that is missed, or says that there is none', () => {
-    expect(linesWith(part, '- put, one client alone')).toEqual([
-      '- put, one client alone: The disk alone takes that long.',
-    ]);
-    expect(linesWith(writePart(results, {}), '- put, one client alone: ')).toHaveLength(1);
-    expect(linesWith(part, '- put, 100 clients')).toEqual([]);
+  it('marks the rows that etcd wins, and names no winner if the runs disagree', () => {
+    const winnerOf = (...ours) => {
+      const runs = { [OURS]: rates(...ours), [NEW]: rates(100, 100) };
+      const lines = writePart({ ...results, scenarios: { 'put-1': [{ x: null, runs }] } });
+      return lines.at(-1).split('|').at(-2).trim();
+    };
+    expect([winnerOf(80, 90), winnerOf(90, 130)]).toEqual(['**etcd**', 'within noise']);
   });
 
   it('tells what each load cost each system', () => {
@@ -85,11 +85,6 @@ describe('the page of the report', () => {
     expect(putPart(written, ['new'])).toBe(written);
     expect(() => putPart('# Benchmarks\n', ['new'])).toThrow('no place');
   });
-
-  it('reads reasons by their headings', () => {
-    const text = '# Why\n\nAll of them.\n\n## put-1\n\nThe disk\nis slow.\n\n## idle\nTicks.\n';
-    expect(readReasons(text)).toEqual({ 'put-1': 'The disk is slow.', idle: 'Ticks.' });
-  });
 });
 
 it('what a quick run measured says so wherever it stands among medians, and is not judged', () => {
@@ -98,10 +93,12 @@ it('what a quick run measured says so wherever it stands among medians, and is n
   const mixed = merge(results, {
     scenarios: { ...scenarios, 'put-100': results.scenarios['put-100'] },
   });
-  const part = writePart(mixed, {});
-  expect(linesWith(part, 'put, 100 clients')).toEqual([expect.stringMatching(/met \|$/)]);
-  expect(linesWith(part, 'put, one client alone')).toEqual([
-    expect.stringMatching(/quick run \|$/),
+  const part = writePart(mixed);
+  expect(linesWith(part, 'Put throughput, 100 clients')).toEqual([
+    expect.stringMatching(/Conclave \|$/),
+  ]);
+  expect(linesWith(part, 'Put throughput, 1 client (quick run)')).toEqual([
+    expect.stringMatching(/\| {2}\|$/),
   ]);
   expect(linesWith(part, '| get, 1,000 clients (quick run) |')).toHaveLength(1);
   expect(linesWith(part, 'keys.svg')).toEqual([expect.stringContaining('(quick run)')]);

@@ -22,7 +22,7 @@ const load = (id, title, options, systems = [OURS, ETCD]) => ({
 /** A line of a plot. */
 const costOf = (system) => ({ system, figure: 'cpu' });
 const curve = (id, title, rest) => ({
-  ...{ id, title, unit: 'CPU seconds of the servers for 100,000 calls', systems: [OURS, NEWEST] },
+  ...{ id, title, unit: 'Server CPU seconds per 100,000 requests', systems: [OURS, NEWEST] },
   lines: [OURS, NEWEST].map(costOf),
   ...rest,
 });
@@ -34,31 +34,31 @@ const curve = (id, title, rest) => ({
 const SCENARIOS = [
   load('get-1000', 'get, 1,000 clients', { verb: 'get' }, [OURS, GATEWAY, ETCD]),
   load('get-100', 'get, 100 clients', { verb: 'get', clients: 100 }),
-  load('get-open', 'get, open loop of 5,000 a second', { verb: 'get', rate: 5_000 }),
+  load('get-open', 'get, open loop at 5,000/s', { verb: 'get', rate: 5_000 }),
   load('put-1000', 'put, 1,000 clients', { verb: 'put' }, [OURS, GATEWAY, ETCD]),
   load('put-100', 'put, 100 clients', { verb: 'put', clients: 100 }),
   load('put-1', 'put, 1 client', { verb: 'put', clients: 1 }),
-  load('put-open', 'put, open loop of 5,000 a second', { verb: 'put', rate: 5_000 }),
+  load('put-open', 'put, open loop at 5,000/s', { verb: 'put', rate: 5_000 }),
   load('keepalive', 'lease keepalive, 1,000 clients', { verb: 'keepalive' }),
   curve('connections', 'Connections', {
-    ...{ stage: ONE, measure: 'load', isFilled: true, x: 'connections of 1,000 clients' },
+    ...{ stage: ONE, measure: 'load', isFilled: true, x: 'connections shared by 1,000 clients' },
     ...{ option: 'conns', values: [1, 10, 100, 1_000] },
     options: { verb: 'mix', reads: 0.5, clients: 1_000 },
   }),
   {
     ...{ id: 'watchers', title: '100,000 watchers of one key', systems: [GATEWAY, NEWEST] },
-    ...{ stage: ONE, measure: 'watched' },
+    ...{ stage: ONE, measure: 'fanOut' },
     options: { watchers: 100_000, conns: 100, deliveries: 400_000 },
   },
   curve('fan-out', 'Watchers', {
     ...{ stage: ONE, measure: 'fanOut', x: 'watchers of one key' },
     ...{ option: 'watchers', values: [100, 1_000, 10_000] },
-    ...{ unit: 'CPU seconds of the servers for a million events delivered' },
+    ...{ unit: 'Server CPU seconds per million delivered events' },
     ...{ systems: [OURS, GATEWAY, NEWEST], lines: [OURS, GATEWAY, NEWEST].map(costOf) },
     options: { conns: 100, deliveries: 400_000 },
   }),
   {
-    ...{ id: 'deletes', title: '5,000 deletes, one after the other', systems: [OURS, ETCD] },
+    ...{ id: 'deletes', title: '5,000 sequential deletes', systems: [OURS, ETCD] },
     ...{ stage: { members: 1 }, measure: 'deletes' },
     options: { verb: 'delete', keys: 5_000, clients: 1, conns: 1 },
   },
@@ -93,7 +93,7 @@ const SCENARIOS = [
       stage: { members: 1 },
       measure: 'leasedPuts',
       isFilled: true,
-      x: 'leases, each with its keys',
+      x: 'leases with attached keys',
     },
     ...{ option: 'leases', values: [100, 1_000, 10_000, 100_000] },
     options: { clients: 1_000, conns: 100 },
