@@ -29,16 +29,16 @@ const MEMBER_ROWS: readonly Command[] = [
   }),
   row('member add', 'NAME --peer-urls URLS', 'Adds a member to the cluster', {
     flags: flags('peer-urls', 'learner', 'wait-timeout'),
-    about: `Adds the member as a learner, prints the settings to start it with, waits for it to catch up, and then
-promotes it. A learner does not count toward quorum, so a member that fails to start cannot make the
-cluster unavailable.`,
+    about: `Adds the member as a learner, prints the settings to start it with, waits for it to
+catch up, and then promotes it. A learner does not count toward quorum, so a member that fails to
+start cannot make the cluster unavailable.`,
     examples: ['member add n4 --peer-urls http://10.0.0.4:2380'],
   }),
   row('member replace', 'ID --peer-urls URLS', 'Replaces a failed member with a new one', {
     word: 'member',
     flags: flags('peer-urls', 'name', 'force', 'wait-timeout'),
-    about: `Removes the failed member, adds a learner, waits for it to catch up, and then promotes it. If the
-command is interrupted, run it again to resume.
+    about: `Removes the failed member, adds a learner, waits for it to catch up, and then promotes
+it. If the command is interrupted, run it again to resume.
 
 --force is required if the old member still responds, if the cluster already has another learner, or
 if ID is not in the member list (for example, after an interruption just after the removal).`,
@@ -67,9 +67,9 @@ export const CLUSTER_COMMANDS: readonly Command[] = [
   }),
   row('endpoint status', '', 'Shows the version, database size and Raft state of each endpoint', {
     flags: ENDPOINTS,
-    about: `The simple format prints these comma-separated fields: endpoint, ID, version, storage version,
-database size, size in use, percentage not in use, quota, is leader, is learner, Raft term, Raft index,
-Raft applied index, errors, downgrade target version, downgrade enabled.`,
+    about: `The simple format prints these comma-separated fields: endpoint, ID, version, storage
+version, database size, size in use, percentage not in use, quota, is leader, is learner, Raft term,
+Raft index, Raft applied index, errors, downgrade target version, downgrade enabled.`,
     examples: ['endpoint status --cluster -w table'],
   }),
   row('endpoint hashkv', '', 'Prints the hash of the key-value history of each endpoint', {

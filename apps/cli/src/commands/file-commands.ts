@@ -38,8 +38,9 @@ export const FILE_COMMANDS: readonly Command[] = [
     summary: 'Saves a backup of the cluster to a file',
     group: 'files',
     connects: true,
-    about: `Downloads a snapshot from one member to FILE.part, verifies its SHA-256 checksum, syncs it to disk and
-renames it to FILE. If the download is interrupted, run the command again to resume it.`,
+    about: `Downloads a snapshot from one member to FILE.part, verifies its SHA-256 checksum, syncs
+it to disk and renames it to FILE. If the download is interrupted, run the command again to resume
+it.`,
     examples: ['snapshot save backup.db --endpoints 10.0.0.1:2379'],
     words: ['file', 'none'],
     load: snapshot,
@@ -50,7 +51,8 @@ renames it to FILE. If the download is interrupted, run the command again to res
     summary: 'Verifies a backup and prints a summary',
     group: 'files',
     flags: WRITE_OUT,
-    about: `Prints the hash, revision, total keys, total size and version of a Conclave backup or etcd snapshot.`,
+    about: `Prints the hash, revision, total keys, total size and version of a Conclave backup or
+etcd snapshot.`,
     examples: ['snapshot status backup.db -w table'],
     words: ['file', 'none'],
     load: snapshot,
@@ -72,8 +74,9 @@ renames it to FILE. If the download is interrupted, run the command again to res
     summary: 'Prints the hash of the key-value history in a snapshot file',
     group: 'files',
     flags: [...FILE_HASH, ...WRITE_OUT],
-    about: `FILE is a snapshot or a copy of etcd's member/snap/db. Prints the hash, the hash revision and the compact
-revision. The hash matches the output of endpoint hashkv if both revisions are the same.`,
+    about: `FILE is a snapshot or a copy of etcd's member/snap/db. Prints the hash, the hash
+revision and the compact revision. The hash matches the output of endpoint hashkv if both revisions
+are the same.`,
     examples: ['hashkv backup.db'],
     words: ['file', 'none'],
     load: async () => (await import('../etcdutl/file-verbs.js')).runFileHash,
@@ -84,13 +87,14 @@ revision. The hash matches the output of endpoint hashkv if both revisions are t
     summary: 'Migrates an etcd cluster to Conclave, offline or live',
     group: 'files',
     flags: [...MIGRATE_FILES, ...MIGRATE_LIVE, ...MIGRATE_STORAGE.slice(1)],
-    about: `Offline: --from-data-dir converts the data directory of a stopped etcd member into the data directory of
-one member of a new Conclave cluster. The source is not modified.
+    about: `Offline: --from-data-dir converts the data directory of a stopped etcd member into the
+data directory of one member of a new Conclave cluster. The source is not modified.
 
-Live: --from and --to copy a running etcd or Conclave cluster into an empty Conclave cluster, preserving
-revisions, and then replicate changes until you run migrate switch. If the target is etcd, it must have
-been restored from a snapshot of the source. Connection flags such as --cacert apply to both clusters;
-add the prefix from- or to-, as in --to-cacert, to set one for a single cluster.
+Live: --from and --to copy a running etcd or Conclave cluster into an empty Conclave cluster,
+preserving revisions, and then replicate changes until you run migrate switch. If the target is
+etcd, it must have been restored from a snapshot of the source. Connection flags such as --cacert
+apply to both clusters; add the prefix from- or to-, as in --to-cacert, to set one for a single
+cluster.
 
 With --target-version, runs etcdutl migrate: changes the storage version of the etcd data directory
 given by --data-dir.`,
@@ -107,8 +111,8 @@ given by --data-dir.`,
     summary: 'Completes a live migration and enables writes on the target',
     group: 'files',
     flags: MIGRATE_LIVE,
-    about: `Waits until writes to the source have stopped, verifies that both clusters have the same data, and then
-enables client writes on the target. Accepts the same connection flags as migrate.`,
+    about: `Waits until writes to the source have stopped, verifies that both clusters have the same
+data, and then enables client writes on the target. Accepts the same connection flags as migrate.`,
     examples: ['migrate switch --from 10.0.0.1:2379 --to 10.0.0.2:2379 --stop-writes'],
     load: migrate,
   },
@@ -118,9 +122,9 @@ enables client writes on the target. Accepts the same connection flags as migrat
     summary: 'Abandons a live migration and empties its target',
     group: 'files',
     flags: MIGRATE_LIVE.filter(({ name }) => name === 'to'),
-    about: `Deletes the keys, leases, users and roles that the migration has copied to --to, which then accepts
-writes again. It takes the connection flags of migrate, does not contact the source, and changes
-nothing if no migration is in progress.`,
+    about: `Deletes the keys, leases, users and roles that the migration has copied to --to, which
+then accepts writes again. It takes the connection flags of migrate, does not contact the source,
+and changes nothing if no migration is in progress.`,
     examples: ['migrate abort --to 10.0.0.2:2379'],
     load: migrate,
   },
@@ -130,8 +134,9 @@ nothing if no migration is in progress.`,
     summary: "Prints the entries of a member's Raft log",
     group: 'files',
     flags: LOG_DUMP,
-    about: `Prints one line per entry: index, term, type and base64 data. The type is norm (an InternalRaftRequest)
-or conf (a membership change). The command is read-only and takes no lock, so the member can be running.`,
+    about: `Prints one line per entry: index, term, type and base64 data. The type is norm (an
+InternalRaftRequest) or conf (a membership change). The command is read-only and takes no lock, so
+the member can be running.`,
     examples: ['log dump --data-dir /var/lib/conclave --decode'],
     load: dump,
   },

@@ -17,10 +17,11 @@ export const INSIGHT_COMMANDS: readonly Command[] = [
     group: 'insight',
     flags: DOCTOR,
     connects: true,
-    about: `Checks the given endpoints and every member in the member list, without changing any data. Each
-finding describes the problem, its impact and the recommended action.
+    about: `Checks the given endpoints and every member in the member list, without changing any
+data. Each finding describes the problem, its impact and the recommended action.
 
-Exit codes follow the Nagios convention: 0 healthy, 1 warning, 2 critical, 3 the check could not run.`,
+Exit codes follow the Nagios convention: 0 healthy, 1 warning, 2 critical, 3 the check could not
+run.`,
     examples: ['doctor --endpoints 10.0.0.1:2379', 'doctor -w json'],
     words: ['none'],
     load: load('runDoctorCall'),
@@ -32,8 +33,8 @@ Exit codes follow the Nagios convention: 0 healthy, 1 warning, 2 critical, 3 the
     group: 'insight',
     flags: TOP,
     connects: true,
-    about: `Press q to quit. If standard output is not a terminal, one sample is printed. With authentication
-enabled, prefixes, clients and watches require the root role.`,
+    about: `Press q to quit. If standard output is not a terminal, one sample is printed. With
+authentication enabled, prefixes, clients and watches require the root role.`,
     examples: ['top', 'top -w json'],
     words: ['none'],
     load: load('runTopCall'),
@@ -57,8 +58,9 @@ enabled, prefixes, clients and watches require the root role.`,
     summary: 'Shows the changes to a key, with their author and time',
     group: 'insight',
     connects: true,
-    about: `Lists changes oldest first, including deletions, back to the last compaction. Each change shows its
-time, user and client address if a member still has them in its audit log. etcd does not record these.`,
+    about: `Lists changes oldest first, including deletions, back to the last compaction. Each
+change shows its time, user and client address if a member still has them in its audit log. etcd
+does not record these.`,
     examples: ['history app/config'],
     words: ['key', 'none'],
     load: load('runHistoryCall'),
@@ -69,9 +71,9 @@ time, user and client address if a member still has them in its audit log. etcd 
     summary: 'Edits the value of a key in your editor',
     group: 'keys',
     connects: true,
-    about: `Opens the value in $VISUAL, $EDITOR or vi, and saves it only if the key has not changed in the
-meantime. On a conflict, shows the other change and lets you edit again or overwrite it. Unsaved edits
-are kept in a temporary file. Use --hex to edit a binary value.`,
+    about: `Opens the value in $VISUAL, $EDITOR or vi, and saves it only if the key has not changed
+in the meantime. On a conflict, shows the other change and lets you edit again or overwrite it.
+Unsaved edits are kept in a temporary file. Use --hex to edit a binary value.`,
     examples: ['edit app/config'],
     words: ['key', 'none'],
     load: load('runEditCall'),
@@ -96,9 +98,9 @@ are kept in a temporary file. Use --hex to edit a binary value.`,
     group: 'files',
     flags: IMPORT,
     connects: true,
-    about: `Reads the output of conclavectl export, etcdctl get -w json or consul kv export, in UTF-8 or UTF-16.
-Use - to read standard input. Keys that already have the same value are skipped, so you can run the
-command again to resume an interrupted import. Leases are not imported.`,
+    about: `Reads the output of conclavectl export, etcdctl get -w json or consul kv export, in
+UTF-8 or UTF-16. Use - to read standard input. Keys that already have the same value are skipped, so
+you can run the command again to resume an interrupted import. Leases are not imported.`,
     examples: [
       'import app.jsonl --dry-run',
       'import app.jsonl --prefix app/ --dest-prefix copy/',

@@ -49,8 +49,8 @@ export const KEY_COMMANDS: readonly Command[] = [
     group: 'keys',
     flags: PUT,
     connects: true,
-    about: `If VALUE is omitted, all of standard input is used as the value, unmodified. If KEY or VALUE begins
-with a dash, put -- before it.`,
+    about: `If VALUE is omitted, all of standard input is used as the value, unmodified. If KEY or
+VALUE begins with a dash, put -- before it.`,
     examples: ['put app/port 8080', 'put app/logo < logo.png', 'put -- app/offset -1'],
     words: ['key', 'none'],
     load: load('runPut'),
@@ -73,10 +73,11 @@ with a dash, put -- before it.`,
     group: 'keys',
     flags: TXN,
     connects: true,
-    about: `The input has three sections, each followed by an empty line: comparisons, requests to run if all
-comparisons succeed, and requests to run otherwise. A comparison tests the ver, create, mod, val or
-lease of a key with =, !=, < or >. A request is a get, put or del command. Quoted arguments can contain
-Go escape sequences. This input creates a key if it does not exist, and reads it otherwise:
+    about: `The input has three sections, each followed by an empty line: comparisons, requests to
+run if all comparisons succeed, and requests to run otherwise. A comparison tests the ver, create,
+mod, val or lease of a key with =, !=, < or >. A request is a get, put or del command. Quoted
+arguments can contain Go escape sequences. This input creates a key if it does not exist, and reads
+it otherwise:
 
   mod("app/port") = "0"
 
@@ -114,9 +115,9 @@ ETCD_WATCH_REVISION in its environment.`,
     group: 'concurrency',
     flags: LOCK,
     connects: true,
-    about: `Runs COMMAND while holding the lock, with ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment, then
-releases the lock and exits with the command's exit code. If COMMAND has flags, put -- before it.
-Without COMMAND, prints the lock key and holds the lock until interrupted.`,
+    about: `Runs COMMAND while holding the lock, with ETCD_LOCK_KEY and ETCD_LOCK_REV in its
+environment, then releases the lock and exits with the command's exit code. If COMMAND has flags,
+put -- before it. Without COMMAND, prints the lock key and holds the lock until interrupted.`,
     examples: ['lock jobs/nightly ./backup.sh', 'lock jobs/nightly -- rsync -a data/ host:data/'],
     words: ['key', 'none'],
     load: load('runLock'),

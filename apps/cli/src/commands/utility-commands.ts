@@ -27,9 +27,9 @@ export const UTILITY_COMMANDS: readonly Command[] = [
     usage: 'COMMAND',
     summary: 'Runs a command in etcdctl compatibility mode',
     group: 'utility',
-    about: `Uses etcdctl's behavior where conclavectl differs: member add adds a voting member and returns
-immediately, watch treats * as a literal character, and version prints the etcd version. Running
-conclavectl through a link named etcdctl has the same effect.`,
+    about: `Uses etcdctl's behavior where conclavectl differs: member add adds a voting member and
+returns immediately, watch treats * as a literal character, and version prints the etcd version.
+Running conclavectl through a link named etcdctl has the same effect.`,
     examples: ['etcdctl member add n4 --peer-urls http://10.0.0.4:2380'],
     load: load('runHelp'),
   },
@@ -47,8 +47,8 @@ conclavectl through a link named etcdctl has the same effect.`,
     usage: 'bash|zsh|fish',
     summary: 'Generates a shell completion script',
     group: 'utility',
-    about: `The script completes commands, flags and flag values. It also completes keys, member IDs, users and
-roles by querying the cluster that the command line or environment specifies.`,
+    about: `The script completes commands, flags and flag values. It also completes keys, member
+IDs, users and roles by querying the cluster that the command line or environment specifies.`,
     examples: [
       'completion bash > /etc/bash_completion.d/conclavectl',
       'completion zsh > "${fpath[1]}/_conclavectl"',
@@ -79,8 +79,9 @@ roles by querying the cluster that the command line or environment specifies.`,
     group: 'utility',
     flags: MIRROR,
     connects: true,
-    about: `Copies the existing keys, then replicates every change until interrupted. Prints the number of
-mirrored keys every 30 seconds. Leases are not copied. Retries while the destination is unavailable.`,
+    about: `Copies the existing keys, then replicates every change until interrupted. Prints the
+number of mirrored keys every 30 seconds. Leases are not copied. Retries while the destination is
+unavailable.`,
     examples: ['make-mirror --prefix app/ 10.0.1.1:2379'],
     words: ['none'],
     load: async () => (await import('./work-run.js')).runMirror,
@@ -92,9 +93,9 @@ mirrored keys every 30 seconds. Leases are not copied. Retries while the destina
     group: 'utility',
     flags: CHECK_PERF,
     connects: true,
-    about: `The loads s, m, l and xl send 150, 1,000, 8,000 and 15,000 puts per second. The check fails if a
-request fails, throughput is 90% of the target or less, a request takes longer than 500 ms, or the
-standard deviation of latency exceeds 100 ms.`,
+    about: `The loads s, m, l and xl send 150, 1,000, 8,000 and 15,000 puts per second. The check
+fails if a request fails, throughput is 90% of the target or less, a request takes longer than 500
+ms, or the standard deviation of latency exceeds 100 ms.`,
     words: ['none'],
     load: async () => (await import('./work-run.js')).runPerf,
   },
