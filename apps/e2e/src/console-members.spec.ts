@@ -117,7 +117,14 @@ withBrowser('a backup is taken, checked and downloaded, and conclavectl accepts 
     expect(status).toMatchObject({ code: 0, stderr: '' });
     await page.click('OK');
   };
+  // The restore command names the newest backup, so wait until the new one is listed.
+  const countBackups = (): Promise<number> =>
+    page.browser.evaluate(
+      `document.querySelectorAll('[aria-label^="Download the backup of"]').length`,
+    );
+  const scheduled = await countBackups();
   await page.click('Take one now');
+  await until('the new backup is listed', async () => (await countBackups()) > scheduled);
   await page.click('Check the backup of …');
   await page.says('checked');
   await page.pictures('members-backups');
@@ -125,8 +132,8 @@ withBrowser('a backup is taken, checked and downloaded, and conclavectl accepts 
   await page.click('How to restore one');
   const shown = `document.querySelector('.restoring .command pre').textContent`;
   const restored = typed(await page.browser.evaluate<string>(shown), downloads);
-  expect(await restored.ended).toMatchObject({ code: 0 });
-  expect(restored.output).toContain('restored member');
+  const { code } = await restored.ended;
+  expect([code, restored.output]).toEqual([0, expect.stringContaining('restored member')]);
   await downloaded('Download the current state');
 });
 

@@ -1,4 +1,5 @@
 /** `conclavectl doctor`: what it can find is brought about for real, and has to be told. */
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Random, encodeUtf8 } from '@conclave/base';
 import {
@@ -8,6 +9,7 @@ import {
   ImportStep,
   MaintenanceService,
 } from '@conclave/wire';
+import { Shims } from './testing/chaos-disk-faults.js';
 import { type MemberSlot, TestCluster } from './testing/cluster.js';
 import { damagedCluster } from './testing/damaged-cluster.js';
 import { EXISTING, address, conclavectl, leaderOf, memberIds } from './testing/membership.js';
@@ -252,6 +254,34 @@ test('builds that differ, and a disk that is slow', async () => {
   first.build = 'node';
   mixed.startMember(first);
   expect((await finding(mixed.endpoints, 'versions-differ')).what).toContain('feature number 0');
+});
+
+const onLinux = process.platform === 'linux' ? test : test.skip;
+
+onLinux('a single member with a stalled disk still leads, but rejects writes', async () => {
+  const shims = new Shims();
+  open.push(() => shims.remove());
+  expect(shims.missing).toBeNull();
+  const cluster = await start({ members: 1 });
+  const [member] = cluster.members as [MemberSlot];
+  const stallFile = join(shims.directory, 'stall');
+  await member.process.stop('SIGTERM');
+  const faults = { FAULT_PATH: member.dataDir, FAULT_STALL_FILE: stallFile };
+  cluster.startMember(member, [], { LD_PRELOAD: shims.disk, ...faults });
+  await healthy(member);
+  writeFileSync(stallFile, '');
+  open.push(() => rmSync(stallFile));
+  // The first check finds the stall only through its own test write.
+  const first = await conclavectl(cluster.endpoints, [
+    'doctor',
+    '-w',
+    'json',
+    '--command-timeout',
+    '2s',
+  ]);
+  expect([first.code, JSON.parse(first.stdout)]).toMatchObject([TROUBLE, { writesRejected: true }]);
+  const stalled = await finding(cluster.endpoints, 'disk-stalled');
+  expect(stalled).toMatchObject({ level: 'trouble', rejectsWrites: 'cluster' });
 });
 
 test('a certificate that ends soon, and who may not look', async () => {

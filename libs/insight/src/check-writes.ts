@@ -1,6 +1,7 @@
 /** Checks for causes of failing writes other than quorum, leadership and alarms. */
 import { shownText } from '@conclave/base';
 import { type ClusterFacts, type Finding, nameOf } from './facts.js';
+import { quorumOf } from './standing.js';
 import { mostCurrent, statusErrorsOf } from './status-errors.js';
 
 const MIGRATING: Finding = {
@@ -12,7 +13,8 @@ const MIGRATING: Finding = {
   cure:
     'to finish the migration, run: conclavectl migrate switch --from SOURCE --to TARGET; ' +
     'if it was interrupted, resume it with: conclavectl migrate --from SOURCE --to TARGET; ' +
-    'to abandon it and empty this cluster, run: conclavectl migrate abort --to TARGET (see docs/MIGRATE.md)',
+    'to abandon it and empty this cluster, run: conclavectl migrate abort --to TARGET; ' +
+    'to abandon it and delete the copied data, run: conclavectl migrate abort --to TARGET',
 };
 
 export function checkStatusErrors({ members }: ClusterFacts): readonly Finding[] {
@@ -27,7 +29,19 @@ export function checkStatusErrors({ members }: ClusterFacts): readonly Finding[]
       cure: `check the log of ${nameOf(one)}`,
     })),
   );
-  return isMigrating ? [MIGRATING, ...others] : others;
+  const stalled = members.filter((one) => statusErrorsOf(one).isDiskStalled);
+  const voters = members.filter(({ member }) => !member.isLearner);
+  const unaffected = voters.filter((one) => !stalled.includes(one));
+  const scope = unaffected.length < quorumOf(voters.length) ? 'cluster' : 'member';
+  const disks = stalled.map((one): Finding => ({
+    level: 'trouble',
+    code: 'disk-stalled',
+    rejectsWrites: scope,
+    what: `the disk of ${nameOf(one)} has stalled`,
+    why: 'the member cannot append to its WAL, so it cannot serve writes or help to commit them',
+    cure: 'check the disk and the kernel log on its host; the member recovers when the disk responds again',
+  }));
+  return [...(isMigrating ? [MIGRATING] : []), ...disks, ...others];
 }
 
 /** Reports a failed test request unless one of the `known` findings already explains it. */
@@ -35,7 +49,13 @@ export function checkProbes(
   { readFault, writeFault }: ClusterFacts,
   known: readonly Finding[],
 ): readonly Finding[] {
-  const explaining: readonly Finding['code'][] = ['no-quorum', 'no-leader', 'cut-off', 'migrating'];
+  const explaining: readonly Finding['code'][] = [
+    'no-quorum',
+    'no-leader',
+    'cut-off',
+    'migrating',
+    'disk-stalled',
+  ];
   if (known.some(({ code }) => explaining.includes(code))) return [];
   const findings: Finding[] = [];
   if (writeFault) {

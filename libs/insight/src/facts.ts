@@ -66,6 +66,7 @@ export const CODES = [
   'no-reads',
   'no-writes',
   'migrating',
+  'disk-stalled',
   'status-error',
   'cut-off',
   'member-down',

@@ -151,6 +151,7 @@ describe('states in which writes fail', () => {
     [1, 2, 3].map((n) => memberOf(n, withStatus(fields)));
   const migration = 'conclave: this cluster follows another one (conclavectl migrate): writes wait';
   const noLeader = { leader: 0n, errors: ['etcdserver: no leader'] };
+  const stalled = withStatus({ errors: ['conclave: the disk has stalled'] });
   const timeouts = { readFault: 'timeout', writeFault: 'timeout' };
 
   test.each<[string, Finding['rejectsWrites'], readonly MemberFacts[], Partial<ClusterFacts>]>([
@@ -165,9 +166,13 @@ describe('states in which writes fail', () => {
     ['no-leader', 'cluster', all(noLeader), timeouts],
     ['cut-off', 'member', three(withStatus(noLeader)), {}],
     ['behind', 'member', three(withStatus({ raftAppliedIndex: -9_000 })), {}],
+    ['disk-stalled', 'member', three(stalled), {}],
+    ['disk-stalled', 'cluster', [memberOf(1, stalled)], timeouts],
     ['no-writes', 'member', three(), { writeFault: 'timeout' }],
   ])('%s is critical and affects the %s (case %#)', (code, rejectsWrites, members, more) => {
-    const findings = judged(members, more).filter((one) => one.code !== 'member-down');
+    const findings = judged(members, more).filter(
+      (one) => one.code !== 'member-down' && one.level !== 'note',
+    );
     expect(findings).toMatchObject([{ code, level: 'trouble', rejectsWrites }]);
     expect(writeOutageOf(findings)).not.toBeNull();
   });

@@ -5,6 +5,7 @@ import type { MemberFacts } from './facts.js';
 /** etcd omits a member ID of zero. */
 const ALARM = /^(?:memberID:\s*(\d+)\s+)?alarm:\s*(\w+)/;
 const MIGRATION = /^conclave: .*migrat/;
+const DISK_STALLED = 'conclave: the disk has stalled';
 const NO_LEADER = 'etcdserver: no leader';
 const ALARM_TYPES = new Map([
   ['NOSPACE', AlarmType.NOSPACE],
@@ -15,6 +16,7 @@ export interface StatusErrors {
   readonly alarms: readonly AlarmMember[];
   /** The member belongs to the target cluster of a live migration. */
   readonly isMigrating: boolean;
+  readonly isDiskStalled: boolean;
   /** Errors that no other check covers, such as those of a newer release. */
   readonly unrecognized: readonly string[];
 }
@@ -23,14 +25,16 @@ export function statusErrorsOf({ status }: MemberFacts): StatusErrors {
   const alarms: AlarmMember[] = [];
   const unrecognized: string[] = [];
   let isMigrating = false;
+  let isDiskStalled = false;
   for (const error of status?.errors ?? []) {
     const [, id = '0', name = ''] = ALARM.exec(error) ?? [];
     const alarm = ALARM_TYPES.get(name);
     if (alarm !== undefined) alarms.push({ memberID: BigInt(id), alarm });
     else if (MIGRATION.test(error)) isMigrating = true;
+    else if (error === DISK_STALLED) isDiskStalled = true;
     else if (error !== NO_LEADER) unrecognized.push(error);
   }
-  return { alarms, isMigrating, unrecognized };
+  return { alarms, isMigrating, isDiskStalled, unrecognized };
 }
 
 /** Returns the member that has applied the most entries. A lagging member may report outdated errors. */

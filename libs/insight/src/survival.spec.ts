@@ -41,10 +41,13 @@ test.each([
   expect(restartOf(all[n - 1] as MemberFacts, all, FRESH)).toEqual({ may, because });
 });
 
-test('a member that is catching up or has no leader does not count', () => {
+test('a member that is catching up, has no leader or has a stalled disk does not count', () => {
   expect(verdicts(withThird({ raftAppliedIndex: -9_000 }))).toEqual(['no', 'no', 'yes']);
   expect(verdicts(withThird({ leader: 0n }))).toEqual(['no', 'no', 'yes']);
   expect(survivalOf(withThird({ leader: 0n })).spare).toBe(0);
+  const stalled = withThird({ errors: ['conclave: the disk has stalled'] });
+  expect(verdicts(stalled)).toEqual(['no', 'no', 'yes']);
+  expect(survivalOf(stalled).spare).toBe(0);
 });
 
 test('an unresponsive member does not count while a peer still has a connection to it', () => {

@@ -1,6 +1,7 @@
 /** Computes a cluster's fault tolerance, and whether a member can be restarted safely. */
 import { type MemberFacts, nameOf } from './facts.js';
 import { BEHIND_MAX, isThere, lagOf, leads, quorumOf } from './standing.js';
+import { statusErrorsOf } from './status-errors.js';
 import { plural } from './wording.js';
 
 export interface Survival {
@@ -24,9 +25,9 @@ export function survivalOf(members: readonly MemberFacts[]): Survival {
   const responding = voting.filter(responded);
   const [voters, there] = [voting.length, responding.length];
   const quorum = quorumOf(voters);
-  const connected = responding.filter(({ status }) => status?.leader !== 0n).length;
-  const spare = there < quorum ? there - quorum : Math.max(0, connected - quorum);
-  return { voters, there, quorum, spare, text: survivalText(spare, connected < voters) };
+  const ready = responding.filter((one) => whyNotReady(one, members) === null).length;
+  const spare = there < quorum ? there - quorum : Math.max(0, ready - quorum);
+  return { voters, there, quorum, spare, text: survivalText(spare, ready < voters) };
 }
 
 function survivalText(spare: number, isDegraded: boolean): string {
@@ -51,7 +52,7 @@ export interface RestartEvidence {
 
 /**
  * A restart is safe only if enough of the other voters form a quorum without this member. A voter counts
- * only if its own status shows that it has a leader and has caught up.
+ * only if its own status shows that it has a leader and a working disk, and has caught up.
  */
 export function restartOf(
   one: MemberFacts,
@@ -88,6 +89,7 @@ function quorumBlocker(one: MemberFacts, members: readonly MemberFacts[]): Resta
 
 function whyNotReady(one: MemberFacts, members: readonly MemberFacts[]): string | null {
   if (!responded(one)) return `${nameOf(one)} is unreachable`;
+  if (statusErrorsOf(one).isDiskStalled) return `${nameOf(one)} has a stalled disk`;
   if (lagOf(one, members) >= BEHIND_MAX) return `${nameOf(one)} is still catching up`;
   return one.status?.leader === 0n ? `${nameOf(one)} has no leader` : null;
 }

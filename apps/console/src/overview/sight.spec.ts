@@ -41,7 +41,7 @@ test('a member that is down is told with the reason, without its name twice', ()
   const { cluster, members } = sightWith(reportOf(1n), reportOf(2n), down);
   expect(findingsOf(cluster)[0]).toMatchObject({
     code: 'member-down',
-    what: 'm3 is unreachable: is not connected (reported by m1)',
+    what: 'm3 is unreachable: not connected (reported by m1)',
   });
   expect(members[2]?.report).toBeNull();
   const evidence = { isFresh: true, isServing: true };

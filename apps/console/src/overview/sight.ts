@@ -156,5 +156,5 @@ function memberSight(member: Member, answer: Told, receivedMs: number): MemberSi
 function reasonIn(message: string, name: string): string {
   const text = message.replace(/^\w+: /, '');
   const start = `member ${name} `;
-  return text.startsWith(start) ? text.slice(start.length) : text;
+  return text.startsWith(start) ? text.slice(start.length).replace(/^is /, '') : text;
 }
