@@ -19,7 +19,7 @@ interface Outputs {
 export async function migrateCommand(args: readonly string[], outputs: Outputs): Promise<number> {
   const { out, err } = outputs;
   try {
-    const isLive = args.some((arg) => /^--?(from|to)(=|$)/.test(arg)) || args.includes('switch');
+    const isLive = args.some((arg) => /^--?(from|to)(=|$)|^(switch|abort)$/.test(arg));
     const fault = await (isLive ? migrateRunning : migrateFiles)(args, outputs);
     if (fault === null) return 0;
     err.line(`conclavectl: ${fault}; \`conclavectl help migrate\` tells more`);

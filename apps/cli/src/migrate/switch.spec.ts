@@ -1,0 +1,32 @@
+import { HashKVResponse } from '@conclave/wire';
+import type { Report } from './report.js';
+import type { Side } from './side.js';
+import { switchOver } from './switch.js';
+import type { Target } from './target.js';
+
+test('a target that is compacted further than its source fails the switch and is not opened', async () => {
+  const source: Partial<Side> = {
+    revision: () => Promise.resolve(9),
+    compactRevision: (known) => Promise.resolve(known),
+    isCompacted: () => Promise.resolve(false),
+    hash: () => Promise.resolve(HashKVResponse.create({ compactRevision: -1 })),
+    leases: () => Promise.resolve(new Set()),
+    ttlsOf: () => Promise.resolve(new Map()),
+    stream: () => Promise.reject(new Error('there are no leases to renew')),
+  };
+  const open = jest.fn();
+  const target: Partial<Target> = {
+    revision: 9,
+    compactRevision: 5,
+    setLeases: () => Promise.resolve(),
+    setUsers: () => Promise.resolve(null),
+    hash: () => Promise.resolve(HashKVResponse.create({ compactRevision: 5 })),
+    open,
+  };
+  const report: Partial<Report> = { say: () => undefined };
+  const parts = { source: source as Side, target: target as Target, stopsWrites: false };
+  await expect(switchOver(parts, report as Report, new AbortController().signal)).rejects.toThrow(
+    'compact --from at revision 5 and switch again',
+  );
+  expect(open).not.toHaveBeenCalled();
+});
