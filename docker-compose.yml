@@ -15,7 +15,7 @@
 #                     OpenTelemetry settings. Set OTEL_SDK_DISABLED=false to export traces and metrics.
 #
 # To replace member n, set NODEn_DISCOVERY to the empty string, NODEn_INITIAL_CLUSTER to the current membership,
-# and NODEn_INITIAL_CLUSTER_STATE=existing. See docs/DEPLOY.md for the full procedure.
+# and NODEn_INITIAL_CLUSTER_STATE=existing. See docs/getting-started/docker-compose.md for the full procedure.
 
 x-conclave: &conclave
   image: ${CONCLAVE_IMAGE:-conclave:local}

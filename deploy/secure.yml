@@ -5,7 +5,7 @@
 #   docker compose cp certs:/certs/clients/. certs       what clients need: ca.crt, user-root.crt, user-root.key
 #
 # Variables, besides those of docker-compose.yml: CERTS_HOSTS, further names and addresses that clients call
-# gateways by (10.0.0.1,etcd.example.org), and CERTS_USERS (root,ann). docs/SECURITY.md has more.
+# gateways by (10.0.0.1,etcd.example.org), and CERTS_USERS (root,ann). docs/guides/operators/tls.md has more.
 
 x-needs-certs: &needs-certs
   certs: { condition: service_completed_successfully }

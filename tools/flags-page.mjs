@@ -1,12 +1,12 @@
-// Writes docs/FLAGS.md, the reference of every flag, from the tables that the programs read them by.
-// `--check` writes nothing and fails if the page is not what would be written.
+// Writes docs/reference/flags.md, the reference of every flag, from the tables that the programs read them
+// by. `--check` writes nothing and fails if the page is not what would be written.
 import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { flagTables } from './flag-tables.mjs';
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
-const page = path.join(root, 'docs', 'FLAGS.md');
+const page = path.join(root, 'docs/reference/flags.md');
 
 const cell = (text) => text.replaceAll('|', '\\|').replaceAll('<', '&lt;').replaceAll('\n', ' ');
 const code = (text) => (text === '' ? '' : `\`${text.replaceAll('|', '\\|')}\``);
@@ -132,6 +132,6 @@ function text(of) {
 const wanted = text(await flagTables());
 if (!process.argv.includes('--check')) fs.writeFileSync(page, wanted);
 else if (!fs.existsSync(page) || fs.readFileSync(page, 'utf8') !== wanted) {
-  console.error('docs/FLAGS.md is not up to date: run node tools/flags-page.mjs');
+  console.error('docs/reference/flags.md is not up to date: run node tools/flags-page.mjs');
   process.exitCode = 1;
 }

@@ -41,7 +41,10 @@ export function referenceFaults(root) {
   return faults;
 }
 
-/** A file, a folder, or the beginning of a file's name, as in `docs/adr/0007` and `src/feed*.spec.ts`. */
+/**
+ * A file, a folder, or the beginning of a file's name, as in `docs/internals/adr/0007` and
+ * `src/feed*.spec.ts`.
+ */
 function exists(root, target) {
   if (target.includes('/dist') || fs.existsSync(path.join(root, target))) return true;
   const folder = path.join(root, path.dirname(target));

@@ -1,6 +1,6 @@
 // House rules as a test: length of files, names, what pure rooms must not say, and that comments and
-// documents point to what is there. Every rule is from docs/STYLE.md; generated code is exempt, and tests
-// may be long. The length of functions is a rule of the linter (.oxlintrc.json).
+// documents point to what is there. Every rule is from docs/internals/coding-style.md; generated code is
+// exempt, and tests may be long. The length of functions is a rule of the linter (.oxlintrc.json).
 import fs from 'node:fs';
 import path from 'node:path';
 import { isTest, sources } from './boundaries.mjs';

@@ -1,5 +1,5 @@
 // `npm run bench -- <verb> [flags]`: load on any etcd v3 endpoint, and comparisons of two. See
-// options.mjs for the flags and docs/BENCHMARKS.md for figures.
+// options.mjs for the flags and docs/reference/benchmarks.md for figures.
 //
 // Exit code 0: measured; 1: a system failed, lost a key, or every call was an error; 2: bad flags.
 import { fork } from 'node:child_process';

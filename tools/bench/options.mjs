@@ -22,11 +22,11 @@ verbs
   start                     CPU of a start until the member serves, etcd's and ours in turn
   self                      what this tool itself can do, against a server that does nothing; and
                             what Node takes to read and write --conns sockets, a call on each
-  report                    everything against etcd; writes docs/BENCHMARKS.md's part of it
+  report                    compare with etcd and update docs/reference/benchmarks.md
                             --peer FILE: another etcd beside that in PATH
                             --only ROW,ROW: these anew, the others as they were; --quick: for tests
                             --json FILE: the results there, too; --from FILE: write, measure nothing
-                            --docs DIR: another folder than docs/; --dir as below
+                            --docs DIR: another folder than docs/reference; --dir as below
 
 systems
   --endpoints a[,b..]       host:port, or https://host:port; connections are

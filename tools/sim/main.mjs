@@ -1,4 +1,4 @@
-// The simulator's command line. See docs/TESTING.md.
+// The simulator's command line. See docs/internals/testing.md.
 //   npm run sim -- --seeds 1000 --from 1        a range; exit 0 only if all are clean
 //   npm run sim -- --seeds 500 --fresh          seeds that the commit picks, so each commit has its own
 //   npm run sim -- --seed 7 --hash              the trace hash of one seed

@@ -1,6 +1,6 @@
 // Mutation of a room as a whole: random small changes of its product source, each judged by the
 // room's own tests and, if it lives, by the simulation of level 1, or the other way round. See
-// docs/TESTING.md.
+// docs/internals/testing.md.
 //   npm run sim:mutate -- --count 300 --seed S [--first tests|worlds] [--workers 2] [--seeds 60]
 //                         [--only 17,203] [--json FILE]
 import fs from 'node:fs';

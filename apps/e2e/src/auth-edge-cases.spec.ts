@@ -1,7 +1,7 @@
 /**
  * Edge cases of authentication, on a member and through a gateway. The expected results are those of
  * etcd 3.7 and later, and are checked against each such etcd in CONCLAVE_ETCD_DIRS. The cases that
- * docs/DIVERGENCE.md declares list etcd's result separately.
+ * docs/reference/differences-from-etcd.md declares list etcd's result separately.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

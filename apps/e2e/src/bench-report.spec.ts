@@ -15,9 +15,9 @@ describe('bench report', () => {
   afterEach(() => rmSync(docs, { recursive: true, force: true }));
 
   it('measures one row against etcd, writes it, and writes it again without measuring', async () => {
-    const page = join(docs, 'BENCHMARKS.md');
+    const page = join(docs, 'benchmarks.md');
     const [, marks] = /(<!-- report: [\s\S]*?-->)/.exec(
-      readFileSync(join(ROOT, 'docs/BENCHMARKS.md'), 'utf8'),
+      readFileSync(join(ROOT, 'docs/reference/benchmarks.md'), 'utf8'),
     ) as unknown as [string, string];
     writeFileSync(page, `# Title\n${marks}\n<!-- end of report -->\nby hand\n`);
     const report = async (...flags: string[]): Promise<void> => {

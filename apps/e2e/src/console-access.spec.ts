@@ -256,7 +256,7 @@ async function leadingMember(): Promise<SecureCluster['members'][number]> {
 }
 
 withBrowser('behind nginx it works at another path, with the lines of the manual', async () => {
-  const manual = readFileSync(join(__dirname, '../../../docs/SOCKET.md'), 'utf8');
+  const manual = readFileSync(join(__dirname, '../../../docs/reference/websocket-api.md'), 'utf8');
   const block = /```nginx\n(location [^`]*\/db\/[^`]+)```/.exec(manual)?.[1] ?? '';
   const [port = 0] = await freePorts(1);
   const { certFile, keyFile } = cluster.files('g2');

@@ -1,5 +1,5 @@
 /**
- * Runs the commands of docs/KUBERNETES.md against one member and a real kube-apiserver, with only the
+ * Runs the commands of docs/guides/operators/kubernetes.md against one member and a real kube-apiserver, with only the
  * addresses replaced. Skipped if kube-apiserver is not in PATH (`tools/ci.mjs` installs it).
  */
 import { spawnSync } from 'node:child_process';
@@ -14,7 +14,7 @@ import { isReady } from './testing/secure-cluster.js';
 
 jest.setTimeout(300_000);
 
-const GUIDE = readFileSync(join(__dirname, '../../../docs/KUBERNETES.md'), 'utf8');
+const GUIDE = readFileSync(join(__dirname, '../../../docs/guides/operators/kubernetes.md'), 'utf8');
 const isInstalled = ['kube-apiserver', 'kubectl'].every(
   (file) => spawnSync('which', [file]).status === 0,
 );

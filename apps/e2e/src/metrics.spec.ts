@@ -1,5 +1,5 @@
 /**
- * Metrics beside those of a real etcd 3.4: same names, types, labels and buckets, but for what docs/DIVERGENCE.md
+ * Metrics beside those of a real etcd 3.4: same names, types, labels and buckets, but for what docs/reference/differences-from-etcd.md
  * explains.
  */
 import { readFileSync } from 'node:fs';
@@ -12,7 +12,10 @@ import { ReferenceEtcd } from './testing/reference-etcd.js';
 
 jest.setTimeout(60_000);
 
-const EXPLAINED = readFileSync(join(__dirname, '../../../docs/DIVERGENCE.md'), 'utf8');
+const EXPLAINED = readFileSync(
+  join(__dirname, '../../../docs/reference/differences-from-etcd.md'),
+  'utf8',
+);
 
 interface Metric {
   readonly type: string;

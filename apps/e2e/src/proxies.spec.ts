@@ -70,7 +70,7 @@ backend members
 
 /** With the block that the manual has for it. */
 const NGINX_SOCKETS = (port: number, member: string): string => {
-  const manual = readFileSync(join(__dirname, '../../../docs/SOCKET.md'), 'utf8');
+  const manual = readFileSync(join(__dirname, '../../../docs/reference/websocket-api.md'), 'utf8');
   const [, block = ''] = /```nginx\n([^`]+)```/.exec(manual) ?? [];
   return `
 daemon off; master_process off; pid nginx.pid; error_log stderr; events { worker_connections 1024; }

@@ -1,6 +1,6 @@
 /**
  * The same v2 requests to a member, a gateway and Debian's `etcd --enable-v2`: status, headers and bodies are equal,
- * indexes and causes included, and so is what waits see meanwhile. What differs on purpose is in docs/DIVERGENCE.md,
+ * indexes and causes included, and so is what waits see meanwhile. What differs on purpose is in docs/reference/differences-from-etcd.md,
  * and is not asked here.
  *
  * SEED=n replays the random part; V2_REQUESTS=n makes it longer.

@@ -2,9 +2,9 @@
  * One message of the feed: what its headers say, how it is made, and how the last one of a stream is
  * read back.
  *
- * The headers are a contract with consumers (docs/FEED.md). Each change has a place (revision, sub):
- * `sub` counts the changes of one revision from 0. `previous` is the revision that the feed told before
- * this one, so a consumer that saw it knows that nothing is missing between.
+ * The headers are a contract with consumers (docs/guides/developers/change-feed.md). Each change has a place
+ * (revision, sub): `sub` counts the changes of one revision from 0. `previous` is the revision that the feed
+ * told before this one, so a consumer that saw it knows that nothing is missing between.
  */
 import { type ByteString, EMPTY_BYTES, hexId } from '@conclave/base';
 import { GAP_TOKEN, MARK_TOKEN, escapeKey, subjectOf } from './subject.js';

@@ -141,7 +141,7 @@ function checkBuilds(members: readonly MemberFacts[]): readonly Finding[] {
       code: 'versions-differ',
       what: `members run different versions (${each.join('; ')})`,
       why: 'new features stay disabled until every member supports them',
-      cure: 'finish the rolling upgrade, one member at a time (see docs/MEMBERS.md)',
+      cure: 'finish the rolling upgrade, one member at a time (see docs/guides/operators/membership.md)',
     },
   ];
 }
@@ -195,7 +195,7 @@ function checkAccess({
       code: 'open-to-all',
       what: `authentication is disabled on ${open.map(nameOf).join(', ')}`,
       why: 'any client that can connect can read, change and delete all data',
-      cure: 'create a user for each application, then run: conclavectl user add root && conclavectl auth enable; clients without credentials are then rejected. Alternatively, require client certificates with --client-cert-auth (see docs/SECURITY.md)',
+      cure: 'create a user for each application, then run: conclavectl user add root && conclavectl auth enable; clients without credentials are then rejected. Alternatively, require client certificates with --client-cert-auth (see docs/guides/operators/tls.md)',
     },
   ];
 }

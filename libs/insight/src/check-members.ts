@@ -34,7 +34,7 @@ function noQuorum(voters: readonly MemberFacts[], silent: readonly MemberFacts[]
     why: 'writes and linearizable reads fail; only serializable reads succeed',
     cure:
       `restart the unreachable members (${silent.map(nameOf).join(', ')}) with their existing data directories; ` +
-      'if they are permanently lost, restart one surviving member with --force-new-cluster (see docs/MEMBERS.md)',
+      'if they are permanently lost, restart one surviving member with --force-new-cluster (see docs/guides/operators/membership.md)',
   };
 }
 

@@ -12,7 +12,7 @@ const EVENTS_WAITING = 10_000;
 const DAY_S = 86_400;
 const PREFIXES_TOLD = 3;
 const COMPARE_WITH_BACKUP =
-  'compare each member with a backup to find the correct data (see docs/TROUBLE.md)';
+  'compare each member with a backup to find the correct data (see docs/guides/operators/troubleshooting.md)';
 
 export function checkState(given: ClusterFacts): readonly Finding[] {
   // Listing alarms requires a quorum, but Status includes them too.

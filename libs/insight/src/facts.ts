@@ -58,7 +58,7 @@ export interface ClusterFacts {
 /** Severity, as it appears in JSON output. `trouble` is displayed as "critical". */
 export type Level = 'trouble' | 'warning' | 'note';
 
-/** Stable, for scripts. docs/TROUBLE.md says more about each. */
+/** Stable, for scripts. docs/guides/operators/troubleshooting.md says more about each. */
 export const CODES = [
   'no-answer',
   'no-quorum',

@@ -199,7 +199,10 @@ describe('states in which writes fail', () => {
   });
 });
 
-test('each finding is explained in docs/TROUBLE.md', () => {
-  const page = readFileSync(join(__dirname, '../../../docs/TROUBLE.md'), 'utf8');
+test('each finding is explained in docs/guides/operators/troubleshooting.md', () => {
+  const page = readFileSync(
+    join(__dirname, '../../../docs/guides/operators/troubleshooting.md'),
+    'utf8',
+  );
   expect(CODES.filter((code) => !page.includes(`\`${code}\``))).toEqual([]);
 });

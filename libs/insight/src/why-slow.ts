@@ -1,6 +1,6 @@
 /**
  * Why a request was slow, in words: what it waited for most, and what helps. The phases are what
- * Insight.Slow tells (docs/OBSERVE.md).
+ * Insight.Slow tells (docs/guides/operators/monitoring.md).
  */
 import { bytesText } from '@conclave/base';
 import { AuthService, MaintenanceService, type SlowCall } from '@conclave/wire';

@@ -5,8 +5,8 @@
 
 /**
  * 1 crash: an assertion or exception of the code under test; 2 safety: an invariant broken (I1 to I26 in
- * docs/WORDS.md); 3 liveness: no progress though nothing hinders it; 4 correctness: a client saw a
- * wrong answer.
+ * docs/reference/glossary.md); 3 liveness: no progress though nothing hinders it; 4 correctness: a client
+ * saw a wrong answer.
  */
 export const ExitCode = {
   OK: 0,

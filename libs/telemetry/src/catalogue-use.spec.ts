@@ -1,6 +1,6 @@
 /**
  * A metric that is declared and never observed misleads, and so does a log text that is never written: each is
- * found in the sources, or docs/DIVERGENCE.md says why a metric stays at 0.
+ * found in the sources, or docs/reference/differences-from-etcd.md says why a metric stays at 0.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ test('each log text that has a caller is written somewhere', () => {
 });
 
 test('each metric of the catalogue is observed, or its absence is explained', () => {
-  const explained = readFileSync(join(ROOT, 'docs/DIVERGENCE.md'), 'utf8');
+  const explained = readFileSync(join(ROOT, 'docs/reference/differences-from-etcd.md'), 'utf8');
   const missing = METRIC_CATALOGUE.map(({ name }) => name).filter((name) => {
     const observed = texts.some((text) => text.includes(`'${name}'`));
     return !observed && !explained.includes(name);

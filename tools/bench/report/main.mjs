@@ -10,7 +10,7 @@ import { measureAll } from './runner.mjs';
 import scenarios from './scenarios.cjs';
 
 const { putPart, writePart, writePlots } = page;
-const docs = fileURLToPath(new URL('../../../docs', import.meta.url));
+const docs = fileURLToPath(new URL('../../../docs/reference', import.meta.url));
 
 /**
  * Answers `{figures, lines}`. `onStart` is given what ends all that was started. A quick run, whose figures
@@ -28,7 +28,7 @@ export async function report(options, say, onStart) {
       fs.mkdirSync(path.join(folder, 'benchmarks'), { recursive: true });
       fs.writeFileSync(path.join(folder, 'benchmarks', name), bytes);
     }
-    const file = path.join(folder, 'BENCHMARKS.md');
+    const file = path.join(folder, 'benchmarks.md');
     fs.writeFileSync(file, putPart(fs.readFileSync(file, 'utf8'), part));
   }
   return { figures, lines: part };

@@ -21,7 +21,7 @@ export interface Outputs {
   readonly err: Output;
 }
 
-/** Whose words and defaults hold where two programs differ: see `docs/CTL.md`. */
+/** Whose words and defaults hold where two programs differ: see `docs/reference/cli.md`. */
 export const PROGRAMS = ['conclavectl', 'etcdctl', 'etcdutl'] as const;
 export type Program = (typeof PROGRAMS)[number];
 

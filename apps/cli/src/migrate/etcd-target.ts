@@ -30,7 +30,7 @@ export class EtcdTarget implements Target {
   readonly #target: Side;
   readonly #keeper: LeaseKeeper;
   readonly recopyAdvice =
-    'It has to be started on a snapshot of --from first, with no other writers: see docs/MIGRATE.md';
+    'It has to be started on a snapshot of --from first, with no other writers: see docs/guides/operators/migrate-from-etcd.md';
   revision: number;
   compactRevision: number;
 

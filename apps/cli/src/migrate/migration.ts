@@ -15,7 +15,7 @@ import { switchOver } from './switch.js';
 import { StaleTargetError, type Target, areComparable } from './target.js';
 
 const NEW_CLUSTER_ADVICE =
-  'Name a new and empty cluster, or one that was started on a snapshot of --from: see docs/MIGRATE.md';
+  'Name a new and empty cluster, or one that was started on a snapshot of --from: see docs/guides/operators/migrate-from-etcd.md';
 const OPENED_ELSEWHERE = 'the target was opened by another program: this one is done';
 
 /** How often it is looked how far behind the target is, and whether the source was compacted. */

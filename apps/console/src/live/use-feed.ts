@@ -12,7 +12,7 @@ import { PastTimes } from './past-times.js';
 export interface Followed {
   /** A prefix, as it stands in the address. */
   readonly at: string;
-  /** In place of it a pattern (docs/EXTRAS.md); empty: none. */
+  /** In place of it a pattern (docs/guides/developers/api-extensions.md); empty: none. */
   readonly pattern: string;
   readonly only: 'put' | 'delete' | undefined;
   /** 0: from now on. */

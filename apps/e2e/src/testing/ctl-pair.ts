@@ -37,7 +37,7 @@ export function masked(text: string): string {
     .replace(/"(ttl|TTL)"( ?: ?)\d+/g, '"$1"$2N');
 }
 
-/** What etcdctl 3.7 has changed: docs/DIVERGENCE.md tells whom we follow. */
+/** What etcdctl 3.7 has changed: docs/reference/differences-from-etcd.md tells whom we follow. */
 export function inOneVersion(text: string): string {
   return text
     .replace(/"response_(put|range|delete_range|txn)":/g, (_all, name: string) => {

@@ -1,6 +1,7 @@
 /**
- * The failpoints of a member, under etcd's names; docs/TESTING.md says where each one stands in our code.
- * Beyond etcd: `raftDropPeer`, whose value names members (hex ids, with commas) that links are cut to.
+ * The failpoints of a member, under etcd's names; docs/internals/testing.md says where each one stands in
+ * our code. Beyond etcd: `raftDropPeer`, whose value names members (hex ids, with commas) that links are cut
+ * to.
  */
 export const FAILPOINT_NAMES = [
   'applyAfterOpenSnapshot',

@@ -1,6 +1,7 @@
 /**
  * Where a call waited, told once it is over and was slow: from the few moments that it kept itself, and those
- * that the replica keeps for all calls together. The names are those of traces (docs/OBSERVE.md).
+ * that the replica keeps for all calls together. The names are those of traces
+ * (docs/guides/operators/monitoring.md).
  */
 import type { ReadRound, Timeline } from '@conclave/replica';
 import type { SlowPhase } from '@conclave/wire';

@@ -45,7 +45,7 @@ export const EMPTY_METADATA: Metadata = new Map();
  */
 export const BACKUP_PLACE = 'backup-place';
 
-/** Metadata by which a client asks for what etcd does not have (docs/EXTRAS.md). */
+/** Metadata by which a client asks for what etcd does not have (docs/guides/developers/api-extensions.md). */
 export const Extra = {
   /** Range, RangeStream and Watch: a pattern; other keys are as if they were not there. */
   KEY_GLOB: 'key-glob',

@@ -1,7 +1,7 @@
 /**
- * The judge of what clients were told (C6, I12, I13, I15, I24 in docs/WORDS.md): every answer carries the
- * revision it was given at, so an answer is right if it is what the oracle's machine gives at that
- * revision, and if revisions respect real time: a write comes after everything that was answered before
+ * The judge of what clients were told (C6, I12, I13, I15, I24 in docs/reference/glossary.md): every answer
+ * carries the revision it was given at, so an answer is right if it is what the oracle's machine gives at
+ * that revision, and if revisions respect real time: a write comes after everything that was answered before
  * it was asked, a read does not lie before that. With honest revisions this is strict serializability.
  *
  * Invariant: `answered` is the highest revision any client has seen; it only rises.

@@ -1,6 +1,6 @@
 /**
- * The judge of Raft's own promises (I1 to I11, I14, I25, I26 in docs/WORDS.md), told of every step as
- * it happens and asked after every event. It keeps its own picture of each member; nothing it knows
+ * The judge of Raft's own promises (I1 to I11, I14, I25, I26 in docs/reference/glossary.md), told of every
+ * step as it happens and asked after every event. It keeps its own picture of each member; nothing it knows
  * comes from the node but what the node shows through its ports.
  *
  * Costs a few comparisons an event and one small hash an entry and member.
