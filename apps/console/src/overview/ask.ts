@@ -11,9 +11,10 @@ import {
 } from '@conclave/wire';
 import { failureOf } from '../asked.js';
 import { reasonOf } from '../session.js';
-import { METRICS_READ, hasPendingProposals, type Sight, sightOf, type Told } from './sight.js';
+import { METRICS_READ, type Sight, sightOf, type Told } from './sight.js';
 import type { LoadHistory } from './load.js';
 import { type Filling, fillingOf } from './filling.js';
+import { WriteProbe } from './write-probe.js';
 
 const ASK_MS = 4_000;
 const FILL_MS = 30_000;
@@ -78,23 +79,20 @@ async function readFaultOf(client: Client, signal: AbortSignal): Promise<string 
   return answer.code === 'permission-denied' ? null : reasonOf(answer);
 }
 
-let didLastWriteFail = false;
+const writeProbe = new WriteProbe();
 
-/**
- * Tests the write path by listing alarms, which goes through the Raft log but changes no data. The test
- * runs only while proposals are pending or after a failure, so an open console leaves an idle cluster idle.
- */
-async function probeWrites(
+/** Listing alarms goes through the Raft log but changes no data. */
+function probeWrites(
   client: Client,
   signal: AbortSignal,
   answers: readonly Told[],
 ): Promise<string | null> {
-  if (!didLastWriteFail && !answers.some(hasPendingProposals)) return null;
-  const [request, options] = [{ action: AlarmAction.GET }, { signal, timeoutMs: ASK_MS }];
-  const answer = await answerOf(client.request(MaintenanceService.alarm, request, options));
-  const isFailure = answer instanceof ClientError && answer.code !== 'permission-denied';
-  didLastWriteFail = isFailure;
-  return isFailure ? reasonOf(answer) : '';
+  return writeProbe.run(answers, async () => {
+    const [request, options] = [{ action: AlarmAction.GET }, { signal, timeoutMs: ASK_MS }];
+    const answer = await answerOf(client.request(MaintenanceService.alarm, request, options));
+    const isFailure = answer instanceof ClientError && answer.code !== 'permission-denied';
+    return isFailure ? reasonOf(answer) : '';
+  });
 }
 
 /** Adds the samples that each member has recorded since the previous call to `history`. */

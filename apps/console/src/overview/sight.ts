@@ -90,11 +90,6 @@ export function evidenceOf(
   };
 }
 
-export function hasPendingProposals(answer: Told): boolean {
-  if (answer instanceof Error) return false;
-  return (new MetricsText(answer.metrics).value('etcd_server_proposals_pending') ?? 0) > 0;
-}
-
 /** Of the member that has applied most; null: none tells. */
 function newest(reports: readonly ReportResponse[]): ReportResponse | null {
   const appliedIn = ({ status }: ReportResponse): number => status?.raftAppliedIndex ?? 0;

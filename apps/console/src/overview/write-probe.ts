@@ -1,0 +1,23 @@
+import { MetricsText } from '@conclave/insight';
+import type { Told } from './sight.js';
+
+/**
+ * Decides when to test the write path: only while proposals are pending or after a failed test, so that
+ * an open console leaves an idle cluster idle.
+ */
+export class WriteProbe {
+  #didFail = false;
+
+  /** `write` returns why it failed, or '' on success. Returns null if no test was needed. */
+  async run(reports: readonly Told[], write: () => Promise<string>): Promise<string | null> {
+    if (!this.#didFail && !reports.some(hasPendingProposals)) return null;
+    const fault = await write();
+    this.#didFail = fault !== '';
+    return fault;
+  }
+}
+
+function hasPendingProposals(report: Told): boolean {
+  if (report instanceof Error) return false;
+  return (new MetricsText(report.metrics).value('etcd_server_proposals_pending') ?? 0) > 0;
+}
