@@ -4,9 +4,9 @@
  */
 
 /**
- * 1 crash: an assertion or exception of the code under test; 2 safety: an invariant broken (I1 to I26 in
- * docs/reference/glossary.md); 3 liveness: no progress though nothing hinders it; 4 correctness: a client
- * saw a wrong answer.
+ * CRASH: an assertion or exception in the code under test. SAFETY: a violated invariant (see
+ * docs/internals/invariants.md). LIVENESS: no progress without faults. CORRECTNESS: a client received a
+ * wrong response.
  */
 export const ExitCode = {
   OK: 0,

@@ -1,7 +1,7 @@
 /**
- * The end of each world (C5 in docs/reference/glossary.md): chance faults stop, what can run runs, and the
- * members must make progress: a leader within 10 election timeouts, a write within 20, one state on all
- * members within 60 virtual seconds, and terms that stop growing. A minority, or one link, may stay broken.
+ * The recovery phase of a run (C5 in docs/internals/invariants.md). Random faults stop, and the cluster must
+ * elect a leader within 10 election timeouts, commit a write within 20, converge within 60 virtual seconds,
+ * and stop increasing its term. A minority of members, or one link, may stay broken.
  */
 import { type SlotConfState, isJoint } from '@conclave/raft';
 import { MS, SECOND } from '../clock.js';

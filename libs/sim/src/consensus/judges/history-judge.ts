@@ -1,10 +1,10 @@
 /**
- * The judge of what clients were told (C6, I12, I13, I15, I24 in docs/reference/glossary.md): every answer
- * carries the revision it was given at, so an answer is right if it is what the oracle's machine gives at
- * that revision, and if revisions respect real time: a write comes after everything that was answered before
- * it was asked, a read does not lie before that. With honest revisions this is strict serializability.
+ * Checks the responses that clients received (C6, I12, I13, I15, I24 in docs/internals/invariants.md). A
+ * response must match the oracle's state at its revision, and revisions must respect real time: a write
+ * follows every request that completed before it began, and a read is at least as recent as those requests.
+ * If the reported revisions are correct, this implies strict serializability.
  *
- * Invariant: `answered` is the highest revision any client has seen; it only rises.
+ * Invariant: `answered` is the highest revision that any client has seen; it never decreases.
  */
 import { wrongAnswer } from '../../failure.js';
 import type { RaftOracle } from './raft-oracle.js';

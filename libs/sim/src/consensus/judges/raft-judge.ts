@@ -1,9 +1,8 @@
 /**
- * The judge of Raft's own promises (I1 to I11, I14, I25, I26 in docs/reference/glossary.md), told of every
- * step as it happens and asked after every event. It keeps its own picture of each member; nothing it knows
- * comes from the node but what the node shows through its ports.
+ * Checks Raft's invariants (I1 to I11, I14, I25, I26 in docs/internals/invariants.md) after every event. It
+ * keeps its own model of each member, built only from what the member exposes through its ports.
  *
- * Costs a few comparisons an event and one small hash an entry and member.
+ * The cost is a few comparisons per event, and one small hash per entry and member.
  */
 import { assertDefined } from '@conclave/base';
 import type { Append, RawNode, SlotConfState, SlotHardState } from '@conclave/raft';
