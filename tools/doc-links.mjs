@@ -11,7 +11,8 @@ function pagesOf(root) {
     fs.readdirSync(path.join(root, kind)).map((name) => `${kind}/${name}/README.md`),
   );
   const docs = fs.readdirSync(path.join(root, 'docs'), { recursive: true, encoding: 'utf8' });
-  return ['README.md', ...rooms, ...docs.map((name) => `docs/${name}`)].filter(
+  const topLevel = fs.readdirSync(root);
+  return [...topLevel, ...rooms, ...docs.map((name) => `docs/${name}`)].filter(
     (page) => page.endsWith('.md') && fs.existsSync(path.join(root, page)),
   );
 }
