@@ -1,4 +1,4 @@
-// Barrier: nobody starts before all are there.
+// Barrier: no process starts until all of them have arrived.
 //
 //     for i in 1 2 3; do node barrier.js monday 3 runner-$i & sleep 1; done; wait
 import { Client, prefix } from '@conclave/client';
@@ -6,17 +6,17 @@ import { Client, prefix } from '@conclave/client';
 const [race = 'monday', count = '3', name = `runner-${process.pid}`] = process.argv.slice(2);
 const client = new Client(process.env.ENDPOINTS);
 
-// Who dies before the start is not counted: his key goes.
-const place = await client.register(`races/${race}/${name}`, '', { ttl: 5 });
-console.log(`${name} is there`);
+// If a process crashes while it waits, its key expires and it no longer counts.
+const registration = await client.register(`races/${race}/${name}`, '', { ttl: 5 });
+console.log(`${name} is waiting`);
 
-// Whoever sees that all are there says so, by a key that stays: the first may have left before the last one looks.
+// Record the start in a permanent key, because a fast process may unregister before a slow one has counted it.
 const started = `races/${race}/started`;
 for await (const entries of client.follow(prefix(`races/${race}/`))) {
   if (entries.has(started)) break;
   if (entries.size === Number(count)) await client.kv.put(started, '');
 }
 
-console.log(`${name} runs`);
-await place.unregister();
+console.log(`${name} started`);
+await registration.unregister();
 client.close();

@@ -1,25 +1,26 @@
-// Configuration that reloads itself: a program follows one key, and never sees a value that does not fit.
+// Live configuration: the program follows one key and applies each value that passes validation.
 //
 //     node config-reload.js
-//     etcdctl put app/config '{"greeting":"hello","everyMs":500}'       in another terminal
-//     etcdctl put app/config '{"greeting":7}'                           is refused, the old one stays
+//     etcdctl put app/config '{"greeting":"hello","everyMs":500}'    # in another terminal
+//     etcdctl put app/config '{"greeting":7}'                        # invalid: logged and ignored
 import { Client, json } from '@conclave/client';
 
 /** @typedef {{ greeting: string, everyMs: number }} Config */
 
 /**
- * A schema by hand, to need nothing else. One of zod, valibot, arktype or any library with Standard Schema does it
- * in a line: `z.object({ greeting: z.string(), everyMs: z.number().min(10) })`.
+ * A hand-written schema, so that the example has no dependencies. Any Standard Schema library works too,
+ * for example Zod: `z.object({ greeting: z.string(), everyMs: z.number().min(10) })`.
  * @type {import('@conclave/client').StandardSchema<Config>}
  */
 const schema = {
   '~standard': {
     version: 1,
-    vendor: 'by hand',
+    vendor: 'example',
     validate(value) {
       const { greeting, everyMs } = /** @type {Partial<Config>} */ (value ?? {});
-      if (typeof greeting !== 'string') return { issues: [{ message: 'greeting is no text' }] };
-      if (!(Number(everyMs) >= 10)) return { issues: [{ message: 'everyMs is not from 10 on' }] };
+      if (typeof greeting !== 'string')
+        return { issues: [{ message: 'greeting must be a string' }] };
+      if (!(Number(everyMs) >= 10)) return { issues: [{ message: 'everyMs must be at least 10' }] };
       return { value: { greeting, everyMs: Number(everyMs) } };
     },
   },

@@ -1,4 +1,4 @@
-// Rate limit: five requests a second for each user, however many copies of the service there are.
+// Rate limiting: at most five requests per second for each user, across all instances of a service.
 //
 //     node rate-limit.js anna & node rate-limit.js anna & wait
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,8 +9,8 @@ const user = process.argv[2] ?? 'anna';
 const client = new Client(process.env.ENDPOINTS);
 
 /**
- * A key counts how often it was written: that is its version. So one write is all it takes, and nobody has to try
- * again because others count, too.
+ * A key's version is the number of writes to it, so it serves as an atomic counter that needs no retries.
+ * The transaction also deletes the counter from two seconds ago.
  * @param {string} name
  * @param {number} second
  */
@@ -24,7 +24,7 @@ async function isAllowed(name, second) {
 
 for (let i = 1; i <= 20; i++) {
   const second = Math.floor(Date.now() / 1_000);
-  const verdict = (await isAllowed(user, second)) ? 'allowed' : 'too many';
+  const verdict = (await isAllowed(user, second)) ? 'allowed' : 'rate limited';
   console.log(`second ${second}, request ${i}: ${verdict}`);
   await sleep(100);
 }

@@ -1,12 +1,12 @@
-// Reboot lock, as locksmith has it: of all machines so many at a time may be down for a reboot.
+// Reboot lock, modeled on CoreOS locksmith: limits how many machines reboot at the same time.
 //
-//     node reboot-lock.js lock machine-1          before it reboots; waits until it may
-//     node reboot-lock.js unlock machine-1        when it is up again
+//     node reboot-lock.js lock machine-1      # before the reboot; waits for a free slot
+//     node reboot-lock.js unlock machine-1    # after the reboot
 //     node reboot-lock.js status
 //     node reboot-lock.js set-max 2
 //
-// No lease here: the machine is gone while it has the lock. If it never comes back, no other one goes down before
-// somebody has had a look, and unlocks in its name.
+// The lock has no lease, because its holder is offline while it reboots. If a machine does not come back,
+// it keeps its slot until an operator runs `unlock` for it.
 import { Client, json } from '@conclave/client';
 
 /** @typedef {{ max: number, holders: string[] }} Semaphore */
@@ -21,7 +21,7 @@ const free = { max: 1, holders: [] };
 
 switch (command) {
   case 'lock':
-    // Each change is a reason to try again.
+    // Try again whenever the semaphore changes.
     for await (const seen of semaphore.values({ absent: free })) {
       if (seen.holders.includes(argument) || seen.holders.length < seen.max) {
         if (await take(argument)) break;
@@ -40,13 +40,15 @@ switch (command) {
     break;
   default: {
     const { max, holders } = (await semaphore.get()) ?? free;
-    console.log(`${max - holders.length} of ${max} free; down: ${holders.join(', ') || 'none'}`);
+    console.log(
+      `${max - holders.length} of ${max} slots free; rebooting: ${holders.join(', ') || 'none'}`,
+    );
   }
 }
 client.close();
 
 /**
- * True: it has a place, perhaps from before.
+ * Takes a slot if one is free. Returns true if the machine now holds one.
  * @param {string} machine
  */
 async function take(machine) {

@@ -1,10 +1,10 @@
-// Chubby's sequencer: who holds a lock says so with each request, and the server asks the store whether it is true.
+// Sequencers, as in Google's Chubby: the lock holder sends proof of its lock with each request, and the server
+// validates it against the cluster.
 //
-//     node sequencer.js server                    listens on port 8097
-//     node sequencer.js client alice              in another terminal
+//     node sequencer.js server          # listens on port 8097
+//     node sequencer.js client alice    # in another terminal
 //
-// The server needs no memory of its own for this, unlike one that remembers the highest token
-// (lock-with-fencing.js); it pays with a question to the store.
+// Unlike the server in lock-with-fencing.js, this one keeps no state, but it needs one read per request.
 import http from 'node:http';
 import { Client, when } from '@conclave/client';
 
@@ -13,10 +13,10 @@ const port = Number(process.env.PORT ?? 8097);
 const client = new Client(process.env.ENDPOINTS);
 
 if (role === 'server') serve();
-else await ask();
+else await runClient();
 
 /**
- * Chubby's CheckSequencer. A sequencer is the key of the holder, and the token: when that key was made.
+ * Chubby's CheckSequencer. A sequencer is the holder's key plus its token, the key's create revision.
  * @param {string} lock
  * @param {string} sequencer
  */
@@ -31,22 +31,22 @@ function serve() {
   const server = http.createServer(async (request, response) => {
     const isHolder = await isValid('ledger', String(request.headers['sequencer']));
     response.statusCode = isHolder ? 200 : 403;
-    response.end(isHolder ? 'written' : 'refused: you do not hold the lock');
+    response.end(isHolder ? 'written' : 'rejected: you do not hold the lock');
   });
-  server.listen(port, '127.0.0.1', () => console.log('the server is ready'));
+  server.listen(port, '127.0.0.1', () => console.log('server is ready'));
 }
 
-async function ask() {
+async function runClient() {
   let sequencer = '';
   const write = async () => {
-    const answer = await fetch(`http://127.0.0.1:${port}/`, { headers: { sequencer } });
-    console.log(`${name}: ${await answer.text()}`);
+    const response = await fetch(`http://127.0.0.1:${port}/`, { headers: { sequencer } });
+    console.log(`${name}: ${await response.text()}`);
   };
   await client.lock('ledger', async ({ key, token }) => {
     sequencer = `${key}@${token}`;
     await write();
   });
-  // The lock is given back. A request that was late on its way would come now.
+  // The lock has been released. This simulates a request that was delayed in the network.
   await write();
   client.close();
 }

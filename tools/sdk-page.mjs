@@ -1,6 +1,5 @@
-// Writes docs/SDK-API.md, the reference of @conclave/client: every exported name as the compiler declares
-// it, with the comments of its source. `--check` writes nothing and fails if the page is not what would be
-// written.
+// Generates the API reference of @conclave/client from the compiler's declaration files and their doc
+// comments. With `--check`, it writes nothing and fails if the page is out of date.
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -10,7 +9,7 @@ const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
 const page = path.join(root, 'docs', 'SDK-API.md');
 const entry = path.join(root, 'libs/sdk/dist/index.d.ts');
 
-/** Exported names of a file that only exports on: `[file, names]`, in its order. */
+/** Yields `[file, names]` for each re-export in a file. */
 function* exportsOf(file) {
   for (const [, names, from] of read(file).matchAll(
     /export (?:type )?\{([^}]+)\} from '([^']+)'/g,
@@ -28,36 +27,29 @@ function read(file) {
 
 const resolve = (file, name) => path.resolve(path.dirname(file), name).replace(/\.js$/, '.d.ts');
 
-/** `{doc, code}`: the comment before a declaration, and the declaration; null: there is none of that name. */
+/** Returns `{doc, code}` for a declaration and its overloads, or null if the file has none of that name. */
 function declarationOf(file, name) {
-  const head = `^(?:/\\*\\*((?:(?!\\*/)[^])*)\\*/\\n)?((?:export )?(?:declare )?(?:abstract )?`;
-  const kinds = `(?:class|interface|type|const|function) ${name}\\b`;
-  const [, doc = '', start] = new RegExp(`${head}${kinds})`, 'm').exec(read(file)) ?? [
-    null,
-    '',
-    null,
-  ];
-  if (start === null) return null;
-  const at = read(file).search(new RegExp(`^${escaped(start)}\\b`, 'm'));
-  const code = [];
-  for (const line of read(file).slice(at).split('\n')) {
-    code.push(line);
-    // The compiler indents what belongs to a declaration.
-    if (/^(\}.*|[^ }].*;)$/.test(line)) break;
-  }
-  return { doc: plain(doc), code: code.join('\n') };
+  const comment = String.raw`(?:/\*\*((?:(?!\*/)[^])*)\*/\n)?`;
+  const start = String.raw`(?:export )?(?:declare )?(?:abstract )?(?:class|interface|type|const|function) ${name}\b`;
+  // The compiler indents the inside of a declaration. So it ends at the first unindented line that ends
+  // with a semicolon or is a lone brace; a line such as `} | {` continues it.
+  const rest = String.raw`(?:.*;$|[^]*?^(?:\}|\S.*;)$)`;
+  const matches = [...read(file).matchAll(new RegExp(`^${comment}(${start}${rest})`, 'gm'))];
+  if (matches.length === 0) return null;
+  return {
+    doc: matches.map(([, doc = '']) => plain(doc)).join('\n\n'),
+    code: matches.map(([, , code]) => code).join('\n'),
+  };
 }
 
-const escaped = (text) => text.replace(/[$()*+.?[\\\]^{|}]/g, '\\$&');
-
-/** The text of a comment without its frame. */
+/** Strips the leading asterisks from a doc comment. */
 function plain(doc) {
   return doc.replace(/^[ \t]*\* ?/gm, '').trim();
 }
 
-/** Without what is the house's own, and with the members of a class that is exported only by this one. */
-function shown(file, code, isExported) {
-  const lines = code.replace(/^export (declare )?/, '').split('\n');
+/** Removes internal members, and inlines the members of a base class that is not exported. */
+function publicLines(file, code, isExported) {
+  const lines = code.replace(/^export (declare )?/gm, '').split('\n');
   const out = [];
   for (let i = 0; i < lines.length; i++) {
     if (lines[i].trim() === '#private;') continue;
@@ -66,7 +58,7 @@ function shown(file, code, isExported) {
       continue;
     }
     while (!lines[i].endsWith('*/')) i++;
-    // The member itself, up to a semicolon at its own depth.
+    // Skip the member too, up to the semicolon at its own indentation.
     do i++;
     while (!/^ {4}\S.*;$|^ {4}\}.*;$/.test(lines[i]));
   }
@@ -77,7 +69,7 @@ function shown(file, code, isExported) {
   );
   const declared = from === null ? null : declarationOf(resolve(file, from[1]), base);
   if (declared === null) return out;
-  const members = shown(resolve(file, from[1]), declared.code, isExported).slice(1, -1);
+  const members = publicLines(resolve(file, from[1]), declared.code, isExported).slice(1, -1);
   const own = members.filter((line) => !/^ {4}(?:constructor\(|protected |abstract )/.test(line));
   return [out[0].replace(` extends ${base}`, ''), ...out.slice(1, -1), ...own, '}'];
 }
@@ -89,30 +81,34 @@ function isInternal(lines, i) {
 }
 
 function text() {
-  // Services are tables of RPCs, of another room; what is here is declared here.
+  // The RPC tables come from another package and are only mentioned in the introduction.
   const all = [...exportsOf(entry)].filter(([file]) => file.endsWith('.d.ts'));
   const names = new Set(all.flatMap(([, list]) => list));
   const parts = all.flatMap(([file, list]) =>
     list.map((name) => {
       const declared = declarationOf(file, name);
       if (declared === null) throw new Error(`${path.relative(root, file)} has no ${name}`);
-      const code = shown(file, declared.code, (base) => names.has(base));
+      const code = publicLines(file, declared.code, (base) => names.has(base));
       const body = code
         .join('\n')
         .replaceAll('[dispose]', '[Symbol.dispose]')
+        .replaceAll('[asyncDispose]', '[Symbol.asyncDispose]')
         .replaceAll('    ', '  ');
+      if (body.split('{').length !== body.split('}').length) {
+        throw new Error(`the declaration of ${name} was cut off:\n${body}`);
+      }
       const doc = declared.doc === '' ? [] : [declared.doc, ''];
       return { name, lines: [`## ${name}`, '', ...doc, '```ts', body, '```', ''] };
     }),
   );
-  // What a program begins with comes first.
+  // The entry points come first, and the rest is alphabetical.
   parts.sort((a, b) => rank(a.name) - rank(b.name) || (a.name < b.name ? -1 : 1));
   const head = [
-    '# API of @conclave/client',
+    '# SDK API reference',
     '',
-    'Every name that the package exports, as the compiler sees it; `node tools/sdk-page.mjs` writes this page. Besides',
-    'them there are `KvService`, `LeaseService`, `ClusterService`, `MaintenanceService` and `AuthService`: the RPCs of etcd for',
-    '`client.request`, as `MaintenanceService.status`.',
+    'This page lists the exports of `@conclave/client`. It is generated from the source by `node tools/sdk-page.mjs`.',
+    'The package also exports `KvService`, `LeaseService`, `ClusterService`, `MaintenanceService` and `AuthService`. They hold',
+    'a `MethodDescriptor` for each etcd RPC, such as `MaintenanceService.status`, for use with `client.request()`.',
     '',
     parts.map(({ name }) => `[${name}](#${name.toLowerCase()})`).join(' · '),
     '',
@@ -129,6 +125,6 @@ if (compiled.status !== 0) process.exit(1);
 const wanted = text();
 if (!process.argv.includes('--check')) fs.writeFileSync(page, wanted);
 else if (!fs.existsSync(page) || fs.readFileSync(page, 'utf8') !== wanted) {
-  console.error('docs/SDK-API.md is not up to date: run node tools/sdk-page.mjs');
+  console.error(`${path.relative(root, page)} is out of date; run node tools/sdk-page.mjs`);
   process.exitCode = 1;
 }

@@ -1,4 +1,4 @@
-/** The programs of `examples/`, as somebody runs them who follows their heads: each does what it says. */
+/** Runs each program in `examples/` as its header comment describes. */
 import { join } from 'node:path';
 import { Client, prefix } from '@conclave/sdk';
 import { TestCluster } from './testing/cluster.js';
@@ -33,76 +33,76 @@ function start(name: string, args: readonly string[] = [], port = 0): TestProces
   return one;
 }
 
-/** For a busy machine, where a program may take its time to begin. */
-const PATIENCE_MS = 30_000;
+/** Generous, because a program can be slow to start on a busy machine. */
+const TIMEOUT_MS = 30_000;
 
-async function says(one: TestProcess, text: string): Promise<void> {
-  const isSaid = (): boolean => one.output.includes(text);
-  await until(`"${text}"`, () => isSaid() || one.exit !== null, PATIENCE_MS);
-  if (!isSaid()) throw new Error(`it ended without "${text}": ${one.output}`);
+async function prints(one: TestProcess, text: string): Promise<void> {
+  const isPrinted = (): boolean => one.output.includes(text);
+  await until(`"${text}"`, () => isPrinted() || one.exit !== null, TIMEOUT_MS);
+  if (!isPrinted()) throw new Error(`exited without printing "${text}": ${one.output}`);
 }
 
-async function ends(...all: readonly TestProcess[]): Promise<void> {
+async function succeeds(...all: readonly TestProcess[]): Promise<void> {
   for (const one of all) {
     expect({ ...(await one.ended), output: one.output }).toMatchObject({ code: 0 });
   }
 }
 
-test('service-registry: all know all, and who ends or dies is gone', async () => {
+test('service-registry: every instance sees the others, and stopped ones are removed', async () => {
   const [one, two, three] = ['10.0.0.1:80', '10.0.0.2:80', '10.0.0.3:80'].map((address) =>
     start('service-registry', [address]),
   ) as [TestProcess, TestProcess, TestProcess];
-  for (const each of [one, two, three]) await says(each, '3 there: ');
+  for (const each of [one, two, three]) await prints(each, '3 registered: ');
   await two.stop('SIGTERM');
-  await ends(two);
-  await says(one, '2 there: ');
+  await succeeds(two);
+  await prints(one, '2 registered: ');
   await three.stop('SIGKILL');
-  await says(one, '1 there: 10.0.0.1:80\n');
+  await prints(one, '1 registered: 10.0.0.1:80\n');
 });
 
-test('leader-election: another one goes on when the leader dies', async () => {
+test('leader-election: another instance takes over when the leader crashes', async () => {
   const alice = start('leader-election', ['alice']);
-  await says(alice, 'alice works');
+  await prints(alice, 'alice is working');
   const bob = start('leader-election', ['bob']);
   await until('bob runs', async () => (await client.kv.count(prefix('office/'))) === 2);
   expect(bob.output).toBe('');
   await alice.stop('SIGKILL');
-  await says(bob, 'bob works');
+  await prints(bob, 'bob is working');
 });
 
-test('lock-with-fencing: a writer that was asleep is refused by the storage', async () => {
+test('lock-with-fencing: the storage rejects a writer that was suspended', async () => {
   const [port] = await freePorts(1);
   const storage = start('lock-with-fencing', ['storage'], port);
-  await says(storage, 'ready');
+  await prints(storage, 'ready');
   const first = start('lock-with-fencing', ['write', 'first'], port);
-  await says(storage, 'first, token');
+  await prints(storage, 'first, token');
   start('lock-with-fencing', ['write', 'second'], port);
   first.kill('SIGSTOP');
-  await says(storage, 'second, token');
+  await prints(storage, 'second, token');
   first.kill('SIGCONT');
-  await says(first, 'first was too late');
+  await prints(first, 'first was rejected');
   expect(storage.output).toMatch(/^first, token \d+: 409$/m);
   expect(storage.output).not.toMatch(/^second, token \d+: 409$/m);
-  await ends(first);
+  await succeeds(first);
 });
 
-test('sequencer: a request of who no longer has the lock is refused', async () => {
+test('sequencer: a request from a former holder is rejected', async () => {
   const [port] = await freePorts(1);
   const server = start('sequencer', ['server'], port);
-  await says(server, 'ready');
+  await prints(server, 'ready');
   const alice = start('sequencer', ['client', 'alice'], port);
-  await ends(alice);
-  expect(alice.output).toBe('alice: written\nalice: refused: you do not hold the lock\n');
+  await succeeds(alice);
+  expect(alice.output).toBe('alice: written\nalice: rejected: you do not hold the lock\n');
 });
 
-test('config-reload: a new value is applied, one that does not fit is told', async () => {
+test('config-reload: a new value is applied, and an invalid one is logged', async () => {
   const one = start('config-reload');
   await client.kv.put('app/config', '{"greeting":"hello","everyMs":20}');
-  await says(one, 'hello\nhello\n');
+  await prints(one, 'hello\nhello\n');
   await client.kv.put('app/config', '{"greeting":7}');
-  await says(one, 'greeting is no text; ignoring this value');
+  await prints(one, 'greeting must be a string; ignoring this value');
   await client.kv.put('app/config', '{"greeting":"good day","everyMs":20}');
-  await says(one, 'good day\ngood day\n');
+  await prints(one, 'good day\ngood day\n');
 });
 
 test('semaphore: two at a time', async () => {
@@ -110,42 +110,42 @@ test('semaphore: two at a time', async () => {
   const count = (word: string): number => all.filter(({ output }) => output.includes(word)).length;
   let most = 0;
   const isOver = (): boolean => {
-    most = Math.max(most, count('begins') - count('is done'));
-    return count('is done') === 5;
+    most = Math.max(most, count('started') - count('finished'));
+    return count('finished') === 5;
   };
-  await until('all are done', isOver, PATIENCE_MS);
+  await until('all are done', isOver, TIMEOUT_MS);
   expect(most).toBeLessThanOrEqual(2);
-  await ends(...all);
+  await succeeds(...all);
 });
 
-test('barrier: nobody runs before all are there', async () => {
+test('barrier: no process starts until all have arrived', async () => {
   const all = ['a', 'b'].map((name) => start('barrier', ['monday', '3', name]));
-  for (const one of all) await says(one, 'is there');
-  expect(all.some(({ output }) => output.includes('runs'))).toBe(false);
+  for (const one of all) await prints(one, 'is waiting');
+  expect(all.some(({ output }) => output.includes('started'))).toBe(false);
   all.push(start('barrier', ['monday', '3', 'c']));
-  for (const one of all) await says(one, 'runs');
-  await ends(...all);
+  for (const one of all) await prints(one, 'started');
+  await succeeds(...all);
 });
 
-test('queue: each job is done, also those of a worker that dies', async () => {
+test('queue: every job completes, including those of a crashed worker', async () => {
   const jobs = ['one', 'two', 'three', 'four', 'five'];
-  await ends(start('queue', ['add', ...jobs]));
+  await succeeds(start('queue', ['add', ...jobs]));
   const bob = start('queue', ['work', 'bob']);
-  await says(bob, 'bob begins: ');
+  await prints(bob, 'bob started: ');
   await bob.stop('SIGKILL');
-  // A job leaves the queue when it is done, so what he had begun is done by her.
+  // A job stays in the queue until it is finished, so alice also runs the one that bob started.
   const alice = start('queue', ['work', 'alice']);
   await until(
     'none is left',
     async () => (await client.kv.count(prefix('queue/'))) === 0,
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
-  await says(alice, 'alice is done: ');
+  await prints(alice, 'alice finished: ');
 });
 
-test('rate-limit: five a second, over all copies', async () => {
+test('rate-limit: five per second across all instances', async () => {
   const copies = [start('rate-limit', ['anna']), start('rate-limit', ['anna'])];
-  await ends(...copies);
+  await succeeds(...copies);
   const seconds = new Map<string, number>();
   for (const { output } of copies) {
     for (const [, second = ''] of output.matchAll(/^second (\d+), request \d+: allowed$/gm)) {
@@ -153,19 +153,19 @@ test('rate-limit: five a second, over all copies', async () => {
     }
   }
   expect(Math.max(...seconds.values())).toBeLessThanOrEqual(5);
-  expect(copies.some(({ output }) => output.includes('too many'))).toBe(true);
+  expect(copies.some(({ output }) => output.includes('rate limited'))).toBe(true);
 });
 
-test('presence-and-routes: requests go to the cells that are there', async () => {
+test('presence-and-routes: requests go to live cells', async () => {
   const [port = 0] = await freePorts(1);
   const router = start('presence-and-routes', ['router'], port);
-  await says(router, 'ready');
+  await prints(router, 'ready');
   const url = `http://127.0.0.1:${port}/hello`;
   expect((await httpGet(url)).status).toBe(404);
   const cells = ['cell-1', 'cell-2'].map((cell) =>
     start('presence-and-routes', ['cell', cell, 'hello']),
   );
-  await says(router, 'hello: 2 of them');
+  await prints(router, 'instances of hello: 2');
   const bodies = [(await httpGet(url)).body, (await httpGet(url)).body];
   expect(bodies.sort()).toEqual(['hello on cell-1\n', 'hello on cell-2\n']);
   await cells[0]?.stop('SIGKILL');
@@ -176,20 +176,20 @@ test('presence-and-routes: requests go to the cells that are there', async () =>
   });
 });
 
-test('reboot-lock: one machine at a time, until somebody allows more', async () => {
-  const said = async (...args: readonly string[]): Promise<string> => {
+test('reboot-lock: one machine at a time, until the limit is raised', async () => {
+  const run = async (...args: readonly string[]): Promise<string> => {
     const one = start('reboot-lock', args);
-    await ends(one);
+    await succeeds(one);
     return one.output;
   };
-  expect(await said('lock', 'm1')).toBe('m1 may reboot\n');
+  expect(await run('lock', 'm1')).toBe('m1 may reboot\n');
   const m2 = start('reboot-lock', ['lock', 'm2']);
-  expect(await said('status')).toBe('0 of 1 free; down: m1\n');
-  expect(await said('lock', 'm1')).toBe('m1 may reboot\n');
+  expect(await run('status')).toBe('0 of 1 slots free; rebooting: m1\n');
+  expect(await run('lock', 'm1')).toBe('m1 may reboot\n');
   expect(m2.output).toBe('');
-  await said('unlock', 'm1');
-  await ends(m2);
-  await said('set-max', '2');
-  expect(await said('lock', 'm3')).toBe('m3 may reboot\n');
-  expect(await said('status')).toBe('0 of 2 free; down: m2, m3\n');
+  await run('unlock', 'm1');
+  await succeeds(m2);
+  await run('set-max', '2');
+  expect(await run('lock', 'm3')).toBe('m3 may reboot\n');
+  expect(await run('status')).toBe('0 of 2 slots free; rebooting: m2, m3\n');
 });

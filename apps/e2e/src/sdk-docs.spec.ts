@@ -1,7 +1,6 @@
 /**
- * Each piece of code in the pages for service authors runs as it is written there, against a member. A piece sees
- * what the pages say that it may: all exports of the package, and a `client`. What goes on for ever is ended by
- * closing that.
+ * Runs every JavaScript snippet of the SDK pages against a member. A snippet can use all exports of the
+ * package and a `client`. Endless loops are stopped by closing that client.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,13 +15,13 @@ const AsyncFunction = (async () => {}).constructor as new (
   ...names: string[]
 ) => (...values: unknown[]) => Promise<void>;
 
-interface Piece {
+interface Snippet {
   readonly page: string;
   readonly line: number;
   readonly code: string;
 }
 
-function piecesOf(page: string): Piece[] {
+function snippetsOf(page: string): Snippet[] {
   const text = readFileSync(join(ROOT, page), 'utf8');
   return [...text.matchAll(/^( *)```js\n(.*?)^ *```$/gms)].map((match) => ({
     page,
@@ -35,13 +34,14 @@ let cluster: TestCluster;
 beforeAll(async () => {
   cluster = await TestCluster.start({ members: 1 });
 });
+afterEach(() => jest.restoreAllMocks());
 afterAll(() => cluster?.stop());
 
-test.each(['README.md', 'docs/SDK.md', 'docs/FROM-ETCD3.md'].flatMap(piecesOf))(
+test.each(['README.md', 'docs/SDK.md', 'docs/FROM-ETCD3.md'].flatMap(snippetsOf))(
   '$page:$line runs',
   async ({ code }) => {
     const client = new sdk.Client(cluster.endpoints);
-    // Those that make a client of their own find the member where the pages say it is.
+    // Redirects snippets that create their own client to the test member.
     class Client extends sdk.Client {
       constructor() {
         super(cluster.endpoints);
@@ -53,10 +53,12 @@ test.each(['README.md', 'docs/SDK.md', 'docs/FROM-ETCD3.md'].flatMap(piecesOf))(
     const hasOwn = /const client = /.test(code);
     const names = Object.keys(given).filter((name) => !(hasOwn && name === 'client'));
     const values = names.map((name) => given[name as keyof typeof given]);
+    // The client logs a warning for an option that it does not support.
+    const warn = jest.spyOn(console, 'warn');
     const running = new AsyncFunction(...names, code)(...values);
     if (code.includes('for await')) {
       running.catch((error: unknown) => printed.push(error));
-      await until('it tells of a change', async () => {
+      await until('the loop prints a change', async () => {
         for (const key of ['app/config', 'service/api/1', 'a/1']) await client.kv.put(key, '{}');
         return printed.length > 0;
       });
@@ -64,5 +66,6 @@ test.each(['README.md', 'docs/SDK.md', 'docs/FROM-ETCD3.md'].flatMap(piecesOf))(
     }
     await running;
     client.close();
+    expect(warn).not.toHaveBeenCalled();
   },
 );

@@ -1,16 +1,20 @@
-/** What a client rejects with: `code` to branch on, the message to read. */
 import { ConclaveError, type EndOrigin, Status, type StatusCode } from '@conclave/base';
 
 /**
- * - `unavailable`, `timeout`: no answer, or none in time; `isUnsure` tells whether a write may have been done.
- * - `closed`: this client was closed.
- * - `compacted`: the revision asked for is no longer kept; `fields.compactRevision` where it is known.
- * - `conflict`: others changed the keys again and again.
- * - `taken`: somebody else has the lock, and the call was not to wait.
- * - `invalid-value`: a value does not fit its codec or schema.
- * - `lost`: the lease, and what hangs on it, may be gone.
- * - `unauthenticated`, `permission-denied`: who asks is not known, or may not do that.
- * - the others are gRPC's, as the server said them.
+ * The values of `ClientError.code`.
+ *
+ * - `unavailable`: no endpoint could serve the request. For a write, check `outcomeUnknown`.
+ * - `timeout`: the time limit expired. For a write, check `outcomeUnknown`.
+ * - `closed`: the client has been closed.
+ * - `compacted`: the requested revision has been compacted.
+ * - `conflict`: `transact()` or `update()` gave up because other clients kept modifying the same keys.
+ * - `taken`: the lock is held by another client, and `wait` was false.
+ * - `invalid-value`: a codec or schema rejected a value.
+ * - `lost`: a lease, lock or leadership has been lost, or may have been.
+ * - `unauthenticated`: the credentials or the token were rejected.
+ * - `permission-denied`: the user lacks the required permission.
+ *
+ * The other codes correspond to the gRPC status codes of the same name.
  */
 export type ClientErrorCode =
   | 'unavailable'
@@ -37,9 +41,7 @@ export type ClientErrorCode =
   | 'unknown';
 
 export interface ClientErrorDetails {
-  /** gRPC's, where a server or the way to it said one. */
   readonly status?: StatusCode | null;
-  /** Who was asked. */
   readonly endpoint?: string | null;
   readonly cause?: unknown;
   readonly compactRevision?: number;
@@ -49,17 +51,30 @@ export interface ClientErrorDetails {
   readonly origin?: EndOrigin;
 }
 
+/**
+ * The error that client calls reject with. Branch on `code`, because messages may change. A call that
+ * is cancelled by an `AbortSignal` rejects with the signal's reason instead.
+ */
 export class ClientError extends ConclaveError<ClientErrorCode> {
   override readonly name = 'ClientError';
+  /** The gRPC status code, or null if the error did not come from an RPC. */
   readonly status: StatusCode | null;
+  /** The endpoint that was tried last, if any. */
   readonly endpoint: string | null;
-  /** With `compacted`: the oldest revision that can still be asked for, where it was told. */
+  /** For a watch that failed with `compacted`, the oldest revision that is still available. */
   readonly compactRevision: number | null;
-  /** Of a write: it may have been carried out, nobody knows. False: it certainly was not. */
+  /**
+   * True if a write may have been applied despite this error, for example because the connection broke
+   * before the response arrived. Read the key to find out before repeating a write that is not
+   * idempotent.
+   */
   readonly outcomeUnknown: boolean;
   /** @deprecated Use `outcomeUnknown`. */
   readonly isUnsure: boolean;
-  /** `handler`: a server said it, or this client; `unsent`, `lost`: nobody answered. */
+  /**
+   * Where the failure arose: `unsent` if the request never left the client, `lost` if it was sent but
+   * no response arrived, and `handler` if a server or the client itself reported the error.
+   */
   readonly origin: EndOrigin;
 
   constructor(code: ClientErrorCode, message: string, details: ClientErrorDetails = {}) {
@@ -93,10 +108,12 @@ const CODES: Readonly<Record<StatusCode, ClientErrorCode>> = {
   [Status.UNAUTHENTICATED]: 'unauthenticated',
 };
 
-/** etcd has one status for all revisions that are out of range. */
+/**
+ * etcd returns OUT_OF_RANGE for both compacted and future revisions, so only the text identifies this.
+ */
 const COMPACTED = 'etcdserver: mvcc: required revision has been compacted';
 
-/** A status with its text, as an error. The text of a server is kept as it is. */
+/** Converts a gRPC status to an error. The server's message is not changed. */
 export function errorOfStatus(
   status: StatusCode,
   message: string,

@@ -1,18 +1,15 @@
-/**
- * The client: what a program holds to talk to a cluster. Nothing is dialled before it is needed.
- */
 import type { Channel, Metadata } from '@conclave/base';
 import { AuthService, type MethodDescriptor } from '@conclave/wire';
 import { Auth } from './admin/auth.js';
 import { Cluster } from './admin/cluster.js';
 import { Maintenance } from './admin/maintenance.js';
 import { offAbort, onAbort } from './calls/abort.js';
-import { answersOf } from './calls/answer-stream.js';
+import { streamResponses } from './calls/response-stream.js';
 import { Caller, type CallerSettings, type RequestOptions } from './calls/caller.js';
 import { Channels, type Dial } from './calls/channels.js';
 import type { User } from './calls/credentials.js';
 import { ClientError } from './client-error.js';
-import { type DialOptions, schemeFor } from './dial/dial-options.js';
+import { schemeFor, type TlsOptions } from './dial/dial-options.js';
 import { dialWith } from './dial/platform.js';
 import { dispose } from './disposal.js';
 import { type Key, type KeyRange, KeySpace } from './key-space.js';
@@ -26,33 +23,49 @@ import { SpareLeases } from './recipes/spare-leases.js';
 import { WatchHub } from './watch/watch-hub.js';
 import { Watch, type WatchOptions } from './watch/watch.js';
 
+/** Options for `new Client()`. */
 export interface ClientOptions {
-  /** `host:port` or URLs; several are one cluster. */
+  /**
+   * The servers of one cluster, as an array or a comma-separated string. Each is `host`, `host:port` or
+   * a URL. `http://` and `https://` use gRPC; `ws://` and `wss://` use WebSocket. Default:
+   * `127.0.0.1:2379`.
+   */
   readonly endpoints?: string | readonly string[];
-  /** In place of endpoints: a way to a server that is there already. */
+  /** Advanced: an existing connection to use instead of `endpoints`. */
   readonly channel?: Channel;
-  /** How endpoints are reached, in place of gRPC and WebSocket. */
+  /** Advanced: a custom transport to use instead of gRPC and WebSocket. */
   readonly dial?: Dial;
-  readonly tls?: DialOptions['tls'] | null;
-  /** Who asks; a function is called for each login. */
+  /**
+   * TLS settings for `https://` and `wss://` endpoints. If set, endpoints without a scheme use
+   * `https://`.
+   */
+  readonly tls?: TlsOptions | null | undefined;
+  /**
+   * The user to authenticate as. A function is called before each login, so it can return a new
+   * password.
+   */
   readonly user?: User | (() => User | Promise<User>) | null | undefined;
-  /** In place of a user: a token that was made elsewhere, such as a JWT. */
+  /** An existing authentication token, such as a JWT. Used only if `user` is not set. */
   readonly token?: string | undefined;
-  /** Milliseconds for a request with all its tries, unless it says otherwise. Default 5,000. */
+  /** Default timeout of a request, including retries, in milliseconds. Default: 5,000. */
   readonly timeoutMs?: number;
-  /** Milliseconds until a connection that does not come up is given up. Default 2,000. */
+  /** Timeout for establishing a connection, in milliseconds. Default: 2,000. */
   readonly dialTimeoutMs?: number;
-  /** Milliseconds between signs of life of a connection with something under way; 10,000 at least. */
+  /**
+   * Interval between gRPC keepalive pings while calls are in flight, in milliseconds. Minimum: 10,000.
+   */
   readonly pingIntervalMs?: number;
-  /** How often all endpoints are tried for a request; by default until its time is over. */
+  /** How many times a request is tried on each endpoint. Default: until its timeout. */
   readonly maxAttemptsPerEndpoint?: number;
   /** @deprecated Use `maxAttemptsPerEndpoint`. */
   readonly roundsMax?: number;
-  /** All keys are below it, see `namespace`. */
+  /** A prefix for all keys; see `Client.namespace()`. */
   readonly prefix?: Key;
-  /** Closes the client. */
+  /** Closes the client when it aborts. */
   readonly signal?: AbortSignal;
-  /** Asked for each request: what goes along with it. Names are lower-case. */
+  /**
+   * Returns metadata (headers) to send with a request. It is called for each one. Names are lower-case.
+   */
   readonly metadata?: () => Readonly<Record<string, string>>;
 }
 
@@ -78,11 +91,20 @@ const CLIENT_OPTIONS = [
   'dial',
 ];
 
+/**
+ * A client for a Conclave or etcd cluster. Create one per process and share it. Call `close()` to let
+ * the process exit.
+ */
 export class Client extends Recipes {
+  /** Reads, writes and transactions. */
   readonly kv: Kv;
+  /** Lease management. */
   readonly leases: Leases;
+  /** Users, roles and permissions. */
   readonly auth: Auth;
+  /** Cluster membership. */
   readonly cluster: Cluster;
+  /** Member status, alarms, defragmentation and snapshots. */
   readonly maintenance: Maintenance;
   /** @internal */
   readonly spareLeases: SpareLeases;
@@ -90,15 +112,15 @@ export class Client extends Recipes {
   readonly #space: KeySpace;
   readonly #hub: WatchHub;
 
-  /** By default a server on this machine is asked, at port 2379. */
+  /** Accepts options, or just the endpoints. It does not connect until the first request. */
   constructor(options?: string | readonly string[] | ClientOptions);
   /** @internal */
   constructor(options: readonly [], parent: Parent);
   constructor(options: string | readonly string[] | ClientOptions = LOCAL, parent?: Parent) {
     super();
-    const said: ClientOptions = isEndpoints(options) ? { endpoints: options } : options;
-    this.#caller = parent?.caller ?? callerFor(said);
-    this.#space = parent?.space ?? new KeySpace().below(said.prefix ?? '');
+    const input: ClientOptions = isEndpoints(options) ? { endpoints: options } : options;
+    this.#caller = parent?.caller ?? callerFor(input);
+    this.#space = parent?.space ?? new KeySpace().below(input.prefix ?? '');
     this.#hub = parent?.hub ?? new WatchHub(this.#caller);
     this.kv = new Kv(this.#caller, this.#space);
     this.leases = new Leases(this.#caller, this.#space);
@@ -106,7 +128,7 @@ export class Client extends Recipes {
     this.cluster = new Cluster(this.#caller);
     this.maintenance = new Maintenance(this.#caller);
     this.spareLeases = parent?.spareLeases ?? new SpareLeases(this.leases);
-    if (parent === undefined && said.signal !== undefined) closeBy(said.signal, this.#caller);
+    if (parent === undefined && input.signal !== undefined) closeBy(input.signal, this.#caller);
   }
 
   /** @internal */
@@ -114,7 +136,10 @@ export class Client extends Recipes {
     return this.#caller;
   }
 
-  /** The same cluster, as if there were only the keys below `prefix`, and they had no prefix. */
+  /**
+   * Returns a client that adds `prefix` to every key that it sends and removes it from every key that
+   * it returns. Both clients share their connections, so closing one closes the other.
+   */
   namespace(prefix: Key): Client {
     const space = this.#space.below(prefix);
     const { spareLeases } = this;
@@ -122,7 +147,9 @@ export class Client extends Recipes {
   }
 
   /**
-   * The changes of a key or range, in order, each once, whatever happens to servers and connections.
+   * Watches a key or a range. Events arrive in revision order, exactly once, across reconnects and
+   * leader changes. The loop throws code `compacted` if the revisions that it needs have been
+   * compacted.
    *
    *     for await (const { type, entry } of client.watch(prefix('app/'))) console.log(type, entry.key);
    */
@@ -132,17 +159,18 @@ export class Client extends Recipes {
   }
 
   /**
-   * A lease that keeps itself alive: keys put with it go when this process does, at most `ttl` seconds later.
+   * Grants a lease and keeps it alive. If this process exits, the lease expires after `ttl` seconds and
+   * the keys attached to it are deleted.
    *
    *     const lease = await client.lease({ ttl: 10 });
-   *     await client.kv.put('worker/1', 'here', { lease });
+   *     await client.kv.put('worker/1', 'online', { lease });
    */
   lease(options: LeaseOptions): Promise<Lease> {
     return this.leases.grant(options);
   }
 
   /**
-   * Any RPC by its descriptor. Keys in it are the store's own, with the prefix of a namespace.
+   * Calls any unary RPC. Keys are sent unchanged, without the prefix of a namespace.
    *
    *     const { header } = await client.request(MaintenanceService.status, {});
    */
@@ -154,28 +182,28 @@ export class Client extends Recipes {
     return this.#caller.ask(method, method.request.create(message), options);
   }
 
-  /** The same for an RPC with many answers: the server waits for the reader. */
+  /** Calls any server-streaming RPC. A slow consumer applies backpressure to the server. */
   requestStream<Q, R>(
     method: MethodDescriptor<Q, R>,
     message: Partial<Q>,
     options: RequestOptions = {},
   ): AsyncGenerator<R, void, undefined> {
-    return answersOf(this.#caller, method, method.request.create(message), options);
+    return streamResponses(this.#caller, method, method.request.create(message), options);
   }
 
-  /** Whom it asks. */
+  /** The URLs of all endpoints. */
   get endpoints(): readonly string[] {
     return this.#caller.channels.urls;
   }
 
-  /** Of `endpoints`, who is asked next: the one that answered last. */
+  /** The endpoint that the next request tries first, normally the one that responded last. */
   get endpoint(): string {
     return this.endpoints[this.#caller.channels.first] as string;
   }
 
   /**
-   * Asks these from now on, the first one first. One without a scheme has that of the endpoints so far.
-   * What is under way elsewhere goes on.
+   * Replaces the endpoints, and tries the first one first. An endpoint without a scheme uses the
+   * current scheme. Calls in flight are not affected. An empty list is ignored.
    */
   setEndpoints(urls: readonly string[]): void {
     if (urls.length === 0) return;
@@ -189,24 +217,28 @@ export class Client extends Recipes {
   }
 
   /**
-   * What shows a server who asks, for requests that go another way: metadata, empty for nobody. Logs in
-   * if it has not yet.
+   * Returns the metadata that authenticates this client, for requests made by other means, and logs in
+   * first if necessary. The result is empty for an anonymous client.
    */
   credentials(): Promise<Metadata> {
     return this.#caller.credentials.renewed();
   }
 
-  /** Ends everything that is under way, also of namespaces; requests from now on are refused. */
+  /**
+   * Closes the connections, ends watches and stops renewing leases, which then expire after their TTL.
+   * New requests reject with code `closed`.
+   */
   close(): void {
     this.#caller.close();
   }
 
+  /** Closes the client at the end of a `using` block. */
   [dispose](): void {
     this.close();
   }
 }
 
-/** What a namespace has of the client that it is of. */
+/** The state that a namespace shares with its parent client. */
 interface Parent {
   readonly caller: Caller;
   readonly hub: WatchHub;
@@ -215,9 +247,9 @@ interface Parent {
 }
 
 function isEndpoints(
-  said: string | readonly string[] | ClientOptions,
-): said is string | readonly string[] {
-  return typeof said === 'string' || Array.isArray(said);
+  input: string | readonly string[] | ClientOptions,
+): input is string | readonly string[] {
+  return typeof input === 'string' || Array.isArray(input);
 }
 
 function closeBy(signal: AbortSignal, caller: Caller): void {
@@ -247,23 +279,23 @@ function loginFor(user: ClientOptions['user'], token: string | undefined): Calle
 
 async function logIn(caller: Caller, user: User | (() => User | Promise<User>)): Promise<string> {
   const { name, password } = typeof user === 'function' ? await user() : user;
-  const answer = await caller.ask(
+  const response = await caller.ask(
     AuthService.authenticate,
     { name, password },
     {},
     { isAnonymous: true },
   );
-  return answer.token;
+  return response.token;
 }
 
 function channelsFor(options: ClientOptions): Channels {
   const { channel, dialTimeoutMs = DIAL_TIMEOUT_MS, pingIntervalMs } = options;
-  // As npm `etcd3` has it. Without a word the server on this machine would be asked.
+  // `hosts` is the etcd3 package's name. Ignoring it would connect to localhost instead.
   if ('hosts' in options) {
-    throw new ClientError('invalid-argument', 'hosts: the option is called endpoints');
+    throw new ClientError('invalid-argument', 'unknown option "hosts"; use "endpoints"');
   }
   const tls = options.tls ?? undefined;
-  if (channel !== undefined) return new Channels(['the given channel'], channelAsIs(channel));
+  if (channel !== undefined) return new Channels(['custom channel'], channelAsIs(channel));
   const urls = urlsOf(options.endpoints ?? LOCAL, schemeFor({ tls }));
   const first = Math.floor(Math.random() * urls.length);
   const dial = options.dial ?? dialWith({ tls, dialTimeoutMs, pingIntervalMs });
@@ -277,26 +309,32 @@ function channelAsIs(channel: Channel): Dial {
   });
 }
 
-/** A proxy may take WebSockets at a path of its own. */
+/** WebSocket URLs may have a path, because a proxy may serve them under one. */
 const ENDPOINT = /^(https?:\/\/[^/?#\s]+|wss?:\/\/[^?#\s]+)$/;
 
-/** Bad ones are refused at once: it is a program's mistake, or a setting's. */
-function urlsOf(said: string | readonly string[], scheme: string): string[] {
-  const texts = (typeof said === 'string' ? said.split(',') : said).map((text) => text.trim());
-  if (texts.length === 0) throw new ClientError('invalid-argument', 'endpoints: there is none');
+/** Throws for an invalid endpoint, so that a configuration error appears before the first request. */
+function urlsOf(input: string | readonly string[], scheme: string): string[] {
+  const texts = (typeof input === 'string' ? input.split(',') : input).map((text) => text.trim());
+  if (texts.length === 0) throw new ClientError('invalid-argument', 'endpoints must not be empty');
   if (texts.length > ENDPOINTS_MAX) {
-    throw new ClientError('invalid-argument', `endpoints: more than ${ENDPOINTS_MAX}`);
+    throw new ClientError(
+      'invalid-argument',
+      `at most ${ENDPOINTS_MAX} endpoints are allowed, got ${texts.length}`,
+    );
   }
   return texts.map((text) => {
     const url = urlOf(text, scheme);
     if (URL.canParse(url) && ENDPOINT.test(url)) return url;
-    throw new ClientError('invalid-argument', `endpoints: ${text} is not host:port or a URL`);
+    throw new ClientError(
+      'invalid-argument',
+      `invalid endpoint "${text}": expected host:port, or an http, https, ws or wss URL`,
+    );
   });
 }
 
-/** A URL as it is; of `host:port` and `host` the one that is meant. */
+/** Adds the scheme and the default port to `host` or `host:port`. A URL is left unchanged. */
 function urlOf(text: string, scheme: string): string {
-  const place = text.replace(/\/$/, '');
-  if (place.includes('://')) return place;
-  return `${scheme}://${place}${/:\d+$/.test(place) ? '' : `:${CLIENT_PORT}`}`;
+  const address = text.replace(/\/$/, '');
+  if (address.includes('://')) return address;
+  return `${scheme}://${address}${/:\d+$/.test(address) ? '' : `:${CLIENT_PORT}`}`;
 }

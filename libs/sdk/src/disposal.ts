@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 /**
- * The symbols behind `using` and `await using`. Where an engine has none yet, compilers that translate these take
- * the registered ones, and so do we.
+ * The symbols for `using` and `await using`. On engines that lack them, fall back to the registered
+ * symbols that transpilers use.
  */
 export const dispose: typeof Symbol.dispose =
   Symbol.dispose ?? (Symbol.for('Symbol.dispose') as typeof Symbol.dispose);

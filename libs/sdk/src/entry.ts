@@ -1,27 +1,29 @@
-/** A key with its value, as the store had it at some revision. */
 import { decodeUtf8 } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
 
+/** A key with its value and metadata at one revision. */
 export class Entry {
   static {
-    // What Node's `console.log` asks an object for; of no use to programs, so the types lack it.
+    // Makes `console.log` in Node print text. Defined here to keep it out of the public types.
     const inspect = Symbol.for('nodejs.util.inspect.custom');
     const value = function (this: Entry): object {
-      return shown(this);
+      return asText(this);
     };
     Object.defineProperty(this.prototype, inspect, { value });
   }
 
   readonly keyBytes: Uint8Array;
-  /** A view: it keeps the whole answer in memory, so copy what you keep for long (`slice`). */
+  /**
+   * The value as bytes. It is a view that keeps the whole response in memory, so copy it to retain it.
+   */
   readonly value: Uint8Array;
-  /** When this value was written. */
+  /** The revision of the last write to the key (etcd's `mod_revision`). */
   readonly revision: number;
-  /** When the key came to be; it grows each time that the key is made anew. */
+  /** The revision at which the key was created. It changes if the key is deleted and created again. */
   readonly createRevision: number;
-  /** How many writes since then, from 1. */
+  /** The number of writes since the key was created, starting at 1. */
   readonly version: number;
-  /** The lease that it hangs on; 0n: none. */
+  /** The id of the lease that the key is attached to, or `0n`. */
   readonly lease: bigint;
 
   /** @internal */
@@ -34,30 +36,29 @@ export class Entry {
     this.lease = row.lease;
   }
 
-  /** As text; `keyBytes` for keys that are none. */
+  /** The key, decoded as UTF-8. Use `keyBytes` for binary keys. */
   get key(): string {
     return decodeUtf8(this.keyBytes);
   }
 
-  /** The value as text. */
+  /** Returns the value, decoded as UTF-8. */
   text(): string {
     return decodeUtf8(this.value);
   }
 
-  /** For logs and answers: key and value as text, the lease in hex, as command lines show it. */
+  /** Used by `JSON.stringify`: the key and value as text, and the lease id in hex. */
   toJSON(): object {
-    const { lease, ...rest } = shown(this);
+    const { lease, ...rest } = asText(this);
     return lease === 0n ? rest : { ...rest, lease: BigInt.asUintN(64, lease).toString(16) };
   }
 
-  /** The value as JSON; throws a `SyntaxError` if it is none. The type is the caller's word. */
+  /** Parses the value as JSON, or throws a `SyntaxError`. `T` is not validated. */
   json<T = unknown>(): T {
     return JSON.parse(this.text()) as T;
   }
 }
 
-/** Key and value as text, where the fields would be numbers. */
-function shown(entry: Entry) {
+function asText(entry: Entry) {
   const { key, revision, createRevision, version, lease } = entry;
   return { key, value: entry.text(), revision, createRevision, version, lease };
 }

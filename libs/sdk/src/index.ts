@@ -6,6 +6,7 @@ export type { RequestOptions } from './calls/caller.js';
 export type { User } from './calls/credentials.js';
 export { Client, type ClientOptions } from './client.js';
 export { ClientError, type ClientErrorCode } from './client-error.js';
+export type { TlsOptions } from './dial/dial-options.js';
 export type { Entry } from './entry.js';
 export { between, from, type Key, type KeyRange, prefix, type Value } from './key-space.js';
 export type { Kv } from './kv.js';

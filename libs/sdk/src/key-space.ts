@@ -1,18 +1,21 @@
 /**
- * Keys as a program says them, and as the store has them: below the prefix of a namespace.
- *
- * Ranges are half-open, `[key, end)`, in etcd's notation: an empty end is one key, `\0` no end at all.
+ * Keys, ranges and namespace prefixes. Ranges are half-open, `[key, end)`, in etcd's notation: an empty
+ * end selects one key, and `\0` means no upper bound.
  */
 import { concatBytes, EMPTY_BYTES, encodeUtf8 } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
 import { ClientError } from './client-error.js';
 import { Entry } from './entry.js';
 
-/** Text is UTF-8. */
+/** A key. A string is encoded as UTF-8. */
 export type Key = string | Uint8Array;
+/** A value. A string is encoded as UTF-8. */
 export type Value = string | Uint8Array;
 
-/** Many keys: made by `prefix`, `from` and `between`. */
+/**
+ * A range of keys, from `key` (inclusive) to `end` (exclusive). Create one with `prefix`, `from` or
+ * `between`.
+ */
 export interface KeyRange {
   readonly key: Uint8Array;
   readonly end: Uint8Array;
@@ -20,43 +23,46 @@ export interface KeyRange {
 
 const ZERO = new Uint8Array([0]);
 
-/** What a program in JavaScript gives may be anything, and is told so before it is sent. */
+/** Checks the type at run time, because JavaScript callers can pass anything. */
 export function bytesOf(text: string | Uint8Array): Uint8Array {
   if (typeof text === 'string') return encodeUtf8(text);
   if (ArrayBuffer.isView(text)) {
-    // Of wider numbers, all their bytes.
+    // Other typed arrays are stored as their underlying bytes.
     const { buffer, byteOffset, byteLength } = text;
     return text.length === byteLength ? text : new Uint8Array(buffer, byteOffset, byteLength);
   }
   const kind = text === null ? 'null' : typeof text;
   throw new ClientError(
     'invalid-argument',
-    `keys and values are text or bytes, not ${kind}; client.key(name, json()) takes other values`,
+    `a key or value must be a string or a Uint8Array, got ${kind}; to store JSON, use client.key(name, json())`,
   );
 }
 
-/** All keys that begin with it; with '' all there are. */
+/** The range of all keys that start with `start`. `prefix('')` selects every key. */
 export function prefix(start: Key): KeyRange {
   const key = bytesOf(start);
   return key.length === 0 ? { key: ZERO, end: ZERO } : { key, end: endOfPrefix(key) };
 }
 
-/** All keys from this one on. */
+/** The range of all keys greater than or equal to `start`. */
 export function from(start: Key): KeyRange {
   const key = bytesOf(start);
   return { key: key.length === 0 ? ZERO : key, end: ZERO };
 }
 
-/** The keys from `start` on, without `end`. */
+/** The range from `start` (inclusive) to `end` (exclusive). */
 export function between(start: Key, end: Key): KeyRange {
   const [key, stop] = [bytesOf(start), bytesOf(end)];
   if (stop.length === 0) {
-    throw new ClientError('invalid-argument', 'between: the end is empty; from(key) has no end');
+    throw new ClientError(
+      'invalid-argument',
+      'between(): end must not be empty; use from(key) for a range without an upper bound',
+    );
   }
   return { key: key.length === 0 ? ZERO : key, end: stop };
 }
 
-/** The first key behind all that begin with `start`; `\0` if there is none. */
+/** The first key after all keys that start with `start`, or `\0` if there is none. */
 export function endOfPrefix(start: Uint8Array): Uint8Array {
   for (let i = start.length - 1; i >= 0; i--) {
     const byte = start[i] as number;
@@ -72,7 +78,9 @@ function isRange(range: Key | KeyRange): range is KeyRange {
   return typeof range === 'object' && range !== null && 'end' in range;
 }
 
-/** What a program sees of the store: all of it, or what lies below a prefix. */
+/**
+ * Translates between an application's keys and stored keys by adding or removing a namespace prefix.
+ */
 export class KeySpace {
   readonly prefix: Uint8Array;
 
@@ -84,10 +92,10 @@ export class KeySpace {
     return new KeySpace(concatBytes([this.prefix, bytesOf(start)]));
   }
 
-  /** As the store has it. */
+  /** Adds the prefix. */
   keyOf(key: Key): Uint8Array {
     const bytes = bytesOf(key);
-    // An empty key is no key; the store says so.
+    // An empty key stays empty, so that the server rejects it.
     const isWhole = this.prefix.length === 0 || bytes.length === 0;
     return isWhole ? bytes : concatBytes([this.prefix, bytes]);
   }
@@ -97,19 +105,19 @@ export class KeySpace {
     if (this.prefix.length === 0) return range;
     const isOpen = range.end.length === 1 && range.end[0] === 0;
     return {
-      // Also an empty one: it would begin before the namespace.
+      // Prefix an empty start too, or the range would begin before the namespace.
       key: concatBytes([this.prefix, range.key]),
       end: isOpen ? endOfPrefix(this.prefix) : this.keyOf(range.end),
     };
   }
 
-  /** The key is below the prefix. */
+  /** True if a stored key is in this namespace. */
   has(key: Uint8Array): boolean {
     const { prefix: start } = this;
     return key.length >= start.length && start.every((byte, i) => key[i] === byte);
   }
 
-  /** As the program says it. */
+  /** Removes the prefix. */
   nameOf(key: Uint8Array): Uint8Array {
     return this.prefix.length === 0 ? key : key.subarray(this.prefix.length);
   }

@@ -51,7 +51,7 @@ test('ranges: a prefix, from a key on, between two keys, and all', async () => {
   expect(await keys(between('a', 'b/2'))).toEqual(['a', 'b/1']);
   expect(await keys(prefix(''))).toEqual(['a', 'b/1', 'b/2', 'b0', 'c']);
   expect(await client.kv.count(from(''))).toBe(5);
-  expect(() => between('a', '')).toThrow('the end is empty');
+  expect(() => between('a', '')).toThrow('end must not be empty');
 });
 
 test('a stream reads all pages at one revision', async () => {
@@ -111,7 +111,7 @@ test('what is neither text nor bytes is refused in words, before it is sent', as
   const refused = (kind: string): object => ({
     name: 'ClientError',
     code: 'invalid-argument',
-    message: expect.stringMatching(`are text or bytes, not ${kind};`),
+    message: expect.stringMatching(`a string or a Uint8Array, got ${kind};`),
   });
   await expect(client.kv.put('a', any(1))).rejects.toMatchObject(refused('number'));
   await expect(client.kv.put('a', any({ b: 1 }))).rejects.toMatchObject(refused('object'));
@@ -120,9 +120,9 @@ test('what is neither text nor bytes is refused in words, before it is sent', as
 });
 
 test('an endpoint of another scheme, and the option that etcd3 has for them, are refused', () => {
-  expect(() => new Client('ftp://a:1')).toThrow('endpoints: ftp://a:1 is not host:port or a URL');
+  expect(() => new Client('ftp://a:1')).toThrow('invalid endpoint "ftp://a:1"');
   const old = { hosts: 'a:1' } as object;
-  expect(() => new Client(old)).toThrow('hosts: the option is called endpoints');
+  expect(() => new Client(old)).toThrow('unknown option "hosts"; use "endpoints"');
 });
 
 test('a revision that was compacted is told by its code', async () => {

@@ -1,4 +1,3 @@
-/** Keys and values: read, write, delete, list, and transactions. */
 import { KvService, type RangeRequest, type TxnResponse } from '@conclave/wire';
 import type { Caller, RequestOptions } from './calls/caller.js';
 import type { Entry } from './entry.js';
@@ -33,8 +32,8 @@ import {
   txnRequest,
 } from './transaction.js';
 
-const NOTHING = Object.freeze({});
-/** Entries of a page of `stream`, unless told otherwise. */
+const NO_OPTIONS = Object.freeze({});
+/** The default page size of `stream`. */
 const PAGE_ENTRIES = 1_000;
 const SUPPORTED = {
   read: [...READ_OPTIONS, ...REQUEST_OPTIONS],
@@ -45,6 +44,7 @@ const SUPPORTED = {
   transaction: ['if', 'do', 'else'],
 };
 
+/** Key-value operations, available as `client.kv`. */
 export class Kv {
   readonly #caller: Caller;
   readonly #space: KeySpace;
@@ -55,19 +55,19 @@ export class Kv {
     this.#space = space;
   }
 
-  /** The entry, or null where there is no such key. */
-  async get(key: Key, options: GetOptions & RequestOptions = NOTHING): Promise<Entry | null> {
+  /** Returns the key's entry, or null if the key does not exist. */
+  async get(key: Key, options: GetOptions & RequestOptions = NO_OPTIONS): Promise<Entry | null> {
     warnAboutUnknownOptions('kv.get()', options, SUPPORTED.read);
     const request = rangeRequest(this.#space, key, options);
-    const answer = await this.#caller.ask(KvService.range, request, options);
-    return this.#space.entryOrNull(answer.kvs[0]);
+    const response = await this.#caller.ask(KvService.range, request, options);
+    return this.#space.entryOrNull(response.kvs[0]);
   }
 
-  /** Text is written as UTF-8. */
+  /** Creates or overwrites a key. */
   async put(
     key: Key,
     value: Value,
-    options: PutOptions & RequestOptions = NOTHING,
+    options: PutOptions & RequestOptions = NO_OPTIONS,
   ): Promise<PutResult> {
     warnAboutUnknownOptions('kv.put()', options, SUPPORTED.put);
     const request = putRequest(this.#space, key, value, options);
@@ -80,31 +80,31 @@ export class Kv {
     return putResult(this.#space, response);
   }
 
-  /** Deletes a key, or all keys of a range. */
+  /** Deletes a key, or all keys in a range. */
   async delete(
     range: Key | KeyRange,
-    options: DeleteOptions & RequestOptions = NOTHING,
+    options: DeleteOptions & RequestOptions = NO_OPTIONS,
   ): Promise<DeleteResult> {
     warnAboutUnknownOptions('kv.delete()', options, SUPPORTED.delete);
     const request = deleteRequest(this.#space, range, options);
-    const answer = await this.#caller.ask(KvService.deleteRange, request, options);
-    return deleteResult(this.#space, answer);
+    const response = await this.#caller.ask(KvService.deleteRange, request, options);
+    return deleteResult(this.#space, response);
   }
 
-  /** All entries of a range in one answer; see `stream` for many. */
+  /** Returns the entries of a range in one response. Use `stream` for large ranges. */
   async list(
     range: Key | KeyRange,
-    options: ListOptions & RequestOptions = NOTHING,
+    options: ListOptions & RequestOptions = NO_OPTIONS,
   ): Promise<ListResult> {
     warnAboutUnknownOptions('kv.list()', options, SUPPORTED.read);
     const request = rangeRequest(this.#space, range, options);
     return listResult(this.#space, await this.#caller.ask(KvService.range, request, options));
   }
 
-  /** How many keys a range has. */
+  /** Returns the number of keys in a range. */
   async count(
     range: Key | KeyRange,
-    options: GetOptions & RequestOptions = NOTHING,
+    options: GetOptions & RequestOptions = NO_OPTIONS,
   ): Promise<number> {
     warnAboutUnknownOptions('kv.count()', options, SUPPORTED.read);
     const request = { ...rangeRequest(this.#space, range, options), countOnly: true };
@@ -112,43 +112,44 @@ export class Kv {
   }
 
   /**
-   * The entries of a range by key, however many, all as they were at one revision: read in pages of `limit`
-   * entries, the next one when the last has been consumed. Ends with `compacted` if it takes so long
-   * that the revision is no longer kept.
+   * Yields the entries of a range in key order, all from one revision. It reads pages of `limit`
+   * entries (default: 1,000) on demand. Throws code `compacted` if the revision is compacted before the
+   * last page.
    */
   async *stream(
     range: Key | KeyRange,
-    options: Omit<ListOptions, 'sort'> & RequestOptions = NOTHING,
+    options: Omit<ListOptions, 'sort'> & RequestOptions = NO_OPTIONS,
   ): AsyncGenerator<Entry, void, undefined> {
     warnAboutUnknownOptions('kv.stream()', options, SUPPORTED.stream);
     // Each page continues after the last key of the previous one, which requires key order.
     const { sort: _, limit = PAGE_ENTRIES, ...filters }: ListOptions = options;
     let request: RangeRequest = rangeRequest(this.#space, range, { ...filters, limit });
     for (;;) {
-      const answer = await this.#caller.ask(KvService.range, request, options);
-      for (const row of answer.kvs) yield this.#space.entryOf(row);
-      const last = answer.kvs.at(-1);
-      if (!answer.more || last === undefined) return;
+      const response = await this.#caller.ask(KvService.range, request, options);
+      for (const row of response.kvs) yield this.#space.entryOf(row);
+      const last = response.kvs.at(-1);
+      if (!response.more || last === undefined) return;
       const key = new Uint8Array(last.key.length + 1);
       key.set(last.key);
-      request = { ...request, key, revision: request.revision || revisionOf(answer) };
+      request = { ...request, key, revision: request.revision || revisionOf(response) };
     }
   }
 
   /**
-   * All of `do` if each condition holds, else all of `else`: at once, or not at all.
+   * Atomically runs the `do` operations if every `if` condition is true, and otherwise the `else`
+   * operations.
    *
-   *     const taken = await client.kv.txn({
+   *     const result = await client.kv.txn({
    *       if: [when('leader').isMissing()],
    *       do: [put('leader', 'me')],
    *       else: [get('leader')],
    *     });
-   *     if (!taken.succeeded) console.log(`it is ${taken.results[0]?.text()}`);
+   *     if (!result.succeeded) console.log(`the leader is ${result.results[0]?.text()}`);
    */
-  async txn<const Done extends Operations = [], const Otherwise extends Operations = []>(
-    transaction: Transaction<Done, Otherwise>,
-    options: RequestOptions = NOTHING,
-  ): Promise<TransactionResult<Done, Otherwise>> {
+  async txn<const Then extends Operations = [], const Else extends Operations = []>(
+    transaction: Transaction<Then, Else>,
+    options: RequestOptions = NO_OPTIONS,
+  ): Promise<TransactionResult<Then, Else>> {
     warnAboutUnknownOptions('kv.txn()', transaction, SUPPORTED.transaction);
     warnAboutUnknownOptions('kv.txn()', options, REQUEST_OPTIONS);
     const branch = (succeeded: boolean): Operations =>
@@ -156,21 +157,24 @@ export class Kv {
     const send = (leases: LeasesByTtl, requestOptions: RequestOptions): Promise<TxnResponse> =>
       this.#caller.ask(KvService.txn, txnRequest(this.#space, transaction, leases), requestOptions);
     const ttls = ttlsOf([...branch(true), ...branch(false)]);
-    const answer = await (ttls.length === 0
+    const response = await (ttls.length === 0
       ? send(NO_LEASES, options)
       : withTtlLeases(this.#caller, ttls, options, send, (txn) => ttlsOf(branch(txn.succeeded))));
-    const { succeeded } = answer;
-    const revision = revisionOf(answer);
+    const { succeeded } = response;
+    const revision = revisionOf(response);
     const results = branch(succeeded).map((operation, i) =>
-      operation.read(answer.responses[i]?.response ?? null, this.#space, revision),
+      operation.read(response.responses[i]?.response ?? null, this.#space, revision),
     );
-    return { succeeded, revision, results: results as ResultsOf<Done> & ResultsOf<Otherwise> };
+    return { succeeded, revision, results: results as ResultsOf<Then> & ResultsOf<Else> };
   }
 
-  /** Forgets what was before `revision`. `physical`: answers when it is off the disk, too. */
+  /**
+   * Permanently deletes the history before `revision`, for the whole cluster. Current values are kept.
+   * With `physical`, the call also waits until the old revisions have been removed from storage.
+   */
   async compact(
     revision: number,
-    options: { readonly physical?: boolean } & RequestOptions = NOTHING,
+    options: { readonly physical?: boolean } & RequestOptions = NO_OPTIONS,
   ): Promise<void> {
     warnAboutUnknownOptions('kv.compact()', options, SUPPORTED.compact);
     const request = { revision, physical: options.physical ?? false };

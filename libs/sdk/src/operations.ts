@@ -1,6 +1,6 @@
 /**
- * What can be done with keys, each as a value: `client.kv` sends it alone, a transaction several at once, so
- * that both mean the same and answer alike.
+ * Key-value operations, and their conversion to and from protocol messages. `client.kv` and
+ * transactions share the conversions, so an operation behaves the same in both.
  */
 import {
   type DeleteRangeRequest,
@@ -22,13 +22,18 @@ import { wholeSeconds } from './lease/lease.js';
 import type { LeasesByTtl } from './lease/ttl-leases.js';
 import { warnAboutUnknownOptions, warnOnce } from './option-names.js';
 
+/** Options for reads. */
 export interface GetOptions {
-  /** As it was at this revision. */
+  /** Reads the state at this past revision. Default: the current state. */
   readonly revision?: number;
-  /** Answered by whoever is asked, from what it has: quick, and perhaps old. */
+  /**
+   * Reads from one member's local state without consulting the leader. This has lower latency, but may
+   * return stale data. Default: a linearizable read.
+   */
   readonly serializable?: boolean;
 }
 
+/** Options for writing a key. */
 export interface PutOptions {
   /**
    * Deletes the key after this many seconds, even if this process is still running. The client grants a
@@ -36,67 +41,77 @@ export interface PutOptions {
    * about 2 s. 0 means no expiry. Ignored, with a warning, if `lease` or `keepLease` is set.
    */
   readonly ttl?: number | undefined;
-  /** The key goes when this lease ends. */
+  /** Attaches the key to a lease. The key is deleted when the lease expires or is revoked. */
   readonly lease?: bigint | { readonly id: bigint };
-  /** Keeps the lease that the key has. */
+  /** Keeps the key's current lease, which a put otherwise detaches. The key must exist. */
   readonly keepLease?: boolean;
-  /** Answers what was there before. */
+  /** Returns the previous entry in `PutResult.previous`. */
   readonly previous?: boolean;
 }
 
+/** Options for reading a range. */
 export interface ListOptions extends GetOptions {
-  /** Entries at most; `more` tells that there are others. */
+  /** The maximum number of entries to return. Default: no limit. */
   readonly limit?: number;
-  /** By key, ascending, if nothing is said. */
+  /** The sort order. Default: ascending by key. */
   readonly sort?: { readonly by: SortBy; readonly descending?: boolean };
-  /** Without values. */
+  /** Omits the values. */
   readonly keysOnly?: boolean;
-  /** Only those that were written at these revisions, both included. */
+  /** Returns only keys that were last written at or after this revision. */
   readonly minRevision?: number;
+  /** Returns only keys that were last written at or before this revision. */
   readonly maxRevision?: number;
+  /** Returns only keys that were created at or after this revision. */
   readonly minCreateRevision?: number;
+  /** Returns only keys that were created at or before this revision. */
   readonly maxCreateRevision?: number;
 }
 
+/** The fields of `Entry` that a range can be sorted by. */
 export type SortBy = 'key' | 'value' | 'version' | 'revision' | 'createRevision';
 
+/** Options for deleting keys. */
 export interface DeleteOptions {
-  /** Answers what was there. */
+  /** Returns the deleted entries in `DeleteResult.previous`. */
   readonly previous?: boolean;
 }
 
+/** The result of writing a key. */
 export interface PutResult {
-  /** Of the store, by this write. */
+  /** The revision of this write. */
   readonly revision: number;
-  /** Null: there was none, or nobody asked. */
+  /** The overwritten entry. Null if the key did not exist or `previous` was not requested. */
   readonly previous: Entry | null;
 }
 
+/** The result of deleting keys. */
 export interface DeleteResult {
   readonly revision: number;
+  /** The number of keys that were deleted. */
   readonly deleted: number;
-  /** Empty unless it was asked for. */
+  /** The deleted entries. Empty unless `previous` was requested. */
   readonly previous: readonly Entry[];
 }
 
+/** The result of reading a range. */
 export interface ListResult {
   readonly entries: readonly Entry[];
-  /** There are others behind these. */
+  /** True if `limit` cut the result short. */
   readonly more: boolean;
-  /** Of all keys in the range, whatever the limit. */
+  /** The number of keys in the range, regardless of `limit`. */
   readonly count: number;
-  /** Of the store when it answered. */
+  /** The store's current revision when it served the request. */
   readonly revision: number;
 }
 
-/** One part of a transaction, made by `get`, `list`, `put` and `del`. */
+/** One step of a transaction. Create it with `get`, `list`, `put` or `del`. */
 export interface Operation<Result = unknown> {
   /** @internal */
   readonly request: (space: KeySpace, leases: LeasesByTtl) => RequestOp['request'];
   /** @internal The TTL for which `request` needs a lease. */
   readonly ttl?: number | null;
-  /** @internal `revision`: of the store, which the parts of an answer do not tell. */
-  readonly read: (answer: ResponseOp['response'], space: KeySpace, revision: number) => Result;
+  /** @internal `revision` is the transaction's, because nested responses may lack it. */
+  readonly read: (response: ResponseOp['response'], space: KeySpace, revision: number) => Result;
 }
 
 export const READ_OPTIONS = [
@@ -113,7 +128,7 @@ export const READ_OPTIONS = [
 export const PUT_OPTIONS = ['ttl', 'lease', 'keepLease', 'previous'];
 export const DELETE_OPTIONS = ['previous'];
 
-/** The entry of a key, or null. */
+/** A transaction operation that reads one key. Its result is the entry, or null. */
 export function get(key: Key, options: GetOptions = {}): Operation<Entry | null> {
   warnAboutUnknownOptions('get()', options, READ_OPTIONS);
   return {
@@ -121,14 +136,14 @@ export function get(key: Key, options: GetOptions = {}): Operation<Entry | null>
       $case: 'requestRange',
       requestRange: rangeRequest(space, key, options),
     }),
-    read(answer, space) {
-      if (answer?.$case !== 'responseRange') throw misfit('get');
-      return space.entryOrNull(answer.responseRange.kvs[0]);
+    read(response, space) {
+      if (response?.$case !== 'responseRange') throw wrongResponse('get');
+      return space.entryOrNull(response.responseRange.kvs[0]);
     },
   };
 }
 
-/** The entries of a range. */
+/** A transaction operation that reads a range. */
 export function list(range: Key | KeyRange, options: ListOptions = {}): Operation<ListResult> {
   warnAboutUnknownOptions('list()', options, READ_OPTIONS);
   return {
@@ -136,13 +151,14 @@ export function list(range: Key | KeyRange, options: ListOptions = {}): Operatio
       $case: 'requestRange',
       requestRange: rangeRequest(space, range, options),
     }),
-    read(answer, space, revision) {
-      if (answer?.$case !== 'responseRange') throw misfit('list');
-      return listResult(space, answer.responseRange, revision);
+    read(response, space, revision) {
+      if (response?.$case !== 'responseRange') throw wrongResponse('list');
+      return listResult(space, response.responseRange, revision);
     },
   };
 }
 
+/** A transaction operation that creates or overwrites a key. */
 export function put(key: Key, value: Value, options: PutOptions = {}): Operation<PutResult> {
   warnAboutUnknownOptions('put()', options, PUT_OPTIONS);
   const ttl = ttlOf(options);
@@ -158,14 +174,14 @@ export function put(key: Key, value: Value, options: PutOptions = {}): Operation
         ttl === null ? undefined : leases.get(ttl),
       ),
     }),
-    read(answer, space, revision) {
-      if (answer?.$case !== 'responsePut') throw misfit('put');
-      return putResult(space, answer.responsePut, revision);
+    read(response, space, revision) {
+      if (response?.$case !== 'responsePut') throw wrongResponse('put');
+      return putResult(space, response.responsePut, revision);
     },
   };
 }
 
-/** Deletes a key, or all keys of a range. */
+/** A transaction operation that deletes a key, or all keys in a range. */
 export function del(range: Key | KeyRange, options: DeleteOptions = {}): Operation<DeleteResult> {
   warnAboutUnknownOptions('del()', options, DELETE_OPTIONS);
   return {
@@ -173,21 +189,21 @@ export function del(range: Key | KeyRange, options: DeleteOptions = {}): Operati
       $case: 'requestDeleteRange',
       requestDeleteRange: deleteRequest(space, range, options),
     }),
-    read(answer, space, revision) {
-      if (answer?.$case !== 'responseDeleteRange') throw misfit('del');
-      return deleteResult(space, answer.responseDeleteRange, revision);
+    read(response, space, revision) {
+      if (response?.$case !== 'responseDeleteRange') throw wrongResponse('del');
+      return deleteResult(space, response.responseDeleteRange, revision);
     },
   };
 }
 
-function misfit(name: string): ClientError {
+function wrongResponse(name: string): ClientError {
   return new ClientError(
     'internal',
-    `the answer to ${name} within the transaction is of another kind`,
+    `the server returned the wrong response type for ${name}() in a transaction`,
   );
 }
 
-// ---- how they are sent and read; `client.kv` does the same
+// ---- conversions, shared with `client.kv`
 
 const SORT_TARGETS: Readonly<Record<SortBy, SortTarget>> = {
   key: SortTarget.KEY,
@@ -229,13 +245,13 @@ export function rangeRequest(
 
 export function listResult(
   space: KeySpace,
-  answer: RangeResponse,
-  revision = revisionOf(answer),
+  response: RangeResponse,
+  revision = revisionOf(response),
 ): ListResult {
   return {
-    entries: answer.kvs.map((row) => space.entryOf(row)),
-    more: answer.more,
-    count: answer.count,
+    entries: response.kvs.map((row) => space.entryOf(row)),
+    more: response.more,
+    count: response.count,
     revision,
   };
 }
@@ -277,10 +293,10 @@ export function putRequest(
 
 export function putResult(
   space: KeySpace,
-  answer: PutResponse,
-  revision = revisionOf(answer),
+  response: PutResponse,
+  revision = revisionOf(response),
 ): PutResult {
-  return { revision, previous: space.entryOrNull(answer.prevKv) };
+  return { revision, previous: space.entryOrNull(response.prevKv) };
 }
 
 export function deleteRequest(
@@ -294,16 +310,16 @@ export function deleteRequest(
 
 export function deleteResult(
   space: KeySpace,
-  answer: DeleteRangeResponse,
-  revision = revisionOf(answer),
+  response: DeleteRangeResponse,
+  revision = revisionOf(response),
 ): DeleteResult {
   return {
     revision,
-    deleted: answer.deleted,
-    previous: answer.prevKvs.map((row) => space.entryOf(row)),
+    deleted: response.deleted,
+    previous: response.prevKvs.map((row) => space.entryOf(row)),
   };
 }
 
-export function revisionOf(answer: { readonly header: ResponseHeader | null }): number {
-  return answer.header?.revision ?? 0;
+export function revisionOf(response: { readonly header: ResponseHeader | null }): number {
+  return response.header?.revision ?? 0;
 }

@@ -1,5 +1,7 @@
+import { Status } from '@conclave/base';
 import { Client, json, prefix, put, when } from './index.js';
 import { MemoryMember } from './testing/memory-member.js';
+import { ScriptedEndpoints } from './testing/scripted-channel.js';
 import { until } from './testing/until.js';
 
 let member: MemoryMember;
@@ -102,4 +104,25 @@ test.each<[string, (options: object) => unknown]>([
 test('a lease that was not awaited is named in the error', async () => {
   const lease = Promise.resolve() as never;
   await expect(client.kv.put('a', '', { lease })).rejects.toThrow('got a promise; await it first');
+});
+
+test.each(['maxAttemptsPerEndpoint', 'roundsMax'])('%s limits retries', async (name) => {
+  const endpoints = new ScriptedEndpoints();
+  endpoints.answer = () => ({ end: Status.UNAVAILABLE, origin: 'lost' });
+  const limited = new Client({ endpoints: 'a:1', dial: endpoints.dial, [name]: 2 });
+  await expect(limited.kv.get('a')).rejects.toMatchObject({ code: 'unavailable' });
+  expect(endpoints.asked).toHaveLength(2);
+  expect(warnings).toEqual([]);
+});
+
+test('the deprecated isUnsure and useEndpoints still work', async () => {
+  const endpoints = new ScriptedEndpoints();
+  endpoints.answer = () => ({ end: Status.UNAVAILABLE, origin: 'lost' });
+  const old = new Client({ dial: endpoints.dial });
+  old.useEndpoints(['b:1']);
+  await expect(old.kv.put('a', '')).rejects.toMatchObject({
+    endpoint: 'http://b:1',
+    outcomeUnknown: true,
+    isUnsure: true,
+  });
 });

@@ -1,15 +1,15 @@
-/** Transactions: conditions, what is done if all hold, and what if not. */
 import { type Compare, CompareResult, CompareTarget, type TxnRequest } from '@conclave/wire';
 import { bytesOf, type Key, type KeyRange, type KeySpace, type Value } from './key-space.js';
 import type { LeasesByTtl } from './lease/ttl-leases.js';
 import type { Operation } from './operations.js';
 
-/** A comparison of what is there with what is expected, made by `when`. */
+/** A condition of a transaction. Create it with `when`. */
 export interface Condition {
   /** @internal */
   readonly compare: (space: KeySpace) => Compare;
 }
 
+/** Comparisons of one field of a key: equal, not equal, greater than and less than. */
 export interface Comparable<T> {
   is(expected: T): Condition;
   isNot(expected: T): Condition;
@@ -17,15 +17,17 @@ export interface Comparable<T> {
   isBelow(bound: T): Condition;
 }
 
-/** What can be asked of a key; of a range it must hold for each key there is. */
+/** The conditions that `when` offers. For a range, a condition must be true for every key in it. */
 export interface KeyConditions {
-  /** As bytes, or text in UTF-8. A key that is not there has no value, and the condition does not hold. */
+  /** Compares the value bytewise. Every comparison is false if the key does not exist. */
   readonly value: Comparable<Value>;
-  /** Writes since the key was made; 0: it is not there. */
+  /** Compares the number of writes since the key was created; 0 if it does not exist. */
   readonly version: Comparable<number>;
-  /** When it was last written; 0: it is not there. */
+  /** Compares the revision of the last write; 0 if the key does not exist. */
   readonly revision: Comparable<number>;
+  /** Compares the revision at which the key was created; 0 if it does not exist. */
   readonly createRevision: Comparable<number>;
+  /** Compares the lease id; `0n` if the key has no lease. */
   readonly lease: Comparable<bigint>;
   exists(): Condition;
   isMissing(): Condition;
@@ -48,6 +50,7 @@ function comparable<T>(range: Key | KeyRange, target: (expected: T) => Target): 
   };
 }
 
+/** Starts a transaction condition on a key or a range: `when('a').version.is(3)`. */
 export function when(range: Key | KeyRange): KeyConditions {
   const createRevision = comparable<number>(range, (revision) => ({
     target: CompareTarget.CREATE,
@@ -76,26 +79,34 @@ export function when(range: Key | KeyRange): KeyConditions {
   };
 }
 
+/** The operations of one branch of a transaction. */
 export type Operations = readonly Operation[];
 
-/** What each operation answers, in their order. */
+/** The results of a list of operations, in the same order. */
 export type ResultsOf<All extends Operations> = {
   -readonly [I in keyof All]: All[I] extends Operation<infer Result> ? Result : never;
 };
 
-export interface Transaction<Done extends Operations, Otherwise extends Operations> {
-  /** All must hold; none: it is done in any case. */
+/** The argument of `kv.txn()`. */
+export interface Transaction<Then extends Operations, Else extends Operations> {
+  /** The conditions, which must all be true. Without any, the `do` operations always run. */
   readonly if?: readonly Condition[];
-  readonly do?: Done;
-  readonly else?: Otherwise;
+  /** The operations to run if the conditions are true. */
+  readonly do?: Then;
+  /** The operations to run otherwise. */
+  readonly else?: Else;
 }
 
-export type TransactionResult<Done extends Operations, Otherwise extends Operations> =
-  | { readonly succeeded: true; readonly revision: number; readonly results: ResultsOf<Done> }
+/**
+ * The result of `kv.txn()`. `succeeded` is true if the `do` branch ran, and `results` has one item for
+ * each operation of the branch that ran.
+ */
+export type TransactionResult<Then extends Operations, Else extends Operations> =
+  | { readonly succeeded: true; readonly revision: number; readonly results: ResultsOf<Then> }
   | {
       readonly succeeded: false;
       readonly revision: number;
-      readonly results: ResultsOf<Otherwise>;
+      readonly results: ResultsOf<Else>;
     };
 
 export function txnRequest(

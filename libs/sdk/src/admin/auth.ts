@@ -1,14 +1,14 @@
-/** Users, roles, and whether the cluster asks who calls. */
 import { AuthService, PermissionType } from '@conclave/wire';
 import type { Caller } from '../calls/caller.js';
 import type { Key, KeyRange, KeySpace } from '../key-space.js';
 
+/** The type of a permission. */
 export type Access = 'read' | 'write' | 'readwrite';
 
-/** Of a role. */
+/** A permission of a role. */
 export interface RolePermission {
   readonly access: Access;
-  /** As the store has it, with the prefix of a namespace. */
+  /** The stored keys that it covers, including any namespace prefix. */
   readonly range: KeyRange;
 }
 
@@ -18,6 +18,7 @@ const TYPES: Readonly<Record<Access, PermissionType>> = {
   readwrite: PermissionType.READWRITE,
 };
 
+/** Manages users, roles and permissions, available as `client.auth`. */
 export class Auth {
   readonly #caller: Caller;
   readonly #space: KeySpace;
@@ -28,7 +29,7 @@ export class Auth {
     this.#space = space;
   }
 
-  /** From now on each request needs a user. A user `root` with the role `root` must be there. */
+  /** Enables authentication. A user `root` with the role `root` must exist. */
   async enable(): Promise<void> {
     await this.#caller.ask(AuthService.authEnable, {});
   }
@@ -41,11 +42,12 @@ export class Auth {
     return (await this.#caller.ask(AuthService.authStatus, {})).enabled;
   }
 
+  /** Returns the names of all users. */
   async users(): Promise<string[]> {
     return (await this.#caller.ask(AuthService.userList, {})).users;
   }
 
-  /** Without a password the user is one whom a client certificate names. */
+  /** Creates a user. A user without a password can authenticate only with a client certificate. */
   async addUser(name: string, password?: string): Promise<void> {
     const options = { noPassword: password === undefined };
     const request = { name, password: password ?? '', options, hashedPassword: '' };
@@ -61,6 +63,7 @@ export class Auth {
     await this.#caller.ask(AuthService.userChangePassword, request);
   }
 
+  /** Returns the names of a user's roles. */
   async rolesOf(user: string): Promise<string[]> {
     return (await this.#caller.ask(AuthService.userGet, { name: user })).roles;
   }
@@ -73,6 +76,7 @@ export class Auth {
     await this.#caller.ask(AuthService.userRevokeRole, { name: user, role });
   }
 
+  /** Returns the names of all roles. */
   async roles(): Promise<string[]> {
     return (await this.#caller.ask(AuthService.roleList, {})).roles;
   }
@@ -93,12 +97,14 @@ export class Auth {
     }));
   }
 
+  /** Grants a role access to a key or a range. In a namespace, its prefix is added. */
   async grantPermission(role: string, access: Access, range: Key | KeyRange): Promise<void> {
     const { key, end } = this.#space.rangeOf(range);
     const perm = { permType: TYPES[access], key, rangeEnd: end };
     await this.#caller.ask(AuthService.roleGrantPermission, { name: role, perm });
   }
 
+  /** Revokes the permission that was granted for exactly this key or range. */
   async revokePermission(role: string, range: Key | KeyRange): Promise<void> {
     const { key, end } = this.#space.rangeOf(range);
     await this.#caller.ask(AuthService.roleRevokePermission, { role, key, rangeEnd: end });

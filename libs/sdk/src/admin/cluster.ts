@@ -1,17 +1,18 @@
-/** The members of the cluster. */
 import { ClusterService, type Member } from '@conclave/wire';
 import type { Caller } from '../calls/caller.js';
 
+/** A member of the cluster. */
 export interface ClusterMember {
   readonly id: bigint;
-  /** Empty until it has started. */
+  /** Empty until the member has started. */
   readonly name: string;
   readonly peerUrls: readonly string[];
   readonly clientUrls: readonly string[];
-  /** It has no vote yet. */
+  /** True for a non-voting member. */
   readonly isLearner: boolean;
 }
 
+/** Manages cluster membership, available as `client.cluster`. */
 export class Cluster {
   readonly #caller: Caller;
 
@@ -21,11 +22,11 @@ export class Cluster {
   }
 
   async members(): Promise<ClusterMember[]> {
-    const answer = await this.#caller.ask(ClusterService.memberList, { linearizable: true });
-    return answer.members.map(memberOf);
+    const response = await this.#caller.ask(ClusterService.memberList, { linearizable: true });
+    return response.members.map(memberOf);
   }
 
-  /** Tells the cluster of a member that is to be started next. */
+  /** Adds a member to the cluster configuration. Start the member afterwards. */
   async add(
     peerUrls: readonly string[],
     options: { readonly isLearner?: boolean } = {},
@@ -39,11 +40,12 @@ export class Cluster {
     await this.#caller.ask(ClusterService.memberRemove, { ID: id });
   }
 
+  /** Changes a member's peer URLs. */
   async update(id: bigint, peerUrls: readonly string[]): Promise<void> {
     await this.#caller.ask(ClusterService.memberUpdate, { ID: id, peerURLs: [...peerUrls] });
   }
 
-  /** Gives a learner a vote. */
+  /** Promotes a learner to a voting member. */
   async promote(id: bigint): Promise<void> {
     await this.#caller.ask(ClusterService.memberPromote, { ID: id });
   }

@@ -1,44 +1,52 @@
-/** What operators ask of single members: `endpoint` says which; without it, whoever answers. */
 import {
   AlarmAction,
   type AlarmMember,
   MaintenanceService,
   type StatusResponse,
 } from '@conclave/wire';
-import { answersOf } from '../calls/answer-stream.js';
+import { streamResponses } from '../calls/response-stream.js';
 import type { Caller, RequestOptions } from '../calls/caller.js';
 
+/** The status of one member. */
 export interface MemberStatus {
   readonly memberId: bigint;
   readonly version: string;
-  /** 0n: it knows none. */
+  /** The leader's member id, or `0n` if this member has no leader. */
   readonly leader: bigint;
   readonly isLearner: boolean;
   readonly revision: number;
   readonly raftTerm: number;
   readonly raftIndex: number;
   readonly raftAppliedIndex: number;
+  /** The size of the database (etcd's `dbSize`). */
   readonly dbBytes: number;
+  /** The part of the database that is in use (etcd's `dbSizeInUse`). */
   readonly dbBytesInUse: number;
-  /** What is wrong, in its words. */
+  /** The problems that the member reports, such as active alarms. */
   readonly errors: readonly string[];
 }
 
-/** By their numbers in the protocol. */
+/** Indexed by the protocol's alarm number. */
 const ALARM_NAMES = ['none', 'no-space', 'corrupt'] as const;
 
+/** An active alarm. `no-space` is etcd's NOSPACE and `corrupt` is CORRUPT. */
 export interface Alarm {
   readonly memberId: bigint;
   readonly type: (typeof ALARM_NAMES)[number];
 }
 
+/** The result of `maintenance.hash()`. */
 export interface StoreHash {
   readonly hash: number;
-  /** Until which revision. */
+  /** The last revision that the hash covers. */
   readonly revision: number;
   readonly compactRevision: number;
 }
 
+/**
+ * Operations on individual members, available as `client.maintenance`. Set the `endpoint` option to
+ * choose the member; by default, any endpoint is used.
+ */
 export class Maintenance {
   readonly #caller: Caller;
 
@@ -51,34 +59,40 @@ export class Maintenance {
     return statusOf(await this.#caller.ask(MaintenanceService.status, {}, options));
   }
 
+  /** Returns the cluster's active alarms. */
   async alarms(): Promise<Alarm[]> {
     return this.#alarm(AlarmAction.GET, { memberId: 0n, type: 'none' });
   }
 
-  /** Ends an alarm; the cause should be gone. */
+  /** Clears an alarm. Fix its cause first, or it will be raised again. */
   async disarm(alarm: Alarm): Promise<Alarm[]> {
     return this.#alarm(AlarmAction.DEACTIVATE, alarm);
   }
 
-  /** Equal hashes at one revision are equal stores. */
+  /**
+   * Hashes a member's keys and their history up to `revision` (default: the current one). Members with
+   * the same `revision` and `compactRevision` must return the same hash.
+   */
   async hash(revision = 0, options: RequestOptions = {}): Promise<StoreHash> {
-    const answer = await this.#caller.ask(MaintenanceService.hashKV, { revision }, options);
-    const { hash, compactRevision, hashRevision } = answer;
-    const at = hashRevision || revision || (answer.header?.revision ?? 0);
+    const response = await this.#caller.ask(MaintenanceService.hashKV, { revision }, options);
+    const { hash, compactRevision, hashRevision } = response;
+    const at = hashRevision || revision || (response.header?.revision ?? 0);
     return { hash, compactRevision, revision: at };
   }
 
+  /** Reclaims a member's unused disk space. */
   async defragment(options: RequestOptions = {}): Promise<void> {
     await this.#caller.ask(MaintenanceService.defragment, {}, options);
   }
 
+  /** Transfers leadership to another member. Send it to the current leader. */
   async moveLeader(memberId: bigint, options: RequestOptions = {}): Promise<void> {
     await this.#caller.ask(MaintenanceService.moveLeader, { targetID: memberId }, options);
   }
 
-  /** The whole store, as etcd's snapshot file: its bytes in pieces. */
+  /** Streams a backup of the whole store in etcd's snapshot format, in chunks. */
   async *snapshot(options: RequestOptions = {}): AsyncGenerator<Uint8Array, void, undefined> {
-    for await (const { blob } of answersOf(
+    for await (const { blob } of streamResponses(
       this.#caller,
       MaintenanceService.snapshot,
       {},
@@ -98,18 +112,18 @@ function alarmOf({ memberID, alarm }: AlarmMember): Alarm {
   return { memberId: memberID, type: ALARM_NAMES[alarm] ?? 'none' };
 }
 
-function statusOf(answer: StatusResponse): MemberStatus {
+function statusOf(response: StatusResponse): MemberStatus {
   return {
-    memberId: answer.header?.memberId ?? 0n,
-    version: answer.version,
-    leader: answer.leader,
-    isLearner: answer.isLearner,
-    revision: answer.header?.revision ?? 0,
-    raftTerm: answer.raftTerm,
-    raftIndex: answer.raftIndex,
-    raftAppliedIndex: answer.raftAppliedIndex,
-    dbBytes: answer.dbSize,
-    dbBytesInUse: answer.dbSizeInUse,
-    errors: answer.errors,
+    memberId: response.header?.memberId ?? 0n,
+    version: response.version,
+    leader: response.leader,
+    isLearner: response.isLearner,
+    revision: response.header?.revision ?? 0,
+    raftTerm: response.raftTerm,
+    raftIndex: response.raftIndex,
+    raftAppliedIndex: response.raftAppliedIndex,
+    dbBytes: response.dbSize,
+    dbBytesInUse: response.dbSizeInUse,
+    errors: response.errors,
   };
 }

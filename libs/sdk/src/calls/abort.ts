@@ -1,6 +1,6 @@
 /**
- * Who is to be told when a signal aborts. A signal gets one listener however many requests wait with it: Node
- * warns of a leak at the eleventh.
+ * A subscriber to an `AbortSignal`. Each signal gets one event listener however many subscribers it
+ * has, because Node warns about a leak at the eleventh listener.
  */
 export interface Abortable {
   aborted(reason: unknown): void;
@@ -8,25 +8,27 @@ export interface Abortable {
 
 const listening = new WeakMap<AbortSignal, Set<Abortable>>();
 
-/** `who` is told once, unless it is taken out before. The signal has not aborted yet. */
-export function onAbort(signal: AbortSignal, who: Abortable): void {
+/**
+ * Notifies `subscriber` once, unless `offAbort` removes it first. The signal must not be aborted yet.
+ */
+export function onAbort(signal: AbortSignal, subscriber: Abortable): void {
   let all = listening.get(signal);
   if (all === undefined) {
     listening.set(signal, (all = new Set()));
-    signal.addEventListener('abort', tellAll);
+    signal.addEventListener('abort', notifyAll);
   }
-  all.add(who);
+  all.add(subscriber);
 }
 
-export function offAbort(signal: AbortSignal, who: Abortable): void {
+export function offAbort(signal: AbortSignal, subscriber: Abortable): void {
   const all = listening.get(signal);
-  if (all === undefined || !all.delete(who) || all.size > 0) return;
+  if (all === undefined || !all.delete(subscriber) || all.size > 0) return;
   listening.delete(signal);
-  signal.removeEventListener('abort', tellAll);
+  signal.removeEventListener('abort', notifyAll);
 }
 
-function tellAll(this: AbortSignal): void {
+function notifyAll(this: AbortSignal): void {
   const all = listening.get(this);
   listening.delete(this);
-  for (const who of all ?? []) who.aborted(this.reason);
+  for (const subscriber of all ?? []) subscriber.aborted(this.reason);
 }

@@ -24,7 +24,7 @@ function callerWith(settings: Partial<CallerSettings>, urls = ['a', 'b', 'c']): 
   endpoints = new ScriptedEndpoints();
   return new Caller(new Channels(urls, endpoints.dial), {
     timeoutMs: 5_000,
-    roundsMax: Infinity,
+    maxAttemptsPerEndpoint: Infinity,
     metadata: null,
     logIn: null,
     ...settings,
@@ -54,7 +54,7 @@ test('a write that may have been received is not sent again, and the error says 
   endpoints.answer = only('b', LOST);
   await expect(caller.ask(KvService.put, WRITE)).rejects.toMatchObject({
     code: 'unavailable',
-    isUnsure: true,
+    outcomeUnknown: true,
     endpoint: 'a',
   });
   // The next request begins elsewhere.
@@ -73,7 +73,7 @@ test('what a server refuses is asked nowhere else', async () => {
   await expect(caller.ask(KvService.range, REQUEST)).rejects.toMatchObject({
     code: 'invalid-argument',
     message: 'etcdserver: no',
-    isUnsure: false,
+    outcomeUnknown: false,
   });
   expect(endpoints.urls).toEqual(['a']);
 });
@@ -85,8 +85,8 @@ test('rounds without an answer come at growing intervals until the time is over'
   await jest.advanceTimersByTimeAsync(5_000);
   expect(await fault).toMatchObject({
     code: 'unavailable',
-    isUnsure: false,
-    message: 'no answer from any of 3 endpoints within 5000 ms: refused',
+    outcomeUnknown: false,
+    message: 'no response from any of 3 endpoints within 5000 ms: refused',
   });
   expect(performance.now() - begun).toBeLessThanOrEqual(5_000);
   // 50, 100, 200, 400, 800 ms, then each second, half of each by chance.
@@ -100,7 +100,7 @@ test('who runs out of time while it dials again is told why it had to', async ()
   await jest.advanceTimersByTimeAsync(5_000);
   expect(await fault).toMatchObject({
     code: 'timeout',
-    message: 'no answer from any of 3 endpoints within 5000 ms: refused',
+    message: 'no response from any of 3 endpoints within 5000 ms: refused',
   });
 });
 
@@ -113,7 +113,7 @@ test('a silent endpoint leaves time for the others, if the request may be sent a
   endpoints.answer = () => 'silence';
   const write = caller.ask(KvService.put, WRITE).catch((error: unknown) => error);
   await jest.advanceTimersByTimeAsync(5_000);
-  expect(await write).toMatchObject({ code: 'timeout', isUnsure: true });
+  expect(await write).toMatchObject({ code: 'timeout', outcomeUnknown: true });
   expect(endpoints.asked.at(-1)?.timeoutMs).toBe(5_000);
 });
 
@@ -201,12 +201,12 @@ test('a map that changes after a request was made does not change the request', 
 
 test('a write that was lost in any way may have been done; the error says so', async () => {
   endpoints.answer = () => ({ end: Status.INTERNAL, text: 'no trailers', origin: 'lost' });
-  await expect(caller.ask(KvService.put, WRITE)).rejects.toMatchObject({ isUnsure: true });
+  await expect(caller.ask(KvService.put, WRITE)).rejects.toMatchObject({ outcomeUnknown: true });
   endpoints.answer = () => LOST;
   const again = caller.ask(KvService.put, WRITE, { timeoutMs: 100 }, { isRepeatable: true });
   const fault = again.catch((error: unknown) => error);
   await jest.advanceTimersByTimeAsync(100);
-  expect(await fault).toMatchObject({ code: 'unavailable', isUnsure: true });
+  expect(await fault).toMatchObject({ code: 'unavailable', outcomeUnknown: true });
 });
 
 test('a login that takes its time does not take that of a request', async () => {
@@ -215,7 +215,7 @@ test('a login that takes its time does not take that of a request', async () => 
   await jest.advanceTimersByTimeAsync(50);
   expect(await fault).toMatchObject({
     code: 'timeout',
-    isUnsure: false,
+    outcomeUnknown: false,
     message: 'could not authenticate within 50 ms',
   });
 });

@@ -1,9 +1,6 @@
 /**
- * Sends requests to a cluster of which some endpoints are known: what every other part of this room asks by.
- *
- * A request whose answer is missing goes to the next endpoint if it was certainly not received, or if doing
- * it twice is doing it once (`repeat` in the table of methods). After a round without an answer it waits a little,
- * longer each time and by chance, until its time is over.
+ * The request layer that every other part of the client uses: endpoints, credentials and shutdown.
+ * `single-request.ts` has the retry policy.
  */
 import { EMPTY_METADATA, type Metadata } from '@conclave/base';
 import type { MethodDescriptor } from '@conclave/wire';
@@ -13,32 +10,37 @@ import { Credentials } from './credentials.js';
 import { SingleRequest } from './single-request.js';
 import { traceContext } from './trace-context.js';
 
+/** Options for a single request. */
 export interface RequestOptions {
-  /** Gives the request up; the promise rejects with the signal's reason. */
+  /**
+   * Cancels the request. The promise rejects with the signal's reason. A cancelled write may still be
+   * applied.
+   */
   readonly signal?: AbortSignal | undefined;
-  /** Milliseconds for all tries together; `Infinity`: as long as it takes. */
+  /**
+   * Timeout including retries, in milliseconds; `Infinity` disables it. Default: the client's
+   * `timeoutMs`, and no timeout for streaming calls.
+   */
   readonly timeoutMs?: number | undefined;
-  /** Asks this one alone, a URL of the endpoints; default: whoever answers. */
+  /** Sends the request only to this endpoint, a URL from `client.endpoints`. Default: any endpoint. */
   readonly endpoint?: string | undefined;
-  /** Sent along, with lower-case names. */
+  /** Metadata (headers) to send with the request. Names are lower-case. */
   readonly metadata?: Metadata | undefined;
 }
 
 export interface CallerSettings {
   readonly timeoutMs: number;
-  /** How often all endpoints are tried; by default until the time is over. */
   readonly maxAttemptsPerEndpoint: number;
-  /** Asked for each request: what goes along with it. */
   readonly metadata: (() => Readonly<Record<string, string>>) | null;
-  /** Gives a token; null: nobody logs in. */
+  /** Obtains a token. Null for an anonymous client. */
   readonly logIn: ((caller: Caller) => Promise<string>) | null;
 }
 
-/** What the caller's own parts say of a request. */
+/** Request settings that only the client's own code may use. */
 export interface AskTraits {
-  /** It is sent without a token. */
+  /** Sends the request without a token. */
   readonly isAnonymous?: boolean;
-  /** Other than the table of methods has it: this one may be sent again, or not. */
+  /** Overrides whether the method table considers the request safe to repeat. */
   readonly isRepeatable?: boolean;
 }
 
@@ -48,7 +50,7 @@ export class Caller {
   readonly channels: Channels;
   readonly settings: CallerSettings;
   readonly credentials: Credentials;
-  /** Told when the client is closed. */
+  /** Called when the client is closed. */
   readonly closers = new Set<() => void>();
   /** Why the latest attempt to reach the cluster failed; null once a server responds. */
   lastFailure: ClientError | null = null;
@@ -65,7 +67,7 @@ export class Caller {
     return this.#isClosed;
   }
 
-  /** One message there, one back. Rejects with a `ClientError`, or with the reason of the signal. */
+  /** Makes a unary call. Rejects with a `ClientError` or with the signal's reason. */
   ask<Q, R>(
     method: MethodDescriptor<Q, R>,
     message: Q,
@@ -77,12 +79,12 @@ export class Caller {
     });
   }
 
-  /** Besides what shows who asks: the trace, what the program adds, and `given`. */
+  /** Merges the trace context, the application's metadata and `given`. Credentials are added later. */
   metadataOf(given = EMPTY_METADATA): Metadata {
     const trace = traceContext();
     const added = this.settings.metadata?.() ?? null;
     if (trace === null && added === null && given.size === 0) return given;
-    // A copy: the program may use its map for something else before this has left.
+    // Copy, because the application may modify its map before the request is sent.
     return new Map([...Object.entries({ ...trace, ...added }), ...given]);
   }
 

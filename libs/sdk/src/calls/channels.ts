@@ -1,28 +1,26 @@
-/**
- * The endpoints of a client, and a channel to each that was needed. Who answered last is asked first.
- */
+/** A client's endpoints and their channels. The endpoint that responded last is tried first. */
 import type { Channel } from '@conclave/base';
 
 /**
- * A way to one server. It ends a call by its `timeoutMs` with DEADLINE_EXCEEDED, dials when the first call
- * needs it and again after it was lost, and tells of a call that never left that it is `unsent`.
+ * A transport to one server, for use with `ClientOptions.dial`. It connects on the first call and
+ * reconnects after a failure. It must end a call with DEADLINE_EXCEEDED after its timeout, and report
+ * the origin `unsent` for a call that never left the client.
  */
 export interface ClosableChannel extends Channel {
-  /** Ends all calls and the connection; what is opened afterwards ends `unsent`. */
+  /** Ends all calls and closes the connection. Later calls end with the origin `unsent`. */
   close(): void;
 }
 
-/** Makes the channel to a URL; dials nothing yet. */
+/** Creates the channel for an endpoint URL, without connecting yet. */
 export type Dial = (url: string) => ClosableChannel;
 
 export class Channels {
   #urls: readonly string[];
   readonly #dial: Dial;
   readonly #channels = new Map<string, ClosableChannel>();
-  /** Of `urls`: who is asked first. */
+  /** The index in `urls` of the endpoint to try first. */
   #first: number;
 
-  /** `first`: of `urls`, where to begin. */
   constructor(urls: readonly string[], dial: Dial, first = 0) {
     this.#urls = urls;
     this.#dial = dial;
@@ -37,7 +35,7 @@ export class Channels {
     return this.#first;
   }
 
-  /** Asks these from now on, the first one first. What is under way elsewhere goes on. */
+  /** Replaces the endpoints. Calls in flight are not affected. */
   use(urls: readonly string[]): void {
     this.#urls = urls;
     this.#first = 0;
@@ -49,12 +47,12 @@ export class Channels {
     return channel;
   }
 
-  /** It answered. */
+  /** Records that an endpoint responded. */
   prefer(url: string): void {
     if (this.#urls[this.#first] !== url) this.#first = Math.max(0, this.#urls.indexOf(url));
   }
 
-  /** It failed: unless another one has answered meanwhile, the next one is asked first. */
+  /** Records that an endpoint failed, and moves on to the next unless another has responded since. */
   avoid(url: string): void {
     if (this.#urls[this.#first] === url) this.#first = (this.#first + 1) % this.#urls.length;
   }

@@ -1,18 +1,23 @@
 /**
- * What shows who asks: a token, got by one login before the first request and again when a server no longer
- * takes it. A token has a time to live, one member's simple token may be unknown to another, and a JWT is
- * void once anything about users or roles has changed; a request with such a token was refused, not begun.
+ * The authentication token. The client logs in before its first request, and again when a server
+ * rejects the token: tokens expire, a simple token may be unknown to another member, and a JWT becomes
+ * invalid when users or roles change. A request with a rejected token was not applied, so it is safe to
+ * repeat.
  */
 import { EMPTY_METADATA, type Metadata, Status, type StatusCode } from '@conclave/base';
 import { ClientError } from '../client-error.js';
 
+/** The credentials of a user. */
 export interface User {
   readonly name: string;
   readonly password: string;
 }
 
 const AUTH_IS_OFF = 'etcdserver: authentication is not enabled';
-/** Users were changed, or authentication enabled, since the login; etcd has no own status for these. */
+/**
+ * etcd's errors if users changed or authentication was enabled after the login. They have no distinct
+ * status.
+ */
 const CHANGED: readonly string[] = [
   'etcdserver: revision of auth store is old',
   'etcdserver: user name is empty',
@@ -25,10 +30,10 @@ export function isTokenRefused(status: StatusCode | null, message: string): bool
 export class Credentials {
   readonly #logIn: (() => Promise<string>) | null;
   #pending: Promise<Metadata> | null = null;
-  /** Null: a login comes first. */
+  /** Null until the client has logged in. */
   #current: Metadata | null;
 
-  /** `logIn` gives a token; null: nobody logs in. */
+  /** `logIn` is null for an anonymous client. */
   constructor(logIn: (() => Promise<string>) | null) {
     this.#logIn = logIn;
     this.#current = logIn === null ? EMPTY_METADATA : null;
@@ -38,17 +43,17 @@ export class Credentials {
     return this.#logIn !== null;
   }
 
-  /** What to send along; null: wait for `renewed`. */
+  /** The metadata to send, or null if the caller must wait for `renewed`. */
   get current(): Metadata | null {
     return this.#current;
   }
 
-  /** `refused` is no longer taken. Of several requests that hear so, the first one makes all forget it. */
+  /** Discards a rejected token, unless a concurrent request has already replaced it. */
   forget(refused: Metadata): void {
     if (this.#current === refused && this.hasUser) this.#current = null;
   }
 
-  /** One login for all that wait. Rejects with a `ClientError`. */
+  /** Logs in if necessary. Concurrent callers share one login. */
   renewed(): Promise<Metadata> {
     if (this.#current !== null) return Promise.resolve(this.#current);
     this.#pending ??= this.#renew().finally(() => {
@@ -63,7 +68,7 @@ export class Credentials {
     return this.#current;
   }
 
-  /** Null: authentication is off, and whoever asks is nobody. */
+  /** Returns null if authentication is disabled. */
   async #token(): Promise<string | null> {
     try {
       return (await this.#logIn?.()) ?? null;

@@ -1,7 +1,11 @@
 /**
- * One request with one answer, over as many tries as it takes and may have.
+ * One unary request and its retries.
  *
- * Invariant: the promise is settled once; of a request that was given up nothing stays.
+ * A failed attempt moves to the next endpoint if it was never sent, or if the method is idempotent
+ * according to the method table. After a round over all endpoints, the request backs off and starts
+ * another, until its deadline.
+ *
+ * Invariant: the promise settles once, and a settled request leaves no timer, listener or call behind.
  */
 import {
   type ClientCall,
@@ -21,10 +25,10 @@ import { isTokenRefused } from './credentials.js';
 
 const BACKOFF_MS_MIN = 50;
 const BACKOFF_MS_MAX = 1_000;
-/** A try that others follow is given this at least. */
+/** The minimum timeout of an attempt when the remaining time is divided among endpoints. */
 const TRY_MS_MIN = 1_000;
 
-/** Milliseconds to wait after `round` rounds without an answer (from 1): doubled each time, half by chance. */
+/** The delay after `round` failed rounds (from 1): exponential, with 50% jitter. */
 export function backoffMs(round: number): number {
   const ms = Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN * 2 ** Math.min(round - 1, 10));
   return ms * (0.5 + Math.random() / 2);
@@ -40,28 +44,30 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
   readonly #deadline: number;
   readonly #metadata: Metadata;
   readonly #isAnonymous: boolean;
-  /** Done twice it is not done once. */
+  /** True if the method is not idempotent. */
   readonly #isWrite: boolean;
   readonly #isRepeatable: boolean;
-  readonly #isForOne: boolean;
-  readonly #resolve: (answer: R) => void;
+  readonly #isPinned: boolean;
+  readonly #resolve: (response: R) => void;
   readonly #reject: (reason: unknown) => void;
 
   #call: ClientCall | null = null;
-  #answer: Uint8Array | null = null;
+  #response: Uint8Array | null = null;
   #credentials: Metadata = EMPTY_METADATA;
   #isOver = false;
   #hasNewToken = false;
-  /** Of a write: a try may have been received, and was not answered. */
+  /** True if an attempt at a write may have been received but got no response. */
   #outcomeUnknown = false;
-  /** Why an endpoint could not be asked, or went away: it tells more than that the time is over. */
-  #trouble = '';
+  /** The last UNAVAILABLE message, which explains more than a later timeout does. */
+  #unavailableReason = '';
   #timer: ReturnType<typeof setTimeout> | null = null;
-  /** Once it has waited: for a login, or for the next round. No channel would end it then. */
+  /**
+   * Set once the request waits for a login or a backoff, since closing the channels would not end it
+   * then.
+   */
   #closing: (() => void) | null = null;
-  /** Whom it may ask. */
   #urls: readonly string[];
-  /** Where this round began, and how many endpoints it has tried. */
+  /** The index at which this round began. `#tried` counts the endpoints tried in it. */
   #start: number;
   #tried = 0;
   #rounds = 0;
@@ -72,7 +78,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     message: Q,
     options: RequestOptions,
     traits: AskTraits,
-    resolve: (answer: R) => void,
+    resolve: (response: R) => void,
     reject: (reason: unknown) => void,
   ) {
     this.#caller = caller;
@@ -81,7 +87,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     this.#signal = options.signal;
     this.#timeoutMs = options.timeoutMs ?? caller.settings.timeoutMs;
     if (Number.isNaN(this.#timeoutMs)) {
-      throw new ClientError('invalid-argument', 'timeoutMs: NaN is no number of milliseconds');
+      throw new ClientError('invalid-argument', 'timeoutMs must be a number, got NaN');
     }
     this.#deadline = performance.now() + this.#timeoutMs;
     this.#metadata = caller.metadataOf(options.metadata);
@@ -91,9 +97,9 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     this.#resolve = resolve;
     this.#reject = reject;
     const { channels } = caller;
-    this.#isForOne = options.endpoint !== undefined;
+    this.#isPinned = options.endpoint !== undefined;
     this.#urls = options.endpoint === undefined ? channels.urls : [options.endpoint];
-    this.#start = this.#isForOne ? 0 : channels.first;
+    this.#start = this.#isPinned ? 0 : channels.first;
   }
 
   begin(): void {
@@ -105,22 +111,22 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     this.#try();
   }
 
-  // ---- what the channel tells
+  // ---- ClientCallEvents
 
   message(bytes: Uint8Array): void {
-    this.#answer ??= bytes;
+    this.#response ??= bytes;
   }
 
   ended(status: StatusCode, message: string, origin: EndOrigin = 'handler'): void {
     this.#call = null;
     if (this.#isOver) return;
     if (status === Status.OK) this.#succeed();
-    else this.#judge(status, message, origin);
+    else this.#attemptFailed(status, message, origin);
   }
 
   drained(): void {}
 
-  // ---- tries
+  // ---- attempts
 
   get #url(): string {
     return this.#urls[(this.#start + this.#tried) % this.#urls.length] as string;
@@ -132,13 +138,13 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     const credentials = this.#isAnonymous ? EMPTY_METADATA : this.#caller.credentials.current;
     if (credentials === null) return this.#logIn();
     this.#credentials = credentials;
-    this.#answer = null;
+    this.#response = null;
     let call: ClientCall;
     try {
       const channel = this.#caller.channels.to(this.#url);
       call = channel.open(this.#method.path, this.#allMetadata(), this.#tryMs(), this);
     } catch (error) {
-      // Settings of the program's that no connection can be made with.
+      // The settings are invalid, for example a malformed TLS key, so a retry would not help.
       return this.#fail(error);
     }
     this.#call = call;
@@ -146,7 +152,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     call.halfClose();
   }
 
-  /** Others may wait for the same login, and longer than this request may. */
+  /** The login is shared and may outlast this request, so the request needs its own timer. */
   #logIn(): void {
     this.#endWithClient();
     if (this.#timeoutMs !== Infinity) {
@@ -175,7 +181,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     return new Map([...this.#metadata, ...this.#credentials]);
   }
 
-  /** One silent endpoint must not take the time of the others, if they may be asked after it. */
+  /** Divides the remaining time, so that one unresponsive endpoint leaves time for the others. */
   #tryMs(): number | null {
     if (this.#timeoutMs === Infinity) return null;
     const left = Math.max(1, this.#deadline - performance.now());
@@ -187,25 +193,25 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
   #succeed(): void {
     this.#caller.lastFailure = null;
     if (this.#urls.length > 1) this.#caller.channels.prefer(this.#url);
-    if (this.#answer === null) {
+    if (this.#response === null) {
       return this.#fail(this.#unreadable('has no message'));
     }
-    let answer: R;
+    let response: R;
     try {
-      answer = this.#method.response.decode(this.#answer);
+      response = this.#method.response.decode(this.#response);
     } catch (cause) {
-      return this.#fail(this.#unreadable('cannot be read', cause));
+      return this.#fail(this.#unreadable('cannot be decoded', cause));
     }
     this.#finish();
-    this.#resolve(answer);
+    this.#resolve(response);
   }
 
-  #unreadable(why: string, cause?: unknown): ClientError {
-    const text = `the answer of ${this.#method.path} ${why}`;
+  #unreadable(reason: string, cause?: unknown): ClientError {
+    const text = `the response to ${this.#method.path} ${reason}`;
     return errorOfStatus(Status.INTERNAL, text, { cause, outcomeUnknown: this.#isWrite });
   }
 
-  #judge(status: StatusCode, message: string, origin: EndOrigin): void {
+  #attemptFailed(status: StatusCode, message: string, origin: EndOrigin): void {
     const { credentials, channels } = this.#caller;
     const isOurs = credentials.hasUser && !this.#isAnonymous;
     if (isOurs && !this.#hasNewToken && isTokenRefused(status, message)) {
@@ -224,15 +230,15 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
       origin,
     });
     if (isMissing) channels.avoid(this.#url);
-    if (status === Status.UNAVAILABLE) this.#trouble = message;
+    if (status === Status.UNAVAILABLE) this.#unavailableReason = message;
     if (isMissing || origin === 'handler') this.#caller.lastFailure = isMissing ? error : null;
     if (!mayRepeat) return this.#fail(error);
     this.#tried++;
-    if (this.#tried < this.#urls.length) queueMicrotask(() => this.#goOn(error));
+    if (this.#tried < this.#urls.length) queueMicrotask(() => this.#tryNextEndpoint(error));
     else this.#waitForRound(error);
   }
 
-  #goOn(error: ClientError): void {
+  #tryNextEndpoint(error: ClientError): void {
     if (this.#deadline > performance.now()) this.#try();
     else this.#fail(this.#timeout(error));
   }
@@ -251,20 +257,19 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     this.#caller.closers.add(this.#closing);
   }
 
-  /** The endpoints may be others by now. */
+  /** Reads the endpoints again, because they may have been replaced. */
   #nextRound(): void {
     this.#tried = 0;
-    if (!this.#isForOne) ({ urls: this.#urls, first: this.#start } = this.#caller.channels);
+    if (!this.#isPinned) ({ urls: this.#urls, first: this.#start } = this.#caller.channels);
     this.#try();
   }
 
-  /** Says whom it asked last and what that one said. */
   #timeout(last: ClientError): ClientError {
     const urls = this.#urls;
-    const who = urls.length === 1 ? urls[0] : `any of ${urls.length} endpoints`;
+    const target = urls.length === 1 ? urls[0] : `any of ${urls.length} endpoints`;
     const ms = Math.round(this.#timeoutMs);
-    const why = (last.code === 'timeout' && this.#trouble) || last.message;
-    return new ClientError(last.code, `no answer from ${who} within ${ms} ms: ${why}`, {
+    const reason = (last.code === 'timeout' && this.#unavailableReason) || last.message;
+    return new ClientError(last.code, `no response from ${target} within ${ms} ms: ${reason}`, {
       status: last.status,
       endpoint: last.endpoint,
       origin: last.origin,
@@ -273,7 +278,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     });
   }
 
-  // ---- the end
+  // ---- completion
 
   aborted(reason: unknown): void {
     const call = this.#call;

@@ -1,6 +1,6 @@
 /**
- * The trace that the program is in, as OpenTelemetry has it. Its API registers itself in one place for
- * all copies of a major version, and is taken from there: who has no traces needs no package for them.
+ * Propagates the application's OpenTelemetry trace context. The OpenTelemetry API registers itself
+ * under a global symbol, so the client needs no dependency on it.
  */
 interface Registered {
   readonly context?: { active(): unknown };
@@ -16,7 +16,7 @@ const SETTER = Object.freeze({
   },
 });
 
-/** `traceparent` and its like, for metadata; null: there is no trace. */
+/** Returns `traceparent` and related headers, or null if no trace is active. */
 export function traceContext(): Readonly<Record<string, string>> | null {
   const api = (globalThis as { [API]?: Registered })[API];
   if (api?.context === undefined || api.propagation === undefined) return null;

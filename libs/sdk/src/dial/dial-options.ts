@@ -1,30 +1,32 @@
-/** How endpoints are reached, whatever the platform. */
+/** Connection settings that are common to all platforms. */
 
-/** PEM texts, or their bytes. In a browser the browser's own settings count. */
+/**
+ * TLS settings. Certificates and keys are PEM contents, not file names. Browsers ignore these and use
+ * their own trust store.
+ */
 export interface TlsOptions {
-  /** Authorities that may have signed the server's certificate; by default those that Node knows. */
+  /** The CA certificates to trust. Default: those that Node trusts. */
   readonly ca?: string | Uint8Array | readonly (string | Uint8Array)[];
-  /** The client's own certificate, with its chain, and its key. */
+  /** The client certificate with its chain, for mutual TLS. It requires `key`. */
   readonly cert?: string | Uint8Array;
   readonly key?: string | Uint8Array;
-  /** Of an encrypted `key`. */
+  /** The passphrase of an encrypted `key`. */
   readonly passphrase?: string;
-  /** The name that the server's certificate must have, if it is not that of the URL. */
+  /** The name to verify in the server's certificate. Default: the endpoint's host. */
   readonly servername?: string;
-  /** `false`: any certificate will do. For tests alone. */
+  /** If false, the server's certificate is not verified. Use this only in tests. */
   readonly rejectUnauthorized?: boolean;
 }
 
 export interface DialOptions {
-  /** For `https:` and `wss:`. */
+  /** Applies to `https:` and `wss:` endpoints. */
   readonly tls?: TlsOptions | undefined;
-  /** Milliseconds until a connection that does not come up is given up. */
   readonly dialTimeoutMs: number;
-  /** Milliseconds between signs of life of a connection by gRPC; undefined: its own default. */
+  /** Undefined selects the gRPC channel's default. */
   readonly pingIntervalMs?: number | undefined;
 }
 
-/** The scheme of an endpoint that says none. */
+/** The scheme for endpoints that have none. */
 export function schemeFor(options: Pick<DialOptions, 'tls'>): string {
   return options.tls === undefined ? 'http' : 'https';
 }

@@ -1,6 +1,6 @@
 /**
- * What runs a task after what is going on now and what that set off, but before any timer: in Node
- * `setImmediate`, elsewhere a message to ourselves, since `setTimeout` there waits up to 4 ms.
+ * Returns a function that runs a task in the next event-loop iteration: `setImmediate` in Node, and
+ * elsewhere a `MessageChannel`, because browsers delay `setTimeout` by up to 4 ms.
  */
 export function nextTurns(): (task: () => void) => void {
   const { setImmediate: immediate } = globalThis as {

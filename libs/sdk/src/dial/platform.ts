@@ -1,6 +1,6 @@
 /**
- * How endpoints are reached from Node: `http:` and `https:` by gRPC, `ws:` and `wss:` by WebSocket. A build for
- * browsers has `platform-browser.ts` in the place of this module, so that nothing of Node comes with it.
+ * The transports for Node: gRPC for `http:` and `https:`, and WebSocket for `ws:` and `wss:`. Browser
+ * builds replace this module with `platform-browser.ts`.
  */
 import type { ConnectionOptions } from 'node:tls';
 import { GrpcChannel } from '@conclave/grpc';

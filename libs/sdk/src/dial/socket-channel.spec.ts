@@ -172,7 +172,7 @@ test('a page, which its browser tells no cause, is told what may be wrong', asyn
   const channel = new SocketChannel('ws://member', open, 1_000);
   cleanups.push(() => channel.close());
   expect((await ask(channel, RANGE)).text).toBe(
-    'dial ws://member: closed, code 1006; is a server there, and does its --cors name the origin of this page?',
+    "dial ws://member: closed, code 1006; check that the server is running and that its --cors flag allows this page's origin",
   );
 });
 
@@ -181,7 +181,7 @@ test('a server that never greets is given up in time', async () => {
   const url = await listening(net.createServer((socket) => void sockets.add(socket)));
   cleanups.push(() => sockets.forEach((socket) => socket.destroy()));
   expect(await ask(channelTo(url, 50), RANGE)).toMatchObject({
-    text: `dial ${url}: no connection in time`,
+    text: `dial ${url}: connection timed out`,
     origin: 'unsent',
   });
 });
@@ -275,7 +275,7 @@ test('who answers, but not as a member does, is no server for us', async () => {
   const url = await listening(http);
   cleanups.push(() => server.clients.forEach((ws) => ws.terminate()));
   expect(await ask(channelTo(url), RANGE)).toMatchObject({
-    text: `dial ${url}: it sends text where frames are binary`,
+    text: `dial ${url}: received a text frame, expected binary`,
     origin: 'unsent',
   });
 });

@@ -1,9 +1,8 @@
 /**
- * Calls to one server by WebSocket: dialled when the first call needs it and again after it was lost.
- * All calls of a turn leave in one message, which makes many small ones cheap. Runs wherever there is a
- * `WebSocket`.
+ * A channel to one server over WebSocket. It connects on the first call and reconnects after a failure.
+ * All calls of one event-loop iteration are sent in one message, which keeps small calls cheap.
  *
- * Invariants: a call ends once; one whose connection never came up, or that never left, ends `unsent`.
+ * Invariants: a call ends once, and one that never left the client ends with the origin `unsent`.
  */
 import {
   type ClientCall,
@@ -20,15 +19,18 @@ import type { ClosableChannel } from '../calls/channels.js';
 import { nextTurns } from './next-turn.js';
 import { type OpenWebSocket, WebConnection } from './web-socket.js';
 
-/** Where a member or gateway takes the sockets of clients, on its client port. */
+/** The path on the client port at which members and gateways accept WebSocket clients. */
 const PATH = '/conclave/calls';
 const NAME = '@conclave/client';
-/** While a call is open; a server that does not answer before the next is given up. */
+/**
+ * The ping interval while calls are in flight. The connection is closed if a ping gets no response by
+ * the next.
+ */
 const PING_MS = 10_000;
 
 const CALLS: CallsOptions = Object.freeze({
   callBufferedBytesMax: 1024 * 1024,
-  // The server takes messages of 512 KiB.
+  // The server accepts messages of up to 512 KiB.
   callBatchBytes: 256 * 1024,
   callCreditBytes: 256 * 1024,
   requestBytesMax: 0x7fff_ffff,
@@ -37,14 +39,14 @@ const CALLS: CallsOptions = Object.freeze({
   linkBytesMax: 1024 * 1024 * 1024,
 });
 
-/** A timer that keeps no process alive. */
+/** An interval timer that does not keep the process alive. */
 function tick(ms: number, task: () => void): () => void {
   const timer: unknown = setInterval(task, ms);
   (timer as { unref?(): void }).unref?.();
   return () => clearInterval(timer as number);
 }
 
-/** `ws:` and `wss:` URLs; one without a path means the port of a member or gateway. */
+/** Converts an endpoint to a WebSocket URL, and adds the default path if it has none. */
 export function socketUrl(url: string): string {
   const parsed = new URL(url.replace(/^http/, 'ws'));
   if (parsed.pathname === '/') parsed.pathname = PATH;
@@ -56,13 +58,13 @@ export class SocketChannel implements ClosableChannel {
   readonly #open: OpenWebSocket;
   readonly #connectTimeoutMs: number;
   readonly #ports: CallsPorts;
-  /** For new calls. */
+  /** The connection for new calls. */
   #link: Link | null = null;
-  /** Also those that end with their last call. */
+  /** All connections, including those that are draining. */
   readonly #links = new Set<Link>();
   #isClosed = false;
 
-  /** `open`: makes a WebSocket; throws for a URL that it does not like. */
+  /** `open` creates a WebSocket, and throws for an invalid URL. */
   constructor(url: string, open: OpenWebSocket, connectTimeoutMs: number) {
     this.url = url;
     this.#open = open;
@@ -102,18 +104,18 @@ function refused(events: ClientCallEvents, text: string): ClientCall {
   return NO_CALL;
 }
 
-/** One connection, from the dial to its end. */
+/** One connection, from dialing until it closes. */
 class Link {
   readonly opener: CallOpener;
-  /** New calls need another one. */
+  /** True if new calls need another connection. */
   isOver = false;
   readonly #url: string;
-  readonly #tellClosed: (link: Link) => unknown;
+  readonly #onClosed: (link: Link) => unknown;
   readonly #socket: WebConnection;
   readonly #stopPings: () => void;
   readonly #dialTimer: unknown;
   #isWelcome = false;
-  #isAnswered = true;
+  #hasResponded = true;
   #lastTickMs = performance.now();
 
   constructor(
@@ -124,8 +126,8 @@ class Link {
     closed: (link: Link) => unknown,
   ) {
     this.#url = url;
-    this.#tellClosed = closed;
-    this.#socket = new WebConnection(open(socketUrl(url)), () => this.#greet(), {
+    this.#onClosed = closed;
+    this.#socket = new WebConnection(open(socketUrl(url)), () => this.#sendHello(), {
       message: (bytes) => this.#message(bytes),
       drained: () => this.opener.drained(),
       closed: (reason) => this.#closed(reason),
@@ -143,7 +145,7 @@ class Link {
     );
     this.opener.awaitWelcome();
     this.#dialTimer = setTimeout(
-      () => this.#socket.destroy('no connection in time'),
+      () => this.#socket.destroy('connection timed out'),
       timerMs(connectTimeoutMs),
     );
     this.#stopPings = tick(PING_MS, () => this.#tick());
@@ -153,18 +155,18 @@ class Link {
     this.#socket.close(reason);
   }
 
-  #greet(): void {
+  #sendHello(): void {
     const frames = CallFrames.UNARY;
     this.#socket.send(encodeLinkFrames([{ type: 'client-hello', frames, name: NAME }]));
   }
 
   #message(bytes: Uint8Array): void {
-    this.#isAnswered = true;
+    this.#hasResponded = true;
     if (this.#isWelcome) this.opener.message(bytes);
-    else this.#answered(bytes);
+    else this.#handshake(bytes);
   }
 
-  #answered(bytes: Uint8Array): void {
+  #handshake(bytes: Uint8Array): void {
     try {
       const [frame] = decodeLinkFrames(bytes);
       if (frame?.type === 'welcome') {
@@ -172,7 +174,10 @@ class Link {
         clearTimeout(this.#dialTimer as number);
         this.opener.welcomed(frame);
       } else if (frame?.type === 'refusal') this.#socket.destroy(frame.text);
-      else this.#socket.destroy('it does not greet as a member or gateway does');
+      else
+        this.#socket.destroy(
+          'unexpected handshake; the server is not a Conclave member or gateway',
+        );
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       this.#socket.destroy(error.message);
@@ -181,13 +186,13 @@ class Link {
 
   #tick(): void {
     const nowMs = performance.now();
-    // After a pause of ours, what came meanwhile is read only after this.
+    // After this process was paused, a response may be waiting that has not been read yet.
     const wasPaused = nowMs - this.#lastTickMs > 1.5 * PING_MS;
     this.#lastTickMs = nowMs;
     if (!this.#isWelcome || wasPaused) return;
-    if (!this.#isAnswered) return this.#socket.destroy('it does not answer');
+    if (!this.#hasResponded) return this.#socket.destroy('the server did not respond to a ping');
     if (this.opener.openCalls === 0) return;
-    this.#isAnswered = false;
+    this.#hasResponded = false;
     this.opener.ping(0);
   }
 
@@ -199,7 +204,7 @@ class Link {
 
   #closed(reason: string): void {
     this.isOver = true;
-    this.#tellClosed(this);
+    this.#onClosed(this);
     clearTimeout(this.#dialTimer as number);
     this.#stopPings();
     this.opener.closed(reason);

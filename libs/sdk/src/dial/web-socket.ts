@@ -1,30 +1,30 @@
 /**
- * A WebSocket as browsers have it (and `ws`, and Node from 22 on), made a connection for Calls: whole binary
- * messages, how much of them still waits, an end that comes once.
+ * Adapts a standard WebSocket (or one from `ws`) to the message socket that the call protocol needs.
  */
 import type { FrameSocketEvents, MessageSocket } from '@conclave/calls';
 
-/** What is used of the standard's `WebSocket`. */
+/** The part of the standard `WebSocket` interface that the client uses. */
 export interface WebSocketLike {
   binaryType: string;
   readonly bufferedAmount: number;
   onopen: ((event: never) => void) | null;
   onmessage: ((event: { readonly data: unknown }) => void) | null;
-  /** Browsers tell no cause; `ws` has it in `message`. */
+  /** Browsers give no cause. `ws` provides one in `message`. */
   onerror: ((event: { readonly message?: string }) => void) | null;
   onclose: ((event: { readonly code: number; readonly reason: string }) => void) | null;
   send(bytes: Uint8Array): void;
   close(code?: number, reason?: string): void;
-  /** Of `ws`: ends without a goodbye. */
+  /** Only in `ws`: closes without the closing handshake. */
   terminate?(): void;
 }
 
 export type OpenWebSocket = (url: string) => WebSocketLike;
 
-const GOODBYE = 1000;
-/** A browser hides from a page whether nobody listens or somebody refuses. */
-const UNOPENED = '; is a server there, and does its --cors name the origin of this page?';
-/** The standard has no event for it. */
+const NORMAL_CLOSURE = 1000;
+/** Browsers do not let a page distinguish a refused connection from a rejected origin. */
+const UNOPENED =
+  "; check that the server is running and that its --cors flag allows this page's origin";
+/** WebSocket has no drain event, so `bufferedAmount` is polled. */
 const DRAIN_POLL_MS = 5;
 
 export class WebConnection implements MessageSocket {
@@ -32,8 +32,8 @@ export class WebConnection implements MessageSocket {
   readonly #ws: WebSocketLike;
   readonly #events: FrameSocketEvents;
   #isClosed = false;
-  /** What an error event said, before the end that follows it. */
-  #fault = '';
+  /** The message of the error event that preceded the close event. */
+  #errorMessage = '';
 
   constructor(ws: WebSocketLike, opened: () => void, events: FrameSocketEvents) {
     this.#ws = ws;
@@ -47,12 +47,12 @@ export class WebConnection implements MessageSocket {
     ws.onmessage = ({ data }) => {
       if (this.#isClosed) return;
       if (data instanceof ArrayBuffer) events.message(new Uint8Array(data));
-      else this.destroy('it sends text where frames are binary');
+      else this.destroy('received a text frame, expected binary');
     };
-    // The first tells the cause, and what follows is of our own ending.
-    ws.onerror = ({ message }) => (this.#fault ||= message ?? '');
+    // The first error is the cause. Later ones result from closing the socket.
+    ws.onerror = ({ message }) => (this.#errorMessage ||= message ?? '');
     ws.onclose = ({ code, reason }) => {
-      this.#end(reason || this.#fault || `closed, code ${code}${unopened}`);
+      this.#end(reason || this.#errorMessage || `closed, code ${code}${unopened}`);
     };
   }
 
@@ -83,7 +83,7 @@ export class WebConnection implements MessageSocket {
 
   close(reason: string): void {
     if (this.#isClosed) return;
-    this.#ws.close(GOODBYE, reason.slice(0, 100));
+    this.#ws.close(NORMAL_CLOSURE, reason.slice(0, 100));
     this.#end(reason);
   }
 

@@ -53,13 +53,13 @@ test('a lease that nobody renews is told lost before the server ends it', async 
   expect(lease.remainingMs).toBe(0);
   expect(lease.signal.reason).toBe(error);
   expect(error).toMatchObject({ code: 'lost' });
-  expect(error.message).toContain(`no server has renewed it for ${lease.ttl} s`);
+  expect(error.message).toContain(`could not be renewed for ${lease.ttl} s`);
 });
 
 test('a lease that somebody else revoked is told lost with the next renewal', async () => {
   const lease = await client.lease({ ttl: 2 });
   await client.leases.revoke(lease.id);
-  expect((await lease.lost).message).toContain('the server no longer has it');
+  expect((await lease.lost).message).toContain('it has expired or was revoked');
 });
 
 test('a closed client lets its leases go', async () => {

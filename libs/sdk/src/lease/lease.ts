@@ -1,10 +1,4 @@
-/**
- * A lease that keeps itself alive, and says when it may be lost.
- *
- * A server counts the time of a lease from the request that renews it. Here it is counted from before that
- * request was sent. So `signal` aborts before the keys can be gone, never after.
- */
-import { timerMs } from '@conclave/base';
+import { hexId, timerMs } from '@conclave/base';
 import { LeaseService } from '@conclave/wire';
 import { type Caller, closedError } from '../calls/caller.js';
 import { backoffMs } from '../calls/single-request.js';
@@ -12,25 +6,32 @@ import { ClientError } from '../client-error.js';
 import { asyncDispose } from '../disposal.js';
 import { Stopwatch } from './stopwatch.js';
 
-/** Renewals within the time to live. */
-const BEATS = 3;
+/** The number of renewals per TTL. */
+const RENEWALS_PER_TTL = 3;
 
+/**
+ * A lease that the client renews three times per TTL. The client measures the TTL from before it sends
+ * each renewal, so `signal` aborts before the server can expire the lease, unless the process is
+ * paused. If another client revokes the lease, the next renewal detects it.
+ */
 export class Lease {
   readonly id: bigint;
-  /** Seconds, as the server has it: it may give more than was asked for. */
+  /** The granted TTL in seconds, which may be longer than the requested one. */
   readonly ttl: number;
-  /** Resolves when the lease may be lost; not if it was revoked here, or the client closed. */
+  /**
+   * Resolves when the lease may have expired. It does not resolve after `revoke()` or `client.close()`.
+   */
   readonly lost: Promise<ClientError>;
   readonly #caller: Caller;
   readonly #control = new AbortController();
   readonly #close = (): void => this.#end(closedError());
-  #tellLost: (error: ClientError) => void = () => undefined;
-  /** Since before the last request that was answered well was sent. */
+  #resolveLost: (error: ClientError) => void = () => undefined;
+  /** Started just before the last successful renewal was sent. */
   #since: Stopwatch;
-  #beat: ReturnType<typeof setTimeout> | null = null;
+  #renewalTimer: ReturnType<typeof setTimeout> | null = null;
   #expiry: ReturnType<typeof setTimeout> | null = null;
-  /** Why it was not renewed, and how often in a row. */
-  #fault: unknown = null;
+  /** The error of the last renewal. `#failures` counts consecutive failures. */
+  #lastError: unknown = null;
   #failures = 0;
 
   /** @internal */
@@ -39,77 +40,80 @@ export class Lease {
     this.id = id;
     this.ttl = ttl;
     this.#since = since;
-    this.lost = new Promise((resolve) => (this.#tellLost = resolve));
-    // The client may have been closed since the server answered.
+    this.lost = new Promise((resolve) => (this.#resolveLost = resolve));
+    // The client may have been closed since the server responded.
     if (caller.isClosed) {
       this.#close();
       return;
     }
     caller.closers.add(this.#close);
     this.#watchExpiry();
-    this.#beatIn(this.#beatMs - since.ms);
+    this.#scheduleRenewal(this.#renewalIntervalMs - since.ms);
   }
 
   /**
-   * Aborts when the lease may be lost, with a `ClientError` of code `lost`; also once it is revoked. Hand
-   * it to whatever must not go on without the lease.
+   * Aborts with code `lost` when the lease may have expired or `revoke()` is called, and with code
+   * `closed` when the client is closed. Pass it to work that depends on the lease.
    */
   get signal(): AbortSignal {
     return this.#control.signal;
   }
 
   /**
-   * Milliseconds for which the lease is certainly held if no server answers any more; 0: it may be lost. A
-   * timer can be late, in a process that was busy or asleep; this is not.
+   * Milliseconds until the lease can expire if no further renewal succeeds; 0 if it may have expired.
+   * Unlike `signal`, it is accurate immediately after the process was paused.
    */
   get remainingMs(): number {
     return this.signal.aborted ? 0 : Math.max(0, this.ttl * 1000 - this.#since.ms);
   }
 
-  /** Ends it, and deletes the keys that hang on it. If no server is there to hear it, its time ends it. */
+  /**
+   * Revokes the lease and deletes its keys. If the request fails, the lease still expires after its
+   * TTL.
+   */
   async revoke(): Promise<void> {
-    this.#end(new ClientError('lost', `lease ${this.id} was revoked`));
+    this.#end(new ClientError('lost', `lease ${hexId(this.id)} was revoked`));
     await revokeLease(this.#caller, this.id);
   }
 
-  /** Revokes it; that no server can be reached is no fault, for its time will end it. */
+  /** Revokes the lease at the end of an `await using` block, and ignores an unreachable cluster. */
   async [asyncDispose](): Promise<void> {
     try {
       await this.revoke();
     } catch (error) {
-      const isAway = error instanceof ClientError && AWAY.includes(error.code);
-      if (!isAway) throw error;
+      const isUnreachable = error instanceof ClientError && UNREACHABLE.includes(error.code);
+      if (!isUnreachable) throw error;
     }
   }
 
-  get #beatMs(): number {
-    return (this.ttl * 1000) / BEATS;
+  get #renewalIntervalMs(): number {
+    return (this.ttl * 1000) / RENEWALS_PER_TTL;
   }
 
-  #beatIn(ms: number): void {
-    this.#beat = setTimeout(() => void this.#renew(), timerMs(Math.max(0, ms)));
+  #scheduleRenewal(ms: number): void {
+    this.#renewalTimer = setTimeout(() => void this.#renew(), timerMs(Math.max(0, ms)));
   }
 
   async #renew(): Promise<void> {
     const since = new Stopwatch();
     try {
-      const answer = await this.#caller.ask(
+      const response = await this.#caller.ask(
         LeaseService.leaseKeepAlive,
         { ID: this.id },
-        // Time enough also if the clock was set: the server may well have it still.
-        { timeoutMs: Math.max(this.remainingMs, this.#beatMs), signal: this.signal },
+        // A clock jump can shrink `remainingMs` while the server still has the lease.
+        { timeoutMs: Math.max(this.remainingMs, this.#renewalIntervalMs), signal: this.signal },
       );
       if (this.signal.aborted) return;
-      if (answer.TTL <= 0) return this.#lose('the server no longer has it');
+      if (response.TTL <= 0) return this.#lose('it has expired or was revoked');
       this.#since = since;
-      this.#fault = null;
+      this.#lastError = null;
       this.#failures = 0;
       this.#watchExpiry();
-      this.#beatIn(this.#beatMs - since.ms);
+      this.#scheduleRenewal(this.#renewalIntervalMs - since.ms);
     } catch (error) {
       if (this.signal.aborted) return;
-      this.#fault = error;
-      this.#beatIn(backoffMs(++this.#failures));
+      this.#lastError = error;
+      this.#scheduleRenewal(backoffMs(++this.#failures));
     }
   }
 
@@ -117,31 +121,31 @@ export class Lease {
     if (this.#expiry !== null) clearTimeout(this.#expiry);
     this.#expiry = setTimeout(() => {
       if (this.remainingMs > 0) return this.#watchExpiry();
-      const why = this.#fault instanceof Error ? `: ${this.#fault.message}` : '';
-      this.#lose(`no server has renewed it for ${this.ttl} s${why}`);
+      const reason = this.#lastError instanceof Error ? `: ${this.#lastError.message}` : '';
+      this.#lose(`it could not be renewed for ${this.ttl} s${reason}`);
     }, timerMs(this.remainingMs));
   }
 
-  #lose(why: string): void {
-    const error = new ClientError('lost', `lease ${this.id} may be lost: ${why}`, {
-      cause: this.#fault,
+  #lose(reason: string): void {
+    const error = new ClientError('lost', `lost lease ${hexId(this.id)}: ${reason}`, {
+      cause: this.#lastError,
     });
     this.#end(error);
-    this.#tellLost(error);
+    this.#resolveLost(error);
   }
 
   #end(reason: ClientError): void {
     if (this.signal.aborted) return;
-    if (this.#beat !== null) clearTimeout(this.#beat);
+    if (this.#renewalTimer !== null) clearTimeout(this.#renewalTimer);
     if (this.#expiry !== null) clearTimeout(this.#expiry);
     this.#caller.closers.delete(this.#close);
     this.#control.abort(reason);
   }
 }
 
-const AWAY: readonly string[] = ['unavailable', 'timeout', 'closed'];
+const UNREACHABLE: readonly string[] = ['unavailable', 'timeout', 'closed'];
 
-/** Done twice it is done once: that it is gone already is no fault. */
+/** Idempotent: a lease that no longer exists is not an error. */
 export async function revokeLease(caller: Caller, id: bigint): Promise<void> {
   try {
     await caller.ask(LeaseService.leaseRevoke, { ID: id }, {}, { isRepeatable: true });

@@ -1,4 +1,3 @@
-/** Leases: granted, looked at, listed and revoked. */
 import { LeaseService } from '@conclave/wire';
 import type { Caller, RequestOptions } from '../calls/caller.js';
 import type { KeySpace } from '../key-space.js';
@@ -6,22 +5,26 @@ import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../option-names.js';
 import { Lease, revokeLease, wholeSeconds } from './lease.js';
 import { Stopwatch } from './stopwatch.js';
 
+/** Options for `client.lease()`. */
 export interface LeaseOptions extends RequestOptions {
-  /** Seconds that the keys outlive this process. A server may give more, some 2 s at least. */
+  /** The time to live in seconds, rounded up. The server may raise it to its minimum, about 2 s. */
   readonly ttl: number;
-  /** To choose it; by default the server does. */
+  /** The lease id. By default, the server chooses one. */
   readonly id?: bigint;
 }
 
+/** The result of `leases.info()`. */
 export interface LeaseInfo {
   readonly id: bigint;
-  /** Seconds left. */
+  /** The remaining time to live, in seconds. */
   readonly ttl: number;
+  /** The time to live that was granted, in seconds. */
   readonly grantedTtl: number;
-  /** That hang on it, of the namespace. */
+  /** The attached keys that are in this client's namespace. */
   readonly keys: readonly Uint8Array[];
 }
 
+/** Manages leases, available as `client.leases`. */
 export class Leases {
   readonly #caller: Caller;
   readonly #space: KeySpace;
@@ -32,39 +35,39 @@ export class Leases {
     this.#space = space;
   }
 
-  /** A lease that is kept alive from here until it is revoked, or the client closed. */
+  /** Grants a lease and keeps it alive until it is revoked or the client is closed. */
   async grant(options: LeaseOptions): Promise<Lease> {
     const { ttl, id = 0n } = options;
     const request = { TTL: wholeSeconds(ttl), ID: id };
     warnAboutUnknownOptions('lease()', options, ['ttl', 'id', ...REQUEST_OPTIONS]);
     const since = new Stopwatch();
-    // Without an id, one that was granted unheard is a lease that nobody renews.
+    // If the server picks the id, a duplicate grant only leaves an empty lease that expires.
     const traits = id === 0n ? { isRepeatable: true } : {};
-    const answer = await this.#caller.ask(LeaseService.leaseGrant, request, options, traits);
-    return new Lease(this.#caller, answer.ID, answer.TTL, since);
+    const response = await this.#caller.ask(LeaseService.leaseGrant, request, options, traits);
+    return new Lease(this.#caller, response.ID, response.TTL, since);
   }
 
-  /** Null: there is no such lease. */
+  /** Returns a lease's remaining TTL and keys, or null if it does not exist. */
   async info(id: bigint, options: RequestOptions = {}): Promise<LeaseInfo | null> {
     const request = { ID: id, keys: true };
-    const answer = await this.#caller.ask(LeaseService.leaseTimeToLive, request, options);
-    if (answer.TTL < 0) return null;
-    const keys = answer.keys.filter((key) => this.#space.has(key));
+    const response = await this.#caller.ask(LeaseService.leaseTimeToLive, request, options);
+    if (response.TTL < 0) return null;
+    const keys = response.keys.filter((key) => this.#space.has(key));
     return {
       id,
-      ttl: answer.TTL,
-      grantedTtl: answer.grantedTTL,
+      ttl: response.TTL,
+      grantedTtl: response.grantedTTL,
       keys: keys.map((key) => this.#space.nameOf(key)),
     };
   }
 
-  /** The ids of all there are. */
+  /** Returns the ids of all leases in the cluster. */
   async list(options: RequestOptions = {}): Promise<bigint[]> {
-    const answer = await this.#caller.ask(LeaseService.leaseLeases, {}, options);
-    return answer.leases.map(({ ID }) => ID);
+    const response = await this.#caller.ask(LeaseService.leaseLeases, {}, options);
+    return response.leases.map(({ ID }) => ID);
   }
 
-  /** Ends it, and deletes its keys; one that is gone is no fault. */
+  /** Revokes a lease and deletes its keys. A lease that does not exist is not an error. */
   revoke(id: bigint): Promise<void> {
     return revokeLease(this.#caller, id);
   }

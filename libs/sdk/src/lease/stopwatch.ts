@@ -1,6 +1,6 @@
 /**
- * Milliseconds since it was made, as safe as can be: they go on while the machine sleeps, when timers stand
- * still, and do not go back when somebody sets the clock.
+ * Measures elapsed time conservatively. The wall clock keeps running while the machine is suspended,
+ * and the monotonic clock never goes back, so the larger of the two is used.
  */
 export class Stopwatch {
   readonly #mono = performance.now();

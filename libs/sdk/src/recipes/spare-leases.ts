@@ -1,21 +1,19 @@
 /**
- * Leases that hung on a lock and are free again. The next lock takes one instead of asking for a new one,
- * which spares a write before it and one behind it; so a lock costs what it costs with etcd's `concurrency`
- * package.
+ * A pool of leases from released locks. Reusing one saves a grant and a revoke, so a lock costs the
+ * same two writes as with etcd's `concurrency` package.
  *
- * Two locks never share a lease at the same time: it says who waits in a queue, and whoever is in doubt
- * whether a key of his is still on its way gives up the lease with all that hangs on it. Those without
- * doubts come here.
+ * A lease is in use by one lock at a time, and returns to the pool only if no key is attached to it and
+ * no put is in flight.
  */
 import { timerMs } from '@conclave/base';
 import type { Lease } from '../lease/lease.js';
 import type { Leases } from '../lease/leases.js';
 
-/** More are not kept: a burst of locks leaves no crowd of leases behind. */
+/** Bounds the leases that a burst of locks leaves behind. */
 const SPARE_LEASES_MAX = 16;
 
 interface Spare {
-  /** As it was asked for. */
+  /** The requested TTL, which may differ from the granted one. */
   readonly ttl: number;
   readonly timer: ReturnType<typeof setTimeout>;
 }
@@ -28,7 +26,7 @@ export class SpareLeases {
     this.#leases = leases;
   }
 
-  /** One on which nothing hangs. `ttl` in seconds. */
+  /** Returns a lease without keys. `ttl` is in seconds. */
   take(ttl: number, signal: AbortSignal): Promise<Lease> {
     for (const [lease, spare] of this.#spare) {
       const isLost = lease.signal.aborted;
@@ -40,7 +38,7 @@ export class SpareLeases {
     return this.#leases.grant({ ttl, signal });
   }
 
-  /** Nothing hangs on it, and nothing is on its way that would. It is kept for one more TTL. */
+  /** Keeps a lease without keys for one more TTL. */
   giveBack(lease: Lease, ttl: number): void {
     if (lease.signal.aborted) return;
     if (this.#spare.size >= SPARE_LEASES_MAX) {
@@ -57,10 +55,7 @@ export class SpareLeases {
   }
 }
 
-/**
- * Ends a lease with what hangs on it: at once if the store hears of it, else when its TTL is over. Never
- * rejects.
- */
+/** Revokes a lease. Never rejects: if the cluster is unreachable, the lease expires after its TTL. */
 export async function abandon(lease: Lease): Promise<void> {
   await lease.revoke().catch(() => {});
 }

@@ -1,9 +1,9 @@
-/**
- * The Standard Schema interface, version 1 (https://standardschema.dev): what zod, valibot, arktype and
- * others have in common. Its types are copied, as its authors propose, so that nobody installs a package
- * for them.
- */
+/** The Standard Schema types are copied here, as their authors recommend, to avoid a dependency. */
 
+/**
+ * A schema that implements [Standard Schema](https://standardschema.dev) version 1, as Zod, Valibot and
+ * ArkType schemas do.
+ */
 export interface StandardSchema<Input = unknown, Output = Input> {
   readonly '~standard': {
     readonly version: 1;
@@ -13,23 +13,25 @@ export interface StandardSchema<Input = unknown, Output = Input> {
   };
 }
 
+/** The result of validating a value against a `StandardSchema`. */
 export type SchemaResult<Output> =
   | { readonly value: Output; readonly issues?: undefined }
   | { readonly issues: readonly SchemaIssue[] };
 
+/** One validation error of a `StandardSchema`. */
 export interface SchemaIssue {
   readonly message: string;
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
 }
 
-/** What is wrong, in one line: `port: expected a number; host: required`. */
+/** Formats issues on one line: `port: expected a number; host: required`. */
 export function describeIssues(issues: readonly SchemaIssue[]): string {
   return issues
     .map(({ path = [], message }) => {
-      const place = path
+      const field = path
         .map((part) => String(typeof part === 'object' ? part.key : part))
         .join('.');
-      return place === '' ? message : `${place}: ${message}`;
+      return field === '' ? message : `${field}: ${message}`;
     })
     .join('; ');
 }

@@ -1,9 +1,8 @@
 /**
- * Transactions written as a program (STM): it reads and writes as if it were alone, and what it wrote is
- * stored at once if nothing that it read has changed; else it runs again. So all of them together are as if
- * one had run after the other.
+ * Software transactional memory (STM). An attempt buffers its writes and commits them only if no key
+ * that it read has changed, which makes transactions serializable.
  *
- * Invariant: all that one run reads is from one revision of the store.
+ * Invariant: all reads of one attempt are from one revision.
  */
 import { toByteString } from '@conclave/base';
 import type { RequestOptions } from '../calls/caller.js';
@@ -16,8 +15,8 @@ import { when } from '../transaction.js';
 import type { Basis } from './basis.js';
 import { pauseAfterConflict } from './retry.js';
 
-/** Runs that begin with what the one before found. */
-const GROUND_RUNS = 2;
+/** The number of attempts up to which the snapshot from a failed commit is reused. */
+const SNAPSHOT_REUSE_ATTEMPTS = 2;
 
 interface Read {
   readonly key: Key;
@@ -26,32 +25,35 @@ interface Read {
 
 interface Write {
   readonly operation: Operation;
-  /** What a later read of the same run sees. */
+  /** What a later read in the same attempt returns. */
   readonly entry: Entry | null;
 }
 
-/** What is known of the store before a run: where the last one failed, and what was there. */
-interface Ground {
+/** The revision that an attempt reads from, and the entries that are already known at that revision. */
+interface Snapshot {
   readonly revision: Promise<number>;
   readonly entries: ReadonlyMap<string, Entry | null>;
 }
 
-/** One run. Nothing is stored before its function has ended. */
+/**
+ * The transaction that `client.transact()` passes to its function. All reads are from one revision.
+ * Writes are buffered until the function returns.
+ */
 export class Tx {
   readonly #basis: Basis;
   readonly #options: RequestOptions;
-  #ground: Ground | null;
+  #snapshot: Snapshot | null;
   readonly #reads = new Map<string, Read>();
   readonly #writes = new Map<string, Write>();
 
   /** @internal */
-  constructor(basis: Basis, options: RequestOptions, ground: Ground | null) {
+  constructor(basis: Basis, options: RequestOptions, snapshot: Snapshot | null) {
     this.#basis = basis;
     this.#options = options;
-    this.#ground = ground;
+    this.#snapshot = snapshot;
   }
 
-  /** The entry, or null where there is no such key. What this run wrote has revision 0. */
+  /** Returns the key's entry, or null. It sees this transaction's own writes, which have revision 0. */
   get(key: Key): Promise<Entry | null> {
     const id = toByteString(bytesOf(key));
     const written = this.#writes.get(id);
@@ -59,12 +61,13 @@ export class Tx {
     const known = this.#reads.get(id);
     if (known !== undefined) return known.entry;
     const entry = this.#read(id, key);
-    // Whoever asks for several and fails by the first never hears of the others.
+    // If several reads fail, the caller awaits only the first. Avoid unhandled rejections.
     entry.catch(() => {});
     this.#reads.set(id, { key, entry });
     return entry;
   }
 
+  /** Buffers a write. */
   put(key: Key, value: Value, options: Omit<PutOptions, 'previous'> = {}): void {
     const name = bytesOf(key);
     const row = { key: name, value: bytesOf(value), createRevision: 0, modRevision: 0 };
@@ -74,16 +77,17 @@ export class Tx {
     });
   }
 
+  /** Buffers the deletion of one key. */
   delete(key: Key): void {
     this.#writes.set(toByteString(bytesOf(key)), { operation: del(key), entry: null });
   }
 
   /**
-   * Stores what was written if all that was read is as it was; null: it is done. Else what is there now,
-   * for the next run. A run that only read has nothing to store, and saw one revision: it is done as well.
+   * Returns null on success. After a conflict, returns the current entries for the next attempt. A
+   * read-only attempt needs no commit.
    * @internal
    */
-  async commit(): Promise<Ground | null> {
+  async commit(): Promise<Snapshot | null> {
     if (this.#writes.size === 0) return null;
     const ids = [...this.#reads.keys()];
     const reads = [...this.#reads.values()];
@@ -103,45 +107,40 @@ export class Tx {
 
   async #read(id: string, key: Key): Promise<Entry | null> {
     const { kv } = this.#basis;
-    if (this.#ground === null) {
+    if (this.#snapshot === null) {
       const first = kv.list(key, { ...this.#options, limit: 1 });
-      const revision = first.then((answer) => answer.revision);
+      const revision = first.then((response) => response.revision);
       revision.catch(() => {});
-      this.#ground = { revision, entries: new Map() };
+      this.#snapshot = { revision, entries: new Map() };
       return (await first).entries[0] ?? null;
     }
-    const { entries, revision } = this.#ground;
+    const { entries, revision } = this.#snapshot;
     const known = entries.get(id);
     if (known !== undefined) return known;
     return kv.get(key, { ...this.#options, revision: await revision });
   }
 }
 
-/**
- * Runs `work` until what it wrote is stored; see the head of this file. It may run several times, so it
- * should do nothing else. Rejects with what `work` throws, then nothing is stored; with code `conflict`
- * after many runs.
- */
 export async function transact<R>(
   basis: Basis,
   work: (tx: Tx) => R | Promise<R>,
   options: RequestOptions = {},
 ): Promise<R> {
   warnAboutUnknownOptions('transact()', options, REQUEST_OPTIONS);
-  let ground: Ground | null = null;
+  let snapshot: Snapshot | null = null;
   for (let conflicts = 1; ; conflicts++) {
-    const tx = new Tx(basis, options, ground);
+    const tx = new Tx(basis, options, snapshot);
     try {
       const result = await work(tx);
-      ground = await tx.commit();
-      if (ground === null) return result;
+      snapshot = await tx.commit();
+      if (snapshot === null) return result;
     } catch (error) {
-      // So slow a run that its revision is forgotten.
+      // The attempt's revision was compacted while it ran, so start again.
       if (!(error instanceof ClientError && error.code === 'compacted')) throw error;
-      ground = null;
+      snapshot = null;
     }
     await pauseAfterConflict(conflicts, options.signal);
-    // Behind longer pauses what was there then is old.
-    if (conflicts >= GROUND_RUNS) ground = null;
+    // After a longer backoff, the snapshot is probably stale.
+    if (conflicts >= SNAPSHOT_REUSE_ATTEMPTS) snapshot = null;
   }
 }

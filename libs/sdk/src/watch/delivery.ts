@@ -1,25 +1,26 @@
 /**
- * What lies between a watch and its reader: whole revisions in order, taken one by one or event by event.
+ * The buffer between a watch and its consumer, which reads by event or by revision.
  *
- * Invariants: readers are served in the order in which they asked; an error is told once, behind everything
- * that came before it.
+ * Invariants: reads are served in order, and an error is reported once, after the events that preceded
+ * it.
  */
 import { Fifo } from '@conclave/base';
 import type { Entry } from '../entry.js';
 
+/** A change to one key. */
 export interface WatchEvent {
   readonly type: 'put' | 'delete';
-  /** Of a delete: the key and its revision, without a value. */
+  /** The new entry. For a delete, it has only the key and the revision. */
   readonly entry: Entry;
-  /** What was there before, if `previous` was asked for and it is still kept. */
+  /** The entry before the change, if `previous` was requested and it has not been compacted. */
   readonly previous: Entry | null;
   readonly revision: number;
 }
 
-/** All that a watch wants of one revision: what one transaction did. */
+/** The events of one revision, that is, of one write or transaction. */
 export interface WatchBatch {
   readonly revision: number;
-  /** Empty: nothing until this revision, told with `progress`. */
+  /** Empty for a progress notification, which means that nothing changed up to `revision`. */
   readonly events: readonly WatchEvent[];
 }
 
@@ -32,54 +33,54 @@ interface Reader {
 }
 
 export interface DeliveryEvents {
-  /** Something came or was taken: `bytes` is another. */
+  /** `bytes` may have changed. */
   moved(): void;
-  /** Nothing comes any more; `reason` is null after an end in good order. */
+  /** The watch has ended. `reason` is null unless it failed. */
   ended(reason: unknown): void;
 }
 
 const DONE = Object.freeze({ done: true, value: undefined });
 
 export class Delivery {
-  readonly #held = new Fifo<{ readonly batch: WatchBatch; readonly bytes: number }>();
+  readonly #buffered = new Fifo<{ readonly batch: WatchBatch; readonly bytes: number }>();
   readonly #readers = new Fifo<Reader>();
   readonly #events: DeliveryEvents;
   #bytes = 0;
-  /** Events of the first batch that were taken alone. */
+  /** How many events of the first batch have been read individually. */
   #takenOfFirst = 0;
-  #end: { readonly reason: unknown; readonly isFault: boolean } | null = null;
+  #end: { readonly reason: unknown; readonly isFailure: boolean } | null = null;
 
   constructor(events: DeliveryEvents) {
     this.#events = events;
   }
 
-  /** Held for a reader. */
+  /** The size of the buffered events. */
   get bytes(): number {
     return this.#bytes;
   }
 
   push(batch: WatchBatch, bytes: number): void {
     if (this.#end !== null) return;
-    this.#held.push({ batch, bytes });
+    this.#buffered.push({ batch, bytes });
     this.#bytes += bytes;
     this.#settle();
     this.#events.moved();
   }
 
-  /** Ends it: what is held is still given, then the reason. */
+  /** Ends the watch with an error, which follows the buffered events. */
   fail(reason: unknown): void {
-    this.#finish({ reason, isFault: true });
+    this.#finish({ reason, isFailure: true });
   }
 
-  /** Ends it at once; what is held goes. Given a reason, the reader is told. */
-  stop(fault: { readonly reason: unknown } | null): void {
+  /** Ends the watch at once and discards the buffered events. */
+  stop(failure: { readonly reason: unknown } | null): void {
     if (this.#end !== null) return;
-    this.#held.clear();
+    this.#buffered.clear();
     this.#bytes = 0;
-    this.#finish({ reason: fault?.reason ?? null, isFault: fault !== null });
+    this.#finish({ reason: failure?.reason ?? null, isFailure: failure !== null });
   }
 
-  #finish(end: { readonly reason: unknown; readonly isFault: boolean }): void {
+  #finish(end: { readonly reason: unknown; readonly isFailure: boolean }): void {
     if (this.#end !== null) return;
     this.#end = end;
     this.#settle();
@@ -87,14 +88,14 @@ export class Delivery {
   }
 
   event(): Promise<Taken<WatchEvent>> {
-    return this.#ask(false);
+    return this.#read(false);
   }
 
   batch(): Promise<Taken<WatchBatch>> {
-    return this.#ask(true);
+    return this.#read(true);
   }
 
-  #ask(wantsBatch: boolean): Promise<Taken<WatchEvent & WatchBatch>> {
+  #read(wantsBatch: boolean): Promise<Taken<WatchEvent & WatchBatch>> {
     return new Promise((resolve, reject) => {
       this.#readers.push({ wantsBatch, resolve, reject });
       this.#settle();
@@ -109,12 +110,12 @@ export class Delivery {
       this.#readers.shift();
       if (value !== undefined) {
         reader.resolve({ done: false, value: value as WatchEvent & WatchBatch });
-      } else this.#tellEnd(reader);
+      } else this.#reportEnd(reader);
     }
   }
 
   #takeBatch(): WatchBatch | undefined {
-    const first = this.#held.peek();
+    const first = this.#buffered.peek();
     if (first === undefined) return undefined;
     const { revision, events } = first.batch;
     const taken = this.#takenOfFirst;
@@ -123,7 +124,7 @@ export class Delivery {
   }
 
   #takeEvent(): WatchEvent | undefined {
-    for (let first = this.#held.peek(); first !== undefined; first = this.#held.peek()) {
+    for (let first = this.#buffered.peek(); first !== undefined; first = this.#buffered.peek()) {
       const { events } = first.batch;
       const event = events[this.#takenOfFirst++];
       if (this.#takenOfFirst >= events.length) this.#drop();
@@ -133,14 +134,14 @@ export class Delivery {
   }
 
   #drop(): void {
-    this.#bytes -= this.#held.shift()?.bytes ?? 0;
+    this.#bytes -= this.#buffered.shift()?.bytes ?? 0;
     this.#takenOfFirst = 0;
   }
 
-  #tellEnd(reader: Reader): void {
+  #reportEnd(reader: Reader): void {
     const end = this.#end;
-    if (end?.isFault !== true) return reader.resolve(DONE as Taken<never>);
-    this.#end = { reason: null, isFault: false };
+    if (end?.isFailure !== true) return reader.resolve(DONE as Taken<never>);
+    this.#end = { reason: null, isFailure: false };
     reader.reject(end.reason);
   }
 }

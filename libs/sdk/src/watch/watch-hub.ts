@@ -1,12 +1,11 @@
 /**
- * All watches of a client. They share one stream, so that a thousand cost a server little more than one.
+ * Assigns a client's watches to streams. By default they share one, which keeps many watches cheap.
  *
- * A stream cannot be stopped for one of its readers alone. So a watch whose reader leaves too much lying
- * leaves the shared stream, and goes on, when there is room again, on a stream of its own: that one is
- * stopped by flow control whenever its reader is slow. The others never wait.
+ * Flow control applies to a whole stream. So a watch whose buffer is full leaves the shared stream, and
+ * resumes on a dedicated one when its consumer has caught up. Other watches are never delayed.
  *
- * A stream that was lost is opened again at the next endpoint, after a while that grows; each watch goes on
- * behind the last revision it gave.
+ * After a stream fails, its watches resume at the next endpoint, with backoff, after the last revision
+ * that each has delivered.
  */
 import { Status, type StatusCode, timerMs } from '@conclave/base';
 import type { WatchResponse } from '@conclave/wire';
@@ -17,7 +16,7 @@ import { ClientError, errorOfStatus } from '../client-error.js';
 import { WatchStream, type WatchStreamEvents } from './watch-stream.js';
 import type { Watcher } from './watcher.js';
 
-/** How etcd tells a refusal within a stream. */
+/** The format of etcd's `cancel_reason`. */
 const REFUSAL = /^(?:rpc error: code = (\w+) desc = )?(.*)$/s;
 const REFUSED_STATUS: Readonly<Record<string, StatusCode>> = {
   PermissionDenied: Status.PERMISSION_DENIED,
@@ -26,26 +25,25 @@ const REFUSED_STATUS: Readonly<Record<string, StatusCode>> = {
   OutOfRange: Status.OUT_OF_RANGE,
   ResourceExhausted: Status.RESOURCE_EXHAUSTED,
 };
-/** No other endpoint would say anything else. */
+/** Statuses that every endpoint would return, so they are not retried. */
 const FINAL: readonly StatusCode[] = [
   Status.UNIMPLEMENTED,
   Status.PERMISSION_DENIED,
   Status.INVALID_ARGUMENT,
   Status.FAILED_PRECONDITION,
 ];
-/** A stream that worked for so long was lost by chance, and the next one is tried soon. */
+/** A stream that lasted this long resets the backoff. */
 const STEADY_MS = 1_000;
 
 export class WatchHub implements WatchStreamEvents {
   readonly #caller: Caller;
-  /** Those that have not ended. */
+  /** All watchers that have not ended. */
   readonly #watchers = new Set<Watcher>();
   #shared: WatchStream | null = null;
-  /** Of each watcher that is on one. */
   readonly #streams = new Map<Watcher, WatchStream>();
   readonly #waiting = new Set<Watcher>();
   #timer: ReturnType<typeof setTimeout> | null = null;
-  /** Streams lost since one has worked for a while. */
+  /** Consecutive stream failures, for the backoff. */
   #failures = 0;
 
   constructor(caller: Caller) {
@@ -57,16 +55,16 @@ export class WatchHub implements WatchStreamEvents {
     return this.#caller.lastFailure;
   }
 
-  /** Begins it, or goes on with it. */
+  /** Starts or resumes a watcher on a stream. */
   place(watcher: Watcher): void {
-    // It waits for its reader, see `resume`.
+    // `resume` places it once its consumer has caught up.
     if (watcher.isFull) return;
     if (this.#caller.isClosed) return watcher.delivery.fail(closedError());
     this.#watchers.add(watcher);
-    let stream = watcher.isAlone ? null : this.#shared;
+    let stream = watcher.hasOwnStream ? null : this.#shared;
     const isNew = stream === null;
     stream ??= new WatchStream(this.#caller, this, watcher.metadata);
-    if (!watcher.isAlone) this.#shared = stream;
+    if (!watcher.hasOwnStream) this.#shared = stream;
     this.#streams.set(watcher, stream);
     stream.add(watcher);
     if (isNew) stream.open();
@@ -78,22 +76,22 @@ export class WatchHub implements WatchStreamEvents {
     this.#leave(watcher);
   }
 
-  /** Its reader leaves too much lying. */
+  /** Called when the watcher's buffer is full. */
   pause(watcher: Watcher): void {
     if (watcher.isFull) return;
     watcher.isFull = true;
-    if (watcher.isAlone) this.#streams.get(watcher)?.pause();
+    if (watcher.hasOwnStream) this.#streams.get(watcher)?.pause();
     else this.#leave(watcher);
   }
 
-  /** There is room again. */
+  /** Called when the watcher's buffer has space again. */
   resume(watcher: Watcher): void {
     if (!watcher.isFull) return;
     watcher.isFull = false;
     const stream = this.#streams.get(watcher);
     if (stream !== undefined) return stream.resume();
     if (this.#waiting.has(watcher)) return;
-    watcher.isAlone = true;
+    watcher.hasOwnStream = true;
     this.place(watcher);
   }
 
@@ -112,7 +110,7 @@ export class WatchHub implements WatchStreamEvents {
     stream.close();
   }
 
-  // ---- what streams tell
+  // ---- WatchStreamEvents
 
   refused(stream: WatchStream, watcher: Watcher, response: WatchResponse): void {
     this.#streams.delete(watcher);
@@ -121,50 +119,55 @@ export class WatchHub implements WatchStreamEvents {
     const { endpoint } = stream;
     if (response.compactRevision > 0) {
       const { compactRevision } = response;
-      const message = `the revision asked for is no longer kept; the oldest is ${compactRevision}`;
+      const message = `the watch's revision has been compacted; the oldest available revision is ${compactRevision}`;
       watcher.delivery.fail(new ClientError('compacted', message, { compactRevision, endpoint }));
     } else if (text === '') {
-      // Without a reason it is the server that does not want to go on.
-      this.#again([watcher]);
+      // A cancellation without a reason is not caused by the request, so retry.
+      this.#retryLater([watcher]);
     } else if (!this.#hasOldToken(stream, watcher, status, text)) {
       watcher.delivery.fail(errorOfStatus(status, text, { endpoint }));
     } else this.place(watcher);
     if (stream.isEmpty) this.#drop(stream);
   }
 
-  lost(stream: WatchStream, status: StatusCode, message: string, left: readonly Watcher[]): void {
+  lost(
+    stream: WatchStream,
+    status: StatusCode,
+    message: string,
+    watchers: readonly Watcher[],
+  ): void {
     this.#drop(stream);
     if (stream.uptimeMs > STEADY_MS) this.#failures = 0;
-    const fault = errorOfStatus(status, message, { endpoint: stream.endpoint });
+    const failure = errorOfStatus(status, message, { endpoint: stream.endpoint });
     const again: Watcher[] = [];
-    for (const watcher of left) {
+    for (const watcher of watchers) {
       this.#streams.delete(watcher);
       const isFinal = FINAL.includes(status) || isTokenRefused(status, message);
       if (!isFinal || this.#hasOldToken(stream, watcher, status, message)) again.push(watcher);
-      else watcher.delivery.fail(fault);
+      else watcher.delivery.fail(failure);
     }
-    if (again.length > 0) this.#caller.lastFailure = fault;
-    this.#again(again);
+    if (again.length > 0) this.#caller.lastFailure = failure;
+    this.#retryLater(again);
   }
 
-  loginFailed(stream: WatchStream, error: unknown, left: readonly Watcher[]): void {
+  loginFailed(stream: WatchStream, error: unknown, watchers: readonly Watcher[]): void {
     const isRefused = error instanceof ClientError && error.code === 'unauthenticated';
-    if (isRefused) return this.openFailed(stream, error, left);
+    if (isRefused) return this.openFailed(stream, error, watchers);
     this.#drop(stream);
-    for (const watcher of left) this.#streams.delete(watcher);
+    for (const watcher of watchers) this.#streams.delete(watcher);
     if (error instanceof ClientError) this.#caller.lastFailure = error;
-    this.#again(left);
+    this.#retryLater(watchers);
   }
 
-  openFailed(stream: WatchStream, error: unknown, left: readonly Watcher[]): void {
+  openFailed(stream: WatchStream, error: unknown, watchers: readonly Watcher[]): void {
     this.#drop(stream);
-    for (const watcher of left) this.#streams.delete(watcher);
-    for (const watcher of left) watcher.delivery.fail(error);
+    for (const watcher of watchers) this.#streams.delete(watcher);
+    for (const watcher of watchers) watcher.delivery.fail(error);
   }
 
   /**
-   * True: it may be our token that is refused, not us, and a new one has yet to be tried. (etcd 3.4 says
-   * `permission denied` in both cases.) The stream that has the old one gets no more watchers.
+   * Returns true if the token may have expired and a new one has not been tried yet. etcd 3.4 reports
+   * an expired token as `permission denied`. The stream with the old token gets no new watchers.
    */
   #hasOldToken(stream: WatchStream, watcher: Watcher, status: StatusCode, text: string): boolean {
     const { credentials } = this.#caller;
@@ -181,8 +184,8 @@ export class WatchHub implements WatchStreamEvents {
     stream.close();
   }
 
-  /** All that wait are placed together. */
-  #again(watchers: readonly Watcher[]): void {
+  /** Resumes all waiting watchers together after the backoff. */
+  #retryLater(watchers: readonly Watcher[]): void {
     if (watchers.length === 0 || this.#caller.isClosed) return;
     for (const watcher of watchers) this.#waiting.add(watcher);
     if (this.#timer !== null) return;

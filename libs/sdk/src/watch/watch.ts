@@ -1,4 +1,3 @@
-/** A watch as a program has it: read by `for await`, and ended with the loop. */
 import { EMPTY_METADATA, type Metadata, timerMs } from '@conclave/base';
 import { type Abortable, offAbort, onAbort } from '../calls/abort.js';
 import { ClientError } from '../client-error.js';
@@ -9,24 +8,32 @@ import { Delivery, type DeliveryEvents, type WatchBatch, type WatchEvent } from 
 import type { WatchHub } from './watch-hub.js';
 import { Watcher } from './watcher.js';
 
+/** Options for `client.watch()`. */
 export interface WatchOptions {
-  /** The first revision wanted: behind a `get` or `list`, its revision + 1. Default: from now on. */
+  /**
+   * The first revision to deliver. To continue from a `list()`, pass its `revision` + 1. Default: the
+   * next change.
+   */
   readonly revision?: number | undefined;
-  /** Events have what was there before. */
+  /** Includes the previous entry in each event. */
   readonly previous?: boolean;
+  /** Delivers only events of this type. */
   readonly only?: 'put' | 'delete';
-  /** `batches` tells, now and then, of revisions until which nothing happened. */
+  /** Makes `batches()` also yield the server's periodic progress notifications, as empty batches. */
   readonly progress?: boolean;
-  /** Ends it; the loop throws the signal's reason. */
+  /** Ends the watch. The loop throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * Milliseconds until a server has taken it; default: the client's. Once it has begun it goes on until
-   * it is closed, however long the cluster is away.
+   * Timeout for establishing the watch, in milliseconds. Default: the client's `timeoutMs`. Once
+   * established, the watch reconnects indefinitely.
    */
   readonly timeoutMs?: number | undefined;
-  /** Bytes held for a slow reader until the server is stopped. Default 1 MiB. */
+  /**
+   * How many bytes of events to buffer for a slow consumer before applying backpressure. Default: 1
+   * MiB.
+   */
   readonly bufferBytes?: number;
-  /** Sent along, with lower-case names; such a watch has a stream of its own. */
+  /** Metadata (headers) to send, with lower-case names. A watch with metadata uses its own stream. */
   readonly metadata?: Metadata | undefined;
 }
 
@@ -42,8 +49,9 @@ const WATCH_OPTIONS = [
   'metadata',
 ];
 
+/** A stream of changes, read with `for await`. Leaving the loop closes the watch. */
 export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortable {
-  /** The first revision that it gives, once a server has taken it: every change from there on is told. */
+  /** Resolves when a server has established the watch, with the first revision that it covers. */
   readonly started: Promise<number>;
   readonly #hub: WatchHub;
   readonly #watcher: Watcher;
@@ -64,7 +72,10 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
     warnAboutUnknownOptions('watch()', options, WATCH_OPTIONS);
     const { revision = 0, signal, bufferBytes = BUFFER_BYTES } = options;
     if (options.revision !== undefined && !(Number.isSafeInteger(revision) && revision > 0)) {
-      throw new ClientError('invalid-argument', `watch: ${options.revision} is no revision`);
+      throw new ClientError(
+        'invalid-argument',
+        `watch(): revision must be a positive integer, got ${options.revision}`,
+      );
     }
     const settings = {
       range: space.rangeOf(range),
@@ -76,9 +87,12 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
     if (![null, 'put', 'delete'].includes(settings.only)) {
       warnOnce(`watch() treats only: "${settings.only}" as "delete"; use "put" or "delete"`);
     }
-    // Servers refuse it everywhere else, and take it for the key `\0` here.
+    // Servers reject an empty key in other requests, but would watch the key `\0` here.
     if (settings.range.key.length === 0 && settings.range.end.length === 0) {
-      throw new ClientError('invalid-argument', "watch: the key is empty; prefix('') has all keys");
+      throw new ClientError(
+        'invalid-argument',
+        "watch(): the key is empty; use prefix('') to watch all keys",
+      );
     }
     this.#hub = hub;
     this.#signal = signal;
@@ -88,11 +102,13 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
       begin = resolve;
       this.#refuse = reject;
     });
-    // Whoever reads the events is told of a fault, too.
+    // The loop reports the same error, so awaiting `started` is optional.
     this.started.catch(nothing);
     this.#watcher = new Watcher(settings, space, revision, this.#delivery, begin);
     this.#timer =
-      timeoutMs === Infinity ? null : setTimeout(() => this.#late(timeoutMs), timerMs(timeoutMs));
+      timeoutMs === Infinity
+        ? null
+        : setTimeout(() => this.#timeOut(timeoutMs), timerMs(timeoutMs));
     if (signal?.aborted === true) this.aborted(signal.reason);
     else {
       if (signal !== undefined) onAbort(signal, this);
@@ -100,17 +116,17 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
     }
   }
 
-  // Not AsyncIterableIterator: TypeScript lets that say what it returns from 5.6 on only.
+  // AsyncIterableIterator accepts a return type only from TypeScript 5.6.
   [Symbol.asyncIterator](): AsyncIterator<WatchEvent, undefined> & AsyncIterable<WatchEvent> {
     return this.#iterate(() => this.#delivery.event());
   }
 
-  /** The same, one revision whole at a time. */
+  /** Iterates by revision instead of by event, so that the changes of a transaction arrive together. */
   batches(): AsyncIterator<WatchBatch, undefined> & AsyncIterable<WatchBatch> {
     return this.#iterate(() => this.#delivery.batch());
   }
 
-  /** Ends it; a loop over it ends in good order. */
+  /** Ends the watch. A loop over it finishes without an error. */
   close(): void {
     this.#delivery.stop(null);
   }
@@ -131,7 +147,9 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
     if (this.#timer !== null) clearTimeout(this.#timer);
     if (this.#signal !== undefined) offAbort(this.#signal, this);
     this.#hub.remove(this.#watcher);
-    this.#refuse(reason ?? new ClientError('closed', 'the watch was closed before it began'));
+    this.#refuse(
+      reason ?? new ClientError('closed', 'the watch was closed before it was established'),
+    );
   }
 
   /** @internal */
@@ -154,11 +172,11 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
     };
   }
 
-  #late(timeoutMs: number): void {
+  #timeOut(timeoutMs: number): void {
     if (this.#watcher.hasBegun) return;
     const { lastFailure } = this.#hub;
-    const why = lastFailure === null ? '' : `: ${lastFailure.message}`;
-    const message = `no server has taken the watch within ${timeoutMs} ms${why}`;
+    const detail = lastFailure === null ? '' : `: ${lastFailure.message}`;
+    const message = `could not establish the watch within ${timeoutMs} ms${detail}`;
     const reason = new ClientError('unavailable', message, { cause: lastFailure });
     this.#delivery.stop({ reason });
   }

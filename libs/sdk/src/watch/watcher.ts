@@ -1,8 +1,8 @@
 /**
- * One watch as the streams see it: where it stands, and what it makes of an answer.
+ * The position of one watch, and the conversion of responses into events.
  *
- * A revision is given whole or not at all. So a watch that changes its stream, even in the middle of a
- * revision that comes in pieces, begins again at `next`: nothing is lost, nothing comes twice.
+ * A revision is delivered whole or not at all. A watcher that changes streams, even in the middle of a
+ * fragmented revision, restarts at `#next`, so no event is lost or duplicated.
  */
 import type { Metadata } from '@conclave/base';
 import {
@@ -22,33 +22,33 @@ export interface WatcherSettings {
   readonly previous: boolean;
   readonly only: 'put' | 'delete' | null;
   readonly progress: boolean;
-  /** Of the call, so others cannot share it unless it is empty. */
+  /** Metadata applies to a whole stream, so a watcher that has any cannot share one. */
   readonly metadata: Metadata;
 }
 
-/** What an event costs besides its key and values, about. */
+/** The approximate memory of an event, excluding its keys and values. */
 const EVENT_BYTES = 200;
 
 export class Watcher {
   readonly delivery: Delivery;
-  /** It is alone on its stream, which is stopped while its reader is slow. */
-  isAlone: boolean;
-  /** Its reader has left too much lying; set by the hub. */
+  /** True if it has a dedicated stream, which is paused while its consumer is slow. */
+  hasOwnStream: boolean;
+  /** True while its buffer is full. Set by the hub. */
   isFull = false;
-  /** It was sent again with a token that was got for it. */
+  /** True if it has already been retried with a new token. */
   hasNewToken = false;
-  /** Some server has taken it. */
+  /** True once any server has accepted it. */
   hasBegun = false;
   readonly #settings: WatcherSettings;
   readonly #space: KeySpace;
   readonly #began: (first: number) => void;
-  /** The first revision that was not given; 0: from the next change on. */
+  /** The first revision not yet delivered; 0 means the next change. */
   #next: number;
-  #given = 0;
-  /** The revision of which only a part has come. */
+  #delivered = 0;
+  /** The events of a revision that has arrived only in part. */
   #part: Event[] = [];
 
-  /** `began` is told, once, of the first revision that it gives. */
+  /** `began` is called once, with the first revision that the watch covers. */
   constructor(
     settings: WatcherSettings,
     space: KeySpace,
@@ -57,7 +57,7 @@ export class Watcher {
     began: (first: number) => void,
   ) {
     this.#settings = settings;
-    this.isAlone = settings.metadata.size > 0;
+    this.hasOwnStream = settings.metadata.size > 0;
     this.#space = space;
     this.#next = next;
     this.delivery = delivery;
@@ -68,7 +68,7 @@ export class Watcher {
     return this.#settings.metadata;
   }
 
-  /** The request by which a stream begins with it, or goes on. */
+  /** The create request that starts or resumes this watcher. */
   request(watchId: number): Uint8Array {
     this.#part = [];
     const { range, previous, only } = this.#settings;
@@ -85,7 +85,7 @@ export class Watcher {
     return WatchRequest.encode({ requestUnion: { $case: 'createRequest', createRequest } });
   }
 
-  /** A server takes it, at that revision of its store. */
+  /** Called when a server accepts the watcher, with that server's current revision. */
   created(revision: number): void {
     this.hasNewToken = false;
     if (this.#next === 0) this.#next = revision + 1;
@@ -100,28 +100,28 @@ export class Watcher {
       return;
     }
     for (const event of response.events) {
-      // There is none without a key, but for a server that errs.
+      // Only a faulty server sends an event without a key.
       if (event.kv === null) continue;
       const last = this.#part.at(-1);
-      if (last !== undefined && revisionOf(last) !== revisionOf(event)) this.#give();
+      if (last !== undefined && revisionOf(last) !== revisionOf(event)) this.#deliver();
       this.#part.push(event);
     }
-    if (!response.fragment) this.#give();
+    if (!response.fragment) this.#deliver();
   }
 
-  /** Nothing was left out until then. Where no change comes for long, it saves reading history again. */
+  /** Advances an idle watch, so that resuming it does not depend on old history. */
   #takeProgress(revision: number): void {
     if (revision < this.#next) return;
     this.#next = revision + 1;
     if (this.#settings.progress) this.delivery.push({ revision, events: [] }, EVENT_BYTES);
   }
 
-  #give(): void {
+  #deliver(): void {
     const events = this.#part;
     this.#part = [];
     const revision = events[0] === undefined ? 0 : revisionOf(events[0]);
-    if (revision <= this.#given) return;
-    this.#given = revision;
+    if (revision <= this.#delivered) return;
+    this.#delivered = revision;
     this.#next = Math.max(this.#next, revision + 1);
     let bytes = 0;
     for (const { kv, prevKv } of events) bytes += EVENT_BYTES + sizeOf(kv) + sizeOf(prevKv);
@@ -138,7 +138,7 @@ export class Watcher {
   }
 }
 
-/** Of an event that was taken. */
+/** `take` has already dropped events without a key. */
 function rowOf(event: Event): KeyValue {
   return event.kv as KeyValue;
 }

@@ -1,6 +1,6 @@
 /**
- * A request with many answers, read by `for await`. The server is stopped while the reader has some to read. It goes
- * to the next endpoint only as long as it never left: nobody knows here how to go on in the middle.
+ * Server-streaming calls as async generators, with backpressure. A call moves to the next endpoint only
+ * if it was never sent, because an arbitrary stream cannot be resumed.
  */
 import {
   type ClientCall,
@@ -15,10 +15,10 @@ import { ClientError, errorOfStatus } from '../client-error.js';
 import { type Abortable, offAbort, onAbort } from './abort.js';
 import { type Caller, closedError, type RequestOptions } from './caller.js';
 
-/** Answers held for the reader. */
-const HELD_MAX = 4;
+/** The number of buffered responses at which the stream is paused. */
+const MAX_BUFFERED = 4;
 
-export async function* answersOf<Q, R>(
+export async function* streamResponses<Q, R>(
   caller: Caller,
   method: MethodDescriptor<Q, R>,
   message: Q,
@@ -33,33 +33,33 @@ export async function* answersOf<Q, R>(
     const credentials = caller.credentials.current ?? (await caller.credentials.renewed());
     const metadata = new Map([...caller.metadataOf(options.metadata), ...credentials]);
     const url = urls[(start + tried) % urls.length] as string;
-    const answers = new Answers(url, options.signal);
+    const responses = new ResponseBuffer(url, options.signal);
     try {
-      answers.begin((events) => {
+      responses.begin((events) => {
         const { timeoutMs = Infinity } = options;
         const ms = timeoutMs === Infinity ? null : timeoutMs;
         return channels.to(url).open(method.path, metadata, ms, events);
       }, body);
-      for (let bytes = await answers.next(); bytes !== null; bytes = await answers.next()) {
+      for (let bytes = await responses.next(); bytes !== null; bytes = await responses.next()) {
         yield method.response.decode(bytes);
       }
       return;
     } catch (error) {
-      if (!answers.isUnsent || tried + 1 >= urls.length) throw error;
+      if (!responses.isUnsent || tried + 1 >= urls.length) throw error;
     } finally {
-      answers.close();
+      responses.close();
     }
   }
 }
 
-class Answers implements ClientCallEvents, Abortable {
+class ResponseBuffer implements ClientCallEvents, Abortable {
   readonly #url: string;
   readonly #signal: AbortSignal | undefined;
-  readonly #held = new Fifo<Uint8Array>();
+  readonly #buffered = new Fifo<Uint8Array>();
   #call: ClientCall | null = null;
   #wake: (() => void) | null = null;
-  #end: { readonly fault: unknown } | null = null;
-  /** The request never left. */
+  #end: { readonly failure: unknown } | null = null;
+  /** True if the request never left the client. */
   isUnsent = false;
 
   constructor(url: string, signal: AbortSignal | undefined) {
@@ -78,16 +78,16 @@ class Answers implements ClientCallEvents, Abortable {
     this.#call.halfClose();
   }
 
-  /** Null: the end, in good order. One reader at a time. */
+  /** Returns null at the end of the stream. Only one call may be pending at a time. */
   async next(): Promise<Uint8Array | null> {
     for (;;) {
-      const bytes = this.#held.shift();
+      const bytes = this.#buffered.shift();
       if (bytes !== undefined) {
-        if (this.#held.length === 0) this.#call?.resumeInput();
+        if (this.#buffered.length === 0) this.#call?.resumeInput();
         return bytes;
       }
       if (this.#end !== null) {
-        if (this.#end.fault !== null) return Promise.reject(this.#end.fault);
+        if (this.#end.failure !== null) return Promise.reject(this.#end.failure);
         return null;
       }
       await new Promise<void>((resolve) => (this.#wake = resolve));
@@ -97,21 +97,21 @@ class Answers implements ClientCallEvents, Abortable {
   close(): void {
     if (this.#signal !== undefined) offAbort(this.#signal, this);
     if (this.#end !== null) return;
-    this.#end = { fault: null };
+    this.#end = { failure: null };
     this.#call?.cancel();
   }
 
   message(bytes: Uint8Array): void {
-    this.#held.push(bytes);
-    if (this.#held.length >= HELD_MAX) this.#call?.pauseInput();
+    this.#buffered.push(bytes);
+    if (this.#buffered.length >= MAX_BUFFERED) this.#call?.pauseInput();
     this.#wake?.();
   }
 
   ended(status: StatusCode, message: string, origin: EndOrigin = 'handler'): void {
     this.isUnsent = origin === 'unsent';
-    const isFault = status !== Status.OK;
+    const isFailure = status !== Status.OK;
     this.#end ??= {
-      fault: isFault ? errorOfStatus(status, message, { endpoint: this.#url }) : null,
+      failure: isFailure ? errorOfStatus(status, message, { endpoint: this.#url }) : null,
     };
     this.#wake?.();
   }
@@ -119,7 +119,7 @@ class Answers implements ClientCallEvents, Abortable {
   drained(): void {}
 
   aborted(reason: unknown): void {
-    this.#end = { fault: reason ?? new ClientError('cancelled', 'given up') };
+    this.#end = { failure: reason ?? new ClientError('cancelled', 'the request was cancelled') };
     this.#call?.cancel();
     this.#wake?.();
   }
