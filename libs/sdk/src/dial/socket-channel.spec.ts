@@ -287,6 +287,7 @@ test('a URL without a path means the one of members and gateways', () => {
 
 test('an endpoint may name the whole path, as behind a proxy', async () => {
   const member = await MemoryMember.start();
+  cleanups.push(() => member.stop());
   const client = new Client(`${await urlOf(await edgeOver(member.member.api))}/conclave/calls`);
   cleanups.push(() => client.close());
   expect((await client.kv.put('a', '1')).revision).toBe(2);
