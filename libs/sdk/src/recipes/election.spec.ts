@@ -94,7 +94,8 @@ test('a signal stops the function of runAsLeader, which then resigns and rejects
   const election = client.election('office');
   const control = new AbortController();
   const running = election.runAsLeader('alice', { signal: control.signal }, async ({ signal }) => {
-    await Promise.all([aborted(signal), control.abort(new Error('shutting down'))]);
+    control.abort(new Error('shutting down'));
+    expect(signal.aborted).toBe(true);
     expect((await election.leader())?.text()).toBe('alice');
   });
   await expect(running).rejects.toThrow('shutting down');
@@ -103,8 +104,6 @@ test('a signal stops the function of runAsLeader, which then resigns and rejects
 
 test('runAsLeader rejects when the client is closed', async () => {
   const closing = new Client({ channel: member.channel });
-  const running = closing
-    .election('office')
-    .runAsLeader('alice', ({ signal }) => Promise.all([aborted(signal), closing.close()]));
+  const running = closing.election('office').runAsLeader('alice', () => closing.close());
   await expect(running).rejects.toMatchObject({ code: 'closed' });
 });
