@@ -92,7 +92,7 @@ test.each([
   [
     'is not a valid certificate',
     (dir: string) => ['--backend-cacert', join(dir, 'text')],
-    'text is no cert',
+    'text is not a valid cert',
   ],
   [
     'is the key of another certificate',

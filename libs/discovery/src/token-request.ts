@@ -4,8 +4,9 @@
  */
 import { type ClientRequest, type IncomingMessage, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
-import type { Socket } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import { timerMs } from '@conclave/base';
+import { dialTls } from '@conclave/net';
 
 import { DiscoveryUnavailable } from './join.js';
 
@@ -96,7 +97,6 @@ function send(
       ...addressOf(viaProxy ? proxy : url),
       method,
       path: viaProxy ? `${url.protocol}//${url.host}${path}` : path,
-      agent: false,
       headers: {
         host: url.host,
         ...(viaProxy ? authorization(proxy) : {}),
@@ -107,12 +107,20 @@ function send(
             }
           : {}),
       },
-      ...(tunnel === null ? {} : { socket: tunnel, servername: url.hostname }),
+      ...(url.protocol === 'https:'
+        ? { defaultPort: 443, createConnection: () => dialServer(url, tunnel) }
+        : { agent: false }),
     },
     answered,
   );
   request.end(method === 'PUT' ? form : '');
   return request;
+}
+
+function dialServer(url: URL, tunnel: Socket | null): Socket {
+  const address = addressOf(url);
+  const servername = isIP(address.host) === 0 ? address.host : '';
+  return dialTls({ ...address, servername, ...(tunnel === null ? {} : { socket: tunnel }) });
 }
 
 function readAnswer(

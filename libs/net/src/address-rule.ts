@@ -1,65 +1,90 @@
 /**
- * A member's certificate must be for the address that it connects from, as in etcd: a stolen one is of no
- * use elsewhere. Names are looked up forwards only. What an address says its name is (reverse DNS) is said
- * by whoever owns the address.
+ * Checks that a peer's certificate is valid for the address that the peer connects from, as etcd does.
+ *
+ * The address must be in the certificate, or a DNS name in the certificate must resolve to it, or
+ * its reverse DNS name must match the certificate. Unlike in etcd, a wildcard also matches if it
+ * covers the host of a member's peer URL and that host resolves to the address.
  */
-import { lookup } from 'node:dns/promises';
+import { lookup, lookupService, Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import type { PeerCertificate } from 'node:tls';
 
-import { alternativeNames, isFor } from './certificate-rules.js';
+import { matchesHost } from './certificate-rules.js';
+import { formatIp } from './name-constraints.js';
+import type { Certificate } from './x509.js';
 
-/** Looked up for one certificate. */
+/** The limit on forward lookups for one certificate. */
 const NAMES_MAX = 32;
+const PTR_QUERY = { timeout: 2_000, tries: 2 };
 
-export type LookUp = (name: string) => Promise<readonly string[]>;
+/** Resolves a name to its addresses, or an address to its names. */
+export type LookUp = (nameOrAddress: string) => Promise<readonly string[]>;
 
 export class AddressRule {
   readonly #knownHosts: () => readonly string[];
-  readonly #lookUp: LookUp;
+  readonly #forward: LookUp;
+  readonly #reverse: readonly LookUp[];
 
-  /** `knownHosts`: of the members' URLs; they stand in for what a name with `*` leaves open. */
-  constructor(knownHosts: () => readonly string[], lookUp: LookUp = addressesOf) {
+  /** `knownHosts` returns the hosts of the members' peer URLs. `reverse` is tried in order. */
+  constructor(
+    knownHosts: () => readonly string[],
+    forward: LookUp = addressesOf,
+    reverse: readonly LookUp[] = [systemNameOf, ptrRecordsOf],
+  ) {
     this.#knownHosts = knownHosts;
-    this.#lookUp = lookUp;
+    this.#forward = forward;
+    this.#reverse = reverse;
   }
 
-  /** `done` with why the certificate is refused, or null. One without any alternative name is not judged. */
-  judge(
-    certificate: PeerCertificate,
+  /** Calls `done` with the reason for rejecting the peer, or with null. */
+  check(
+    certificate: Certificate,
     remoteAddress: string,
-    done: (why: string | null) => void,
+    done: (reason: string | null) => void,
   ): void {
     const address = remoteAddress.replace(/^::ffff:(?=\d+\.)/, '');
-    const names = alternativeNames(certificate, 'DNS');
-    const addresses = alternativeNames(certificate, 'IP Address');
-    // Over a socket file there is no address.
-    if (address === '' || names.length + addresses.length === 0) return done(null);
-    if (isIP(address) !== 0 && isFor(certificate, address)) return done(null);
-    const exact = names.filter((name) => !name.includes('*'));
-    const open = names.length === exact.length ? [] : this.#knownHosts();
-    const hosts = [
-      ...exact,
-      ...open.filter((host) => isIP(host) === 0 && isFor(certificate, host)),
-    ];
-    this.#anyIs(address, [...new Set(hosts)].slice(0, NAMES_MAX)).then(
-      (isOne) => done(isOne ? null : refusal(address, [...addresses, ...names])),
+    const { dns, ips } = certificate.altNames;
+    // A Unix socket has no address, and etcd does not check a certificate without names.
+    if (address === '' || dns.length + ips.length === 0) return done(null);
+    if (matchesHost(certificate, address)) return done(null);
+    const names = JSON.stringify([...ips.map(formatIp), ...dns]);
+    const reason = `tls: ${JSON.stringify(address)} does not match any of the certificate's names ${names}`;
+    if (dns.length === 0) return done(reason);
+    this.#matchesByDns(certificate, address).then(
+      (matches) => done(matches ? null : reason),
       (error: Error) => done(error.message),
     );
   }
 
-  async #anyIs(address: string, hosts: readonly string[]): Promise<boolean> {
-    const found = await Promise.all(
-      hosts.map((host) => this.#lookUp(host).catch((): string[] => [])),
-    );
-    return found.some((all) => all.includes(address));
-  }
-}
+  async #matchesByDns(certificate: Certificate, address: string): Promise<boolean> {
+    const { dns } = certificate.altNames;
+    const exact = dns.filter((name) => !name.includes('*'));
+    const known = dns.length === exact.length ? [] : this.#knownHosts();
+    const covered = known.filter((host) => isIP(host) === 0 && matchesHost(certificate, host));
+    const hosts = [...new Set([...exact, ...covered])].slice(0, NAMES_MAX);
+    const found = await Promise.all(hosts.map((host) => this.#forward(host).catch(() => [])));
+    if (found.flat().includes(address)) return true;
 
-function refusal(address: string, names: readonly string[]): string {
-  return `tls: ${JSON.stringify(address)} does not match any of the certificate's names ${JSON.stringify(names)}`;
+    // In this check, etcd lets a wildcard stand for any number of labels.
+    const isCovered = (name: string): boolean =>
+      dns.some((each) => (each.startsWith('*.') ? name.endsWith(each.slice(1)) : name === each));
+    for (const reverse of this.#reverse) {
+      const names = await reverse(address).catch(() => []);
+      if (names.some((name) => isCovered(name.replace(/\.$/, '')))) return true;
+    }
+    return false;
+  }
 }
 
 async function addressesOf(name: string): Promise<readonly string[]> {
   return (await lookup(name, { all: true })).map(({ address }) => address);
+}
+
+/** The system resolver reads the hosts file, but returns only the first name. */
+async function systemNameOf(address: string): Promise<readonly string[]> {
+  return [(await lookupService(address, 0)).hostname];
+}
+
+/** A Kubernetes pod has one PTR record for each service that selects it. */
+function ptrRecordsOf(address: string): Promise<readonly string[]> {
+  return new Resolver(PTR_QUERY).reverse(address);
 }

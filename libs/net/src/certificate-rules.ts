@@ -1,82 +1,65 @@
-/**
- * What a certificate says, and whether it is welcome beyond what its signature proves: revoked numbers,
- * names that may connect. The same rules hold for who connects to us and for whom we connect to.
- */
-import { checkServerIdentity, type DetailedPeerCertificate, type PeerCertificate } from 'node:tls';
+/** Matches the names in a verified certificate against a host or against the allowed names. */
+import { isIP } from 'node:net';
 
-import type { CertificateNames, TlsFiles } from '@conclave/base';
+import type { TlsFiles } from '@conclave/base';
 
-import { normalSerial } from './revoked-serials.js';
-
-/** A chain is as long as OpenSSL lets it be; this ends one that leads back into itself. */
-const CHAIN_MAX = 100;
+import { formatIp } from './name-constraints.js';
+import { AccessError, CertificateError } from './verify-chain.js';
+import type { Certificate } from './x509.js';
 
 export type NameRules = Pick<TlsFiles, 'allowedCommonNames' | 'allowedHostnames'>;
 
-export function namesOf(certificate: PeerCertificate): CertificateNames {
-  // OpenSSL gives a list where there are several; the last counts, as in Go.
-  const given = certificate.subject?.CN as string | readonly string[] | undefined;
-  const commonName = typeof given === 'string' ? given : (given?.at(-1) ?? '');
-  return { commonName, hostnames: alternativeNames(certificate, 'DNS') };
-}
+const HOSTNAME = /^\w[\w-]*(\.\w[\w-]*)*$/;
 
 /**
- * The subject alternative names of one kind, from Node's text `DNS:a, IP Address:10.0.0.1`. A name with
- * characters that could pretend to be further names stands there as a JSON string.
+ * Go's `VerifyHostname`: the common name never counts, and a wildcard stands for the whole first
+ * label. `host` is a DNS name or an IP address.
  */
-export function alternativeNames(
-  { subjectaltname = '' }: PeerCertificate,
-  kind: 'DNS' | 'IP Address',
-): string[] {
-  const names: string[] = [];
-  const each = /([^:,"]+):("(?:[^"\\]|\\.)*"|[^",]*)(?:, |$)/gy;
-  for (const [, found, value = ''] of subjectaltname.matchAll(each)) {
-    if (found === kind) names.push(value.startsWith('"') ? (JSON.parse(value) as string) : value);
+export function matchesHost({ altNames }: Certificate, host: string): boolean {
+  const address = host.replace(/^\[(.*)\]$/, '$1');
+  if (isIP(address) !== 0 && !address.includes('%')) {
+    return altNames.ips.some((ip) => canonicalIp(formatIp(ip)) === canonicalIp(address));
   }
-  return names;
-}
-
-/** Does the certificate hold for `host`, a name or an address? Only its alternative names count, as in Go. */
-export function isFor(certificate: PeerCertificate, host: string): boolean {
-  if (certificate.subjectaltname === undefined) return false;
-  return checkServerIdentity(host, certificate) === undefined;
-}
-
-/** Why a certificate of a trusted authority is refused all the same; null: it is not. */
-export function certificateFault(
-  certificate: DetailedPeerCertificate,
-  rules: NameRules,
-  revoked: ReadonlySet<string>,
-): string | null {
-  let link: DetailedPeerCertificate | undefined = certificate;
-  for (let i = 0; link !== undefined && i < CHAIN_MAX && revoked.size > 0; i++) {
-    if (revoked.has(normalSerial(link.serialNumber ?? ''))) {
-      return `certificate serial ${link.serialNumber} revoked`;
+  const exact = host.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
+  const name = exact.replace(/\.$/, '');
+  return altNames.dns.some((each) => {
+    const pattern = each.toLowerCase();
+    if (!HOSTNAME.test(name) || !HOSTNAME.test(pattern.replace(/^\*\./, ''))) {
+      return name !== '' && pattern === exact;
     }
-    link = link.issuerCertificate === link ? undefined : link.issuerCertificate;
-  }
+    return pattern === name || pattern === name.replace(/^[^.]+/, '*');
+  });
+}
+
+/** An IPv4 address and its IPv4-mapped IPv6 form have the same result. */
+function canonicalIp(address: string): string {
+  return new URL(`http://[${isIP(address) === 4 ? '::ffff:' : ''}${address}]`).hostname;
+}
+
+/** Throws a `CertificateError` unless the certificate is valid for `host`. */
+export function checkHost(certificate: Certificate, host: string): void {
+  if (matchesHost(certificate, host)) return;
+  const { dns, ips } = certificate.altNames;
+  const names = [
+    ...dns.map((name) => `DNS:${JSON.stringify(name).slice(1, -1)}`),
+    ...ips.map((ip) => `IP Address:${formatIp(ip)}`),
+  ];
+  const text = `x509: certificate is valid for ${names.join(', ') || 'no host'}, not ${host}`;
+  throw new CertificateError('ERR_TLS_CERT_ALTNAME_INVALID', text);
+}
+
+/** Throws an `AccessError` unless the certificate has one of the allowed names, if any are set. */
+export function checkAllowedNames(certificate: Certificate, rules: NameRules): void {
   const { allowedCommonNames, allowedHostnames } = rules;
-  if (allowedCommonNames.length > 0) {
-    const { commonName } = namesOf(certificate);
-    if (!allowedCommonNames.includes(commonName)) {
-      return `client certificate authentication failed: CommonName ${JSON.stringify(commonName)} is not allowed`;
-    }
+  const failed = (reason: string): AccessError =>
+    new AccessError('CERT_REJECTED', `client certificate authentication failed: ${reason}`);
+  if (allowedCommonNames.length > 0 && !allowedCommonNames.includes(certificate.commonName)) {
+    throw failed(`CommonName ${JSON.stringify(certificate.commonName)} is not allowed`);
   }
-  if (allowedHostnames.length > 0 && !allowedHostnames.some((host) => isFor(certificate, host))) {
-    return 'client certificate authentication failed: it is for none of the allowed host names';
-  }
-  return null;
-}
-
-/** etcd's words, which operators search for, before OpenSSL's code. */
-export function trustFault(code: string): string {
-  switch (code) {
-    case 'CERT_HAS_EXPIRED':
-    case 'CERT_NOT_YET_VALID':
-      return `x509: certificate has expired or is not yet valid (${code})`;
-    case 'INVALID_PURPOSE':
-      return `x509: certificate specifies an incompatible key usage (${code})`;
-    default:
-      return `x509: certificate signed by unknown authority (${code})`;
+  if (
+    allowedHostnames.length > 0 &&
+    !allowedHostnames.some((host) => matchesHost(certificate, host))
+  ) {
+    throw failed('it is for none of the allowed host names');
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Cipher suites by the names that etcd's flags take, which are Go's, and what OpenSSL calls them.
+ * Maps the cipher suite names of etcd's flags, which are Go's, to OpenSSL's names.
  *
- * As in Go the choice is about TLS 1.2: the three suites of TLS 1.3 are always there.
+ * As in Go, the selection applies to TLS 1.2 only. The three TLS 1.3 suites are always enabled.
  */
 
 const TLS13 = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256'];
@@ -28,13 +28,32 @@ const NAMES: ReadonlyMap<string, string> = new Map([
   ['TLS_RSA_WITH_AES_256_CBC_SHA', 'AES256-SHA'],
 ]);
 
-/** What is wrong with names that an operator gave, in etcd's words; null: nothing. */
+/** Suites that etcd accepts and that Node's OpenSSL is built without. */
+const UNSUPPORTED: ReadonlySet<string> = new Set([
+  'TLS_RSA_WITH_RC4_128_SHA',
+  'TLS_RSA_WITH_3DES_EDE_CBC_SHA',
+  'TLS_ECDHE_ECDSA_WITH_RC4_128_SHA',
+  'TLS_ECDHE_RSA_WITH_RC4_128_SHA',
+  'TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA',
+]);
+
+/** Returns why the configured suites cannot be used, or null. */
 export function cipherFault(names: readonly string[]): string | null {
-  const unknown = names.find((name) => !NAMES.has(name) && !TLS13.includes(name));
-  return unknown === undefined ? null : `unexpected TLS cipher suite ${JSON.stringify(unknown)}`;
+  const usable = names.filter((name) => !UNSUPPORTED.has(name));
+  const unknown = usable.find((name) => !NAMES.has(name) && !TLS13.includes(name));
+  if (unknown !== undefined) return `unexpected TLS cipher suite ${JSON.stringify(unknown)}`;
+  if (usable.length > 0 || names.length === 0) return null;
+  return `--cipher-suites: Node.js supports none of ${names.join(', ')}; add a suite such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`;
 }
 
-/** A list as OpenSSL reads it. Without `names` all suites that lose no secret with the key. */
+/** Returns a warning for each configured suite that is ignored. */
+export function cipherWarnings(names: readonly string[]): string[] {
+  return names
+    .filter((name) => UNSUPPORTED.has(name))
+    .map((name) => `ignoring TLS cipher suite ${name}, which Node.js does not support`);
+}
+
+/** Returns an OpenSSL cipher list. The default is every suite with forward secrecy. */
 export function openSslCiphers(names: readonly string[]): string {
   const all = [...NAMES.keys()].filter((name) => name.startsWith('TLS_ECDHE'));
   const wanted = (names.length === 0 ? all : names).map((name) => NAMES.get(name));

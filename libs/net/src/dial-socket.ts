@@ -1,16 +1,100 @@
-/**
- * The socket under a connection of `node:http2`, made as that module makes it. A session that is ended
- * while it connects keeps its socket until the peer answers, which may be never: who made the socket
- * can end it.
- */
+/** Opens client sockets. Every outgoing TLS connection is verified here. */
+import { constants, X509Certificate } from 'node:crypto';
 import { connect, isIP, type Socket } from 'node:net';
-import { connect as connectTls, type ConnectionOptions } from 'node:tls';
+import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
 
-export function dialSocket(authority: URL, tls: ConnectionOptions = {}): Socket {
+import { checkHost } from './certificate-rules.js';
+import { withIssuers } from './context-certificates.js';
+import { parseAnchors } from './verify-chain.js';
+import { verifyPeer } from './verify-peer.js';
+import type { Certificate } from './x509.js';
+
+/** The options of `tls.connect`. They must be passed to `dialTls` or `dialSocket`. */
+export interface DialTlsOptions extends ConnectionOptions {
+  /** Throws to reject the server. Replaces the verification against `ca` and the host name. */
+  readonly verifyServer?: (socket: TLSSocket) => void;
+}
+
+/**
+ * Returns the socket for an `http:` or `https:` URL. ALPN offers HTTP/2 unless `tls` says otherwise.
+ * The caller owns the socket, and can therefore abort a connection attempt.
+ */
+export function dialSocket(authority: URL, tls: DialTlsOptions = {}): Socket {
   const host = authority.hostname.replace(/^\[|\]$/g, '');
   const isPlain = authority.protocol === 'http:';
   const port = Number(authority.port || (isPlain ? 80 : 443));
   if (isPlain) return connect({ host, port });
   const name = isIP(host) === 0 ? { servername: host } : {};
-  return connectTls({ ALPNProtocols: ['h2'], ...name, ...tls, host, port });
+  return dialTls({ ALPNProtocols: ['h2'], ...name, ...tls, host, port });
+}
+
+/** Options that make `http.request`, `https.request` or `ws` connect to `url` through `dialSocket`. */
+export function httpDialOptions(
+  url: URL,
+  tls: DialTlsOptions = {},
+): {
+  defaultPort: number;
+  createConnection: (request: { timeout?: number | undefined }) => Socket;
+} {
+  return {
+    defaultPort: url.protocol === 'http:' ? 80 : 443,
+    createConnection: ({ timeout = 0 }) =>
+      dialSocket(url, { ...tls, ALPNProtocols: ['http/1.1'] })
+        .setNoDelay(true)
+        .setTimeout(timeout),
+  };
+}
+
+/**
+ * Like `tls.connect`, but verifies the server as Go does. If verification fails, the socket emits
+ * 'error' instead of 'secureConnect', and data that was written to it is never sent.
+ */
+export function dialTls(options: DialTlsOptions): TLSSocket {
+  const { session: _neverResumed, verifyServer, ...rest } = options;
+  const { rejectUnauthorized = process.env['NODE_TLS_REJECT_UNAUTHORIZED'] !== '0' } = options;
+  if (rejectUnauthorized === false) return connectTls(rest);
+  const { ca, cert, crl, pfx, secureContext } = options;
+  // Only OpenSSL can interpret `crl`, and the CAs inside `pfx` or `secureContext`.
+  const anchors = !ca || crl || pfx || secureContext ? null : parseAnchors([ca].flat());
+  const socket = connectTls({
+    ...rest,
+    ...(anchors && {
+      ca: [],
+      cert: cert && [cert].flat().map((each) => withIssuers(each, anchors)),
+    }),
+    secureOptions: (options.secureOptions ?? 0) | constants.SSL_OP_NO_RENEGOTIATION,
+    rejectUnauthorized: false,
+    checkServerIdentity: () => undefined,
+  });
+  // Node emits 'secureConnect' inside OpenSSL's handshake callback, before pending writes are
+  // encrypted. A listener could destroy the socket there, but could not stop the other listeners.
+  const emit = socket.emit as (this: TLSSocket, ...args: unknown[]) => boolean;
+  socket.emit = (event: string | symbol, ...args: unknown[]): boolean => {
+    if (event === 'secureConnect') {
+      try {
+        if (verifyServer === undefined) verifyAgainstOptions(socket, options, anchors);
+        else verifyServer(socket);
+      } catch (error) {
+        socket.authorized = false;
+        socket.destroy(error as Error);
+        return false;
+      }
+      Object.assign(socket, { authorized: true, authorizationError: null, emit });
+    }
+    return emit.call(socket, event, ...args);
+  };
+  return socket;
+}
+
+function verifyAgainstOptions(
+  socket: TLSSocket,
+  options: ConnectionOptions,
+  anchors: readonly Certificate[] | null,
+): void {
+  const { checkServerIdentity } = options;
+  const host = options.servername || options.host || 'localhost';
+  const certificate = verifyPeer(socket, 'server', { anchors, revoked: new Set() });
+  if (!checkServerIdentity) return checkHost(certificate, host);
+  const error = checkServerIdentity(host, new X509Certificate(certificate.raw).toLegacyObject());
+  if (error) throw error;
 }

@@ -3,8 +3,8 @@
  * `unix://path`, and with TLS `https://host:port`, `unixs://path`. `localhost` is 127.0.0.1, as for listeners.
  */
 import { connect, isIP, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
 
+import { dialTls } from './dial-socket.js';
 import type { Tls } from './tls.js';
 
 export interface DialUrl {
@@ -50,8 +50,8 @@ export function parseDialUrl(url: string): ParsedDialUrl {
 export function dial({ at, tlsHost }: DialUrl, tls: Tls | null): Socket {
   if (tlsHost === null) return connect({ ...at, noDelay: true });
   const servername = isIP(tlsHost) === 0 ? tlsHost : '';
-  const trust = tls === null ? { servername } : tls.dialOptions(tlsHost);
-  const socket = connectTls({ ...trust, ...at, ALPNProtocols: ['http/1.1'] });
+  const trust = tls === null ? { servername, host: tlsHost } : tls.dialOptions(tlsHost);
+  const socket = dialTls({ ...trust, ...at, ALPNProtocols: ['http/1.1'] });
   socket.setNoDelay(true);
   return socket;
 }

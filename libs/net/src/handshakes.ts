@@ -1,26 +1,23 @@
 /**
- * TLS handshakes of one listener: begun a few in a turn, since each costs a signature and would hold up
- * the whole process; ended after a deadline; bounded in number. When all places are taken, one that has had
- * time enough makes room, for honest clients need a moment and who stalls needs it all.
+ * The TLS handshakes of one listener. Only a few start per event-loop iteration, because each costs a
+ * signature. They have a deadline and a limit on their number; at the limit, the oldest one is dropped
+ * if it has stalled.
  *
- * A client is handed on only when its certificate, if one is demanded, is found good. It is told why if not.
+ * If a client certificate is required, nothing is read from a connection until the certificate has
+ * been verified. This uses `TLSSocket` directly because `tls.Server` either enforces OpenSSL's result
+ * or stops sending the "certificate required" alert.
  */
 import type { Socket } from 'node:net';
-import {
-  createServer,
-  type DetailedPeerCertificate,
-  type Server,
-  type TLSSocket,
-  type TlsOptions,
-} from 'node:tls';
+import { TLSSocket } from 'node:tls';
 
 import { type PeerIdentity, type Probe, timerMs } from '@conclave/base';
 
 import { type AddressRule } from './address-rule.js';
-import { namesOf, trustFault } from './certificate-rules.js';
 import { lastWords } from './last-words.js';
 import { addressOf, identify } from './peer-identity.js';
-import type { Tls } from './tls.js';
+import type { Tls, TlsContext } from './tls.js';
+import { AccessError } from './verify-chain.js';
+import type { Certificate } from './x509.js';
 
 export interface HandshakeOptions {
   readonly alpn: readonly string[];
@@ -55,10 +52,6 @@ export class Handshakes {
   /** By address; the longest first. */
   readonly #open = new Map<string, Waiting>();
   #queue: Socket[] = [];
-  /** The address of a socket that is being closed. */
-  #closing = '';
-  #made: TlsOptions | null = null;
-  #server: Server | null = null;
 
   constructor(tls: Tls, options: HandshakeOptions, ports: HandshakePorts) {
     this.#tls = tls;
@@ -76,7 +69,8 @@ export class Handshakes {
       return;
     }
     this.#open.set(address, { socket, sinceMs: nowMs });
-    socket.once('close', () => this.#closed(address));
+    // Deferred, so that the TLS socket can report a more specific error first.
+    socket.once('close', () => setImmediate(() => this.#failed(socket, address, LEFT)));
     this.#queue.push(socket);
     if (this.#queue.length === 1) setImmediate(() => this.#begin());
   }
@@ -99,79 +93,83 @@ export class Handshakes {
   }
 
   #begin(): void {
-    const server = this.#current();
+    const context = this.#tls.serverContext();
     for (const socket of this.#queue.splice(0, PER_TURN)) {
       if (socket.destroyed) continue;
-      // A file is broken, and the log has it.
-      if (server === null) {
+      // A file is unusable, which has been logged.
+      if (context === null) {
         this.#open.delete(addressOf(socket));
         socket.destroy();
-      } else server.emit('connection', socket);
+      } else this.#handshake(socket, context);
     }
     if (this.#queue.length > 0) setImmediate(() => this.#begin());
   }
 
-  /** It listens nowhere: it is given its sockets. Files that were replaced make another one. */
-  #current(): Server | null {
-    const options = this.#tls.serverOptions();
-    if (options === this.#made) return this.#server;
-    this.#made = options;
-    if (options === null) return (this.#server = null);
-    const { alpn, deadlineMs } = this.#options;
-    const handshakeTimeout = timerMs(deadlineMs);
-    const server = createServer({ ...options, ALPNProtocols: [...alpn], handshakeTimeout });
-    server.on('secureConnection', (socket) => this.#secured(socket));
-    server.on('tlsClientError', (error, socket) => {
-      const address = this.#closing === '' ? addressOf(socket) : this.#closing;
-      this.#closing = '';
-      if (this.#open.delete(address)) this.#refused(address, textOf(error, socket), socket);
+  #handshake(plain: Socket, context: TlsContext): void {
+    const address = addressOf(plain);
+    const { demandsCertificate } = this.#tls;
+    const socket = new TLSSocket(plain, {
+      isServer: true,
+      secureContext: context.secureContext,
+      ALPNProtocols: [...this.#options.alpn],
+      requestCert: demandsCertificate,
+      // Without a `tls.Server`, this only makes OpenSSL reject a client that has no certificate.
+      rejectUnauthorized: demandsCertificate,
+    });
+    const fail = (reason: string): void => {
+      this.#failed(plain, address, reason, socket);
       socket.destroy();
+    };
+    const left = (): void => fail(LEFT);
+    const deadlineMs = timerMs(this.#options.deadlineMs);
+    const deadline = setTimeout(() => fail('the TLS handshake took too long'), deadlineMs);
+    // Without a `tls.Server`, protocol errors after the handshake are only emitted as '_tlsError'.
+    for (const event of ['error', '_tlsError']) socket.on(event, (error) => fail(textOf(error)));
+    socket.once('end', left);
+    socket.once('close', () => clearTimeout(deadline));
+    socket.once('secure', () => {
+      clearTimeout(deadline);
+      socket.off('end', left);
+      this.#open.delete(address);
+      if (demandsCertificate) this.#verify(socket, address, context);
+      else this.#ports.taken(socket, { address, certificate: null });
     });
-    return (this.#server = server);
   }
 
-  /**
-   * The socket under TLS ends, and in the same moment the one above it, which knows why but no longer from
-   * where: so it is told.
-   */
-  #closed(address: string): void {
-    this.#closing = address;
-    queueMicrotask(() => {
-      if (this.#closing === address) this.#closing = '';
-      if (this.#open.delete(address)) this.#refused(address, LEFT);
-    });
-  }
-
-  #secured(socket: TLSSocket): void {
-    const address = addressOf(socket);
+  /** Logs the first failure of a handshake that is in progress. */
+  #failed(plain: Socket, address: string, reason: string, socket?: TLSSocket): void {
+    if (this.#open.get(address)?.socket !== plain) return;
     this.#open.delete(address);
-    socket.on('error', () => socket.destroy());
-    if (!this.#tls.demandsCertificate) {
-      this.#ports.taken(socket, { address, certificate: null });
-      return;
+    this.#refused(address, reason, socket);
+  }
+
+  #verify(socket: TLSSocket, address: string, context: TlsContext): void {
+    let certificate: Certificate;
+    try {
+      certificate = this.#tls.verify(socket, 'client', context);
+    } catch (error) {
+      if (error instanceof AccessError) return this.#turnAway(socket, address, error.message);
+      // An untrusted client receives nothing, not even the reason.
+      this.#refused(address, (error as Error).message, socket);
+      return void socket.destroy();
     }
-    const certificate = socket.getPeerCertificate(true);
-    const fault = this.#fault(socket, certificate);
-    if (fault !== null) return this.#turnAway(socket, address, fault);
-    const peer = { address, certificate: namesOf(certificate) };
+    const { commonName, altNames } = certificate;
+    const peer = { address, certificate: { commonName, hostnames: altNames.dns } };
     const { addressRule } = this.#options;
-    const accepted = (): void => {
+    const accept = (): void => {
+      socket.authorized = true;
       identify(socket, peer);
       this.#ports.taken(socket, peer);
     };
-    if (addressRule === null) return accepted();
-    addressRule.judge(certificate, socket.remoteAddress ?? '', (why) => {
+    if (addressRule === null) return accept();
+    // A TCP socket that was reset has no address either, and must not pass as a Unix socket.
+    const { remoteAddress = '' } = socket;
+    if (remoteAddress === '' && address !== 'unix') return void socket.destroy();
+    addressRule.check(certificate, remoteAddress, (reason) => {
       if (socket.destroyed) return;
-      if (why === null) accepted();
-      else this.#turnAway(socket, address, why);
+      if (reason === null) accept();
+      else this.#turnAway(socket, address, reason);
     });
-  }
-
-  #fault(socket: TLSSocket, certificate: DetailedPeerCertificate): string | null {
-    // Node has refused these already. A session that is resumed would pass there, without a certificate.
-    if (certificate.raw === undefined) return NO_CERTIFICATE;
-    if (!socket.authorized) return trustFault(String(socket.authorizationError));
-    return this.#tls.fault(certificate);
   }
 
   #turnAway(socket: TLSSocket, address: string, why: string): void {
@@ -192,13 +190,11 @@ export class Handshakes {
 }
 
 /** What a client says of our certificate comes as an alert; Go, and so etcd, calls that a remote error. */
-function textOf(error: NodeJS.ErrnoException & { reason?: string }, socket: TLSSocket): string {
-  if (socket.authorizationError) return trustFault(String(socket.authorizationError));
+function textOf(error: NodeJS.ErrnoException & { reason?: string }): string {
   const { code, reason = '' } = error;
   const alert = /alert (.+)$/.exec(reason);
   if (alert !== null) return `remote error: tls: ${alert[1]}`;
   if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE') return NO_CERTIFICATE;
-  if (code === 'ERR_TLS_HANDSHAKE_TIMEOUT') return 'the TLS handshake took too long';
   if (code === 'ECONNRESET') return LEFT;
   return `tls: ${reason || error.message}`;
 }

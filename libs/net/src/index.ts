@@ -1,8 +1,8 @@
 export { AddressRule, type LookUp } from './address-rule.js';
 export { type Asker, type CallDone, callOnce } from './call-once.js';
-export { cipherFault } from './cipher-suites.js';
+export { cipherFault, cipherWarnings } from './cipher-suites.js';
 export type { OpenFiles } from './descriptors.js';
-export { dialSocket } from './dial-socket.js';
+export { dialSocket, dialTls, httpDialOptions } from './dial-socket.js';
 export { dial, type DialUrl, type ParsedDialUrl, parseDialUrl } from './dial-url.js';
 export {
   DEFAULT_HTTP1_LIMITS,
@@ -31,3 +31,4 @@ export {
 export { Tls, TlsError, type TlsErrorCode, type TlsSettings } from './tls.js';
 export { LOG_BURST, LOGS_PER_SECOND, TokenBucket } from './token-bucket.js';
 export { urlFault } from './url-fault.js';
+export { peerCertificate } from './verify-peer.js';

@@ -7,6 +7,7 @@ import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'n
 import { NO_TLS_FILES, type TlsFiles } from '@conclave/base';
 
 import { AddressRule } from './address-rule.js';
+import { dialTls } from './dial-socket.js';
 import { type Signed, TestAuthority } from './testing/authority.js';
 import { TestPort } from './testing/port.js';
 import { Tls } from './tls.js';
@@ -356,7 +357,10 @@ describe('a certificate is for the address it comes from', () => {
       if (host === 'nowhere.example') throw new Error('ENOTFOUND');
       return ['10.0.0.9'];
     };
-    const rule = new AddressRule(() => known, lookUp);
+    const rule = new AddressRule(() => known, lookUp, [
+      () => Promise.reject(new Error('ENOTFOUND')),
+      async (address) => (address === '127.0.0.1' ? ['x.test', 'pod.ns.pods.example.'] : []),
+    ]);
     return port
       .open(MUTUAL, { addressRule: rule })
       .then((at) => ask(at, shown(authority.sign('peer', { names }))))
@@ -366,6 +370,8 @@ describe('a certificate is for the address it comes from', () => {
     ['its own address', 'IP:127.0.0.1', []],
     ['a name that leads there', 'IP:10.1.1.1,DNS:nowhere.example,DNS:member.a.example', []],
     ['no name at all', '', []],
+    ['its reverse DNS name', 'DNS:pod.ns.pods.example', []],
+    ['a wildcard that covers its reverse DNS name', 'DNS:*.pods.example', []],
     [
       'a pattern for a known member that is there',
       'DNS:*.a.example',
@@ -376,6 +382,7 @@ describe('a certificate is for the address it comes from', () => {
   });
   test.each([
     ['another address', 'IP:10.0.0.1', []],
+    ['a suffix of its reverse DNS name', 'DNS:pods.example,DNS:*.ods.example,DNS:*example', []],
     ['a name that leads elsewhere', 'DNS:else.example,DNS:nowhere.example', []],
     ['a pattern for nobody we know', 'DNS:*.a.example', ['member.test']],
   ])('refused: %s', async (_name, names, known) => {
@@ -387,7 +394,8 @@ describe('dialling', () => {
   const dial = (files: TlsFiles, at: number, host = '127.0.0.1'): Promise<string> => {
     const options = new Tls(files).dialOptions(host);
     return new Promise((resolve, reject) => {
-      const socket = connectTls({ ...options, host: '127.0.0.1', port: at }, () => {
+      const socket = dialTls({ ...options, host: '127.0.0.1', port: at });
+      socket.once('secureConnect', () => {
         resolve('secure');
         socket.destroy();
       });
@@ -424,7 +432,7 @@ describe('dialling', () => {
   test('believes whoever answers if it is told to', async () => {
     const at = await port.open(served('IP:10.0.0.1'));
     const options = new Tls(ONE_SIDED, { anyServer: true }).dialOptions('127.0.0.1');
-    const socket = connectTls({ ...options, host: '127.0.0.1', port: at });
+    const socket = dialTls({ ...options, host: '127.0.0.1', port: at });
     sockets.push(socket);
     await new Promise((done) => socket.once('secureConnect', done));
   });

@@ -1,28 +1,32 @@
 /**
- * TLS of one kind of connection (clients, peers), made once of an operator's `TlsFiles` and shared by
- * every port and every dialler of that kind, so that no port keeps fewer rules than the others.
+ * The TLS configuration for one kind of connection (clients or peers). All listeners and dialers of
+ * that kind share it, so they apply the same rules.
  *
- * Files are read again once they were replaced; each handshake uses what is on the disk. A file that
- * cannot be used fails handshakes until it is mended, and the log says so once. A certificate and its key are
- * two files, though: while the second is not yet replaced, the pair before still serves.
+ * Files are reloaded when they change. If a file is unusable, handshakes fail until it is fixed, and
+ * the error is logged once. While only one file of a certificate and key pair has been replaced, the
+ * previous pair stays in use.
  */
 import { constants, createPrivateKey, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import {
-  type ConnectionOptions,
   createSecureContext,
-  type DetailedPeerCertificate,
-  type PeerCertificate,
+  type SecureContext,
   type SecureContextOptions,
-  type TlsOptions,
+  type TLSSocket,
 } from 'node:tls';
 
 import { ConclaveError, NO_PROBE, type Probe, type TlsFiles } from '@conclave/base';
 
-import { certificateFault, isFor } from './certificate-rules.js';
+import { checkAllowedNames, checkHost } from './certificate-rules.js';
 import { openSslCiphers } from './cipher-suites.js';
+import { namePlaceholders, withIssuers } from './context-certificates.js';
+import { pemBlocks } from './der.js';
+import type { DialTlsOptions } from './dial-socket.js';
 import { FreshFiles } from './fresh-files.js';
 import { revokedSerials } from './revoked-serials.js';
+import { parseAnchors, type Purpose } from './verify-chain.js';
+import { type Trust, verifyPeer } from './verify-peer.js';
+import { type Certificate, parseCertificate } from './x509.js';
 
 export type TlsErrorCode = 'no-certificate' | 'bad-file';
 export class TlsError extends ConclaveError<TlsErrorCode> {}
@@ -35,10 +39,16 @@ export interface TlsSettings {
   readonly anyServer?: boolean;
 }
 
+/** A secure context and the trust anchors that were loaded with it. */
+export interface TlsContext {
+  readonly secureContext: SecureContext;
+  readonly anchors: Trust['anchors'];
+}
+
 /** How long a certificate and a key that do not belong together may be two halves of a replacement. */
 const PAIR_MS = 10_000;
 const MISMATCH = 'ERR_OSSL_X509_KEY_VALUES_MISMATCH';
-const NONE: ReadonlySet<string> = new Set();
+const NONE: ReadonlySet<bigint> = new Set();
 
 export class Tls {
   readonly files: TlsFiles;
@@ -46,9 +56,9 @@ export class Tls {
   readonly demandsCertificate: boolean;
   readonly #probe: Probe;
   readonly #anyServer: boolean;
-  readonly #listening: Kept<TlsOptions>;
-  readonly #dialling: Kept<ConnectionOptions>;
-  readonly #revoked: Kept<ReadonlySet<string>> | null;
+  readonly #listening: Kept<TlsContext>;
+  readonly #dialling: Kept<TlsContext>;
+  readonly #revoked: Kept<ReadonlySet<bigint>> | null;
 
   /** Throws a `TlsError` that names the file when one of them cannot be used. */
   constructor(files: TlsFiles, settings: TlsSettings = {}) {
@@ -59,17 +69,35 @@ export class Tls {
     const { certFile, keyFile, clientCertFile, clientKeyFile, trustedCaFile, crlFile } = files;
     const shown: readonly [string, string] =
       clientCertFile === '' ? [certFile, keyFile] : [clientCertFile, clientKeyFile];
-    this.#listening = this.#kept([certFile, keyFile, trustedCaFile], (read) => ({
-      ...this.#noted(secretsOf(files, [certFile, keyFile], read), settings.label ?? ''),
-      honorCipherOrder: true,
-      requestCert: this.demandsCertificate,
-      rejectUnauthorized: this.demandsCertificate,
-      // A session that is resumed shows no certificate again, and none to a list of revoked ones.
-      secureOptions: constants.SSL_OP_NO_TICKET,
-    }));
-    this.#dialling = this.#kept([...shown, trustedCaFile], (read) => ({
-      secureContext: createSecureContext(secretsOf(files, shown, read)),
-    }));
+    this.#listening = this.#kept([certFile, keyFile, trustedCaFile], (read) => {
+      const secrets = this.#noted(
+        secretsOf(files, [certFile, keyFile], read),
+        settings.label ?? '',
+      );
+      const anchors = anchorsOf(trustedCaFile, read[2]);
+      const secureContext = createSecureContext({
+        ...secrets,
+        ...(anchors &&
+          read[0] && { ca: namePlaceholders(anchors), cert: withIssuers(read[0], anchors) }),
+        honorCipherOrder: true,
+        sessionIdContext: 'conclave',
+        // Resumption would skip verification, and renegotiation could replace the certificate.
+        secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
+      });
+      return { anchors, secureContext };
+    });
+    this.#dialling = this.#kept([...shown, trustedCaFile], (read) => {
+      const secrets = secretsOf(files, shown, read);
+      const anchors = anchorsOf(trustedCaFile, read[2]);
+      // Like etcd, a dialer sends only its certificate file, because the server checks every
+      // certificate that it receives against its revocation list.
+      const secureContext = createSecureContext({
+        ...secrets,
+        ...(anchors && { ca: [] }),
+        secureOptions: constants.SSL_OP_NO_RENEGOTIATION,
+      });
+      return { anchors, secureContext };
+    });
     this.#revoked =
       crlFile === ''
         ? null
@@ -95,36 +123,33 @@ export class Tls {
     return secrets;
   }
 
-  /** For the next handshake of a port; the same object until a file is replaced. Null: one is bad. */
-  serverOptions(): TlsOptions | null {
+  /** Returns the context for a listener's next handshake, or null while a file is unusable. */
+  serverContext(): TlsContext | null {
     return this.#listening.get();
   }
 
-  /** Why this certificate of a trusted authority is refused; null: it is welcome. */
-  fault(certificate: DetailedPeerCertificate): string | null {
+  /** Returns the peer's certificate. Throws if it is untrusted, revoked or has no allowed name. */
+  verify(socket: TLSSocket, purpose: Purpose, { anchors }: TlsContext): Certificate {
     const revoked = this.#revoked === null ? NONE : this.#revoked.get();
-    if (revoked === null) return 'the list of revoked certificates cannot be read';
-    return certificateFault(certificate, this.files, revoked);
+    if (revoked === null) {
+      throw new TlsError('bad-file', 'the list of revoked certificates cannot be read');
+    }
+    const certificate = verifyPeer(socket, purpose, { anchors, revoked });
+    checkAllowedNames(certificate, this.files);
+    return certificate;
   }
 
-  /** For `tls.connect` to `host`, a name or an address. Throws a `TlsError` while there is a bad file. */
-  dialOptions(host: string): ConnectionOptions {
-    const made = this.#dialling.get();
-    if (made === null)
+  /** Returns options for `dialSocket` or `dialTls`. Throws a `TlsError` while a file is unusable. */
+  dialOptions(host: string): DialTlsOptions {
+    const context = this.#dialling.get();
+    if (context === null)
       throw new TlsError('bad-file', 'the files for TLS cannot be used; see above');
     return {
-      ...made,
+      secureContext: context.secureContext,
       servername: isIP(host) === 0 ? host : '',
       rejectUnauthorized: !this.#anyServer,
-      checkServerIdentity: (_name, certificate) => this.#serverFault(host, certificate),
+      verifyServer: (socket) => checkHost(this.verify(socket, 'server', context), host),
     };
-  }
-
-  #serverFault(host: string, certificate: PeerCertificate): Error | undefined {
-    const fault = isFor(certificate, host)
-      ? this.fault(certificate as DetailedPeerCertificate)
-      : `x509: certificate is valid for ${certificate.subjectaltname ?? 'no host'}, not ${host}`;
-    return fault === null ? undefined : new Error(fault);
   }
 
   #kept<T>(paths: readonly string[], make: (contents: readonly (Buffer | null)[]) => T): Kept<T> {
@@ -206,16 +231,24 @@ class Kept<T> {
   }
 }
 
-/**
- * Certificate, key and authorities, each looked at: a context takes a bundle that holds nothing, and then
- * believes nobody.
- */
+/** Returns null if no CA file is configured. Throws if the file has no usable certificate. */
+function anchorsOf(file: string, pem: Buffer | null | undefined): Trust['anchors'] {
+  if (!pem) return null;
+  const anchors = parseAnchors([pem]);
+  if (anchors.length > 0) return anchors;
+  const [first] = pemBlocks(pem, 'CERTIFICATE');
+  if (first === undefined) throw new Error(`${file} holds no certificate in PEM`);
+  // This throws the reason why the certificate was skipped.
+  return [parseCertificate(first)];
+}
+
+/** Returns the protocol options, with the certificate and key after checking that they match. */
 function secretsOf(
   files: TlsFiles,
   [certFile, keyFile]: readonly [certFile: string, keyFile: string],
-  [cert, key, ca]: readonly (Buffer | null)[],
+  [cert, key]: readonly (Buffer | null)[],
 ): SecureContextOptions {
-  const { cipherSuites, minVersion, maxVersion, trustedCaFile } = files;
+  const { cipherSuites, minVersion, maxVersion } = files;
   const made: SecureContextOptions = {
     ciphers: openSslCiphers(cipherSuites),
     minVersion: nodeVersion(minVersion),
@@ -230,11 +263,6 @@ function secretsOf(
     }
     Object.assign(made, { cert, key });
   }
-  if (ca) {
-    readAs(trustedCaFile, 'certificate', () => new X509Certificate(ca));
-    made.ca = ca;
-  }
-  createSecureContext(made);
   return made;
 }
 

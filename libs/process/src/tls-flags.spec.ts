@@ -90,6 +90,16 @@ test.each([
   expect(faultsOf(settings as Record<string, string>)).toEqual([expect.stringContaining(text)]);
 });
 
+test('a cipher suite that Node lacks is a warning if another one remains, and otherwise an error', () => {
+  const legacy = 'TLS_RSA_WITH_3DES_EDE_CBC_SHA';
+  const told = { faults: [] as string[], warnings: [] as string[] };
+  readClientTls(reader({ 'cipher-suites': `${legacy},TLS_RSA_WITH_AES_128_GCM_SHA256` }), told);
+  expect(told).toEqual({ faults: [], warnings: [expect.stringContaining(legacy)] });
+  expect(faultsOf({ 'cipher-suites': legacy })).toEqual([
+    expect.stringContaining(`supports none of ${legacy}`),
+  ]);
+});
+
 test('https wants a certificate, and http says that it ignores one', () => {
   const told = { faults: [] as string[], warnings: [] as string[] };
   const urls = ['https://127.0.0.1:1', 'unixs://s', 'http://127.0.0.1:2'];

@@ -3,7 +3,7 @@
  * in the files is looked at by who uses them (`Tls` in room `net`).
  */
 import type { TlsFiles, TlsVersion } from '@conclave/base';
-import { cipherFault } from '@conclave/net';
+import { cipherFault, cipherWarnings } from '@conclave/net';
 import type { FlagReader } from './flag-reader.js';
 import type { Flag, FlagType } from './flag-values.js';
 
@@ -112,7 +112,7 @@ export function readClientTls(
   told: Told,
   own: Pair | null = null,
 ): TlsFiles | null {
-  checkCiphers(read, told.faults);
+  checkCiphers(read, told);
   const files = readTlsFiles(read, '', told.faults, own);
   const http = read.has('listen-client-http-urls') ? read.urls('listen-client-http-urls') : [];
   const metrics = read.urls('listen-metrics-urls').filter(isSecure);
@@ -168,7 +168,7 @@ export function readTlsFiles(
 }
 
 /** What is wrong with versions and suites, which all connections share. */
-function checkCiphers(read: FlagReader, faults: string[]): void {
+function checkCiphers(read: FlagReader, { faults, warnings }: Told): void {
   const min = read.text('tls-min-version') || 'TLS1.2';
   const max = read.text('tls-max-version');
   for (const version of [min, max]) {
@@ -183,6 +183,7 @@ function checkCiphers(read: FlagReader, faults: string[]): void {
   const suites = read.list('cipher-suites');
   const fault = cipherFault(suites);
   if (fault !== null) faults.push(fault);
+  else warnings.push(...cipherWarnings(suites));
   if (min === 'TLS1.3' && suites.length > 0) {
     faults.push('cipher suites cannot be configured when only TLS1.3 is enabled');
   }

@@ -1,6 +1,7 @@
 /** What memory a server says that it has, by its metrics. */
 import * as http from 'node:http';
 import * as https from 'node:https';
+import { httpDialOptions } from '@conclave/net';
 import { ExitFault } from '../command-fault.js';
 import type { Connection } from '../connection.js';
 
@@ -28,7 +29,7 @@ export async function residentBytes({
     const host = url.hostname.replace(/^\[|\]$/g, '');
     const request =
       url.protocol === 'https:'
-        ? https.get(url, { ...options, ...tls?.dialOptions(host) }, told)
+        ? https.get(url, { ...options, ...httpDialOptions(url, tls?.dialOptions(host)) }, told)
         : http.get(url, options, told);
     request.on('timeout', () => request.destroy(new Error('no answer in time')));
     request.on('error', reject);

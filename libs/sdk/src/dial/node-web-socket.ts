@@ -2,7 +2,9 @@
  * WebSockets of Node by `ws`: the same from Node 20 on, with certificates, and with the server's own words
  * when it takes none.
  */
+import type { ConnectionOptions } from 'node:tls';
 import type { ClientOptions } from 'ws';
+import { httpDialOptions } from '@conclave/net';
 import type { TlsOptions } from './dial-options.js';
 import type { OpenWebSocket, WebSocketLike } from './web-socket.js';
 
@@ -23,7 +25,10 @@ export function openWebSocket(tls: TlsOptions | undefined): OpenWebSocket {
   // Loaded by who needs it: most clients speak gRPC.
   const { WebSocket } = require('ws') as typeof import('ws');
   return (url) => {
-    const ws = new WebSocket(url, options);
+    const dial = url.startsWith('wss:')
+      ? httpDialOptions(new URL(url), tls as ConnectionOptions)
+      : {};
+    const ws = new WebSocket(url, { ...options, ...dial });
     const explain = (error: NodeJS.ErrnoException): void => {
       if (error.code === 'ECONNRESET') error.message = HUNG_UP;
     };

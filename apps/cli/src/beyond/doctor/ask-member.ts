@@ -4,6 +4,7 @@ import { request as tlsRequest } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { Status, type StatusCode } from '@conclave/base';
 import { GrpcCallError } from '@conclave/grpc';
+import { httpDialOptions, peerCertificate } from '@conclave/net';
 import { MaintenanceService, type Member, type StatusResponse } from '@conclave/wire';
 import type { Connection } from '../../connection.js';
 import { type Endpoints, LoginError, failureText } from '../../endpoints.js';
@@ -25,12 +26,12 @@ export function pageAt(url: string, { tls }: Connection): Promise<Page | null> {
   const target = new URL(url);
   const isTls = target.protocol === 'https:';
   const host = target.hostname.replace(/^\[|\]$/g, '');
-  const options = { timeout: ASK_MS, agent: false };
   return new Promise((resolve) => {
     const none = (): void => resolve(null);
     try {
       const trust = isTls && tls !== null ? tls.dialOptions(host) : {};
-      const request = (isTls ? tlsRequest : plainRequest)(target, { ...options, ...trust });
+      const options = { timeout: ASK_MS, ...httpDialOptions(target, trust) };
+      const request = (isTls ? tlsRequest : plainRequest)(target, options);
       const deadline = setTimeout(() => request.destroy(), 2 * ASK_MS);
       request.on('timeout', () => request.destroy());
       request.on('error', none);
@@ -68,8 +69,12 @@ function clockOf(date: string | undefined, nowMs: number): number | null {
 }
 
 function endOf(socket: TLSSocket): number | null {
-  const ms = Date.parse(socket.getPeerCertificate().valid_to);
-  return Number.isNaN(ms) ? null : ms;
+  try {
+    return peerCertificate(socket)?.notAfterMs ?? null;
+  } catch {
+    // With --insecure-skip-tls-verify, the certificate may be malformed.
+    return null;
+  }
 }
 
 /** `others`: endpoints that lead to some member, with what that one said. */
