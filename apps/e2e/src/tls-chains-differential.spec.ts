@@ -51,9 +51,12 @@ const CASES: readonly (readonly Mutation[])[] = [
     pick(HARMLESS),
     pick(HARMLESS),
   ]),
-  // etcd does not start with a trusted certificate that Go cannot parse.
 ].filter((mutations) => {
   const names = mutations.map(({ name }) => name).join();
+  // Go ignores the signature of a trusted leaf, but OpenSSL does not send a leaf whose signature
+  // algorithm is missing from the list that recent Go servers announce.
+  if (names.includes('the leaf is trusted') && /SHA-|short salt/.test(names)) return false;
+  // etcd does not start with a trusted certificate that Go cannot parse.
   return !(
     /trusted/.test(names) && /secp256k1|negative serial|critical key identifier/.test(names)
   );
