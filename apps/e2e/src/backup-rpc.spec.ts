@@ -61,6 +61,11 @@ test('one is taken, read through and downloaded in pieces, and conclavectl accep
   }
   const status = await runApp('cli', ['snapshot', 'status', file, '-w', 'json']);
   expect(JSON.parse(status.stdout)).toMatchObject({ revision: 4, totalKey: 3, totalSize: offset });
+
+  fs.appendFileSync(join(cluster.directory, 'backups', name), 'damage');
+  await client.call(InsightService.checkBackup, { memberID, name });
+  await until('the second verification', async () => (await listed()).checking === null);
+  expect((await listed()).backups[0]?.check?.fault).toContain('SHA-256');
 });
 
 test('a member without a directory lists none and says which flag gives it one', async () => {

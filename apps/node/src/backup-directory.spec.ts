@@ -8,6 +8,7 @@ import { NO_PROBE } from '@conclave/base';
 import type { Backups } from '@conclave/snapshot';
 import type { BackupsResponse } from '@conclave/wire';
 import { BackupDirectory } from './backup-directory.js';
+import { verifyBackup } from './backup-verifier.js';
 
 const SAVED = join(__dirname, '../../cli/testdata/format-2.backup.gz');
 const FILE = gunzipSync(fs.readFileSync(SAVED));
@@ -47,6 +48,7 @@ function directory(retention = 24): BackupDirectory {
     {
       clusterId: 'c0de',
       backups: () => backups,
+      verify: verifyBackup,
       clock: { monotonicMs: () => performance.now(), wallMs: () => WALL_MS },
       probe: NO_PROBE,
     },

@@ -12,8 +12,8 @@ import * as path from 'node:path';
 import type { BackupFiles, BackupFilesDone } from '@conclave/api';
 import type { Clock, Probe } from '@conclave/base';
 import type { Backups } from '@conclave/snapshot';
-import { checkBackup } from '@conclave/storage';
 import { Backup, BackupCheck, BackupPiece, BackupWork, BackupsResponse } from '@conclave/wire';
+import type { BackupVerifier } from './backup-verifier.js';
 import {
   makeDirectory,
   openBackup,
@@ -33,6 +33,7 @@ export interface BackupDirectoryOptions {
 export interface BackupDirectoryPorts {
   readonly clusterId: string;
   readonly backups: () => Backups;
+  readonly verify: BackupVerifier;
   readonly clock: Clock;
   readonly probe: Probe;
 }
@@ -283,8 +284,7 @@ export class BackupDirectory implements BackupFiles {
     const file = path.join(this.path, work.name);
     const check = BackupCheck.create({});
     try {
-      const found = await checkBackup(file, (bytes) => void (work.doneBytes = bytes));
-      check.versions = found.end.versions;
+      check.versions = await this.#ports.verify(file, (bytes) => void (work.doneBytes = bytes));
     } catch (error) {
       check.fault = textOf(error);
       probe.log('error', 'backup verification failed', { file, error: check.fault });

@@ -1,8 +1,10 @@
 /** `conclave-node`: what starts when its process does. */
+import { isMainThread } from 'node:worker_threads';
 import type { Tracer } from '@conclave/base';
 import { type Life, runService, versionText } from '@conclave/process';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { NODE_CATALOGUE } from '@conclave/telemetry';
+import { runBackupWorker } from './backup-verifier.js';
 import { loadConfig, usage } from './config/load-config.js';
 import type { NodeConfig } from './config/node-config.js';
 import { openFailpoints } from './failpoints/open-failpoints.js';
@@ -45,14 +47,18 @@ async function start(config: NodeConfig, life: Life, tracer: Tracer | null): Pro
   life.atStop(() => node.stop());
 }
 
-runService<NodeConfig>({
-  program: 'conclave-node',
-  nameOf: (config) => config.name,
-  load: loadConfig,
-  show: (what) => (what === 'version' ? versionText() : usage()),
-  stopMsMax: STOP_MS_MAX,
-  catalogue: NODE_CATALOGUE,
-  isSilent: !CONCLAVE_TELEMETRY,
-  tracingOf: (config) => config.tracing,
-  start,
-});
+if (isMainThread) {
+  runService<NodeConfig>({
+    program: 'conclave-node',
+    nameOf: (config) => config.name,
+    load: loadConfig,
+    show: (what) => (what === 'version' ? versionText() : usage()),
+    stopMsMax: STOP_MS_MAX,
+    catalogue: NODE_CATALOGUE,
+    isSilent: !CONCLAVE_TELEMETRY,
+    tracingOf: (config) => config.tracing,
+    start,
+  });
+} else {
+  void runBackupWorker();
+}

@@ -19,6 +19,7 @@ import type { Sha256 } from '@conclave/snapshot';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { FileBlobStore, type MemberDirectory, RollingFiles, memberId } from '@conclave/storage';
 import { PROCESS_FILES, type Telemetry, pprofPage } from '@conclave/telemetry';
+import { verifyBackupInWorker } from './backup-verifier.js';
 import type { NodeConfig } from './config/node-config.js';
 import type { Seams } from './failpoints/seams.js';
 import { authPorts } from './auth-ports.js';
@@ -382,11 +383,14 @@ export class ConclaveNode {
 /** Null: there is none. */
 function backupDirectoryOf(
   config: NodeConfig,
-  ports: BackupDirectoryPorts,
+  ports: Omit<BackupDirectoryPorts, 'verify'>,
 ): BackupDirectory | null {
   if (config.backupDir === '') return null;
   const { backupDir: directory, backupIntervalMs: intervalMs, backupRetention: retention } = config;
-  return new BackupDirectory({ directory, intervalMs, retention }, ports);
+  return new BackupDirectory(
+    { directory, intervalMs, retention },
+    { ...ports, verify: verifyBackupInWorker },
+  );
 }
 
 function published(replica: Replica): Promise<void> {
