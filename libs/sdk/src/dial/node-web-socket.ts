@@ -1,6 +1,6 @@
 /**
- * WebSockets of Node by `ws`: the same from Node 20 on, with certificates, and with the server's own words
- * when it takes none.
+ * WebSockets for Node, using `ws`. Unlike the built-in WebSocket, it works on Node 20, accepts TLS
+ * options, and exposes the response body when a server rejects the upgrade.
  */
 import type { ConnectionOptions } from 'node:tls';
 import type { ClientOptions } from 'ws';
@@ -8,12 +8,12 @@ import { httpDialOptions } from '@conclave/net';
 import type { TlsOptions } from './dial-options.js';
 import type { OpenWebSocket, WebSocketLike } from './web-socket.js';
 
-const WORDS_MAX = 300;
+const MAX_BODY_CHARS = 300;
 const MESSAGE_BYTES_MAX = 5 * 1024 * 1024;
-/** Whether a server's word on a certificate arrives before the end of the connection is chance. */
-const HUNG_UP =
-  'it ended the connection before it answered: ' +
-  'is it the right port, a certificate that it trusts? Its log says why';
+/** A TLS alert about the client certificate does not always arrive before the connection is reset. */
+const CONNECTION_RESET =
+  'the server closed the connection during the handshake; ' +
+  "check the port, the client certificate and the server's log";
 
 export function openWebSocket(tls: TlsOptions | undefined): OpenWebSocket {
   const options = {
@@ -22,7 +22,7 @@ export function openWebSocket(tls: TlsOptions | undefined): OpenWebSocket {
     maxPayload: MESSAGE_BYTES_MAX,
     followRedirects: false,
   } as ClientOptions;
-  // Loaded by who needs it: most clients speak gRPC.
+  // Loaded on demand, because most clients use gRPC.
   const { WebSocket } = require('ws') as typeof import('ws');
   return (url) => {
     const dial = url.startsWith('wss:')
@@ -30,17 +30,17 @@ export function openWebSocket(tls: TlsOptions | undefined): OpenWebSocket {
       : {};
     const ws = new WebSocket(url, { ...options, ...dial });
     const explain = (error: NodeJS.ErrnoException): void => {
-      if (error.code === 'ECONNRESET') error.message = HUNG_UP;
+      if (error.code === 'ECONNRESET') error.message = CONNECTION_RESET;
     };
     ws.once('error', explain);
     ws.once('open', () => ws.off('error', explain));
     ws.once('unexpected-response', (request, response) => {
-      let words = '';
+      let body = '';
       response.setEncoding('utf8');
-      response.on('data', (piece: string) => (words = (words + piece).slice(0, WORDS_MAX)));
+      response.on('data', (chunk: string) => (body = (body + chunk).slice(0, MAX_BODY_CHARS)));
       response.once('close', () => {
         request.destroy();
-        ws.emit('error', new Error(refusalText(response.statusCode ?? 0, words.trim())));
+        ws.emit('error', new Error(refusalText(response.statusCode ?? 0, body.trim())));
         ws.terminate();
       });
     });
@@ -48,8 +48,8 @@ export function openWebSocket(tls: TlsOptions | undefined): OpenWebSocket {
   };
 }
 
-function refusalText(status: number, words: string): string {
+function refusalText(status: number, body: string): string {
   if (status === 404)
-    return 'it takes no sockets of clients; an etcd is reached by http:// or https://';
-  return words === '' ? `it answers with HTTP status ${status}` : words;
+    return 'the server has no WebSocket API at this path; for etcd, use http:// or https://';
+  return body === '' ? `the server responded with HTTP status ${status}` : body;
 }

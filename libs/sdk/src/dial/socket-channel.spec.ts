@@ -137,7 +137,7 @@ test('nobody listens: the call was certainly not sent, and the text names the ad
 test('a server without such sockets: the text says what it may be', async () => {
   const url = await listening(createServer((_request, response) => response.writeHead(404).end()));
   expect(await ask(channelTo(url), RANGE)).toMatchObject({
-    text: `dial ${url}: it takes no sockets of clients; an etcd is reached by http:// or https://`,
+    text: `dial ${url}: the server has no WebSocket API at this path; for etcd, use http:// or https://`,
     origin: 'unsent',
   });
 });
@@ -147,7 +147,7 @@ test('a server that hangs up before it answers may want a certificate', async ()
     net.createServer((socket) => socket.once('data', () => socket.resetAndDestroy())),
   );
   const { text, origin } = await ask(channelTo(url), RANGE);
-  expect(text).toMatch(/ended the connection before it answered.* certificate/);
+  expect(text).toMatch(/closed the connection during the handshake.* certificate/);
   expect(origin).toBe('unsent');
 });
 
