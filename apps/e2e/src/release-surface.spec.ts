@@ -1,22 +1,21 @@
 /**
- * What a release promised to those who call it: flags, variables, keys of the config file, metrics, methods,
- * routes, log fields, exit codes. `testdata/release/e6a71f5.json` tells those of commit e6a71f5; more may be
- * there now, but nothing else. `answers` in it are what its processes said:
+ * The flags, variables, config file keys, metrics, methods, routes, log fields and exit codes of commit
+ * e6a71f5 (`testdata/release/e6a71f5.json`) are unchanged. Additions are allowed. `answers` in that file
+ * was recorded from the release's processes:
  *
  *     REWRITE=1 E2E_DIST=<its dist> CONCLAVE_E2E=1 npx jest apps/e2e/src/release-surface
  */
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Status } from '@conclave/base';
 import { GATEWAY_CATALOGUE, NODE_CATALOGUE } from '@conclave/telemetry';
-import { METHODS_BY_PATH } from '@conclave/wire';
 import { DISCOVERY_METRICS } from '../../discovery/src/metrics.js';
 import { loadConfig } from '../../node/src/config/load-config.js';
 import { ask } from './testing/json-client.js';
 import { freePorts } from './testing/ports.js';
-import { type Bundle, type TestProcess, bundle, run, startApp, until } from './testing/process.js';
-import { type RawCallError, RawClient } from './testing/raw-client.js';
+import { type Bundle, type TestProcess, bundle, run, startApp } from './testing/process.js';
+import { RawClient } from './testing/raw-client.js';
+import { probeMethod, waitUntilServing } from './testing/release.js';
 
 jest.setTimeout(300_000);
 
@@ -102,17 +101,7 @@ beforeAll(async () => {
     gateway: startApp('gateway', [], Object.fromEntries(variables)),
     discovery: startApp('discovery', asArguments(registry)),
   };
-  for (const service of SERVICES) {
-    await until(
-      `${service} serves`,
-      async () => {
-        const { exit, output } = processes[service];
-        if (exit !== null) throw new Error(`${service} ended:\n${output}`);
-        return (await statusOf(service, 'GET /health')) === 200;
-      },
-      200_000,
-    );
-  }
+  for (const service of SERVICES) await waitUntilServing(processes[service], endpoints[service]);
 });
 
 afterAll(async () => {
@@ -140,38 +129,10 @@ function expectKept<T>(now: Table<T>, promised: Table<T>): void {
   );
 }
 
-/** These wait for whoever came before them. */
-const WAITING = new Set(['/v3electionpb.Election/Campaign', '/v3lockpb.Lock/Lock']);
-
-/** A status or a message; of a method that may stay open, only that it is there. */
-async function answerOf(client: RawClient, path: string): Promise<string> {
-  const method = METHODS_BY_PATH.get(path);
-  const isStream = method === undefined || method.clientStreaming || method.serverStreaming;
-  if (!isStream && !WAITING.has(path)) {
-    return client.callBytes(path, new Uint8Array(0)).then(
-      () => 'message',
-      (error: RawCallError) => `status ${error.code}`,
-    );
-  }
-  const stream = client.streamBytes(path);
-  return new Promise((resolve) => {
-    // Its status would come at once if the method were unknown; a message or none, it is there.
-    const timer = setTimeout(() => stream.cancel(), 1_000);
-    stream.on('data', () => stream.cancel());
-    stream.on('end', () => undefined);
-    stream.on('error', () => undefined);
-    stream.on('status', ({ code }: { code: number }) => {
-      clearTimeout(timer);
-      resolve(code === Status.UNIMPLEMENTED ? `status ${code}` : 'stream');
-    });
-    stream.end(new Uint8Array(0));
-  });
-}
-
 test('each method answers an empty request as it did', async () => {
   const client = new RawClient(endpoints.node, { deadlineMs: 60_000 });
   for (const path of Object.keys(PROMISED.rpcs)) {
-    seen.rpcs[path] = await answerOf(client, path);
+    seen.rpcs[path] = await probeMethod(client, path);
   }
   client.close();
   expectKept(seen.rpcs, PROMISED.rpcs);

@@ -6,9 +6,13 @@ import { setTimeout as pause } from 'node:timers/promises';
 const ROOT = join(__dirname, '../../../..');
 const OUTPUT_MAX = 1_000_000;
 
+/** The released commits that this build must stay compatible with. */
+export const RELEASES = ['e6a71f5', '8a0dfd4'] as const;
+export type Release = (typeof RELEASES)[number];
+
 /** A member: as it is, an older build, or one with failpoints (`tools/bundle.mjs` says how they are made). */
-export type MemberBuild = 'node' | 'node-feature-0' | 'node-e6a71f5' | 'node-failpoints';
-export type GatewayBuild = 'gateway' | 'gateway-e6a71f5';
+export type MemberBuild = 'node' | 'node-feature-0' | `node-${Release}` | 'node-failpoints';
+export type GatewayBuild = 'gateway' | `gateway-${Release}`;
 /** An app's bundle. */
 export type Bundle = MemberBuild | GatewayBuild | 'cli' | 'discovery';
 
