@@ -202,7 +202,7 @@ describe('conclavectl log dump', () => {
     bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
     fs.writeFileSync(file, bytes);
     const { fault, lines } = dump(member.dataDir);
-    expect(fault).toMatch(/^log segment 0000000000000001\.log is corrupt/);
+    expect(fault).toMatch(/^WAL segment 0000000000000001\.log is corrupt/);
     expect(lines).toHaveLength(2);
   });
 

@@ -75,6 +75,6 @@ test('a member without a directory lists none and says which flag gives it one',
   expect(list).toMatchObject({ directory: '', backups: [] });
   await expect(client.call(InsightService.takeBackup, first)).rejects.toMatchObject({
     code: Status.FAILED_PRECONDITION,
-    text: 'conclave: this member keeps no backups: start it with --backup-dir DIR',
+    text: 'conclave: backups are not enabled on this member; start it with --backup-dir DIR',
   });
 });

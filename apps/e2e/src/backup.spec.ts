@@ -270,17 +270,17 @@ test('files that are cut, damaged or of another kind are refused with a reason a
     return copy;
   };
   const table: [string, Buffer, RegExp][] = [
-    ['empty', Buffer.alloc(0), /no backup of Conclave/],
-    ['text', Buffer.from('hello\n'.repeat(200)), /no backup of Conclave/],
-    ['head-cut', bytes.subarray(0, 30), /no database file of etcd/],
-    ['heads-flipped', flip(60, 4_096 + 60), /no database file of etcd/],
-    ['head-flipped', flip(60), /SHA-256 is not that of its bytes/],
-    ['row-flipped', flip(bytes.length >> 1), /SHA-256 is not that of its bytes/],
-    ['sum-flipped', flip(bytes.length - 5), /SHA-256 is not that of its bytes/],
+    ['empty', Buffer.alloc(0), /not a Conclave backup/],
+    ['text', Buffer.from('hello\n'.repeat(200)), /not a Conclave backup/],
+    ['head-cut', bytes.subarray(0, 30), /not an etcd database file/],
+    ['heads-flipped', flip(60, 4_096 + 60), /not an etcd database file/],
+    ['head-flipped', flip(60), /SHA-256 checksum mismatch/],
+    ['row-flipped', flip(bytes.length >> 1), /SHA-256 checksum mismatch/],
+    ['sum-flipped', flip(bytes.length - 5), /SHA-256 checksum mismatch/],
     ['byte-cut', bytes.subarray(0, bytes.length - 1), /cut short/],
-    ['sum-cut', bytes.subarray(0, bytes.length - 32), /no SHA-256 at its end/],
+    ['sum-cut', bytes.subarray(0, bytes.length - 32), /SHA-256 checksum is missing/],
     ['block-cut', bytes.subarray(0, bytes.length - 512), /cut short/],
-    ['longer', Buffer.concat([bytes, bytes]), /no SHA-256 at its end/],
+    ['longer', Buffer.concat([bytes, bytes]), /SHA-256 checksum is missing/],
   ];
   for (const [name, content, reason] of table) {
     fs.writeFileSync(at(name), content);
@@ -306,7 +306,7 @@ test('skip-hash-check takes a file without its sum; its keys are compared all th
   bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] as number) ^ 1;
   fs.writeFileSync(at('unsummed'), bytes);
   fs.rmSync(dataDir, { recursive: true });
-  expect((await conclavectl(...args)).stderr).toMatch(/the backup says|is damaged/);
+  expect((await conclavectl(...args)).stderr).toMatch(/the backup records|is corrupt/);
   expect(fs.existsSync(dataDir)).toBe(false);
 });
 
@@ -382,7 +382,9 @@ test('a restore that was killed leaves a directory that no member starts on, and
   expect([third.code, third.stdout]).toEqual([0, again.stdout]);
   expect(fs.readdirSync(dataDir)).toEqual(['member']);
   const fourth = await conclavectl('snapshot', 'restore', file, '--data-dir', dataDir);
-  expect(fourth.stderr).toContain('is not empty: name a new directory, or move member away');
+  expect(fourth.stderr).toContain(
+    'is not empty; specify a new directory, or move member out of it',
+  );
 });
 
 test('a connection that breaks is made again, and the backup goes on where it stopped', async () => {

@@ -237,7 +237,7 @@ describe('the directory itself', () => {
     const { code, msg } = await refusal(dir);
     expect(code).toBe(1);
     expect(msg).toContain(
-      `cannot start: data directory ${dir} holds data of etcd: run \`conclavectl migrate ` +
+      `cannot start: data directory ${dir} contains etcd data; to convert a copy of it, run \`conclavectl migrate ` +
         `--from-data-dir ${dir} --data-dir ${dir}.conclave `,
     );
   });
@@ -279,12 +279,12 @@ describe('side files', () => {
     [
       'identity of an older format',
       (d) => reseal(inMember(d, 'identity'), (f) => (f['format'] = 0)),
-      /identity .* has unknown format 0, this program knows 1$/,
+      /identity .* has unsupported format 0; this build supports 1$/,
     ],
     [
       'identity of a newer format',
       (d) => reseal(inMember(d, 'identity'), (f) => (f['format'] = 2)),
-      /identity .* has unknown format 2, this program knows 1$/,
+      /identity .* has unsupported format 2; this build supports 1$/,
     ],
     [
       'current with a flipped bit',
@@ -300,7 +300,7 @@ describe('side files', () => {
     [
       'current of a newer format',
       (d) => reseal(inMember(d, 'current'), (f) => (f['format'] = 7)),
-      /file .*\/member\/current has unknown format 7, this program knows 1$/,
+      /file .*\/member\/current has unsupported format 7; this build supports 1$/,
     ],
     [
       'current that names a state which is not there',
@@ -321,16 +321,16 @@ describe('side files', () => {
 describe('the log', () => {
   const rows: [string, (dir: string) => void, RegExp][] = [
     ['gone', (d) => rmSync(inMember(d, 'log'), { recursive: true }), /member\/log is missing$/],
-    ['empty', (d) => segments(d).forEach((s) => rmSync(s)), /the log of .* is refused: /],
+    ['empty', (d) => segments(d).forEach((s) => rmSync(s)), /cannot open the WAL of .*: /],
     [
       'a flipped bit in the head of its segment',
       (d) => flip(segments(d)[0] as string, 20),
-      /the log of .* is refused: .*/,
+      /cannot open the WAL of .*: .*/,
     ],
     [
       'a flipped bit in the middle',
       (d) => flip(segments(d)[0] as string, somethingWritten(segments(d)[0] as string)),
-      /the log of .* is refused: .*/,
+      /cannot open the WAL of .*: .*/,
     ],
     [
       'cut in the middle',
@@ -339,18 +339,18 @@ describe('the log', () => {
           segments(d)[0] as string,
           Math.floor(writtenEnd(segments(d)[0] as string) / 2),
         ),
-      /the log of .* is refused: .*/,
+      /cannot open the WAL of .*: .*/,
     ],
     [
       'zeros from the middle on',
       (d) =>
         zeroFrom(segments(d)[0] as string, Math.floor(writtenEnd(segments(d)[0] as string) / 2)),
-      /the log of .* is refused: .*/,
+      /cannot open the WAL of .*: .*/,
     ],
     [
       'a segment of nothing',
       (d) => truncateSync(segments(d)[0] as string, 0),
-      /the log of .* is refused: .*/,
+      /cannot open the WAL of .*: .*/,
     ],
   ];
   test.each(rows)('%s: refused', async (what, spoil, text) => {
@@ -416,7 +416,7 @@ describe('the state', () => {
     const { code, msg } = await refusal(dir);
     expect(code).toBe(1);
     expect(msg).toMatch(
-      /^cannot start: (cannot open the state|the state does not load): .*checksum mismatch/,
+      /^cannot start: (cannot open the state|cannot load the state): .*checksum mismatch/,
     );
   });
 
@@ -425,7 +425,7 @@ describe('the state', () => {
     for (const table of tables(dir)) truncateSync(table, Math.floor(statSync(table).size / 2));
     const { code, msg } = await refusal(dir);
     expect(code).toBe(1);
-    expect(msg).toMatch(/^cannot start: (cannot open the state|the state does not load): /);
+    expect(msg).toMatch(/^cannot start: (cannot open the state|cannot load the state): /);
   });
 
   test('a table gone: refused', async () => {

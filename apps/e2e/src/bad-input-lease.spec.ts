@@ -246,9 +246,7 @@ test(`a lease with ${ATTACHED} keys is revoked in one revision, and the loop goe
     }),
   );
   expect(revisions).toEqual([1, 1, 1]);
-  const lag = worlds.ours.map((w) =>
-    /the event loop was held up.*?took":"(\d+)ms/.exec(w.output()),
-  );
+  const lag = worlds.ours.map((w) => /event loop was blocked.*?took":"(\d+)ms/.exec(w.output()));
   console.log(`loop held up: ${lag.map((m) => m?.[1] ?? 'no').join(', ')}`);
 });
 

@@ -68,10 +68,22 @@ describe('a frame of Raft', () => {
     concatBytes([Uint8Array.of(0), varint(term), varint(index), varint(length), data]);
 
   const rows: [string, () => Uint8Array, string][] = [
-    ['of a future format', () => frame({ format: 9 }), 'unknown format 9'],
-    ['of another cluster', () => frame({ cluster: 5n }), 'a frame between other members'],
-    ['from another member', () => frame({ from: 5n }), 'a frame between other members'],
-    ['to another member', () => frame({ to: 5n }), 'a frame between other members'],
+    ['of a future format', () => frame({ format: 9 }), 'unsupported format 9'],
+    [
+      'of another cluster',
+      () => frame({ cluster: 5n }),
+      'the frame has the wrong cluster, sender or recipient',
+    ],
+    [
+      'from another member',
+      () => frame({ from: 5n }),
+      'the frame has the wrong cluster, sender or recipient',
+    ],
+    [
+      'to another member',
+      () => frame({ to: 5n }),
+      'the frame has the wrong cluster, sender or recipient',
+    ],
     ['with term 2^53 + 1', () => frame({ numbers: [2n ** 53n + 1n, 0, 0, 0, 0, 0] }), 'number'],
     ['with term 2^64 - 1', () => frame({ numbers: [2n ** 64n - 1n, 0, 0, 0, 0, 0] }), 'number'],
     ['with index 2^64 - 1', () => frame({ numbers: [1, 0, 2n ** 64n - 1n, 0, 0, 0] }), 'number'],
@@ -86,12 +98,12 @@ describe('a frame of Raft', () => {
           flags: HAS_ENTRIES,
           rest: concatBytes([varint(2), entry(1, 1, 0), entry(1, 3, 0)]),
         }),
-      'entries with a gap',
+      'entry indexes are not consecutive',
     ],
     [
       'with a gap before its entries',
       () => frame({ flags: HAS_ENTRIES, rest: concatBytes([varint(1), entry(1, 9, 0)]) }),
-      'entries with a gap',
+      'entry indexes are not consecutive',
     ],
     [
       'with terms that fall',
@@ -106,7 +118,7 @@ describe('a frame of Raft', () => {
     [
       'that announces entries and has none',
       () => frame({ flags: HAS_ENTRIES, rest: varint(0) }),
-      'no entries announced as some',
+      'the entries flag is set, but there are no entries',
     ],
     [
       'that announces 10^6 entries and has none',
@@ -132,12 +144,12 @@ describe('a frame of Raft', () => {
           flags: HAS_ENTRIES,
           rest: concatBytes([varint(1), entry(1, 1, 0)]),
         }),
-      'entries on message type',
+      'unexpected entries in message type',
     ],
     [
       'with a snapshot on an append',
       () => frame({ flags: HAS_SNAPSHOT }),
-      'a snapshot iff SNAPSHOT',
+      'the snapshot flag does not match the message type',
     ],
     ['that promises more messages than it has', () => frame({ count: 50_000 }), 'raft frame'],
     ['with bytes behind its end', () => frame({ rest: Uint8Array.of(1, 2, 3) }), 'raft frame'],
@@ -148,7 +160,7 @@ describe('a frame of Raft', () => {
   test.each(rows)('%s ends the link, and the log says why', async (_what, bytes, why) => {
     const from = heard();
     const said = (): boolean =>
-      siege.victim.process.output.slice(from).includes('after a bad frame');
+      siege.victim.process.output.slice(from).includes('after an invalid frame');
     // The true third member dials again, and may take the place of ours before the frame is read.
     for (let attempt = 0; attempt < 10 && !said(); attempt++) {
       const peer = await siege.accepted('/raft');
@@ -159,7 +171,7 @@ describe('a frame of Raft', () => {
     const line = siege.victim.process.output
       .slice(from)
       .split('\n')
-      .find((l) => l.includes('bad frame'));
+      .find((l) => l.includes('invalid frame'));
     expect(line).toContain(why);
   });
 

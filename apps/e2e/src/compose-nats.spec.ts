@@ -70,6 +70,6 @@ describe('the NATS of the compose file', () => {
   it('refuses an empty file instead of being open to all', async () => {
     const server = start('\n');
     expect(await server.ended).toMatchObject({ code: 1 });
-    expect(server.output).toContain('holds no token');
+    expect(server.output).toContain('contains no token');
   });
 });

@@ -165,9 +165,9 @@ test(`a snapshot of an etcd becomes a cluster; damaged, cut and foreign files le
   const damaged = Buffer.from(whole);
   damaged[30_000] = (damaged[30_000] as number) ^ 1;
   const bad = {
-    damaged: [damaged, 'its SHA-256 is not that of its bytes: it is damaged'],
-    cut: [whole.subarray(0, whole.length / 2), 'it was cut short'],
-    foreign: [Buffer.alloc(40_000, 'no database'), 'is refused: '],
+    damaged: [damaged, 'SHA-256 checksum mismatch: the file is corrupt'],
+    cut: [whole.subarray(0, whole.length / 2), 'the file is truncated'],
+    foreign: [Buffer.alloc(40_000, 'no database'), 'cannot use '],
   } as const;
   for (const [name, [bytes, reason]] of Object.entries(bad)) {
     const [from, to] = [join(etcd.directory, name), join(etcd.directory, `${name}.new`)];

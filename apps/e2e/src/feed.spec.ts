@@ -102,7 +102,7 @@ test('without NATS a member starts and serves; what was compacted meanwhile is o
     await client.compact({ revision });
     expect(await putMany(client, 'after/', 50)).toBe(50);
     await until('the log names the trouble', () => {
-      return cluster.members[0]?.process.output.includes('feed: cannot reach NATS') ?? false;
+      return cluster.members[0]?.process.output.includes('feed: cannot connect to NATS') ?? false;
     });
     await nats.start();
     const view = await caughtUp(nats, client);
@@ -198,5 +198,5 @@ test('flags that cannot work end the start with what is wrong', async () => {
     'a.>',
   ]);
   expect((await process.ended).code).toBe(1);
-  expect(process.output).toContain('--feed-prefix: it must be tokens of letters');
+  expect(process.output).toContain('--feed-prefix: must be dot-separated tokens of letters');
 });

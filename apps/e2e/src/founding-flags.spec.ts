@@ -59,7 +59,7 @@ test('one that founded a cluster, though it was to join, is told how to join', a
   const [first] = cluster.members as [MemberSlot];
   const all = `m1=${first.peerUrl},m4=${member.peerUrl}`;
   cluster.startMember(member, ['--initial-cluster', all, '--initial-cluster-state', 'new']);
-  const text = 'this member was born into another cluster than its peers';
+  const text = 'this member was bootstrapped into a different cluster than its peers';
   await until(text, () => member.process.output.includes(text), 60_000);
   expect(member.process.output).toContain('--initial-cluster-state existing');
   cluster.forget(member);

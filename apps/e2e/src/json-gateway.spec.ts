@@ -176,7 +176,11 @@ const BAD: readonly Row[] = [
   ['kv/txn', '{"success":[1]}'],
   ['kv/txn', '{"success":[{"request_put":null}]}'],
   // etcd drops the connection.
-  ['kv/txn', '{"success":[null]}', { status: 400, body: WRONG('null is no element of success') }],
+  [
+    'kv/txn',
+    '{"success":[null]}',
+    { status: 400, body: WRONG('null is not a valid element of success') },
+  ],
   ['kv/txn', `${'{"success":[{"request_txn":'.repeat(200)}{}${'}]}'.repeat(200)}`],
   [
     'kv/txn',
@@ -367,7 +371,7 @@ test('20 MB in one body are refused, and cost no memory that stays', async () =>
     expect(short(answer)).toEqual({
       status: 429,
       type: 'application/json',
-      body: WRONG('the JSON of one message is longer than 16777216 bytes', 8),
+      body: WRONG('the JSON message exceeds the limit of 16777216 bytes', 8),
     });
   }
   await worlds.memoryBack(EXTRA_BYTES);

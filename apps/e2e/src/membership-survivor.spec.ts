@@ -30,7 +30,7 @@ test('a wiped data directory does not vote under its old id: it is told to be re
   await until('it has ended', () => victim.process.exit !== null);
   expect(victim.process.exit).toEqual({ code: 1, signal: null });
   expect(victim.process.output).toMatch(
-    /has a wiped data directory: remove and add this member: a member that forgot what it voted/,
+    /has a wiped data directory; remove the member and add it again: this member may have lost votes/,
   );
   const before = writers[0]?.acknowledged.size ?? 0;
   await until('the cluster goes on', () => (writers[0]?.acknowledged.size ?? 0) > before);
@@ -66,7 +66,7 @@ test('a disk that went back in time is found out, though all others were restart
   cluster.startMember(victim);
   expect(await victim.process.ended).toEqual({ code: 1, signal: null });
   expect(victim.process.output).toMatch(
-    /the disk of this member went back in time: its log ends at index \d+, and member [\da-f]+ knows/,
+    /the data directory of this member was rolled back: its log ends at index \d+, but it had acknowledged index \d+ to member [\da-f]+/,
   );
   // What it says helps.
   expect(await changed(first, ['member', 'remove', id])).toMatchObject({ code: 0 });

@@ -93,8 +93,7 @@ test('the first ten minutes print what README says', async () => {
       await until(message, () => member.output.includes(message), 60_000);
     }
     // Half a second later, and one entry more: nobody types faster.
-    const isSettled = (): boolean =>
-      member.output.includes('feature number of the cluster was raised');
+    const isSettled = (): boolean => member.output.includes('updated cluster feature number');
     await until('the member has done what a start leaves', isSettled);
     const ids = new Map<string, string>();
     for (const { command, output } of rest) {

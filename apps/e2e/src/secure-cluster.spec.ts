@@ -122,7 +122,9 @@ test('a gateway of another authority links to no member', async () => {
   await until('members refuse it', () => {
     return cluster.members.some(({ process }) => reasons(process).includes('unknown authority'));
   });
-  await until('it says that it has no link', () => stranger.output.includes('link cannot'));
+  await until('it says that it has no link', () =>
+    stranger.output.includes('failed to connect to member'),
+  );
   expect(isReady(stranger)).toBe(false);
 });
 

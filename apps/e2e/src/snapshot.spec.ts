@@ -236,14 +236,14 @@ test('a receiver killed in the middle of the stream goes on where it was', async
   await victim.process.stop('SIGKILL');
   await cutBehind();
   cluster.startMember(victim);
-  await killOn(victim.process, 'flushed a part of a snapshot');
+  await killOn(victim.process, 'flushed partial snapshot');
   await victim.process.ended;
-  const [flushed] = lines(victim.process, 'flushed a part of a snapshot');
+  const [flushed] = lines(victim.process, 'flushed partial snapshot');
   expect(lines(victim.process, 'applied snapshot')).toEqual([]);
   cluster.startMember(victim);
   await applied(victim);
-  const [kept] = lines(victim.process, 'kept a half received snapshot');
-  const [resumed] = lines(victim.process, 'goes on with a snapshot');
+  const [kept] = lines(victim.process, 'found a partially received snapshot');
+  const [resumed] = lines(victim.process, 'resuming snapshot transfer');
   expect(Number(kept?.['chunks'])).toBeGreaterThanOrEqual(Number(flushed?.['chunks']));
   expect(resumed).toMatchObject({ chunks: kept?.['chunks'], index: flushed?.['index'] });
   console.log(`went on at chunk ${String(resumed?.['chunks'])}`);
@@ -256,7 +256,7 @@ test('with the sender killed in the middle of the stream, another one sends its 
   await victim.process.stop('SIGKILL');
   await cutBehind();
   cluster.startMember(victim);
-  await killOn(victim.process, 'flushed a part of a snapshot', sender.process);
+  await killOn(victim.process, 'flushed partial snapshot', sender.process);
   await sender.process.ended;
   await new Promise((done) => setTimeout(done, 500));
   cluster.startMember(sender);
@@ -307,7 +307,7 @@ test('a member asked to stop in the middle of receiving stops in time, and goes 
   cluster.startMember(victim);
   await until(
     'a part is there',
-    () => lines(victim.process, 'flushed a part of a snapshot').length > 0,
+    () => lines(victim.process, 'flushed partial snapshot').length > 0,
     CATCH_UP_MS_MAX,
   );
   const startMs = performance.now();

@@ -408,7 +408,9 @@ describe('three members', () => {
     rmSync(victim.dataDir, { recursive: true });
     cluster.startMember(victim);
     await until('it is told', () =>
-      victim.process.output.includes('has a wiped data directory: remove and add this member'),
+      victim.process.output.includes(
+        'has a wiped data directory; remove the member and add it again',
+      ),
     );
     const others = cluster.members.slice(0, 2);
     const client = new RawClient((others[0] as MemberSlot).clientUrl);

@@ -251,7 +251,7 @@ test('a collector that is down harms nobody, and is told of once', async () => {
   const leader = cluster.members.find((m) => m.name === 'm1');
   const told = (): string[] => {
     const lines = (leader?.process.output ?? '').split('\n');
-    return lines.filter((line) => /cannot send telemetry.*"signal":"traces"/.test(line));
+    return lines.filter((line) => /OTLP export failed.*"signal":"traces"/.test(line));
   };
   let end = Number.POSITIVE_INFINITY;
   const giveUp = Date.now() + 20_000;

@@ -53,9 +53,11 @@ const BUILDS = [
 describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
   'from %s',
   (_name, older, had, [script, ...args]) => {
-    const refused =
-      `this cluster uses feature number ${FEATURE_SUPPORTED}, this build supports up to ${had}: ` +
-      `start a build that supports ${FEATURE_SUPPORTED}`;
+    // The first release words this message slightly differently.
+    const refused = new RegExp(
+      `this cluster uses feature number ${FEATURE_SUPPORTED}, (but )?this build supports up to ${had}` +
+        `(: start a build|; run a release) that supports ${FEATURE_SUPPORTED}`,
+    );
 
     beforeAll(async () => {
       const tool = join(__dirname, '../../../tools', script);
@@ -105,7 +107,7 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
         await m1.process.stop('SIGTERM');
         m1.build = older;
         cluster.startMember(m1);
-        expect(await refusalOf(m1)).toContain(refused);
+        expect(await refusalOf(m1)).toMatch(refused);
         m1.build = 'node';
         cluster.startMember(m1);
         await cluster.ready();
@@ -142,7 +144,7 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
           ...['--initial-cluster', initial.map((m) => `${m.name}=${m.peerUrl}`).join(',')],
         ]);
       const refusing = start(older);
-      expect(await refusalOf({ process: refusing })).toContain(refused);
+      expect(await refusalOf({ process: refusing })).toMatch(refused);
       expect(existsSync(join(dataDir, 'member', 'identity'))).toBe(false);
       const present = start('node');
       await until('the present build has joined', () => present.output.includes('ready to serve'));

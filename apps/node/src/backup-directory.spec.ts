@@ -126,7 +126,7 @@ test('one read through says how much is in it, or what is wrong with it', async 
   fs.writeFileSync(join(files.path, name), bytes);
   await check();
   const [damaged] = (await settled(files)).backups;
-  expect(damaged?.check?.fault).toContain('its SHA-256 is not that of its bytes');
+  expect(damaged?.check?.fault).toContain('SHA-256 checksum mismatch');
 });
 
 test('the pieces put together are the file', async () => {

@@ -36,8 +36,8 @@ export async function convertOrRejectEtcdData(config: Flags, probe: Probe): Prom
   const walDir = config.walDir === null ? '' : ' and without --wal-dir';
   throw new ConclaveError(
     'foreign',
-    `data directory ${config.dataDir} holds data of etcd: run \`${migrateCommand(config)}\`, which changes ` +
-      `nothing there, then start with --data-dir ${shellWord(movedTo(config))}${walDir}`,
+    `data directory ${config.dataDir} contains etcd data; to convert a copy of it, run ` +
+      `\`${migrateCommand(config)}\`, then start with --data-dir ${shellWord(movedTo(config))}${walDir}`,
   );
 }
 

@@ -41,7 +41,7 @@ export class StallReport {
     }
     if (this.#times === 0 || nowMs - this.#toldMs < QUIET_MS) return;
     const took = `${this.#worstMs.toFixed(0)}ms`;
-    this.#probe.log('warn', 'the event loop was held up', { took, times: this.#times });
+    this.#probe.log('warn', 'event loop was blocked', { took, times: this.#times });
     this.#toldMs = nowMs;
     this.#worstMs = 0;
     this.#times = 0;

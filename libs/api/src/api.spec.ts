@@ -48,7 +48,7 @@ describe('which calls are taken', () => {
   test('what a member is not made for says so', () => {
     const bench = new Bench();
     expect(bench.refused('/etcdserverpb.Maintenance/Snapshot')).toBe(
-      '12 conclave: this member takes no backups',
+      '12 conclave: snapshots are not available on this member',
     );
     expect(bench.refused('/etcdserverpb.Auth/Authenticate', { name: 'root' })).toBe(
       '9 etcdserver: authentication is not enabled',

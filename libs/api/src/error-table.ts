@@ -134,7 +134,10 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
     Status.UNKNOWN,
     'auth: authentication failed, password was given for no password user',
   ),
-  'no-passwords': row(Status.UNIMPLEMENTED, 'conclave: this member knows no passwords'),
+  'no-passwords': row(
+    Status.UNIMPLEMENTED,
+    'conclave: password authentication is not available on this member',
+  ),
   'too-long': row(Status.UNKNOWN, 'bcrypt: password length exceeds 72 bytes'),
   'verify-only': row(Status.UNKNOWN, 'auth: token signing attempted with verify-only key'),
   'not-capable': row(Status.FAILED_PRECONDITION, 'etcdserver: not capable'),
@@ -192,7 +195,7 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
   'unknown-method': row(Status.UNKNOWN, 'etcdserver: unknown method'),
   'unknown-request': row(
     Status.UNIMPLEMENTED,
-    'conclave: this request is unknown to a member of the cluster',
+    'conclave: this request is not supported by every member of the cluster',
   ),
   'feature-not-supported': row(
     Status.FAILED_PRECONDITION,
@@ -200,7 +203,7 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
   ),
   importing: row(
     Status.UNAVAILABLE,
-    'conclave: this cluster follows another one (conclavectl migrate): writes wait for the switch',
+    'conclave: this cluster is the target of a migration and rejects writes until the migration completes',
   ),
   'import-copying': row(Status.UNAVAILABLE, STORE_FILLING),
   'import-not-empty': row(
@@ -220,7 +223,7 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
   'bad-session': row(Status.INVALID_ARGUMENT, 'conclave: session metadata is malformed'),
   'answer-dropped': row(
     Status.DATA_LOSS,
-    'conclave: the request was applied before, its answer is no longer kept',
+    'conclave: the request was already applied, but its response is no longer cached',
   ),
 });
 

@@ -96,11 +96,11 @@ describe('a pattern for keys', () => {
 
   test('one that means nothing is refused, and so is one beside what would not heed it', () => {
     const bench = new Bench();
-    const text = '3 conclave: metadata key-glob: it ends with a single \\';
+    const text = '3 conclave: invalid metadata key-glob: the pattern ends with an unescaped \\';
     expect(bench.refused(`${KV}/Range`, ALL, glob('a\\'))).toBe(text);
     expect(bench.refused(`${KV}/RangeStream`, ALL, glob('a\\'))).toBe(text);
     expect(bench.open(WATCH, glob('a\\')).ended).toEqual({ code: 3, message: text.slice(2) });
-    const only = '3 conclave: metadata key-glob is for Range, RangeStream and Watch';
+    const only = '3 conclave: metadata key-glob is supported only by Range, RangeStream and Watch';
     expect(bench.refused(`${KV}/DeleteRange`, ALL, glob('a'))).toBe(only);
     expect(bench.refused(`${KV}/Txn`, {}, glob('a'))).toBe(only);
   });

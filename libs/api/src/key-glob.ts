@@ -7,7 +7,7 @@ import { KeyGlob, keyRangeOf } from '@conclave/mvcc';
 import type { RangeRequest } from '@conclave/wire';
 
 /** Behind a deletion or a transaction it would be overlooked, and more keys touched than were meant. */
-export const GLOB_READS_ONLY = `conclave: metadata ${Extra.KEY_GLOB} is for Range, RangeStream and Watch`;
+export const GLOB_READS_ONLY = `conclave: metadata ${Extra.KEY_GLOB} is supported only by Range, RangeStream and Watch`;
 
 export function hasGlob(metadata: Metadata): boolean {
   return metadata.size > 0 && (metadata.has(Extra.KEY_GLOB) || metadata.has(Extra.KEY_GLOB_BIN));
@@ -18,7 +18,7 @@ export function globOf(metadata: Metadata): KeyGlob | string | null {
   const pattern = metadata.get(Extra.KEY_GLOB_BIN) ?? metadata.get(Extra.KEY_GLOB);
   if (pattern === undefined) return null;
   const glob = KeyGlob.parse(pattern);
-  return typeof glob === 'string' ? `conclave: metadata ${Extra.KEY_GLOB}: ${glob}` : glob;
+  return typeof glob === 'string' ? `conclave: invalid metadata ${Extra.KEY_GLOB}: ${glob}` : glob;
 }
 
 /** Of a request for more than one key, the part in which keys can match. */

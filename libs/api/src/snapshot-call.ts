@@ -52,11 +52,14 @@ export class SnapshotCall {
     }
     const source = this.#api.ports.backups;
     if (source === undefined) {
-      return this.#end(Status.UNIMPLEMENTED, 'conclave: this member takes no backups');
+      return this.#end(
+        Status.UNIMPLEMENTED,
+        'conclave: snapshots are not available on this member',
+      );
     }
     const place = placeOf(this.#call.head.metadata.get(BACKUP_PLACE));
     if (place === 'bad') {
-      const text = `conclave: metadata ${BACKUP_PLACE} is <id>:<offset>`;
+      const text = `conclave: metadata ${BACKUP_PLACE} must have the form <id>:<offset>`;
       return this.#end(Status.INVALID_ARGUMENT, text);
     }
     this.#open(source, place);

@@ -97,7 +97,7 @@ test('who asks a cluster that was just founded waits until every member knows th
 test('beside a member of an older build nobody waits for them', () => {
   const bench = new Bench();
   bench.replica.raiseFeature(Feature.AUTH);
-  const refusal = '12 conclave: this request is unknown to a member of the cluster';
+  const refusal = '12 conclave: this request is not supported by every member of the cluster';
   expect(bench.refused(DO, { method: 'GET', path: '/' })).toBe(refusal);
   expect(bench.refused(WAIT, { path: '/' })).toBe(refusal);
 });

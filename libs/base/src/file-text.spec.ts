@@ -29,14 +29,14 @@ test.each([
   [
     'a code page of Windows',
     Buffer.from(TEXT.slice(0, 13), 'latin1'),
-    'line 1 holds the byte 0xfc',
+    'line 1 contains the byte 0xfc',
   ],
   [
     'its third line',
     Buffer.from('a: 1\r\nb: 2\r\nc: \x80', 'latin1'),
-    'line 3 holds the byte 0x80',
+    'line 3 contains the byte 0x80',
   ],
-  ['a character cut at the end', Buffer.from('é').subarray(0, 1), 'line 1 holds the byte 0xc3'],
+  ['a character cut at the end', Buffer.from('é').subarray(0, 1), 'line 1 contains the byte 0xc3'],
   ['half of a pair in UTF-16', utf16('a\ud800b', false), 'no valid UTF-16'],
   ['UTF-16 cut in a character', utf16('ab', false).subarray(0, 3), 'cut'],
   ['bytes', Uint8Array.of(1, 2, 0, 3), 'no text'],

@@ -28,7 +28,7 @@ export function fileText(bytes: Uint8Array): FileText {
     const line = lines(decodeUtf8(bytes, 0, at)).split('\n').length;
     return {
       ok: false,
-      reason: `line ${line} holds the byte 0x${byte}, which is not UTF-8; ${SAVE}`,
+      reason: `line ${line} contains the byte 0x${byte}, which is not valid UTF-8; ${SAVE}`,
     };
   }
   return checked(text);
@@ -36,21 +36,20 @@ export function fileText(bytes: Uint8Array): FileText {
 
 /** `low`: which byte of each pair is the lower one. */
 function utf16(bytes: Uint8Array, low: 0 | 1): FileText {
-  if (bytes.length % 2 !== 0) return { ok: false, reason: `it is cut in UTF-16; ${SAVE}` };
+  if (bytes.length % 2 !== 0) return { ok: false, reason: `the file is truncated UTF-16; ${SAVE}` };
   let text = '';
   for (let i = 0; i < bytes.length; i += 2) {
     const unit = (bytes[i + low] as number) | ((bytes[i + 1 - low] as number) << 8);
     text += String.fromCharCode(unit);
   }
   if (decodeUtf8(encodeUtf8(text)) !== text) {
-    return { ok: false, reason: `it is no valid UTF-16; ${SAVE}` };
+    return { ok: false, reason: `the file is not valid UTF-16; ${SAVE}` };
   }
   return checked(text);
 }
 
 function checked(text: string): FileText {
-  if (text.includes('\0'))
-    return { ok: false, reason: `it holds zero bytes and is no text; ${SAVE}` };
+  if (text.includes('\0')) return { ok: false, reason: `the file contains NUL bytes; ${SAVE}` };
   return { ok: true, text: lines(text.startsWith('\ufeff') ? text.slice(1) : text) };
 }
 

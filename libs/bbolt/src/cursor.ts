@@ -84,31 +84,31 @@ export class BoltCursor {
 
   #enter(id: number): void {
     const { pageBytes, pages } = this.#meta;
-    if (id < 2 || id >= pages) return this.#refuse(id, 'is named and not there');
+    if (id < 2 || id >= pages) return this.#refuse(id, 'is referenced but out of range');
     const head = this.#bytes.read(id * pageBytes, pageBytes);
     const view = new DataView(head.buffer, head.byteOffset, head.length);
     const overflow = view.getUint32(12, true);
-    if (readNumber(view, 0) !== id) return this.#refuse(id, 'is another one');
-    if (id + overflow >= pages) return this.#refuse(id, 'is longer than the file');
+    if (readNumber(view, 0) !== id) return this.#refuse(id, 'has the wrong page ID');
+    if (id + overflow >= pages) return this.#refuse(id, 'extends past the end of the file');
     const length = (overflow + 1) * pageBytes;
-    if (length > PAGE_WITH_OVERFLOW_BYTES_MAX) return this.#refuse(id, 'is larger than any can be');
+    if (length > PAGE_WITH_OVERFLOW_BYTES_MAX) return this.#refuse(id, 'exceeds the maximum size');
     this.#push(id, overflow === 0 ? head : this.#bytes.read(id * pageBytes, length));
   }
 
   #push(id: number, bytes: Uint8Array): void {
-    if (bytes.length < PAGE_HEAD_BYTES) return this.#refuse(id, 'has no head');
+    if (bytes.length < PAGE_HEAD_BYTES) return this.#refuse(id, 'has a truncated header');
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const flags = view.getUint16(8, true);
     const count = view.getUint16(10, true);
     const leaf = flags === PageFlag.leaf;
     if (!leaf && (flags !== PageFlag.branch || id === 0)) {
-      return this.#refuse(id, 'is of another kind than it should be');
+      return this.#refuse(id, 'has an unexpected type');
     }
     if (PAGE_HEAD_BYTES + count * ELEMENT_BYTES > bytes.length) {
-      return this.#refuse(id, 'has more elements than room');
+      return this.#refuse(id, 'has too many elements for its size');
     }
     if (count === 0 && (!leaf || this.#path.length > 0)) return this.#refuse(id, 'is empty');
-    if (this.#path.length === DEPTH_MAX) return this.#refuse(id, 'is part of a loop');
+    if (this.#path.length === DEPTH_MAX) return this.#refuse(id, 'is part of a cycle');
     this.#path.push({ id, leaf, count, bytes, view, at: 0 });
   }
 
@@ -117,12 +117,9 @@ export class BoltCursor {
     const keyAt = at + view.getUint32(at + 4, true);
     const valueAt = keyAt + view.getUint32(at + 8, true);
     const end = valueAt + view.getUint32(at + 12, true);
-    if (end > bytes.length) return this.#refused(id, 'has a row that is longer than the page');
+    if (end > bytes.length) return this.#refused(id, 'has an element that extends past its end');
     if ((view.getUint32(at, true) === BUCKET_FLAG) !== this.#buckets) {
-      return this.#refused(
-        id,
-        'has a bucket among rows or a row among buckets, as no etcd makes it',
-      );
+      return this.#refused(id, 'mixes buckets and keys, which etcd never does');
     }
     const key = bytes.subarray(keyAt, valueAt);
     if (this.#last !== null && compareBytes(this.#last, key) >= 0) {
@@ -138,8 +135,8 @@ export class BoltCursor {
   }
 
   #refuse(id: number, text: string): void {
-    const page = id === 0 ? 'a page inside a row' : `page ${id}`;
-    this.#refusal = { ok: false, text: `it is damaged: ${page} ${text}` };
+    const page = id === 0 ? 'an inline page' : `page ${id}`;
+    this.#refusal = { ok: false, text: `the database is corrupt: ${page} ${text}` };
   }
 }
 

@@ -96,16 +96,20 @@ describe('refused with a reason', () => {
   const page = (id: number) => ({ id, pageBytes: 4_096 });
   const root = leaf(page(2), [['key', bucket(3)]], 1);
   const cases: [string, Buffer, string][] = [
-    ['a foreign file', Buffer.alloc(9_000, 'text '), 'no database file of etcd'],
-    ['an empty file', Buffer.alloc(0), 'no database file of etcd'],
-    ['a file that was cut', sample(4_096).subarray(0, 20_000), 'it was cut short: of '],
-    ['pages of an odd size', file(2_048, []), 'its pages have 2048 bytes'],
-    ['a page that is not there', file(4_096, [root]), 'page 3 is named and not there'],
-    ['a page with another id', file(4_096, [root, leaf(page(4), [])]), 'page 3 is another one'],
+    ['a foreign file', Buffer.alloc(9_000, 'text '), 'not an etcd database file'],
+    ['an empty file', Buffer.alloc(0), 'not an etcd database file'],
+    ['a file that was cut', sample(4_096).subarray(0, 20_000), 'the file is truncated: expected '],
+    ['pages of an odd size', file(2_048, []), 'page size 2048 is not a power of two'],
+    ['a page that is not there', file(4_096, [root]), 'page 3 is referenced but out of range'],
+    [
+      'a page with another id',
+      file(4_096, [root, leaf(page(4), [])]),
+      'page 3 has the wrong page ID',
+    ],
     [
       'a branch that leads to itself',
       file(4_096, [root, branch(page(3), [['a', 3]])]),
-      'page 3 is part of a loop',
+      'page 3 is part of a cycle',
     ],
     [
       'a leaf that is met twice',
@@ -127,7 +131,7 @@ describe('refused with a reason', () => {
     [
       'a bucket among rows',
       file(4_096, [root, leaf(page(3), [['a', bucket(4)]], 1)]),
-      'page 3 has a bucket among rows',
+      'page 3 mixes buckets and keys',
     ],
   ];
   test.each(cases)('%s', (_, bytes, text) => {

@@ -79,17 +79,17 @@ function findMeta(bytes: BoltBytes): BoltResult<Meta> {
   }
   const [newest] = metas.sort((a, b) => b.transaction - a.transaction);
   if (newest === undefined) {
-    return refuse('it is no database file of etcd, or its first two pages are damaged');
+    return refuse('not an etcd database file, or both meta pages are corrupt');
   }
   const { pageBytes, pages } = newest;
   if (!pageSizes().includes(pageBytes)) {
     return refuse(
-      `its pages have ${pageBytes} bytes, which is no power of two from ${PAGE_BYTES_MIN} to ${PAGE_BYTES_MAX}`,
+      `page size ${pageBytes} is not a power of two between ${PAGE_BYTES_MIN} and ${PAGE_BYTES_MAX}`,
     );
   }
   if (pages * pageBytes > bytes.length) {
     const wanted = pages >= NUMBER_MAX / pageBytes ? 'more' : String(pages * pageBytes);
-    return refuse(`it was cut short: of ${wanted} bytes it has ${bytes.length}`);
+    return refuse(`the file is truncated: expected ${wanted} bytes, found ${bytes.length}`);
   }
   return { ok: true, value: newest };
 }
@@ -119,7 +119,7 @@ function readBuckets(
     if (rows.value.length === 0) return { ok: true, value: buckets };
     for (const { key, value } of rows.value) {
       const name = toByteString(key);
-      if (value.length < BUCKET_HEAD_BYTES) return refuse(`bucket ${name} is damaged`);
+      if (value.length < BUCKET_HEAD_BYTES) return refuse(`bucket ${name} is corrupt`);
       const view = new DataView(value.buffer, value.byteOffset, value.length);
       const rootPage = readNumber(view, 0);
       buckets.set(name, {
@@ -127,7 +127,7 @@ function readBuckets(
         inline: rootPage === 0 ? value.slice(BUCKET_HEAD_BYTES) : null,
       });
     }
-    if (buckets.size > BUCKETS_MAX) return refuse('it has more buckets than any file of etcd');
+    if (buckets.size > BUCKETS_MAX) return refuse('too many buckets for an etcd database');
   }
 }
 

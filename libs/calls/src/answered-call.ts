@@ -121,7 +121,10 @@ export class AnsweredCall implements ServerCall, OutboundEvents, InboundOwner, E
     if (this.#over && this.#in === null) return 'ok';
     const outcome = this.#input().data(fragment, last);
     if (outcome !== 'too-large') return outcome;
-    this.breakOff(Status.RESOURCE_EXHAUSTED, 'the request is too large for a link');
+    this.breakOff(
+      Status.RESOURCE_EXHAUSTED,
+      'the request exceeds the maximum message size of the connection',
+    );
     return 'ok';
   }
 

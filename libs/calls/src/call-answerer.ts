@@ -35,7 +35,7 @@ import type { FrameSocketEvents, MessageSocket } from './message-socket.js';
 import type { CallsOptions, CallsPorts } from './options.js';
 import { readFrames } from './read-frames.js';
 
-const NO_HEAD = 'a call under a head that was never said';
+const NO_HEAD = 'the call refers to headers that were never sent';
 /** Of a Call whose handler is done with it. */
 const NO_HEAD_LEFT = { method: '', metadata: EMPTY_METADATA, timeoutMs: null } as const;
 
@@ -161,7 +161,7 @@ export class CallAnswerer implements FrameSocketEvents, Asker {
       case 'pong':
         return;
       default:
-        this.#socket.destroy(`a ${frame.type} frame has no place in a request`, 'violation');
+        this.#socket.destroy(`unexpected ${frame.type} frame in a request`, 'violation');
     }
   }
 
@@ -235,7 +235,7 @@ export class CallAnswerer implements FrameSocketEvents, Asker {
   /** False: it was refused. */
   #mayOpen(callId: number): boolean {
     if (this.#calls.has(callId) || this.#asked.has(callId)) {
-      this.#socket.destroy(`call ${callId} is open already`, 'violation');
+      this.#socket.destroy(`call ${callId} is already open`, 'violation');
       return false;
     }
     const { callsMax, linkBytesMax } = this.#options;
@@ -262,7 +262,7 @@ export class CallAnswerer implements FrameSocketEvents, Asker {
   #halfClose(callId: number): void {
     const inOrder = this.#calls.get(callId)?.halfClosed() ?? !this.#asked.has(callId);
     if (!inOrder)
-      this.#socket.destroy(`call ${callId}: half closed in the middle of a message`, 'violation');
+      this.#socket.destroy(`call ${callId}: half-closed in the middle of a message`, 'violation');
   }
 
   #cancel(callId: number): void {
@@ -270,7 +270,7 @@ export class CallAnswerer implements FrameSocketEvents, Asker {
     const call = this.#calls.get(callId);
     if (asked === undefined && call === undefined) return;
     if (this.#ports.allowsCancel?.() === false) {
-      return this.#socket.destroy('too many calls given up', 'violation');
+      return this.#socket.destroy('too many canceled calls', 'violation');
     }
     call?.cancelled();
     if (asked === undefined) return;

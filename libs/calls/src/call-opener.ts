@@ -68,7 +68,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
   /** Calls that may leave or have left. */
   #underWay = 0;
   #underWayMax = Number.POSITIVE_INFINITY;
-  #lostText = 'the link to the member was lost';
+  #lostText = 'the connection to the member was lost';
   #isLeaving = false;
   #closed = false;
 
@@ -221,7 +221,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
   }
 
   #closeIfLeft(): void {
-    if (this.#isLeaving && this.openCalls === 0) this.#socket.close('its last call is over');
+    if (this.#isLeaving && this.openCalls === 0) this.#socket.close('the connection was drained');
   }
 
   #release(): void {
@@ -261,7 +261,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
       case 'refusal':
         return this.#leave(frame.text);
       default:
-        this.#socket.destroy(`a ${frame.type} frame has no place in an answer`);
+        this.#socket.destroy(`unexpected ${frame.type} frame in a response`);
     }
   }
 
@@ -294,7 +294,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
       call.lost(reason);
     }
     this.#isLeaving = true;
-    if (this.openCalls === 0) this.#socket.close('it has no calls');
+    if (this.openCalls === 0) this.#socket.close('the connection has no open calls');
   }
 
   /** Asks for a sign of life; the answer is a message like any other. */

@@ -93,7 +93,7 @@ export class CallScheduler {
   control(frame: LinkFrame): void {
     // Some for each Call; more are answers to somebody who does not take them.
     if (this.#control.length > 4 * this.#options.callsMax + CONTROL_FRAMES) {
-      return this.#socket.destroy('it asks more than it reads', 'violation');
+      return this.#socket.destroy('the client is not reading its responses', 'violation');
     }
     this.#control.push(frame);
     this.#schedule();
@@ -109,7 +109,7 @@ export class CallScheduler {
   /** How a whole Call ended; a message is small enough for one frame. */
   answer(frame: AnswerFrame | EndFrame): void {
     if (this.#queuedBytes > this.#options.linkBytesMax) {
-      return this.#socket.destroy('too many bytes wait for this link');
+      return this.#socket.destroy('the send buffer of the connection is full');
     }
     this.#answers.push(frame);
     if (frame.type === 'answer') this.#queuedBytes += frame.message.length;
@@ -126,7 +126,7 @@ export class CallScheduler {
   message(out: Outbound, bytes: Message): boolean {
     if (out.isDropped) return true;
     if (this.#queuedBytes > this.#options.linkBytesMax) {
-      this.#socket.destroy('too many bytes wait for this link');
+      this.#socket.destroy('the send buffer of the connection is full');
       return false;
     }
     out.items.push(bytes);

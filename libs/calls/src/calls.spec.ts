@@ -269,7 +269,7 @@ test('a lost connection tells what had left from what had not', () => {
   const [first, second] = [ends.ask(Uint8Array.of(1)), ends.ask(Uint8Array.of(2))];
   ends.turns.run();
   ends.asking.destroy('gone');
-  const text = 'the link to the member was lost';
+  const text = 'the connection to the member was lost';
   expect(first.ends).toEqual([[Status.UNAVAILABLE, text, 'lost']]);
   expect(second.ends).toEqual([[Status.UNAVAILABLE, text, 'unsent']]);
 });
@@ -322,7 +322,7 @@ test('a handler that wants no more input hears of its end when it goes on', () =
 test('a whole call under a head that was never said ends the connection', () => {
   const ends = new Ends();
   ends.answerer.message(Uint8Array.of(1, 20, 1, 3, 0, 0));
-  expect(ends.answering.reason).toBe('a call under a head that was never said');
+  expect(ends.answering.reason).toBe('the call refers to headers that were never sent');
 });
 
 test('a message to the server is no larger than it takes, also if each call has its own head', () => {

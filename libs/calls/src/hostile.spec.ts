@@ -170,5 +170,5 @@ test('who asks without end and reads nothing is cut off', () => {
   const answerer = new CallAnswerer(socket, options, judge, peerAt(''), () => {}, turns.ports);
   const pings = encodeLinkFrames(Array.from({ length: 1_000 }, () => ({ type: 'ping', token: 1 })));
   for (let n = 0; n < 100 && !socket.isClosed; n++) answerer.message(pings);
-  expect(socket.reason).toBe('it asks more than it reads');
+  expect(socket.reason).toBe('the client is not reading its responses');
 });

@@ -110,9 +110,13 @@ export class OpenedCall implements ClientCall, OutboundEvents, InboundOwner, Exp
   data(fragment: Uint8Array, last: boolean, socket: MessageSocket): void {
     const outcome = this.#input().data(fragment, last);
     if (outcome === 'ok' || this.isOver) return;
-    if (outcome !== 'too-large') return socket.destroy(`a call's data: ${outcome}`);
+    if (outcome !== 'too-large') return socket.destroy(`invalid response data: ${outcome}`);
     this.cancel();
-    this.#events.ended(Status.RESOURCE_EXHAUSTED, 'the answer is too large for a link', 'handler');
+    this.#events.ended(
+      Status.RESOURCE_EXHAUSTED,
+      'the response exceeds the maximum message size of the connection',
+      'handler',
+    );
   }
 
   end(status: StatusCode, message: string, socket: MessageSocket): void {

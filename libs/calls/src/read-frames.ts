@@ -15,7 +15,7 @@ export function readFrames(
     return decodeLinkFrames(bytes);
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    socket.destroy(`bad frame: ${error.message}`, end);
+    socket.destroy(`invalid frame: ${error.message}`, end);
     return [];
   }
 }

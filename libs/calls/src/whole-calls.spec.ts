@@ -250,7 +250,7 @@ test('a lost connection ends each call once, tells what had left, and cancels th
   const waiting = ends.ask(Uint8Array.of(2));
   ends.asking.destroy('gone');
   ends.turns.run();
-  const text = 'the link to the member was lost';
+  const text = 'the connection to the member was lost';
   expect(left.ends).toEqual([[Status.UNAVAILABLE, text, 'lost']]);
   expect(waiting.ends).toEqual([[Status.UNAVAILABLE, text, 'unsent']]);
   expect(ends.entrance.taken[0]?.isCancelled).toBe(true);

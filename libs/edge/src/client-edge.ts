@@ -135,7 +135,7 @@ export class ClientEdge {
     // A port for metrics answers earlier than those of clients.
     const check: StoreCheck = (serializable, done) => {
       if (serializable || this.#servesClients) store(serializable, done);
-      else done('clients are not served yet');
+      else done('the server is not ready to serve clients');
     };
     const routes = { health: new HealthHttp(view, check, probe), view, probe, exposition };
     const guard = new HttpGuard({ cors: options.cors ?? ANY, hosts: options.hostWhitelist ?? ANY });
@@ -234,6 +234,6 @@ export class ClientEdge {
 /** A request for a path of WebSockets that asks for none. */
 function onlyUpgrades(response: ServerResponse): true {
   response.setHeader('Upgrade', 'websocket');
-  sendError(response, 426, '426 Upgrade Required: this path takes WebSockets');
+  sendError(response, 426, '426 Upgrade Required: this path accepts only WebSocket connections');
   return true;
 }

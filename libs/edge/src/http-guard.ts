@@ -24,12 +24,12 @@ function hostName(host: string): string {
 
 function misdirected(name: string): string {
   return `
-The request arrived, but its Host header names a host that is not expected here.
+The request was rejected because its Host header is not in the list of allowed hosts.
 
-To let it in, either
-- add the name to the list of hosts,
+To allow it, either
+- add the host name to the list,
   e.g. --host-whitelist ${JSON.stringify(name)}
-- or use TLS, under which every name is accepted.
+- or use TLS, which allows any host name.
 
 The list protects against "DNS Rebinding" attacks (CVE-2018-5702).
 
@@ -63,7 +63,7 @@ export class HttpGuard {
     const shown = JSON.stringify(origin.slice(0, NAME_CHARS_MAX));
     return [
       '403 Forbidden',
-      `Pages of ${shown} may not connect here; name their origin in --cors (a * is not enough).`,
+      `Origin ${shown} is not allowed to connect; list it explicitly in --cors (* is not sufficient).`,
     ];
   }
 

@@ -84,7 +84,7 @@ test('a call that fails, or is cancelled, ends its span with the reason', () => 
   open(KvService.put.path, new Echo()).cancelled();
   expect(lines.slice(1)).toEqual([
     'rpc.grpc.status_code=1',
-    'end the client went away',
+    'end canceled by the client',
     'handler cancelled',
   ]);
   open(KvService.put.path, new Echo()).halfClosed();

@@ -130,7 +130,7 @@ export class MeteredCall implements ServerCall, ServerCallEvents {
     const events = this.#events;
     const code = this.#meter.leftWith(this.head.timeoutMs, this.#startMs);
     const isLate = code === Status.DEADLINE_EXCEEDED;
-    this.#finish(code, isLate ? 'its time was up' : 'the client went away');
+    this.#finish(code, isLate ? 'deadline exceeded' : 'canceled by the client');
     events?.cancelled();
   }
 

@@ -35,7 +35,7 @@ const POLICY = [
   "frame-ancestors 'none'",
   "require-trusted-types-for 'script'",
 ].join('; ');
-const MISSING = 'The pages are not part of this build; `npm run build` makes them.';
+const MISSING = 'The web pages are not included in this build; run `npm run build` to build them.';
 
 /** Beside the program that all of this is bundled into. */
 export const CONSOLE_FOLDER = join(__dirname, 'console');

@@ -113,7 +113,7 @@ test('after a pause longer than the lease the claim is lost before anything else
   const bench = new Bench();
   bench.win();
   bench.tick(60_000);
-  expect(bench.told).toEqual(['won', 'lost: the lease ran out']);
+  expect(bench.told).toEqual(['won', 'lost: the publisher lease expired']);
 });
 
 test('loses the claim with its lease, and when the key is another’s', () => {
@@ -121,12 +121,12 @@ test('loses the claim with its lease, and when the key is another’s', () => {
   gone.win();
   gone.tick(2_000);
   gone.answer('LeaseKeepAlive', keepAlive(0));
-  expect(gone.told).toEqual(['won', 'lost: the lease is gone']);
+  expect(gone.told).toEqual(['won', 'lost: the publisher lease no longer exists']);
   const taken = new Bench();
   taken.win();
   taken.tick(600);
   taken.answer('Range', range({ lease: 99n }));
-  expect(taken.told).toEqual(['won', 'lost: the claim was taken away']);
+  expect(taken.told).toEqual(['won', 'lost: the publisher key was deleted or overwritten']);
 });
 
 test('resigning gives the lease back at once', () => {

@@ -99,7 +99,7 @@ export class Claim {
 
   tick(): void {
     const now = this.#ports.nowMs();
-    if (this.#held && now >= this.#deadlineMs) this.#lose('the lease ran out');
+    if (this.#held && now >= this.#deadlineMs) this.#lose('the publisher lease expired');
     if (this.#asking) return;
     if (this.#held && now >= this.#nextKeepMs) this.#keep(now);
     else if (now >= this.#nextPollMs) this.#poll(now);
@@ -129,7 +129,8 @@ export class Claim {
       const owner = kv === undefined ? null : decodeUtf8(kv.value);
       this.#ports.observed(owner, header?.revision ?? 0, header?.clusterId ?? 0n);
       if (this.#held) {
-        if (kv === undefined || kv.lease !== this.#lease) this.#lose('the claim was taken away');
+        if (kv === undefined || kv.lease !== this.#lease)
+          this.#lose('the publisher key was deleted or overwritten');
       } else if (kv === undefined && this.#wanted) this.#grant();
     });
   }
@@ -194,7 +195,7 @@ export class Claim {
     this.#ask(KEEP_ALIVE, request, (code, _message, response) => {
       if (code !== Status.OK || response === null || !this.#held) return;
       const { TTL } = LeaseKeepAliveResponse.decode(response);
-      if (TTL <= 0) return this.#lose('the lease is gone');
+      if (TTL <= 0) return this.#lose('the publisher lease no longer exists');
       this.#deadlineMs = now + TTL * 1_000;
       this.#nextKeepMs = now + (TTL * 1_000) / 3;
     });

@@ -113,7 +113,7 @@ export class Feed {
     if (this.#stopped) return;
     this.#stopped = true;
     clearInterval(this.#timer);
-    this.#endSession('stopped', 'the feed stops');
+    this.#endSession('stopped', 'the feed is shutting down');
     await new Promise<void>((resolve) => {
       setTimeout(resolve, STOP_MS_MAX);
       this.#claim.resign(resolve);
@@ -181,7 +181,7 @@ export class Feed {
       if (this.#stopped) void opened.close();
       else this.#nats = opened;
     } catch (error) {
-      this.#complain('feed: cannot reach NATS; trying again', textOf(error));
+      this.#complain('feed: cannot connect to NATS; retrying', textOf(error));
       this.#nextConnectMs = this.#ports.nowMs() + backOffMs(this.#connectFailures++);
     }
     this.#connecting = false;
@@ -202,7 +202,11 @@ export class Feed {
     this.#connected = false;
     this.#downSinceMs = this.#ports.nowMs();
     this.#ports.probe.gauge('conclave_feed_connected', 0);
-    this.#ports.probe.log('warn', 'feed: NATS is away; changes stay in the store', { error: text });
+    this.#ports.probe.log(
+      'warn',
+      'feed: disconnected from NATS; publishing resumes after reconnecting',
+      { error: text },
+    );
     this.#endSession('failed', text);
   }
 
@@ -217,7 +221,7 @@ export class Feed {
 
   #won(): void {
     this.#ports.probe.gauge('conclave_feed_active', 1);
-    this.#ports.probe.log('info', 'feed: this process publishes now', {
+    this.#ports.probe.log('info', 'feed: became the publisher', {
       stream: this.#options.stream,
     });
     this.#nextSessionMs = 0;
@@ -226,7 +230,7 @@ export class Feed {
 
   #lost(why: string): void {
     this.#ports.probe.gauge('conclave_feed_active', 0);
-    this.#ports.probe.log('info', 'feed: this process publishes no more', { reason: why });
+    this.#ports.probe.log('info', 'feed: no longer the publisher', { reason: why });
     this.#endSession('stopped', why);
   }
 
@@ -249,7 +253,9 @@ export class Feed {
       this.#preparing = false;
       const isRefused = error instanceof ConclaveError && error.code === 'refused';
       this.#complain(
-        isRefused ? 'feed: refused; nothing is published' : 'feed: cannot read the stream',
+        isRefused
+          ? 'feed: cannot use the stream; publishing is suspended'
+          : 'feed: cannot read the stream',
         textOf(error),
       );
       const wait = isRefused ? FEED_LIMITS.refusedRetryMs : backOffMs(this.#failures++);
@@ -264,7 +270,7 @@ export class Feed {
       askStore(this.#ports.handler, RANGE, request, READ_MS, (_code, message, response) => {
         const header = response === null ? null : RangeResponse.decode(response).header;
         if (header !== null) resolve(header.revision);
-        else reject(new Error(`the store did not answer: ${message}`));
+        else reject(new Error(`cannot read the current revision: ${message}`));
       });
     });
   }
@@ -299,7 +305,7 @@ export class Feed {
     });
     this.#session = session;
     this.#lastComplaint = '';
-    probe.log('info', 'feed: publishing', {
+    probe.log('info', 'feed: started publishing', {
       stream: this.#options.stream,
       'last-sequence': tail.lastSequence,
       'last-revision': tail.type === 'at' ? tail.position.revision : 0,
@@ -340,15 +346,19 @@ export class Feed {
     probe.count('conclave_feed_published_total', 1, { type: message.type });
     if (message.omitted) {
       probe.count('conclave_feed_omitted_total');
-      probe.log('warn', 'feed: a key or value is above what NATS takes; its message says so', {
+      probe.log('warn', 'feed: key or value exceeds the NATS message size limit and was omitted', {
         id: message.id,
       });
     }
     if (item.type !== 'gap') return;
-    probe.log('warn', 'feed: history was lost before it could be published; consumers list anew', {
-      'from-revision': item.from,
-      'to-revision': item.to,
-    });
+    probe.log(
+      'warn',
+      'feed: revisions were compacted before they were published; consumers must resynchronize',
+      {
+        'from-revision': item.from,
+        'to-revision': item.to,
+      },
+    );
   }
 
   #endSession(why: SessionEnd, text: string): void {
@@ -367,7 +377,7 @@ export class Feed {
     if (why === 'stopped') return;
     const { probe } = this.#ports;
     probe.count('conclave_feed_restarts_total', 1, { reason: why });
-    this.#complain('feed: publishing was interrupted; reading the end of the stream again', text);
+    this.#complain('feed: publishing was interrupted; resuming from the end of the stream', text);
     this.#nextSessionMs = this.#ports.nowMs() + backOffMs(this.#failures++);
   }
 }
@@ -378,8 +388,8 @@ function checkNotAhead(prepared: PreparedStream, storeRevision: number, stream: 
   if (tail.type !== 'at' || tail.position.revision <= storeRevision) return;
   throw new ConclaveError(
     'refused',
-    `stream ${stream} is at revision ${tail.position.revision}, the store at ${storeRevision}: ` +
-      `the store was set back; delete the stream, or give another --feed-stream`,
+    `stream ${stream} is at revision ${tail.position.revision}, ahead of the store at ${storeRevision}; ` +
+      'if the cluster was restored from a backup, delete the stream or set a different --feed-stream',
   );
 }
 

@@ -113,7 +113,7 @@ export class NatsStream {
     if (faults.length > 0) {
       throw refused(
         `stream ${stream} cannot be used for the feed: ${faults.join('; ')}; ` +
-          `change the stream, or give another --feed-stream and --feed-prefix`,
+          'reconfigure the stream, or set a different --feed-stream and --feed-prefix',
       );
     }
     const server = this.#nc.info?.max_payload ?? 1_048_576;
@@ -132,13 +132,13 @@ export class NatsStream {
     if (position === null) {
       throw refused(
         `message ${last.seq} of stream ${stream} (subject ${last.subject}) was not written by a ` +
-          `feed: delete it, and let nobody else publish under ${prefix}.`,
+          `change feed; delete it, and do not let other clients publish to ${prefix}.>`,
       );
     }
     if (position.cluster !== cluster) {
       throw refused(
-        `stream ${stream} is the feed of cluster ${position.cluster}, this is cluster ${cluster}: ` +
-          `give another --feed-stream and --feed-prefix, or delete the stream`,
+        `stream ${stream} belongs to cluster ${position.cluster}, but this is cluster ${cluster}; ` +
+          'set a different --feed-stream and --feed-prefix, or delete the stream',
       );
     }
     const lastSequence = Math.max(state.last_seq, last.seq);
@@ -166,7 +166,7 @@ export class NatsStream {
       });
     } catch (error) {
       if (!(error instanceof JetStreamApiError)) throw error;
-      throw refused(`NATS refused to make stream ${stream} for ${prefix}.>: ${error.message}`);
+      throw refused(`cannot create NATS stream ${stream} for ${prefix}.>: ${error.message}`);
     }
   }
 
@@ -212,28 +212,30 @@ export function streamFaults(config: StreamConfig, prefix: string): string[] {
     faults.push(`its subjects are ${subjects.join(', ') || 'none'}, not ${prefix}.>`);
   }
   if (config.retention !== RetentionPolicy.Limits) {
-    faults.push(`its retention is ${config.retention}, not limits`);
+    faults.push(`its retention policy is ${config.retention}, not limits`);
   }
   if (config.mirror !== undefined || (config.sources?.length ?? 0) > 0) {
-    faults.push('it copies another stream');
+    faults.push('it mirrors or sources another stream');
   }
-  if (config.no_ack) faults.push('it acknowledges nothing (no_ack)');
+  if (config.no_ack) faults.push('acknowledgements are disabled (no_ack)');
   if (config.sealed) faults.push('it is sealed');
   // The end of the stream is found again by the subjects, numbers and headers that the feed gave.
   if (config.subject_transform !== undefined) {
     const { src, dest } = config.subject_transform;
-    faults.push(`it renames subjects (subject_transform ${src || '>'} to ${dest})`);
+    faults.push(`it transforms subjects (subject_transform ${src || '>'} to ${dest})`);
   }
   if ((config.subject_delete_marker_ttl ?? 0) > 0) {
-    faults.push('it writes messages of its own (subject_delete_marker_ttl)');
+    faults.push('it inserts delete markers (subject_delete_marker_ttl)');
   }
-  if (config.allow_msg_counter) faults.push('it takes only counters (allow_msg_counter)');
+  if (config.allow_msg_counter) faults.push('it accepts only counter messages (allow_msg_counter)');
   if (config.discard_new_per_subject) {
-    faults.push('it refuses changes of keys that it knows (discard_new_per_subject)');
+    faults.push('it rejects new messages on existing subjects (discard_new_per_subject)');
   }
   if (config.max_msg_size > 0 && config.max_msg_size < HEADERS_BYTES_MAX) {
-    const size = `${config.max_msg_size} bytes a message (max_msg_size)`;
-    faults.push(`it takes ${size}, headers alone need ${HEADERS_BYTES_MAX}`);
+    const size = `${config.max_msg_size} bytes (max_msg_size)`;
+    faults.push(
+      `its message size limit is ${size}, but headers alone require ${HEADERS_BYTES_MAX}`,
+    );
   }
   return faults;
 }

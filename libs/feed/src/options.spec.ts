@@ -31,7 +31,7 @@ test.each(['a', 'a:4222', 'tls://a:4222', '[::1]:4222', 'nats://[::1]', '::1'])(
 test.each(['foo:bar:baz', 'a:port', 'a:', 'a:0', 'a:65536', ':4222', '[a]:4222', 'nats://'])(
   '%s is none, and is refused',
   (server) => {
-    const text = `--feed-nats: ${server} is not nats://host:port or tls://host:port`;
+    const text = `--feed-nats: ${server} must have the form nats://host:port or tls://host:port`;
     expect(read({ 'feed-nats': server }).faults).toEqual([text]);
   },
 );
@@ -57,9 +57,11 @@ test('a stream that others write to, that drops what was read, or copies, is ref
     streamFaults({ ...good, ...fields } as unknown as StreamConfig, 'f');
   expect(faultsOf({})).toEqual([]);
   expect(faultsOf({ subjects: ['f.>', 'g'] })).toEqual(['its subjects are f.>, g, not f.>']);
-  expect(faultsOf({ retention: 'workqueue' })).toEqual(['its retention is workqueue, not limits']);
+  expect(faultsOf({ retention: 'workqueue' })).toEqual([
+    'its retention policy is workqueue, not limits',
+  ]);
   expect(faultsOf({ no_ack: true, sealed: true }).length).toBe(2);
-  expect(faultsOf({ mirror: { name: 'g' } })).toEqual(['it copies another stream']);
+  expect(faultsOf({ mirror: { name: 'g' } })).toEqual(['it mirrors or sources another stream']);
   // As NATS sends what nobody asked for.
   expect(faultsOf({ first_seq: 0, max_msg_size: -1, max_msgs_per_subject: -1 })).toEqual([]);
 });
@@ -72,11 +74,20 @@ test('a stream without messages is new until its first number was used, whatever
 });
 
 test.each([
-  [{ subject_transform: { src: '', dest: 'x.>' } }, 'it renames subjects (subject_transform > to'],
-  [{ discard: 'new', discard_new_per_subject: true }, 'it refuses changes of keys that it knows'],
-  [{ allow_msg_counter: true }, 'it takes only counters (allow_msg_counter)'],
-  [{ subject_delete_marker_ttl: 1e9 }, 'it writes messages of its own'],
-  [{ max_msg_size: 300 }, 'it takes 300 bytes a message (max_msg_size), headers alone need 1024'],
+  [
+    { subject_transform: { src: '', dest: 'x.>' } },
+    'it transforms subjects (subject_transform > to',
+  ],
+  [
+    { discard: 'new', discard_new_per_subject: true },
+    'it rejects new messages on existing subjects',
+  ],
+  [{ allow_msg_counter: true }, 'it accepts only counter messages (allow_msg_counter)'],
+  [{ subject_delete_marker_ttl: 1e9 }, 'it inserts delete markers'],
+  [
+    { max_msg_size: 300 },
+    'its message size limit is 300 bytes (max_msg_size), but headers alone require 1024',
+  ],
 ])('a stream that would lose or refuse messages of the feed is refused: %j', (fields, why) => {
   const good = { subjects: ['f.>'], retention: 'limits' };
   const faults = streamFaults({ ...good, ...fields } as unknown as StreamConfig, 'f');

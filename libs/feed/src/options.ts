@@ -138,7 +138,7 @@ export function feedOptions(read: FlagReader, faults: string[]): FeedOptions | n
   });
   for (const server of servers) {
     if (!isServer(server)) {
-      faults.push(`--feed-nats: ${server} is not nats://host:port or tls://host:port`);
+      faults.push(`--feed-nats: ${server} must have the form nats://host:port or tls://host:port`);
     }
   }
   const prefix = prefixFault(options.prefix);
@@ -146,13 +146,13 @@ export function feedOptions(read: FlagReader, faults: string[]): FeedOptions | n
   const stream = streamNameFault(options.stream);
   if (stream !== null) faults.push(`--feed-stream: ${stream}`);
   const { replicas, leaseTtlS } = options;
-  if (replicas < 1 || replicas > 5) faults.push('--feed-stream-replicas must be 1 to 5');
-  if (leaseTtlS < 2 || leaseTtlS > 3_600) faults.push('--feed-lease-ttl must be 2s to 1h');
+  if (replicas < 1 || replicas > 5) faults.push('--feed-stream-replicas must be between 1 and 5');
+  if (leaseTtlS < 2 || leaseTtlS > 3_600) faults.push('--feed-lease-ttl must be between 2s and 1h');
   if (options.credsFile !== '' && options.tokenFile !== '') {
-    faults.push('--feed-nats-creds-file and --feed-nats-token-file exclude each other');
+    faults.push('--feed-nats-creds-file and --feed-nats-token-file are mutually exclusive');
   }
   if ((options.certFile === '') !== (options.keyFile === '')) {
-    faults.push('--feed-nats-cert-file and --feed-nats-key-file go together');
+    faults.push('--feed-nats-cert-file and --feed-nats-key-file must be set together');
   }
   if (options.keyPrefix.startsWith(RESERVED_PREFIX)) {
     faults.push(`--feed-key-prefix: keys under ${RESERVED_PREFIX} are never published`);

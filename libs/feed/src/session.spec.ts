@@ -167,7 +167,7 @@ test('an acknowledgement for another sequence is a fence', () => {
   const bench = new Bench(at(7));
   bench.session.changes([put(8)], false);
   bench.sent[0]?.done({ ok: true, sequence: 5 });
-  expect(bench.ends).toEqual(['fenced: message 0 stands at 5, not at 21']);
+  expect(bench.ends).toEqual(['fenced: message 0 was stored at sequence 5, expected 21']);
 });
 
 test('marks what was passed over, once the stream was silent for long enough', () => {

@@ -151,7 +151,8 @@ export class Session {
   /** The watch was cancelled: what it should go on with is gone, up to `compactRevision`. */
   compacted(compactRevision: number): void {
     if (this.#ended) return;
-    if (compactRevision < this.#assembler.next) return this.end('watch', 'compacted, yet not');
+    if (compactRevision < this.#assembler.next)
+      return this.end('watch', 'the watch was canceled for an earlier compaction');
     this.#assembler.gap(compactRevision);
     this.start();
   }
@@ -201,7 +202,7 @@ export class Session {
     const sequence = this.#base + number + 1;
     if (result.sequence !== sequence) {
       // A duplicate elsewhere: the stream is not what we take it for.
-      const text = `message ${number} stands at ${result.sequence}, not at ${sequence}`;
+      const text = `message ${number} was stored at sequence ${result.sequence}, expected ${sequence}`;
       return this.end('fenced', text);
     }
     const answered = this.#window.get(number);

@@ -106,7 +106,7 @@ export class StoreWatch implements ServerCall {
     if (response.canceled) {
       const { compactRevision, cancelReason } = response;
       if (compactRevision > 0) this.#sink.compacted(compactRevision);
-      else this.#fail(`the watch was refused: ${cancelReason}`);
+      else this.#fail(`the watch was rejected: ${cancelReason}`);
       return true;
     }
     if (response.created) return true;

@@ -102,14 +102,14 @@ export function keyOfSubject(prefix: string, subject: string): ByteString | null
 /** What is wrong with a subject prefix given by an operator; null: nothing. */
 export function prefixFault(prefix: string): string | null {
   const tokens = prefix.split('.');
-  if (prefix.length > 128) return 'it is longer than 128 characters';
+  if (prefix.length > 128) return 'must be at most 128 characters long';
   if (!tokens.every((token) => /^[A-Za-z0-9_-]+$/.test(token))) {
-    return 'it must be tokens of letters, digits, _ and -, joined by dots';
+    return 'must be dot-separated tokens of letters, digits, _ and -';
   }
   return null;
 }
 
 /** What is wrong with a stream's name; null: nothing. */
 export function streamNameFault(name: string): string | null {
-  return /^[A-Za-z0-9_-]{1,128}$/.test(name) ? null : 'it must be letters, digits, _ and -';
+  return /^[A-Za-z0-9_-]{1,128}$/.test(name) ? null : 'must contain only letters, digits, _ and -';
 }

@@ -40,10 +40,10 @@ test.each([
   [
     404,
     '404 page not found',
-    'URL: it answers with HTTP status 404: no member takes links there; ' +
-      'the URL of peers is wanted (usually port 2380)',
+    'URL: unexpected HTTP status 404; ' +
+      'check that the URL is the peer URL of a member (usually port 2380)',
   ],
-  [503, '', 'URL: it answers with HTTP status 503'],
+  [503, '', 'URL: unexpected HTTP status 503'],
 ])('who answers %d %j', async (status, words, text) => {
   expect(await faultAt(status, words)).toBe(text);
 });

@@ -131,7 +131,7 @@ export class Dialer {
   }
 
   #dial(): void {
-    if (this.#urls.length === 0) return this.#failed('no URL is known');
+    if (this.#urls.length === 0) return this.#failed('no peer URL is known');
     const url = this.#urls[this.#turn++ % this.#urls.length] as string;
     const target = dialTarget(url, this.#target.path);
     if (!target.ok) return this.#failed(target.text);
@@ -174,7 +174,7 @@ export class Dialer {
   #greet(ws: WebSocket, url: string): void {
     const { pingMs, livenessMs, closeMs, handshakeMs } = this.#options;
     const { clock, startBeat } = this.#ports;
-    const timeout = setTimeout(() => socket.destroy('no answer to hello'), handshakeMs);
+    const timeout = setTimeout(() => socket.destroy('handshake timed out'), handshakeMs);
     timeout.unref();
     const socket = new FrameSocket(
       ws,
@@ -201,7 +201,7 @@ export class Dialer {
     this.#dialling = null;
     if (answer.type === 'refusal') {
       socket.close('refused');
-      this.#logOnce.log(`refused ${answer.code}`, 'warn', 'link refused', {
+      this.#logOnce.log(`refused ${answer.code}`, 'warn', 'connection rejected by member', {
         to: this.#target.label,
         url,
         path: this.#target.path,
@@ -227,7 +227,7 @@ export class Dialer {
       owner.closed(reason, end);
       this.#wait(this.#backoff.next());
     };
-    if (socket.isClosed) return closed('closed at once', 'broken');
+    if (socket.isClosed) return closed('closed immediately after the handshake', 'broken');
     socket.handTo({
       message: (frame) => owner.message(frame),
       drained: () => owner.drained(),
@@ -240,7 +240,7 @@ export class Dialer {
     this.#failingSinceMs ??= nowMs;
     // Everybody starts, and starts again, at his own time: that is no news yet.
     if (nowMs - this.#failingSinceMs >= this.#options.failingMs) {
-      this.#logOnce.log(`failed ${text}`, 'warn', 'link cannot be established', {
+      this.#logOnce.log(`failed ${text}`, 'warn', 'failed to connect to member', {
         to: this.#target.label,
         path: this.#target.path,
         error: text,
@@ -262,12 +262,14 @@ function readWords(response: IncomingMessage, done: (words: string) => void): vo
 function refusalText(status: number, words: string): string {
   // Wrong scheme, or a certificate that does not do: the port itself says so.
   if ((status === 400 || status === 403) && words !== '') return words;
-  const text = `it answers with HTTP status ${status}`;
+  const text = `unexpected HTTP status ${status}`;
   if (status < 400 || status >= 500) return text;
-  return `${text}: no member takes links there; the URL of peers is wanted (usually port 2380)`;
+  return `${text}; check that the URL is the peer URL of a member (usually port 2380)`;
 }
 
 /** Whose certificate is refused in the handshake is not told more. */
 function adviceFor({ message }: Error): string {
-  return /socket hang up|ECONNRESET/.test(message) ? ' (the log of the other side says why)' : '';
+  return /socket hang up|ECONNRESET/.test(message)
+    ? ' (see the log of the remote member for the reason)'
+    : '';
 }

@@ -95,7 +95,7 @@ export class FrameSocket implements MessageSocket {
     this.#beat = start(liveness.clock, liveness.pingMs, (now, paused) => {
       this.#heardMs += paused;
       const silentMs = now - this.#heardMs;
-      if (silentMs > liveness.livenessMs) this.destroy('no sign of life');
+      if (silentMs > liveness.livenessMs) this.destroy('keepalive timed out');
       else if (!liveness.sparesPings || silentMs >= liveness.pingMs) this.#ping(now);
     });
   }
@@ -160,7 +160,8 @@ export class FrameSocket implements MessageSocket {
   #message(data: Buffer, isBinary: boolean): void {
     if (this.#closed) return;
     this.#heard();
-    if (!isBinary) return this.destroy('a text message where frames are binary', 'violation');
+    if (!isBinary)
+      return this.destroy('unexpected text message; frames must be binary', 'violation');
     this.#events.message(new Uint8Array(data.buffer, data.byteOffset, data.length));
   }
 

@@ -24,16 +24,16 @@ export function refusal(code: RefusalCode, text: string): Refusal {
 
 function firstFrame(bytes: Uint8Array): LinkFrame | RefusalReason {
   if (bytes.length === 0 || bytes.length > HELLO_BYTES_MAX) {
-    return { code: 'bad-hello', text: `a hello of ${bytes.length} bytes` };
+    return { code: 'bad-hello', text: `invalid handshake size: ${bytes.length} bytes` };
   }
   if (bytes[0] !== LINK_FORMAT) {
-    const text = `link format ${bytes[0]} is unknown here, ours is ${LINK_FORMAT}`;
+    const text = `unsupported protocol version ${bytes[0]} (expected ${LINK_FORMAT})`;
     return { code: 'unknown-format', text };
   }
   try {
     const frames = decodeLinkFrames(bytes);
     if (frames.length === 1) return frames[0] as LinkFrame;
-    return { code: 'bad-hello', text: `${frames.length} frames where one was expected` };
+    return { code: 'bad-hello', text: `expected one handshake frame, got ${frames.length}` };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     return { code: 'bad-hello', text: error.message };
@@ -44,14 +44,14 @@ function firstFrame(bytes: Uint8Array): LinkFrame | RefusalReason {
 export function readHello(bytes: Uint8Array): Hello | RefusalReason {
   const frame = firstFrame(bytes);
   if (!('type' in frame) || frame.type === 'hello') return frame;
-  return { code: 'bad-hello', text: `a ${frame.type} frame where a hello was expected` };
+  return { code: 'bad-hello', text: `expected a handshake, got a ${frame.type} frame` };
 }
 
 /** The first message of a client. */
 export function readClientHello(bytes: Uint8Array): ClientHello | RefusalReason {
   const frame = firstFrame(bytes);
   if (!('type' in frame) || frame.type === 'client-hello') return frame;
-  return { code: 'bad-hello', text: `a ${frame.type} frame where a client's hello was expected` };
+  return { code: 'bad-hello', text: `expected a client handshake, got a ${frame.type} frame` };
 }
 
 /** The first message of the one dialled. */
@@ -59,5 +59,5 @@ export function readHelloAnswer(bytes: Uint8Array): HelloAnswer | Refusal {
   const frame = firstFrame(bytes);
   if (!('type' in frame)) return refusal(frame.code, frame.text);
   if (frame.type === 'hello-answer' || frame.type === 'refusal') return frame;
-  return refusal('bad-hello', `a ${frame.type} frame where an answer to hello was expected`);
+  return refusal('bad-hello', `expected a handshake response, got a ${frame.type} frame`);
 }

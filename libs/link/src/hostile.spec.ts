@@ -166,11 +166,11 @@ test('what no process of ours sends is told of in one line, with who and why', a
   expect(victim.lines).toEqual([
     [
       'warn',
-      'closed link: the other side does not speak our protocol',
+      'closed connection after a protocol violation',
       {
         'remote-peer': expect.stringMatching(/^127\.0\.0\.1:\d+$/),
         path: '/raft',
-        error: 'a text message where frames are binary',
+        error: 'unexpected text message; frames must be binary',
       },
     ],
     ['warn', expect.anything(), expect.objectContaining({ path: '/link' })],

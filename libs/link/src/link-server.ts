@@ -92,7 +92,7 @@ export class LinkServer {
   #greet(ws: WebSocket, path: LinkPath, peer: string): void {
     const { pingMs, livenessMs, closeMs, handshakeMs } = this.#options;
     const { clock, startBeat } = this.#ports;
-    const timeout = setTimeout(() => socket.destroy('no hello'), handshakeMs);
+    const timeout = setTimeout(() => socket.destroy('handshake timed out'), handshakeMs);
     timeout.unref();
     let heard = false;
     const socket = new FrameSocket(
@@ -101,7 +101,8 @@ export class LinkServer {
       {
         message: (bytes) => {
           // Nothing may follow a hello before its answer.
-          if (heard) return socket.destroy('a frame before the answer to hello', 'violation');
+          if (heard)
+            return socket.destroy('received a frame before the handshake completed', 'violation');
           heard = true;
           clearTimeout(timeout);
           this.#hello(socket, bytes, path, peer);
@@ -143,7 +144,7 @@ export class LinkServer {
     this.#sockets.delete(socket);
     if (end !== 'violation') return;
     const host = peer.slice(0, peer.lastIndexOf(':'));
-    const text = 'closed link: the other side does not speak our protocol';
+    const text = 'closed connection after a protocol violation';
     const fields = { 'remote-peer': peer, path, error: why };
     this.#logOnce.log(`violation ${why} ${path} ${host}`, 'warn', text, fields);
   }
@@ -155,12 +156,17 @@ export class LinkServer {
 
   #refuse(socket: FrameSocket, reason: RefusalReason, path: LinkPath, peer: string): void {
     const host = peer.slice(0, peer.lastIndexOf(':'));
-    this.#logOnce.log(`${reason.code} ${path} ${host}`, 'warn', 'refused link', {
-      'remote-peer': peer,
-      path,
-      code: reason.code,
-      error: reason.text,
-    });
+    this.#logOnce.log(
+      `${reason.code} ${path} ${host}`,
+      'warn',
+      'rejected peer or gateway connection',
+      {
+        'remote-peer': peer,
+        path,
+        code: reason.code,
+        error: reason.text,
+      },
+    );
     socket.send(encodeLinkFrames([refusal(reason.code, reason.text)]));
     this.#sockets.delete(socket);
     socket.handTo(IGNORED);

@@ -222,7 +222,7 @@ test('a peer that cannot be reached for long is told of once, by its id when it 
   await until(() => lines.length > 0);
   const endMs = performance.now() + 5 * TEST_OPTIONS.backoffMaxMs;
   await until(() => performance.now() > endMs);
-  expect(lines).toEqual(['link cannot be established 2']);
+  expect(lines).toEqual(['failed to connect to member 2']);
 });
 
 /** Dials `/raft` by hand; resolves with the answer to `hello`. */
@@ -253,13 +253,13 @@ async function dial(
 }
 
 test.each([
-  ['other-cluster', { clusterId: 8n }, /cluster id mismatch/],
-  ['other-member', { to: 3n }, /member id mismatch/],
+  ['other-cluster', { clusterId: 8n }, /cluster ID mismatch/],
+  ['other-member', { to: 3n }, /member ID mismatch/],
   ['unknown-member', { from: 9n }, /is not a member/],
   ['removed', { from: 4n }, /was removed/],
-  ['other-incarnation', { from: 5n }, /wiped data directory: remove and add this member/],
-  ['bad-hello', { role: 'gateway' as const, from: 0n, incarnation: 0n }, /no business/],
-  ['bad-hello', { from: 2n }, /a member hello from 2/],
+  ['other-incarnation', { from: 5n }, /wiped data directory; remove the member and add it again/],
+  ['bad-hello', { role: 'gateway' as const, from: 0n, incarnation: 0n }, /gateways are not allowed/],
+  ['bad-hello', { from: 2n }, /invalid member ID 2 in the handshake/],
 ])('a hello is refused: %s %o', async (code, hello, text) => {
   const b = new Member(identity(2n));
   b.known.set(9n, { state: 'unknown', incarnation: null });

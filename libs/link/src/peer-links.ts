@@ -175,7 +175,7 @@ export class PeerLinks {
   #up(peer: Peer, socket: FrameSocket, answer: HelloAnswer): FrameSocketEvents | string {
     const fault = this.#ports.judgeAnswer(answer, peer.id);
     if (fault !== null) {
-      this.#ports.probe.log('warn', 'wrong peer at this address', {
+      this.#ports.probe.log('warn', 'found an unexpected member at the peer URL', {
         to: hexId(peer.id),
         error: fault,
       });
@@ -197,7 +197,7 @@ export class PeerLinks {
     // Not inside the dialer's call: the owner may answer by sending.
     queueMicrotask(() => peer.socket === socket && this.#events.connected(peer.id, true));
     return {
-      message: () => socket.destroy('a peer answers on its own connection'),
+      message: () => socket.destroy('unexpected message on a send-only connection'),
       drained() {},
       closed: (reason, end) => {
         peer.socket = null;
@@ -219,7 +219,7 @@ export class PeerLinks {
     const from = hello.from;
     const older = this.#incoming.get(from);
     this.#incoming.set(from, socket);
-    older?.destroy('a newer connection of the same peer took its place');
+    older?.destroy('replaced by a newer connection from the same peer');
     // A peer that reaches us can be reached, most likely.
     this.#peers.get(from)?.dialer.hurry();
     const labels = Object.freeze({ From: hexId(from) });
@@ -244,16 +244,17 @@ export class PeerLinks {
     try {
       const head = decodeRaftFrameHead(bytes);
       const mine = head.clusterId === self.clusterId && head.to === self.memberId;
-      if (!mine || head.from !== from) throw new DecodeError('a frame between other members');
+      if (!mine || head.from !== from)
+        throw new DecodeError('the frame has the wrong cluster, sender or recipient');
       messages = decodeRaftFrame(bytes, slot, this.#ports.slotOf(self.memberId));
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
       probe.count('etcd_network_peer_received_failures_total', 1, labels);
-      probe.log('warn', 'closed link after a bad frame', {
+      probe.log('warn', 'closed peer connection after an invalid frame', {
         from: hexId(from),
         error: error.message,
       });
-      socket.destroy(`bad frame: ${error.message}`);
+      socket.destroy(`invalid frame: ${error.message}`);
       return;
     }
     this.#events.messages(from, messages);

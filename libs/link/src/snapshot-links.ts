@@ -98,7 +98,7 @@ export class SnapshotLinks {
     const from = hello.from;
     const older = this.#incoming.get(from);
     this.#incoming.set(from, socket);
-    older?.destroy('a newer snapshot stream of the same peer took its place');
+    older?.destroy('replaced by a newer snapshot stream from the same peer');
     const events = this.#accept(from, {
       ack: (frame) => socket.send(encodeLinkFrames([frame])),
       close: (reason) => socket.close(reason),
@@ -126,7 +126,7 @@ function deliver(socket: FrameSocket, events: SnapshotReceiverEvents, frame: Lin
   if (frame.type === 'snapshot-begin') events.begin(frame);
   else if (frame.type === 'snapshot-chunk') events.chunk(frame);
   else if (frame.type === 'snapshot-end') events.end(frame);
-  else socket.destroy(`a ${frame.type} frame has no place in a snapshot stream`);
+  else socket.destroy(`unexpected ${frame.type} frame in a snapshot stream`);
 }
 
 class OutgoingStream implements SnapshotStreamSender {
@@ -175,7 +175,7 @@ class OutgoingStream implements SnapshotStreamSender {
         for (const frame of readFrames(socket, bytes)) {
           if (this.#closed) return;
           if (frame.type === 'snapshot-ack') this.#events.ack(frame);
-          else socket.destroy(`a ${frame.type} frame where an ack was expected`);
+          else socket.destroy(`expected an acknowledgement, got a ${frame.type} frame`);
         }
       },
       drained: () => !this.#closed && this.#events.drained(),

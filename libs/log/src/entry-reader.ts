@@ -153,7 +153,7 @@ function damaged(span: Span): DiskFailure {
   return {
     code: 'ECORRUPT',
     message:
-      `log segment ${span.segment.name} is corrupt: entries [${span.lo}, ${span.hi}) at ` +
-      `${span.offset} are not what was written`,
+      `WAL segment ${span.segment.name} is corrupt: entries [${span.lo}, ${span.hi}) at offset ` +
+      `${span.offset} do not match what was written`,
   };
 }

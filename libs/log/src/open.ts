@@ -31,10 +31,10 @@ export const FIRST_SEGMENT = 1;
 export function checkLogOptions(options: LogOptions): string | null {
   const { segmentBytes, entryBytesMax } = options;
   if (segmentBytes < SEGMENT_BYTES_MIN || segmentBytes > SEGMENT_BYTES_MAX) {
-    return `log segment size must be in [${SEGMENT_BYTES_MIN}, ${SEGMENT_BYTES_MAX}]`;
+    return `WAL segment size must be between ${SEGMENT_BYTES_MIN} and ${SEGMENT_BYTES_MAX}`;
   }
   if (segmentBytes % SEGMENT_HEAD_BYTES !== 0) {
-    return `log segment size must be a multiple of ${SEGMENT_HEAD_BYTES}`;
+    return `WAL segment size must be a multiple of ${SEGMENT_HEAD_BYTES}`;
   }
   if (entryBytesMax > ENTRY_BYTES_MAX) return `entries must be at most ${ENTRY_BYTES_MAX} bytes`;
   return null;

@@ -59,7 +59,7 @@ test('bad bytes in a group are corruption once a later group names their end', (
   expect(h.restart()).toMatchObject({
     ok: false,
     code: 'corrupt',
-    message: `log segment ${name} is corrupt: bad bytes at 4096, below the end 4224 that group 2 names`,
+    message: `WAL segment ${name} is corrupt: invalid data at offset 4096, before the end offset 4224 recorded in group 2`,
   });
 });
 
@@ -151,7 +151,7 @@ test('an unknown format is refused by its number', () => {
   expect(h.restart()).toMatchObject({
     ok: false,
     code: 'unknown-format',
-    message: `log segment ${name} has unknown format 7, this program knows 1`,
+    message: `WAL segment ${name} has unsupported format 7; this build supports 1`,
   });
 });
 

@@ -116,18 +116,21 @@ export function verifyLog(
 
 function readMark(disk: LogDisk, names: readonly string[], identity: LogIdentity): Mark {
   if (!names.includes(MARK_NAME)) {
-    const what = names.some((name) => segmentSequence(name) !== null) ? 'mark' : 'log';
+    const what = names.some((name) => segmentSequence(name) !== null) ? 'WAL mark file' : 'WAL';
     throw new LogRefused('missing', `the ${what} of this member is missing`);
   }
   const length = Math.min(MARK_BYTES, disk.size(MARK_NAME));
   const decoded = decodeMarks(disk.readSync(MARK_NAME, 0, length));
   switch (decoded.type) {
     case 'unknown-format':
-      throw new LogRefused('unknown-format', `log mark has unknown format ${decoded.format}`);
+      throw new LogRefused(
+        'unknown-format',
+        `WAL mark file has unsupported format ${decoded.format}`,
+      );
     case 'bad':
-      throw new LogRefused('corrupt', 'log mark is corrupt in both slots');
+      throw new LogRefused('corrupt', 'WAL mark file is corrupt: both copies are invalid');
     case 'mark':
-      refuseOther(decoded.mark, identity, 'log mark');
+      refuseOther(decoded.mark, identity, 'WAL mark file');
       return decoded.mark;
   }
 }
@@ -154,14 +157,14 @@ function readHead(
   if (decoded.type === 'unknown-format') {
     throw new LogRefused(
       'unknown-format',
-      `log segment ${reader.name} has unknown format ${decoded.format}, this program knows ` +
+      `WAL segment ${reader.name} has unsupported format ${decoded.format}; this build supports ` +
         LOG_FORMAT,
     );
   }
   if (decoded.type !== 'head') return null;
-  refuseOther(decoded.head, identity, `log segment ${reader.name}`);
+  refuseOther(decoded.head, identity, `WAL segment ${reader.name}`);
   if (decoded.head.sequence !== sequence) {
-    throw new LogRefused('corrupt', `log segment ${reader.name} is a copy of another segment`);
+    throw new LogRefused('corrupt', `WAL segment ${reader.name} is a copy of another segment`);
   }
   return decoded.head;
 }
@@ -172,11 +175,11 @@ function belongs(head: SegmentHead, found: readonly Found[], name: string): bool
   if (last === undefined) return true;
   if (head.generation > last.head.generation) return false;
   if (head.generation < last.head.generation) {
-    throw new LogRefused('corrupt', `log segment ${name} is of an earlier generation`);
+    throw new LogRefused('corrupt', `WAL segment ${name} belongs to an earlier generation`);
   }
   if (head.sequence !== last.sequence + 1) {
     const missing = segmentName(last.sequence + 1);
-    throw new LogRefused('corrupt', `log segment ${missing} is missing`);
+    throw new LogRefused('corrupt', `WAL segment ${missing} is missing`);
   }
   return true;
 }
@@ -190,14 +193,14 @@ function refuseIfLater(
 ): void {
   const name = segmentName(sequence);
   if (found.length === 0) {
-    throw new LogRefused('corrupt', `log segment ${name} is corrupt: its head is not valid`);
+    throw new LogRefused('corrupt', `WAL segment ${name} is corrupt: invalid header`);
   }
   for (const later of sequences) {
     if (later <= sequence) continue;
     if (readHead(new SegmentReader(disk, segmentName(later)), identity, later) === null) continue;
     throw new LogRefused(
       'corrupt',
-      `log segment ${name} is corrupt: its head is not valid and segment ${segmentName(later)} ` +
+      `WAL segment ${name} is corrupt: invalid header, and segment ${segmentName(later)} ` +
         'follows',
     );
   }
@@ -215,7 +218,7 @@ function unusedSegment(
   if (mark.generation === generation && mark.sequence >= sequence) {
     throw new LogRefused(
       'corrupt',
-      `log segment ${reader.name} is corrupt: its head is not valid and the mark names it`,
+      `WAL segment ${reader.name} is corrupt: invalid header, and the mark file refers to it`,
     );
   }
   // The first group names end 0; a second one proves that the head was durable.
@@ -252,9 +255,12 @@ class Walk {
 
   run(found: readonly Found[], mark: Mark): WalkPoint {
     const first = found[0];
-    if (first === undefined) throw new LogRefused('missing', 'the log has no segments');
+    if (first === undefined) throw new LogRefused('missing', 'the WAL has no segments');
     if (mark.generation > first.head.generation) {
-      throw new LogRefused('corrupt', 'the log is older than its mark: an earlier generation');
+      throw new LogRefused(
+        'corrupt',
+        'the WAL belongs to an earlier generation than its mark file',
+      );
     }
     this.index = new EntryIndex(first.head.lastIndex, first.head.lastTerm);
     this.hardState = first.head.hardState;
@@ -280,24 +286,36 @@ class Walk {
   checkMark(point: WalkPoint, generation: number): void {
     const mark = this.#mark;
     const shorter = (what: string): never => {
-      throw new LogRefused('shorter-than-mark', `the log was cut short: ${what}`);
+      throw new LogRefused('shorter-than-mark', `the WAL is truncated: ${what}`);
     };
     if (this.hardState.term < mark.hardState.term) {
-      shorter(`its term is ${this.hardState.term}, its mark says ${mark.hardState.term}`);
+      shorter(
+        `its term is ${this.hardState.term}, but the mark file records ${mark.hardState.term}`,
+      );
     }
     if (generation > mark.generation) return;
     if (point.nextGroup <= mark.group) {
-      shorter(`it ends at group ${point.nextGroup - 1}, its mark says ${mark.group}`);
+      shorter(
+        `it ends at record group ${point.nextGroup - 1}, but the mark file records ${mark.group}`,
+      );
     }
     const sameTerm = this.hardState.term === mark.hardState.term;
     if (sameTerm && mark.hardState.vote !== 0n && this.hardState.vote !== mark.hardState.vote) {
-      throw new LogRefused('corrupt', 'the log and its mark name different votes in one term');
+      throw new LogRefused(
+        'corrupt',
+        'the WAL and its mark file record different votes for the same term',
+      );
     }
     if (this.hardState.commit < mark.hardState.commit) {
-      shorter(`its commit is ${this.hardState.commit}, its mark says ${mark.hardState.commit}`);
+      shorter(
+        `its commit index is ${this.hardState.commit}, but the mark file records ${mark.hardState.commit}`,
+      );
     }
     if (this.#markedChain !== null && this.#markedChain !== mark.chain) {
-      throw new LogRefused('corrupt', `the log and its mark disagree about group ${mark.group}`);
+      throw new LogRefused(
+        'corrupt',
+        `the WAL and its mark file have different checksums for record group ${mark.group}`,
+      );
     }
   }
 
@@ -308,19 +326,19 @@ class Walk {
     if (index.lastIndex < cut.index) {
       throw new LogRefused(
         'corrupt',
-        `the log ends at ${index.lastIndex}, before its cut at ${cut.index}`,
+        `the WAL ends at index ${index.lastIndex}, before its compaction index ${cut.index}`,
       );
     }
     if (first > cut.index + 1) {
       throw new LogRefused(
         'corrupt',
-        `the log begins at ${first}, but its cut is at ${cut.index}: a segment is missing`,
+        `a WAL segment is missing: the first index is ${first}, but the compaction index is ${cut.index}`,
       );
     }
     if (hardState.commit > index.lastIndex) {
       throw new LogRefused(
         'corrupt',
-        `the log ends at ${index.lastIndex}, before its commit ${hardState.commit}`,
+        `the WAL ends at index ${index.lastIndex}, before its commit index ${hardState.commit}`,
       );
     }
   }
@@ -330,8 +348,8 @@ class Walk {
     if (head.previousEnd !== point.end || head.chain !== point.chain) {
       throw new LogRefused(
         'corrupt',
-        `log segment ${before} is corrupt: bad bytes at ${point.end}, below the end ` +
-          `${head.previousEnd} that segment ${name} names`,
+        `WAL segment ${before} is corrupt: invalid data at offset ${point.end}, before the end offset ` +
+          `${head.previousEnd} recorded in segment ${name}`,
       );
     }
     const fits =
@@ -344,7 +362,10 @@ class Walk {
       head.cut.index === this.cut.index &&
       head.cut.term === this.cut.term;
     if (!fits) {
-      throw new LogRefused('corrupt', `the head of log segment ${name} contradicts the log`);
+      throw new LogRefused(
+        'corrupt',
+        `the header of WAL segment ${name} does not match the preceding segments`,
+      );
     }
   }
 
@@ -356,17 +377,18 @@ class Walk {
       case RecordKind.HARD_STATE: {
         const from = new ByteReader(bytes.subarray(0, record.end), record.bodyAt);
         const hardState = readHardState(from);
-        if (from.failed || from.left !== 0) this.#bad(offset, 'a hard state cannot be read');
-        if (hardState.term < this.hardState.term) this.#bad(offset, 'the term falls');
+        if (from.failed || from.left !== 0) this.#bad(offset, 'cannot decode a hard state record');
+        if (hardState.term < this.hardState.term) this.#bad(offset, 'the term decreases');
         this.hardState = raised(hardState, this.cut.index);
         return;
       }
       case RecordKind.CUT: {
         const from = new ByteReader(bytes.subarray(0, record.end), record.bodyAt);
         const cut = readCut(from);
-        if (from.failed || from.left !== 0) this.#bad(offset, 'a cut cannot be read');
-        if (cut.index < this.cut.index) this.#bad(offset, 'the cut goes back');
-        if (cut.index > this.index.lastIndex) this.#bad(offset, 'the cut is beyond the log');
+        if (from.failed || from.left !== 0) this.#bad(offset, 'cannot decode a compaction record');
+        if (cut.index < this.cut.index) this.#bad(offset, 'the compaction index decreases');
+        if (cut.index > this.index.lastIndex)
+          this.#bad(offset, 'the compaction index is past the last entry');
         this.cut = cut;
         this.hardState = raised(this.hardState, cut.index);
         return;
@@ -374,22 +396,23 @@ class Walk {
       default:
         throw new LogRefused(
           'unknown-format',
-          `log segment ${this.#name}: unknown record kind ${record.kind} at ${offset}`,
+          `WAL segment ${this.#name}: unknown record type ${record.kind} at offset ${offset}`,
         );
     }
   }
 
   #entry(bytes: Uint8Array, record: FoundRecord, offset: number): void {
     const entry = readEntryHead(bytes, record.bodyAt, record.end);
-    if (entry === null) return this.#bad(offset, 'an entry cannot be read');
+    if (entry === null) return this.#bad(offset, 'cannot decode an entry');
     const { index, term } = entry;
     if (index > this.index.lastIndex + 1) this.#bad(offset, `entry ${index} leaves a gap`);
-    if (index <= this.cut.index) this.#bad(offset, `entry ${index} is at or below the cut`);
+    if (index <= this.cut.index)
+      this.#bad(offset, `entry ${index} is at or below the compaction index`);
     if (index <= this.hardState.commit && index <= this.index.lastIndex) {
-      this.#bad(offset, `entry ${index} overwrites a committed one`);
+      this.#bad(offset, `entry ${index} overwrites a committed entry`);
     }
     const before = index - 1 === this.cut.index ? this.cut.term : this.index.termBefore(index);
-    if (term < before) this.#bad(offset, `entry ${index} has a lower term than the one before`);
+    if (term < before) this.#bad(offset, `entry ${index} has a lower term than the previous entry`);
     this.index.push(index, term, offset, record.end - record.at, record.chainBefore);
     if (this.#trace !== null) {
       this.#trace.entry(term, index, entry.type, bytes.subarray(entry.dataAt, record.end));
@@ -397,6 +420,9 @@ class Walk {
   }
 
   #bad(offset: number, what: string): never {
-    throw new LogRefused('corrupt', `log segment ${this.#name} is corrupt at ${offset}: ${what}`);
+    throw new LogRefused(
+      'corrupt',
+      `WAL segment ${this.#name} is corrupt at offset ${offset}: ${what}`,
+    );
   }
 }

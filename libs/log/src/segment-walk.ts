@@ -57,7 +57,7 @@ export class SegmentReader {
       this.#bytes = this.#disk.readSync(this.name, offset, wanted, this.#window);
       this.#at = offset;
       if (this.#bytes.length < length) {
-        throw new LogRefused('disk', `log segment ${this.name}: read less than its size`);
+        throw new LogRefused('disk', `WAL segment ${this.name}: short read`);
       }
     }
     return this.#bytes.subarray(offset - this.#at, offset - this.#at + length);
@@ -113,7 +113,7 @@ export function walkSegment(
     if (!fits) {
       throw new LogRefused(
         'corrupt',
-        `log segment ${reader.name} is corrupt: the group at ${point.end} does not continue the log`,
+        `WAL segment ${reader.name} is corrupt: the record group at offset ${point.end} is out of sequence`,
       );
     }
     const behind = walkGroup(reader, point, head, visitor);
@@ -187,8 +187,8 @@ export function judgeTail(reader: SegmentReader, end: number, salt: number): Tai
       if (head === null || head.previousEnd <= end) continue;
       throw new LogRefused(
         'corrupt',
-        `log segment ${reader.name} is corrupt: bad bytes at ${end}, below the end ` +
-          `${head.previousEnd} that group ${head.group} names`,
+        `WAL segment ${reader.name} is corrupt: invalid data at offset ${end}, before the end offset ` +
+          `${head.previousEnd} recorded in group ${head.group}`,
       );
     }
     offset += length;

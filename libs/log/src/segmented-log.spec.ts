@@ -341,6 +341,6 @@ test('appends during a reset wait, and only their entries behind the cut are kep
 
 test('options out of range are named', () => {
   const { checkLogOptions } = jest.requireActual<typeof import('./open.js')>('./open.js');
-  expect(checkLogOptions({ ...OPTIONS, segmentBytes: 1 })).toContain('log segment size');
+  expect(checkLogOptions({ ...OPTIONS, segmentBytes: 1 })).toContain('WAL segment size');
   expect(checkLogOptions({ ...OPTIONS, segmentBytes: 16 * 1024 + 1 })).toContain('multiple');
 });

@@ -89,7 +89,7 @@ function take(
 ): void {
   const { store } = ports.machine;
   if (store.isCopying) {
-    done('the cluster is being filled from another one: try again later', null);
+    done('a migration into this cluster is in progress; try again later', null);
     return;
   }
   store.whenWritten(() => {
@@ -119,7 +119,7 @@ function take(
         end();
       };
       if (failure !== null) finish(failure, null);
-      else if (moved) finish('the store is being compacted: try again later', null);
+      else if (moved) finish('a compaction is in progress; try again later', null);
       else readPoint(engine, snapshot, head, finish);
     });
   });

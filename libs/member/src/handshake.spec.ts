@@ -34,8 +34,8 @@ function judge(fields: Partial<Hello>, clusterFeature: number, path = '/raft'): 
 describe('the feature number in a hello', () => {
   test('a member whose build is below the number of the cluster is refused, with what helps', () => {
     expect(judge({ feature: 2 }, 3)).toBe(
-      'feature-too-low: the build of member 14 supports feature numbers up to 2, the cluster uses 3: ' +
-        'start a build that supports 3',
+      'feature-too-low: member 14 supports feature numbers up to 2, but the cluster uses 3; ' +
+        'upgrade it to a release that supports 3',
     );
   });
 

@@ -23,7 +23,7 @@ export function judgeHello(
 ): RefusalReason | null {
   const isPeerPath = path !== '/link';
   if (hello.role === 'gateway' && isPeerPath) {
-    return { code: 'bad-hello', text: `a gateway has no business on ${path}` };
+    return { code: 'bad-hello', text: `gateways are not allowed to connect to ${path}` };
   }
   const anyCluster = hello.role === 'gateway' && hello.clusterId === 0n;
   if (!anyCluster && hello.clusterId !== self.clusterId) {
@@ -34,7 +34,10 @@ export function judgeHello(
   }
   if (hello.role === 'gateway') return null;
   if (hello.from === 0n || hello.from === self.memberId) {
-    return { code: 'bad-hello', text: `a member hello from ${hello.from.toString(16)}` };
+    return {
+      code: 'bad-hello',
+      text: `invalid member ID ${hello.from.toString(16)} in the handshake`,
+    };
   }
   const known = lookup(hello.from);
   const who = `member ${hello.from.toString(16)}`;
@@ -45,20 +48,20 @@ export function judgeHello(
     return { code: 'unknown-member', text: `${who} is not a member of the cluster` };
   }
   if (known.incarnation !== null && known.incarnation !== hello.incarnation) {
-    const text = `${who} has a wiped data directory: remove and add this member`;
+    const text = `${who} has a wiped data directory; remove the member and add it again`;
     return { code: 'other-incarnation', text };
   }
   if (hello.feature < clusterFeature) {
     const text =
-      `the build of ${who} supports feature numbers up to ${hello.feature}, the cluster uses ` +
-      `${clusterFeature}: start a build that supports ${clusterFeature}`;
+      `${who} supports feature numbers up to ${hello.feature}, but the cluster uses ` +
+      `${clusterFeature}; upgrade it to a release that supports ${clusterFeature}`;
     return { code: 'feature-too-low', text };
   }
   return null;
 }
 
 function mismatch(what: string, theirs: bigint, ours: bigint): string {
-  return `${what} id mismatch: ${theirs.toString(16)} was asked for, this is ${ours.toString(16)}`;
+  return `${what} ID mismatch: the request is for ${theirs.toString(16)}, but this is ${ours.toString(16)}`;
 }
 
 /** Is the one who answered the member we meant? A reason why not, or null. */
@@ -68,10 +71,11 @@ export function judgeAnswer(
   { clusterId }: LinkIdentity,
   { incarnation }: KnownMember,
 ): string | null {
-  if (answer.clusterId !== clusterId) return `it is of cluster ${hexId(answer.clusterId)}`;
-  if (answer.memberId !== memberId) return `it is member ${hexId(answer.memberId)}`;
+  if (answer.clusterId !== clusterId)
+    return `the peer belongs to cluster ${hexId(answer.clusterId)}`;
+  if (answer.memberId !== memberId) return `the peer is member ${hexId(answer.memberId)}`;
   if (incarnation !== null && incarnation !== answer.incarnation) {
-    return 'it has a wiped data directory: remove and add this member';
+    return 'the peer has a wiped data directory; remove the member and add it again';
   }
   return null;
 }

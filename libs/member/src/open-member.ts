@@ -121,7 +121,7 @@ export function bear(
       if (unfilled !== null) return done(unfilled, null, null);
       const opened = openLog(home.logDisk, options, FIRST_SEGMENT);
       if (!opened.ok) {
-        return done(new Error(`a new log does not open: ${opened.message}`), null, null);
+        return done(new Error(`cannot open the new WAL: ${opened.message}`), null, null);
       }
       const begun = (failure: Error | null): void => {
         if (failure !== null) return done(failure, null, null);
@@ -161,13 +161,13 @@ function reopen(
   const options = logOptions(identity, logSegmentBytes);
   const opened = openLog(home.logDisk, options, current.firstSegment);
   if (!opened.ok) {
-    const text = `the log of ${home.path} is refused: ${opened.message}`;
+    const text = `cannot open the WAL of ${home.path}: ${opened.message}`;
     refusal = new ConclaveError(opened.code, text);
     return meet();
   }
   const { tornBytes } = opened.recovered;
   if (tornBytes > 0) {
-    const message = 'cut a torn tail of the log that was never acknowledged';
+    const message = 'truncated an incomplete, unacknowledged write at the end of the WAL';
     probe.log('info', message, { bytes: tornBytes });
   }
   const ready = (failure: Error | null): void => {
@@ -197,7 +197,7 @@ function goOnAlone(
     'local-member-id': hexId(identity.memberId),
     'commit-index': log.hardState.commit,
     'last-index': index,
-    advice: 'all other members are removed; take --force-new-cluster out before the next start',
+    advice: 'all other members were removed; remove --force-new-cluster before the next start',
   });
   const entries = [soleVoterEntry(identity.memberId, term, index)];
   appendNow(log, { hardState: { term, vote: 0n, commit: index }, entries }, done);
@@ -221,12 +221,12 @@ function loadState(
   ] as const;
   const machine = newMachine?.(...made) ?? new StateMachine(...made);
   machine.load((fault) => {
-    if (fault !== null) return done(new Error(`the state does not load: ${fault}`), null);
+    if (fault !== null) return done(new Error(`cannot load the state: ${fault}`), null);
     const { appliedIndex } = machine;
     if (appliedIndex > log.lastIndex || appliedIndex < log.cut.index) {
       const text =
-        `state and log of ${home.path} do not fit: applied ${appliedIndex}, log ` +
-        `(${log.cut.index}, ${log.lastIndex}]; remove and add this member with an empty directory`;
+        `the state and the WAL of ${home.path} do not match: applied index ${appliedIndex}, WAL range ` +
+        `(${log.cut.index}, ${log.lastIndex}]; remove this member and add it again with an empty data directory`;
       return done(new ConclaveError('corrupt', text), null);
     }
     const { identity } = home;
@@ -251,7 +251,7 @@ function openEngine(
     else done(new Error(`cannot open the state: ${failure?.message}`), null);
   };
   home.openState(stateNumber, opened, (what) => {
-    probe?.log('warn', 'mended the list of tables of the state', { what });
+    probe?.log('warn', 'repaired the RocksDB manifest', { what });
   });
 }
 
@@ -261,6 +261,6 @@ function appendNow(
   done: (failure: Error | null) => void,
 ): void {
   log.append(group, (failure) => {
-    done(failure === null ? null : new Error(`cannot write the log: ${failure.message}`));
+    done(failure === null ? null : new Error(`cannot write the WAL: ${failure.message}`));
   });
 }

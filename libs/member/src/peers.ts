@@ -190,14 +190,14 @@ export class Peers implements PeerTransport, PeerSide {
 
   refused(to: bigint, code: RefusalCode, text: string): void {
     if (code === 'feature-too-low') {
-      return this.#ports.fatal(`a peer refused this member: ${text}`);
+      return this.#ports.fatal(`a peer rejected this member: ${text}`);
     }
     if (code === 'other-cluster') return this.#toldOtherCluster(to, text);
     // All peers say so, and again with each attempt; the first one is enough.
     if (this.#wasRefused || (code !== 'removed' && code !== 'other-incarnation')) return;
     this.#wasRefused = true;
     const fields = { 'remote-peer-id': hexId(to), code, error: text };
-    this.#ports.probe.log('warn', 'peer refused this member', fields);
+    this.#ports.probe.log('warn', 'peer rejected this member', fields);
     // At once: those who were removed as well would still take us, and together be a cluster of their own.
     if (code === 'removed') this.#ports.removed(0);
     else this.#ports.fatal(`${text}: ${REPLACE_ADVICE}`);
@@ -284,7 +284,9 @@ export class Peers implements PeerTransport, PeerSide {
     this.#ports.askMembers([...urls.slice(from), ...urls.slice(0, from)], (failure, remote) => {
       this.#asking = false;
       if (remote !== null) return this.#told(remote);
-      this.#ports.probe.log('warn', 'cannot ask who is in the cluster', { error: failure });
+      this.#ports.probe.log('warn', 'failed to fetch the member list from peers', {
+        error: failure,
+      });
     });
   }
 
@@ -292,7 +294,9 @@ export class Peers implements PeerTransport, PeerSide {
     if (this.#closed || clusterId !== this.#ports.identity.clusterId) return;
     if (!this.#book.othersSay(members)) return;
     const ids = this.#book.all.map((m) => hexId(m.id)).join();
-    this.#ports.probe.log('info', 'was told of members that the log has not reached', { ids });
+    this.#ports.probe.log('info', 'peers reported members that are not yet in the local log', {
+      ids,
+    });
     this.#link();
   }
 
@@ -305,13 +309,17 @@ export class Peers implements PeerTransport, PeerSide {
   #toldOtherCluster(to: bigint, text: string): void {
     if (this.#wasRefused || this.#ports.replica()?.published === true) return;
     this.#wasRefused = true;
-    this.#ports.probe.log('warn', 'this member was born into another cluster than its peers', {
-      'remote-peer-id': hexId(to),
-      error: text,
-      advice:
-        'to join theirs: etcdctl member add, then start it with an empty data directory and ' +
-        '--initial-cluster-state existing',
-    });
+    this.#ports.probe.log(
+      'warn',
+      'this member was bootstrapped into a different cluster than its peers',
+      {
+        'remote-peer-id': hexId(to),
+        error: text,
+        advice:
+          'to join their cluster, run `conclavectl member add`, then start this member with an empty data directory and ' +
+          '--initial-cluster-state existing',
+      },
+    );
   }
 
   #lookup(id: bigint): KnownMember {

@@ -49,7 +49,7 @@ export class BackupState implements StateSource {
     });
     await writer.end();
     if (head.id !== this.#head.id) {
-      throw new Error(`backup ${file} changed while it was restored`);
+      throw new Error(`backup ${file} changed during the restore`);
     }
     return { revision: head.revision, hash: end.hash };
   }
@@ -61,13 +61,13 @@ export class BackupState implements StateSource {
 export function refuseNewer(head: BackupHead, file: string): void {
   if (head.stateFormat !== STATE_FORMAT) {
     throw new Error(
-      `backup ${file} holds rows of format ${head.stateFormat}, this program reads ${STATE_FORMAT}`,
+      `backup ${file} has unsupported state format ${head.stateFormat}; this build supports ${STATE_FORMAT}`,
     );
   }
   if (head.feature > FEATURE_SUPPORTED) {
     throw new Error(
-      `backup ${file} is of a cluster at feature ${head.feature}, this program knows up to ` +
-        `${FEATURE_SUPPORTED}: restore it with the release that made it (${head.version}) or a newer one`,
+      `backup ${file} requires feature number ${head.feature}, but this build supports up to ` +
+        `${FEATURE_SUPPORTED}; restore it with the release that created it (${head.version}) or a newer one`,
     );
   }
 }

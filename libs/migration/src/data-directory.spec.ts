@@ -112,16 +112,20 @@ test('v2 keys are those of the newest whole file, and what the log has behind it
 test('an etcd 3 whose database is gone is no etcd 2', async () => {
   logOf().entry(1, 1, put('/0/version', '3.4.0')).state(1, 1).write();
   await expect(committed()).rejects.toThrow(
-    `${join(dataDir, 'member/snap/db')} is missing: it holds the keys of this etcd 3.4.0`,
+    `${join(dataDir, 'member/snap/db')} is missing; etcd 3.4.0 stores its keys in this file`,
   );
 });
 
 test('what is no data directory, and one whose log is elsewhere, is told what is missing', async () => {
   await expect(committed()).rejects.toThrow(`${dataDir} does not exist`);
   fs.mkdirSync(join(dataDir, 'snap'), { recursive: true });
-  await expect(committed()).rejects.toThrow('no directory member: name the directory above it');
+  await expect(committed()).rejects.toThrow(
+    'no "member" subdirectory; specify its parent directory',
+  );
   fs.mkdirSync(join(dataDir, 'member'));
-  await expect(committed()).rejects.toThrow('if the etcd was started with --wal-dir, give it here');
+  await expect(committed()).rejects.toThrow(
+    'if etcd was started with --wal-dir, pass the same flag',
+  );
   fs.writeFileSync(join(dataDir, 'member', 'identity'), '');
-  await expect(committed()).rejects.toThrow('is a data directory of Conclave');
+  await expect(committed()).rejects.toThrow('is already a Conclave data directory');
 });

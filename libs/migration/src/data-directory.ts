@@ -57,7 +57,7 @@ export class EtcdDirectory {
     refuseOther(dataDir);
     if (!EtcdWal.isIn(walPlace)) {
       throw new Error(
-        `${walPlace} holds no write-ahead log: if the etcd was started with --wal-dir, give it here, too`,
+        `no WAL found in ${walPlace}; if etcd was started with --wal-dir, pass the same flag to this command`,
       );
     }
     let database = fs.existsSync(file) ? openDatabase(file) : null;
@@ -95,11 +95,13 @@ function refuseOther(dataDir: string): void {
   const has = (...names: string[]): boolean => fs.existsSync(path.join(dataDir, ...names));
   if (!has()) throw new Error(`${dataDir} does not exist`);
   if (has('member', 'identity')) {
-    throw new Error(`${dataDir} is a data directory of Conclave: conclave-node starts on it`);
+    throw new Error(`${dataDir} is already a Conclave data directory; start conclave-node on it`);
   }
   if (has('member')) return;
-  const above = has('snap') || has('wal') ? `: name the directory above it` : '';
-  throw new Error(`${dataDir} is no data directory of etcd: it has no directory member${above}`);
+  const above = has('snap') || has('wal') ? '; specify its parent directory' : '';
+  throw new Error(
+    `${dataDir} is not an etcd data directory: it has no "member" subdirectory${above}`,
+  );
 }
 
 /** The database given, or the one that this member had received and not yet put in its place. */
@@ -110,7 +112,7 @@ async function newest(database: EtcdDatabase, snap: string, wal: EtcdWal): Promi
   const received = path.join(snap, `${snapshot.index.toString(16).padStart(16, '0')}.snap.db`);
   if (!fs.existsSync(received)) {
     throw database.refusal(
-      `it is at entry ${applied}, the log of this member goes on from a state of entry ` +
+      `the database is at index ${applied}, but the WAL continues from a snapshot at index ` +
         `${snapshot.index}, and ${received} is missing`,
     );
   }
@@ -132,14 +134,14 @@ function refuseLostDatabase(
 ): void {
   const version = clusterVersion(saved, wal, committed);
   if (version === '' || version.startsWith('2.')) return;
-  throw new Error(`${file} is missing: it holds the keys of this etcd ${version}`);
+  throw new Error(`${file} is missing; etcd ${version} stores its keys in this file`);
 }
 
 function refuseGap(wal: EtcdWal, applied: Index): void {
   if (wal.first <= applied + 1 || wal.last <= applied) return;
   throw new Error(
-    `${wal.directory} is refused: entries ${applied + 1} to ${wal.first - 1} are missing between the ` +
-      'state and the log',
+    `cannot use ${wal.directory}: entries ${applied + 1} to ${wal.first - 1} are missing between the ` +
+      'database and the WAL',
   );
 }
 
@@ -190,7 +192,7 @@ async function votersOf(database: EtcdDatabase): Promise<Set<bigint>> {
       const member = parseMember(value);
       const id = toByteString(key);
       if (member === null || !/^[0-9a-f]{1,16}$/.test(id)) {
-        throw database.refusal('it is damaged: a member in it is none');
+        throw database.refusal('the database is corrupt: invalid member record');
       }
       if (member.isLearner !== true) voters.add(BigInt(`0x${id}`));
     }

@@ -105,7 +105,7 @@ test('a state that was received and not yet put in its place is the newest', asy
   database(snap('db'), 3, 'old');
   log().entry(3, 1).snapshot(90, 2).state(2, 90).entry(91, 2, put('newest')).write();
   await expect(taken()).rejects.toThrow(
-    /snap\/db is refused: it is at entry 3, .* of entry 90, and \S+00000000005a\.snap\.db is missing/,
+    /snap\/db: the database is at index 3, .* at index 90, and \S+00000000005a\.snap\.db is missing/,
   );
   database(snap('000000000000005a.snap.db'), 90, 'received');
   expect(await valueIn(await taken())).toBe('newest@3');

@@ -49,8 +49,8 @@ export class EtcdDirectoryState implements StateSource {
     for (let i = committed + 1; i <= wal.last; i++) if (wal.entry(i).data.length > 0) requests++;
     if (requests === 0) return [];
     return [
-      `not migrated: requests at the end of the WAL (${requests}) that this member does not know to be ` +
-        'committed. If members were killed, start that cluster once more, stop it, and migrate again',
+      `skipped requests at the end of the WAL (${requests}) that this member had not recorded as ` +
+        'committed. If members were killed, restart the etcd cluster, stop it cleanly, and migrate again',
     ];
   }
 

@@ -37,7 +37,9 @@ export function writeOps(engine: Engine, ops: readonly EngineOp[]): Promise<void
 export function ended(begin: (done: DiskDone) => void): Promise<void> {
   return new Promise((resolve, reject) =>
     begin((failure) =>
-      failure === null ? resolve() : reject(new Error(`cannot write: ${failure.message}`)),
+      failure === null
+        ? resolve()
+        : reject(new Error(`cannot write the state: ${failure.message}`)),
     ),
   );
 }

@@ -15,7 +15,7 @@ export function lockShared(file: string, fd: number): void {
   if (code === null) return;
   if (!isHeldByOther(code)) throw new Error(`cannot lock ${file}: ${code}`);
   throw new Error(
-    `${file} is in use by a running etcd${holderOf(fd)}: stop it first, or save its state with ` +
+    `${file} is in use by a running etcd${holderOf(fd)}; stop it first, or take a snapshot with ` +
       '`etcdctl snapshot save`',
   );
 }

@@ -112,7 +112,7 @@ function refuseOccupied(dataDir: string): void {
   const names = all.filter((name) => !ours.includes(name) && name !== 'lost+found');
   if (names.length > 0) {
     throw new Error(
-      `data-dir "${dataDir}" is not empty: name a new directory, or move ${names[0]} away`,
+      `data-dir "${dataDir}" is not empty; specify a new directory, or move ${names[0]} out of it`,
     );
   }
 }
@@ -212,10 +212,10 @@ async function readBack(engine: Engine): Promise<StateReport> {
       { engine: snapshot, scheduler, probe: NO_PROBE, failed: refuse },
     );
     machine.load((failure) => {
-      if (failure !== null) return refuse(`the restored state does not load: ${failure}`);
+      if (failure !== null) return refuse(`cannot load the restored state: ${failure}`);
       const { store } = machine;
       store.hashKv(0, (result) => {
-        if (!result.ok) return refuse(`the restored state has no hash: ${result.code}`);
+        if (!result.ok) return refuse(`cannot hash the restored state: ${result.code}`);
         const { revision, compactRevision, keyCount } = store;
         resolve({ revision, compactRevision, keys: keyCount, hash: result.hash });
       });
@@ -226,11 +226,11 @@ async function readBack(engine: Engine): Promise<StateReport> {
 function compare(state: StateReport, { revision, hash }: FilledState): void {
   if (state.revision !== revision) {
     throw new Error(
-      `the restored state is at revision ${state.revision}, the backup says ${revision}`,
+      `the restored state is at revision ${state.revision}, but the backup records ${revision}`,
     );
   }
   if (hash !== null && state.hash !== hash) {
-    throw new Error(`the restored state has hash ${state.hash}, the backup says ${hash}`);
+    throw new Error(`the restored state has hash ${state.hash}, but the backup records ${hash}`);
   }
 }
 

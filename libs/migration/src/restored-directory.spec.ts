@@ -93,7 +93,7 @@ describe.each([
     const good = fs.readFileSync(at('member', 'snap', 'db'));
     restore(5, walDir ?? undefined, Uint8Array.of(0xff));
     await expect(convert(walDir)).rejects.toThrow(
-      /does not decode.* unchanged in \S+member.etcd-converting/,
+      /cannot decode.* unchanged in \S+member.etcd-converting/,
     );
     expect(holdsMember(dataDir)).toBe(false);
     fs.writeFileSync(at('member.etcd-converting', 'snap', 'db'), good);

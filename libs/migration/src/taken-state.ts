@@ -34,7 +34,7 @@ export async function takeState(
   for await (const rows of database.rows('key', onProgress)) {
     for (const { key, value } of rows) {
       const fault = versions.add(key, value);
-      if (fault !== null) throw database.refusal(`it is damaged: ${fault}`);
+      if (fault !== null) throw database.refusal(`the database is corrupt: ${fault}`);
     }
     await writer.add(versions.take());
   }
@@ -44,7 +44,7 @@ export async function takeState(
 }
 
 function leaseId(database: EtcdDatabase, key: Uint8Array): bigint {
-  if (key.length !== 8) throw database.refusal('it is damaged: a lease has no id');
+  if (key.length !== 8) throw database.refusal('the database is corrupt: a lease has no ID');
   return new DataView(key.buffer, key.byteOffset, 8).getBigInt64(0);
 }
 

@@ -46,7 +46,7 @@ export function takeV2Keys(
   if (saved === null && wal.first > 1) return null;
   if (saved !== null && saved.store.length === 0) return null;
   const store = saved === null ? new V2Store() : readEtcdStore(decodeUtf8(saved.store));
-  if (typeof store === 'string') throw new Error(`${saved?.file} is refused: ${store}`);
+  if (typeof store === 'string') throw new Error(`cannot use ${saved?.file}: ${store}`);
   for (let index = (saved?.index ?? 0) + 1; index <= Math.min(committed, wal.last); index++) {
     const { type, data } = wal.entry(index);
     if (type === EtcdEntryType.NORMAL && isV2(data)) {

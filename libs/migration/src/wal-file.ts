@@ -40,7 +40,7 @@ export function readWalFile(
 ): WalFileEnd | string {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   for (let at = 0; at < bytes.length;) {
-    const torn = isLast ? { crc, tornAt: at } : `a record at ${at} breaks off`;
+    const torn = isLast ? { crc, tornAt: at } : `the record at offset ${at} is truncated`;
     if (at + FRAME_BYTES > bytes.length) return torn;
     const lo = at + FRAME_BYTES;
     const high = view.getUint32(at + 4, true);
@@ -50,13 +50,14 @@ export function readWalFile(
     if (hi > bytes.length) return torn;
     const record = decode(bytes, lo, lo + length);
     if (record?.type === WalRecordType.CRC) {
-      if (crc !== 0 && record.crc !== crc) return `it does not go on from the file before it`;
+      if (crc !== 0 && record.crc !== crc)
+        return 'its checksum does not continue from the previous WAL file';
       crc = record.crc;
     } else {
       const own = record === null ? 0 : crc32c(record.data, crc);
       if (record === null || record.crc !== own) {
         if (isLast && hasEmptySector(bytes, lo, hi)) return torn;
-        return `a record at ${at} is damaged`;
+        return `the record at offset ${at} is corrupt`;
       }
       crc = own;
       const fault = visit(record, at);

@@ -86,16 +86,18 @@ test('a damaged record, and a file that is missing, are refused by name', async 
     bytes.write('THREE', bytes.indexOf('three'));
     return bytes;
   });
-  await expect(read()).rejects.toThrow(`${file} is refused: a record at `);
+  await expect(read()).rejects.toThrow(`cannot use ${file}: the record at offset `);
   fs.rmSync(second as string);
   await expect(read()).rejects.toThrow(
-    `${file} is refused: it does not go on from the file before`,
+    `cannot use ${file}: its checksum does not continue from the previous WAL file`,
   );
   fs.truncateSync(first as string, 60);
-  await expect(read()).rejects.toThrow(/0{16}-0{16}\.wal is refused: a record at \d+ breaks off/);
+  await expect(read()).rejects.toThrow(/0{16}-0{16}\.wal: the record at offset \d+ is truncated/);
 });
 
 test('logs of two members are not one', async () => {
   new WalWriter(directory, 1n).entry(1, 1).cut(2, 2n).write();
-  await expect(read()).rejects.toThrow('it is the log of another member than the files before it');
+  await expect(read()).rejects.toThrow(
+    'it belongs to a different member than the previous WAL files',
+  );
 });

@@ -44,7 +44,7 @@ export class EtcdWal {
     onProgress: (bytes: number, of: number) => void,
   ): Promise<EtcdWal> {
     const names = EtcdWal.filesIn(directory);
-    if (names.length === 0) throw new Error(`${directory} holds no write-ahead log of etcd`);
+    if (names.length === 0) throw new Error(`no etcd WAL files found in ${directory}`);
     const wal = new EtcdWal(directory, names);
     await wal.#read(onProgress);
     return wal;
@@ -121,19 +121,19 @@ export class EtcdWal {
     let crc = 0;
     for (const [number, file] of files.entries()) {
       const size = sizes[number] as number;
-      if (size >= FILE_BYTES_MAX) throw new Error(`${file} is no log of etcd: it is too large`);
+      if (size >= FILE_BYTES_MAX) throw new Error(`${file} is too large to be an etcd WAL file`);
       const isLast = number === files.length - 1;
       const bytes = await fs.promises.readFile(file);
       const end = readWalFile(bytes, { crc, isLast }, (record, at) =>
         this.#take(record, number * FILE_BYTES_MAX + at),
       );
-      if (typeof end === 'string') throw new Error(`${file} is refused: ${end}`);
+      if (typeof end === 'string') throw new Error(`cannot use ${file}: ${end}`);
       crc = end.crc;
-      if (end.tornAt !== null) this.#torn = `${file} at ${end.tornAt}`;
+      if (end.tornAt !== null) this.#torn = `${file} at offset ${end.tornAt}`;
       onProgress((done += size), total);
     }
     if (this.#metadata === null) {
-      throw new Error(`${files[0]} is refused: it does not say whose log it is`);
+      throw new Error(`cannot use ${files[0]}: the metadata record is missing`);
     }
   }
 
@@ -142,7 +142,7 @@ export class EtcdWal {
       return this.#takeDecoded(record, place);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      return `a record at ${place % FILE_BYTES_MAX} does not decode: ${error.message}`;
+      return `cannot decode the record at offset ${place % FILE_BYTES_MAX}: ${error.message}`;
     }
   }
 
@@ -159,12 +159,12 @@ export class EtcdWal {
         return null;
       case WalRecordType.METADATA:
         if (this.#metadata !== null && !Buffer.from(data).equals(this.#metadata)) {
-          return 'it is the log of another member than the files before it';
+          return 'it belongs to a different member than the previous WAL files';
         }
         this.#metadata = data.slice();
         return null;
       default:
-        return `a record at ${place % FILE_BYTES_MAX} is of an unknown type, ${type}`;
+        return `the record at offset ${place % FILE_BYTES_MAX} has unknown type ${type}`;
     }
   }
 

@@ -82,9 +82,9 @@ test('what would take a regular expression for ever takes one pass', () => {
 });
 
 test('a pattern that means nothing, or too much, is told what is wrong with it', () => {
-  expect(KeyGlob.parse('')).toBe('it is empty');
-  expect(KeyGlob.parse('a\\')).toBe('it ends with a single \\');
-  expect(KeyGlob.parse('a'.repeat(1_025))).toBe('it is longer than 1024 bytes');
+  expect(KeyGlob.parse('')).toBe('the pattern is empty');
+  expect(KeyGlob.parse('a\\')).toBe('the pattern ends with an unescaped \\');
+  expect(KeyGlob.parse('a'.repeat(1_025))).toBe('the pattern is longer than 1024 bytes');
   expect(KeyGlob.parse(`*${'a'.repeat(256)}`)).toMatch('more than 255 characters');
   expect(KeyGlob.parse(`${'a'.repeat(700)}*${'a'.repeat(255)}`)).toBeInstanceOf(KeyGlob);
 });

@@ -63,8 +63,8 @@ export class KeyGlob {
 
   /** A text says what is wrong with the pattern. */
   static parse(pattern: ByteString): KeyGlob | string {
-    if (pattern.length === 0) return 'it is empty';
-    if (pattern.length > BYTES_MAX) return `it is longer than ${BYTES_MAX} bytes`;
+    if (pattern.length === 0) return 'the pattern is empty';
+    if (pattern.length > BYTES_MAX) return `the pattern is longer than ${BYTES_MAX} bytes`;
     let prefix = '';
     const steps: Step[] = [];
     const loops: Loop[] = ['none'];
@@ -85,7 +85,7 @@ export class KeyGlob {
         continue;
       }
       if (byte === BACKSLASH) {
-        if (++i === pattern.length) return 'it ends with a single \\';
+        if (++i === pattern.length) return 'the pattern ends with an unescaped \\';
         byte = pattern.charCodeAt(i);
       }
       if (isInPrefix) prefix += String.fromCharCode(byte);
@@ -95,7 +95,7 @@ export class KeyGlob {
       }
     }
     if (steps.length > STEPS_MAX) {
-      return `it has more than ${STEPS_MAX} characters behind its first wildcard`;
+      return `the pattern has more than ${STEPS_MAX} characters after its first wildcard`;
     }
     return new KeyGlob(prefix, steps, loops);
   }

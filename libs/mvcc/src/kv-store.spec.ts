@@ -491,9 +491,9 @@ describe('load', () => {
       return failure;
     };
     expect(load('cformat', new Uint8Array([0, 0, 0, 0, 0, 0, 0, 2]))).toBe(
-      'state: unknown store format 2',
+      'state: unsupported store format 2',
     );
-    expect(load('i\0\0\0\0\0\0\0\x02', new Uint8Array([1]))).toMatch('no format number');
+    expect(load('i\0\0\0\0\0\0\0\x02', new Uint8Array([1]))).toMatch('no format version');
     expect(load('i\0\0\0\0\0\0\0\x02', new Uint8Array([9]))).toMatch('unknown format 9');
     expect(load('i\0\0\0\0\0\0\0\x02', new Uint8Array([1, 0, 2]))).toMatch('index row');
   });

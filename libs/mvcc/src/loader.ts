@@ -73,9 +73,12 @@ export class Loader {
     this.#revision = Math.max(1, this.#scheduled);
     const copying = values[3] ?? null;
     this.#copying = copying === null ? null : decodePlace(copying);
-    if (format !== null && format !== FORMAT) this.#fail(`state: unknown store format ${format}`);
-    else if (copying !== null && this.#copying === null) this.#fail('state: bad place of a copy');
-    else if (!(this.#finished <= this.#scheduled)) this.#fail('state: bad compaction marks');
+    if (format !== null && format !== FORMAT)
+      this.#fail(`state: unsupported store format ${format}`);
+    else if (copying !== null && this.#copying === null)
+      this.#fail('state: invalid import position');
+    else if (!(this.#finished <= this.#scheduled))
+      this.#fail('state: invalid compaction revisions');
     else {
       const lo = Math.max(0, this.#finished);
       this.#rows(keysRow(lo, 0), keysRow(lo + 1, 0), () => this.#increments());
@@ -134,7 +137,7 @@ export class Loader {
 
   #finish(): void {
     if (!this.#formatted && !this.#empty) {
-      this.#fail('state: rows of the store, but no format number');
+      this.#fail('state: the store has rows but no format version');
       return;
     }
     this.#done(null, {

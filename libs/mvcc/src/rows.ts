@@ -261,18 +261,18 @@ export function unpackVersions(row: Uint8Array, visit: VersionVisitor): string |
     const main = reader.next();
     const sub = reader.next();
     const length = reader.next();
-    if (!(reader.at + length <= row.length)) return 'index row: ends inside a key';
+    if (!(reader.at + length <= row.length)) return 'index row: truncated key';
     const key = toByteString(row, reader.at, reader.at + length);
     reader.at += length;
     const create = tombstone ? 0 : reader.next();
     const version = tombstone ? 0 : reader.next();
     let lease = 0n;
     if ((flags & HAS_LEASE) !== 0) {
-      if (reader.at + 8 > row.length) return 'index row: ends inside a lease';
+      if (reader.at + 8 > row.length) return 'index row: truncated lease ID';
       for (let i = 0; i < 8; i++) lease = (lease << 8n) | BigInt(row[reader.at++] as number);
       lease = BigInt.asIntN(64, lease);
     }
-    if (!(main + sub + create + version >= 0)) return 'index row: a bad number';
+    if (!(main + sub + create + version >= 0)) return 'index row: invalid number';
     visit(key, main, sub, create, version, lease, tombstone);
   }
   return null;

@@ -118,8 +118,8 @@ test('what is no version, or out of order, is refused', () => {
   at.flush();
   const [one, two] = versionsOf(at) as [EngineRow, EngineRow];
   const taken = new TakenVersions({ scheduled: -1, finished: -1 }, new Set());
-  expect(taken.add(one.key.subarray(1), one.value)).toBe('a version has no revision');
-  expect(taken.add(one.key, Uint8Array.of(255))).toBe('the key of revision 2 does not decode');
+  expect(taken.add(one.key.subarray(1), one.value)).toBe('a key version has no revision');
+  expect(taken.add(one.key, Uint8Array.of(255))).toBe('cannot decode the key at revision 2');
   expect(taken.add(two.key, two.value)).toBeNull();
   expect(taken.add(one.key, one.value)).toBe('revision 2 is out of order');
 });

@@ -80,14 +80,14 @@ export class TakenVersions {
     const row = new Uint8Array(1 + key.length);
     row[0] = VERSION_KIND;
     row.set(key, 1);
-    if (!rowIsSoundVersion(row)) return 'a version has no revision';
+    if (!rowIsSoundVersion(row)) return 'a key version has no revision';
     const [main, sub, tombstone] = [rowMain(row), rowSub(row), rowIsTombstone(row)];
     if (!(main <= NUMBER_MAX && sub <= NUMBER_MAX)) return 'a revision is too large';
     if (main < this.#main || (main === this.#main && sub <= this.#sub)) {
       return `revision ${main} is out of order`;
     }
     const version = decodeVersion(record);
-    if (version === null) return `the key of revision ${main} does not decode`;
+    if (version === null) return `cannot decode the key at revision ${main}`;
     if (main !== this.#main) this.#begin(main);
     this.#sub = sub;
     const { createRevision, lease } = version;

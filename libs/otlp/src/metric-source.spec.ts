@@ -142,7 +142,7 @@ test('a receiver that is gone is told of once, and once that it is back; each ex
   expect(told).toBe(5);
   expect(lines).toEqual([
     'warn cannot send telemetr',
-    'info the OTLP receiver ta',
+    'info OTLP export recovere',
     'warn cannot send telemetr',
   ]);
   expect(counts).toEqual({ success: 2, failure: 3 });

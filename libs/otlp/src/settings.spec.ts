@@ -62,10 +62,10 @@ test("etcd's flags turn traces on, name the receiver and win over variables", ()
       sampling: { parentBased: true, ratio: 0.0025 },
     },
   });
-  expect(settings?.warnings.join()).toMatch(/collector:4318, not to the gRPC port/);
+  expect(settings?.warnings.join()).toMatch(/collector:4318 instead of the gRPC port/);
   expect(of({}, { enabled: true })?.traces?.url).toBeNull();
   expect(() => of({}, { enabled: true, address: 'a b' })).toThrow(
-    '--distributed-tracing-address: a b is no host:port',
+    '--distributed-tracing-address: a b is not a valid host:port',
   );
 });
 
@@ -76,7 +76,9 @@ test.each([
 ])('the endpoint %s of both signals', (endpoint, traces, metrics) => {
   const settings = of({ OTEL_EXPORTER_OTLP_ENDPOINT: endpoint });
   expect(settings).toMatchObject({ traces: { url: traces }, metrics: { url: metrics } });
-  const warned = settings?.warnings.filter((text) => text.includes('not to the gRPC port 4317'));
+  const warned = settings?.warnings.filter((text) =>
+    text.includes('instead of the gRPC port 4317'),
+  );
   expect(warned).toHaveLength(endpoint.includes(':4317') ? 1 : 0);
 });
 
@@ -96,7 +98,7 @@ test.each([['collector:4318'], ['not a url'], ['http://'], ['grpc://c:4317']])(
     expect(settings?.warnings).toEqual(
       ['traces', 'metrics'].map((signal) => {
         return (
-          `OTEL_EXPORTER_OTLP_ENDPOINT=${endpoint} is no URL such as http://collector:4318: ` +
+          `OTEL_EXPORTER_OTLP_ENDPOINT=${endpoint} is not a valid URL, such as http://collector:4318; ` +
           `no ${signal} are sent`
         );
       }),
@@ -118,5 +120,5 @@ test.each([
 
 test('a protocol that is not spoken is said to be replaced', () => {
   const settings = of({ ...ENDPOINT, OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' });
-  expect(settings?.warnings.join()).toMatch(/PROTOCOL=grpc: OTLP is sent as http\/json/);
+  expect(settings?.warnings.join()).toMatch(/PROTOCOL=grpc is not supported; using http\/json/);
 });

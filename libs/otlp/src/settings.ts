@@ -98,7 +98,7 @@ function isOn(env: Environment, signal: SignalName, warnings: string[]): boolean
   const exporter = nonEmpty(env[variable]);
   if (exporter === 'none') return false;
   if (exporter !== null && exporter !== 'otlp') {
-    warnings.push(`${variable}=${exporter} is not supported; only otlp and none are`);
+    warnings.push(`${variable}=${exporter} is not supported; use otlp or none`);
   }
   if (exporter === 'otlp') return true;
   const general = nonEmpty(env['OTEL_EXPORTER_OTLP_ENDPOINT']);
@@ -111,7 +111,7 @@ function checkProtocol(env: Environment, warnings: string[]): void {
     const protocol = nonEmpty(env[variable]);
     if (protocol === null || protocol === 'http/json') continue;
     warnings.push(
-      `${variable}=${protocol}: OTLP is sent as http/json, to the receiver's HTTP port`,
+      `${variable}=${protocol} is not supported; using http/json, which requires the collector's HTTP port`,
     );
   }
 }
@@ -122,9 +122,10 @@ function tracesTarget(env: Environment, flags: TracingFlags, warnings: string[])
   const isNamed =
     nonEmpty(env['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT']) ??
     nonEmpty(env['OTEL_EXPORTER_OTLP_ENDPOINT']);
-  if (isNamed) warnings.push('--distributed-tracing-address wins over OTEL_EXPORTER_OTLP_*');
+  if (isNamed) warnings.push('--distributed-tracing-address overrides OTEL_EXPORTER_OTLP_*');
   const url = httpUrl(address.includes('://') ? address : `http://${address}`);
-  if (url === null) throw new Error(`--distributed-tracing-address: ${address} is no host:port`);
+  if (url === null)
+    throw new Error(`--distributed-tracing-address: ${address} is not a valid host:port`);
   return { url: pathAdded(portOfHttp(url, warnings), 'v1/traces') };
 }
 
@@ -138,8 +139,8 @@ function targetOf(env: Environment, signal: SignalName, warnings: string[]): Sig
   const url = httpUrl(named);
   if (url === null) {
     warnings.push(
-      `${variable}=${named} is no URL such as http://collector:${HTTP_PORT}: ` +
-        `no ${signal.toLowerCase()} are sent`,
+      `${variable}=${named} is not a valid URL, such as http://collector:${HTTP_PORT}; ` +
+        `${signal.toLowerCase()} will not be exported`,
     );
     return null;
   }
@@ -163,7 +164,9 @@ function portOfHttp(url: URL, warnings: string[]): URL {
   if (url.port !== GRPC_PORT) return url;
   const other = new URL(url);
   other.port = HTTP_PORT;
-  warnings.push(`OTLP is sent over HTTP: to ${other.host}, not to the gRPC port ${GRPC_PORT}`);
+  warnings.push(
+    `OTLP is exported over HTTP; using ${other.host} instead of the gRPC port ${GRPC_PORT}`,
+  );
   return other;
 }
 
@@ -179,7 +182,7 @@ function temporalityOf(env: Environment, warnings: string[]): Temporality {
   // The two differ for counters that are only read at an export: there are none here.
   if (preference === 'delta' || preference === 'lowmemory') return 'delta';
   if (preference !== 'cumulative') {
-    warnings.push(`${variable}=${preference} is unknown; cumulative is taken`);
+    warnings.push(`${variable}=${preference} is not supported; using cumulative`);
   }
   return 'cumulative';
 }
@@ -199,7 +202,7 @@ function samplingOf(env: Environment, flags: TracingFlags, warnings: string[]): 
       return { parentBased, ratio: ratioOf(env['OTEL_TRACES_SAMPLER_ARG'], warnings) };
     default:
       warnings.push(
-        `OTEL_TRACES_SAMPLER=${name} is unknown; requests sampled by callers are traced`,
+        `OTEL_TRACES_SAMPLER=${name} is not supported; tracing only requests that the caller sampled`,
       );
       return fallback;
   }
@@ -211,6 +214,6 @@ function ratioOf(text: string | undefined, warnings: string[]): number {
   if (given === null) return 1;
   const ratio = Number(given);
   if (ratio >= 0 && ratio <= 1) return ratio;
-  warnings.push(`OTEL_TRACES_SAMPLER_ARG=${given} is not between 0 and 1; 1 is taken`);
+  warnings.push(`OTEL_TRACES_SAMPLER_ARG=${given} is not between 0 and 1; using 1`);
   return 1;
 }

@@ -36,7 +36,7 @@ export async function startOtlp(
   if (settings.traces === null && settings.metrics === null) return NOTHING;
   const { openSdk } = await import('./sdk.js');
   const sdk = openSdk(settings, self, ports);
-  ports.probe.log('info', 'sending telemetry by OTLP', {
+  ports.probe.log('info', 'exporting telemetry over OTLP', {
     service: sdk.serviceName,
     traces: settings.traces !== null,
     metrics: settings.metrics !== null,

@@ -29,13 +29,14 @@ export class ExportWatch {
     if (isDown === this.#isDown) return;
     this.#isDown = isDown;
     const signal = this.#signal;
-    if (!isDown) this.#probe.log('info', 'the OTLP receiver takes telemetry again', { signal });
+    if (!isDown) this.#probe.log('info', 'OTLP export recovered', { signal });
     else {
-      const why = error?.message || String(error ?? 'no reason was given');
-      this.#probe.log('warn', 'cannot send telemetry; what cannot be sent is dropped', {
+      const why = error?.message || String(error ?? 'unknown error');
+      this.#probe.log('warn', 'OTLP export failed; dropping telemetry', {
         signal,
         error: why.slice(0, 300),
-        advice: 'check OTEL_EXPORTER_OTLP_ENDPOINT and the collector; serving is not affected',
+        advice:
+          'check OTEL_EXPORTER_OTLP_ENDPOINT and the collector; client requests are not affected',
       });
     }
   }

@@ -161,8 +161,8 @@ export class CorruptionCheck {
       'peer-id': hexId(id),
       advice:
         id === 0n
-          ? 'no majority agrees, so nobody knows which state is right: compare with a backup'
-          : 'remove that member, add it again with an empty directory, then etcdctl alarm disarm',
+          ? 'no majority of members has the same hash; compare each member with a backup'
+          : 'remove that member, add it again with an empty data directory, then run `conclavectl alarm disarm`',
     });
     const request = { action: AlarmAction.ACTIVATE, memberID: id, alarm: AlarmType.CORRUPT };
     const body = AlarmRequest.encode(request);

@@ -92,7 +92,7 @@ test('an entry overwritten in a later term, and what a snapshot overtakes, end t
     'begin log write 2',
   ]);
   traces.clear();
-  expect(tracer.take()).toEqual(['end log write 2: ended by a snapshot or a stop']);
+  expect(tracer.take()).toEqual(['end log write 2: interrupted by a snapshot or shutdown']);
   traces.written(first ?? []);
   expect(tracer.take()).toEqual([]);
 });

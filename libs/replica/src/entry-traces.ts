@@ -90,7 +90,7 @@ export class EntryTraces {
 
   /** A snapshot took the place of what is held, or the member stops. */
   clear(): void {
-    for (const one of this.#held.values()) this.#drop(one, 'ended by a snapshot or a stop');
+    for (const one of this.#held.values()) this.#drop(one, 'interrupted by a snapshot or shutdown');
   }
 
   #begin(entry: Entry, context: Uint8Array, isLeader: boolean): EntryTrace | null {

@@ -45,7 +45,7 @@ test('after the first failed write of the log nothing is answered and nothing is
   leader.disk.inject = (operation) =>
     operation === 'write' ? { code: 'EIO', message: 'i/o error' } : null;
   const lost = put(leader, 'b', '1');
-  expect(() => cluster.advance(200)).toThrow(/cannot write the log: .*i\/o error/);
+  expect(() => cluster.advance(200)).toThrow(/cannot write the WAL: .*i\/o error/);
   leader.disk.inject = null;
   const refused = put(leader, 'c', '1');
   expect(refused).toEqual([{ ok: false, code: 'stopped' }]);

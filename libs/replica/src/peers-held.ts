@@ -36,13 +36,13 @@ export function keepHeld(
 
 /** What to do about a member that cannot be believed any more. */
 export const REPLACE_ADVICE =
-  'a member that forgot what it voted must not vote again. The cluster goes on without it; ' +
-  'remove it (etcdctl member remove), add it again (member add), and start it with ' +
+  'this member may have lost votes, so it cannot safely rejoin. ' +
+  'Run `conclavectl member remove` and `conclavectl member add`, then start it with ' +
   '--initial-cluster-state existing and an empty data directory';
 
 export function wentBackText(from: bigint, held: number, last: number): string {
   return (
-    `the disk of this member went back in time: its log ends at index ${last}, and member ` +
-    `${hexId(from)} knows that it held ${held}: ${REPLACE_ADVICE}`
+    `the data directory of this member was rolled back: its log ends at index ${last}, but it had ` +
+    `acknowledged index ${held} to member ${hexId(from)}; ${REPLACE_ADVICE}`
   );
 }

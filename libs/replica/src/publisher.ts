@@ -65,7 +65,10 @@ export class Publisher {
       }
       if (!result.result.ok) {
         const wiped = result.result.code === 'member-exists';
-        if (wiped) this.#ports.refused('wiped data directory: remove and add this member');
+        if (wiped)
+          this.#ports.refused(
+            'this member has a wiped data directory; remove the member and add it again',
+          );
         return;
       }
       this.#done = true;

@@ -145,7 +145,7 @@ export class RaftDrive {
     log.append({ hardState, entries, othersWait }, (failure) => {
       this.#appendsInFlight--;
       if (failure) {
-        this.#events.fatal(`cannot write the log: ${failure.message}`);
+        this.#events.fatal(`cannot write the WAL: ${failure.message}`);
         return;
       }
       if (this.#stopped) return;
@@ -191,7 +191,7 @@ export class RaftDrive {
       // A stop closes the log under a read.
       if (this.#stopped) return;
       if (failure) {
-        this.#events.fatal(`cannot read the log: ${failure.message}`);
+        this.#events.fatal(`cannot read the WAL: ${failure.message}`);
         return;
       }
       this.#parts.raft.entriesRead(id, entries);

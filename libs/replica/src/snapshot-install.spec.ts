@@ -127,7 +127,7 @@ test('a crash in the middle of receiving: what was flushed is not sent again', (
   const { cluster, follower } = behind();
   let flushes = 0;
   cluster.afterTask = () => {
-    flushes = follower.lines.filter((l) => l === 'flushed a part of a snapshot').length;
+    flushes = follower.lines.filter((l) => l === 'flushed partial snapshot').length;
     if (flushes < 3 || follower.replica === null) return;
     cluster.crash(follower);
   };
@@ -137,9 +137,9 @@ test('a crash in the middle of receiving: what was flushed is not sent again', (
   expect(half).toBe(follower.current.stateNumber + 1);
   cluster.advance(500);
   cluster.start(follower);
-  expect(follower.lines.at(-1)).toBe('kept a half received snapshot');
+  expect(follower.lines.at(-1)).toBe('found a partially received snapshot');
   cluster.until('it is installed', () => follower.lines.includes('applied snapshot'));
-  expect(follower.lines).toContain('goes on with a snapshot');
+  expect(follower.lines).toContain('resuming snapshot transfer');
   expect(follower.current.stateNumber).toBe(half);
 });
 
@@ -148,7 +148,7 @@ test('a stop in the middle of receiving keeps what was flushed, and closes it', 
   let closed = false;
   let stopped = false;
   cluster.afterTask = () => {
-    if (closed || !follower.lines.includes('flushed a part of a snapshot')) return;
+    if (closed || !follower.lines.includes('flushed partial snapshot')) return;
     cluster.afterTask = null;
     follower.process?.close(() => (closed = true));
     follower.running.stop(() => (stopped = true));
@@ -157,7 +157,7 @@ test('a stop in the middle of receiving keeps what was flushed, and closes it', 
   expect(follower.directory.isOpen(follower.current.stateNumber + 1)).toBe(false);
   cluster.crash(follower);
   cluster.start(follower);
-  expect(follower.lines.at(-1)).toBe('kept a half received snapshot');
+  expect(follower.lines.at(-1)).toBe('found a partially received snapshot');
   cluster.until('it is installed', () => follower.lines.includes('applied snapshot'));
 });
 

@@ -80,7 +80,7 @@ export class SnapshotSwitch {
         machine.attach(engine);
         machine.load((fault) => {
           if (fault !== null) {
-            finish({ failed: `a received snapshot does not load: ${fault}` });
+            finish({ failed: `cannot load a received snapshot: ${fault}` });
             return;
           }
           this.#writer.resume(engine, machine.appliedIndex);
@@ -98,7 +98,11 @@ export class SnapshotSwitch {
     const report = (failure: DiskFailure | null): void => {
       if (!failure) return;
       const fields = { error: failure.message };
-      this.#ports.probe.log('warn', 'an old state is left to the next start', fields);
+      this.#ports.probe.log(
+        'warn',
+        'failed to delete the old state; it will be deleted at the next start',
+        fields,
+      );
     };
     const { snapshots, directory } = this.#ports;
     snapshots.release(() =>

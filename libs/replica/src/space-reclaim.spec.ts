@@ -5,7 +5,7 @@ import type { MiniMember } from './testing/mini-cluster.js';
 import type { ProposalResult } from './types.js';
 
 const seed = Number(process.env['SEED'] ?? 31);
-const GAVE_BACK = 'gave back the space of compacted revisions';
+const GAVE_BACK = 'reclaimed disk space after compaction';
 const VALUE_BYTES = 10_000;
 
 class Store {

@@ -84,7 +84,7 @@ export class SpaceReclaim {
     engine.reclaim((failure) => {
       this.#running = false;
       if (failure !== null) {
-        this.#ports.failed(`cannot give space back: ${failure.message}`);
+        this.#ports.failed(`cannot reclaim disk space: ${failure.message}`);
         return;
       }
       this.#told(nowMs, before, engine.sizeBytes().total);
@@ -94,7 +94,7 @@ export class SpaceReclaim {
   #told(startMs: number, before: number, after: number): void {
     const nowMs = this.#ports.clock.monotonicMs();
     this.#restUntilMs = nowMs + (after / REWRITE_BYTES_PER_SECOND) * 1_000;
-    this.#ports.probe.log('info', 'gave back the space of compacted revisions', {
+    this.#ports.probe.log('info', 'reclaimed disk space after compaction', {
       'size-before': before,
       'size-after': after,
       took: `${(nowMs - startMs).toFixed(3)}ms`,

@@ -182,7 +182,7 @@ export class StateWriter {
     this.#cutting = true;
     this.#log.cutTo(target, this.machine.confState, (failure) => {
       if (failure) {
-        this.#fail(`cannot cut the log: ${failure.message}`);
+        this.#fail(`cannot compact the WAL: ${failure.message}`);
         return;
       }
       this.#cutting = false;

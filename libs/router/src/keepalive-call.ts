@@ -129,7 +129,7 @@ export class KeepAliveCall
 
   response(bytes: Uint8Array): void {
     if (this.#unanswered.shift() === undefined) {
-      this.#end(Status.INTERNAL, 'a keepalive was answered that nobody asked for');
+      this.#end(Status.INTERNAL, 'unexpected keepalive response');
       return;
     }
     this.#failures = 0;

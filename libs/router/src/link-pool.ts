@@ -135,7 +135,7 @@ export class LinkPool {
     const awayMs = this.#ports.clock.monotonicMs() - this.#linklessSinceMs;
     if (!place.isSeed || !place.wasLinked || this.#linked.size > 0) return;
     if (awayMs < this.#options.orphanMs) return;
-    this.#ports.probe.log('warn', 'the cluster was replaced by another one', {
+    this.#ports.probe.log('warn', 'the endpoint now belongs to a different cluster', {
       'cluster-id': hexId(this.#clusterId),
       url: place.url,
     });
@@ -150,22 +150,22 @@ export class LinkPool {
     const { url } = place;
     if (this.#clusterId === 0n) this.#clusterId = clusterId;
     if (clusterId !== this.#clusterId) {
-      const error = `${url} is of cluster ${hexId(clusterId)}`;
-      probe.log('warn', 'link to another cluster', { error });
+      const error = `${url} belongs to cluster ${hexId(clusterId)}`;
+      probe.log('warn', 'rejected a member of a different cluster', { error });
       return error;
     }
     if (this.#linked.has(memberId)) {
       place.dialling?.close('parked');
       place.dialling = null;
       place.memberId = memberId;
-      return 'this member is linked already';
+      return 'already connected to this member';
     }
     this.#linked.add(memberId);
     place.memberId = memberId;
     place.wasLinked = true;
     const linkId = this.#nextLinkId++;
     const id = hexId(memberId);
-    probe.log('info', 'linked to member', { 'member-id': id, name, url });
+    probe.log('info', 'connected to member', { 'member-id': id, name, url });
     return {
       up: (channel) => this.#router.linkUp({ linkId, memberId, channel }),
       members: (frame) => {
@@ -179,7 +179,7 @@ export class LinkPool {
         this.#dated.delete(linkId);
         place.memberId = 0n;
         const level = this.#closed ? 'info' : 'warn';
-        probe.log(level, 'link to member lost', { 'member-id': id, url, error });
+        probe.log(level, 'lost connection to member', { 'member-id': id, url, error });
         this.#router.linkDown(linkId);
         if (!place.isTold) this.#forget(place);
         this.#unpark(memberId);
@@ -223,7 +223,7 @@ export class LinkPool {
 
   #forget(place: Place): void {
     this.#places.delete(place.url);
-    place.dialling?.close('no member is reached there any more');
+    place.dialling?.close('the URL no longer belongs to a member');
   }
 
   close(reason: string): void {

@@ -271,7 +271,7 @@ export class WatchCall
 
   answered(bytes: Uint8Array): void {
     const head = readWatchResponse(bytes);
-    if (head === null) return this.ended(Status.INTERNAL, 'a malformed watch response');
+    if (head === null) return this.ended(Status.INTERNAL, 'malformed watch response');
     if (head.revision > this.#revision) this.#revision = head.revision;
     this.#member.saw(head.revision);
     if (head.created) this.#created(bytes, head);
@@ -292,7 +292,7 @@ export class WatchCall
   #created(bytes: Uint8Array, head: WatchResponseHead): void {
     const watcher = this.#creating.shift();
     if (watcher === undefined || (!head.canceled && head.watchId !== watcher.id)) {
-      return this.ended(Status.INTERNAL, 'a watcher was created that nobody asked for');
+      return this.ended(Status.INTERNAL, 'unexpected watch creation response');
     }
     this.#header = bytes.slice(head.headerLo, head.headerHi);
     const first = !watcher.acknowledged;

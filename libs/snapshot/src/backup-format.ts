@@ -106,12 +106,13 @@ export function decodeOwnRow({ key, value }: BoltRow): OwnRow | string {
   if (name === HEAD_KEY) {
     const format = fields?.['format'];
     if (typeof format === 'number' && format !== BACKUP_FORMAT) {
-      return `backup format ${format} is unknown, this program reads up to ${BACKUP_FORMAT}`;
+      return `unsupported backup format ${format}; this build supports up to ${BACKUP_FORMAT}`;
     }
     const head = fields === null ? null : headOf(fields);
-    return head === null ? 'its head is unreadable' : { kind: 'head', head };
+    return head === null ? 'invalid backup header' : { kind: 'head', head };
   }
-  if (name !== SUM_KEY || !isNumber(fields?.['versions'], 0)) return `${name} in it is unknown`;
+  if (name !== SUM_KEY || !isNumber(fields?.['versions'], 0))
+    return `unknown backup record ${name}`;
   const { versions, hash } = fields as unknown as BackupSum;
   return { kind: 'sum', sum: { versions, hash: isNumber(hash, 0) ? hash : null } };
 }

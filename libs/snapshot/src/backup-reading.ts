@@ -4,7 +4,7 @@ import type { Backup } from './backup.js';
 import { LeafSource } from './leaf-source.js';
 import type { Pace } from './types.js';
 
-const GIVEN_UP = 'the backup was given up';
+const GIVEN_UP = 'the backup was aborted';
 
 /** The bytes of a backup that is prepared, from `offset` on, in pieces. */
 export class BackupReading {

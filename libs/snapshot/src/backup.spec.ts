@@ -236,7 +236,7 @@ test('an engine that holds more than it says ends the backup with a reason', () 
     });
     state.turns.run();
   }
-  expect(told).toBe('the state is larger than its engine said: try again');
+  expect(told).toBe('the state exceeded its estimated size; try again');
 });
 
 test('a broken reading goes on at any offset with the very same bytes', () => {
@@ -359,7 +359,7 @@ test('rows are read no faster than the pace allows, and giving up does not wait 
   expect(over).toBe(false);
   state.backups.release(() => undefined);
   state.turns.run();
-  expect([over, failed, state.engine.openSnapshots]).toEqual([true, 'the backup was given up', 0]);
+  expect([over, failed, state.engine.openSnapshots]).toEqual([true, 'the backup was aborted', 0]);
   const before = bytes;
   for (const goOn of held) goOn();
   state.turns.run();
@@ -387,7 +387,7 @@ test('more than the bound at once are refused; an idle one makes room', () => {
   state.open();
   expect(state.ask().refusal).toEqual({
     code: 'too-many',
-    text: '2 backups are being taken already: try again later',
+    text: 'too many backups are in progress (limit 2); try again later',
   });
   state.backups.close(first, true);
   state.open();
@@ -436,7 +436,7 @@ test('who waits for a piece when all is given up is told', () => {
   const ask = (): void => reading.read((failure, bytes) => (told = failure ?? bytes));
   for (ask(); told !== 'nothing' && typeof told !== 'string'; ask()) told = 'nothing';
   state.backups.release(() => undefined);
-  expect(told).toBe('the backup was given up');
+  expect(told).toBe('the backup was aborted');
   state.backups.close(reading, false);
   state.turns.run();
   expect(state.engine.openSnapshots).toBe(0);

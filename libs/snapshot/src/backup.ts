@@ -60,7 +60,7 @@ export interface BackupPoint {
   readonly held: { readonly rows: number; readonly bytes: number };
 }
 
-const TOO_LARGE = 'the state is larger than its engine said: try again';
+const TOO_LARGE = 'the state exceeded its estimated size; try again';
 
 /** Free pages are given out of this. */
 const ZEROS = new Uint8Array(64 * 1024);

@@ -94,7 +94,7 @@ export class Backups {
       return () => undefined;
     }
     if (!this.#makeRoom()) {
-      const text = `${this.#options.backupsMax} backups are being taken already: try again later`;
+      const text = `too many backups are in progress (limit ${this.#options.backupsMax}); try again later`;
       done({ code: 'too-many', text }, null);
       return () => undefined;
     }
@@ -140,7 +140,7 @@ export class Backups {
     for (const opening of [...this.#openings]) {
       this.#cancel(opening);
       opening.done(
-        { code: 'failed', text: 'the state is being replaced, or the member stops' },
+        { code: 'failed', text: 'the member is applying a snapshot or shutting down' },
         null,
       );
     }
@@ -154,10 +154,10 @@ export class Backups {
   #again({ id, offset }: BackupPlace): [BackupRefusal | null, BackupReading | null] {
     const kept = this.#kept.get(id);
     if (kept === undefined || offset > kept.backup.bytesRead) {
-      return [{ code: 'gone', text: `backup ${id} is not kept here any more` }, null];
+      return [{ code: 'gone', text: `backup ${id} is no longer available on this member` }, null];
     }
     if (kept.readings.size >= READINGS_MAX) {
-      const text = `backup ${id} is read ${READINGS_MAX} times already: try again later`;
+      const text = `too many concurrent reads of backup ${id} (limit ${READINGS_MAX}); try again later`;
       return [{ code: 'too-many', text }, null];
     }
     return [null, this.#read(kept, offset)];
@@ -189,7 +189,7 @@ export class Backups {
       point?.hash?.end();
       point?.snapshot.release();
       this.#openings.delete(opening);
-      const text = failure ?? 'the state cannot be read';
+      const text = failure ?? 'cannot read the state';
       if (!opening.cancelled) opening.done({ code: 'failed', text }, null);
       return;
     }

@@ -49,26 +49,26 @@ export function backupBytes(headBytes: number, rowBytes: number): number {
 
 /** From the first bytes of a file; `end` is where the rows begin. */
 export function decodeFirstHead(bytes: Uint8Array): Decoded<BackupHead> {
-  if (!startsWith(bytes, MAGIC)) return refuse('it is no backup of Conclave');
-  if (bytes.length < PREFIX_BYTES) return refuse('it ends inside its head');
+  if (!startsWith(bytes, MAGIC)) return refuse('not a Conclave backup');
+  if (bytes.length < PREFIX_BYTES) return refuse('the header is truncated');
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const format = view.getUint32(MAGIC.length);
   if (format !== FORMAT) {
-    return refuse(`backup format ${format} is unknown, this program reads ${FORMAT}`);
+    return refuse(`unsupported backup format ${format}; this build supports ${FORMAT}`);
   }
   const end = PREFIX_BYTES + view.getUint32(MAGIC.length + 4) + CRC_BYTES;
-  if (end > BACKUP_HEAD_BYTES_MAX) return refuse('its head is larger than any can be');
-  if (bytes.length < end) return refuse('it ends inside its head');
+  if (end > BACKUP_HEAD_BYTES_MAX) return refuse('the header exceeds the maximum size');
+  if (bytes.length < end) return refuse('the header is truncated');
   const crc = view.getUint32(end - CRC_BYTES);
-  if (crc !== crc32c(bytes, 0, 0, end - CRC_BYTES)) return refuse('its head is damaged');
+  if (crc !== crc32c(bytes, 0, 0, end - CRC_BYTES)) return refuse('the header is corrupt');
   const fields = parseFields(bytes.subarray(PREFIX_BYTES, end - CRC_BYTES));
   const head = fields === null ? null : headOf(fields);
-  return head === null ? refuse('its head is unreadable') : { ok: true, value: head, end };
+  return head === null ? refuse('invalid backup header') : { ok: true, value: head, end };
 }
 
 /** From the last block before the SHA-256. */
 export function decodeFirstEnd(bytes: Uint8Array): Decoded<BackupEnd> {
-  const cut = 'it was cut short, or is damaged at its end';
+  const cut = 'the file is truncated or its trailer is corrupt';
   if (bytes.length !== BACKUP_BLOCK_BYTES || !startsWith(bytes, END_MAGIC)) return refuse(cut);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const crc = view.getUint32(bytes.length - CRC_BYTES);
@@ -106,7 +106,7 @@ export class BackupRows {
     const { rows, bytes, crc } = this.#parser.position;
     const { rows: rowsMax, rowBytes, rowCrc } = this.#end;
     const same = rows === rowsMax && bytes === rowBytes && crc === rowCrc && this.#parser.whole;
-    return same ? null : 'its rows are not those that were saved';
+    return same ? null : 'the rows do not match the recorded checksum';
   }
 }
 

@@ -103,7 +103,7 @@ export class KeptSnapshots {
       if (failure !== null || head === null) {
         snapshot.release();
         letGo(source);
-        done(null, failure ?? 'a state without a head');
+        done(null, failure ?? 'the state has no metadata');
         return;
       }
       const kept = new KeptSnapshot(this.#newId(), snapshot, head, source);

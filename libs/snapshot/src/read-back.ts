@@ -81,11 +81,11 @@ export class ReadBack {
   compare(expected: Expected, readHead: ReadHead, done: (fault: string | null) => void): void {
     const { rows, bytes, crc } = expected;
     if (this.#rows !== rows || this.#bytes !== bytes || this.#crc !== crc) {
-      return done('the state written is not the state sent');
+      return done('the stored snapshot does not match the one that was sent');
     }
     readHead(this.#engine, (fault, head) => {
-      if (fault !== null || head === null) return done(fault ?? 'the state has no head');
-      done(sameHead(head, expected) ? null : 'the state stands elsewhere than announced');
+      if (fault !== null || head === null) return done(fault ?? 'the snapshot has no metadata');
+      done(sameHead(head, expected) ? null : 'the snapshot does not match its announced metadata');
     });
   }
 

@@ -126,20 +126,21 @@ export class Receiving {
    * checksum was compared where the frame was decoded.
    */
   chunk(frame: SnapshotChunkFrame): string | null {
-    if (this.#stage !== 'filling' || this.#end !== null) return 'a chunk behind the end';
+    if (this.#stage !== 'filling' || this.#end !== null)
+      return 'received a chunk after the end of the snapshot';
     if (frame.number !== this.#expected) {
-      return `chunk ${frame.number} where ${this.#expected} was expected`;
+      return `expected chunk ${this.#expected}, got ${frame.number}`;
     }
-    if (!this.#queue.push(frame)) return 'more chunks than credit';
+    if (!this.#queue.push(frame)) return 'the sender exceeded the flow-control window';
     this.#expected++;
     this.#work();
     return null;
   }
 
   end(frame: SnapshotEndFrame): string | null {
-    if (this.#stage !== 'filling' || this.#end !== null) return 'a second end';
+    if (this.#stage !== 'filling' || this.#end !== null) return 'duplicate end frame';
     if (frame.chunks !== this.#expected) {
-      return `${frame.chunks} chunks announced at the end, ${this.#expected} came`;
+      return `expected ${frame.chunks} chunks, received ${this.#expected}`;
     }
     this.#end = frame;
     this.#work();
@@ -197,7 +198,7 @@ export class Receiving {
     if (!parsed.ok) return this.#fail(parsed.text);
     const ops: EngineOp[] = [];
     for (const { key, value } of parsed.rows) {
-      if (key[0] === PROGRESS_KEY[0]) return this.#fail('a row that no state has');
+      if (key[0] === PROGRESS_KEY[0]) return this.#fail('the snapshot contains an invalid row');
       ops.push({ type: 'put', key, value });
     }
     const next = frame.number + 1;
@@ -222,7 +223,7 @@ export class Receiving {
   #finish(end: SnapshotEndFrame): void {
     const { rows, bytes, crc } = this.#parser.position;
     if (!this.#parser.whole || rows !== end.rows || bytes !== end.bytes || crc !== end.crc) {
-      return this.#fail('the rows received are not those that were sent');
+      return this.#fail('the received rows do not match the checksum of the sender');
     }
     this.#stage = 'finishing';
     const { meta, feature } = this.#kept;

@@ -43,10 +43,10 @@ test.each([
   ['keys out of order', encode([row('b', 1), row('a', 1)])],
   ['keys out of order', encode([row('a', 1), row('a', 1)])],
   ['an empty key', Uint8Array.of(0, 1, 7)],
-  ['an impossible length', Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x80, 1)],
-  ['an impossible length', Uint8Array.of(0x81, 0x00)],
-  ['larger than allowed', encode([row('a', 2_000)])],
-  ['larger than allowed', Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x0f)],
+  ['invalid length', Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x80, 1)],
+  ['invalid length', Uint8Array.of(0x81, 0x00)],
+  ['exceeds the maximum size', encode([row('a', 2_000)])],
+  ['exceeds the maximum size', Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x0f)],
 ])('%s is refused', (text, bytes) => {
   const parsed = new RowParser(STREAM_START, 1_000).push(bytes);
   expect(parsed).toEqual({ ok: false, text: `snapshot row: ${text}` });

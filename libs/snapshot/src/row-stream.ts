@@ -143,18 +143,18 @@ export class RowParser {
   #row(bytes: Uint8Array): EngineRow | null | string {
     const start = this.#at;
     const keyLength = this.#length(bytes);
-    if (keyLength === -1) return 'an impossible length';
-    if (keyLength === 0) return 'an empty key';
-    if (keyLength !== null && keyLength > this.#rowBytesMax) return 'larger than allowed';
+    if (keyLength === -1) return 'invalid length';
+    if (keyLength === 0) return 'empty key';
+    if (keyLength !== null && keyLength > this.#rowBytesMax) return 'exceeds the maximum size';
     if (keyLength === null) return null;
     const key = this.#at;
     this.#at += keyLength;
     const valueLength = this.#length(bytes);
-    if (valueLength === -1) return 'an impossible length';
+    if (valueLength === -1) return 'invalid length';
     if (valueLength === null) return null;
     const value = this.#at;
     this.#at += valueLength;
-    if (this.#at - start > this.#rowBytesMax) return 'larger than allowed';
+    if (this.#at - start > this.#rowBytesMax) return 'exceeds the maximum size';
     if (this.#at > bytes.length) return null;
     return { key: bytes.subarray(key, key + keyLength), value: bytes.subarray(value, this.#at) };
   }

@@ -75,7 +75,7 @@ export class Sending implements OutgoingEvents {
   ack(frame: SnapshotAckFrame): void {
     if (this.#state === 'over' || this.#state === 'connecting') return;
     if (frame.snapshotId !== this.kept.id) {
-      this.#break('an answer about another snapshot');
+      this.#break('received an acknowledgement for a different snapshot');
       return;
     }
     this.#silentTicks = 0;
@@ -97,7 +97,7 @@ export class Sending implements OutgoingEvents {
 
   tick(): void {
     if (this.#state !== 'over' && ++this.#silentTicks >= this.#options.silenceTicksMax) {
-      this.#break('the receiver fell silent');
+      this.#break('timed out waiting for the receiver');
     }
   }
 
@@ -126,7 +126,9 @@ export class Sending implements OutgoingEvents {
   #goOn(frame: SnapshotAckFrame): void {
     const sent = assertDefined(this.#source, 'a stream under way has a source').number;
     if (frame.next < this.#next || frame.next > sent) {
-      this.#break(`the receiver went from chunk ${this.#next} to ${frame.next}, ${sent} are sent`);
+      this.#break(
+        `invalid acknowledgement: the receiver moved from chunk ${this.#next} to ${frame.next}, with ${sent} sent`,
+      );
       return;
     }
     this.#next = frame.next;
@@ -166,7 +168,9 @@ export class Sending implements OutgoingEvents {
 
   #end(source: ChunkSource): void {
     if (source.number < this.#next) {
-      this.#break(`the receiver wants chunk ${this.#next} of ${source.number}`);
+      this.#break(
+        `the receiver requested chunk ${this.#next}, but the snapshot has ${source.number}`,
+      );
       return;
     }
     this.#state = 'ended';

@@ -70,7 +70,9 @@ export class SnapshotExchange {
       discard: (state) => this.#discard(state),
       readHead,
       judge: (meta) =>
-        meta.index > ports.appliedIndex() ? null : 'this member is further already',
+        meta.index > ports.appliedIndex()
+          ? null
+          : 'this member has already applied the snapshot index',
       probe,
     });
   }
@@ -85,7 +87,7 @@ export class SnapshotExchange {
     if (stateNumber === null) return done();
     this.#open(stateNumber, (failure, state) => {
       if (state === null) {
-        probe.log('warn', 'a half received snapshot cannot be read', {
+        probe.log('warn', 'cannot read a partially received snapshot', {
           error: failure?.message ?? '',
         });
         this.#remove(stateNumber);
@@ -178,7 +180,11 @@ export class SnapshotExchange {
     this.#ports.directory.removeState(stateNumber, (failure) => {
       if (failure === null) return;
       const fields = { error: failure.message };
-      this.#ports.probe.log('warn', 'a discarded state is left to the next start', fields);
+      this.#ports.probe.log(
+        'warn',
+        'failed to delete a discarded snapshot; it will be deleted at the next start',
+        fields,
+      );
     });
   }
 }

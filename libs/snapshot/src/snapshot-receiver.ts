@@ -80,7 +80,7 @@ export class SnapshotReceiver {
         return done(false);
       }
       this.#receiving = this.#start(progress, state);
-      this.#log('kept a half received snapshot', this.#receiving);
+      this.#log('found a partially received snapshot', this.#receiving);
       done(true);
     });
   }
@@ -98,7 +98,7 @@ export class SnapshotReceiver {
     let begun = false;
     return {
       begin: (frame) => {
-        if (begun) return this.#drop(stream, 'a second begin');
+        if (begun) return this.#drop(stream, 'duplicate begin frame');
         begun = true;
         this.#ports.probe.log('info', 'receiving snapshot', {
           from: hexId(from),
@@ -132,7 +132,7 @@ export class SnapshotReceiver {
     const stream = this.#stream;
     this.#offer = null;
     this.#abandon(done);
-    stream?.close('the receiver stops');
+    stream?.close('the receiver is shutting down');
   }
 
   #begin(offer: Offer): void {
@@ -146,7 +146,7 @@ export class SnapshotReceiver {
         return;
       }
       if (frame.meta.index <= whole.meta.index) {
-        return this.#refuse(offer, 'a newer snapshot waits to be installed');
+        return this.#refuse(offer, 'a newer snapshot is waiting to be applied');
       }
     }
     const receiving = this.#receiving;
@@ -155,18 +155,18 @@ export class SnapshotReceiver {
     } else if (this.#isBusyWithNewer(frame.meta)) {
       return this.#refuse(offer, 'a newer snapshot is being received');
     }
-    if (this.#offer !== null) this.#refuse(this.#offer, 'a newer snapshot takes its place');
+    if (this.#offer !== null) this.#refuse(this.#offer, 'superseded by a newer snapshot');
     this.#offer = offer;
     this.#prepare();
   }
 
   #fault({ format, clusterId, feature }: SnapshotBeginFrame): string | null {
     if (format !== SNAPSHOT_FORMAT) {
-      return `snapshot format ${format} is unknown, this member reads ${SNAPSHOT_FORMAT}`;
+      return `unsupported snapshot format ${format}; this member supports ${SNAPSHOT_FORMAT}`;
     }
-    if (clusterId !== this.#options.clusterId) return 'a snapshot of another cluster';
+    if (clusterId !== this.#options.clusterId) return 'the snapshot belongs to a different cluster';
     if (feature > this.#options.feature) {
-      return `the state uses feature ${feature}, this member knows up to ${this.#options.feature}`;
+      return `the snapshot requires feature number ${feature}, but this member supports up to ${this.#options.feature}`;
     }
     return null;
   }
@@ -185,10 +185,10 @@ export class SnapshotReceiver {
   #takeUp(receiving: Receiving, stream: IncomingStream): void {
     const older = this.#stream;
     this.#stream = stream;
-    older?.close('another connection goes on with this snapshot');
+    older?.close('the transfer was resumed on another connection');
     receiving.rewind(() => {
       if (this.#stream === stream && this.#receiving === receiving) {
-        this.#log('goes on with a snapshot', receiving);
+        this.#log('resuming snapshot transfer', receiving);
         this.#ack(stream, receiving, receiving.stage === 'whole' ? 'received' : 'receiving');
       }
     });
@@ -204,7 +204,10 @@ export class SnapshotReceiver {
         const offer = this.#offer;
         this.#offer = null;
         if (state === null) {
-          const text = failure === null ? 'no state' : `${failure.code}: ${failure.message}`;
+          const text =
+            failure === null
+              ? 'cannot create a state for the snapshot'
+              : `${failure.code}: ${failure.message}`;
           if (offer !== null) this.#refuse(offer, text);
           return;
         }
@@ -231,7 +234,7 @@ export class SnapshotReceiver {
       acked: () => {
         if (this.#stream !== null) this.#ack(this.#stream, receiving, 'receiving');
       },
-      flushed: () => this.#log('flushed a part of a snapshot', receiving),
+      flushed: () => this.#log('flushed partial snapshot', receiving),
       whole: () => this.#becameWhole(receiving),
       failed: (text) => this.#failed(receiving, text),
     });
@@ -274,7 +277,7 @@ export class SnapshotReceiver {
     this.#stream = null;
     if (receiving === null) return done();
     if (this.#offer !== null && stream !== null) {
-      this.#answer(stream, receiving.id, 'refused', 0, 0, 'a newer snapshot takes its place');
+      this.#answer(stream, receiving.id, 'refused', 0, 0, 'superseded by a newer snapshot');
     }
     receiving.retire(() => {
       discard(receiving.state);
@@ -288,7 +291,10 @@ export class SnapshotReceiver {
     hand: (receiving: Receiving) => string | null,
   ): void {
     if (stream !== this.#stream || this.#receiving === null) return;
-    const fault = snapshotId === this.#receiving.id ? hand(this.#receiving) : 'another snapshot';
+    const fault =
+      snapshotId === this.#receiving.id
+        ? hand(this.#receiving)
+        : 'received a frame for a different snapshot';
     if (fault !== null) this.#drop(stream, fault);
   }
 
@@ -299,7 +305,7 @@ export class SnapshotReceiver {
 
   /** The connection is of no use; what came over it is kept. */
   #drop(stream: IncomingStream, reason: string): void {
-    this.#ports.probe.log('warn', 'dropped a snapshot stream', { error: reason });
+    this.#ports.probe.log('warn', 'closed snapshot stream', { error: reason });
     this.#closed(stream);
     stream.close(reason);
   }

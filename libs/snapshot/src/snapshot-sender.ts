@@ -121,7 +121,7 @@ export class SnapshotSender {
   close(released: () => void = () => {}): void {
     for (const delivery of [...this.#deliveries.values()]) {
       delivery.cancelled = true;
-      delivery.sending?.close('the sender stops');
+      delivery.sending?.close('the sender is shutting down');
       this.#finish(delivery, null);
     }
     this.#kept.clear(released);
@@ -170,11 +170,11 @@ export class SnapshotSender {
         this.#finish(delivery, outcome.meta);
         return;
       case 'refused':
-        this.#ports.probe.log('warn', 'snapshot refused', { to, error: outcome.text });
+        this.#ports.probe.log('warn', 'snapshot rejected by peer', { to, error: outcome.text });
         this.#finish(delivery, null);
         return;
       case 'broken':
-        this.#ports.probe.log('warn', 'snapshot stream broke', { to, error: outcome.text });
+        this.#ports.probe.log('warn', 'snapshot transfer interrupted', { to, error: outcome.text });
         if (delivery.attempts >= this.#options.attemptsMax) this.#finish(delivery, null);
         else delivery.waitTicks = Math.max(1, this.#options.retryTicks);
     }

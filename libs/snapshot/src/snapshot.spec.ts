@@ -316,9 +316,9 @@ describe('paced', () => {
 
 describe('refused', () => {
   test.each([
-    ['a snapshot of another cluster', { clusterId: 8n }],
-    ['snapshot format 9 is unknown, this member reads 1', { format: 9 }],
-    ['the state uses feature 6, this member knows up to 5', { feature: 6 }],
+    ['the snapshot belongs to a different cluster', { clusterId: 8n }],
+    ['unsupported snapshot format 9; this member supports 1', { format: 9 }],
+    ['the snapshot requires feature number 6, but this member supports up to 5', { feature: 6 }],
     ['this member is past it', { meta: meta(2) }],
   ])('%s: no chunk is sent, no state made', (text, fields) => {
     const loopback = new Loopback();
@@ -339,7 +339,7 @@ describe('refused', () => {
       frame.type === 'snapshot-begin' ? { ...frame, meta: meta(11) } : frame,
     ];
     expect(loopback.send()).toBeNull();
-    expect(loopback.acks.at(-1)?.text).toBe('the state stands elsewhere than announced');
+    expect(loopback.acks.at(-1)?.text).toBe('the snapshot does not match its announced metadata');
     expect(loopback.discarded).toEqual([2]);
   });
 
@@ -362,7 +362,9 @@ describe('refused', () => {
       return [frame];
     };
     expect(loopback.send()).toBeNull();
-    expect(loopback.acks.at(-1)?.text).toBe('the state written is not the state sent');
+    expect(loopback.acks.at(-1)?.text).toBe(
+      'the stored snapshot does not match the one that was sent',
+    );
     expect(loopback.discarded).toEqual([2]);
   });
 });
@@ -386,7 +388,7 @@ describe('bad streams: the connection is dropped, what was good is kept, the nex
     ['a missing chunk', () => []],
     ['a chunk twice', (f) => [f, f]],
     ['a chunk out of its turn', (f) => [{ ...f, number: 5 }]],
-    ['a chunk of another snapshot', (f) => [{ ...f, snapshotId: 99n }]],
+    ['a chunk of received a frame for a different snapshot', (f) => [{ ...f, snapshotId: 99n }]],
     ['a shortened chunk', (f) => [{ ...f, data: f.data.subarray(1) }]],
   ])('%s', (_name, change) => {
     const loopback = new Loopback();
@@ -402,7 +404,7 @@ describe('bad streams: the connection is dropped, what was good is kept, the nex
   test.each<[string, (f: SnapshotChunkFrame) => SnapshotChunkFrame]>([
     ['other rows', (f) => ({ ...f, data: flip(f.data), crc: crc32c(flip(f.data)) })],
     [
-      'a row that no state has',
+      'the snapshot contains an invalid row',
       (f) => {
         const data = Uint8Array.of(PROGRESS_KEY.length, ...PROGRESS_KEY, 0);
         return { ...f, data, crc: crc32c(data) };
@@ -423,7 +425,9 @@ describe('bad streams: the connection is dropped, what was good is kept, the nex
       loopback.fill(10);
       loopback.hook = (frame) => [frame.type === 'snapshot-end' ? { ...frame, ...fields } : frame];
       expect(loopback.send()).toBeNull();
-      expect(loopback.acks.at(-1)?.text).toBe('the rows received are not those that were sent');
+      expect(loopback.acks.at(-1)?.text).toBe(
+        'the received rows do not match the checksum of the sender',
+      );
     }
   });
 });

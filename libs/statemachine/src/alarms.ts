@@ -55,7 +55,7 @@ export class Alarms {
   restore(row: EngineRow): string | null {
     const memberId = keyId(row.key, 0, 2);
     const type = keyId(row.key, 1, 2);
-    if (memberId === null || type === null) return 'state: bad alarm row';
+    if (memberId === null || type === null) return 'state: invalid alarm row';
     this.#list = [...this.#list, { memberId, alarm: Number(BigInt.asIntN(64, type)) }].sort(
       compareAlarms,
     );

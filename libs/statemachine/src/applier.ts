@@ -244,7 +244,7 @@ export class Applier {
     assert(feature <= this.#parts.featureSupported, 'the feature is supported here');
     const from = this.#parts.feature();
     if (feature > from) {
-      const text = 'the feature number of the cluster was raised: every member supports it';
+      const text = 'updated cluster feature number';
       this.#parts.probe.log('info', text, { from, to: feature });
       this.#parts.raiseFeature(feature);
       if (from < Feature.V2 && feature >= Feature.V2) this.#beginV2();

@@ -44,7 +44,7 @@ export function authRows(auth: AuthStore): EngineRow[] {
 export function restoreAuth(row: EngineRow, auth: AuthStore): string | null {
   const [enabled, revision] = decodeNumbers(row.value, 2) ?? [];
   if (row.key.length !== 1 || enabled === undefined || revision === undefined) {
-    return 'state: bad auth row';
+    return 'state: invalid auth row';
   }
   auth.restoreHead(enabled !== 0, revision);
   return null;
@@ -53,7 +53,7 @@ export function restoreAuth(row: EngineRow, auth: AuthStore): string | null {
 /** Restores one user; answers what is wrong with the row. Throws DecodeError. */
 export function restoreUser(row: EngineRow, auth: AuthStore): string | null {
   const { name, password, roles, options } = User.decode(row.value);
-  if (name.length === 0) return 'state: bad user row';
+  if (name.length === 0) return 'state: invalid user row';
   const noPassword = options?.noPassword ?? false;
   auth.restoreUser({ name: decodeUtf8(name), password: password.slice(), noPassword, roles });
   return null;
@@ -62,7 +62,7 @@ export function restoreUser(row: EngineRow, auth: AuthStore): string | null {
 /** Restores one role; answers what is wrong with the row. Throws DecodeError. */
 export function restoreRole(row: EngineRow, auth: AuthStore): string | null {
   const { name, keyPermission } = Role.decode(row.value);
-  if (name.length === 0) return 'state: bad role row';
+  if (name.length === 0) return 'state: invalid role row';
   auth.restoreRole({ name: decodeUtf8(name), permissions: keyPermission });
   return null;
 }

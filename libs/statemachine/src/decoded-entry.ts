@@ -34,6 +34,6 @@ export function requireDecodable<T>(entry: Entry, decode: () => T): T {
     return decode();
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
-    throw new AssertionError(`committed entry ${entry.index} does not decode: ${error.message}`);
+    throw new AssertionError(`cannot decode committed entry ${entry.index}: ${error.message}`);
   }
 }

@@ -119,7 +119,8 @@ function readKinds(
       rows.push(...table.rows(row));
       return null;
     } catch (error) {
-      if (error instanceof DecodeError) return `state: a row of ${table.bucket}: ${error.message}`;
+      if (error instanceof DecodeError)
+        return `state: invalid row in bucket ${table.bucket}: ${error.message}`;
       throw error;
     }
   };

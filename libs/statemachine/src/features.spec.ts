@@ -100,7 +100,7 @@ describe('the number of the cluster', () => {
     member.apply(publish(log, 1n, 1));
     const entry = raise(log, 1);
     expect(() => member.apply(entry)).toThrow(featureTooLow(1, 0));
-    expect(member.failure).toContain('this build supports up to 0: start a build that supports 1');
+    expect(member.failure).toContain('this build supports up to 0; run a release that supports 1');
     expect([member.machine.appliedIndex, member.machine.feature]).toEqual([2, 0]);
   });
 

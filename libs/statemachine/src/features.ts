@@ -37,8 +37,8 @@ export const FEATURE_SUPPORTED = 7;
 /** Why a build that supports less than the cluster needs must not take part, and what helps. */
 export function featureTooLow(needed: number, supported: number): string {
   return (
-    `this cluster uses feature number ${needed}, this build supports up to ${supported}: ` +
-    `start a build that supports ${needed}; the number never falls, so the upgrade that raised it ` +
-    'cannot be rolled back on this data'
+    `this cluster uses feature number ${needed}, but this build supports up to ${supported}; ` +
+    `run a release that supports ${needed}. The feature number never decreases, so the upgrade ` +
+    'cannot be rolled back with this data directory'
   );
 }

@@ -106,7 +106,7 @@ export class Importer {
 
   restore(row: EngineRow): string | null {
     this.#id = ImportRow.decode(row.value).id;
-    return this.#id === '' ? 'state: bad import row' : null;
+    return this.#id === '' ? 'state: invalid import row' : null;
   }
 
   reset(): void {

@@ -37,7 +37,7 @@ export function restoreLease(row: EngineRow, leases: Lessor): string | null {
   const id = keyId(row.key, 0, 1);
   const lease = Lease.decode(row.value);
   if (id === null || lease.ID === 0n || BigInt.asUintN(64, lease.ID) !== id) {
-    return 'state: bad lease row';
+    return 'state: invalid lease row';
   }
   leases.restore(lease.ID, lease.TTL, lease.remainingTTL, lease.freshIndex);
   return null;

@@ -64,7 +64,7 @@ function loadKinds(
   const kind = ROW_KINDS[at];
   if (kind === undefined) return done(null);
   const visit = (row: EngineRow): string | null => {
-    if (meta.format === null) return 'state: no format number';
+    if (meta.format === null) return 'state: missing format version';
     return restoreRow(kind, row, parts);
   };
   scanRows(reader, kind, visit, (failure) => {
@@ -104,7 +104,7 @@ function restoreRow(kind: number, row: EngineRow, parts: LoadedParts): string | 
         return null; // Meta rows were read already; an unknown one is of a later feature.
     }
   } catch (error) {
-    if (error instanceof DecodeError) return `state: row does not decode: ${error.message}`;
+    if (error instanceof DecodeError) return `state: cannot decode row: ${error.message}`;
     throw error;
   }
 }
@@ -112,7 +112,8 @@ function restoreRow(kind: number, row: EngineRow, parts: LoadedParts): string | 
 function attachLeases(parts: LoadedParts): string | null {
   let fault: string | null = null;
   parts.store.leasedKeys((key, lease) => {
-    if (!parts.leases.attach(key, lease)) fault = 'state: a key names a lease that is not there';
+    if (!parts.leases.attach(key, lease))
+      fault = 'state: a key is attached to a lease that does not exist';
   });
   return fault;
 }

@@ -118,7 +118,7 @@ export class Membership {
   restoreMember(row: EngineRow): string | null {
     const id = keyId(row.key, 0, 1);
     const { member, incarnation, leaving, feature } = MemberRow.decode(row.value);
-    if (id === null || member === null || member.ID !== id) return 'state: bad member row';
+    if (id === null || member === null || member.ID !== id) return 'state: invalid member row';
     const kept = leaving ? this.#leaving : this.#members;
     kept.set(id, { ...recordOf(member, false), incarnation, feature });
     this.#sorted = null;
@@ -127,7 +127,7 @@ export class Membership {
 
   restoreRemoved(row: EngineRow): string | null {
     const id = keyId(row.key, 0, 1);
-    if (id === null) return 'state: bad row of a removed member';
+    if (id === null) return 'state: invalid removed-member row';
     this.#removed.add(id);
     return null;
   }

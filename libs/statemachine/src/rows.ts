@@ -239,16 +239,16 @@ export function readStateMeta(
 function parseMeta(values: readonly (Uint8Array | null)[]): StateMeta | string {
   const [format, applied, conf, version, feature] = values;
   const formats = format == null ? null : decodeNumbers(format, 1);
-  if (format != null && formats === null) return 'state: format number is unreadable';
+  if (format != null && formats === null) return 'state: invalid format version';
   if (formats !== null && formats[0] !== STATE_FORMAT) {
-    return `state: format ${formats[0]} is unknown, this program reads format ${STATE_FORMAT}`;
+    return `state: unsupported format ${formats[0]}; this build supports format ${STATE_FORMAT}`;
   }
   if (formats === null && (applied ?? conf ?? version ?? feature) != null) {
-    return 'state: no format number';
+    return 'state: missing format version';
   }
   const position = applied == null ? [0, 0] : decodeNumbers(applied, 2);
   const features = feature == null ? [0] : decodeNumbers(feature, 1);
-  if (position === null || features === null) return 'state: a meta row is unreadable';
+  if (position === null || features === null) return 'state: invalid metadata row';
   let confState = EMPTY_CONF_STATE;
   try {
     if (conf != null) confState = decodeConfState(conf);
@@ -278,8 +278,10 @@ export function readSnapshotHead(
   ) => void,
 ): void {
   readStateMeta(reader, (failure, meta) => {
-    if (failure !== null || meta === null) return done(failure ?? 'state: unreadable', null);
-    if (meta.format === null || meta.index === 0) return done('state: nothing applied yet', null);
+    if (failure !== null || meta === null)
+      return done(failure ?? 'state: cannot read metadata', null);
+    if (meta.format === null || meta.index === 0)
+      return done('state: no entries have been applied', null);
     const { index, term, confState, feature } = meta;
     done(null, { index, term, confState, feature });
   });

@@ -133,11 +133,11 @@ export class Sessions {
   /** A session row read back. Throws DecodeError. */
   restore(row: EngineRow): string | null {
     const id = keyId(row.key, 0, 1);
-    if (id === null || id === 0n) return 'state: bad session row';
+    if (id === null || id === 0n) return 'state: invalid session row';
     const { mark, lastIndex, answers } = SessionRow.decode(row.value);
     const session: Session = { id, mark, lastIndex, bytes: 0, answers: new NumberMap() };
     for (const answer of answers) {
-      if (answer.sequence < mark) return 'state: bad session row';
+      if (answer.sequence < mark) return 'state: invalid session row';
       session.answers.set(answer.sequence, answer);
       session.bytes += answer.body.length;
     }

@@ -53,7 +53,7 @@ describe('applying writes', () => {
     const member = new Member();
     const log = new LogWriter();
     const broken = log.request(RequestField.PUT, new Uint8Array([0x0a, 0x7f]));
-    expect(() => member.machine.prefetch(broken, () => undefined)).toThrow(/does not decode/);
+    expect(() => member.machine.prefetch(broken, () => undefined)).toThrow(/cannot decode/);
     expect(() => member.machine.apply(broken, 0)).toThrow(AssertionError);
     expect(member.machine.store.revision).toBe(1);
   });
@@ -521,7 +521,9 @@ describe('states that must not be loaded', () => {
     const value = new Uint8Array([0, 0, 0, 0, 0, 0, 0, 9]);
     member.engine.write([{ type: 'put', key, value }], () => undefined);
     member.tasks.run();
-    expect(() => member.load()).toThrow('state: format 9 is unknown, this program reads format 1');
+    expect(() => member.load()).toThrow(
+      'state: unsupported format 9; this build supports format 1',
+    );
   });
 
   test('rows without a format number are refused', () => {
@@ -532,6 +534,6 @@ describe('states that must not be loaded', () => {
     const hi = encodeUtf8(prefixEnd('M') as string);
     member.engine.write([{ type: 'delete-range', lo, hi }], () => undefined);
     member.tasks.run();
-    expect(() => member.load()).toThrow('state: no format number');
+    expect(() => member.load()).toThrow('state: missing format version');
   });
 });

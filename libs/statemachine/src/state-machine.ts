@@ -239,7 +239,7 @@ export class StateMachine implements Machine {
       v2: this.v2,
     };
     loadState(this.#engine, parts, this.featureSupported, (failure, meta) => {
-      if (failure !== null || meta === null) return done(failure ?? 'state: unreadable');
+      if (failure !== null || meta === null) return done(failure ?? 'state: cannot read metadata');
       this.#appliedIndex = meta.index;
       this.#appliedTerm = meta.term;
       this.#confState = meta.confState;

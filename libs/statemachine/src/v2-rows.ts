@@ -42,7 +42,7 @@ export function v2Rows(store: V2Store): EngineRow[] {
 /** Restores what is told of all of them; answers what is wrong with the row. Throws DecodeError. */
 export function restoreV2Head(row: EngineRow, store: V2Store): string | null {
   const { index, historyStart, counts } = V2HeadRow.decode(row.value);
-  if (row.key.length !== 1 || historyStart === 0) return 'state: bad row of the v2 keys';
+  if (row.key.length !== 1 || historyStart === 0) return 'state: invalid v2 key row';
   store.restoreHead(index, historyStart, counts ?? V2Counts.create());
   return null;
 }
@@ -55,7 +55,7 @@ export function restoreV2Node({ key, value }: EngineRow, store: V2Store): string
   const name = names.pop();
   const parent = store.tree.find(names);
   if (name === undefined || parent instanceof V2Fault || !parent.isDir) {
-    return `state: a v2 key without the directories above it: ${path}`;
+    return `state: v2 key has no parent directory: ${path}`;
   }
   const { createdIndex, modifiedIndex, expiration } = row;
   const text = row.dir ? null : row.value;
@@ -68,7 +68,7 @@ export function restoreV2Node({ key, value }: EngineRow, store: V2Store): string
 export function restoreV2Event({ key, value }: EngineRow, store: V2Store): string | null {
   const { path, json, refresh, dirGone } = V2EventRow.decode(value);
   const index = keyId(key, 0, 1);
-  if (index === null) return 'state: bad row of a v2 event';
+  if (index === null) return 'state: invalid v2 event row';
   store.history.add({
     index: Number(index),
     path,

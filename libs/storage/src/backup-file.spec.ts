@@ -69,7 +69,7 @@ test("a snapshot of etcd's is named as what it is", async () => {
   fs.writeFileSync(at('bolt'), bolt);
   await expect(readBackupFile(at('bolt'))).rejects.toMatchObject({
     code: 'backup-foreign',
-    message: expect.stringContaining('a snapshot that etcd made') as string,
+    message: expect.stringContaining('is an etcd snapshot') as string,
   });
 });
 

@@ -100,18 +100,19 @@ class Reading {
     const hasSha = size % BACKUP_BLOCK_BYTES === BACKUP_SHA_BYTES;
     const dataBytes = hasSha ? size - BACKUP_SHA_BYTES : size;
     const skips = this.#options.skipHashCheck === true;
-    if (dataBytes % BACKUP_BLOCK_BYTES !== 0) throw this.#refusal('it was cut short');
-    if (!hasSha && !skips) throw this.#refusal('its SHA-256 is missing: it was cut short');
+    if (dataBytes % BACKUP_BLOCK_BYTES !== 0) throw this.#refusal('the file is truncated');
+    if (!hasSha && !skips)
+      throw this.#refusal('the file is truncated: its SHA-256 checksum is missing');
     const endAt = dataBytes - BACKUP_BLOCK_BYTES;
     const end = decodeFirstEnd(await this.#read(Math.max(0, endAt), BACKUP_BLOCK_BYTES));
     if (!end.ok) throw this.#refusal(end.text);
     if (backupBytes(head.end, end.value.rowBytes) !== dataBytes) {
-      throw this.#refusal('it is not as long as it says');
+      throw this.#refusal('the file size does not match the recorded size');
     }
     await this.#rows(head.end, end.value, dataBytes);
     const sha256 = this.#sha.digest();
     if (!skips && !sha256.equals(await this.#read(dataBytes, BACKUP_SHA_BYTES))) {
-      throw this.#refusal('its SHA-256 is not that of its bytes');
+      throw this.#refusal('SHA-256 checksum mismatch');
     }
     return { head: head.value, end: end.value, bytes: size, sha256: sha256.toString('hex') };
   }
@@ -141,7 +142,7 @@ class Reading {
     let filled = 0;
     while (filled < length) {
       const { bytesRead } = await this.#handle.read(bytes, filled, length - filled, at + filled);
-      if (bytesRead === 0) throw this.#refusal('it became shorter while it was read');
+      if (bytesRead === 0) throw this.#refusal('the file was truncated while it was being read');
       filled += bytesRead;
     }
     return bytes;
@@ -152,12 +153,12 @@ class Reading {
     if (!magic.equals(BOLT_MAGIC)) return;
     throw new ConclaveError<BackupFileCode>(
       'backup-foreign',
-      `${this.#file} is a snapshot that etcd made, which is not read: start a new cluster and copy ` +
-        'the keys, for example with etcdctl make-mirror',
+      `${this.#file} is an etcd snapshot, not a Conclave backup; restore it with ` +
+        '`conclavectl snapshot restore`',
     );
   }
 
   #refusal(text: string): ConclaveError<BackupFileCode> {
-    return new ConclaveError('backup-damaged', `backup ${this.#file} is refused: ${text}`);
+    return new ConclaveError('backup-damaged', `cannot use backup ${this.#file}: ${text}`);
   }
 }

@@ -23,7 +23,7 @@ export async function checkBackup(file: string, onProgress: Progress): Promise<C
   const database = EtcdDatabase.open(file, () => undefined);
   try {
     const checked = await checkDatabase(database, onProgress);
-    if (checked === null) throw database.refusal('an etcd made it, or has written to it');
+    if (checked === null) throw database.refusal('the file was created or modified by etcd');
     return checked;
   } finally {
     database.close();

@@ -95,8 +95,8 @@ export class EtcdDatabase {
   async compareSum(onProgress: Progress): Promise<Buffer> {
     if (!this.hasSum) {
       throw this.refusal(
-        'it has no SHA-256 at its end: it was cut short, or is a copy of member/snap/db, which ' +
-          '--skip-hash-check takes',
+        'the SHA-256 checksum is missing: the file is truncated or is a copy of member/snap/db; ' +
+          'for a copy, pass --skip-hash-check',
       );
     }
     const length = this.#size - SNAPSHOT_SHA_BYTES;
@@ -111,7 +111,7 @@ export class EtcdDatabase {
     }
     const digest = sha.digest();
     if (!digest.equals(this.#readAt(length, SNAPSHOT_SHA_BYTES))) {
-      throw this.refusal('its SHA-256 is not that of its bytes: it is damaged');
+      throw this.refusal('SHA-256 checksum mismatch: the file is corrupt');
     }
     return digest;
   }
@@ -145,7 +145,7 @@ export class EtcdDatabase {
   async number(bucket: string, key: string): Promise<number> {
     const value = await this.value(bucket, key);
     const number = value === null ? 0 : decodeNumber(value);
-    if (number === null) throw this.refusal(`${key} in it is no number`);
+    if (number === null) throw this.refusal(`${key} is not a valid number`);
     return number;
   }
 
@@ -154,12 +154,12 @@ export class EtcdDatabase {
     const value = await this.value('meta', key);
     if (value === null) return -1;
     const revision = decodeKeyRevision(value);
-    if (revision === null) throw this.refusal(`${key} in it is no revision`);
+    if (revision === null) throw this.refusal(`${key} is not a valid revision`);
     return revision.main;
   }
 
   refusal(text: string): Error {
-    return new Error(`${this.path} is refused: ${text}`);
+    return new Error(`cannot use ${this.path}: ${text}`);
   }
 
   #must<T>(result: BoltResult<T>): T {
@@ -172,7 +172,7 @@ export class EtcdDatabase {
     const bytes = Buffer.allocUnsafe(length);
     for (let filled = 0; filled < length;) {
       const { bytesRead } = await read(this.#fd, bytes, filled, length - filled, at + filled);
-      if (bytesRead === 0) throw this.refusal('it became shorter while it was read');
+      if (bytesRead === 0) throw this.refusal('the file was truncated while it was being read');
       filled += bytesRead;
     }
     return bytes;
@@ -183,7 +183,7 @@ export class EtcdDatabase {
     const bytes = Buffer.allocUnsafeSlow(length);
     for (let filled = 0; filled < length;) {
       const n = fs.readSync(this.#fd, bytes, filled, length - filled, at + filled);
-      if (n === 0) throw this.refusal('it became shorter while it was read');
+      if (n === 0) throw this.refusal('the file was truncated while it was being read');
       filled += n;
     }
     this.#read += length;

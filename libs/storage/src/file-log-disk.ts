@@ -58,7 +58,7 @@ export class FileLogDisk implements LogDisk {
   }
 
   list(): readonly string[] {
-    return this.#sync('list the log directory', () =>
+    return this.#sync('list the WAL directory', () =>
       this.#system
         .readdirSync(this.#directory, { withFileTypes: true })
         .filter((found) => found.isFile())
@@ -68,7 +68,7 @@ export class FileLogDisk implements LogDisk {
   }
 
   size(name: string): number {
-    return this.#sync(`size of ${name}`, () => this.#system.fstatSync(this.#fd(name)).size);
+    return this.#sync(`stat ${name}`, () => this.#system.fstatSync(this.#fd(name)).size);
   }
 
   readSync(name: string, offset: number, length: number, into?: Uint8Array): Uint8Array {

@@ -185,7 +185,7 @@ test('an unknown format is refused by its number', async () => {
   fs.writeFileSync(path.join(dataDirectory, 'member', 'identity'), sealText(2, { clusterId: '1' }));
   await expect(open(dataDirectory)).rejects.toMatchObject({
     code: 'unknown-format',
-    message: expect.stringContaining('unknown format 2, this program knows 1') as string,
+    message: expect.stringContaining('unsupported format 2; this build supports 1') as string,
   });
 });
 

@@ -35,7 +35,7 @@ export function decodeIdentity(bytes: Uint8Array, file: string): Identity {
   const id = (name: keyof Identity): bigint => {
     const text = String(fields[name]);
     if (!/^[0-9a-f]{1,16}$/.test(text)) {
-      throw storageError('corrupt', `identity ${file} is corrupt: ${name} is not an id`);
+      throw storageError('corrupt', `identity ${file} is corrupt: ${name} is not a valid ID`);
     }
     return BigInt(`0x${text}`);
   };

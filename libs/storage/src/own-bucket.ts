@@ -30,7 +30,7 @@ export async function readOwnRows(
     const last = all.at(-1);
     if (last?.kind === 'sum') return last.sum;
   }
-  throw database.refusal('it is damaged: it does not say what is in it');
+  throw database.refusal('the backup is corrupt: its summary record is missing');
 }
 
 async function* ownRows(database: EtcdDatabase): AsyncGenerator<readonly OwnRow[]> {

@@ -329,7 +329,7 @@ test('an unknown state format is refused by its number', async () => {
   fs.writeFileSync(path.join(directory, 'CONCLAVE-FORMAT'), sealText(9, {}));
   await expect(RocksEngine.open(directory)).rejects.toMatchObject({
     code: 'unknown-format',
-    message: expect.stringContaining('unknown format 9, this program knows 1') as string,
+    message: expect.stringContaining('unsupported format 9; this build supports 1') as string,
   });
 });
 

@@ -216,7 +216,7 @@ export class RocksEngine implements Engine {
     reclaim().then(
       () => process.nextTick(end),
       (error: unknown) => {
-        this.#fail(rocksFailure(error, `reclaim the space of ${this.#directory}`));
+        this.#fail(rocksFailure(error, `reclaim disk space in ${this.#directory}`));
         process.nextTick(end);
       },
     );
@@ -234,7 +234,7 @@ export class RocksEngine implements Engine {
     const measure = async (): Promise<void> => {
       held = await this.#sizes.held();
     };
-    this.#run(this.#reads, 'measure the rows', measure, (failure) => done(failure, held));
+    this.#run(this.#reads, 'estimate the data size', measure, (failure) => done(failure, held));
   }
 
   /** Waits for what is under way; what was not flushed is gone. */
@@ -315,7 +315,9 @@ export class RocksEngine implements Engine {
     const whole = length >= 0 && row.readUInt32LE(length) === crc32c(row, crc32c(key), 0, length);
     if (!whole) {
       throw Object.assign(
-        new Error(`row ${toHex(key.subarray(0, 64))} of ${this.#directory} is corrupt: checksum`),
+        new Error(
+          `row ${toHex(key.subarray(0, 64))} of ${this.#directory} is corrupt: checksum mismatch`,
+        ),
         { code: 'ECORRUPT' },
       );
     }

@@ -26,7 +26,7 @@ export function unsealText(bytes: Uint8Array, format: number, what: string): Fie
   if (fields['format'] !== format) {
     throw storageError(
       'unknown-format',
-      `${what} has unknown format ${fields['format']}, this program knows ${format}`,
+      `${what} has unsupported format ${fields['format']}; this build supports ${format}`,
     );
   }
   return fields;

@@ -47,7 +47,7 @@ export class TableSizes {
     const text = await this.#database.getProperty('rocksdb.aggregated-table-properties');
     const number = (name: string): number => {
       const found = new RegExp(`(?:^|; )${name}=(\\d+);`).exec(text ?? '');
-      if (found === null) throw new Error(`RocksDB does not tell its ${name}`);
+      if (found === null) throw new Error(`RocksDB did not report the property ${name}`);
       return Number(found[1]);
     };
     const stored = number('# entries') - number('# deletions');

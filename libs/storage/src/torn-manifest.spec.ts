@@ -41,7 +41,7 @@ test('a write to the list of tables that tore is cut off, and all that was flush
   fs.appendFileSync(manifest, torn);
   const told: string[] = [];
   expect(await rows(directory, told)).toBe(3);
-  expect(told).toEqual([`${manifest}: cut 107 bytes of a write that the power interrupted`]);
+  expect(told).toEqual([`${manifest}: truncated 107 bytes of an incomplete write`]);
 });
 
 test('damage with readable edits behind it is no torn write, and nothing is touched', async () => {

@@ -81,5 +81,5 @@ export function mendTornManifest(directory: string): string | null {
   } finally {
     fs.closeSync(fd);
   }
-  return `${file}: cut ${bytes.length - end} bytes of a write that the power interrupted`;
+  return `${file}: truncated ${bytes.length - end} bytes of an incomplete write`;
 }

@@ -2,19 +2,35 @@
 import { counter, gauge, type MetricSpec } from './metric-spec.js';
 
 export const FEED_METRICS: readonly MetricSpec[] = [
-  gauge('conclave_feed_active', '1 while this process is the one that publishes.'),
-  gauge('conclave_feed_connected', '1 while this process is connected to NATS.'),
+  gauge(
+    'conclave_feed_active',
+    'Whether this process is the change feed publisher (1) or not (0).',
+  ),
+  gauge('conclave_feed_connected', 'Whether this process is connected to NATS (1) or not (0).'),
   gauge(
     'conclave_feed_lag_revisions',
-    'Revisions of the store that this process should have published and has not yet.',
+    'Number of revisions that this publisher has not yet published.',
   ),
-  gauge('conclave_feed_revision', 'Revision up to which this process knows the stream complete.'),
-  counter('conclave_feed_published_total', 'Messages that the stream acknowledged.', {
+  gauge(
+    'conclave_feed_revision',
+    'Latest revision known to be completely published to the stream.',
+  ),
+  counter('conclave_feed_published_total', 'Total number of messages acknowledged by the stream.', {
     type: ['put', 'delete', 'gap', 'mark'],
   }),
-  counter('conclave_feed_omitted_total', 'Messages without the key or value, too large for NATS.'),
-  counter('conclave_feed_connections_total', 'Connections made to NATS, first and later ones.'),
-  counter('conclave_feed_restarts_total', 'Times the end of the stream had to be read again.', {
-    reason: ['fenced', 'failed', 'watch'],
-  }),
+  counter(
+    'conclave_feed_omitted_total',
+    'Total number of messages whose key or value was omitted for exceeding the NATS size limit.',
+  ),
+  counter(
+    'conclave_feed_connections_total',
+    'Total number of connections to NATS, including reconnections.',
+  ),
+  counter(
+    'conclave_feed_restarts_total',
+    'Total number of times publishing was interrupted and restarted.',
+    {
+      reason: ['fenced', 'failed', 'watch'],
+    },
+  ),
 ];

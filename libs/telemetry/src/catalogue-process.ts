@@ -19,7 +19,7 @@ export const PROCESS_METRICS: readonly MetricSpec[] = [
   gauge('process_start_time_seconds', 'Start time of the process since unix epoch in seconds.'),
   gauge('os_fd_used', 'The number of used file descriptors.'),
   gauge('os_fd_limit', 'The file descriptor limit.'),
-  gauge('go_info', 'Information about the run time (Node, not Go).', { version: null }),
+  gauge('go_info', 'Information about the Node.js runtime.', { version: null }),
   gauge('go_threads', 'Number of OS threads created.'),
   gauge('go_memstats_alloc_bytes', 'Number of bytes allocated and still in use.'),
   gauge('go_memstats_heap_alloc_bytes', 'Number of heap bytes allocated and still in use.'),
@@ -48,58 +48,79 @@ export const GATEWAY_METRICS: readonly MetricSpec[] = [
 export const CONCLAVE_METRICS: readonly MetricSpec[] = [
   gauge(
     'conclave_tls_certificate_expiry_seconds',
-    'When the certificate that a port shows ends, in seconds since 1970.',
+    'Expiry time of the TLS certificate of a listener, in seconds since the Unix epoch.',
     { port: null },
   ),
   counter(
     'conclave_gateway_sent_bytes_total',
-    'Bytes a member sent to gateways: answers and events for the clients behind them.',
+    'Total number of bytes of responses and events sent to gateways.',
   ),
-  gauge('conclave_router_links', 'Links to members that a gateway can send calls over.'),
-  gauge('conclave_router_open_calls', 'Calls of clients a gateway has in work.'),
+  gauge('conclave_router_links', 'Number of members that this gateway is connected to.'),
+  gauge(
+    'conclave_router_open_calls',
+    'Number of client requests and streams in progress on this gateway.',
+  ),
   counter(
     'conclave_router_gets_kept_total',
-    'Linearizable gets that a gateway answered with what it had been answered before.',
+    'Total number of linearizable gets served from the gateway cache after validation.',
   ),
   counter(
     'conclave_router_reads_at_followers_total',
-    'Linearizable reads of keys that a gateway sent to others than the leader.',
+    'Total number of linearizable reads that this gateway sent to followers.',
   ),
-  counter('conclave_router_retries_total', 'Calls a gateway sent to another member again.'),
-  counter('conclave_router_sessions_opened_total', 'Sessions a gateway opened for its writes.'),
-  counter('conclave_router_watch_resumes_total', 'Watchers made again on another member.'),
+  counter('conclave_router_retries_total', 'Total number of requests that this gateway retried.'),
+  counter(
+    'conclave_router_sessions_opened_total',
+    'Total number of write deduplication sessions opened by this gateway.',
+  ),
+  counter(
+    'conclave_router_watch_resumes_total',
+    'Total number of watchers resumed on another member.',
+  ),
   histogram(
     'conclave_event_loop_delay_seconds',
-    'How late turns of the event loop began, sampled.',
+    'Event-loop delay in seconds, sampled as the maximum of each second.',
     exponential(0.001, 2, 14),
   ),
   gauge(
     'conclave_recent_event_loop_delay_seconds',
-    'In the last 10 minutes, turns of the event loop began later than this in more than one second of a hundred.',
+    'p99 event-loop delay over the last 10 minutes, as the lower bound of its histogram bucket.',
   ),
-  gauge('conclave_recent_leader_changes', 'Leader changes seen in the last hour.'),
+  gauge('conclave_recent_leader_changes', 'Number of leader changes seen in the last hour.'),
   gauge(
     'conclave_recent_wal_fsync_seconds',
-    'In the last 10 minutes, more than one write to the log in a hundred took longer than this.',
+    'p99 WAL fsync latency over the last 10 minutes, as the lower bound of its histogram bucket.',
   ),
-  counter('conclave_otlp_exports_total', 'Batches of telemetry sent by OTLP, or not.', {
+  counter('conclave_otlp_exports_total', 'Total number of OTLP export batches.', {
     signal: ['traces', 'metrics'],
     result: ['success', 'failure'],
   }),
   counter(
     'conclave_otlp_spans_dropped_total',
-    'Spans that found no room to wait for their export.',
+    'Total number of spans dropped because the export queue was full.',
   ),
-  counter('conclave_backups_total', 'Scheduled backups this member took, or could not.', {
+  counter('conclave_backups_total', 'Total number of scheduled backups attempted by this member.', {
     result: ['success', 'failure'],
   }),
-  gauge('conclave_backup_last_success_seconds', 'Unix time of the last scheduled backup here.'),
-  gauge('conclave_backup_last_size_bytes', 'Size of the last scheduled backup here.'),
+  gauge(
+    'conclave_backup_last_success_seconds',
+    'Time of the last successful scheduled backup, in seconds since the Unix epoch.',
+  ),
+  gauge(
+    'conclave_backup_last_size_bytes',
+    'Size of the last successful scheduled backup in bytes.',
+  ),
   histogram(
     'conclave_backup_duration_seconds',
-    'How long a scheduled backup took, from the first row to the last check.',
+    'Duration of scheduled backups in seconds, including verification.',
     exponential(0.1, 2, 14),
   ),
-  counter('conclave_log_lines_dropped_total', 'Log lines lost because the reader was too slow.'),
-  counter('conclave_metric_series_dropped_total', 'Observations refused: too many label values.'),
+  counter(
+    'conclave_log_lines_dropped_total',
+    'Total number of log lines dropped because the log output was too slow.',
+  ),
+  counter(
+    'conclave_metric_series_dropped_total',
+    'Total number of observations dropped because a metric had too many label values.',
+  ),
 ];

@@ -95,12 +95,9 @@ export const SERVER_METRICS: readonly MetricSpec[] = [
   ),
   gauge(
     'conclave_cluster_feature_number',
-    'The feature number of the cluster: what entries are applied by. It never falls.',
+    'Feature number in use by the cluster. It never decreases.',
   ),
-  gauge(
-    'conclave_supported_feature_number',
-    'The highest feature number that the build of this member supports.',
-  ),
+  gauge('conclave_supported_feature_number', 'Highest feature number that this member supports.'),
   counter(
     'etcd_server_client_requests_total',
     'The total number of client requests per client version.',

@@ -56,7 +56,8 @@ export function openOutput(output: string, rotation: LogRotation | null = null):
     return fileOf(openSync(output, 'a', 0o600), true);
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause);
-    const advice = output === JOURNAL ? '; where systemd runs a unit, stderr goes there, too' : '';
+    const advice =
+      output === JOURNAL ? '; under systemd, use stderr, which also goes to the journal' : '';
     const text = `cannot open log output: ${why}${advice}`;
     throw new ConclaveError('log-output', text, { output }, cause);
   }

@@ -51,16 +51,16 @@ export function readLogRotation(json: string): LogRotation | string {
     return `improperly formatted log rotation config: ${(error as Error).message}`;
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    return 'invalid log rotation config: it must be an object';
+    return 'invalid log rotation config: expected a JSON object';
   }
   const given = new Map(Object.entries(value).map(([key, of]) => [key.toLowerCase(), of]));
   const numbers = ['maxsize', 'maxage', 'maxbackups'].map((key) => given.get(key) ?? 0);
   const switches = ['localtime', 'compress'].map((key) => given.get(key) ?? false);
   if (!numbers.every((number) => Number.isSafeInteger(number) && (number as number) >= 0)) {
-    return 'invalid log rotation config: maxsize, maxage and maxbackups are whole numbers';
+    return 'invalid log rotation config: maxsize, maxage and maxbackups must be non-negative integers';
   }
   if (!switches.every((value) => typeof value === 'boolean')) {
-    return 'invalid log rotation config: localtime and compress are true or false';
+    return 'invalid log rotation config: localtime and compress must be true or false';
   }
   const [size, days, backupsMax] = numbers as [number, number, number];
   const [localTime, compress] = switches as [boolean, boolean];

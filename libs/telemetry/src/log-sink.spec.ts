@@ -57,7 +57,7 @@ test('a reader that stops costs lines beyond the bound, and the next line says h
   for (let i = 0; i < 7; i++) sink.line('12345\n');
   expect(dropped).toBe(6);
   file.writes[0]?.done(null, 6);
-  expect(file.writes[1]?.text).toContain('"log lines were lost","count":6');
+  expect(file.writes[1]?.text).toContain('"dropped log lines","count":6');
 });
 
 test('a full disk costs the lines of its time, and the next line says how many', () => {
@@ -69,9 +69,7 @@ test('a full disk costs the lines of its time, and the next line says how many',
   file.writes[1]?.done(failure('ENOSPC'), 0);
   expect(dropped).toBe(2);
   sink.line('d\n');
-  expect(file.writes[2]?.text).toContain(
-    'd\n{"level":"warn","msg":"log lines were lost","count":2}',
-  );
+  expect(file.writes[2]?.text).toContain('d\n{"level":"warn","msg":"dropped log lines","count":2}');
 });
 
 test('a reader that is gone ends the sink in silence', () => {

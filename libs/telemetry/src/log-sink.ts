@@ -70,7 +70,7 @@ export class LogSink {
 
   #takeLines(): string {
     if (this.#lost > 0) {
-      const msg = `{"level":"warn","msg":"log lines were lost","count":${this.#lost}}\n`;
+      const msg = `{"level":"warn","msg":"dropped log lines","count":${this.#lost}}\n`;
       this.#lines.push(msg);
       this.#lost = 0;
     }

@@ -10,10 +10,10 @@ const ROOT = '/debug/pprof/';
 const SECONDS_DEFAULT = 30;
 const SECONDS_MAX = 600;
 
-const INDEX = `profiles of this process, for go tool pprof URL:
-  ${ROOT}profile?seconds=N   where the time goes in the next N seconds (${SECONDS_DEFAULT})
-  ${ROOT}heap                who holds the memory of the JavaScript heap
-  ${ROOT}cmdline             the command line
+const INDEX = `Available profiles (open with go tool pprof URL):
+  ${ROOT}profile?seconds=N   CPU profile of the next N seconds (default ${SECONDS_DEFAULT})
+  ${ROOT}heap                memory profile of the JavaScript heap
+  ${ROOT}cmdline             command line of this process
 `;
 
 /** Takes the requests below `/debug/pprof/`; leaves others alone and answers false. */
@@ -50,7 +50,11 @@ async function answer(
       const query = new URLSearchParams((request.url ?? '').split('?')[1] ?? '');
       const seconds = Number(query.get('seconds') ?? SECONDS_DEFAULT);
       if (!(seconds > 0 && seconds <= SECONDS_MAX)) {
-        return sendText(response, 400, `seconds is a number up to ${SECONDS_MAX}\n`);
+        return sendText(
+          response,
+          400,
+          `seconds must be a positive number, at most ${SECONDS_MAX}\n`,
+        );
       }
       const gone = new Promise<void>((done) => response.once('close', done));
       const profile = await profiler.cpu(seconds * 1_000, gone);

@@ -88,7 +88,7 @@ test('a failure and a client that goes away end the span with the reason', () =>
   handler.open(call()).cancelled();
   expect(lines).toEqual([
     'rpc.grpc.status_code=1',
-    'end the client went away or its time was up',
+    'end canceled by the client or deadline exceeded',
     'handler cancelled',
   ]);
 });

@@ -97,7 +97,7 @@ class TracedCall implements ServerCall, ServerCallEvents {
 
   cancelled(): void {
     const events = this.#events;
-    this.#finish(Status.CANCELLED, 'the client went away or its time was up');
+    this.#finish(Status.CANCELLED, 'canceled by the client or deadline exceeded');
     events?.cancelled();
   }
 

@@ -13,7 +13,7 @@ const PATH_BYTES_MAX = 107;
 
 /** `path`: of a file, or `@name` of an abstract socket. Throws what went wrong. */
 export function connectUnixSocket(path: string, type: keyof typeof SOCKET_TYPES): number {
-  if (process.platform !== 'linux') throw new Error(`${path} is a socket of Linux`);
+  if (process.platform !== 'linux') throw new Error(`${path} is available only on Linux`);
   const koffi = require('koffi') as typeof import('koffi');
   const libc = koffi.load(null);
   const socket = libc.func('int socket(int domain, int type, int protocol)');
@@ -36,7 +36,7 @@ export function connectUnixSocket(path: string, type: keyof typeof SOCKET_TYPES)
 function addressOf(path: string): Buffer {
   const bytes = Buffer.from(path);
   if (!/^[/@]./.test(path) || bytes.length > PATH_BYTES_MAX) {
-    throw new Error(`${path} is no path of a socket and no @name`);
+    throw new Error(`${path} is not a valid socket path or @name`);
   }
   const isAbstract = path.startsWith('@');
   const address = Buffer.alloc(2 + bytes.length + (isAbstract ? 0 : 1));

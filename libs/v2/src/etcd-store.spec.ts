@@ -72,6 +72,6 @@ test('changes of its members count, and change no key', () => {
 test.each(['', 'null', '{}', '{"Root":{"Children":null},"CurrentIndex":1}', SAVED.slice(0, 4_000)])(
   'what is no store is refused by name: %.20s',
   (json) => {
-    expect(readEtcdStore(json)).toMatch(/^it holds no v2 store of etcd: /);
+    expect(readEtcdStore(json)).toMatch(/^not a valid etcd v2 store: /);
   },
 );

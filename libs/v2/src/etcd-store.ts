@@ -55,7 +55,7 @@ export function readEtcdStore(json: string): V2Store | string {
   } catch (error) {
     // Of JSON without the fields of a store; nothing else throws these.
     if (error instanceof SyntaxError || error instanceof TypeError) {
-      return `it holds no v2 store of etcd: ${error.message}`;
+      return `not a valid etcd v2 store: ${error.message}`;
     }
     throw error;
   }

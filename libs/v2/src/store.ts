@@ -47,7 +47,7 @@ type Counted = 'sets' | 'delete' | 'create' | 'update' | 'compareAndSwap' | 'com
 /** Why this request cannot go into the log; null: it can. */
 export function v2RequestFault({ path }: V2Request): V2Fault | null {
   if (namesOf(path).length <= DEPTH_MAX) return null;
-  return new V2Fault(V2FaultCode.INVALID_FORM, `more than ${DEPTH_MAX} names in a path`);
+  return new V2Fault(V2FaultCode.INVALID_FORM, `the path has more than ${DEPTH_MAX} segments`);
 }
 
 export class V2Store {

@@ -230,7 +230,10 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
   }
 
   ignored(): void {
-    this.#ports.probe.log('warn', 'ignored a watch request: its client does not read the answers');
+    this.#ports.probe.log(
+      'warn',
+      'ignored a watch request because the client is not reading responses',
+    );
   }
 
   // ---- for the catch-up

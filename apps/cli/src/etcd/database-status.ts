@@ -64,7 +64,8 @@ class KeyCount {
 
   add(key: Uint8Array, value: Uint8Array): void {
     const at = decodeKeyRevision(key);
-    if (at === null) throw this.#database.refusal('it is damaged: a version has no revision');
+    if (at === null)
+      throw this.#database.refusal('the database is corrupt: a key version has no revision');
     this.revision = at.main;
     const name = toByteString(KeyValue.decode(value).key);
     if (at.tombstone) this.#alive.delete(name);

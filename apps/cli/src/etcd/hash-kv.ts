@@ -71,6 +71,6 @@ async function survey(database: EtcdDatabase, revision: Revision): Promise<Surve
 
 function placeOf(database: EtcdDatabase, key: Uint8Array): KeyRevision {
   const at = decodeKeyRevision(key);
-  if (at === null) throw database.refusal('it is damaged: a version has no revision');
+  if (at === null) throw database.refusal('the database is corrupt: a key version has no revision');
   return at;
 }

@@ -67,7 +67,7 @@ sampled(
   'a copy of member/snap/db has no SHA-256 behind it, and is taken when that is said',
   async () => {
     const copy = sample(names[0] as string).subarray(0, -32);
-    expect(await refusal(copy)).toContain('--skip-hash-check takes');
+    expect(await refusal(copy)).toContain('pass --skip-hash-check');
     fs.writeFileSync(at('copy'), copy);
     expect(await restore(at('copy'), { skipHashCheck: true })).toMatchObject({ revision: 50 });
   },
@@ -85,11 +85,11 @@ sampled('a snapshot that is cut or damaged anywhere is refused, and leaves nothi
     const place = Math.floor((whole.length * (i + 0.5)) / 12);
     const damaged = Buffer.from(whole);
     damaged[place] = (damaged[place] as number) ^ 4;
-    expect(await refusal(damaged)).toMatch(/^\S+file is refused: /);
-    expect(await refusal(whole.subarray(0, place))).toMatch(/file is refused: /);
+    expect(await refusal(damaged)).toMatch(/^cannot use \S+file: /);
+    expect(await refusal(whole.subarray(0, place))).toMatch(/cannot use \S+file: /);
     // Without the sum, what is cut is seen all the same.
     const cut = await refusal(whole.subarray(0, place), { skipHashCheck: true });
-    expect(cut).toMatch(/file is refused: it was cut short/);
+    expect(cut).toMatch(/cannot use \S+file: the file is truncated/);
   }
 });
 

@@ -142,7 +142,7 @@ test('a file of Windows is read as it was typed', () => {
     maxTxnOps: 5,
   });
   expect(fault(Buffer.from(text, 'latin1'))).toBe(
-    'cannot read the config file: line 1 holds the byte 0xfc, which is not UTF-8; ' +
+    'cannot read the config file: line 1 contains the byte 0xfc, which is not valid UTF-8; ' +
       'save the file as UTF-8',
   );
 });

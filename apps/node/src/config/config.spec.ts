@@ -295,6 +295,6 @@ describe('change feed', () => {
   test('what cannot work is told before the start', () => {
     const [code, text] = fault(['--feed-nats', 'a:4222', '--feed-stream', 'a.b']);
     expect(code).toBe(1);
-    expect(text).toContain('--feed-stream: it must be letters, digits, _ and -');
+    expect(text).toContain('--feed-stream: must contain only letters, digits, _ and -');
   });
 });

@@ -59,7 +59,7 @@ test('one that is no member, and one that is away, are told apart', () => {
   const stranger = askAbout(bench, 0xcdn);
   expect(stranger.ended).toEqual({
     code: Status.NOT_FOUND,
-    message: 'conclave: there is no member cd',
+    message: 'conclave: member cd not found',
   });
   bench.replica.connectedMs.clear();
   const away = askAbout(bench, OTHER);

@@ -36,7 +36,7 @@ export function atMember(
   if (memberId === 0n || memberId === replica.memberId) return answer();
   const isKnown = replica.machine.members.some(({ id }) => id === memberId);
   if (!isKnown || wasForwarded(call.head.metadata)) {
-    return call.end(Status.NOT_FOUND, `conclave: there is no member ${hexId(memberId)}`);
+    return call.end(Status.NOT_FOUND, `conclave: member ${hexId(memberId)} not found`);
   }
   call.hold(() =>
     whenLinked(replica, memberId, LINK_MS, (channel) => {

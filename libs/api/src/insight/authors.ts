@@ -21,7 +21,7 @@ export function authors(api: ApiContext, call: UnaryCall, body: Uint8Array): voi
   const request = AuthorsRequest.decode(body);
   if (request.key.length === 0) return call.fail('empty-key');
   if (request.revisions.length > ROWS_MAX) {
-    const text = `conclave: ${ROWS_MAX} revisions at most, not ${request.revisions.length}`;
+    const text = `conclave: too many revisions in request: ${request.revisions.length} (limit ${ROWS_MAX})`;
     return call.end(Status.INVALID_ARGUMENT, text);
   }
   if (wasForwarded(call.head.metadata)) tell(api, call, request);

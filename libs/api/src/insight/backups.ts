@@ -25,7 +25,8 @@ const REFUSALS = {
   failed: Status.FAILED_PRECONDITION,
 } as const;
 
-const NO_DIRECTORY = 'conclave: this member keeps no backups: start it with --backup-dir DIR';
+const NO_DIRECTORY =
+  'conclave: backups are not enabled on this member; start it with --backup-dir DIR';
 
 export function backups(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   atMember(api, call, BackupsRequest.decode(body).memberID, body, () => {

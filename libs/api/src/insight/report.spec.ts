@@ -138,20 +138,20 @@ test('a member that goes away or stands still while it is asked is named within 
 });
 
 test('a member that nobody knows is told as such', () => {
-  expect(new Bench().refused(REPORT, { memberID: 99n })).toBe('5 conclave: there is no member 63');
+  expect(new Bench().refused(REPORT, { memberID: 99n })).toBe('5 conclave: member 63 not found');
 });
 
 test('Top has defaults and limits', () => {
   const bench = new Bench();
   expect(bench.ok(TOP)).toEqual({ json: '{"depth":2,"limit":20}', countedMs: 0 });
   expect(bench.ok(TOP, { depth: 1, limit: 5 }).json).toBe('{"depth":1,"limit":5}');
-  expect(bench.refused(TOP, { depth: 9 })).toMatch(/^3 .*depth is up to 8/);
+  expect(bench.refused(TOP, { depth: 9 })).toMatch(/^3 .*depth must be at most 8/);
   expect(bench.refused(TOP, { limit: 1_001 })).toMatch(/^3 /);
 });
 
 test('a report of very many metrics is refused: each line would be held against each name', () => {
   const metrics = Array.from({ length: 101 }, (_, i) => `m${i}`);
   expect(new Bench().refused(REPORT, { metrics })).toBe(
-    '3 conclave: 100 names of metrics at most, not 101',
+    '3 conclave: too many metric names in request: 101 (limit 100)',
   );
 });

@@ -21,7 +21,7 @@ export function report(api: ApiContext, call: UnaryCall, body: Uint8Array): void
   const { process } = api.ports;
   if (process === undefined) return untold(call);
   if (metrics.length > METRICS_MAX) {
-    const text = `conclave: ${METRICS_MAX} names of metrics at most, not ${metrics.length}`;
+    const text = `conclave: too many metric names in request: ${metrics.length} (limit ${METRICS_MAX})`;
     return call.end(Status.INVALID_ARGUMENT, text);
   }
   const answer = (): void => {
@@ -72,13 +72,14 @@ export function top(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const { process } = api.ports;
   if (process === undefined) return untold(call);
   if (depth > DEPTH_MAX || limit > LIMIT_MAX) {
-    const text = `conclave: depth is up to ${DEPTH_MAX}, limit up to ${LIMIT_MAX}`;
+    const text = `conclave: depth must be at most ${DEPTH_MAX}, and limit at most ${LIMIT_MAX}`;
     return call.end(Status.INVALID_ARGUMENT, text);
   }
   atMember(api, call, memberID, body, () => {
     process.top(depth || DEPTH_DEFAULT, limit || LIMIT_DEFAULT, (answer) => {
       if (answer !== null) call.reply(TopResponse.encode(TopResponse.create(answer)));
-      else call.end(Status.RESOURCE_EXHAUSTED, 'conclave: too many wait for this answer');
+      else
+        call.end(Status.RESOURCE_EXHAUSTED, 'conclave: too many pending requests; try again later');
     });
   });
 }

@@ -48,7 +48,7 @@ test('a compacted, a future revision and a broken pattern are refused as in a Ra
   const future = '11 etcdserver: mvcc: required revision is a future revision';
   expect(bench.refused(TREE, { revision: 9 })).toBe(future);
   expect(bench.refused(TREE, { glob: encodeUtf8('a\\') })).toBe(
-    '3 pattern: it ends with a single \\',
+    '3 invalid pattern: the pattern ends with an unescaped \\',
   );
 });
 

@@ -23,7 +23,8 @@ export function tree(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const request = TreeRequest.decode(body);
   const pattern = toByteString(request.glob);
   const glob = pattern === '' ? null : KeyGlob.parse(pattern);
-  if (typeof glob === 'string') return call.end(Status.INVALID_ARGUMENT, `pattern: ${glob}`);
+  if (typeof glob === 'string')
+    return call.end(Status.INVALID_ARGUMENT, `invalid pattern: ${glob}`);
   const read = (): void => {
     const part = partOf(api, call, request, glob);
     if (typeof part === 'string') call.fail(part);

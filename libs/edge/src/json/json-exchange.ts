@@ -144,7 +144,10 @@ export class JsonExchange implements ServerCall {
 
   #wait(): void {
     if (!this.#hold(this.#body.heldBytes)) {
-      this.#refuse(Status.RESOURCE_EXHAUSTED, 'too many bytes of request bodies at the same time');
+      this.#refuse(
+        Status.RESOURCE_EXHAUSTED,
+        'too much request data is in flight; try again later',
+      );
     } else this.#mindTheClock();
   }
 
@@ -200,7 +203,7 @@ export class JsonExchange implements ServerCall {
   }
 
   #tooLarge(): void {
-    const text = `the JSON of one message is longer than ${this.#host.limits.bodyBytesMax} bytes`;
+    const text = `the JSON message exceeds the limit of ${this.#host.limits.bodyBytesMax} bytes`;
     this.breakOff(Status.RESOURCE_EXHAUSTED, text);
   }
 
@@ -210,7 +213,11 @@ export class JsonExchange implements ServerCall {
     const { bodyMs } = this.#host.limits;
     this.#slow = setTimeout(() => {
       if (this.#state === 'open') this.#halfClose();
-      else this.#refuse(Status.CANCELLED, `the request body was not complete after ${bodyMs} ms`);
+      else
+        this.#refuse(
+          Status.CANCELLED,
+          `timed out after ${bodyMs} ms while reading the request body`,
+        );
     }, timerMs(bodyMs));
   }
 
@@ -356,7 +363,7 @@ export class JsonExchange implements ServerCall {
   #sendAnswer(): void {
     const response = this.#response;
     if (this.#answer === null) {
-      this.#sendError(Status.INTERNAL, 'the call ended without an answer');
+      this.#sendError(Status.INTERNAL, 'the call ended without a response');
       return;
     }
     const body = this.#json(this.#answer);

@@ -156,7 +156,7 @@ test('a request is a Call: message, half close, answer; and knows its route', as
 test('a body that does not come is answered 408, and no Call is made', async () => {
   await start({ bodyMs: 30 });
   const answer = await post('/v3/kv/put');
-  const text = 'the request body was not complete after 30 ms';
+  const text = 'timed out after 30 ms while reading the request body';
   expect(answer).toEqual({ status: 408, body: failed(text, 1) });
   expect(handler.calls).toHaveLength(0);
 });
@@ -167,7 +167,7 @@ test('bodies that are being read have one bound together', async () => {
   await until('it is held', () => gateway.callCount === 1);
   const second = await post('/v3/kv/put');
   expect(second.status).toBe(429);
-  expect(second.body).toContain('too many bytes of request bodies at the same time');
+  expect(second.body).toContain('too much request data is in flight; try again later');
   gateway.endCalls('stop');
   expect(await first).toEqual({ status: 503, body: failed('stop', 14) });
   await until('nothing is held', () => gateway.callCount === 0);
@@ -180,7 +180,7 @@ test('so many requests at a time and no more', async () => {
   const first = post('/v3/kv/put', '{}');
   await until('it is open', () => handler.calls.length === 1);
   const second = await post('/v3/kv/put', '{}');
-  expect(second).toEqual({ status: 429, body: failed('too many requests at the same time', 8) });
+  expect(second).toEqual({ status: 429, body: failed('too many concurrent requests', 8) });
   handler.calls[0]?.end(Status.NOT_FOUND, 'gone "1"');
   expect((await first).status).toBe(404);
 });

@@ -108,7 +108,7 @@ export class JsonGateway implements JsonExchangeHost {
       return;
     }
     if (this.#open.size >= this.limits.callsMax) {
-      refuse(response, Status.RESOURCE_EXHAUSTED, 'too many requests at the same time');
+      refuse(response, Status.RESOURCE_EXHAUSTED, 'too many concurrent requests');
       return;
     }
     const { metadata, timeoutMs } = head;

@@ -153,7 +153,7 @@ test.each([
 });
 
 test('null among messages is refused: etcd ends the connection', () => {
-  expect(read('kv/txn', '{"success":[null]}')).toBe('null is no element of success');
+  expect(read('kv/txn', '{"success":[null]}')).toBe('null is not a valid element of success');
 });
 
 test('messages nested too deeply are refused before the stack is at its end', () => {

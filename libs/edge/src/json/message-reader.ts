@@ -175,7 +175,7 @@ export class MessageReader {
       this.#countValue();
       const value = field.message === null ? this.#scalar(field) : this.#message(field.message);
       if (value === null && field.message !== null) {
-        throw new JsonFault(`null is no element of ${field.shape.name}`);
+        throw new JsonFault(`null is not a valid element of ${field.shape.name}`);
       }
       if (value !== UNKNOWN) list.push(value ?? zeroOf(field));
       if (this.#space() === COMMA) this.#at++;

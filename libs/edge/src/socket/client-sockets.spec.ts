@@ -173,7 +173,7 @@ test('pages of another origin get in only where --cors names them', async () => 
   await start({ cors: ['https://console.example'] });
   expect(await refusalOf({ origin: 'https://evil.example' })).toEqual([
     403,
-    'Pages of "https://evil.example" may not connect here; name their origin in --cors (a * is not enough).\n',
+    'Origin "https://evil.example" is not allowed to connect; list it explicitly in --cors (* is not sufficient).\n',
   ]);
   expect(await refusalOf({ origin: 'null' })).toMatchObject([403, expect.any(String)]);
   await opened(dial({ origin: 'https://console.example' }));
@@ -213,11 +213,11 @@ test('who does not greet as a client is told so and sent away', async () => {
     {
       type: 'refusal',
       code: 'bad-hello',
-      text: "a hello frame where a client's hello was expected",
+      text: 'expected a client handshake, got a hello frame',
     },
   ]);
   await new Promise((done) => ws.once('close', done));
-  expect(logs).toContain("rejected connection a hello frame where a client's hello was expected");
+  expect(logs).toContain('rejected connection expected a client handshake, got a hello frame');
 });
 
 test.each([

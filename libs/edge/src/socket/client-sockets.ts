@@ -93,12 +93,15 @@ export class ClientSockets {
   #refusal(): readonly [status: string, text: string] | null {
     if (this.#leaving !== null) return ['503 Service Unavailable', this.#leaving];
     if (this.#sockets.size < this.#limits.connectionsMax) return null;
-    return ['503 Service Unavailable', 'There are as many connections here as there may be.'];
+    return ['503 Service Unavailable', 'Too many open connections.'];
   }
 
   #greet(ws: WebSocket, peer: PeerIdentity): void {
     const { helloMs } = this.#limits;
-    const timeout = setTimeout(() => socket.destroy('no hello', 'violation'), helloMs).unref();
+    const timeout = setTimeout(
+      () => socket.destroy('handshake timed out', 'violation'),
+      helloMs,
+    ).unref();
     let heard = false;
     const socket = new FrameSocket(
       ws,

@@ -49,7 +49,7 @@ const TOO_MANY: KeyError = {
 };
 const BODY_FAULTS: Readonly<Record<Exclude<Body, Buffer>, KeyError>> = {
   'too-large': { code: INVALID_FORM, cause: 'http: POST too large', index: 0 },
-  'too-slow': { code: INVALID_FORM, cause: 'the body was not complete in time', index: 0 },
+  'too-slow': { code: INVALID_FORM, cause: 'timed out reading the request body', index: 0 },
   'too-many': TOO_MANY,
 };
 

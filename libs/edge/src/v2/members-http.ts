@@ -40,6 +40,11 @@ const MEMBERS = '/v2/members';
 const MACHINES = '/v2/machines';
 const PEER_URLS_EXIST = 'etcdserver: Peer URLs already exists';
 const NOT_FOUND = 'etcdserver: member not found';
+const BODY_ERRORS = {
+  'too-large': 'it is too large',
+  'too-many': 'too many concurrent requests',
+  'too-slow': 'timed out',
+} as const;
 
 /** Sends `{"message":...}`, which is how all of v2 but keys tells what is wrong. */
 export function sendMessage(response: ServerResponse, status: number, message: string): void {
@@ -209,7 +214,7 @@ export class MembersHttp {
     }
     this.#ports.bodies.read(request, (body) => {
       if (typeof body === 'string') {
-        sendMessage(response, 400, `the request body is ${body.replace('-', ' ')}`);
+        sendMessage(response, 400, `cannot read the request body: ${BODY_ERRORS[body]}`);
         return;
       }
       const { urls, fault } = peerUrlsOf(body);
@@ -246,7 +251,7 @@ function peerUrlsOf(body: Buffer): { readonly urls: string[]; readonly fault: st
   }
   const given = (parsed as { peerURLs?: unknown } | null)?.peerURLs ?? [];
   if (!Array.isArray(given) || !given.every((url) => typeof url === 'string')) {
-    return { urls: [], fault: 'peerURLs must be a list of texts' };
+    return { urls: [], fault: 'peerURLs must be an array of strings' };
   }
   const urls = given.map((url: string) => url.trim());
   if (urls.length === 0) return { urls, fault: 'no valid URLs given' };

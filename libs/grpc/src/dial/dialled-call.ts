@@ -207,7 +207,7 @@ export class DialledCall implements ClientCall, Expiring, RequestHead, Writer {
   inputEnded(end: AnswerEnd | null): void {
     const told = this.#told ?? end;
     if (told === null) {
-      this.lost(Status.INTERNAL, 'the server ended the answer without a status', 'lost');
+      this.lost(Status.INTERNAL, 'the server ended the response without a status', 'lost');
     } else this.lost(told.code, told.message, 'handler');
   }
 
@@ -241,14 +241,15 @@ export class DialledCall implements ClientCall, Expiring, RequestHead, Writer {
       const text =
         failure.type === 'too-large'
           ? `received message larger than max (${failure.length} vs. ${failure.max})`
-          : 'the answer is compressed or badly framed';
+          : 'the response is compressed or has invalid framing';
       this.fail(Status.RESOURCE_EXHAUSTED, text, 'handler');
     } else if (this.#end !== null) this.#tellEnd(this.#end);
   }
 
   #tellEnd({ code, message, origin }: End): void {
     const isCut = code === Status.OK && this.#reader.isInside;
-    if (isCut) this.fail(Status.INTERNAL, 'the answer ends inside a message', 'handler');
+    if (isCut)
+      this.fail(Status.INTERNAL, 'the response ended in the middle of a message', 'handler');
     else this.fail(code, message, origin);
   }
 

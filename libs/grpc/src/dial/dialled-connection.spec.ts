@@ -77,7 +77,7 @@ describe('what leaves', () => {
     server.socket.destroy();
     await turn();
     expect(asked.end).toMatch(
-      /^14 unsent: the server at http:\/\/model ended the connection at once/,
+      /^14 unsent: the server at http:\/\/model closed the connection during the handshake/,
     );
   });
 
@@ -155,9 +155,11 @@ describe('what leaves', () => {
     const odd = server.ask(METHOD, new Map([['a b', 'x']]));
     await turn();
     expect(refused.end).toMatch(
-      /^13 unsent: the metadata has 20436 bytes, and the server takes 10000/,
+      /^13 unsent: metadata size of 20436 bytes exceeds the server's limit of 10000/,
     );
-    expect(odd.end).toBe('13 unsent: metadata "a b" has characters that no header may have');
+    expect(odd.end).toBe(
+      '13 unsent: metadata "a b" contains characters that are not allowed in a header',
+    );
   });
 });
 
@@ -218,7 +220,7 @@ describe('ends', () => {
     const [broken, other] = [unary(), unary()];
     const socket = await greeted();
     socket.says(frame(Frame.RST_STREAM, 0, 1, uint32(ErrorCode[name])), answer(3));
-    expect(broken.end).toBe(`${end}: the server at http://model ended the call: ${name}`);
+    expect(broken.end).toBe(`${end}: the server at http://model reset the stream: ${name}`);
     expect(other.end).toBe('0 handler: ');
   });
 
@@ -228,7 +230,7 @@ describe('ends', () => {
     const socket = await greeted();
     socket.says(goAway(1, ErrorCode.NO_ERROR));
     // Of two messages the first is gone.
-    expect(stream.end).toBe('14 unsent: the server at http://model is leaving');
+    expect(stream.end).toBe('14 unsent: the server at http://model is closing the connection');
     await turn();
     const second = server.socket;
     second.says(SETTINGS);
@@ -269,7 +271,9 @@ describe('ends', () => {
       socket.says(frame(Frame.RST_STREAM, 0, id, uint32(ErrorCode.REFUSED_STREAM)));
       expect(saidOn(await socket.heard(), id + 2).isOver).toBe(id < 7);
     }
-    expect(asked.end).toBe('14 unsent: the server at http://model ended the call: REFUSED_STREAM');
+    expect(asked.end).toBe(
+      '14 unsent: the server at http://model reset the stream: REFUSED_STREAM',
+    );
   });
 
   test('calls that wait for a stream go on to the next connection, but not for ever', async () => {
@@ -279,7 +283,7 @@ describe('ends', () => {
       expect(server.sockets).toHaveLength(i);
       socket.says(goAway(0, ErrorCode.NO_ERROR));
     }
-    expect(waiting.end).toBe('14 unsent: the server at http://model is leaving');
+    expect(waiting.end).toBe('14 unsent: the server at http://model is closing the connection');
     expect(server.sockets).toHaveLength(4);
   });
 
@@ -289,7 +293,9 @@ describe('ends', () => {
     socket.says(goAway(1, ErrorCode.ENHANCE_YOUR_CALM, 'too_many_pings'));
     socket.destroy();
     await turn();
-    expect(asked.end).toBe('14 lost: the server at http://model is leaving: too_many_pings');
+    expect(asked.end).toBe(
+      '14 lost: the server at http://model is closing the connection: too_many_pings',
+    );
   });
 
   test('a connection that breaks is not told as one that was never made', async () => {
@@ -318,8 +324,8 @@ describe('ends', () => {
     socket.says(headers(1, HEAD), data(1, message('ok'), Flag.END_STREAM));
     socket.says(headers(3, HEAD), data(3, message('whole').subarray(0, 7)));
     socket.says(headers(3, [['grpc-status', '0']], END));
-    expect(bare.end).toBe('13 lost: the server ended the answer without a status');
-    expect(cut.end).toBe('13 handler: the answer ends inside a message');
+    expect(bare.end).toBe('13 lost: the server ended the response without a status');
+    expect(cut.end).toBe('13 handler: the response ended in the middle of a message');
   });
 
   test('a page of a proxy is told by its status, or by its type', async () => {
@@ -332,7 +338,9 @@ describe('ends', () => {
     ] as const;
     socket.says(headers(3, html), data(3, Buffer.from('<html>'), Flag.END_STREAM));
     expect(busy.end).toBe('14 handler: unexpected HTTP status code received from server: 502');
-    expect(page.end).toBe('2 handler: the answer is no gRPC but "text/html"');
+    expect(page.end).toBe(
+      '2 handler: the response is not gRPC: unexpected content-type "text/html"',
+    );
   });
 });
 
@@ -355,7 +363,7 @@ test.each(WRONG)(
     const socket = await greeted();
     socket.says(bytes);
     expect(asked.end).toMatch(
-      /^14 lost: the server at http:\/\/model broke a rule of HTTP\/2: \w+$/,
+      /^14 lost: HTTP\/2 protocol error from the server at http:\/\/model: \w+$/,
     );
     expect((await socket.heard()).map(({ type }) => type)).toEqual([Frame.GOAWAY]);
     const next = unary();
@@ -369,7 +377,7 @@ test('a server of HTTP/1.1 is told from one of HTTP/2', async () => {
   await turn();
   server.socket.says(Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n'));
   expect(asked.end).toBe(
-    '14 unsent: the server at http://model does not speak HTTP/2; is it the right port and scheme?',
+    '14 unsent: the server at http://model does not support HTTP/2; check the port and the scheme',
   );
 });
 
@@ -381,7 +389,7 @@ test('a server that sends more than it may loses the call, or the connection', a
   const piece = data(1, Buffer.alloc(10_000));
   socket.says(headers(1, HEAD), ...Array.from({ length: 11 }, () => piece), answer(3));
   greedy.call.resumeInput();
-  expect(greedy.end).toMatch(/is broken: FLOW_CONTROL_ERROR$/);
+  expect(greedy.end).toMatch(/invalid response from .*: FLOW_CONTROL_ERROR$/);
   expect(other.end).toBe('0 handler: ');
 });
 

@@ -117,7 +117,9 @@ export class DialledConnection implements DialHost, ServerFrameEvents, Pinger {
     this.#life = new SignsOfLife(this, options.pingIntervalMs);
     this.#connectTimer = setTimeout(() => {
       const isThere = this.#state === 'greeting';
-      const text = isThere ? 'it takes connections and says nothing' : 'no connection in time';
+      const text = isThere
+        ? 'connected, but the HTTP/2 handshake timed out'
+        : 'connection timed out';
       this.close(`dial ${options.url}: ${text}`);
     }, timerMs(options.connectTimeoutMs));
     socket.once(options.isSecure ? 'secureConnect' : 'connect', () => this.#greet());
@@ -141,18 +143,18 @@ export class DialledConnection implements DialHost, ServerFrameEvents, Pinger {
     if (this.#farewell !== '') return this.#farewell;
     if (this.#state !== 'greeting') return `the connection to ${url} was lost`;
     const advice =
-      'is it the right port, the right scheme, a certificate that it trusts? Its log says why';
-    return `the server at ${url} ended the connection at once: ${advice}`;
+      "check the port, the scheme and the client certificate, and see the server's log";
+    return `the server at ${url} closed the connection during the handshake; ${advice}`;
   }
 
   #faultText(error: Error & { code?: string; reason?: string; errors?: readonly Error[] }): string {
     const { url } = this.#options;
     if (PLAIN_ANSWER.test(error.code ?? '')) {
-      return `dial ${url}: the server there speaks no TLS; try http://`;
+      return `dial ${url}: the server does not use TLS; try http://`;
     }
     // With TLS 1.3 a server refuses us once the handshake is over.
     const alert = /alert (.+)$/.exec(error.reason ?? '')?.[1];
-    if (alert !== undefined) return `the server at ${url} refuses the connection: tls: ${alert}`;
+    if (alert !== undefined) return `the server at ${url} rejected the connection: tls: ${alert}`;
     // Of a name with several addresses there is a fault for each.
     const texts = error.errors?.map(({ message }) => message) ?? [error.message];
     const isUp = this.#state !== 'dialling';
@@ -166,7 +168,7 @@ export class DialledConnection implements DialHost, ServerFrameEvents, Pinger {
       this.#begin(call);
     } else if (this.#waiting.size < WAITING_MAX) this.#waiting.add(call);
     else {
-      const text = `${WAITING_MAX} calls wait for the server at ${this.#options.url} already`;
+      const text = `too many calls are queued for the server at ${this.#options.url} (limit ${WAITING_MAX})`;
       queueMicrotask(() => call.fail(Status.RESOURCE_EXHAUSTED, text, 'unsent'));
     }
   }
@@ -177,7 +179,7 @@ export class DialledConnection implements DialHost, ServerFrameEvents, Pinger {
     this.#nextId += 2;
     this.#calls.set(call.id, call);
     this.wantsToWrite(call);
-    if (this.#nextId > STREAM_ID_MAX) this.#leave('it has no numbers for streams left');
+    if (this.#nextId > STREAM_ID_MAX) this.#leave('stream IDs are exhausted');
   }
 
   #beginWaiting(): void {
@@ -288,14 +290,14 @@ export class DialledConnection implements DialHost, ServerFrameEvents, Pinger {
     }
     this.#forget(call);
     const name = ERROR_NAMES.get(code) ?? String(code);
-    const text = `the server at ${this.#options.url} ended the call: ${name}`;
+    const text = `the server at ${this.#options.url} reset the stream: ${name}`;
     if (code === ErrorCode.REFUSED_STREAM) this.#notBegun([call], text);
     else call.lost(statusOfReset(code), text, 'lost');
   }
 
   goAwayCame(lastId: number, code: number, reason: string): void {
     const why = reason || (code === ErrorCode.NO_ERROR ? '' : (ERROR_NAMES.get(code) ?? `${code}`));
-    const text = `the server at ${this.#options.url} is leaving${why === '' ? '' : `: ${why}`}`;
+    const text = `the server at ${this.#options.url} is closing the connection${why === '' ? '' : `: ${why}`}`;
     if (code !== ErrorCode.NO_ERROR) this.#farewell = text;
     this.#leave(text);
     const unseen = [...this.#calls.values()].filter((call) => {
@@ -315,7 +317,7 @@ export class DialledConnection implements DialHost, ServerFrameEvents, Pinger {
     const call = this.#calls.get(id);
     if (call === undefined) this.#isKnown(id, 'headers_on_idle_stream');
     else if (outcome.type !== 'fields') {
-      this.#break(call, ErrorCode.PROTOCOL_ERROR, `its header is ${outcome.type}`);
+      this.#break(call, ErrorCode.PROTOCOL_ERROR, `invalid headers (${outcome.type})`);
     } else if (isEnd) this.#finish(call, outcome.end);
     else if (!outcome.isInterim) call.headCame(outcome.end);
   }
@@ -363,7 +365,7 @@ export class DialledConnection implements DialHost, ServerFrameEvents, Pinger {
     this.#calls.delete(call.id);
     this.#control.reset(call.id, code);
     this.#answered();
-    const text = `the answer of the server at ${this.#options.url} is broken: ${what}`;
+    const text = `invalid response from the server at ${this.#options.url}: ${what}`;
     call.lost(Status.INTERNAL, text, 'lost');
     this.#beginWaiting();
   }
@@ -416,7 +418,8 @@ export class DialledConnection implements DialHost, ServerFrameEvents, Pinger {
   /** A control frame waits that the server made us write. */
   #answered(): void {
     this.#dirty();
-    if (this.#control.frames > ANSWERS_MAX) this.close(`${this.#options.url} asks and never reads`);
+    if (this.#control.frames > ANSWERS_MAX)
+      this.close(`the server at ${this.#options.url} is not reading from the connection`);
   }
 
   /** Writes what this turn brought, in one go. */
@@ -443,21 +446,21 @@ export class DialledConnection implements DialHost, ServerFrameEvents, Pinger {
   }
 
   silent(): void {
-    this.close(`the server at ${this.#options.url} does not answer`);
+    this.close(`the server at ${this.#options.url} is not responding`);
   }
 
   /** The server broke a rule that concerns all calls. */
   fail(code: ErrorCode, reason: string): void {
     const { url } = this.#options;
     if (this.#state === 'greeting') {
-      this.close(`the server at ${url} does not speak HTTP/2; is it the right port and scheme?`);
+      this.close(`the server at ${url} does not support HTTP/2; check the port and the scheme`);
       return;
     }
     if (this.#state === 'closed') return;
     this.#control.clear();
     this.#control.goAway(0, code, reason);
     this.#socket.write(this.#control.bytes.subarray(0, this.#control.length));
-    this.close(`the server at ${url} broke a rule of HTTP/2: ${reason}`);
+    this.close(`HTTP/2 protocol error from the server at ${url}: ${reason}`);
   }
 
   /** Ends every call with this text, and the connection. */

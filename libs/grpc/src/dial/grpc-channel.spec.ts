@@ -116,7 +116,7 @@ describe('GrpcChannel', () => {
     const fault = await secure.unary('/test.Echo/Unary', encodeUtf8('x')).catch((error) => error);
     secure.close();
     await new Promise((resolve) => server.close(resolve));
-    expect(fault.message).toBe(`dial ${url}: the server there speaks no TLS; try http://`);
+    expect(fault.message).toBe(`dial ${url}: the server does not use TLS; try http://`);
   });
 
   test('a connection that is lost ends its calls as lost, and the next call dials again', async () => {
@@ -148,7 +148,7 @@ describe('GrpcChannel', () => {
     jest.useRealTimers();
     expect(await late).toMatchObject({
       code: Status.UNAVAILABLE,
-      message: `dial http://127.0.0.1:${rig.port}: no connection in time`,
+      message: `dial http://127.0.0.1:${rig.port}: connection timed out`,
       origin: 'unsent',
     });
     // By the time of a further answer it would have come up.

@@ -153,11 +153,11 @@ export class RequestEncoder {
       bytes += name.length + value.length + FIELD_OVERHEAD_BYTES;
       const isFine = NAME.test(name.toLowerCase()) && (name.endsWith('-bin') || VALUE.test(value));
       if (!isFine && !name.startsWith(':')) {
-        return `metadata ${JSON.stringify(name)} has characters that no header may have`;
+        return `metadata ${JSON.stringify(name)} contains characters that are not allowed in a header`;
       }
     }
     if (bytes <= this.#listBytesMax) return null;
-    return `the metadata has ${bytes} bytes, and the server takes ${this.#listBytesMax}`;
+    return `metadata size of ${bytes} bytes exceeds the server's limit of ${this.#listBytesMax}`;
   }
 
   #write({ method, metadata, timeoutMs }: RequestHead): void {

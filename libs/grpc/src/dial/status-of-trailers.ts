@@ -78,5 +78,8 @@ export function readAnswerEnd(fields: readonly string[]): AnswerEnd | null {
   }
   const type = valueOf(fields, 'content-type');
   if (type === undefined || answerContentType(type) !== null) return null;
-  return { code: Status.UNKNOWN, message: `the answer is no gRPC but ${JSON.stringify(type)}` };
+  return {
+    code: Status.UNKNOWN,
+    message: `the response is not gRPC: unexpected content-type ${JSON.stringify(type)}`,
+  };
 }

@@ -20,7 +20,10 @@ export class UnaryAnswer implements ClientCallEvents {
   ended(code: StatusCode, message: string, origin: EndOrigin = 'handler'): void {
     if (code !== Status.OK) this.#reject(new GrpcCallError(code, message, origin));
     else if (this.#answer !== null) this.#resolve(this.#answer);
-    else this.#reject(new GrpcCallError(Status.INTERNAL, 'the answer has no message', 'handler'));
+    else
+      this.#reject(
+        new GrpcCallError(Status.INTERNAL, 'the response contains no message', 'handler'),
+      );
   }
 
   drained(): void {}

@@ -436,7 +436,7 @@ export class Cluster {
       this.timeline.after(0, () => member.crash(false));
       return;
     }
-    if (member.wentBack && message.includes('went back in time')) {
+    if (member.wentBack && message.includes('was rolled back')) {
       this.coverage.count('a member whose disk went back found out');
       this.timeline.after(0, () => member.lose());
       return;

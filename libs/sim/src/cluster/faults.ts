@@ -9,7 +9,7 @@ import type { FaultKind } from './scenario.js';
 /** Points of a member's work at which it may be worth dying. */
 const POINTS: readonly string[] = [
   'receiving snapshot',
-  'flushed a part of a snapshot',
+  'flushed partial snapshot',
   'received snapshot',
   'applying snapshot',
   'applying snapshot',
@@ -23,7 +23,7 @@ const POINTS: readonly string[] = [
 ];
 
 const POINTS_OF_A_RECEIVER: readonly string[] = [
-  'flushed a part of a snapshot',
+  'flushed partial snapshot',
   'received snapshot',
   'applying snapshot',
   'applied snapshot',

@@ -337,9 +337,10 @@ export class SimMember {
           coverage.count('snapshot installed');
           if (this.#isJoining) coverage.count('joiner caught up by snapshot');
           this.#isJoining = false;
-        } else if (message === 'kept a half received snapshot') {
+        } else if (message === 'found a partially received snapshot') {
           coverage.count('half received state resumed');
-        } else if (message === 'goes on with a snapshot') coverage.count('snapshot gone on with');
+        } else if (message === 'resuming snapshot transfer')
+          coverage.count('snapshot gone on with');
         this.#world.logged(this, message);
         if (level === 'debug' || !trace.isOn) return;
         const parts = Object.entries(fields ?? {}).map(([k, v]) => `${k}=${String(v)}`);

@@ -33,11 +33,11 @@ export class ByteReader {
   /** The first byte of every format. */
   format(known: number): void {
     const format = this.u8();
-    if (format !== known) this.fail(`unknown format ${format}, known is ${known}`);
+    if (format !== known) this.fail(`unsupported format ${format} (expected ${known})`);
   }
 
   u8(): number {
-    if (this.pos >= this.end) this.fail('ends early');
+    if (this.pos >= this.end) this.fail('unexpected end of input');
     return this.bytes[this.pos++] as number;
   }
 
@@ -80,13 +80,13 @@ export class ByteReader {
       const b = this.u8();
       value += (b & 0x7f) * factor;
       if (b < 0x80) {
-        if (b === 0 && i > 0) this.fail('overlong number');
-        if (value > max) this.fail(`number above ${max}`);
+        if (b === 0 && i > 0) this.fail('overlong varint');
+        if (value > max) this.fail(`number exceeds ${max}`);
         return value;
       }
       factor *= 0x80;
     }
-    return this.fail(`number above ${max}`);
+    return this.fail(`number exceeds ${max}`);
   }
 
   /** A view of the next `length` bytes. */
@@ -111,25 +111,25 @@ export class ByteReader {
   /** How many of something follow, each of which takes at least `bytesMin` bytes. */
   count(max: number, bytesMin: number): number {
     const count = this.number(max);
-    if (count * bytesMin > this.left) this.fail('more announced than follows');
+    if (count * bytesMin > this.left) this.fail('count exceeds the remaining input');
     return count;
   }
 
   /** Everything must have been read. */
   finish(): void {
-    if (this.pos !== this.end) this.fail(`${this.end - this.pos} bytes left over`);
+    if (this.pos !== this.end) this.fail(`${this.end - this.pos} trailing bytes`);
   }
 
   #length(max: number): number {
     const length = this.number();
-    if (length > max) this.fail(`length ${length} above ${max}`);
-    if (length > this.left) this.fail('ends early');
+    if (length > max) this.fail(`length ${length} exceeds ${max}`);
+    if (length > this.left) this.fail('unexpected end of input');
     return length;
   }
 
   #take(length: number): number {
     const at = this.pos;
-    if (length > this.end - at) this.fail('ends early');
+    if (length > this.end - at) this.fail('unexpected end of input');
     this.pos = at + length;
     return at;
   }

@@ -153,28 +153,32 @@ describe('link frames', () => {
   });
 
   test('of an unknown format or type are refused by name', () => {
-    expect(refusal([2])).toBe('link frame: unknown format 2, known is 1');
+    expect(refusal([2])).toBe('link frame: unsupported format 2 (expected 1)');
     expect(refusal([1, 0])).toBe('link frame: unknown frame type 0');
     expect(refusal([1, 99])).toBe('link frame: unknown frame type 99');
-    expect(refusal([])).toBe('link frame: ends early');
+    expect(refusal([])).toBe('link frame: unexpected end of input');
   });
 
   test('with values out of their range are refused', () => {
-    expect(refusal([1, 7, 0])).toBe('link frame: call id 0');
+    expect(refusal([1, 7, 0])).toBe('link frame: call ID must not be 0');
     expect(refusal([1, 7, 0x80, 0x80, 0x80, 0x80, 0x10])).toBe(
-      'link frame: number above 4294967295',
+      'link frame: number exceeds 4294967295',
     );
-    expect(refusal([1, 7, 0x81, 0x00])).toBe('link frame: overlong number');
+    expect(refusal([1, 7, 0x81, 0x00])).toBe('link frame: overlong varint');
     expect(refusal([1, 9, 1, 17, 0])).toBe('link frame: unknown status 17');
-    expect(refusal([1, 10, 1, 0])).toBe('link frame: credit of nothing');
-    expect(refusal([1, 24, 1, 0, 0, 5, 5])).toBe('link frame: a lowest sequence below 1');
+    expect(refusal([1, 10, 1, 0])).toBe('link frame: credit must not be 0');
+    expect(refusal([1, 24, 1, 0, 0, 5, 5])).toBe(
+      'link frame: the lowest sequence number must be at least 1',
+    );
     expect(refusal([1, 20, 1, 16, 0, 0])).toBe('link frame: unknown head 16');
-    expect(refusal([1, 22, 0, 0])).toBe('link frame: call frames 0');
-    expect(refusal([1, 23, 1, 0, 0])).toBe('link frame: a welcome without calls');
+    expect(refusal([1, 22, 0, 0])).toBe('link frame: the call frame version must not be 0');
+    expect(refusal([1, 23, 1, 0, 0])).toBe('link frame: the call limit must not be 0');
     expect(refusal([1, 3, 10, 0])).toBe('link frame: unknown refusal 10');
     expect(refusal([1, 5, 1, 0x80, 0x80, 0x04])).toMatch(/^link frame: length 65536 above/);
-    expect(refusal([1, 5, 1, 5, 1])).toBe('link frame: ends early');
-    expect(refusal([1, 13, 1, ...Array(8).fill(0), 0x7f])).toMatch(/more announced than follows/);
+    expect(refusal([1, 5, 1, 5, 1])).toBe('link frame: unexpected end of input');
+    expect(refusal([1, 13, 1, ...Array(8).fill(0), 0x7f])).toMatch(
+      /count exceeds the remaining input/,
+    );
   });
 
   test('with a role that does not go with the id are refused', () => {
@@ -187,7 +191,7 @@ describe('link frames', () => {
     const chunk = FRAMES.find((f) => f.type === 'snapshot-chunk') as LinkFrame;
     const bytes = encodeLinkFrames([chunk]);
     bytes[bytes.length - 1] = 0;
-    expect(refusal(bytes)).toBe('link frame: snapshot chunk 2 has a wrong checksum');
+    expect(refusal(bytes)).toBe('link frame: checksum mismatch in snapshot chunk 2');
   });
 
   test('that open a call are bounded in metadata', () => {
@@ -197,11 +201,13 @@ describe('link frames', () => {
     expect(fitsOpenFrame('m'.repeat(1025), OPEN.metadata)).toBe(false);
     const large = new Map([['k', 'x'.repeat(32 * 1024)]]);
     expect(fitsOpenFrame(OPEN.method, large)).toBe(false);
-    expect(refusal(encodeLinkFrames([{ ...OPEN, metadata: many }]))).toMatch(/number above 100/);
+    expect(refusal(encodeLinkFrames([{ ...OPEN, metadata: many }]))).toMatch(/number exceeds 100/);
     expect(refusal(encodeLinkFrames([{ ...OPEN, metadata: large }]))).not.toBe('none');
     const sum = new Map([...'abc'].map((k) => [k, k.repeat(16_000)]));
     expect(refusal(encodeLinkFrames([{ ...OPEN, metadata: sum }]))).toMatch(/metadata too large/);
-    expect(refusal([1, 4, 1, 1, 0x6d, 0, 2, 1, 0x61, 0, 1, 0x61, 0])).toMatch(/a name twice/);
+    expect(refusal([1, 4, 1, 1, 0x6d, 0, 2, 1, 0x61, 0, 1, 0x61, 0])).toMatch(
+      /duplicate metadata name/,
+    );
   });
 
   test('keep a fractional or passed deadline: rounded up, never below 0', () => {

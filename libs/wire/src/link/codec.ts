@@ -358,7 +358,7 @@ function readFrame(r: ByteReader): LinkFrame {
     case FrameType.CREDIT: {
       const callId = readCallId(r);
       const credit = r.number(CREDIT_BYTES_MAX);
-      if (credit === 0) r.fail('credit of nothing');
+      if (credit === 0) r.fail('credit must not be 0');
       return { type: 'credit', callId, bytes: credit };
     }
     case FrameType.HALF_CLOSE:
@@ -405,7 +405,7 @@ function readHandshake(
     const name = r.string(NAME_BYTES_MAX);
     const peerURLs: string[] = [];
     for (let n = r.count(HELLO_URLS_MAX, 1); n > 0; n--) peerURLs.push(r.string(NAME_BYTES_MAX));
-    if ((role === 'member') === (from === 0n)) r.fail('a role that does not go with the id');
+    if ((role === 'member') === (from === 0n)) r.fail('the role does not match the member ID');
     const ids = { clusterId, from, to, incarnation, session };
     return { type: 'hello', role, ...ids, feature, name, peerURLs };
   }
@@ -415,7 +415,7 @@ function readHandshake(
   if (type === FrameType.WELCOME) {
     const frames = readFrames(r);
     const callsMax = r.number(CALL_ID_MAX);
-    if (callsMax === 0) r.fail('a welcome without calls');
+    if (callsMax === 0) r.fail('the call limit must not be 0');
     return { type: 'welcome', frames, callsMax, version: r.string(NAME_BYTES_MAX) };
   }
   if (type !== FrameType.HELLO_ANSWER) r.fail(`unknown frame type ${type}`);
@@ -429,13 +429,13 @@ function readHandshake(
 
 function readFrames(r: ByteReader): number {
   const frames = r.number();
-  if (frames === 0) r.fail('call frames 0');
+  if (frames === 0) r.fail('the call frame version must not be 0');
   return frames;
 }
 
 function readCallId(r: ByteReader): number {
   const callId = r.number(CALL_ID_MAX);
-  if (callId === 0) r.fail('call id 0');
+  if (callId === 0) r.fail('call ID must not be 0');
   return callId;
 }
 
@@ -451,12 +451,12 @@ function readMembers(r: ByteReader, dated: boolean): MembersFrame {
   const leaderId = r.u64();
   const appliedTerm = dated ? r.number() : 0;
   const appliedIndex = dated ? r.number() : 0;
-  if (dated && appliedIndex === 0) r.fail('members as of index 0');
+  if (dated && appliedIndex === 0) r.fail('the membership index must not be 0');
   const count = r.count(MEMBERS_MAX, 11);
   const members: LinkMember[] = [];
   for (let i = 0; i < count; i++) {
     const id = r.u64();
-    if (id === 0n) r.fail('member id 0');
+    if (id === 0n) r.fail('member ID must not be 0');
     const learner = r.bool();
     const name = r.string(NAME_BYTES_MAX);
     const urls = r.count(URLS_MAX, 1);

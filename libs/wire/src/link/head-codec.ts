@@ -29,7 +29,7 @@ export function putPlace({ sequence, lowest, address }: WritePlace, w: ByteWrite
 export function readPlace(r: ByteReader): WritePlace {
   const sequence = r.number();
   const lowest = sequence - r.number();
-  if (lowest < 1) r.fail('a lowest sequence below 1');
+  if (lowest < 1) r.fail('the lowest sequence number must be at least 1');
   return { sequence, lowest, address: r.string(ADDRESS_BYTES_MAX) };
 }
 
@@ -59,7 +59,7 @@ export function readMetadata(r: ByteReader): Metadata {
   let bytes = 0;
   for (let i = 0; i < count; i++) {
     const name = r.string(METADATA_BYTES_MAX);
-    if (metadata.has(name)) r.fail('metadata with a name twice');
+    if (metadata.has(name)) r.fail('duplicate metadata name');
     const value = r.string(METADATA_BYTES_MAX);
     bytes += utf8Length(name) + utf8Length(value);
     metadata.set(name, value);

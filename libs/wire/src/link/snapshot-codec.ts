@@ -55,7 +55,7 @@ export function readSnapshotChunk(r: ByteReader): SnapshotChunkFrame {
   const number = r.number(CHUNKS_MAX);
   const crc = r.u32();
   const data = r.view(SNAPSHOT_CHUNK_BYTES_MAX);
-  if (crc32c(data) !== crc) r.fail(`snapshot chunk ${number} has a wrong checksum`);
+  if (crc32c(data) !== crc) r.fail(`checksum mismatch in snapshot chunk ${number}`);
   return { type: 'snapshot-chunk', snapshotId, number, crc, data };
 }
 

@@ -120,7 +120,7 @@ describe('a Raft frame', () => {
   test('of an unknown format is refused by name', () => {
     const bytes = encodeOne(message({}));
     bytes[0] = 2;
-    expect(refusal(bytes)).toBe('raft frame: unknown format 2, known is 1');
+    expect(refusal(bytes)).toBe('raft frame: unsupported format 2 (expected 1)');
     expect(() => decodeRaftFrameHead(bytes)).toThrow(DecodeError);
   });
 
@@ -134,21 +134,21 @@ describe('a Raft frame', () => {
       for (; left >= 128n; left >>= 7n) varint.push(Number(left & 127n) | 128);
       varint.push(Number(left));
       const wrong = Uint8Array.from([...bytes.slice(0, at), ...varint, ...bytes.slice(at + 1)]);
-      expect(refusal(wrong)).toBe(`raft frame: number above ${MAX}`);
+      expect(refusal(wrong)).toBe(`raft frame: number exceeds ${MAX}`);
     }
   });
 
   test('with bytes left over, cut anywhere, or with a wrong count is refused', () => {
     const bytes = encodeOne(message({}), append(1, 2, entry(2, 2)));
-    expect(refusal(Uint8Array.from([...bytes, 0]))).toBe('raft frame: 1 bytes left over');
+    expect(refusal(Uint8Array.from([...bytes, 0]))).toBe('raft frame: 1 trailing bytes');
     for (let n = 0; n < bytes.length; n++) expect(refusal(bytes.subarray(0, n))).not.toBe('none');
     const more = bytes.slice();
     more[HEAD_BYTES] = 3;
-    expect(refusal(more)).toBe('raft frame: ends early');
+    expect(refusal(more)).toBe('raft frame: unexpected end of input');
     more[HEAD_BYTES] = 1;
-    expect(refusal(more)).toMatch(/bytes left over/);
+    expect(refusal(more)).toMatch(/trailing bytes/);
     more[HEAD_BYTES] = 127;
-    expect(refusal(more)).toBe('raft frame: more announced than follows');
+    expect(refusal(more)).toBe('raft frame: count exceeds the remaining input');
   });
 
   test('with a gap between entries, or terms that fall or exceed the message, is refused', () => {
@@ -157,9 +157,9 @@ describe('a Raft frame', () => {
     expect(refusal(encodeOne(append(4, 9, entry(3, 5), entry(2, 6))))).toMatch(/order/);
     expect(refusal(encodeOne(append(4, 9, entry(10, 5))))).toMatch(/order/);
     const vote = message({ type: MessageType.VOTE, entries: [entry(1, 1)] });
-    expect(refusal(encodeOne(vote))).toMatch(/entries on message type 5/);
+    expect(refusal(encodeOne(vote))).toMatch(/unexpected entries in message type 5/);
     const propose = message({ type: MessageType.PROPOSE, entries: [entry(1, 0)] });
-    expect(refusal(encodeOne(propose))).toMatch(/proposal with index or term/);
+    expect(refusal(encodeOne(propose))).toMatch(/must not have an index or term/);
   });
 
   test('with an unknown message type, flag or entry type is refused', () => {
@@ -172,7 +172,7 @@ describe('a Raft frame', () => {
     expect(change(HEAD_BYTES + 1, 0)).toMatch(/unknown message type 0/);
     expect(change(HEAD_BYTES + 1, 15)).toMatch(/unknown message type 15/);
     expect(change(HEAD_BYTES + 2, 8)).toMatch(/unknown message flags 8/);
-    expect(change(HEAD_BYTES + 2, 6)).toMatch(/a snapshot iff SNAPSHOT/);
+    expect(change(HEAD_BYTES + 2, 6)).toMatch(/the snapshot flag does not match the message type/);
     expect(change(HEAD_BYTES + 10, 2)).toMatch(/unknown entry type 2/);
   });
 

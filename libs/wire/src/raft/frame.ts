@@ -100,7 +100,10 @@ function encodeFrame(
 
 function putMessage(m: RaftMessage, w: ByteWriter): void {
   const { entries, snapshot } = m;
-  assert((snapshot !== null) === (m.type === MessageType.SNAPSHOT), 'a snapshot iff SNAPSHOT');
+  assert(
+    (snapshot !== null) === (m.type === MessageType.SNAPSHOT),
+    'the snapshot flag does not match the message type',
+  );
   w.u8(m.type);
   w.u8(
     (m.reject ? HAS_REJECT : 0) |
@@ -160,7 +163,8 @@ function readMessage(r: ByteReader, from: number, to: number): RaftMessage {
   const context = r.number();
   const entries = (flags & HAS_ENTRIES) === 0 ? NO_ENTRIES : readEntries(r, type, term, index);
   const hasSnapshot = (flags & HAS_SNAPSHOT) !== 0;
-  if (hasSnapshot !== (type === MessageType.SNAPSHOT)) r.fail('a snapshot iff SNAPSHOT');
+  if (hasSnapshot !== (type === MessageType.SNAPSHOT))
+    r.fail('the snapshot flag does not match the message type');
   const snapshot = hasSnapshot ? readSnapshotMeta(r) : null;
   const reject = (flags & HAS_REJECT) !== 0;
   return {
@@ -181,18 +185,20 @@ function readMessage(r: ByteReader, from: number, to: number): RaftMessage {
 
 function readEntries(r: ByteReader, type: MessageType, term: number, index: number): Entry[] {
   const isAppend = type === MessageType.APPEND;
-  if (!isAppend && type !== MessageType.PROPOSE) r.fail(`entries on message type ${type}`);
+  if (!isAppend && type !== MessageType.PROPOSE)
+    r.fail(`unexpected entries in message type ${type}`);
   const count = r.count(RAFT_MESSAGE_ENTRIES_MAX, ENTRY_BYTES_MIN);
-  if (count === 0) r.fail('no entries announced as some');
+  if (count === 0) r.fail('the entries flag is set, but there are no entries');
   const entries: Entry[] = [];
   let lastTerm = 0;
   for (let i = 0; i < count; i++) {
     const entry = readEntry(r);
     if (isAppend) {
-      if (entry.index !== index + 1 + i) r.fail('entries with a gap');
+      if (entry.index !== index + 1 + i) r.fail('entry indexes are not consecutive');
       if (entry.term < lastTerm || entry.term > term) r.fail('entry terms out of order');
       lastTerm = entry.term;
-    } else if (entry.index !== 0 || entry.term !== 0) r.fail('a proposal with index or term');
+    } else if (entry.index !== 0 || entry.term !== 0)
+      r.fail('a proposed entry must not have an index or term');
     entries.push(entry);
   }
   return entries;

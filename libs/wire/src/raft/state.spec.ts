@@ -40,8 +40,8 @@ test('an entry is read back, whole and with its head written apart', () => {
 
 test('an entry with an unknown type, bytes left over or missing is refused', () => {
   const bytes = encodeEntry({ term: 1, index: 2, type: 0, data: Uint8Array.of(9) });
-  expect(() => decodeEntry(bytes.subarray(0, 4))).toThrow('entry: ends early');
-  expect(() => decodeEntry(Uint8Array.of(...bytes, 0))).toThrow('entry: 1 bytes left over');
+  expect(() => decodeEntry(bytes.subarray(0, 4))).toThrow('entry: unexpected end of input');
+  expect(() => decodeEntry(Uint8Array.of(...bytes, 0))).toThrow('entry: 1 trailing bytes');
   bytes[0] = 2;
   expect(() => decodeEntry(bytes)).toThrow('entry: unknown entry type 2');
 });
@@ -57,11 +57,11 @@ test('a hard state, a configuration and a snapshot meta are read back', () => {
 test('a configuration that elections could not work with is refused', () => {
   const wrong = (fields: Partial<ConfState>) => () =>
     decodeConfState(encodeConfState({ ...CONF, ...fields }));
-  expect(wrong({ voters: [2n, 1n] })).toThrow('member ids not in order');
-  expect(wrong({ voters: [1n, 1n] })).toThrow('member ids not in order');
-  expect(wrong({ voters: [0n] })).toThrow('member id 0');
-  expect(wrong({ voters: [5n] })).toThrow('a learner that votes');
-  expect(wrong({ votersOutgoing: [6n] })).toThrow('a learner that votes');
+  expect(wrong({ voters: [2n, 1n] })).toThrow('member IDs are not sorted');
+  expect(wrong({ voters: [1n, 1n] })).toThrow('member IDs are not sorted');
+  expect(wrong({ voters: [0n] })).toThrow('member ID must not be 0');
+  expect(wrong({ voters: [5n] })).toThrow('a member is both a learner and a voter');
+  expect(wrong({ votersOutgoing: [6n] })).toThrow('a member is both a learner and a voter');
 });
 
 test('a configuration change is read back, and no bytes mean: leave the joint one', () => {
@@ -91,9 +91,9 @@ test('a configuration change of unknown format, kind or transition, or of 65, is
     wrong[at] = to;
     decodeConfChange(wrong);
   };
-  expect(change(0, 2)).toThrow('conf change: unknown format 2, known is 1');
+  expect(change(0, 2)).toThrow('conf change: unsupported format 2 (expected 1)');
   expect(change(1, 4)).toThrow('conf change: unknown transition 4');
-  expect(change(2, 65)).toThrow('conf change: number above 64');
+  expect(change(2, 65)).toThrow('conf change: number exceeds 64');
   expect(change(3, 3)).toThrow('conf change: unknown change 3');
   expect(change(3, 3)).toThrow(DecodeError);
 });

@@ -64,8 +64,8 @@ function readIds(r: ByteReader): bigint[] {
   const ids: bigint[] = [];
   for (let i = 0; i < count; i++) {
     const id = r.u64();
-    if (id === 0n) r.fail('member id 0');
-    if (i > 0 && id <= (ids[i - 1] as bigint)) r.fail('member ids not in order');
+    if (id === 0n) r.fail('member ID must not be 0');
+    if (i > 0 && id <= (ids[i - 1] as bigint)) r.fail('member IDs are not sorted');
     ids.push(id);
   }
   return ids;
@@ -85,7 +85,7 @@ export function readConfState(r: ByteReader): ConfState {
   const votersOutgoing = readIds(r);
   const learnersNext = readIds(r);
   const taken = new Set([...voters, ...votersOutgoing]);
-  for (const id of learners) if (taken.has(id)) r.fail('a learner that votes');
+  for (const id of learners) if (taken.has(id)) r.fail('a member is both a learner and a voter');
   return { voters, learners, votersOutgoing, learnersNext, autoLeave: r.bool() };
 }
 
@@ -157,7 +157,7 @@ export function decodeConfChange(bytes: Uint8Array): ConfChange {
   for (let i = 0; i < count; i++) {
     const type = r.u8Below(CONF_CHANGE_TYPES, 'change') as ConfChangeType;
     const id = r.u64();
-    if (id === 0n) r.fail('member id 0');
+    if (id === 0n) r.fail('member ID must not be 0');
     changes.push({ type, id });
   }
   const context = r.view(CONF_CONTEXT_BYTES_MAX);
