@@ -1,6 +1,7 @@
 #!/bin/sh
-# Certificates for the containers of deploy/secure.yml: made once, and anew at each later run. Every server
-# gets ca.crt and its own pair, clients those of users; the authority's key stays where it was made.
+# Generates the certificates for deploy/secure.yml on the first run, and renews them on later runs. Each server
+# volume receives ca.crt and its own key pair, and the clients volume receives the user certificates. The CA key
+# stays in its own volume.
 set -e
 umask 077
 cd /certs

@@ -1,11 +1,14 @@
-# The cluster of docker-compose.yml with certificates for everybody, made by its first container:
+# Adds mutual TLS to the cluster in docker-compose.yml. The `certs` container generates the certificates.
 #
 #   export COMPOSE_FILE=docker-compose.yml:deploy/secure.yml
-#   docker compose up -d --wait                          clients: https://127.0.0.1:2379 and https://127.0.0.1:2389
-#   docker compose cp certs:/certs/clients/. certs       what clients need: ca.crt, user-root.crt, user-root.key
+#   docker compose up -d --wait                      Clients connect to https://127.0.0.1:2379 or https://127.0.0.1:2389.
+#   docker compose cp certs:/certs/clients/. certs   Copies the client files: ca.crt, user-root.crt and user-root.key.
 #
-# Variables, besides those of docker-compose.yml: CERTS_HOSTS, further names and addresses that clients call
-# gateways by (10.0.0.1,etcd.example.org), and CERTS_USERS (root,ann). docs/guides/operators/tls.md has more.
+# Environment variables, in addition to those of docker-compose.yml:
+#   CERTS_HOSTS    Additional host names and addresses of the gateways, such as 10.0.0.1,etcd.example.org.
+#   CERTS_USERS    Users to generate client certificates for, such as root,ann.
+#
+# See docs/guides/operators/tls.md.
 
 x-needs-certs: &needs-certs
   certs: { condition: service_completed_successfully }
@@ -22,7 +25,7 @@ x-member: &member
   CONCLAVE_PEER_CLIENT_CERT_AUTH: 'true'
   CONCLAVE_PEER_TRUSTED_CA_FILE: *ca
   CONCLAVE_PEER_CERT_ALLOWED_HOSTNAME: peer.conclave
-  # The discovery service is believed by it.
+  # Used to verify the certificate of the discovery service.
   NODE_EXTRA_CA_CERTS: *ca
   # For `docker compose exec node1 conclavectl ...`
   ETCDCTL_ENDPOINTS: https://127.0.0.1:2379
@@ -47,7 +50,7 @@ x-gateway: &gateway
     NODE_EXTRA_CA_CERTS: *ca
 
 services:
-  # Makes certificates at the first start and new ones, of the same authority, at each later one.
+  # Generates the certificates on the first start, and renews them with the same CA on each later start.
   certs:
     image: ${CONCLAVE_IMAGE:-conclave:local}
     build: .

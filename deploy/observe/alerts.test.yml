@@ -2,7 +2,7 @@
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
-  - name: a healthy cluster is quiet
+  - name: a healthy cluster raises no alerts
     interval: 1m
     input_series:
       - { series: 'up{job="conclave-etcd",instance="node1:2379"}', values: '1x40' }

@@ -1,6 +1,6 @@
-# Takes traces and metrics from every process by OTLP over HTTP (4318) and prints a summary of the traces.
-# To keep traces, add an exporter (`otlphttp` to Tempo or Jaeger, say) and name it in the pipeline.
-# Members set OTEL_EXPORTER_OTLP_ENDPOINT=http://otel-collector:4318.
+# Receives traces and metrics over OTLP/HTTP on port 4318, and logs a summary of the traces. To store traces, add
+# an exporter (such as `otlphttp` for Tempo or Jaeger) to the traces pipeline.
+# Members send to it with OTEL_EXPORTER_OTLP_ENDPOINT=http://otel-collector:4318.
 receivers:
   otlp:
     protocols:
@@ -16,7 +16,7 @@ processors:
 exporters:
   debug:
     verbosity: basic
-  # Names are Prometheus' already: nothing is added to them.
+  # Metric names already follow Prometheus conventions, so no suffixes are added.
   prometheus:
     endpoint: 0.0.0.0:9464
     translation_strategy: UnderscoreEscapingWithoutSuffixes

@@ -1,5 +1,5 @@
-# Scrapes members, gateways and the collector. Job `conclave-etcd` is what etcd's upstream alerts and
-# dashboards select by `job=~".*etcd.*"`.
+# Scrapes the members, the gateways and the collector. The members' job is named `conclave-etcd` because etcd's
+# upstream alerts and dashboards select `job=~".*etcd.*"`.
 global:
   scrape_interval: 10s
   evaluation_interval: 10s
