@@ -47,6 +47,8 @@ command('format', 'oxfmt', ['--check', '.']);
 const written = {
   'generated code': 'tools/codegen/main.mjs',
   'page of flags': 'tools/flags-page.mjs',
+  'metrics reference': 'tools/metrics-page.mjs',
+  'errors reference': 'tools/errors-page.mjs',
 };
 for (const [name, tool] of Object.entries(written)) {
   if (fs.existsSync(path.join(root, tool))) command(name, process.execPath, [tool, '--check']);

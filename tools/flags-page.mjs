@@ -1,20 +1,7 @@
-// Writes docs/reference/flags.md, the reference of every flag, from the tables that the programs read them
-// by. `--check` writes nothing and fails if the page is not what would be written.
-import fs from 'node:fs';
-import path from 'node:path';
-import { fileURLToPath } from 'node:url';
+// Generates docs/reference/flags.md from the flag tables of all programs. With `--check`, it writes nothing and
+// fails if the page is out of date.
 import { flagTables } from './flag-tables.mjs';
-
-const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
-const page = path.join(root, 'docs/reference/flags.md');
-
-const cell = (text) => text.replaceAll('|', '\\|').replaceAll('<', '&lt;').replaceAll('\n', ' ');
-const code = (text) => (text === '' ? '' : `\`${text.replaceAll('|', '\\|')}\``);
-
-function table(heads, rows) {
-  const line = (cells) => `| ${cells.join(' | ')} |`;
-  return [line(heads), `|${'---|'.repeat(heads.length)}`, ...rows.map(line), ''];
-}
+import { cell, code, table, writeOrCheck } from './generated-page.mjs';
 
 /** `prefix`: of variables. */
 function flagTable(flags, prefix) {
@@ -126,12 +113,7 @@ function text(of) {
     ...service('conclave-discovery', of.DISCOVERY_FLAGS, 'CONCLAVE_DISCOVERY_'),
     ...cliPart(of),
   ];
-  return `${lines.join('\n').trimEnd()}\n`;
+  return lines.join('\n');
 }
 
-const wanted = text(await flagTables());
-if (!process.argv.includes('--check')) fs.writeFileSync(page, wanted);
-else if (!fs.existsSync(page) || fs.readFileSync(page, 'utf8') !== wanted) {
-  console.error('docs/reference/flags.md is not up to date: run node tools/flags-page.mjs');
-  process.exitCode = 1;
-}
+writeOrCheck('docs/reference/flags.md', text(await flagTables()));
