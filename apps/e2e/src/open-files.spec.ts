@@ -72,7 +72,7 @@ test('a member with more clients than files goes on, and its peers get in', asyn
   await crowd(client as number, HELLO);
   expect(sockets.size).toBeGreaterThan(250);
   expect(sockets.size).toBeLessThan(FILES_MAX - 100);
-  expect(app.output.match(/new connections are refused/g)?.length).toBe(1);
+  expect(app.output.match(/refusing new connections/g)?.length).toBe(1);
   for (let i = 1; i <= 50; i++) await put(i);
   expect((await httpGet(`${peerUrl}/members`)).status).toBe(200);
   for (const socket of sockets) socket.destroy();

@@ -164,7 +164,7 @@ describe('listeners', () => {
       expect(JSON.parse(fatal[0] as string)).toMatchObject({
         msg:
           `cannot start: cannot listen at ${at[which]}: listen EADDRINUSE: address already in use ` +
-          `${new URL(at[which]).host}; stop the process that has it, or name another URL`,
+          `${new URL(at[which]).host}; stop the process that uses this address, or choose a different URL`,
         code: 'listen-failed',
       });
       expect(first.exit).toBeNull();

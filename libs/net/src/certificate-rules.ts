@@ -60,6 +60,6 @@ export function checkAllowedNames(certificate: Certificate, rules: NameRules): v
     allowedHostnames.length > 0 &&
     !allowedHostnames.some((host) => matchesHost(certificate, host))
   ) {
-    throw failed('it is for none of the allowed host names');
+    throw failed('the certificate does not match any allowed host name');
   }
 }

@@ -50,8 +50,8 @@ export class Descriptors {
   /** What the operator is told when it does not. */
   text(): string {
     return (
-      `new connections are refused: ${this.#counted} of the ${this.#max} files this process may have open ` +
-      'are in use, and it needs the rest itself; raise the limit (ulimit -n, LimitNOFILE=)'
+      `refusing new connections: ${this.#counted} of ${this.#max} file descriptors are in use, and the rest ` +
+      'are reserved; raise the open file limit (ulimit -n, LimitNOFILE=)'
     );
   }
 }

@@ -22,11 +22,11 @@ export function parseDialUrl(url: string): ParsedDialUrl {
   const file = /^(unixs?):\/\/(.*)$/s.exec(url);
   if (file !== null) {
     const [, scheme, path = ''] = file;
-    if (path === '') return { ok: false, text: `${url} names no socket file` };
+    if (path === '') return { ok: false, text: `${url} does not include a socket path` };
     const tlsHost = scheme === 'unixs' ? 'localhost' : null;
     return { ok: true, authority: 'localhost', at: { path }, tlsHost };
   }
-  if (!URL.canParse(url)) return { ok: false, text: `${JSON.stringify(url)} is not a URL` };
+  if (!URL.canParse(url)) return { ok: false, text: `${JSON.stringify(url)} is not a valid URL` };
   const { protocol, hostname, port } = new URL(url);
   const isTls = protocol === 'https:';
   if ((protocol !== 'http:' && !isTls) || hostname === '') {

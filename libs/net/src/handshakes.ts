@@ -37,7 +37,7 @@ export interface HandshakePorts {
 const PER_TURN = 2;
 /** What an honest client may need at least. */
 const PATIENCE_MS = 1_000;
-const LEFT = 'the client left the TLS handshake';
+const LEFT = 'the client disconnected during the TLS handshake';
 const NO_CERTIFICATE = "tls: client didn't provide a certificate";
 
 interface Waiting {
@@ -64,7 +64,7 @@ export class Handshakes {
     const address = addressOf(socket);
     const nowMs = performance.now();
     if (this.#open.size >= this.#options.handshakesMax && !this.#makeRoom(nowMs)) {
-      this.#refused(address, 'too many TLS handshakes at once');
+      this.#refused(address, 'too many concurrent TLS handshakes');
       socket.destroy();
       return;
     }
@@ -85,7 +85,7 @@ export class Handshakes {
     for (const [address, { socket, sinceMs }] of this.#open) {
       if (nowMs - sinceMs < PATIENCE_MS) return false;
       this.#open.delete(address);
-      this.#refused(address, 'the TLS handshake took long and others wait');
+      this.#refused(address, 'slow TLS handshake aborted because other connections are waiting');
       socket.destroy();
       return true;
     }
@@ -122,7 +122,7 @@ export class Handshakes {
     };
     const left = (): void => fail(LEFT);
     const deadlineMs = timerMs(this.#options.deadlineMs);
-    const deadline = setTimeout(() => fail('the TLS handshake took too long'), deadlineMs);
+    const deadline = setTimeout(() => fail('the TLS handshake timed out'), deadlineMs);
     // Without a `tls.Server`, protocol errors after the handshake are only emitted as '_tlsError'.
     for (const event of ['error', '_tlsError']) socket.on(event, (error) => fail(textOf(error)));
     socket.once('end', left);

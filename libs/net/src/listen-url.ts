@@ -25,22 +25,22 @@ function badUrl(url: string, why: string): ListenError {
 /** Throws a `ListenError` if `url` is nothing to listen on. Port 0 means any free port. */
 export function parseListenUrl(url: string): ListenAddress {
   const split = url.indexOf('://');
-  if (split < 0) throw badUrl(url, 'it has no scheme');
+  if (split < 0) throw badUrl(url, 'missing URL scheme');
   const scheme = url.slice(0, split);
   let rest = url.slice(split + 3);
   const isTls = scheme === 'https' || scheme === 'unixs';
   if (scheme === 'unix' || scheme === 'unixs') {
-    if (rest === '') throw badUrl(url, 'it names no socket file');
+    if (rest === '') throw badUrl(url, 'missing socket path');
     return { type: 'unix', path: rest, isTls };
   }
   if (scheme !== 'http' && scheme !== 'https')
-    throw badUrl(url, `the scheme ${JSON.stringify(scheme)} is unknown`);
+    throw badUrl(url, `unsupported URL scheme ${JSON.stringify(scheme)}`);
   if (rest.endsWith('/')) rest = rest.slice(0, -1);
   const colon = rest.lastIndexOf(':');
   const digits = rest.slice(colon + 1);
   const port = Number(digits);
   if (colon < 0 || !/^[0-9]{1,5}$/.test(digits) || port > PORT_MAX) {
-    throw badUrl(url, `it needs the form ${scheme}://IP:port`);
+    throw badUrl(url, `expected the form ${scheme}://IP:port`);
   }
   let host = rest.slice(0, colon);
   if (host.startsWith('[') && host.endsWith(']')) host = host.slice(1, -1);
@@ -53,12 +53,12 @@ export function parseListenUrl(url: string): ListenAddress {
 export function listenAdvice(error: NodeJS.ErrnoException): string {
   switch (error.code) {
     case 'EADDRINUSE':
-      return 'stop the process that has it, or name another URL';
+      return 'stop the process that uses this address, or choose a different URL';
     case 'EADDRNOTAVAIL':
-      return 'name an address of this machine, or 0.0.0.0 for all';
+      return 'use an address of this machine, or 0.0.0.0 for all addresses';
     case 'EACCES':
-      return 'name a port above 1023, or a directory that may be written';
+      return 'use a port above 1023, or a writable directory for a socket';
     default:
-      return 'name another URL';
+      return 'choose a different URL';
   }
 }

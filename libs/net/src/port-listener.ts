@@ -71,8 +71,8 @@ const SOCKETS_MAX = 40_000;
 const HANDSHAKE_MS = 10_000;
 const HANDSHAKES_MAX = 4_000;
 const PLAIN_TO_TLS =
-  'Client sent an HTTP request to an HTTPS server: this port speaks TLS, use https://';
-const TLS_TO_PLAIN = 'this port speaks plain HTTP, not TLS: use http://';
+  'Client sent an HTTP request to an HTTPS server: this port requires TLS; use https://';
+const TLS_TO_PLAIN = 'this port serves plain HTTP, not TLS; use http://';
 const BACKLOG = 1024;
 /** A client that was refused comes again and again: one line a minute tells enough. */
 const FULL_LINES_PER_SECOND = 1 / 60;

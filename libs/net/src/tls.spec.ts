@@ -122,13 +122,13 @@ describe('a certificate is refused, the client told and the reason logged', () =
       'another host name',
       { ...MUTUAL, allowedHostnames: ['member.example'] },
       client,
-      'none of the allowed host names',
+      'does not match any allowed host name',
     ],
     [
       'a common name that looks like the host',
       { ...MUTUAL, allowedHostnames: ['member.example'] },
       authority.sign('member.example', { names: '' }),
-      'none of the allowed host names',
+      'does not match any allowed host name',
     ],
   ];
   test.each(refused)('%s', async (_name, files, certificate, reason) => {
@@ -236,16 +236,24 @@ describe('files that are replaced', () => {
     install(server);
     await serial(at);
     expect(said()).toEqual([
-      'TLS files cannot be used: handshakes fail until they are mended',
-      'TLS files can be used again',
+      'cannot load TLS files; handshakes will fail until the files are fixed',
+      'TLS files loaded successfully after an earlier failure',
     ]);
   });
 
   test.each<[string, Partial<TlsFiles>, string]>([
-    ['an authority', { trustedCaFile: server.key }, `${server.key} holds no certificate in PEM`],
-    ['a certificate', { certFile: server.key }, `${server.key} holds no certificate in PEM`],
-    ['a key', { keyFile: server.cert }, `${server.cert} holds no key in PEM`],
-    ['a pair', { keyFile: client.key }, `${client.key} is not the key of ${server.cert}`],
+    [
+      'an authority',
+      { trustedCaFile: server.key },
+      `${server.key} does not contain a PEM certificate`,
+    ],
+    ['a certificate', { certFile: server.key }, `${server.key} does not contain a PEM certificate`],
+    ['a key', { keyFile: server.cert }, `${server.cert} does not contain a PEM key`],
+    [
+      'a pair',
+      { keyFile: client.key },
+      `the private key ${client.key} does not match the certificate ${server.cert}`,
+    ],
     ['a file', { keyFile: '/nowhere' }, "open '/nowhere'"],
   ])('that cannot be used at the start are named: %s', (_what, files, text) => {
     expect(() => new Tls({ ...MUTUAL, ...files })).toThrow(text);
@@ -254,7 +262,9 @@ describe('files that are replaced', () => {
   test('of our own are told of when they are over', () => {
     const old = authority.sign('old', { days: -1 });
     void new Tls({ ...ONE_SIDED, certFile: old.cert, keyFile: old.key }, { probe: port.probe });
-    expect(said()).toEqual(['our own certificate is not valid now: clients will refuse it']);
+    expect(said()).toEqual([
+      'the local certificate has expired or is not yet valid; clients will reject it',
+    ]);
   });
 });
 
@@ -263,7 +273,7 @@ describe('who speaks the wrong language is told', () => {
     const at = await port.open(ONE_SIDED);
     const socket = connect(at, '127.0.0.1');
     socket.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n');
-    expect(await heard(socket)).toMatch(/^HTTP\/1.1 400 [^]*this port speaks TLS, use https/);
+    expect(await heard(socket)).toMatch(/^HTTP\/1.1 400 [^]*this port requires TLS; use https/);
   });
 
   test('HTTP/2 without TLS to a TLS port, in a way that does not look like a connection', async () => {
@@ -271,14 +281,14 @@ describe('who speaks the wrong language is told', () => {
     const session = connectHttp2(`http://127.0.0.1:${at}`);
     const error = await new Promise<Error>((resolve) => session.on('error', resolve));
     expect(error.message).toContain('Protocol error');
-    expect(port.reasons).toEqual([expect.stringContaining('this port speaks TLS')]);
+    expect(port.reasons).toEqual([expect.stringContaining('this port requires TLS')]);
   });
 
   test('TLS to a plain port', async () => {
     const at = await port.open(null);
     const socket = connect(at, '127.0.0.1');
     socket.write(Buffer.from([0x16, 3, 1, 2, 0, 1]));
-    expect(await heard(socket)).toContain('this port speaks plain HTTP');
+    expect(await heard(socket)).toContain('this port serves plain HTTP');
     await expect(ask(at)).rejects.toThrow('wrong version');
     expect(port.reasons).toHaveLength(2);
   });
@@ -289,7 +299,7 @@ test('a TLS handshake that does not end is ended (GHSA-6vch)', async () => {
   const socket = connect(at, '127.0.0.1');
   socket.write(Buffer.from([0x16, 3, 1, 2, 0, 1]));
   expect(await heard(socket)).toBe('');
-  expect(port.reasons).toEqual(['the TLS handshake took too long']);
+  expect(port.reasons).toEqual(['the TLS handshake timed out']);
 });
 
 test('handshakes that stall make room for those that do not', async () => {

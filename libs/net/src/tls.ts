@@ -119,7 +119,11 @@ export class Tls {
     const nowMs = Date.now();
     if (nowMs >= from && nowMs < to) return secrets;
     const fields = { file: this.files.certFile, 'valid-from': validFrom, 'valid-to': validTo };
-    this.#probe.log('warn', 'our own certificate is not valid now: clients will refuse it', fields);
+    this.#probe.log(
+      'warn',
+      'the local certificate has expired or is not yet valid; clients will reject it',
+      fields,
+    );
     return secrets;
   }
 
@@ -132,7 +136,7 @@ export class Tls {
   verify(socket: TLSSocket, purpose: Purpose, { anchors }: TlsContext): Certificate {
     const revoked = this.#revoked === null ? NONE : this.#revoked.get();
     if (revoked === null) {
-      throw new TlsError('bad-file', 'the list of revoked certificates cannot be read');
+      throw new TlsError('bad-file', 'cannot read the certificate revocation list');
     }
     const certificate = verifyPeer(socket, purpose, { anchors, revoked });
     checkAllowedNames(certificate, this.files);
@@ -143,7 +147,7 @@ export class Tls {
   dialOptions(host: string): DialTlsOptions {
     const context = this.#dialling.get();
     if (context === null)
-      throw new TlsError('bad-file', 'the files for TLS cannot be used; see above');
+      throw new TlsError('bad-file', 'cannot load the TLS files; see the earlier error');
     return {
       secureContext: context.secureContext,
       servername: isIP(host) === 0 ? host : '',
@@ -200,7 +204,9 @@ class Kept<T> {
     try {
       this.#last = this.#fresh.get();
       if (this.#fault?.isLogged === true) {
-        this.#probe.log('info', 'TLS files can be used again', { files: this.#paths.join(', ') });
+        this.#probe.log('info', 'TLS files loaded successfully after an earlier failure', {
+          files: this.#paths.join(', '),
+        });
       }
       this.#fault = null;
       return this.#last;
@@ -221,7 +227,7 @@ class Kept<T> {
     if (isHalf && nowMs - fault.sinceMs < PAIR_MS) return this.#last;
     if (!fault.isLogged) {
       fault.isLogged = true;
-      const text = 'TLS files cannot be used: handshakes fail until they are mended';
+      const text = 'cannot load TLS files; handshakes will fail until the files are fixed';
       this.#probe.log('error', text, {
         files: this.#paths.join(', '),
         error: (error as Error).message,
@@ -237,7 +243,7 @@ function anchorsOf(file: string, pem: Buffer | null | undefined): Trust['anchors
   const anchors = parseAnchors([pem]);
   if (anchors.length > 0) return anchors;
   const [first] = pemBlocks(pem, 'CERTIFICATE');
-  if (first === undefined) throw new Error(`${file} holds no certificate in PEM`);
+  if (first === undefined) throw new Error(`${file} does not contain a PEM certificate`);
   // This throws the reason why the certificate was skipped.
   return [parseCertificate(first)];
 }
@@ -258,7 +264,9 @@ function secretsOf(
     const own = readAs(certFile, 'certificate', () => new X509Certificate(cert));
     const secret = readAs(keyFile, 'key', () => createPrivateKey(key));
     if (!own.checkPrivateKey(secret)) {
-      const error = new Error(`${keyFile} is not the key of ${certFile}`);
+      const error = new Error(
+        `the private key ${keyFile} does not match the certificate ${certFile}`,
+      );
       throw Object.assign(error, { code: MISMATCH });
     }
     Object.assign(made, { cert, key });
@@ -270,7 +278,7 @@ function readAs<T>(file: string, what: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
-    throw new Error(`${file} holds no ${what} in PEM`, { cause: error });
+    throw new Error(`${file} does not contain a PEM ${what}`, { cause: error });
   }
 }
 
