@@ -130,7 +130,7 @@ test('the mark: one bad slot is survived, both are corruption, none at all is mi
   expect(h.restart()).toMatchObject({
     ok: false,
     code: 'missing',
-    message: expect.stringContaining('the log'),
+    message: expect.stringContaining('the WAL of'),
   });
 });
 

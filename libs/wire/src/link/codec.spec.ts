@@ -174,7 +174,7 @@ describe('link frames', () => {
     expect(refusal([1, 22, 0, 0])).toBe('link frame: the call frame version must not be 0');
     expect(refusal([1, 23, 1, 0, 0])).toBe('link frame: the call limit must not be 0');
     expect(refusal([1, 3, 10, 0])).toBe('link frame: unknown refusal 10');
-    expect(refusal([1, 5, 1, 0x80, 0x80, 0x04])).toMatch(/^link frame: length 65536 above/);
+    expect(refusal([1, 5, 1, 0x80, 0x80, 0x04])).toMatch(/^link frame: length 65536 exceeds/);
     expect(refusal([1, 5, 1, 5, 1])).toBe('link frame: unexpected end of input');
     expect(refusal([1, 13, 1, ...Array(8).fill(0), 0x7f])).toMatch(
       /count exceeds the remaining input/,

@@ -152,8 +152,8 @@ describe('a Raft frame', () => {
   });
 
   test('with a gap between entries, or terms that fall or exceed the message, is refused', () => {
-    expect(refusal(encodeOne(append(4, 9, entry(3, 6))))).toMatch(/gap/);
-    expect(refusal(encodeOne(append(4, 9, entry(3, 5), entry(3, 7))))).toMatch(/gap/);
+    expect(refusal(encodeOne(append(4, 9, entry(3, 6))))).toMatch(/not consecutive/);
+    expect(refusal(encodeOne(append(4, 9, entry(3, 5), entry(3, 7))))).toMatch(/not consecutive/);
     expect(refusal(encodeOne(append(4, 9, entry(3, 5), entry(2, 6))))).toMatch(/order/);
     expect(refusal(encodeOne(append(4, 9, entry(10, 5))))).toMatch(/order/);
     const vote = message({ type: MessageType.VOTE, entries: [entry(1, 1)] });
