@@ -4,9 +4,9 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { writeOrCheck } from './generated-page.mjs';
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
-const page = path.join(root, 'docs', 'SDK-API.md');
 const entry = path.join(root, 'libs/sdk/dist/index.d.ts');
 
 /** Yields `[file, names]` for each re-export in a file. */
@@ -122,9 +122,4 @@ const rank = (name) => (FIRST.includes(name) ? FIRST.indexOf(name) : FIRST.lengt
 const compiler = path.join(root, 'node_modules/.bin/tsc');
 const compiled = spawnSync(compiler, ['-b', 'libs/sdk'], { cwd: root, stdio: 'inherit' });
 if (compiled.status !== 0) process.exit(1);
-const wanted = text();
-if (!process.argv.includes('--check')) fs.writeFileSync(page, wanted);
-else if (!fs.existsSync(page) || fs.readFileSync(page, 'utf8') !== wanted) {
-  console.error(`${path.relative(root, page)} is out of date; run node tools/sdk-page.mjs`);
-  process.exitCode = 1;
-}
+writeOrCheck('docs/SDK-API.md', text());
