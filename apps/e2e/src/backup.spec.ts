@@ -277,9 +277,9 @@ test('files that are cut, damaged or of another kind are refused with a reason a
     ['head-flipped', flip(60), /SHA-256 checksum mismatch/],
     ['row-flipped', flip(bytes.length >> 1), /SHA-256 checksum mismatch/],
     ['sum-flipped', flip(bytes.length - 5), /SHA-256 checksum mismatch/],
-    ['byte-cut', bytes.subarray(0, bytes.length - 1), /cut short/],
+    ['byte-cut', bytes.subarray(0, bytes.length - 1), /the file is truncated/],
     ['sum-cut', bytes.subarray(0, bytes.length - 32), /SHA-256 checksum is missing/],
-    ['block-cut', bytes.subarray(0, bytes.length - 512), /cut short/],
+    ['block-cut', bytes.subarray(0, bytes.length - 512), /the file is truncated/],
     ['longer', Buffer.concat([bytes, bytes]), /SHA-256 checksum is missing/],
   ];
   for (const [name, content, reason] of table) {

@@ -85,7 +85,7 @@ test(`a killed etcd moves in by its data directory, with users, and loses nothin
   );
   expect(running.code).toBe(1);
   expect(running.stderr).toMatch(
-    /snap\/db is in use by a running etcd \(process \d+\): stop it first/,
+    /snap\/db is in use by a running etcd \(process \d+\); stop it first/,
   );
   expect(fs.existsSync(`${dataDir}x`)).toBe(false);
   await etcd.stop('SIGKILL');

@@ -35,6 +35,15 @@ interface Answers {
   ends: Table<number | string | null>;
 }
 
+/** Released log messages and their current wording. They must keep their fields. */
+const REWORDED_LOGS: Table<string> = {
+  'the feature number of the cluster was raised: every member supports it':
+    'updated cluster feature number',
+  'the event loop was held up': 'event loop was blocked',
+  'linked to member': 'connected to member',
+  'link to member lost': 'lost connection to member',
+};
+
 interface Release {
   /** Flags with their defaults. */
   readonly flags: Record<Service, Table<string>>;
@@ -218,7 +227,9 @@ test('each ends as it did after SIGTERM, and its log lines have their fields', a
     }
     const promised = PROMISED.ends?.[service] ?? seen.ends[service];
     expect([service, seen.ends[service]]).toEqual([service, promised]);
-    const lines = Object.entries(PROMISED.logs?.[service] ?? {});
+    const lines = Object.entries(PROMISED.logs?.[service] ?? {}).map(
+      ([text, fields]) => [REWORDED_LOGS[text] ?? text, fields] as const,
+    );
     // A text may be corrected; a line that is there has the fields it had.
     const kept = lines.filter(([text]) => seen.logs[service][text] !== undefined);
     expect(kept.length).toBeGreaterThan(process.env['REWRITE'] ? -1 : 0);

@@ -212,7 +212,7 @@ test('a peer that is back before it was missed for long is not told of in the lo
   const b = new Member(identity(2n));
   await b.loopback.listen(port);
   await until(() => a.peers.isConnected(2n));
-  expect(lines.filter((line) => line.startsWith('link cannot'))).toEqual([]);
+  expect(lines.filter((line) => line.startsWith('failed to connect'))).toEqual([]);
 });
 
 test('a peer that cannot be reached for long is told of once, by its id when it has no name', async () => {
@@ -258,7 +258,11 @@ test.each([
   ['unknown-member', { from: 9n }, /is not a member/],
   ['removed', { from: 4n }, /was removed/],
   ['other-incarnation', { from: 5n }, /wiped data directory; remove the member and add it again/],
-  ['bad-hello', { role: 'gateway' as const, from: 0n, incarnation: 0n }, /gateways are not allowed/],
+  [
+    'bad-hello',
+    { role: 'gateway' as const, from: 0n, incarnation: 0n },
+    /gateways are not allowed/,
+  ],
   ['bad-hello', { from: 2n }, /invalid member ID 2 in the handshake/],
 ])('a hello is refused: %s %o', async (code, hello, text) => {
   const b = new Member(identity(2n));

@@ -21,7 +21,7 @@ test('connections that close make room, and files that the process opened take i
   let open = 500;
   const descriptors = new Descriptors({ max: 512, open: () => open }, false);
   expect(descriptors.allows(300, 0)).toBe(false);
-  expect(descriptors.text()).toContain('500 of the 512 files');
+  expect(descriptors.text()).toContain('500 of 512 file descriptors');
   open = 300;
   expect(descriptors.allows(200, 1000)).toBe(true);
   open = 400;

@@ -141,9 +141,9 @@ test('a receiver that is gone is told of once, and once that it is back; each ex
   for (let i = 0; i < 5; i++) exporter.export(i, () => void told++);
   expect(told).toBe(5);
   expect(lines).toEqual([
-    'warn cannot send telemetr',
+    'warn OTLP export failed; ',
     'info OTLP export recovere',
-    'warn cannot send telemetr',
+    'warn OTLP export failed; ',
   ]);
   expect(counts).toEqual({ success: 2, failure: 3 });
 });

@@ -99,7 +99,7 @@ test.each([['collector:4318'], ['not a url'], ['http://'], ['grpc://c:4317']])(
       ['traces', 'metrics'].map((signal) => {
         return (
           `OTEL_EXPORTER_OTLP_ENDPOINT=${endpoint} is not a valid URL, such as http://collector:4318; ` +
-          `no ${signal} are sent`
+          `${signal} will not be exported`
         );
       }),
     );
