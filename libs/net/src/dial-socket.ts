@@ -53,6 +53,10 @@ export function dialTls(options: DialTlsOptions): TLSSocket {
   const { session: _neverResumed, verifyServer, ...rest } = options;
   const { rejectUnauthorized = process.env['NODE_TLS_REJECT_UNAUTHORIZED'] !== '0' } = options;
   if (rejectUnauthorized === false) return connectTls(rest);
+  // Bun and Deno lack the Node internals that `verifyPeer` reads, so they verify the server themselves.
+  const isNode = !('bun' in process.versions || 'deno' in process.versions);
+  if (!isNode && verifyServer === undefined)
+    return connectTls({ ...rest, rejectUnauthorized: true });
   const { ca, cert, crl, pfx, secureContext } = options;
   // Only OpenSSL can interpret `crl`, and the CAs inside `pfx` or `secureContext`.
   const anchors = !ca || crl || pfx || secureContext ? null : parseAnchors([ca].flat());
