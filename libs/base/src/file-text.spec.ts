@@ -37,9 +37,9 @@ test.each([
     'line 3 contains the byte 0x80',
   ],
   ['a character cut at the end', Buffer.from('é').subarray(0, 1), 'line 1 contains the byte 0xc3'],
-  ['half of a pair in UTF-16', utf16('a\ud800b', false), 'no valid UTF-16'],
-  ['UTF-16 cut in a character', utf16('ab', false).subarray(0, 3), 'cut'],
-  ['bytes', Uint8Array.of(1, 2, 0, 3), 'no text'],
+  ['half of a pair in UTF-16', utf16('a\ud800b', false), 'not valid UTF-16'],
+  ['UTF-16 cut in a character', utf16('ab', false).subarray(0, 3), 'truncated'],
+  ['bytes', Uint8Array.of(1, 2, 0, 3), 'NUL bytes'],
 ])('%s is refused, and the reason says what to do', (_, bytes, reason) => {
   const read = fileText(bytes);
   expect(read).toMatchObject({ ok: false, reason: expect.stringContaining(reason) });

@@ -42,7 +42,7 @@ test('rows come out as they went in, wherever the stream is cut', () => {
 test.each([
   ['keys out of order', encode([row('b', 1), row('a', 1)])],
   ['keys out of order', encode([row('a', 1), row('a', 1)])],
-  ['an empty key', Uint8Array.of(0, 1, 7)],
+  ['empty key', Uint8Array.of(0, 1, 7)],
   ['invalid length', Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x80, 1)],
   ['invalid length', Uint8Array.of(0x81, 0x00)],
   ['exceeds the maximum size', encode([row('a', 2_000)])],
