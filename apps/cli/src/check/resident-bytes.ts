@@ -21,7 +21,8 @@ export async function residentBytes({
       response.setEncoding('utf8');
       response.on('data', (piece: string) => {
         text += piece;
-        if (text.length > BODY_BYTES_MAX) response.destroy(new Error('the answer is too long'));
+        if (text.length > BODY_BYTES_MAX)
+          response.destroy(new Error('the response exceeds 16 MiB'));
       });
       response.on('error', reject).on('end', () => resolve(text));
     };
@@ -31,12 +32,12 @@ export async function residentBytes({
       url.protocol === 'https:'
         ? https.get(url, { ...options, ...httpDialOptions(url, tls?.dialOptions(host)) }, told)
         : http.get(url, options, told);
-    request.on('timeout', () => request.destroy(new Error('no answer in time')));
+    request.on('timeout', () => request.destroy(new Error('request timed out')));
     request.on('error', reject);
   }).catch((error: Error) => {
     throw new ExitFault(`could not read ${url.href}: ${error.message}`, 1);
   });
   const value = Number(new RegExp(`^${METRIC}(?:\\{.*\\})? (\\S+)`, 'm').exec(body)?.[1]);
   if (value > 0) return value;
-  throw new ExitFault(`${url.href} does not tell ${METRIC}`, 1);
+  throw new ExitFault(`${url.href} does not report ${METRIC}`, 1);
 }
