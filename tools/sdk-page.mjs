@@ -122,4 +122,4 @@ const rank = (name) => (FIRST.includes(name) ? FIRST.indexOf(name) : FIRST.lengt
 const compiler = path.join(root, 'node_modules/.bin/tsc');
 const compiled = spawnSync(compiler, ['-b', 'libs/sdk'], { cwd: root, stdio: 'inherit' });
 if (compiled.status !== 0) process.exit(1);
-writeOrCheck('docs/SDK-API.md', text());
+writeOrCheck('docs/reference/sdk.md', text());

@@ -37,7 +37,7 @@ beforeAll(async () => {
 afterEach(() => jest.restoreAllMocks());
 afterAll(() => cluster?.stop());
 
-test.each(['README.md', 'docs/SDK.md', 'docs/FROM-ETCD3.md'].flatMap(snippetsOf))(
+test.each(['README.md', 'docs/guides/developers/sdk.md', 'docs/guides/developers/migrate-from-etcd3.md'].flatMap(snippetsOf))(
   '$page:$line runs',
   async ({ code }) => {
     const client = new sdk.Client(cluster.endpoints);
