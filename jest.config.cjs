@@ -1,6 +1,6 @@
-// One configuration for every room. Tests read sources (the `@conclave/source` condition), never
-// built output, so a test run needs no build. Process tests live in apps/e2e and run with
-// CONCLAVE_E2E=1, because they need bundles and Debian packages.
+// One configuration for all packages. Tests import sources (the `@conclave/source` condition), so they need
+// no build. The end-to-end tests in apps/e2e need the bundles and system packages, and run only with
+// CONCLAVE_E2E=1.
 /** @type {import('jest').Config} */
 module.exports = {
   rootDir: __dirname,

@@ -20,6 +20,11 @@ export interface WatchAsked {
   readonly progressNotify: boolean;
 }
 
+/** The revision up to which events are complete. While a watch catches up, the header is ahead of it. */
+export function deliveredRevision({ events, header }: WatchResponse): number {
+  return events.at(-1)?.kv?.modRevision ?? header?.revision ?? 0;
+}
+
 export class Watching {
   readonly #endpoints: Endpoints;
   readonly #asked: WatchAsked;
@@ -96,7 +101,7 @@ export class Watching {
           return true;
         }
         if (response === null) continue;
-        const revision = response.header?.revision ?? 0;
+        const revision = deliveredRevision(response);
         if (!response.created) {
           if (!(await told(response))) return true;
           this.#next = Math.max(this.#next, revision + 1);

@@ -19,7 +19,7 @@ import {
 } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
 import { namedKeys } from '../keys/asked-keys.js';
-import { Watching } from '../keys/watching.js';
+import { Watching, deliveredRevision } from '../keys/watching.js';
 import type { Side } from '../migrate/side.js';
 
 const PAGE_KEYS = 1_000;
@@ -72,7 +72,7 @@ export class Mirror {
         return false;
       }
       await this.#follow(response.events);
-      this.revision = Math.max(this.revision, response.header?.revision ?? 0);
+      this.revision = Math.max(this.revision, deliveredRevision(response));
       return true;
     });
     return reason;
