@@ -13,7 +13,6 @@ const MIGRATING: Finding = {
   cure:
     'to finish the migration, run: conclavectl migrate switch --from SOURCE --to TARGET; ' +
     'if it was interrupted, resume it with: conclavectl migrate --from SOURCE --to TARGET; ' +
-    'to abandon it and empty this cluster, run: conclavectl migrate abort --to TARGET; ' +
     'to abandon it and delete the copied data, run: conclavectl migrate abort --to TARGET',
 };
 
