@@ -324,8 +324,8 @@ test('restore refuses a directory that is not empty, and a wrong description of 
     code: 2,
     stderr: expect.stringContaining(`couldn't find local name "x"`) as string,
   });
-  expect((await wrong('--bump-revision', '5')).stderr).toContain('go together');
-  expect((await wrong('--mark-compacted')).stderr).toContain('go together');
+  expect((await wrong('--bump-revision', '5')).stderr).toContain('must be used together');
+  expect((await wrong('--mark-compacted')).stderr).toContain('must be used together');
   expect(fs.existsSync(at('unmade'))).toBe(false);
 });
 
@@ -393,7 +393,7 @@ test('a connection that breaks is made again, and the backup goes on where it st
   try {
     const saved = await conclavectl('snapshot', 'save', at('cut'), '--endpoints', proxy.url);
     expect(saved.code).toBe(0);
-    expect(saved.stderr.match(/trying again/g)).toHaveLength(3);
+    expect(saved.stderr.match(/retrying/g)).toHaveLength(3);
     expect(saved.stderr).not.toContain('starting over');
     expect((await statusOf(at('cut'))).totalSize).toBeGreaterThan(4_000_000);
     expect([proxy.connections(), fs.existsSync(at('cut.part'))]).toEqual([4, false]);
@@ -416,7 +416,7 @@ test('a save that was killed is gone on with by the next, or begun anew where it
   };
   const received = await killed();
   const second = await conclavectl('snapshot', 'save', at('k'), '--endpoints', member.clientUrl);
-  expect(second.stderr).toContain(`going on with ${at('k.part')}, ${received} bytes`);
+  expect(second.stderr).toContain(`resuming ${at('k.part')} at byte ${received}`);
   expect(second.stderr).not.toContain('starting over');
   await statusOf(at('k'));
   await killed();

@@ -109,7 +109,9 @@ describe('a live migration', () => {
     const { kvs } = await client.range({ key: kv.key });
     expect(kvs[0]).toMatchObject({ createRevision: 5, modRevision: 9, version: 3 });
     const lost = ['migrate', 'switch', '--source-lost', '--to', cluster.endpoints];
-    expect((await conclavectl(...lost)).stdout).toContain('opened at revision 9');
+    expect((await conclavectl(...lost)).stdout).toContain(
+      'switched at revision 9 without verifying',
+    );
     expect((await conclavectl(...lost)).stderr).toContain('no migration is in progress on --to');
     expect((await client.put({ key: kv.key })).header?.revision).toBe(10);
     client.close();
@@ -129,8 +131,8 @@ describe('a live migration', () => {
     expect(await twice).toContain('--from and --to are the same cluster');
     await cluster.etcdctl(['put', 'b', 'c']);
     await cluster.etcdctl(['put', 'b', 'd']);
-    expect(await refusal(source.endpoint, member)).toContain('Name a new and empty cluster');
-    expect(await nobody).toContain('--to does not answer: ');
+    expect(await refusal(source.endpoint, member)).toContain('must be a new, empty cluster');
+    expect(await nobody).toContain('--to is unavailable: ');
   }, 60_000);
 
   it('copies again what is too much to follow, and who watches the copy misses nothing', async () => {
@@ -149,7 +151,7 @@ describe('a live migration', () => {
 
     const many = { key: Buffer.from('many/'), rangeEnd: Buffer.from('many0') };
     expect((await source.client.deleteRange(many)).deleted).toBe(KEYS);
-    await says(first, /cannot go on .* changes too much[^]*copied up to revision/);
+    await says(first, /cannot resume .* too large to replicate[^]*copied up to revision/);
     await source.client.put({ key: Buffer.from('next') });
     await until('the watcher has all', () => seen.length > KEYS, 60_000);
     expect(seen.length).toBe(KEYS + 1);

@@ -187,7 +187,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     cluster.startMember(leader);
     const second = migrate(...sides);
     running.push(second);
-    await says(second, 'going on behind revision');
+    await says(second, 'resuming after revision');
 
     // What no watch tells: a password, a lease without keys.
     await etcdctl(source.endpoint, ['user', 'passwd', 'ann', '--interactive=false'], 'other\n');
@@ -197,9 +197,9 @@ describe(`a live migration (SEED=${SEED})`, () => {
     await says(last, 'stop the clients');
     await writer.stop();
     expect(await ended(last)).toMatch(
-      /equal at revision (\d+): HashKV \d+\nswitched at revision \1: .*\nexit 0$/,
+      /hashes match at revision (\d+): HashKV \d+\nswitched at revision \1: .*\nexit 0$/,
     );
-    expect(await ended(second)).toMatch(/the target was opened by another program.*\nexit 0$/);
+    expect(await ended(second)).toMatch(/another command completed the migration.*\nexit 0$/);
 
     const hash = await hashOf(source.endpoint);
     await until('every member has it', async () => {
@@ -228,7 +228,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     const sides = ['--from', members().join(','), '--to', restored.endpoint];
     const last = migrate('switch', ...sides);
     running.push(last);
-    await says(last, 'going on there');
+    await says(last, '--to already has the history');
     await writer.goesOn(300);
     await writer.stop();
     // More keys than an etcd changes at once, with others between them, end with their lease.
@@ -244,7 +244,9 @@ describe(`a live migration (SEED=${SEED})`, () => {
     }
     await client.leaseRevoke(9n);
     client.close();
-    expect(await ended(last)).toMatch(/equal at revision .*\nswitched at revision .*\nexit 0$/);
+    expect(await ended(last)).toMatch(
+      /hashes match at revision .*\nswitched at revision .*\nexit 0$/,
+    );
     expect(await hashOf(restored.endpoint)).toBe(await hashOf(members()[0] as string));
     const lease = await restored.client.call(LeaseService.leaseTimeToLive, { ID: LASTING });
     expect(lease.grantedTTL).toBe(500);
@@ -264,7 +266,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     await other.client.put({ key: ALL.key });
     const sides = ['--from', source.endpoint, '--to', other.endpoint];
     const refused = await runApp('cli', ['migrate', ...sides]);
-    expect(refused.stderr).toContain('It has to be started on a snapshot of --from first');
+    expect(refused.stderr).toContain('Restore --to from a snapshot of --from');
     expect(refused.code).toBe(1);
   }, 60_000);
 });

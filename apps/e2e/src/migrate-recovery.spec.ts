@@ -39,7 +39,7 @@ async function follow(...flags: string[]): Promise<TestProcess> {
   const follower = startApp('cli', ['migrate', ...sides, ...flags]);
   cleanups.push(() => follower.stop());
   await until('the migration follows the source', () => follower.output !== '', 60_000);
-  expect(follower.output).toMatch(/^(copied up to|going on behind) revision/);
+  expect(follower.output).toMatch(/^(copied up to|resuming after) revision/);
   return follower;
 }
 
@@ -85,7 +85,7 @@ test('an interrupted migration resumes, and an abort ends it for every reader of
   expect((await first.stop('SIGINT')).code).toBe(1);
   expect(first.output).toContain('interrupted\nTo resume the migration, run the same command');
   const second = await follow(...ROOT);
-  expect(second.output).toContain('going on behind revision 3');
+  expect(second.output).toContain('resuming after revision 3');
   expect((await target.etcdctl([...ROOT, 'get', 'a'])).stdout).toBe('a\na\n');
 
   const abort = abortArguments(first.output);
@@ -104,7 +104,7 @@ test('an interrupted migration resumes, and an abort ends it for every reader of
 
   // The empty cluster must not pass for a copy, even once the source reaches its revision.
   for (const key of ['x', 'y', 'z']) await source.etcdctl(...ROOT, 'put', key, 'v');
-  expect((await migrate(...sides, ...ROOT)).stderr).toContain('Name a new and empty cluster');
+  expect((await migrate(...sides, ...ROOT)).stderr).toContain('must be a new, empty cluster');
   expect(await printed('put', 'a', 'new')).toBe('OK\n');
 });
 

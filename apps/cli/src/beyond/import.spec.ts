@@ -33,7 +33,7 @@ describe('the file of an import', () => {
   });
 
   test('one that is not there is told with what to check', async () => {
-    const missing = `cannot open ${path}.none: no such file or directory: check its name`;
+    const missing = `cannot open ${path}.none: no such file or directory; check the path`;
     await expect(fileFacts(`${path}.none`)).rejects.toThrow(missing);
   });
 

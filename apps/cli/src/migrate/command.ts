@@ -22,7 +22,7 @@ export async function migrateCommand(args: readonly string[], outputs: Outputs):
     const isLive = args.some((arg) => /^--?(from|to)(=|$)|^(switch|abort)$/.test(arg));
     const fault = await (isLive ? migrateRunning : migrateFiles)(args, outputs);
     if (fault === null) return 0;
-    err.line(`conclavectl: ${fault}; \`conclavectl help migrate\` tells more`);
+    err.line(`conclavectl: ${fault}; see \`conclavectl help migrate\``);
     return EXIT_USAGE;
   } catch (error) {
     err.line(`conclavectl: ${troubleText(error)}`);
@@ -51,9 +51,9 @@ async function migrateFiles(
 ): Promise<string | null> {
   const flags = readFlags(args, specOf(MIGRATE_FILES));
   if (typeof flags === 'string') return flags;
-  if (flags.words.length > 0) return `unexpected ${flags.words[0]}`;
+  if (flags.words.length > 0) return `unexpected argument "${flags.words[0]}"`;
   const dataDir = flags.values.get('from-data-dir') ?? '';
-  if (dataDir === '') return 'migrate needs --from-data-dir DIR, or --from LIST and --to LIST';
+  if (dataDir === '') return 'migrate requires --from-data-dir DIR, or --from LIST and --to LIST';
   const member = readNewMember(flags);
   if (typeof member === 'string') return member;
   const progress = bar('migrating', err);

@@ -128,7 +128,7 @@ export class ConclaveTarget implements Target {
       const more = revision.versions.reduce((sum, version) => sum + bytesOf(version), 0);
       if (more > REVISION_BYTES_MAX && revision.versions.length > 1) {
         throw new StaleTargetError(
-          `revision ${revision.main} changes too much to follow in one step`,
+          `revision ${revision.main} is too large to replicate in one request`,
         );
       }
       if (versions.length > 0 && bytes + more > STEP_BYTES) {

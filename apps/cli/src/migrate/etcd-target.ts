@@ -30,7 +30,7 @@ export class EtcdTarget implements Target {
   readonly #target: Side;
   readonly #keeper: LeaseKeeper;
   readonly recopyAdvice =
-    'It has to be started on a snapshot of --from first, with no other writers: see docs/guides/operators/migrate-from-etcd.md';
+    'Restore --to from a snapshot of --from, and do not let clients write to it; see docs/guides/operators/migrate-from-etcd.md';
   revision: number;
   compactRevision: number;
 
@@ -84,8 +84,8 @@ export class EtcdTarget implements Target {
         : theirs.revision === ours.revision && theirs.enabled === ours.enabled;
     if (isSame) return null;
     return (
-      'users or roles were changed at the source since the snapshot that --to was started on. No request can ' +
-      'carry passwords: make the same changes at --to, or start it on a newer snapshot, and repeat this'
+      'users or roles changed on --from after its snapshot was taken, and the etcd API cannot copy ' +
+      'passwords. Make the same changes on --to, or restore it from a newer snapshot, then try again'
     );
   }
 
@@ -131,8 +131,8 @@ export class EtcdTarget implements Target {
       }
       if (landed !== main) {
         throw new Error(
-          `revision ${main} of the source became revision ${landed} of --to: somebody else writes there. ` +
-            'Start it again on a snapshot, and keep clients away until the switch',
+          `revision ${main} of --from became revision ${landed} on --to: another client is writing to --to. ` +
+            'Restore --to from a snapshot again, and do not let clients write to it before the switch',
         );
       }
       this.revision = main;
@@ -183,8 +183,8 @@ export class EtcdTarget implements Target {
     const { keys } = await this.#target.ask(LeaseService.leaseTimeToLive, { ID, keys: true });
     if (!kvs.every(isDeletion) || ID === 0n || keys.length !== kvs.length) {
       throw new Error(
-        `revision ${main} makes ${kvs.length} changes at once, and --to takes ${OPS_MAX}: start it again on a ` +
-          'snapshot that is newer',
+        `revision ${main} has ${kvs.length} changes, but a transaction on --to is limited to ${OPS_MAX} operations. ` +
+          'Restore --to from a newer snapshot of --from',
       );
     }
     await this.#once(main, () => this.#target.endpoints.ask(LeaseService.leaseRevoke, { ID }));

@@ -30,7 +30,9 @@ export async function* revisionsOf(
   for await (const response of responses) {
     if (response.canceled) {
       if (response.compactRevision > 0) {
-        throw new OvertakenError(`it was compacted at ${response.compactRevision} meanwhile`);
+        throw new OvertakenError(
+          `--from was compacted at revision ${response.compactRevision} before --to caught up`,
+        );
       }
       return;
     }

@@ -23,19 +23,19 @@ test('whoever may ask the source asks the target, unless another user is named',
 });
 
 test.each([
-  [['--from', 'a:1'], 'needs --from LIST and --to LIST'],
+  [['--from', 'a:1'], 'requires --from LIST and --to LIST'],
   [
     ['--from', 'a:1/x', '--to', 'b:1'],
     '--from: http://a:1/x is not a valid host:port or http(s) URL',
   ],
-  [['--from', 'a:1,b:1', '--to', 'c:1,b:1'], 'http://b:1 is in --from and in --to'],
-  [[...SIDES, 'back'], 'unexpected back'],
-  [[...SIDES, '--stop-writes'], '--stop-writes goes with migrate switch'],
-  [[...SIDES, '--source-lost'], '--source-lost goes with migrate switch'],
-  [['switch', ...SIDES, '--source-lost'], '--source-lost goes without --from'],
-  [['abort', ...SIDES], 'migrate abort takes --to LIST and no --from'],
-  [['abort'], 'migrate abort takes --to LIST and no --from'],
-  [['abort', '--to', 'c:1', '--source-lost'], '--source-lost goes with migrate switch'],
+  [['--from', 'a:1,b:1', '--to', 'c:1,b:1'], 'http://b:1 is in both --from and --to'],
+  [[...SIDES, 'back'], 'unexpected argument "back"'],
+  [[...SIDES, '--stop-writes'], '--stop-writes can only be used with migrate switch'],
+  [[...SIDES, '--source-lost'], '--source-lost can only be used with migrate switch'],
+  [['switch', ...SIDES, '--source-lost'], '--source-lost cannot be used with --from'],
+  [['abort', ...SIDES], 'migrate abort requires --to LIST and does not accept --from'],
+  [['abort'], 'migrate abort requires --to LIST and does not accept --from'],
+  [['abort', '--to', 'c:1', '--source-lost'], '--source-lost can only be used with migrate switch'],
   [[...SIDES, '--from-nonsense'], 'unknown flag --from-nonsense'],
 ])('%j is refused', (args, text) => {
   expect(readLiveMigration(args, {})).toContain(text);

@@ -45,25 +45,26 @@ export function readLiveMigration(
   const [word, ...more] = flags.words;
   const [switches, aborts] = [word === 'switch', word === 'abort'];
   if (more.length > 0 || (word !== undefined && !switches && !aborts)) {
-    return `unexpected ${more[0] ?? word}`;
+    return `unexpected argument "${more[0] ?? word}"`;
   }
   if (aborts && (flags.values.has('from') || !flags.values.has('to'))) {
-    return 'migrate abort takes --to LIST and no --from';
+    return 'migrate abort requires --to LIST and does not accept --from';
   }
   const [stopsWrites, isLost] = [
     flags.switches.has('stop-writes'),
     flags.switches.has('source-lost'),
   ];
-  if (stopsWrites && !switches) return '--stop-writes goes with migrate switch';
-  if (isLost && !switches) return '--source-lost goes with migrate switch';
-  if (isLost && flags.values.has('from')) return '--source-lost goes without --from';
+  if (stopsWrites && !switches) return '--stop-writes can only be used with migrate switch';
+  if (isLost && !switches) return '--source-lost can only be used with migrate switch';
+  if (isLost && flags.values.has('from')) return '--source-lost cannot be used with --from';
   const from = isLost || aborts ? null : sideOf(flags, 'from', environment);
   if (typeof from === 'string') return from;
   const to = sideOf(flags, 'to', environment);
   if (typeof to === 'string') return to;
   // A cluster always equals itself, and so a switch would report success.
   const both = to.endpoints.find((endpoint) => from?.endpoints.includes(endpoint));
-  if (both !== undefined) return `${both} is in --from and in --to: name two clusters`;
+  if (both !== undefined)
+    return `${both} is in both --from and --to; they must be different clusters`;
   return {
     from,
     // Users come with their passwords, so whoever may ask the source may ask the target.
@@ -79,7 +80,7 @@ export function readLiveMigration(
 function sideOf(flags: Flags, side: 'from' | 'to', environment: Environment): Connection | string {
   const endpoints = flags.values.get(side);
   if (endpoints === undefined || endpoints === '') {
-    return 'migrate needs --from LIST and --to LIST, or --from-data-dir DIR';
+    return 'migrate requires --from LIST and --to LIST, or --from-data-dir DIR';
   }
   const values = new Map(flags.values).set('endpoints', endpoints);
   const switches = new Set(flags.switches);

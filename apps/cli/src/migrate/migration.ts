@@ -15,8 +15,8 @@ import { switchOver } from './switch.js';
 import { StaleTargetError, type Target, areComparable } from './target.js';
 
 const NEW_CLUSTER_ADVICE =
-  'Name a new and empty cluster, or one that was started on a snapshot of --from: see docs/guides/operators/migrate-from-etcd.md';
-const OPENED_ELSEWHERE = 'the target was opened by another program: this one is done';
+  '--to must be a new, empty cluster or a cluster restored from a snapshot of --from; see docs/guides/operators/migrate-from-etcd.md';
+const OPENED_ELSEWHERE = 'another command completed the migration; exiting';
 
 /** How often it is looked how far behind the target is, and whether the source was compacted. */
 const LOOK_MS = 1_000;
@@ -51,9 +51,11 @@ export async function migrate(
       const isStale = error instanceof OvertakenError || error instanceof StaleTargetError;
       if (!isStale) throw error;
       if (filled instanceof EtcdTarget) {
-        throw new Error(`${error.message}: start --to again on a newer snapshot`);
+        throw new Error(`${error.message}. Restore --to from a newer snapshot of --from`);
       }
-      report.say(`the target cannot go on from revision ${filled.revision}: ${error.message}`);
+      report.say(
+        `cannot resume after revision ${filled.revision}: ${error.message}; copying again`,
+      );
       startsOver = true;
     } finally {
       filled.close();
@@ -78,7 +80,7 @@ async function prepare(
   if (state !== null && state.id !== '' && !state.copying && !startsOver) {
     const resumed = await ConclaveTarget.resume(ports, state);
     await compareHistory(source, target, resumed, resumed.recopyAdvice);
-    report.say(`going on behind revision ${resumed.revision}`);
+    report.say(`resuming after revision ${resumed.revision}`);
     return resumed;
   }
   const isEmpty = state !== null && state.id === '' && state.revision === 1;
@@ -98,13 +100,13 @@ async function prepare(
     const advice = state === null ? resumed.recopyAdvice : NEW_CLUSTER_ADVICE;
     await compareHistory(source, target, resumed, advice);
     if (await source.isSameAs(target)) {
-      throw new Error('--from and --to are the same cluster: --to is the new one');
+      throw new Error('--from and --to are the same cluster; set --to to the new cluster');
     }
   } catch (error) {
     resumed.close();
     throw error;
   }
-  report.say(`--to holds the source's history up to revision ${resumed.revision}: going on there`);
+  report.say(`--to already has the history of --from; resuming after revision ${resumed.revision}`);
   return resumed;
 }
 

@@ -51,7 +51,7 @@ export class Report {
     const seconds = (ms - (first?.ms ?? ms)) / 1_000;
     const rate = seconds > 0 ? Math.round((held - (first?.held ?? held)) / seconds) : 0;
     this.#terminal.text(
-      `\r\x1b[Kfollowing at revision ${held}: ${behind} behind (${late.toFixed(1)} s), ${rate}/s`,
+      `\r\x1b[Kreplicated to revision ${held}, lag ${behind} (${late.toFixed(1)} s), ${rate} revisions/s`,
     );
     this.#drawn = true;
   }

@@ -71,9 +71,9 @@ export class Side {
   async rest(error: unknown, tried: number): Promise<void> {
     if (!isPassing(error)) throw error;
     if (!this.#hasAnswered && tried === FIRST_TRIES) {
-      throw new Error(`${this.name} does not answer: ${(error as Error).message}`);
+      throw new Error(`${this.name} is unavailable: ${(error as Error).message}`);
     }
-    if (tried === 2) this.#say(`${this.name}: ${(error as Error).message}: trying again`);
+    if (tried === 2) this.#say(`${this.name}: ${(error as Error).message}; retrying`);
     await pause(RETRY_MS);
   }
 

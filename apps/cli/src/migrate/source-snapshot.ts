@@ -69,7 +69,8 @@ export class SourceSnapshot {
     for await (const rows of this.#database.rows('key', (bytes, of) => bar.show(bytes, of))) {
       yield rows.map(({ key, value }) => {
         const place = decodeKeyRevision(key);
-        if (place === null) throw this.#database.refusal('it has a key that is no revision');
+        if (place === null)
+          throw this.#database.refusal('the database is corrupt: a key version has no revision');
         const kv = KeyValue.decode(value);
         // A deletion is stored with its key alone.
         return { kv: { ...kv, modRevision: place.main }, sub: place.sub };

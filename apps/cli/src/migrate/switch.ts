@@ -8,6 +8,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { shownBytes } from '@conclave/base';
 import { EventType, ImportService, ImportStep } from '@conclave/wire';
+import { countText } from '../count-text.js';
 import { LeaseKeeper } from './lease-keeper.js';
 import type { Report } from './report.js';
 import type { Side } from './side.js';
@@ -34,8 +35,8 @@ export async function switchOver(
 ): Promise<void> {
   if (stopsWrites) {
     await source.stopWrites(true);
-    report.say('puts to --from are refused from here on, by its alarm NOSPACE');
-  } else report.say('stop the clients of --from now: the switch waits until nobody writes there');
+    report.say('raised the NOSPACE alarm on --from, which now rejects puts');
+  } else report.say('stop the clients of --from now; waiting for writes to stop');
   // Clients are gone, and their leases would end one by one: on the other side they find them again.
   const keeper = new LeaseKeeper(source);
   let revision: number | null = null;
@@ -54,8 +55,8 @@ export async function switchOver(
   const late = await writtenAfter(source, revision);
   if (late.length > 0) {
     throw new Error(
-      `${late.length} puts reached --from after the switch and are not in --to: ${late.slice(0, NAMED_MAX).join(', ')}. ` +
-        'Stop whoever still writes there, and write these again',
+      `--to is missing ${countText(late.length, 'put')} that --from received after the switch: ${late.slice(0, NAMED_MAX).join(', ')}. ` +
+        'Stop the remaining clients of --from, then write these keys to --to',
     );
   }
 }
@@ -67,13 +68,13 @@ export async function openAlone(target: Side, report: Report): Promise<void> {
   if (id === '') throw new Error('no migration is in progress on --to; it already accepts writes');
   if (copying) {
     throw new Error(
-      'the first copy is incomplete, so --to cannot be opened: restore a backup of the source, ' +
+      'the first copy is incomplete, so --to cannot take over: restore a backup of the source, ' +
         'or empty --to with `conclavectl migrate abort`',
     );
   }
   await target.ask(ImportService.step, { id, step: ImportStep.END, revision });
   report.say(
-    `opened at revision ${revision}, which nobody could compare: clients may write to --to`,
+    `switched at revision ${revision} without verifying against the source: clients may write to --to`,
   );
 }
 
@@ -96,9 +97,12 @@ async function quietRevision(
     revision = newest;
     if (nowMs - sinceMs >= QUIET_MS && target.revision === revision) return revision;
     if (nowMs - remindedMs < REMIND_MS) continue;
-    if (await target.isOpen()) throw new Error('another program has opened --to meanwhile');
+    if (await target.isOpen())
+      throw new Error('another command has already completed the migration');
     if (revision > remindedAt) {
-      report.say(`--from is still written to: ${revision - remindedAt} revisions in the last 10 s`);
+      report.say(
+        `--from is still receiving writes: ${countText(revision - remindedAt, 'revision')} in the last 10 s`,
+      );
     }
     remindedMs = nowMs;
     remindedAt = revision;
@@ -139,11 +143,11 @@ async function makeEqual(
   }
   if (theirs.hash !== ours.hash) {
     throw new Error(
-      `--to differs from --from at revision ${revision}: HashKV ${ours.hash} and ${theirs.hash}. Nothing was ` +
-        `switched. ${target.recopyAdvice}`,
+      `--to differs from --from at revision ${revision}: HashKV is ${ours.hash} on --to and ${theirs.hash} on --from. ` +
+        `The switch was canceled. ${target.recopyAdvice}`,
     );
   }
-  report.say(`equal at revision ${revision}: HashKV ${ours.hash}`);
+  report.say(`hashes match at revision ${revision}: HashKV ${ours.hash}`);
   return true;
 }
 

@@ -65,13 +65,21 @@ test.each([
   [
     'other URLs than the cluster says',
     ['f', '--initial-advertise-peer-urls', 'http://h:9'],
-    'says',
+    'they must match',
   ],
-  ['a pair that is none', ['f', '--initial-cluster', 'default'], 'is not name=URL'],
-  ['one URL for two', ['f', '--initial-cluster', 'default=http://h:1,b=http://h:1'], 'a URL twice'],
-  ['a bump without the mark', ['f', '--bump-revision', '5'], 'go together'],
-  ['the mark without a bump', ['f', '--mark-compacted'], 'go together'],
-  ['a bump that is no number', ['f', '--bump-revision', '-5', '--mark-compacted'], 'is a number'],
+  ['a pair that is none', ['f', '--initial-cluster', 'default'], 'must be NAME=URL'],
+  [
+    'one URL for two',
+    ['f', '--initial-cluster', 'default=http://h:1,b=http://h:1'],
+    'duplicate URL',
+  ],
+  ['a bump without the mark', ['f', '--bump-revision', '5'], 'must be used together'],
+  ['the mark without a bump', ['f', '--mark-compacted'], 'must be used together'],
+  [
+    'a bump that is no number',
+    ['f', '--bump-revision', '-5', '--mark-compacted'],
+    'must be a non-negative integer',
+  ],
 ])('restore refuses %s', (_, args, reason) => {
   expect(read(...args)).toContain(reason);
 });
@@ -89,8 +97,7 @@ test('sizes are told as etcdctl tells them', () => {
 test('a file that cannot be read is told with its name, why, and what to look at', () => {
   const text = "ENOENT: no such file or directory, open '/nonexistent/today.backup'";
   expect(troubleText(new Error(text))).toBe(
-    'cannot open /nonexistent/today.backup: no such file or directory: check its name, and that its ' +
-      'directory is there',
+    'cannot open /nonexistent/today.backup: no such file or directory; check the path',
   );
   expect(troubleText(new Error('our own words'))).toBe('our own words');
 });

@@ -32,7 +32,7 @@ export async function snapshotCommand(args: readonly string[], outputs: Outputs)
     const fault = await run(verb, rest, outputs);
     outputs.out.flush();
     if (fault === null) return 0;
-    outputs.err.line(`conclavectl: ${fault}; \`conclavectl help snapshot\` tells more`);
+    outputs.err.line(`conclavectl: ${fault}; see \`conclavectl help snapshot\``);
     return EXIT_USAGE;
   } catch (error) {
     outputs.err.line(`conclavectl: ${troubleText(error)}`);
@@ -50,7 +50,7 @@ export function troubleText(error: unknown): string {
   const { message } = error as Error;
   const [, code, why, step, file] = FILE_FAULT.exec(message) ?? [];
   if (code === undefined) return message;
-  const advice = code === 'ENOENT' ? ': check its name, and that its directory is there' : '';
+  const advice = code === 'ENOENT' ? '; check the path' : '';
   return `cannot ${step} ${file}: ${why}${advice}`;
 }
 
@@ -76,7 +76,7 @@ async function save(args: readonly string[], { out, err }: Outputs): Promise<str
   const flags = readFlags(args, specOf(CONNECTION));
   if (typeof flags === 'string') return flags;
   const file = oneFile(flags);
-  if (file === null) return 'snapshot save needs one FILE';
+  if (file === null) return 'snapshot save requires exactly one FILE argument';
   const connection = readConnection(flags, process.env);
   if (typeof connection === 'string') return connection;
   const endpoints = new Endpoints(connection);
@@ -98,9 +98,10 @@ async function status(args: readonly string[], { out, err }: Outputs): Promise<s
   const flags = readFlags(args, specOf(CONNECTION));
   if (typeof flags === 'string') return flags;
   const file = oneFile(flags);
-  if (file === null) return 'snapshot status needs one FILE';
+  if (file === null) return 'snapshot status requires exactly one FILE argument';
   const format = settingOf(flags, process.env, 'write-out') ?? 'simple';
-  if (!STATUS_FORMATS.includes(format)) return `--write-out is one of ${STATUS_FORMATS.join(', ')}`;
+  if (!STATUS_FORMATS.includes(format))
+    return `--write-out must be one of ${STATUS_FORMATS.join(', ')}, got "${format}"`;
   const progress = bar('reading', err);
   const show = (bytes: number, of: number): void => progress.show(bytes, of);
   try {
@@ -124,7 +125,7 @@ async function restore(args: readonly string[], { out, err }: Outputs): Promise<
 /** A text is what is wrong. */
 export function restoreOptions(flags: Flags): RestoreOptions | string {
   const file = oneFile(flags);
-  if (file === null) return 'snapshot restore needs one FILE';
+  if (file === null) return 'snapshot restore requires exactly one FILE argument';
   const member = readNewMember(flags);
   if (typeof member === 'string') return member;
   const walDir = flags.values.get('wal-dir') ?? '';

@@ -17,15 +17,16 @@ export function readNewMember(flags: Flags): NewMember | string {
   const own = [...self.peerURLs].sort().join();
   if (own !== [...advertised].sort().join()) {
     return (
-      `--initial-cluster says ${name} is at ${own}, ` +
-      `--initial-advertise-peer-urls says ${advertised.join()}`
+      `--initial-cluster has ${name}=${own}, ` +
+      `but --initial-advertise-peer-urls is ${advertised.join()}; they must match`
     );
   }
   const bump = of('bump-revision', '0');
   const bumpRevision = /^\d{1,15}$/.test(bump) ? Number(bump) : NaN;
-  if (!Number.isSafeInteger(bumpRevision)) return `--bump-revision is a number, not ${bump}`;
+  if (!Number.isSafeInteger(bumpRevision))
+    return `--bump-revision must be a non-negative integer, got "${bump}"`;
   if (bumpRevision > 0 !== flags.switches.has('mark-compacted')) {
-    return '--mark-compacted and --bump-revision N go together: both or neither';
+    return '--mark-compacted and --bump-revision N must be used together';
   }
   return {
     dataDir: path.normalize(of('data-dir', `${name}.etcd`)),
@@ -43,13 +44,13 @@ function readCluster(text: string): NewMember['initialCluster'] | string {
     const at = pair.indexOf('=');
     const url = bareUrl(pair.slice(at + 1));
     if (at < 1 || !/^(https?:\/\/|unix)/.test(url)) {
-      return `--initial-cluster: ${pair} is not name=URL`;
+      return `--initial-cluster entries must be NAME=URL, got "${pair}"`;
     }
     const name = pair.slice(0, at).trim();
     members.set(name, [...(members.get(name) ?? []), url]);
   }
   const all = [...members.values()].flat();
-  if (new Set(all).size < all.length) return '--initial-cluster names a URL twice';
+  if (new Set(all).size < all.length) return '--initial-cluster contains a duplicate URL';
   return [...members].map(([name, peerURLs]) => ({ name, peerURLs }));
 }
 

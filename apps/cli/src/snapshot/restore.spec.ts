@@ -94,7 +94,7 @@ sampled('a snapshot that is cut or damaged anywhere is refused, and leaves nothi
 });
 
 test('a directory in place of a file is told the command that takes one', async () => {
-  const refusal = `${root} is a directory: \`conclavectl migrate`;
+  const refusal = `${root} is a directory, not a snapshot file`;
   await expect(restore(root)).rejects.toThrow(refusal);
   const status = snapshotStatus(root, 'simple', { line: () => undefined } as never);
   await expect(status).rejects.toThrow(refusal);

@@ -34,7 +34,7 @@ export function isDatabase(file: string): boolean {
   const found = fs.statSync(file, { throwIfNoEntry: false });
   if (found?.isDirectory() === true) {
     throw new Error(
-      `${file} is a directory: \`conclavectl migrate --from-data-dir\` takes that of an etcd`,
+      `${file} is a directory, not a snapshot file; to convert an etcd data directory, use \`conclavectl migrate --from-data-dir\``,
     );
   }
   return found !== undefined && EtcdDatabase.is(file);

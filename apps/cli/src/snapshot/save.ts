@@ -65,17 +65,18 @@ async function receive(
       if (!(error instanceof GrpcCallError)) throw error;
       if (error.code === Status.FAILED_PRECONDITION && part.bytes > 0) {
         bar.end();
-        say(`the half received snapshot cannot be gone on with at ${url}: starting over`);
+        say(`${url} cannot resume the partial snapshot; starting over`);
         part.startOver();
         continue;
       }
       const mayReturn =
         error.code === Status.UNAVAILABLE || error.code === Status.RESOURCE_EXHAUSTED;
       fruitless = part.bytes > before ? 1 : fruitless + 1;
-      const kept = part.bytes > 0 ? `; ${part.path} keeps the ${part.bytes} bytes received` : '';
+      const kept =
+        part.bytes > 0 ? `; the ${part.bytes} bytes received so far are in ${part.path}` : '';
       if (!mayReturn || fruitless >= FRUITLESS_MAX) throw new Error(error.message + kept);
       bar.end();
-      say(`${error.message}: trying again`);
+      say(`${error.message}; retrying`);
       await pause(Math.min(RETRY_MS_MAX, 100 * 2 ** fruitless));
     }
   }
@@ -102,7 +103,7 @@ async function receiveFrom(
     held = message;
   }
   if (held === null || held.blob.length !== SHA_BYTES) {
-    throw new Error(`${url} ended the snapshot without a SHA-256`);
+    throw new Error(`${url} ended the snapshot without a SHA-256 checksum`);
   }
   part.seal(held.blob);
   return { bytes: part.bytes, version: held.version };
@@ -137,15 +138,13 @@ class Part {
     if (left === undefined || left.size === 0) return;
     const head = await readBackupHead(this.path);
     if (head === null) {
-      say(`${this.path} is no beginning of a snapshot: starting over`);
+      say(`${this.path} is not a resumable snapshot; starting over`);
       return this.startOver();
     }
     for await (const piece of fs.createReadStream(this.path)) this.#sha.update(piece as Buffer);
     this.#bytes = left.size;
     this.#id = head.id;
-    say(
-      `going on with ${this.path}, ${left.size} bytes of a snapshot at revision ${head.revision}`,
-    );
+    say(`resuming ${this.path} at byte ${left.size} (snapshot of revision ${head.revision})`);
   }
 
   add(bytes: Uint8Array): void {
@@ -169,8 +168,8 @@ class Part {
     if (!own.equals(sha)) {
       fs.rmSync(this.path);
       throw new Error(
-        `the snapshot received has the SHA-256 ${own.toString('hex')}, the member says ` +
-          `${Buffer.from(sha).toString('hex')}: it was removed, save it again`,
+        `snapshot checksum mismatch: the received data has SHA-256 ${own.toString('hex')}, expected ` +
+          `${Buffer.from(sha).toString('hex')}. The partial file was deleted; save the snapshot again`,
       );
     }
     fs.writeSync(this.#fd, sha, 0, sha.length, this.#bytes);
