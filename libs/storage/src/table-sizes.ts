@@ -20,30 +20,34 @@ export class TableSizes {
   readonly #database: RocksDatabase;
   #tables = { total: 0, inUse: 0 };
   #measuredMs = Number.NEGATIVE_INFINITY;
-  /** Rows in no table yet. */
-  #freshRows = 0;
-  #freshBytes = 0;
+  /** Totals since the database was opened. The difference is not in any table yet. */
+  readonly #written = { rows: 0, bytes: 0 };
+  #flushed = { rows: 0, bytes: 0 };
 
   constructor(database: RocksDatabase) {
     this.#database = database;
   }
 
   wrote(rows: number, bytes: number): void {
-    this.#freshRows += rows;
-    this.#freshBytes += bytes;
+    this.#written.rows += rows;
+    this.#written.bytes += bytes;
   }
 
   /** Waits for `flush`, after which all that was written before it is in tables. */
   async flushed(flush: Promise<void>): Promise<void> {
-    const [rows, bytes] = [this.#freshRows, this.#freshBytes];
+    const covered = { ...this.#written };
     await flush;
-    this.#freshRows -= rows;
-    this.#freshBytes -= bytes;
+    // Flushes can overlap and finish in any order.
+    if (covered.rows > this.#flushed.rows) this.#flushed = covered;
+  }
+
+  get #freshBytes(): number {
+    return this.#written.bytes - this.#flushed.bytes;
   }
 
   /** What all tables hold and what is in none yet: see `measure` of `Engine`. */
   async held(): Promise<HeldRows> {
-    const [rows, bytes] = [this.#freshRows, this.#freshBytes];
+    const [rows, bytes] = [this.#written.rows - this.#flushed.rows, this.#freshBytes];
     const text = await this.#database.getProperty('rocksdb.aggregated-table-properties');
     const number = (name: string): number => {
       const found = new RegExp(`(?:^|; )${name}=(\\d+);`).exec(text ?? '');
