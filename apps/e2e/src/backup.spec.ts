@@ -201,10 +201,7 @@ test('a member of the old cluster is refused by the restored one', async () => {
     restored.startMember(second);
     await until('the stranger is noticed', () => {
       const told = second.process.output + (restored.members[0]?.process.output ?? '');
-      return (
-        second.process.exit !== null ||
-        /cluster/i.test(told.match(/refus.*|mismatch.*/g)?.join() ?? '')
-      );
+      return second.process.exit !== null || told.includes('cluster ID mismatch');
     });
     const put = await etcdctl((restored.members[0] as { clientUrl: string }).clientUrl, [
       ...['put', 'a', 'b', '--command-timeout', '2s'],
