@@ -141,7 +141,7 @@ function checkBuilds(members: readonly MemberFacts[]): readonly Finding[] {
       code: 'versions-differ',
       what: `members run different versions (${each.join('; ')})`,
       why: 'new features stay disabled until every member supports them',
-      cure: 'finish the rolling upgrade, one member at a time (see docs/guides/operators/membership.md)',
+      cure: 'finish the rolling upgrade, one member at a time (see docs/guides/operators/upgrade.md)',
     },
   ];
 }
