@@ -1,6 +1,6 @@
-// Generates docs/reference/errors.md from the API's error table and error-advice.mjs. With `--check`, it writes
-// nothing and fails if the page is out of date. It also fails if a Conclave error is undocumented, or if a
-// documented text is no longer in the sources.
+// Generates docs/reference/errors.md from the API's error table and error-advice.mjs. With `--check`, it
+// writes nothing and fails if the page is out of date. It also fails if a Conclave error is undocumented, or
+// if a documented text is no longer in the sources.
 import fs from 'node:fs';
 import { ADVICE, EXTENSION_ERRORS, TRANSPORT_ERRORS } from './error-advice.mjs';
 import { code, table, writeOrCheck } from './generated-page.mjs';
@@ -13,7 +13,7 @@ const { ERROR_TABLE, Status, httpStatusOf } = await loadSource(`
 `);
 
 const OWN_PREFIX = /^conclave: (snapshot: )?/;
-/** A literal with less fixed text than this, such as a prefix for another message, would match too much. */
+/** Literals with less fixed text, such as a prefix for another message, would match too much. */
 const FIXED_CHARS_MIN = 15;
 
 /** Returns the string literals in a source directory, each with a pattern for the texts that it can produce. */

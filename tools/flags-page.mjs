@@ -1,5 +1,5 @@
-// Generates docs/reference/flags.md from the flag tables of all programs. With `--check`, it writes nothing and
-// fails if the page is out of date.
+// Generates docs/reference/flags.md from the flag tables of all programs. With `--check`, it writes nothing
+// and fails if the page is out of date.
 import { flagTables } from './flag-tables.mjs';
 import { cell, code, table, writeOrCheck } from './generated-page.mjs';
 
