@@ -16,7 +16,7 @@ const OWN_PREFIX = /^conclave: (snapshot: )?/;
 /** Literals with less fixed text, such as a prefix for another message, would match too much. */
 const FIXED_CHARS_MIN = 15;
 
-/** Returns the string literals in a source directory, each with a pattern for the texts that it can produce. */
+/** Returns the string literals in a directory, each with a pattern for the texts that it can produce. */
 function literalsIn(directory) {
   const base = new URL(`../${directory}/`, import.meta.url);
   return fs
