@@ -35,17 +35,17 @@ afterEach(async () => {
   rmSync(workspace.directory, { recursive: true, force: true });
 });
 
-/** The indented lines under a heading, with continuation lines joined and addresses replaced. */
+/** The lines of the code blocks under a heading, with continuation lines joined and addresses replaced. */
 function codeLines(heading: string): string[] {
   const section = GUIDE.split(/^#+ /m).find((text) => text.startsWith(`${heading}\n`));
   if (section === undefined) throw new Error(`the guide has no section "${heading}"`);
-  return section
+  return [...section.matchAll(/^```\w+\n(.*?)\n```$/gms)]
+    .map((match) => match[1])
+    .join('\n')
     .replaceAll(/\\\n */g, '')
     .replaceAll(/(,?https:\/\/10\.0\.0\.\d:2379)+/g, clientUrl)
     .replaceAll(/(,?10\.0\.0\.\d)+/g, '127.0.0.1')
-    .split('\n')
-    .filter((line) => line.startsWith('    '))
-    .map((line) => line.trim());
+    .split('\n');
 }
 
 function commands(heading: string): string[] {

@@ -1,42 +1,42 @@
-/** README's demonstration of a cluster, command by command as printed there: a member dies, and writes go on. */
+/** Runs the failover example of the README and the tutorial: writes succeed after a member is killed. */
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { etcdctl } from './testing/cluster.js';
+import { consoleSteps, outputPattern } from './testing/doc-blocks.js';
 import { freePorts } from './testing/ports.js';
 import { TestProcess, run, until } from './testing/process.js';
 
 jest.setTimeout(900_000);
-/** Bundles and five processes, on a machine that may be busy. */
+/** Allows for a build and five process starts on a busy machine. */
 const READY_MS = 180_000;
 
 const ROOT = join(__dirname, '../../..');
-/** Starting the cluster, killing its first member, writing. */
-const [START, KILL, WRITE] = commandsOf('A cluster on one machine') as [string, string, string];
-
-function commandsOf(section: string): string[] {
-  const readme = readFileSync(join(ROOT, 'README.md'), 'utf8');
-  const text = readme.split(`\n## ${section}\n`)[1]?.split('\n## ')[0] ?? '';
-  return [...text.matchAll(/^ {4}\$ (.+)$/gm)].map((match) => match[1] as string);
-}
+const README_STEPS = consoleSteps('README.md', 'Try failover without Docker');
+const TUTORIAL_STEPS = consoleSteps('docs/getting-started/tutorial.md', 'Run a local cluster');
+const [START, KILL, WRITE] = README_STEPS.map((step) => step.command) as [string, string, string];
 
 interface Demonstration {
-  /** Where the commands are typed; `cluster-data` is there. */
+  /** The working directory of the commands, which contains `cluster-data`. */
   readonly directory: string;
   port: number;
 }
 
-/** The command with ports and a directory of ours, since others may use the printed ones. */
+/** Runs the start command with free ports and a temporary data directory. */
 async function start(demonstration: Demonstration): Promise<TestProcess> {
   const data = join(demonstration.directory, 'cluster-data');
   for (let attempt = 0; ; attempt++) {
-    // The data belong to their ports.
+    // A data directory can only be reused with the same ports.
     if (!existsSync(data)) demonstration.port = (await freePorts(1))[0] as number;
     const flags = `--data ${data} --base-port ${demonstration.port}`;
     const cluster = new TestProcess('sh', ['-c', `cd ${ROOT} && exec ${START} ${flags}`]);
     const isReady = (): boolean => cluster.output.includes('cluster | ready: ');
     try {
-      await until('ready, or an end', () => isReady() || cluster.exit !== null, READY_MS);
+      await until(
+        'the cluster is ready or has exited',
+        () => isReady() || cluster.exit !== null,
+        READY_MS,
+      );
     } catch (error) {
       await stop(demonstration, cluster);
       throw error;
@@ -46,7 +46,7 @@ async function start(demonstration: Demonstration): Promise<TestProcess> {
   }
 }
 
-/** As Ctrl-C does: npm does not hand a signal on that it alone gets. */
+/** Signals the cluster script directly, because npm does not forward SIGINT. */
 async function stop({ directory }: Demonstration, cluster: TestProcess): Promise<void> {
   const owner = join(directory, 'cluster-data', 'owner.json');
   if (cluster.exit === null && existsSync(owner)) {
@@ -55,8 +55,8 @@ async function stop({ directory }: Demonstration, cluster: TestProcess): Promise
   } else await cluster.stop('SIGINT');
 }
 
-/** Of `members` in cluster.json. */
-async function leaderAt({ directory }: Demonstration): Promise<number> {
+/** Returns the leader's index in the `members` array of cluster.json. */
+async function leaderIndex({ directory }: Demonstration): Promise<number> {
   const file = readFileSync(join(directory, 'cluster-data', 'cluster.json'), 'utf8');
   const { members } = JSON.parse(file) as { members: { clientUrl: string }[] };
   for (const [at, { clientUrl }] of members.entries()) {
@@ -65,27 +65,36 @@ async function leaderAt({ directory }: Demonstration): Promise<number> {
       new RegExp(`^"${name}" : (\\d+)$`, 'm').exec(stdout)?.[1];
     if (field('MemberID') === field('Leader')) return at;
   }
-  throw new Error('no member says that it leads');
+  throw new Error('no member is the leader');
 }
 
+test('the tutorial shows the same commands and result as the README', () => {
+  expect(TUTORIAL_STEPS[0]?.command).toBe(START);
+  expect(TUTORIAL_STEPS.slice(1)).toEqual(README_STEPS.slice(1));
+});
+
 test.each(['the first member', 'the leader'])(
-  '%s is killed: the next write is done, in a new cluster and in one started again',
-  async (who) => {
+  'a write succeeds after %s is killed, in a new and in a restarted cluster',
+  async (target) => {
     const directory = mkdtempSync(join(tmpdir(), 'conclave-readme-'));
     const demonstration = { directory, port: 0 };
-    const type = (command: string): ReturnType<typeof run> => {
+    const shell = (command: string): ReturnType<typeof run> => {
       const ETCDCTL_ENDPOINTS = `127.0.0.1:${demonstration.port}`;
       const env = { ETCDCTL_API: '3', ETCDCTL_ENDPOINTS };
       return run('sh', ['-c', `cd ${directory} && ${command}`], { env });
     };
-    for (const life of ['new', 'started again']) {
-      expect(existsSync(join(directory, 'cluster-data'))).toBe(life !== 'new');
+    for (const isRestart of [false, true]) {
+      expect(existsSync(join(directory, 'cluster-data'))).toBe(isRestart);
       const cluster = await start(demonstration);
       try {
-        const victim = who === 'the leader' ? await leaderAt(demonstration) : 0;
-        const killed = await type(KILL.replace('members[0]', `members[${victim}]`));
+        const readyLine = (TUTORIAL_STEPS[0]?.output ?? '')
+          .replace(':2379', `:${demonstration.port}`)
+          .replace(':2380', `:${demonstration.port + 1}`);
+        expect(cluster.output).toMatch(new RegExp(outputPattern(readyLine)));
+        const victim = target === 'the leader' ? await leaderIndex(demonstration) : 0;
+        const killed = await shell(KILL.replace('members[0]', `members[${victim}]`));
         expect(killed).toEqual({ code: 0, stdout: '', stderr: '' });
-        expect(await type(WRITE)).toEqual({ code: 0, stdout: 'OK\n', stderr: '' });
+        expect(await shell(WRITE)).toEqual({ code: 0, stdout: 'OK\n', stderr: '' });
       } finally {
         await stop(demonstration, cluster);
       }
