@@ -37,35 +37,38 @@ beforeAll(async () => {
 afterEach(() => jest.restoreAllMocks());
 afterAll(() => cluster?.stop());
 
-test.each(['README.md', 'docs/guides/developers/sdk.md', 'docs/guides/developers/migrate-from-etcd3.md'].flatMap(snippetsOf))(
-  '$page:$line runs',
-  async ({ code }) => {
-    const client = new sdk.Client(cluster.endpoints);
-    // Redirects snippets that create their own client to the test member.
-    class Client extends sdk.Client {
-      constructor() {
-        super(cluster.endpoints);
-      }
+test.each(
+  [
+    'README.md',
+    'docs/guides/developers/sdk.md',
+    'docs/guides/developers/migrate-from-etcd3.md',
+  ].flatMap(snippetsOf),
+)('$page:$line runs', async ({ code }) => {
+  const client = new sdk.Client(cluster.endpoints);
+  // Redirects snippets that create their own client to the test member.
+  class Client extends sdk.Client {
+    constructor() {
+      super(cluster.endpoints);
     }
-    const printed: unknown[] = [];
-    const log = (...words: unknown[]): void => void printed.push(words);
-    const given = { ...sdk, Client, client, console: { log } };
-    const hasOwn = /const client = /.test(code);
-    const names = Object.keys(given).filter((name) => !(hasOwn && name === 'client'));
-    const values = names.map((name) => given[name as keyof typeof given]);
-    // The client logs a warning for an option that it does not support.
-    const warn = jest.spyOn(console, 'warn');
-    const running = new AsyncFunction(...names, code)(...values);
-    if (code.includes('for await')) {
-      running.catch((error: unknown) => printed.push(error));
-      await until('the loop prints a change', async () => {
-        for (const key of ['app/config', 'service/api/1', 'a/1']) await client.kv.put(key, '{}');
-        return printed.length > 0;
-      });
-      client.close();
-    }
-    await running;
+  }
+  const printed: unknown[] = [];
+  const log = (...words: unknown[]): void => void printed.push(words);
+  const given = { ...sdk, Client, client, console: { log } };
+  const hasOwn = /const client = /.test(code);
+  const names = Object.keys(given).filter((name) => !(hasOwn && name === 'client'));
+  const values = names.map((name) => given[name as keyof typeof given]);
+  // The client logs a warning for an option that it does not support.
+  const warn = jest.spyOn(console, 'warn');
+  const running = new AsyncFunction(...names, code)(...values);
+  if (code.includes('for await')) {
+    running.catch((error: unknown) => printed.push(error));
+    await until('the loop prints a change', async () => {
+      for (const key of ['app/config', 'service/api/1', 'a/1']) await client.kv.put(key, '{}');
+      return printed.length > 0;
+    });
     client.close();
-    expect(warn).not.toHaveBeenCalled();
-  },
-);
+  }
+  await running;
+  client.close();
+  expect(warn).not.toHaveBeenCalled();
+});

@@ -19,7 +19,10 @@ const LEAK_BYTES_MAX = 32 * 1024 * 1024;
 const CERTIFICATE_OVERHEAD_BYTES = 4_096;
 const REREAD_MS = 10 * 60_000;
 
-/** The parts of Node's native TLS object that have no public equivalent. If one is removed, verification throws. */
+/**
+ * The parts of Node's native TLS object that have no public equivalent. If one is removed, verification
+ * throws.
+ */
 interface NativeTls {
   /** Since Node 22, the public method wraps a client's session in a private format. */
   getSession(): Buffer | undefined;
