@@ -15,15 +15,15 @@ export function App(): VNode {
     case 'unreachable':
       return (
         <main class="alone">
-          <Notice tone="bad" title="The cluster does not answer">
-            It is asked again and again by itself. {now.reason}
+          <Notice tone="bad" title="Cannot connect to the cluster">
+            Retrying automatically. Last error: {now.reason}
           </Notice>
         </main>
       );
     case 'connecting':
       return (
         <main class="alone">
-          <p class="loading">Connecting …</p>
+          <p class="loading">Connecting…</p>
         </main>
       );
   }

@@ -178,8 +178,8 @@ function Next({
       </div>
       {isComplete && (
         <p>
-          New members can no longer join with this token. Gateways can still find the cluster with
-          --discovery {url}
+          New members can no longer join with this token. Gateways can still find the cluster with{' '}
+          <code>--discovery {url}</code>.
         </p>
       )}
       <p class="muted">

@@ -16,14 +16,14 @@ export function Login({ reason }: { readonly reason: string }): VNode {
           <img src="./icon.svg" alt="" width="26" height="26" />
           Conclave
         </h1>
-        <p>This cluster asks who you are.</p>
+        <p>This cluster requires authentication.</p>
         {reason !== '' && (
           <p class="fault" role="alert">
             {reason}
           </p>
         )}
         <label>
-          Name
+          Username
           <input name="name" autocomplete="username" autocapitalize="none" required autofocus />
         </label>
         <label>

@@ -67,7 +67,7 @@ export const PAGES: readonly PageEntry[] = [
   },
   {
     name: 'slow',
-    title: 'Why slow',
+    title: 'Performance',
     icon: 'slow',
     key: 's',
     load: async () => (await import('./slow/slow-page.js')).SlowPage,

@@ -36,11 +36,12 @@ interface Who {
 const AGAIN_MS = 2_000;
 /** What the cluster says, as a person would. */
 const REASONS: Readonly<Record<string, string>> = {
-  'authentication failed, invalid user ID or password': 'There is no such name with that password.',
+  'authentication failed, invalid user ID or password': 'Invalid username or password.',
   'auth: authentication failed, password was given for no password user':
-    'This user has no password: only a certificate in the browser tells who it is.',
-  'user name not found': 'The certificate in this browser names nobody who is a user here.',
-  'permission denied': 'The certificate in this browser names nobody.',
+    'This user has no password and must authenticate with a client certificate.',
+  'user name not found':
+    'The common name (CN) of this browser’s client certificate does not match any user.',
+  'permission denied': 'This browser’s client certificate does not identify a user.',
 };
 
 const state = signal<Session>({ type: 'connecting' });
@@ -111,7 +112,7 @@ export async function lookWhoAsks(): Promise<void> {
 export function openClient(): Client {
   const { value } = state;
   if (value.type === 'open') return value.client;
-  throw new ClientError('closed', 'you are not logged in any more');
+  throw new ClientError('closed', 'Your session has ended. Log in again.');
 }
 
 /** Back to the login, with the address kept. */
@@ -134,14 +135,14 @@ export function loginAgain(error: ClientError): void {
   const { value } = state;
   // Several requests may hear of it; the first one has said it.
   if (value.type !== 'open') return;
-  const reason = `${value.user} has to log in again: the password was changed, or the user deleted.`;
+  const reason = `Your session has ended because user ${value.user} was deleted or its password was changed. Log in again.`;
   endSession(value.user === '' ? loginReason(error) : reason);
 }
 
 function loginReason(error: ClientError): string {
   const reason = reasonOf(error);
   return reason === 'user name is empty'
-    ? 'From now on the cluster asks for a name.'
+    ? 'Authentication was enabled. Log in to continue.'
     : (REASONS[reason] ?? reason);
 }
 

@@ -10,7 +10,7 @@ import { endSession, isCutOff, session } from './session.js';
 import { ShortcutList, useShortcuts } from './shortcuts.js';
 import { nextTheme, theme } from './theme.js';
 
-const THEME_NAMES = { auto: 'as the system', light: 'light', dark: 'dark' } as const;
+const THEME_NAMES = { auto: 'system', light: 'light', dark: 'dark' } as const;
 
 export function Shell(): VNode {
   const help = useShortcuts();
@@ -30,9 +30,9 @@ export function Shell(): VNode {
   return (
     <div class="shell">
       <a class="skip" href="#content" onClick={focusContent}>
-        To the content
+        Skip to content
       </a>
-      <nav aria-label="Pages">
+      <nav aria-label="Main navigation">
         <a class="brand" href={placeHref('overview')}>
           <img src="./icon.svg" alt="" width="22" height="22" />
           Conclave
@@ -54,8 +54,8 @@ export function Shell(): VNode {
       </nav>
       <main id="content" tabIndex={-1}>
         {isCutOff.value && (
-          <Notice tone="warn" title="The cluster does not answer at the moment">
-            What you see is as it was last told. It is asked again by itself.
+          <Notice tone="warn" title="The cluster is not responding">
+            The data shown may be out of date. Retrying automatically.
           </Notice>
         )}
         {entry === undefined ? <Unknown /> : <Loaded key={entry.name} entry={entry} />}
@@ -87,14 +87,14 @@ function focusContent(event: MouseEvent): void {
 function Who({ onHelp }: { readonly onHelp: () => void }): VNode {
   const { value: now } = session;
   const user = now.type === 'open' ? now.user : '';
-  const themeName = `Colours: ${THEME_NAMES[theme.value]}`;
+  const themeName = `Theme: ${THEME_NAMES[theme.value]}`;
   return (
     <div class="who">
       {user !== '' && <span class="user">{user}</span>}
       <button
         class="icon-only help"
-        title="Keys to press"
-        aria-label="Keys to press"
+        title="Keyboard shortcuts"
+        aria-label="Keyboard shortcuts"
         onClick={onHelp}
       >
         ?
@@ -124,20 +124,20 @@ function Loaded({ entry }: { readonly entry: PageEntry }): VNode {
     return (
       <Notice
         tone="warn"
-        title="This part of the console could not be loaded"
-        action={<button onClick={() => location.reload()}>Load the page anew</button>}
+        title="Failed to load this page"
+        action={<button onClick={() => location.reload()}>Reload</button>}
       >
-        The server may be another release by now.
+        The server may be unreachable, or may have been upgraded since you opened the console.
       </Notice>
     );
   }
-  return page === null ? <p class="loading">Loading …</p> : <page.Component />;
+  return page === null ? <p class="loading">Loading…</p> : <page.Component />;
 }
 
 function Unknown(): VNode {
   return (
-    <Notice tone="quiet" title="There is no such page">
-      <a href={placeHref('overview')}>To the overview</a>
+    <Notice tone="quiet" title="Page not found">
+      <a href={placeHref('overview')}>Go to Overview</a>
     </Notice>
   );
 }

@@ -8,10 +8,10 @@ import { go } from './place.js';
 /** Until the second key. */
 const WAIT_MS = 1_500;
 const MORE: readonly (readonly [keys: string, what: string])[] = [
-  ['/', 'search'],
-  ['?', 'this list'],
-  ['Esc', 'closes what is open'],
-  ['Esc Tab', 'leaves the text that is edited'],
+  ['/', 'Search keys'],
+  ['?', 'Show keyboard shortcuts'],
+  ['Esc', 'Close the dialog'],
+  ['Esc Tab', 'Move focus out of the editor'],
 ];
 
 export function isTyping(event: Event): boolean {
@@ -52,9 +52,9 @@ export function useShortcuts(): Shortcuts {
 }
 
 export function ShortcutList({ onClose }: { readonly onClose: () => void }): VNode {
-  const rows = [...PAGES.map(({ key, title }) => [`g ${key}`, title] as const), ...MORE];
+  const rows = [...PAGES.map(({ key, title }) => [`g ${key}`, `Go to ${title}`] as const), ...MORE];
   return (
-    <Dialog title="Keys to press" onClose={onClose}>
+    <Dialog title="Keyboard shortcuts" onClose={onClose}>
       <dl class="facts">
         {rows.map(([keys, what]) => (
           <div key={keys}>

@@ -61,7 +61,7 @@ async function ctl(...commands: readonly string[]): Promise<void> {
 
 async function loggedIn(name: string, at: string, url = open.url): Promise<ConsolePage> {
   page = await ConsolePage.open(url, at);
-  await page.says('This cluster asks who you are');
+  await page.says('This cluster requires authentication');
   await page.logIn(name, 'secret');
   return page;
 }
@@ -78,15 +78,15 @@ withBrowser(
   'a login by password leads to the address, and leaves nothing in the browser',
   async () => {
     page = await ConsolePage.open(open.url, 'access?who=ann&key=app/x');
-    await page.says('This cluster asks who you are');
+    await page.says('This cluster requires authentication');
     await page.pictures('login');
     expect(await page.violations()).toEqual([]);
-    await page.fill('Name', 'ann');
+    await page.fill('Username', 'ann');
     await page.fill('Password', 'wrong');
     await page.click('Log in');
-    await page.says('There is no such name with that password');
+    await page.says('Invalid username or password');
     await page.logIn('ann', 'secret');
-    await page.says('Yes: role app allows reading app/ and all below');
+    await page.says('Allowed: role app allows reading keys with prefix app/');
     expect(await page.browser.evaluate('location.hash')).toBe('#/access?who=ann&key=app/x');
     const kept = `indexedDB.databases().then((bases) => JSON.stringify([
     document.cookie, { ...localStorage }, { ...sessionStorage }, bases, history.state, window.name]))`;
@@ -99,11 +99,11 @@ withBrowser(
 
 withBrowser('a right that is revoked while one looks is told, and the rest is shown', async () => {
   const looking = await loggedIn('bob', 'access');
-  await looking.says('authentication is on');
+  await looking.says('Authentication enabled');
   await ctl('user grant-role bob app', 'user revoke-role bob root');
-  await looking.says('You are bob');
-  await looking.says('Other users and roles are for administrators');
-  await looking.says(/app\s+read and write app\/ and all below/);
+  await looking.says('Logged in as bob');
+  await looking.says('Managing users and roles requires the root role');
+  await looking.says(/app\s+read and write keys with prefix app\//);
   await looking.pictures('access-own');
   await looking.close();
 });
@@ -113,12 +113,12 @@ withBrowser(
   async () => {
     await ctl('put app/x 1');
     const looking = await loggedIn('ann', 'keys?key=app/x');
-    await looking.says('Shown as');
+    await looking.says('View as');
     await ctl('user revoke-role ann app');
-    await looking.says('This is not for ann');
-    await until('the value is gone', async () => !(await looking.text()).includes('Shown as'));
+    await looking.says('User ann does not have the required role');
+    await until('the value is gone', async () => !(await looking.text()).includes('View as'));
     await ctl('user grant-role ann app');
-    await looking.says('Shown as');
+    await looking.says('View as');
     await looking.close();
   },
 );
@@ -130,7 +130,7 @@ withBrowser('who may only read is offered no change, and told why', async () => 
   const held = ['Edit', 'Move', 'Lease', 'Delete', 'New key', 'Import', 'Delete all'];
   const isHeld = `[...document.querySelectorAll('button:disabled')].map((one) =>
     one.textContent + ': ' + one.title).sort().join()`;
-  const why = 'Not for you: role reader allows only reading it';
+  const why = 'Permission denied: role reader grants read-only access';
   const said = held.map((name) => `${name}: ${why}`);
   await until('changes are not offered', async () => {
     return (await looking.browser.evaluate(isHeld)) === said.sort().join();
@@ -142,13 +142,13 @@ withBrowser('who may only read is offered no change, and told why', async () => 
 
 withBrowser('another password asks for a login again, at the same address', async () => {
   const looking = await loggedIn('ann', 'access?who=ann&key=app/x');
-  await looking.says('Yes');
+  await looking.says('Allowed');
   await ctl('user delete ann', 'user add ann:other', 'user grant-role ann app');
-  await looking.says('ann has to log in again');
-  await looking.fill('Name', 'ann');
+  await looking.says('user ann was deleted or its password was changed');
+  await looking.fill('Username', 'ann');
   await looking.fill('Password', 'other');
   await looking.click('Log in');
-  await looking.says('Yes: role app allows reading app/ and all below');
+  await looking.says('Allowed: role app allows reading keys with prefix app/');
   await looking.close();
 });
 
@@ -164,7 +164,7 @@ withBrowser('a page of a foreign origin opens no socket, one of ours does', asyn
     socket.onerror = () => resolve('refused');
   })`;
   page = await ConsolePage.open(open.url);
-  await page.says('This cluster asks who you are');
+  await page.says('This cluster requires authentication');
   expect(await page.browser.evaluate(dialled)).toBe('open');
   await page.browser.goTo(`http://127.0.0.1:${(foreign.address() as AddressInfo).port}/`);
   await page.says('foreign');
@@ -198,21 +198,21 @@ withBrowser('whom a certificate names needs no login, and root can switch with i
   await cluster.certify('root');
   const tunnel = await certified('root');
   page = await ConsolePage.open(tunnel.url, 'access');
-  await page.says('authentication is on');
+  await page.says('Authentication enabled');
   expect(await page.browser.evaluate(USER)).toBe('root');
-  await page.click('Switch it off');
-  await page.click('Switch off');
-  await page.says('Authentication is off');
+  await page.click('Disable authentication');
+  await page.click('Disable');
+  await page.says('Authentication is disabled');
   // Where nobody is known by a certificate, root would be locked out without a password.
   const other = await ConsolePage.open(open.url, 'access');
-  await other.click('Switch it on');
-  await other.says('Password for root');
-  expect(await other.text()).not.toContain('Root is known by');
+  await other.click('Enable authentication');
+  await other.says('Root password');
+  expect(await other.text()).not.toContain('Authentication method');
   await other.close();
-  await page.click('Switch it on');
-  await page.says('Root is known by');
-  await page.click('Switch on');
-  await page.says('authentication is on');
+  await page.click('Enable authentication');
+  await page.says('Authentication method');
+  await page.click('Enable');
+  await page.says('Authentication enabled');
   expect(await page.browser.evaluate(USER)).toBe('root');
   await page.close();
   tunnel.close();
@@ -222,14 +222,14 @@ withBrowser(
   'a gateway restarts and the leader dies: the page says so, and goes on by itself',
   async () => {
     const looking = await loggedIn('ann', 'access?who=ann&key=app/x');
-    await looking.says('Yes');
+    await looking.says('Allowed');
     await open.process.stop('SIGKILL');
-    await looking.says('The cluster does not answer at the moment');
-    expect(await looking.text()).toContain('Yes: role app');
+    await looking.says('The cluster is not responding');
+    expect(await looking.text()).toContain('Allowed: role app');
     open.process = startOpen();
     await until(
       'it goes on',
-      async () => !(await looking.text()).includes('does not answer'),
+      async () => !(await looking.text()).includes('is not responding'),
       60_000,
     );
     const leader = await leadingMember();
@@ -272,7 +272,7 @@ ${block.replace('http://127.0.0.1:2379', open.url)} } }`;
   cluster.started.push(nginx);
   const url = `https://127.0.0.1:${port}/db`;
   const looking = await loggedIn('ann', 'access?who=ann&key=app/x', url);
-  await looking.says('Yes: role app allows reading app/ and all below');
+  await looking.says('Allowed: role app allows reading keys with prefix app/');
   await looking.close();
   await nginx.stop();
 });

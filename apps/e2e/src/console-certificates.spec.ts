@@ -30,14 +30,14 @@ withBrowser(
     try {
       const isTold = async (): Promise<boolean> => (await page.text()).includes('for peers');
       await until('certificates are told of', isTold, 60_000);
-      for (const name of ['m1', 'm2', 'm3', 'this gateway']) {
+      for (const name of ['m1', 'm2', 'm3', 'This gateway']) {
         await page.says(new RegExp(`${name}\\s+for clients 1 day left`));
       }
       await page.says(/m3\s+for clients 1 day left\s+for peers 1 day left/);
-      await page.click('How to renew them');
+      await page.click('How to renew certificates');
       await page.says('conclavectl certs renew certs');
-      await page.says('No member keeps backups');
-      await page.click('How to restore one');
+      await page.says('Scheduled backups are not configured');
+      await page.click('How to restore a backup');
       await page.says('conclavectl snapshot restore FILE');
       await page.pictures('members-secure');
       expect(await page.violations()).toEqual([]);

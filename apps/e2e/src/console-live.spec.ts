@@ -36,7 +36,7 @@ withBrowser(
   'changes come through a gateway that is restarted, none is missed or twice',
   async () => {
     const page = await ConsolePage.open(gatewayUrl(), 'live?view=changes&at=app/');
-    await page.says('Following');
+    await page.says('Watching');
     const [gateway] = cluster.gateways;
     if (gateway === undefined) throw new Error('no gateway');
     const expected: string[] = [];
@@ -62,7 +62,7 @@ withBrowser('a change opens to its difference; a pause loses nothing', async () 
   await client.kv.put('web/config', JSON.stringify({ replicas: 2, image: 'web:1.4' }));
   await client.kv.put('web/motd', 'Welcome');
   const page = await ConsolePage.open(memberUrl(), 'live?at=web/');
-  await page.says('Following');
+  await page.says('Watching');
   await client.kv.put('web/config', JSON.stringify({ replicas: 3, image: 'web:1.4' }));
   await client.kv.put('web/motd', 'Welcome <b>back</b>');
   await client.kv.put('web/new', 'a new key');
@@ -74,11 +74,11 @@ withBrowser('a change opens to its difference; a pause loses nothing', async () 
   await page.says('Paused');
   await client.kv.put('web/later', '1');
   await client.kv.put('web/later', '2');
-  await page.says('2 changes came since');
+  await page.says('2 new changes');
   expect(await page.violations()).toEqual([]);
   await page.pictures('live-change-open');
   expect(await keysOn(page)).toHaveLength(4);
-  await page.click('Go on');
+  await page.click('Resume');
   await until('they are there', async () => (await keysOn(page)).length === 6);
   await page.close();
 });
@@ -89,7 +89,7 @@ withBrowser('patterns, kinds and old revisions are followed; compacted ones are 
   await client.kv.put('svc/b/config', '1');
   await client.kv.delete('svc/b/config');
   const page = await ConsolePage.open(gatewayUrl(), `live?rev=${revision}`);
-  await page.fill('Keys to follow', 'svc/*/config');
+  await page.fill('Prefix or glob', 'svc/*/config');
   await page.browser.press('Enter');
   await until('those that match are there', async () => (await keysOn(page)).length === 3);
   expect(await page.browser.evaluate('location.hash')).toContain('find=svc/*/config');
@@ -97,27 +97,27 @@ withBrowser('patterns, kinds and old revisions are followed; compacted ones are 
   await until('deletions alone', async () => (await keysOn(page)).join() === 'svc/b/config');
   await client.kv.compact(revision + 2);
   await page.goTo(`live?rev=${revision}&at=svc/`);
-  await page.says('These changes are no longer kept');
+  await page.says('The start revision has been compacted');
   await page.pictures('live-compacted');
-  await page.click('Follow from …');
+  await page.click('Watch from revision …');
   await until('the rest is there', async () => (await keysOn(page)).length === 2);
   await page.close();
 });
 
 withBrowser('what one types stays in its field while changes come', async () => {
   const page = await ConsolePage.open(memberUrl(), 'live?at=typed/');
-  await page.says('Following');
-  await page.fill('Keys to follow', 'typed/%2F');
+  await page.says('Watching');
+  await page.fill('Prefix or glob', 'typed/%2F');
   await client.kv.put('typed/%2F', '1');
   await until('the change is there', async () => (await keysOn(page)).length === 1);
   await page.browser.press('Enter');
-  await page.says('No change below typed/%2F since you came');
+  await page.says('No changes yet. Watching keys with prefix typed/%2F.');
   await page.close();
 });
 
 withBrowser('thousands of changes a second neither freeze the page nor let it grow', async () => {
   const page = await ConsolePage.open(memberUrl(), 'live?at=flood/');
-  await page.says('Following');
+  await page.says('Watching');
   // The time of its own thread, whatever else the machine does.
   await page.browser.command('Performance.enable', { timeDomain: 'threadTicks' });
   const many = 40_000;
@@ -128,7 +128,7 @@ withBrowser('thousands of changes a second neither freeze the page nor let it gr
     }
   };
   await Promise.all(Array.from({ length: 8 }, (_, i) => write(i * 100)));
-  const isWhole = async (): Promise<boolean> => (await page.text()).includes('40,000 in all');
+  const isWhole = async (): Promise<boolean> => (await page.text()).includes('40,000 total');
   await until('all have come', isWhole, 60_000);
   const texts = `[...document.querySelectorAll('.feed .short')].map((one) => one.innerText)`;
   expect(await page.browser.evaluate<string[]>(texts)).not.toContain('');
@@ -165,12 +165,12 @@ withBrowser(
     expect(await page.violations()).toEqual([]);
     await page.pictures('live-locks');
     await holder.stop('SIGKILL');
-    await page.says(/silent: the lock is free/);
+    await page.says(/lease not renewed, expires/);
     await page.says(/1 waiting\s+holding\s+worker-2/);
     await second;
     // An operator ends the next one, and is told what else goes.
     await page.click('Release worker-2');
-    await page.says(/1 key goes with it:\s+jobs\/nightly\//);
+    await page.says(/1 key will be deleted:\s+jobs\/nightly\//);
     await page.pictures('live-locks-end');
     await page.click('Revoke lease');
     await page.says(/no waiters\s+holding\s+worker-3/);
@@ -182,7 +182,7 @@ withBrowser(
     );
     for (const held of permits) await held.release();
     await (await queued).release();
-    await page.fill('Find a lock by its name', 'sched');
+    await page.fill('Search by lock name', 'sched');
     await until('one is found', async () => !(await page.text()).includes('jobs/nightly'));
     await (await third).release();
     await leader.resign();
@@ -199,12 +199,12 @@ withBrowser(
     await page.says(/on\/a\s+on\/b\s+on\/c\s+2 more keys/);
     expect(await page.violations()).toEqual([]);
     await page.pictures('live-leases');
-    await page.fill('Find a lease by its id or a key', 'on/d');
+    await page.fill('Search by lease ID or key', 'on/d');
     await page.says(/4 min \d+ s of 5 min\s+on\/d/);
     await page.click(`Revoke ${lease.id.toString(16)}`);
-    await page.says('5 keys go with it');
+    await page.says('5 keys will be deleted');
     await page.click('Revoke lease');
-    await page.says('No lease has “on/d”');
+    await page.says('No leases match “on/d”');
     expect(await client.kv.count(prefix('on/'))).toBe(0);
     await page.close();
   },
@@ -223,19 +223,19 @@ withBrowser('who may read some keys sees these, and is told that there are other
   for (const name of ['app/lock', 'secret/lock']) locks.push(await root.acquire(name));
   const page = await ConsolePage.open(gatewayUrl(), 'live');
   await page.logIn('ann', 'secret');
-  await page.says('You may not read all of these keys');
+  await page.says('Permission denied for some of these keys');
   await page.pictures('live-refused');
-  await page.fill('Keys to follow', 'app/');
+  await page.fill('Prefix or glob', 'app/');
   await page.browser.press('Enter');
-  await page.says('Following');
+  await page.says('Watching');
   await root.kv.put('app/config', 'seen');
   await page.says(/created\s+app\/config\s+seen/);
   await page.goTo('live?view=locks');
   await page.says(/app\/lock\s+no waiters\s+holding\s+root at 127.0.0.1/);
-  await page.says('There are others that you may not read');
+  await page.says('Some locks are hidden');
   expect(await page.text()).not.toContain('secret');
   await page.goTo('live?view=leases');
-  await page.says('Leases with keys that you may not read are left out');
+  await page.says('Leases are hidden if you do not have permission');
   expect(await page.text()).not.toContain('secret');
   for (const lock of locks) await lock.release();
   root.close();

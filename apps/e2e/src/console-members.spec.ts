@@ -64,12 +64,12 @@ exec '${process.execPath}' '${bundle(app)}' "$@"
 
 /** Follows a new member from the command that the page shows until it votes. */
 async function joins(name: string): Promise<TestProcess> {
-  await saysInTime('Start it on its machine');
+  await saysInTime('Start the member on its host');
   await page.pictures(`members-joining-${name}`);
   expect(await page.violations()).toEqual([]);
   const shown = `document.querySelector('.steps .command pre').textContent`;
   const process = typed(await page.browser.evaluate<string>(shown));
-  await saysInTime(`${name} is a voter now`);
+  await saysInTime(`${name} is now a voting member`);
   await page.click('Close');
   return process;
 }
@@ -77,7 +77,7 @@ async function joins(name: string): Promise<TestProcess> {
 withBrowser('a member is added, started as shown, votes, leads, and is removed', async () => {
   const { peerUrl, clientUrl } = await cluster.reserve('m4');
   await page.says('Tolerates 1 member failure. 3 voting members; quorum requires 2.');
-  await page.click('Add a member');
+  await page.click('Add member');
   await page.fill('Name', 'm4');
   await page.fill('Peer URL …', peerUrl);
   await page.fill('Client URL …', clientUrl);
@@ -89,8 +89,8 @@ withBrowser('a member is added, started as shown, votes, leads, and is removed',
   await page.pictures('members');
   expect(await page.violations()).toEqual([]);
   await page.click('Make leader m4');
-  await page.click('Make leader');
-  await saysInTime('m4 leads now');
+  await page.click('Transfer leadership');
+  await saysInTime('m4 is now the leader');
   await page.click('Remove m4');
   await page.says('Removing m4 leaves 3 voting members (quorum: 2).');
   await page.says('m4 is the leader, so writes will pause');
@@ -120,21 +120,21 @@ withBrowser('a backup is taken, checked and downloaded, and conclavectl accepts 
   // The restore command names the newest backup, so wait until the new one is listed.
   const countBackups = (): Promise<number> =>
     page.browser.evaluate(
-      `document.querySelectorAll('[aria-label^="Download the backup of"]').length`,
+      `document.querySelectorAll('[aria-label^="Download the backup from"]').length`,
     );
   const scheduled = await countBackups();
-  await page.click('Take one now');
+  await page.click('Back up now');
   await until('the new backup is listed', async () => (await countBackups()) > scheduled);
-  await page.click('Check the backup of …');
-  await page.says('checked');
+  await page.click('Verify the backup from …');
+  await page.says('verified');
   await page.pictures('members-backups');
-  await downloaded('Download the backup of …');
-  await page.click('How to restore one');
+  await downloaded('Download the backup from …');
+  await page.click('How to restore a backup');
   const shown = `document.querySelector('.restoring .command pre').textContent`;
   const restored = typed(await page.browser.evaluate<string>(shown), downloads);
   const { code } = await restored.ended;
   expect([code, restored.output]).toEqual([0, expect.stringContaining('restored member')]);
-  await downloaded('Download the current state');
+  await downloaded('Download snapshot');
 });
 
 withBrowser('with a member down the page says what is risky, and replaces it', async () => {
@@ -146,7 +146,7 @@ withBrowser('with a member down the page says what is risky, and replaces it', a
   await page.says('With m2 unreachable, removing m3 leaves 1 of 2 voting members available');
   const isOff = `document.querySelector('dialog button.risky').disabled`;
   expect(await page.browser.evaluate(isOff)).toBe(true);
-  await page.click('I know that the cluster will stand still');
+  await page.click('I understand that the cluster will become unavailable');
   expect(await page.browser.evaluate(isOff)).toBe(false);
   await page.pictures('members-quorum');
   await page.click('Cancel');
@@ -167,11 +167,11 @@ withBrowser('who has no role root sees the members, and is told what is not for 
     expect((await cluster.etcdctl(words.split(' '))).code).toBe(0);
   }
   expect((await cluster.etcdctl(['auth', 'enable'])).code).toBe(0);
-  await page.says('This cluster asks who you are');
+  await page.says('This cluster requires authentication');
   await page.logIn('ann', 'ann');
   await page.says('Safe to restart?');
-  await page.says('To change members you need role root.');
-  await page.says('This is not for ann');
-  expect(await page.text()).not.toMatch(/Add a member|Make leader|Remove|Download/);
+  await page.says('Membership changes require the root role.');
+  await page.says('User ann does not have the required role');
+  expect(await page.text()).not.toMatch(/Add member|Make leader|Remove|Download/);
   await page.pictures('members-ann');
 });

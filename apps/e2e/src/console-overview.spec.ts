@@ -61,7 +61,7 @@ withBrowser(
     await page.says('3 of 3 voting members available; quorum requires 2');
     await page.says('Safe to restart? Yes, it transfers leadership first');
     await page.says('Safe to restart? Yes, the other members keep quorum');
-    await page.says(/What fills the quota[^]*shop\/carts\/\s+1\.\d MB in 600 keys/);
+    await page.says(/Storage usage[^]*shop\/carts\/\s+1\.\d MB in 600 keys/);
     await page.says(/reads \d\S*\/s/);
     expect(await page.violations()).toEqual([]);
     await page.pictures('overview');
@@ -83,9 +83,9 @@ withBrowser('an alarm is told with the button that ends it', async () => {
   await page.says('Critical: the cluster rejects writes.');
   await page.says('The NOSPACE alarm is active');
   await page.pictures('overview-alarm');
-  await page.click('Allow writes');
-  await page.says('There is room in the quota');
-  await page.click('Allow writes');
+  await page.click('Disarm alarm');
+  await page.says('Storage usage is below the quota');
+  await page.click('Disarm alarm');
   await page.says(HEALTHY);
   await client.kv.put('a', '1');
   await page.close();
@@ -170,7 +170,7 @@ withBrowser('whoever may not see all is told so in its place, and sees the rest'
   const page = await ConsolePage.open(gatewayUrl());
   await page.logIn('ann', 'ann-pw');
   await page.says('Tolerates 1 member failure');
-  await page.says(/What fills the quota[^]*This is not for ann/);
+  await page.says(/Storage usage[^]*User ann does not have the required role/);
   await page.says('Safe to restart? Yes');
   await page.pictures('overview-ann');
   await page.close();

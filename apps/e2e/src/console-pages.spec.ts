@@ -13,11 +13,11 @@ const withBrowser = hasBrowser() ? test : test.skip;
 /** Where, what says that it is there, and the name of its picture. */
 const PLACES = [
   ['overview', 'Tolerates', 'overview'],
-  ['keys?at=app/&key=app/config', 'JSON (guessed)', 'keys'],
+  ['keys?at=app/&key=app/config', 'JSON (detected)', 'keys'],
   ['history?key=app/config', 'created', 'history'],
-  ['live?view=changes&at=app/', 'Following', 'live-changes'],
+  ['live?view=changes&at=app/', 'Watching', 'live-changes'],
   ['live?view=locks', 'jobs/nightly', 'live-locks'],
-  ['live?view=leases', 'Keys that go with it', 'live-leases'],
+  ['live?view=leases', 'Attached keys', 'live-leases'],
   ['members', 'Safe to restart?', 'members'],
   ['access?user=ann', 'app/', 'access'],
   ['slow', 'slowest', 'slow'],

@@ -71,17 +71,17 @@ test.each([
 withBrowser('the page says so in words, and what to look at', async () => {
   const page = await ConsolePage.open(cluster.gateways[0]?.clientUrl ?? '', 'slow');
   await page.says(/Put app\/slow/);
-  await page.says('it waited for replication to a quorum');
+  await page.says('The request waited for replication to a quorum');
   expect(await page.violations()).toEqual([]);
   await page.pictures('slow');
   await page.fill('Key, user or client', 'app/slow');
   await page.click('Put app/slow …');
   await page.says('load on the other members');
-  await page.says('127.0.0.1 through gateway g1');
+  await page.says('127.0.0.1 via gateway g1');
   expect(await page.violations()).toEqual([]);
   await page.pictures('slow-open');
   await page.fill('Key, user or client', 'nobody');
-  await page.says('fits “nobody”');
+  await page.says('match “nobody”');
   await page.close();
 });
 

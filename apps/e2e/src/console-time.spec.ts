@@ -51,7 +51,7 @@ withBrowser('after a restart the page says who did what; a deleted key comes bac
 
   const page = await ConsolePage.open(pageUrl, 'history?key=app/config');
   await page.logIn('ann', 'ann');
-  await page.says(/changed\s+bob\s+127\.0\.0\.1 through gateway g1\s+.* ago\s+revision 3/);
+  await page.says(/changed\s+bob\s+127\.0\.0\.1 via gateway g1\s+.* ago\s+revision 3/);
   await page.says(/created\s+ann\s+127\.0\.0\.1\s+.* ago\s+revision 2/);
   await page.says(/-  "port": 80,\s+\+  "port": 8080,/);
   expect(await page.violations()).toEqual([]);
@@ -60,16 +60,16 @@ withBrowser('after a restart the page says who did what; a deleted key comes bac
   await as('root', 'del app/config');
   await page.says(/deleted\s+root\s+127\.0\.0\.1/);
   await page.click('deleted …');
-  await page.click('Bring it back');
-  await page.says('Bring the key back');
+  await page.click('Restore key');
+  await page.says('Restore deleted key');
   await page.pictures('time-back');
   // Somebody was faster: nothing is overwritten, and the page shows what would become of it now.
   await as('bob', 'put app/config {"port":1}');
-  await page.click('Bring it back');
-  await page.says('somebody changed the key just now');
+  await page.click('Restore');
+  await page.says('Another client modified the key');
   await page.says(/-  "port": 1\s/);
-  await page.click('Bring it back');
-  await page.says(/changed\s+ann\s+127\.0\.0\.1 through gateway g2/);
+  await page.click('Restore');
+  await page.says(/changed\s+ann\s+127\.0\.0\.1 via gateway g2/);
   expect(await as('ann', 'get app/config --print-value-only')).toBe('{"port":8080,"debug":true}\n');
   await page.close();
 });
@@ -90,15 +90,15 @@ withBrowser('what changed below a prefix since a revision, and all keys as they 
   await page.says(/changed\s+app\/b\/changed\s+deleted\s+app\/b\/gone\s+created\s+app\/b\/new/);
   await page.click('created app/b/new');
   await page.says('+<script>');
-  await page.says(/Last by bob, 127\.0\.0\.1, /);
+  await page.says(/Last changed by bob, 127\.0\.0\.1, /);
   expect(await page.violations()).toEqual([]);
   await page.pictures('time-changes');
-  await page.fill('Moment', '');
+  await page.fill('Point in time', '');
   await page.browser.press('Home');
-  await page.says('Back to now');
+  await page.says('Back to latest');
   await page.says(/Between revision 1 and .*: 3 keys changed/);
   await page.pictures('time-past');
-  await page.click('Back to now');
+  await page.click('Back to latest');
   await page.says('and now: 3 keys changed');
   await page.close();
 });

@@ -114,7 +114,7 @@ withBrowser('a search finds how names begin, and patterns at any depth', () =>
     await page.fill('Search keys', 'app/*/config-*1');
     await showsFirst(page, 'app/1/config-1');
     await page.fill('Search keys', 'k099900');
-    await page.click('Look for it anywhere in a key');
+    await page.click('Search anywhere in key names');
     await showsFirst(page, 'many/k099900');
   }),
 );
@@ -149,7 +149,7 @@ withBrowser(
     await page.says('as of revision');
     await showsFirst(page, 'k000000');
     await page.pictures('keys-old');
-    await page.click('Back to now');
+    await page.click('Back to latest');
     await showsFirst(page, 'a-new-one');
     await page.close();
   },

@@ -31,8 +31,8 @@ withBrowser.each([
   await page.says('Safe to restart?');
   expect(await page.browser.evaluate('location.hash')).toBe('#/members');
   await page.click('Locks');
-  await page.says('Nobody holds a lock');
-  await page.click('Keys to press');
+  await page.says('No active locks');
+  await page.click('Keyboard shortcuts');
   await page.says('g c');
   await page.browser.press('Escape');
   expect(await page.violations()).toEqual([]);

@@ -27,7 +27,7 @@ export interface WhySlow {
   readonly cause: Cause;
   /** How much of the time it explains. */
   readonly us: number;
-  /** Behind "it": `waited for the WAL write on m1`. */
+  /** Follows "The request": `waited for the WAL write on m1`. */
   readonly reason: string;
   /** What to look at, or do. */
   readonly cure: string;
@@ -127,7 +127,7 @@ function wordsOf(cause: Cause, call: SlowCall, m: string): readonly [reason: str
       ];
     case 'stalled':
       return [
-        `waited because the event loop on ${m} was stalled`,
+        `was delayed by an event-loop stall on ${m}`,
         'The process was starved of CPU, or one large request blocked the others. Allocate dedicated CPU cores, and check for large requests at that time.',
       ];
     case 'work':

@@ -26,7 +26,11 @@ export function AccessPage(): VNode {
   };
   return (
     <DeskContext.Provider value={desk}>
-      <Page title="Access" about="Who may read and change what." actions={desk && <IsOn />}>
+      <Page
+        title="Access"
+        about="Manage users, roles and key permissions."
+        actions={desk && <IsOn />}
+      >
         <Shown of={asked}>
           {(told) => (
             <>
@@ -46,8 +50,9 @@ function Everybody({ of: { unread } }: { readonly of: AccessState }): VNode {
   return (
     <>
       {unread > 0 && (
-        <Notice tone="warn" title={`${unread} more are not shown`}>
-          conclavectl user list and conclavectl role list name them all.
+        <Notice tone="warn" title={`Too many users and roles: ${unread} not shown`}>
+          For the full lists, run <code>conclavectl user list</code> and{' '}
+          <code>conclavectl role list</code>.
         </Notice>
       )}
       <div class="access">
@@ -63,7 +68,10 @@ function Own({ of: { users } }: { readonly of: AccessState }): VNode {
   return (
     <Card title="Your roles">
       {roles.length === 0 && (
-        <p>You have none, and may do nothing yet. An administrator can give you one.</p>
+        <p>
+          You have no roles, so you cannot access any keys. Ask an administrator to grant you a
+          role.
+        </p>
       )}
       {roles.map((role) => (
         <div class="given" key={role}>

@@ -21,8 +21,8 @@ export function IsOn(): VNode | null {
   if (!state.enabled || !state.isWhole) return null;
   return (
     <>
-      <Tag tone="good">authentication is on</Tag>
-      <button onClick={() => open(() => <SwitchOff />)}>Switch it off</button>
+      <Tag tone="good">Authentication enabled</Tag>
+      <button onClick={() => open(() => <SwitchOff />)}>Disable authentication</button>
     </>
   );
 }
@@ -32,8 +32,8 @@ export function Standing(): VNode | null {
   const { state, me, open } = useDesk();
   if (!state.isWhole) {
     return (
-      <Notice tone="quiet" title={`You are ${me}`}>
-        Below is what you may do. Other users and roles are for administrators, who have role root.
+      <Notice tone="quiet" title={`Logged in as ${me}`}>
+        This page shows only your own permissions. Managing users and roles requires the root role.
       </Notice>
     );
   }
@@ -41,11 +41,11 @@ export function Standing(): VNode | null {
   return (
     <Notice
       tone="warn"
-      title="Authentication is off"
-      action={<button onClick={() => open(() => <SwitchOn />)}>Switch it on</button>}
+      title="Authentication is disabled"
+      action={<button onClick={() => open(() => <SwitchOn />)}>Enable authentication</button>}
     >
-      Whoever reaches this cluster may read and change everything. Users and roles count once it is
-      on.
+      Any client that can connect has full access. Permissions are not enforced until you enable
+      authentication.
     </Notice>
   );
 }
@@ -71,36 +71,36 @@ function SwitchOn(): VNode {
   };
   return (
     <Dialog
-      title="Switch authentication on"
+      title="Enable authentication"
       onClose={close}
       isReady={isReady}
-      action={{ name: 'Switch on', run }}
+      action={{ name: 'Enable', run }}
     >
       <p>
-        It needs an administrator: user <code>root</code> with role <code>root</code>. Both are made
-        here if they are missing, and you go on as root.
+        Authentication requires a <code>root</code> user with the <code>root</code> role. The
+        console sets up this user and then logs you in as root.
       </p>
       {isKnown && (
         <Choice
-          label="Root is known by"
+          label="Authentication method"
           value={way}
           onChange={setWay}
           of={[
-            ['certificate', 'the certificate in this browser'],
-            ['password', 'a password'],
+            ['certificate', 'This browser’s client certificate'],
+            ['password', 'Password'],
           ]}
         />
       )}
       {way === 'password' && (
         <>
-          <Field label="Password for root" isSecret value={password} onInput={setPassword} />
-          <Field label="Once more" isSecret value={repeated} onInput={setRepeated} />
+          <Field label="Root password" isSecret value={password} onInput={setPassword} />
+          <Field label="Confirm password" isSecret value={repeated} onInput={setRepeated} />
           {repeated !== '' && repeated !== password && (
-            <p class="fault">These are two different passwords.</p>
+            <p class="fault">The passwords do not match.</p>
           )}
         </>
       )}
-      <Notice tone="warn" title="From then on">
+      <Notice tone="warn" title="This takes effect immediately">
         <Consequences of={state} />
       </Notice>
     </Dialog>
@@ -112,9 +112,9 @@ function Consequences({ of: { users } }: { readonly of: AccessState }): VNode {
   const idle = others.filter(({ roles }) => roles.length === 0).map(({ name }) => name);
   return (
     <ul class="losses">
-      <li>programs that connect without a user are refused at once</li>
-      {others.length === 0 && <li>there is nobody but root, until you add users</li>}
-      {idle.length > 0 && <li>{namesText(idle)} may do nothing yet, for want of a role</li>}
+      <li>Clients without credentials will be rejected.</li>
+      {others.length === 0 && <li>Only root will have access until you add users.</li>}
+      {idle.length > 0 && <li>Users without a role will have no access: {namesText(idle)}.</li>}
     </ul>
   );
 }
@@ -146,13 +146,13 @@ function SwitchOff(): VNode {
   };
   return (
     <Dialog
-      title="Switch authentication off?"
+      title="Disable authentication?"
       onClose={close}
-      action={{ name: 'Switch off', isRisky: true, run }}
+      action={{ name: 'Disable', isRisky: true, run }}
     >
       <p>
-        From then on whoever reaches this cluster may read and change everything, without a name.
-        Users, roles and passwords stay, for when it is switched on again.
+        Any client that can connect will have full access without credentials. Users, roles and
+        passwords are retained, and apply again if you re-enable authentication.
       </p>
     </Dialog>
   );

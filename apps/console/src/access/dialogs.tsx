@@ -80,25 +80,25 @@ export function AddUser(): VNode {
   if (role !== '') changes.push(grantRole(name, role));
   return (
     <ChangeDialog
-      title="Add a user"
+      title="Add user"
       button="Add"
       changes={isReady ? changes : null}
       then={() => goWith({ user: name, role: '' })}
     >
-      <Field label="Name of the user" value={name} onInput={setName} />
+      <Field label="Username" value={name} onInput={setName} />
       <Choice
-        label="Known by"
+        label="Authentication method"
         value={way}
         onChange={setWay}
         of={[
-          ['password', 'a password'],
-          ['certificate', 'a certificate with this common name'],
+          ['password', 'Password'],
+          ['certificate', 'Client certificate'],
         ]}
       />
       {noPassword ? (
         <p class="muted">
-          Members and gateways look at certificates when they run with{' '}
-          <code>--client-cert-auth</code>.
+          The certificate’s common name (CN) must match the username. Members and gateways must run
+          with <code>--client-cert-auth</code>.
         </p>
       ) : (
         <Field label="Password" isSecret value={password} onInput={setPassword} />
@@ -114,7 +114,7 @@ export function ChangePassword({ user }: { readonly user: string }): VNode {
   const request = AuthUserChangePasswordRequest.create({ name: user, password });
   return (
     <ChangeDialog
-      title={`Another password for ${user}`}
+      title={`Change password for ${user}`}
       button="Change"
       changes={password === '' ? null : [{ type: 'user-change-password', request }]}
       then={() => proven(user, password, state.enabled, user === me)}
@@ -122,8 +122,8 @@ export function ChangePassword({ user }: { readonly user: string }): VNode {
       <Field label="New password" isSecret value={password} onInput={setPassword} />
       <p class="muted">
         {user === me
-          ? 'You stay logged in here; elsewhere you are asked for it.'
-          : `${user} is asked for it wherever they are logged in.`}
+          ? 'This session stays logged in. Your other sessions must log in with the new password.'
+          : `All clients of user ${user} must log in again with the new password.`}
       </p>
     </ChangeDialog>
   );
@@ -136,7 +136,7 @@ async function proven(name: string, password: string, isOn: boolean, isMe: boole
   if (!isOn || now.type !== 'open') return;
   await now.client.request(AuthService.authenticate, { name, password }).catch((error: unknown) => {
     if (!(error instanceof ClientError) || !error.message.includes('no password user')) throw error;
-    const text = `${name} is known by a certificate alone; to have a password, delete and add the user.`;
+    const text = `User ${name} was created without a password. To set one, delete the user and add it again.`;
     throw new ClientError('failed-precondition', text);
   });
 }
@@ -147,8 +147,8 @@ export function GrantRole({ user }: { readonly user: string }): VNode {
   const held = userOf(state, user)?.roles ?? [];
   return (
     <ChangeDialog
-      title={`Another role for ${user}`}
-      button="Give"
+      title={`Grant a role to ${user}`}
+      button="Grant"
       changes={role === '' ? null : [grantRole(user, role)]}
     >
       <RoleChoice label="Role" value={role} onChange={setRole} of={rolesBut(state.roles, held)} />
@@ -180,17 +180,17 @@ interface RoleChoiceProps {
 }
 
 function RoleChoice({ of, ...props }: RoleChoiceProps): VNode {
-  const text = (name: string): string => (name === 'root' ? 'root: may do everything' : name);
+  const text = (name: string): string => (name === 'root' ? 'root (full access)' : name);
   const roles = of.map((name) => [name, text(name)] as const);
-  return <Choice {...props} of={[['', 'none'], ...roles]} />;
+  return <Choice {...props} of={[['', 'None'], ...roles]} />;
 }
 
 type RangeKind = 'below' | 'one' | 'between' | 'all';
 
 const FIRST: Readonly<Record<RangeKind, string>> = {
-  below: 'Beginning with',
+  below: 'Prefix',
   one: 'Key',
-  between: 'From',
+  between: 'Range start (inclusive)',
   all: '',
 };
 
@@ -214,35 +214,35 @@ export function Allow({ role }: { readonly role: string | null }): VNode {
   const isReady = target !== '' && (range !== null || (role === null && first === ''));
   return (
     <ChangeDialog
-      title={role === null ? 'Add a role' : `More for role ${role}`}
-      button={role === null ? 'Add' : 'Allow'}
+      title={role === null ? 'Add role' : `Grant a permission to role ${role}`}
+      button={role === null ? 'Add' : 'Grant'}
       changes={isReady ? changes : null}
       then={() => goWith({ role: target, user: '' })}
     >
-      {role === null && <Field label="Name of the role" value={name} onInput={setName} />}
+      {role === null && <Field label="Role name" value={name} onInput={setName} />}
       <Choice
-        label="Allows"
+        label="Permission"
         value={access}
         onChange={setAccess}
         of={[
-          [`${PermissionType.READWRITE}` as '2', 'reading and writing'],
-          [`${PermissionType.READ}` as '0', 'reading'],
-          [`${PermissionType.WRITE}` as '1', 'writing'],
+          [`${PermissionType.READWRITE}` as '2', 'Read and write'],
+          [`${PermissionType.READ}` as '0', 'Read only'],
+          [`${PermissionType.WRITE}` as '1', 'Write only'],
         ]}
       />
       <Choice
-        label="Which keys"
+        label="Scope"
         value={kind}
         onChange={setKind}
         of={[
-          ['below', 'those that begin with a text'],
-          ['one', 'one key'],
-          ['between', 'from one to before another'],
-          ['all', 'all keys'],
+          ['below', 'Key prefix'],
+          ['one', 'Single key'],
+          ['between', 'Key range'],
+          ['all', 'All keys'],
         ]}
       />
       {kind !== 'all' && <Field label={FIRST[kind]} value={first} onInput={setFirst} />}
-      {kind === 'between' && <Field label="To before" value={last} onInput={setLast} />}
+      {kind === 'between' && <Field label="Range end (exclusive)" value={last} onInput={setLast} />}
     </ChangeDialog>
   );
 }

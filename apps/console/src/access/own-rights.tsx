@@ -21,5 +21,7 @@ export function OwnRights({ children }: { readonly children: ComponentChildren }
 export function useWriteButton(range: Selection): { disabled: boolean; title?: string } {
   const own = useContext(Own);
   const why = own === null ? null : whyNotWrite(own, own.users[0]?.name ?? '', range);
-  return why === null ? { disabled: false } : { disabled: true, title: `Not for you: ${why}` };
+  return why === null
+    ? { disabled: false }
+    : { disabled: true, title: `Permission denied: ${why}` };
 }

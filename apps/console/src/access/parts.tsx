@@ -35,19 +35,19 @@ export const DeskContext = createContext<Desk | null>(null);
 
 export function useDesk(): Desk {
   const desk = useContext(DeskContext);
-  if (desk === null) throw new Error('outside of the page Access');
+  if (desk === null) throw new Error('useDesk must be called within the Access page');
   return desk;
 }
 
 const REFUSALS: Partial<Readonly<Record<AuthErrorCode, string>>> = {
-  'user-exists': 'There is a user of this name already.',
-  'role-exists': 'There is a role of this name already.',
-  'user-not-found': 'This user is gone.',
-  'role-not-found': 'This role is gone.',
-  'role-not-granted': 'The user does not have this role any more.',
-  'permission-not-granted': 'The role does not allow this any more.',
+  'user-exists': 'A user with this name already exists.',
+  'role-exists': 'A role with this name already exists.',
+  'user-not-found': 'This user no longer exists.',
+  'role-not-found': 'This role no longer exists.',
+  'role-not-granted': 'The user no longer has this role.',
+  'permission-not-granted': 'The role no longer has this permission.',
   'bad-auth-management':
-    'While authentication is on, user root and its role root stay: without them nobody could administer the cluster.',
+    'The root user and its root role cannot be removed while authentication is enabled.',
 };
 const LOSSES_MAX = 6;
 
@@ -93,7 +93,7 @@ export function ChangeDialog({ title, button, changes, children, then }: ChangeD
 function Losses({ of }: { readonly of: readonly string[] }): VNode {
   const rest = of.length - LOSSES_MAX;
   return (
-    <Notice tone="warn" title="This takes away">
+    <Notice tone="warn" title="This change removes access">
       <ul class="losses">
         {of.slice(0, LOSSES_MAX).map((loss) => (
           <li key={loss}>{loss}</li>

@@ -39,9 +39,9 @@ export function rangeWords({ key, rangeEnd }: Selection): RangeWords {
   if (rangeEnd.length === 0) return [name];
   const isOpen = equalBytes(rangeEnd, ALL.end);
   if (isOpen && (key.length === 0 || equalBytes(key, ALL.key))) return ['all keys'];
-  if (equalBytes(rangeEnd, prefix(key).end)) return [name, ' and all below'];
-  if (isOpen) return [name, ' and all that come after it'];
-  return ['from ', name, ' to before ', { key: shownBytes(rangeEnd) }];
+  if (equalBytes(rangeEnd, prefix(key).end)) return ['keys with prefix ', name];
+  if (isOpen) return ['keys from ', name, ' onward'];
+  return ['keys in range [', name, ', ', { key: shownBytes(rangeEnd) }, ')'];
 }
 
 export function rangeText(range: Selection): string {

@@ -39,22 +39,22 @@ const STATE: AccessState = {
 };
 
 test.each([
-  [below('app/'), 'app/ and all below'],
+  [below('app/'), 'keys with prefix app/'],
   [one('app/x'), 'app/x'],
   [below(''), 'all keys'],
   [{ key: new Uint8Array(0), rangeEnd: new Uint8Array(1) }, 'all keys'],
-  [typedRange('between', 'a', 'c'), 'from a to before c'],
-  [{ key: encodeUtf8('b'), rangeEnd: new Uint8Array(1) }, 'b and all that come after it'],
+  [typedRange('between', 'a', 'c'), 'keys in range [a, c)'],
+  [{ key: encodeUtf8('b'), rangeEnd: new Uint8Array(1) }, 'keys from b onward'],
   [oneKey(Uint8Array.of(0x61, 0xff, 10)), 'a\\xff\\x0a'],
 ])('a range is said as people say it: %#', (range, text) => {
   expect(rangeText(range as Selection)).toBe(text);
 });
 
 test.each([
-  ['ann', 'read', one('app/x'), true, 'role app allows reading app/ and all below'],
-  ['ann', 'write', below('app/y/'), true, 'role app allows writing app/ and all below'],
-  ['ann', 'read', below('a'), false, 'role app does not allow reading all of a and all below'],
-  ['bob', 'write', one('web/x'), false, 'role web allows only reading it'],
+  ['ann', 'read', one('app/x'), true, 'role app allows reading keys with prefix app/'],
+  ['ann', 'write', below('app/y/'), true, 'role app allows writing keys with prefix app/'],
+  ['ann', 'read', below('a'), false, 'role app does not allow reading all keys with prefix a'],
+  ['bob', 'write', one('web/x'), false, 'role web grants read-only access'],
   ['bob', 'write', one('web/port'), true, 'role web allows writing web/port'],
   ['bob', 'read', one('z'), false, 'roles app and web do not allow reading z'],
   [
@@ -62,11 +62,11 @@ test.each([
     'read',
     typedRange('between', 'h/b', 'h/y'),
     true,
-    'roles halves and other allow it together',
+    'the combined permissions of roles halves and other cover this range',
   ],
-  ['eve', 'read', one('app/x'), false, 'eve has no role'],
-  ['root', 'write', below(''), true, 'role root allows everything'],
-  ['joe', 'read', one('a'), false, 'there is no user joe'],
+  ['eve', 'read', one('app/x'), false, 'eve has no roles'],
+  ['root', 'write', below(''), true, 'the root role has full access'],
+  ['joe', 'read', one('a'), false, 'user joe does not exist'],
 ] as const)('may %s %s? %#', (name, deed, range, isAllowed, reason) => {
   expect(verdictOf(STATE, name, deed, range as Selection)).toEqual({ isAllowed, reason });
 });
@@ -75,17 +75,17 @@ test('what a change takes away is told with whom it hits, and what other roles s
   const deleted = AuthRoleDeleteRequest.create({ role: 'app' });
   expect(outcomeOf(STATE, [{ type: 'role-delete', request: deleted }])).toEqual({
     refusal: null,
-    losses: ['ann and bob can no longer read or write app/ and all below'],
+    losses: ['ann and bob will no longer be able to read or write keys with prefix app/'],
   });
   const revoked = AuthUserRevokeRoleRequest.create({ name: 'bob', role: 'web' });
   expect(outcomeOf(STATE, [{ type: 'user-revoke-role', request: revoked }]).losses).toEqual([
-    'bob can no longer read web/ and all below',
-    'bob can no longer write web/port',
+    'bob will no longer be able to read keys with prefix web/',
+    'bob will no longer be able to write web/port',
   ]);
   const gone = AuthUserDeleteRequest.create({ name: 'ann' });
   expect(outcomeOf(STATE, [{ type: 'user-delete', request: gone }]).losses).toEqual([
-    'ann can no longer log in',
-    'ann can no longer read or write app/ and all below',
+    'ann will no longer be able to log in',
+    'ann will no longer be able to read or write keys with prefix app/',
   ]);
 });
 
@@ -93,7 +93,7 @@ test('a permission that takes the place of a wider one takes something away, too
   const perm = { permType: READ, ...below('app/') };
   const request = AuthRoleGrantPermissionRequest.create({ name: 'app', perm });
   expect(outcomeOf(STATE, [{ type: 'role-grant-permission', request }]).losses).toEqual([
-    'ann and bob can no longer write app/ and all below',
+    'ann and bob will no longer be able to write keys with prefix app/',
   ]);
 });
 
@@ -103,13 +103,13 @@ test('what the cluster would refuse is known before: root stays an administrator
   expect(outcomeOf(STATE, [change]).refusal).toBe('bad-auth-management');
   expect(outcomeOf({ ...STATE, enabled: false }, [change])).toEqual({
     refusal: null,
-    losses: ['root can no longer administer the cluster'],
+    losses: ['root will no longer be able to administer the cluster'],
   });
 });
 
 test('a role that went between two answers harms nothing', () => {
   const state = { ...STATE, users: [user('ann', 'gone')] };
-  expect(verdictOf(state, 'ann', 'read', one('a')).reason).toBe('ann has no role');
+  expect(verdictOf(state, 'ann', 'read', one('a')).reason).toBe('ann has no roles');
   expect(outcomeOf(state, []).losses).toEqual([]);
 });
 
@@ -118,12 +118,12 @@ test.each([
   ['ann', below(''), null],
   ['ann', below('app/x/'), null],
   ['ann', one('app'), 'role app does not allow writing app'],
-  ['ann', below('apq'), 'role app does not allow writing all of apq and all below'],
+  ['ann', below('apq'), 'role app does not allow writing all keys with prefix apq'],
   ['bob', one('web/port'), null],
-  ['bob', one('web/host'), 'role web allows only reading it'],
+  ['bob', one('web/host'), 'role web grants read-only access'],
   ['bob', below('web/'), null],
-  ['bob', below('web/h'), 'role web allows only reading it'],
-  ['eve', one('app/x'), 'eve has no role'],
+  ['bob', below('web/h'), 'role web grants read-only access'],
+  ['eve', one('app/x'), 'eve has no roles'],
   ['root', below(''), null],
 ])('of %s it is known whether a change can be offered: %#', (name, range, why) => {
   expect(whyNotWrite(STATE, name, range)).toBe(why);

@@ -48,9 +48,9 @@ export function roleOf(state: AccessState, name: string): RoleRecord | undefined
 
 export function verdictOf(state: AccessState, name: string, deed: Deed, range: Selection): Verdict {
   const user = userOf(state, name);
-  if (user === undefined) return { isAllowed: false, reason: `there is no user ${name}` };
+  if (user === undefined) return { isAllowed: false, reason: `user ${name} does not exist` };
   if (user.roles.includes(ROOT)) {
-    return { isAllowed: true, reason: 'role root allows everything' };
+    return { isAllowed: true, reason: 'the root role has full access' };
   }
   const roles = user.roles.flatMap((role) => roleOf(state, role) ?? []);
   const asked = requestOf(deed, range);
@@ -79,8 +79,8 @@ function reasonFor(roles: readonly RoleRecord[], deed: Deed, asked: KeyRequest):
     }
   }
   const whole = roles.find((role) => allow([role], asked));
-  if (whole !== undefined) return `role ${whole.name} allows all of it, in parts`;
-  return `roles ${namesText(roles.map(({ name }) => name))} allow it together`;
+  if (whole !== undefined) return `the combined permissions of role ${whole.name} cover this range`;
+  return `the combined permissions of roles ${namesText(roles.map(({ name }) => name))} cover this range`;
 }
 
 function reasonAgainst(
@@ -89,14 +89,15 @@ function reasonAgainst(
   deed: Deed,
   range: Selection,
 ): string {
-  if (roles.length === 0) return `${user} has no role`;
+  if (roles.length === 0) return `${user} has no roles`;
   const other = deed === 'read' ? 'write' : 'read';
   const half = roles.find((role) => allow([role], requestOf(other, range)));
-  if (half !== undefined) return `role ${half.name} allows only ${DOING[other]} it`;
+  if (half !== undefined) return `role ${half.name} grants ${other}-only access`;
   const names = namesText(roles.map(({ name }) => name));
   const [subject, verb] = roles.length === 1 ? [`role ${names}`, 'does'] : [`roles ${names}`, 'do'];
   const isMany = range.rangeEnd.length > 0;
-  return `${subject} ${verb} not allow ${DOING[deed]} ${isMany ? 'all of ' : ''}${rangeText(range)}`;
+  const keys = isMany ? rangeText(range).replace(/^keys/, 'all keys') : rangeText(range);
+  return `${subject} ${verb} not allow ${DOING[deed]} ${keys}`;
 }
 
 /** Whether these roles together are enough. */
@@ -154,7 +155,9 @@ export function outcomeOf(state: AccessState, changes: readonly AuthChange[]): O
       names.push(name);
     }
   }
-  const losses = [...losers].map(([loss, names]) => `${namesText(names)} can no longer ${loss}`);
+  const losses = [...losers].map(
+    ([loss, names]) => `${namesText(names)} will no longer be able to ${loss}`,
+  );
   return { refusal: null, losses };
 }
 

@@ -19,7 +19,7 @@ export function Roles(): VNode {
   return (
     <Card
       title="Roles"
-      actions={<button onClick={() => open(() => <Allow role={null} />)}>Add a role</button>}
+      actions={<button onClick={() => open(() => <Allow role={null} />)}>Add role</button>}
     >
       <ul class="people">
         {found.slice(0, ROWS_MAX).map((role) => (
@@ -29,7 +29,9 @@ export function Roles(): VNode {
           </li>
         ))}
         {found.length > ROWS_MAX && (
-          <li class="muted">and {found.length - ROWS_MAX} more: search to find them</li>
+          <li class="muted">
+            {found.length - ROWS_MAX} more not shown. Search to narrow the list.
+          </li>
         )}
         <li class={chosen === 'root' ? 'chosen' : ''}>
           <div class="line">
@@ -70,7 +72,7 @@ function RoleDetails({ of: { name, permissions } }: OneRole): VNode {
   const users = state.users.filter(({ roles }) => roles.includes(name));
   return (
     <div class="details">
-      {permissions.length === 0 && <p class="muted">It allows nothing yet.</p>}
+      {permissions.length === 0 && <p class="muted">No permissions.</p>}
       {permissions.map((permission, i) => (
         <div class="given" key={i}>
           <div>
@@ -80,17 +82,17 @@ function RoleDetails({ of: { name, permissions } }: OneRole): VNode {
             class="small"
             onClick={() => open(() => <Forbid role={name} range={permission} />)}
           >
-            Take away
+            Revoke
           </button>
         </div>
       ))}
       <p class="muted">
         {users.length === 0
-          ? 'No user has it.'
-          : `Of ${namesText(users.map((user) => user.name))}.`}
+          ? 'Not granted to any user.'
+          : `Granted to ${namesText(users.map((user) => user.name))}.`}
       </p>
       <div class="actions">
-        <button onClick={() => open(() => <Allow role={name} />)}>Allow more</button>
+        <button onClick={() => open(() => <Allow role={name} />)}>Grant permission</button>
         <button onClick={() => open(() => <DeleteRole role={name} />)}>Delete</button>
       </div>
     </div>
@@ -102,11 +104,11 @@ function Forbid({ role, range }: { readonly role: string; readonly range: Select
   const request = AuthRoleRevokePermissionRequest.create({ role, key, rangeEnd });
   return (
     <ChangeDialog
-      title={`Take ${rangeText(range)} from role ${role}?`}
-      button="Take away"
+      title={`Revoke access to ${rangeText(range)} from role ${role}?`}
+      button="Revoke"
       changes={[{ type: 'role-revoke-permission', request }]}
     >
-      <p>Keys and values stay as they are.</p>
+      <p>Stored keys are not affected.</p>
     </ChangeDialog>
   );
 }
@@ -119,7 +121,7 @@ function DeleteRole({ role }: { readonly role: string }): VNode {
       button="Delete"
       changes={[{ type: 'role-delete', request }]}
     >
-      <p>Whoever has it loses it. Keys and values stay as they are.</p>
+      <p>The role is revoked from all users. Stored keys are not affected.</p>
     </ChangeDialog>
   );
 }

@@ -26,9 +26,9 @@ export function TryOut(): VNode {
     ? verdictOf(state, who, deed, isBelow ? keysBelow(bytes) : oneKey(bytes))
     : null;
   return (
-    <Card title="Try it out">
+    <Card title="Check permissions">
       <form class="try" onSubmit={(event) => event.preventDefault()}>
-        <span>May</span>
+        <span>Can</span>
         <input
           aria-label="User"
           placeholder="user"
@@ -45,7 +45,7 @@ export function TryOut(): VNode {
           ))}
         </datalist>
         <select
-          aria-label="What to do"
+          aria-label="Operation"
           value={deed}
           onChange={({ currentTarget }) => goWith({ may: currentTarget.value }, 'replace')}
         >
@@ -69,11 +69,11 @@ export function TryOut(): VNode {
             disabled={key === ''}
             onChange={({ currentTarget }) => ask(key, currentTarget.checked)}
           />
-          and all below?
+          Treat as prefix
         </label>
       </form>
       {verdict === null ? (
-        <p class="verdict muted">{who === '' ? 'Name a user and a key.' : 'Name a key.'}</p>
+        <p class="verdict muted">{who === '' ? 'Enter a user and a key.' : 'Enter a key.'}</p>
       ) : (
         <Answer of={verdict} isOn={state.enabled} />
       )}
@@ -84,9 +84,13 @@ export function TryOut(): VNode {
 function Answer({ of, isOn }: { readonly of: Verdict; readonly isOn: boolean }): VNode {
   return (
     <p class="verdict" role="status">
-      <strong class={of.isAllowed ? 'good-text' : 'bad-text'}>{of.isAllowed ? 'Yes' : 'No'}</strong>
+      <strong class={of.isAllowed ? 'good-text' : 'bad-text'}>
+        {of.isAllowed ? 'Allowed' : 'Denied'}
+      </strong>
       : {of.reason}.
-      {!isOn && <span class="muted"> At the moment everybody may, for authentication is off.</span>}
+      {!isOn && (
+        <span class="muted"> Permissions are not enforced while authentication is disabled.</span>
+      )}
     </p>
   );
 }

@@ -14,10 +14,7 @@ export function Users(): VNode {
   const { user: chosen = '', find = '' } = place.value.params;
   const found = foundNames(state.users, find, chosen);
   return (
-    <Card
-      title="Users"
-      actions={<button onClick={() => open(() => <AddUser />)}>Add a user</button>}
-    >
+    <Card title="Users" actions={<button onClick={() => open(() => <AddUser />)}>Add user</button>}>
       <Finder count={state.users.length} />
       <ul class="people">
         {found.slice(0, ROWS_MAX).map((user) => (
@@ -27,10 +24,12 @@ export function Users(): VNode {
           </li>
         ))}
         {found.length > ROWS_MAX && (
-          <li class="muted">and {found.length - ROWS_MAX} more: search to find them</li>
+          <li class="muted">
+            {found.length - ROWS_MAX} more not shown. Search to narrow the list.
+          </li>
         )}
         {found.length === 0 && (
-          <li class="muted">{find === '' ? 'None yet.' : 'None of this name.'}</li>
+          <li class="muted">{find === '' ? 'No users.' : 'No matching users.'}</li>
         )}
       </ul>
     </Card>
@@ -51,14 +50,14 @@ function UserLine({ of: { name, roles }, isChosen = false }: OneUser): VNode {
   return (
     <a class="line" href={href} aria-expanded={isChosen}>
       <strong>{name}</strong>
-      {name === me && <span class="muted">you</span>}
+      {name === me && <span class="muted">(you)</span>}
       <span class="roles">
         {shown.map((role) => (
           <Tag key={role} tone="quiet">
             {role}
           </Tag>
         ))}
-        {roles.length === 0 && <span class="muted">no role</span>}
+        {roles.length === 0 && <span class="muted">no roles</span>}
       </span>
     </a>
   );
@@ -75,12 +74,12 @@ function UserDetails({ of: { name, roles } }: OneUser): VNode {
             <RoleWords role={role} />
           </div>
           <button class="small" onClick={() => open(() => <RevokeRole user={name} role={role} />)}>
-            Take away
+            Revoke
           </button>
         </div>
       ))}
       <div class="actions">
-        <button onClick={() => open(() => <GrantRole user={name} />)}>Give a role</button>
+        <button onClick={() => open(() => <GrantRole user={name} />)}>Grant role</button>
         <button onClick={() => open(() => <ChangePassword user={name} />)}>Change password</button>
         <button onClick={() => open(() => <DeleteUser user={name} />)}>Delete</button>
       </div>
@@ -91,9 +90,9 @@ function UserDetails({ of: { name, roles } }: OneUser): VNode {
 /** What a role allows, a line for each range. */
 export function RoleWords({ role: name }: { readonly role: string }): VNode {
   const { state } = useDesk();
-  if (name === 'root') return <p>may do everything, and administer the cluster</p>;
+  if (name === 'root') return <p>full access, including cluster administration</p>;
   const permissions = roleOf(state, name)?.permissions ?? [];
-  if (permissions.length === 0) return <p class="muted">allows nothing yet</p>;
+  if (permissions.length === 0) return <p class="muted">no permissions</p>;
   return (
     <>
       {permissions.map((permission, i) => (
@@ -109,8 +108,8 @@ function RevokeRole({ user, role }: { readonly user: string; readonly role: stri
   const request = AuthUserRevokeRoleRequest.create({ name: user, role });
   return (
     <ChangeDialog
-      title={`Take role ${role} from ${user}?`}
-      button="Take away"
+      title={`Revoke role ${role} from ${user}?`}
+      button="Revoke"
       changes={[{ type: 'user-revoke-role', request }]}
     >
       <SelfHarm user={user} isAdminGone={role === 'root'} />
@@ -139,6 +138,10 @@ function SelfHarm({
   readonly isAdminGone: boolean;
 }): VNode {
   const { me } = useDesk();
-  if (me !== user || !isAdminGone) return <p>Keys and values stay as they are.</p>;
-  return <p class="fault">That is you: only another administrator can give it back.</p>;
+  if (me !== user || !isAdminGone) return <p>Stored keys are not affected.</p>;
+  return (
+    <p class="fault">
+      You are logged in as this user. Only another administrator can restore your access.
+    </p>
+  );
 }

@@ -45,7 +45,7 @@ export function Said(): VNode {
             <button
               type="button"
               class="icon-only"
-              aria-label="I have seen it"
+              aria-label="Dismiss"
               onClick={() => (saying.value = null)}
             >
               <Icon name="close" />

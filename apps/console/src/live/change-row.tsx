@@ -36,9 +36,7 @@ export function ChangeRow({ change, isOpen, onToggle }: RowProps): VNode {
         onToggle={({ currentTarget: { open } }) => open !== isOpen && onToggle(open)}
       >
         <summary>
-          <time title={timeMs === 0 ? 'nobody remembers when' : timeText(timeMs)}>
-            {clockText(timeMs)}
-          </time>
+          <time title={timeMs === 0 ? 'Time unknown' : timeText(timeMs)}>{clockText(timeMs)}</time>
           <Tag tone={TONES[kind]}>{kind}</Tag>
           <code class="key">{shownBytes(key)}</code>
           <Short change={change} />
@@ -68,7 +66,7 @@ function Short({ change }: { readonly change: Change }): VNode {
   );
   if (after === null) return <del class="short">{before !== null && shortValue(before)}</del>;
   if (before === null) return <span class="short">{shortValue(after)}</span>;
-  if (parts.length === 0) return <span class="short muted">the same value again</span>;
+  if (parts.length === 0) return <span class="short muted">value unchanged</span>;
   return (
     <span class="short">
       {parts.map((part, at) => (
@@ -92,17 +90,17 @@ function Detail({ change }: { readonly change: Change }): VNode {
     <div class="stack">
       <By of={change} />
       {kind !== 'created' && before === null ? (
-        <p class="muted">What it was before is no longer kept.</p>
+        <p class="muted">The previous value has been compacted.</p>
       ) : (
         <ValueChange before={before} after={after} />
       )}
-      {isCut && <p class="muted">Only the first {bytesText(VALUE_BYTES_MAX)} are compared here.</p>}
+      {isCut && <p class="muted">Only the first {bytesText(VALUE_BYTES_MAX)} are compared.</p>}
       <div class="actions">
         <a class="button" href={keyHref(key)}>
-          The key now
+          View key
         </a>
         <a class="button" href={placeHref('history', { key: name, rev })}>
-          Its history
+          View history
         </a>
       </div>
     </div>
@@ -119,7 +117,7 @@ function By({ of: { key, revision } }: { readonly of: Change }): VNode | null {
   if (author === undefined || author.timeMs === 0) return null;
   return (
     <p>
-      by <strong>{nameOf(author)}</strong> <span class="muted">{whereOf(author)}</span>
+      Changed by <strong>{nameOf(author)}</strong> <span class="muted">{whereOf(author)}</span>
     </p>
   );
 }

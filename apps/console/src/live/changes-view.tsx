@@ -45,8 +45,8 @@ function followedOf(params: Readonly<Record<string, string>>): Followed {
 }
 
 function whereOf({ at, pattern }: Followed): string {
-  if (pattern !== '') return `of keys like ${pattern}`;
-  return at === '' ? 'of any key' : `below ${shownBytes(paramToKey(at))}`;
+  if (pattern !== '') return `keys that match ${pattern}`;
+  return at === '' ? 'all keys' : `keys with prefix ${shownBytes(paramToKey(at))}`;
 }
 
 /** A star makes a pattern of what is typed. */
@@ -59,31 +59,31 @@ function Question({ of: { at, pattern, only, revision } }: { readonly of: Follow
   return (
     <form class="row question-live" onSubmit={(event) => event.preventDefault()}>
       <label class="keys-asked">
-        Keys to follow
+        Prefix or glob
         <LateInput
           type="search"
           value={pattern === '' ? paramToField(at) : pattern}
-          placeholder="all; or app/, or app/*/config"
+          placeholder="app/ or app/*/config (default: all keys)"
           onDone={(text) => askFor(text, at)}
         />
       </label>
       <label>
-        Kind
+        Event type
         <select
           value={only ?? ''}
           onChange={({ currentTarget: { value } }) => goWith({ only: value })}
         >
-          <option value="">all changes</option>
-          <option value="put">written</option>
-          <option value="delete">deleted</option>
+          <option value="">All</option>
+          <option value="put">Put</option>
+          <option value="delete">Delete</option>
         </select>
       </label>
       <label>
-        From revision
+        Start revision
         <LateInput
           type="number"
           min={1}
-          placeholder="now"
+          placeholder="latest"
           value={revision === 0 ? '' : String(revision)}
           onDone={(rev) => goWith({ rev })}
         />
@@ -95,8 +95,9 @@ function Question({ of: { at, pattern, only, revision } }: { readonly of: Follow
 function Ended({ by, again }: { readonly by: ClientError; readonly again: () => void }): VNode {
   if (by.code === 'permission-denied') {
     return (
-      <Notice tone="quiet" title="You may not read all of these keys">
-        Name a prefix above that you may read. <a href={placeHref('access')}>Which are these?</a>
+      <Notice tone="quiet" title="Permission denied for some of these keys">
+        Enter a prefix that you have permission to read.{' '}
+        <a href={placeHref('access')}>View your permissions</a>
       </Notice>
     );
   }
@@ -105,17 +106,17 @@ function Ended({ by, again }: { readonly by: ClientError; readonly again: () => 
   return (
     <Notice
       tone="warn"
-      title="These changes are no longer kept"
+      title="The start revision has been compacted"
       action={
         <>
           <button onClick={() => goWith({ rev: String(oldest) })}>
-            Follow from {countText(oldest)}
+            Watch from revision {countText(oldest)}
           </button>
-          <button onClick={() => goWith({ rev: '' })}>From now on</button>
+          <button onClick={() => goWith({ rev: '' })}>Watch from latest</button>
         </>
       }
     >
-      The history was compacted. The oldest revision that can be read is {countText(oldest)}.
+      The oldest available revision is {countText(oldest)}.
     </Notice>
   );
 }
@@ -135,9 +136,7 @@ function Rows({ of, where }: { readonly of: Feed; readonly where: string }): VNo
         <Rate log={feed.log} />
       </header>
       {rows.length === 0 && failure === null && (
-        <p class="muted nothing">
-          {isOn ? `No change ${where} since you came. Each one appears here by itself.` : ''}
-        </p>
+        <p class="muted nothing">{isOn ? `No changes yet. Watching ${where}.` : ''}</p>
       )}
       <ol>
         {rows.map((change) => (
@@ -174,12 +173,12 @@ interface StateProps {
 }
 
 function State({ feed, isOn, hasEnded }: StateProps): VNode {
-  if (hasEnded) return <strong>Ended</strong>;
-  if (!isOn) return <strong class="muted">Connecting …</strong>;
+  if (hasEnded) return <strong>Stopped</strong>;
+  if (!isOn) return <strong class="muted">Connecting…</strong>;
   if (!feed.isPaused) {
     return (
       <div class="row">
-        <strong class="on">Following</strong>
+        <strong class="on">Watching</strong>
         <button class="small" onClick={() => feed.pause()}>
           Pause
         </button>
@@ -191,11 +190,11 @@ function State({ feed, isOn, hasEnded }: StateProps): VNode {
     <div class="row" role="status">
       <strong>Paused</strong>
       <button class="small main" onClick={() => feed.resume()}>
-        Go on
+        Resume
       </button>
       <span class="muted">
-        {countOf(heldCount, 'change')} came since
-        {isFull && '; the others wait at the cluster until you go on'}
+        {countOf(heldCount, 'new change')}
+        {isFull && '. The buffer is full; later changes load when you resume.'}
       </span>
     </div>
   );

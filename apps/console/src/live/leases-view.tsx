@@ -37,7 +37,7 @@ export function LeasesView(): VNode {
   );
   return (
     <>
-      <FindField label="Find a lease by its id or a key" />
+      <FindField label="Search by lease ID or key" />
       {find !== '' && <PaceNote of={pace} again={asked.again} />}
       <Shown of={asked}>{(seen) => <Leases seen={seen} find={find} onEnd={setEnding} />}</Shown>
       {ending !== 0n && (
@@ -58,8 +58,8 @@ function Leases({ seen, find, onEnd }: LeasesProps): VNode {
   const { leases, more, leaseCount, hidesSome, seenMs } = seen;
   const passed = Math.floor((performance.now() - seenMs) / 1_000);
   if (leases.length === 0) {
-    const none = hidesSome ? 'There are leases, but none that you may see' : 'There is no lease';
-    const title = find === '' ? none : `No lease has “${find}” in its id or its keys`;
+    const none = hidesSome ? 'No leases that you have permission to view' : 'No active leases';
+    const title = find === '' ? none : `No leases match “${find}”`;
     return <Notice tone="quiet" title={title} />;
   }
   return (
@@ -68,9 +68,9 @@ function Leases({ seen, find, onEnd }: LeasesProps): VNode {
         <table class="leases">
           <thead>
             <tr>
-              <th>Lease</th>
-              <th>Time left</th>
-              <th>Keys that go with it</th>
+              <th>Lease ID</th>
+              <th>Remaining TTL</th>
+              <th>Attached keys</th>
               <th aria-label="Actions" />
             </tr>
           </thead>
@@ -83,8 +83,9 @@ function Leases({ seen, find, onEnd }: LeasesProps): VNode {
       </div>
       {(more || hidesSome) && (
         <footer class="muted">
-          {more && `The first ${countText(leases.length)} are shown; find others by id or key. `}
-          {hidesSome && 'Leases with keys that you may not read are left out.'}
+          {more &&
+            `Showing the first ${countText(leases.length)}. Search by lease ID or key to find others. `}
+          {hidesSome && 'Leases are hidden if you do not have permission to read their keys.'}
         </footer>
       )}
     </Card>
@@ -106,9 +107,9 @@ function Row({ row, left, onEnd }: RowProps): VNode {
         <code>{id}</code>
       </td>
       <td class="countdown">
-        <meter min={0} max={grantedTtl} value={Math.max(0, left)} aria-label="Time left" />
+        <meter min={0} max={grantedTtl} value={Math.max(0, left)} aria-label="Remaining TTL" />
         <span>
-          {left > 0 ? leftText(left) : 'ending'}
+          {left > 0 ? leftText(left) : 'expiring'}
           <span class="muted"> of {leftText(grantedTtl)}</span>
         </span>
       </td>
@@ -144,7 +145,7 @@ function Keys({ keys, keyCount }: Pick<LeaseRow, 'keys' | 'keyCount'>): VNode {
           <summary>{countOf(rest, 'more key')}</summary>
           <ul>{links.slice(KEYS_SHOWN)}</ul>
           {keyCount > keys.length && (
-            <p class="muted">and {countText(keyCount - keys.length)} others</p>
+            <p class="muted">and {countText(keyCount - keys.length)} more</p>
           )}
         </details>
       )}

@@ -16,7 +16,7 @@ interface View {
 const CHANGES: View = {
   name: 'changes',
   title: 'Changes',
-  about: 'Each change of a key, as it comes.',
+  about: 'Watch key changes in real time.',
   Component: ChangesView,
 };
 const VIEWS: readonly View[] = [
@@ -24,13 +24,13 @@ const VIEWS: readonly View[] = [
   {
     name: 'locks',
     title: 'Locks',
-    about: 'Who holds which lock or leads which election, and who waits.',
+    about: 'Holders and waiters of locks, semaphores and elections.',
     Component: LocksView,
   },
   {
     name: 'leases',
     title: 'Leases',
-    about: 'Keys on a lease go with it, unless their owner renews it in time.',
+    about: 'Active leases. When a lease expires, its attached keys are deleted.',
     Component: LeasesView,
   },
 ];

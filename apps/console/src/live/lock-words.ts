@@ -9,7 +9,7 @@ export function ownerOf({ value, lease }: LockPlace, author: Author | null): str
   const { user = '', address = '' } = author ?? {};
   if (user !== '' || address !== '')
     return [user, address].filter((part) => part !== '').join(' at ');
-  return lease === 0n ? 'a key without a lease' : `lease ${hexId(lease)}`;
+  return lease === 0n ? 'key without a lease' : `lease ${hexId(lease)}`;
 }
 
 /**

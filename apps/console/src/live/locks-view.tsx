@@ -44,7 +44,7 @@ export function LocksView(): VNode {
   );
   return (
     <>
-      <FindField label="Find a lock by its name" />
+      <FindField label="Search by lock name" />
       <PaceNote of={pace} again={asked.again} />
       <Shown of={asked}>
         {(answer) => <Locks answer={answer} find={find} onEnd={setEnding} />}
@@ -82,11 +82,12 @@ function Locks({ answer, find, onEnd }: LocksProps): VNode {
       {locks.length === 0 && <Nothing find={find} hidesSome={hidesSome} />}
       {lockCount > locks.length && (
         <p class="muted">
-          These have the longest queues of {countOf(lockCount, 'lock')}. Find others by name.
+          Showing {countText(locks.length)} of {countOf(lockCount, 'lock')}, longest queues first.
+          Search by name to find others.
         </p>
       )}
       {hidesSome && (find !== '' || locks.length > 0) && (
-        <p class="muted">There are others that you may not read.</p>
+        <p class="muted">Some locks are hidden because you do not have permission to read them.</p>
       )}
       {locks.some(({ placeCount, maxHolders }) => placeCount > 1 && maxHolders === 0) && (
         <p class="muted">
@@ -106,17 +107,17 @@ interface NothingProps {
 function Nothing({ find, hidesSome }: NothingProps): VNode {
   if (find === '' && hidesSome) {
     return (
-      <Notice tone="quiet" title="There are locks, but none that you may read">
-        <a href={placeHref('access')}>What you may read</a>
+      <Notice tone="quiet" title="No locks that you have permission to view">
+        <a href={placeHref('access')}>View your permissions</a>
       </Notice>
     );
   }
-  if (find !== '') return <Notice tone="quiet" title={`No lock has “${find}” in its name`} />;
+  if (find !== '') return <Notice tone="quiet" title={`No locks match “${find}”`} />;
   return (
-    <Card title="Nobody holds a lock">
+    <Card title="No active locks">
       <div class="stack">
         <p class="muted">
-          Locks and elections of etcd’s clients appear here by themselves. Try one:
+          Locks and elections appear here when a client creates them. For example, run:
         </p>
         <Command>etcdctl lock my-lock sleep 60</Command>
       </div>
@@ -156,7 +157,7 @@ function Lock({ lock, sinceMs, authorOf, onEnd }: LockProps): VNode {
           />
         ))}
       </ol>
-      {more > 0 && <p class="muted">and {countOf(more, 'other')} behind them</p>}
+      {more > 0 && <p class="muted">and {countText(more)} more in the queue</p>}
     </Card>
   );
 }
@@ -183,14 +184,16 @@ function Place({ lock, place, state, sinceMs, authorOf, onEnd }: PlaceProps): VN
           </span>
         )}
         <span class="muted" title={cameMs === 0 ? undefined : timeText(cameMs)}>
-          {sinceMs > 0 ? `got it ${agoText(sinceMs)}` : cameMs > 0 && `came ${agoText(cameMs)}`}
+          {sinceMs > 0
+            ? `acquired ${agoText(sinceMs)}`
+            : cameMs > 0 && `requested ${agoText(cameMs)}`}
         </span>
       </div>
-      <Left of={place} isHolder={isHolder} />
+      <Left of={place} />
       <a
         class="muted token"
         href={keyHref(key)}
-        title="The revision of its key: the fencing token of who holds the lock"
+        title="Fencing token: the create revision of this key"
       >
         token {countText(createRevision)}
       </a>
@@ -206,23 +209,23 @@ function Place({ lock, place, state, sinceMs, authorOf, onEnd }: PlaceProps): VN
       )}
       {isStranger(lock, place) && lease === 0n && (
         <p class="warn-text">
-          This key has no lease, so it never leaves by itself, and who waits behind it waits for
-          ever. Delete it if it is no lock.
+          This key has no lease, so it never expires and blocks all later waiters. Delete it if it
+          is not part of the lock.
         </p>
       )}
     </li>
   );
 }
 
-function Left({ of, isHolder }: { readonly of: LockPlace; readonly isHolder: boolean }): VNode {
+function Left({ of }: { readonly of: LockPlace }): VNode {
   const { lease, ttl, grantedTtl } = of;
   if (lease === 0n) return <span class="left" />;
-  const text = `${leftText(ttl)} of ${leftText(grantedTtl)} left`;
-  if (!isQuiet(of)) return <span class="left muted">alive, {text}</span>;
+  const text = `TTL ${leftText(ttl)} of ${leftText(grantedTtl)}`;
+  if (!isQuiet(of)) return <span class="left muted">{text}</span>;
   const end = ttl > 0 ? `in ${leftText(ttl)}` : 'now';
   return (
     <span class="left warn-text" title={text}>
-      silent: {isHolder ? 'the lock is free' : 'it goes'} {end}
+      lease not renewed, expires {end}
     </span>
   );
 }

@@ -28,9 +28,10 @@ export function PaceNote({ of, again }: { readonly of: Pace; readonly again: () 
   if (everyMs === STEPS[0]?.[1]) return <></>;
   return (
     <p class="row muted pace">
-      There are {countOf(leaseCount, 'lease')}, so this is looked at only every {spanText(everyMs)}.
+      The cluster has {countOf(leaseCount, 'lease')}, so the refresh interval is {spanText(everyMs)}
+      .
       <button class="small" onClick={again}>
-        Look now
+        Refresh
       </button>
     </p>
   );

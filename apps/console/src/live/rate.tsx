@@ -30,13 +30,13 @@ export function Rate({ log }: { readonly log: ChangeLog }): VNode {
         <svg
           viewBox={`0 0 ${RATE_SECONDS * BAR} ${HEIGHT}`}
           role="img"
-          aria-label={`Changes in each second of the last minute, ${countText(most)} at most`}
+          aria-label={`Changes per second over the last minute (peak: ${countText(most)})`}
         >
           <path d={bars.join('')} />
         </svg>
       )}
-      <span title="in the last second">{countText(last)}/s</span>
-      <span class="muted">{countText(log.count)} in all</span>
+      <span title="Changes in the last second">{countText(last)}/s</span>
+      <span class="muted">{countText(log.count)} total</span>
     </div>
   );
 }

@@ -28,17 +28,19 @@ export function Revoke({ lease, owner, onClose, onDone }: RevokeProps): VNode {
   };
   return (
     <Dialog
-      title={owner === undefined ? `Revoke lease ${hexId(lease)}?` : `Take it from ${owner}?`}
+      title={
+        owner === undefined ? `Revoke lease ${hexId(lease)}?` : `Revoke the lease of ${owner}?`
+      }
       onClose={onClose}
       isReady={asked.value !== null}
       action={{ name: 'Revoke lease', isRisky: true, run }}
     >
       <p>
-        The lease {owner !== undefined && <code>{hexId(lease)}</code>} ends at once. If its owner is
-        still at work, it is told only when it renews the lease next.
+        The lease {owner !== undefined && <code>{hexId(lease)}</code>} is revoked immediately. Its
+        client may continue to run, and may not detect the revocation until its next keepalive.
       </p>
       {asked.value === null && asked.failure === null && !asked.isAsking ? (
-        <Notice tone="quiet" title="This lease has ended already" />
+        <Notice tone="quiet" title="This lease has already expired or been revoked" />
       ) : (
         <Shown of={asked}>{(info) => info !== null && <Going of={info} />}</Shown>
       )}
@@ -47,11 +49,11 @@ export function Revoke({ lease, owner, onClose, onDone }: RevokeProps): VNode {
 }
 
 function Going({ of: { keys } }: { readonly of: LeaseInfo }): VNode {
-  if (keys.length === 0) return <p>No key hangs on it.</p>;
+  if (keys.length === 0) return <p>No keys are attached to this lease.</p>;
   return (
     <div>
       <p>
-        <strong>{countOf(keys.length, 'key')}</strong> {keys.length === 1 ? 'goes' : 'go'} with it:
+        <strong>{countOf(keys.length, 'key')}</strong> will be deleted:
       </p>
       <Names of={keys.slice(0, KEYS_MAX)} count={keys.length} />
     </div>

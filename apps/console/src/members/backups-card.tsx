@@ -100,15 +100,15 @@ function Backups({ of, members, begin }: BackupsProps): VNode {
       <ul class="safety-rows">
         {taking.map(({ member, work }) => (
           <li key={`taking ${member.ID}`}>
-            <p>Being taken on {nameOf(member)} …</p>
-            <Progress label="Part that is written" {...work} />
+            <p>Backup in progress on {nameOf(member)}…</p>
+            <Progress label="Backup progress" {...work} />
           </li>
         ))}
         {(isWhole ? rows : rows.slice(0, ROWS_SHOWN)).map((row) => (
           <Row key={row.name} of={row} checking={checking} begin={begin} />
         ))}
       </ul>
-      {rows.length === 0 && taking.length === 0 && <p>There is none yet.</p>}
+      {rows.length === 0 && taking.length === 0 && <p>No backups yet.</p>}
       {rows.length > ROWS_SHOWN && !isWhole && (
         <button class="plain" onClick={() => setWhole(true)}>
           Show all {countText(rows.length)}
@@ -121,14 +121,10 @@ function Backups({ of, members, begin }: BackupsProps): VNode {
 
 function scheduleText({ keepers, without, intervalMs, retention }: Schedule): string {
   const every = spanText(intervalMs).replace(/^1 /, '');
-  const who =
-    keepers.length === 1 ? `${namesOf(keepers)}, while it leads,` : 'The member that leads';
-  const kept = `The newest ${countText(retention)} are kept.`;
-  const none =
-    without.length === 0
-      ? ''
-      : ` ${namesOf(without)} ${without.length === 1 ? 'keeps' : 'keep'} none.`;
-  return `${who} takes one every ${every}. ${kept}${none}`;
+  const who = keepers.length === 1 ? `While ${namesOf(keepers)} is the leader, it` : 'The leader';
+  const kept = `Retention: ${countOf(retention, 'backup')}.`;
+  const none = without.length === 0 ? '' : ` Backups are not configured on ${namesOf(without)}.`;
+  return `${who} takes a backup every ${every}. ${kept}${none}`;
 }
 
 function namesOf(members: readonly Member[]): string {
@@ -150,7 +146,7 @@ function Faults({ of }: { readonly of: readonly Kept[] }): VNode {
         <Notice
           key={member.ID}
           tone="bad"
-          title={`The last one on ${nameOf(member)} failed ${agoText(answer.faultMs)}`}
+          title={`The last backup on ${nameOf(member)} failed ${agoText(answer.faultMs)}`}
         >
           {shownText(answer.fault)}
         </Notice>
@@ -174,13 +170,13 @@ function TakeOne({
     <div class="actions">
       {keepers.length > 1 && (
         <select
-          aria-label="Where the next one is taken"
+          aria-label="Member to back up"
           value={member === undefined ? '' : hexId(member.ID)}
           onChange={(event) => setChosen(event.currentTarget.value)}
         >
           {keepers.map((one) => (
             <option key={one.ID} value={hexId(one.ID)}>
-              on {nameOf(one)}
+              {nameOf(one)}
             </option>
           ))}
         </select>
@@ -192,7 +188,7 @@ function TakeOne({
           begin((client) => client.request(InsightService.takeBackup, about));
         }}
       >
-        Take one now
+        Back up now
       </button>
     </div>
   );
@@ -223,19 +219,19 @@ function Row({ of, checking, begin }: RowProps): VNode {
           Revision {countText(of.revision)} · {bytesText(of.bytes)} on {namesOf(of.at)}
         </p>
       </div>
-      {work !== undefined && <Progress label="Part that was read" {...work} />}
+      {work !== undefined && <Progress label="Verification progress" {...work} />}
       <div class="actions">
         <button
           class="small"
-          aria-label={`Check the backup of ${when}`}
+          aria-label={`Verify the backup from ${when}`}
           disabled={checking.length > 0}
           onClick={() => begin((client) => client.request(InsightService.checkBackup, about))}
         >
-          Check
+          Verify
         </button>
         <button
           class="small"
-          aria-label={`Download the backup of ${when}`}
+          aria-label={`Download the backup from ${when}`}
           disabled={isComing}
           onClick={() => {
             const { value: now } = session;
@@ -252,11 +248,11 @@ function Row({ of, checking, begin }: RowProps): VNode {
 
 function Found({ of: { check } }: { readonly of: BackupRow }): VNode | null {
   if (check === null) return null;
-  if (check.fault !== '') return <Tag tone="bad">damaged: {shownText(check.fault)}</Tag>;
-  const title = `Read through ${agoText(check.timeMs)}: ${countOf(check.versions, 'version')} of keys`;
+  if (check.fault !== '') return <Tag tone="bad">corrupt: {shownText(check.fault)}</Tag>;
+  const title = `Verified ${agoText(check.timeMs)}: ${countOf(check.versions, 'key version')}`;
   return (
     <span title={title}>
-      <Tag tone="good">checked</Tag>
+      <Tag tone="good">verified</Tag>
     </span>
   );
 }
@@ -264,9 +260,9 @@ function Found({ of: { check } }: { readonly of: BackupRow }): VNode | null {
 function NoDirectory({ members }: { readonly members: readonly Member[] }): VNode {
   return (
     <>
-      <Notice tone="warn" title="No member keeps backups">
-        Start the members with <code>--backup-dir DIR</code>, and the one that leads takes one every
-        hour.
+      <Notice tone="warn" title="Scheduled backups are not configured">
+        Start the members with <code>--backup-dir DIR</code>. By default, the leader then takes a
+        backup every hour.
       </Notice>
       <HowToRestore file="FILE" members={members} />
     </>

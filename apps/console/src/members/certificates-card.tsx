@@ -20,13 +20,13 @@ export function CertificatesCard({ of: { cluster } }: { readonly of: Sight }): V
     endings: endingsOf(one.metrics, cluster.nowMs),
   }));
   if (gateway !== null) {
-    showers.push({ name: 'this gateway', endings: endingsOf(gateway, cluster.nowMs) });
+    showers.push({ name: 'This gateway', endings: endingsOf(gateway, cluster.nowMs) });
   }
   const secured = showers.filter(({ endings }) => endings.length > 0);
   return (
-    <Card title="Certificates">
+    <Card title="TLS certificates">
       {secured.length === 0 ? (
-        <p class="muted">There are none: whoever is on the network can read along.</p>
+        <p class="muted">No TLS certificates reported. Without TLS, traffic is not encrypted.</p>
       ) : (
         <ul class="safety-rows">
           {secured.map(({ name, endings }) => (
@@ -44,7 +44,9 @@ export function CertificatesCard({ of: { cluster } }: { readonly of: Sight }): V
         </ul>
       )}
       <details>
-        <summary>{secured.length === 0 ? 'How to make some' : 'How to renew them'}</summary>
+        <summary>
+          {secured.length === 0 ? 'How to create certificates' : 'How to renew certificates'}
+        </summary>
         <div class="stack">{secured.length === 0 ? <Make /> : <Renew />}</div>
       </details>
     </Card>
@@ -56,8 +58,8 @@ function Renew(): VNode {
     <>
       <Command>conclavectl certs renew certs</Command>
       <p>
-        In the directory that they were made in. Copy the new files over the old ones: they are read
-        again by themselves, and nothing has to be restarted.
+        Run this command where you created the certificates, then replace the old files on each
+        host. Members and gateways reload them without a restart.
       </p>
     </>
   );
@@ -67,7 +69,7 @@ function Make(): VNode {
   return (
     <>
       <Command>conclavectl certs init certs --hosts HOST1,HOST2,HOST3 --users root</Command>
-      <p>It prints the flags that members and clients use them with.</p>
+      <p>This command also prints the TLS flags for members and clients.</p>
     </>
   );
 }

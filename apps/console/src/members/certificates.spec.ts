@@ -5,7 +5,7 @@ const NOW_MS = Date.parse('2026-06-01T12:00:00Z');
 const DAY_MS = 86_400_000;
 
 test.each([
-  [-0.5, 'bad', 'over'],
+  [-0.5, 'bad', 'expired'],
   [6.5, 'bad', '6 days left'],
   [29.9, 'warn', '29 days left'],
   [364.9, 'good', '364 days left'],

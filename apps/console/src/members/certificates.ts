@@ -25,7 +25,7 @@ export function endingsOf(metrics: MetricsText | null, nowMs: number): readonly 
 
 function endingOf(to: string, endMs: number, nowMs: number): Ending {
   const days = Math.floor((endMs - nowMs) / DAY_MS);
-  if (days < 0) return { to, endMs, tone: 'bad', text: 'over' };
+  if (days < 0) return { to, endMs, tone: 'bad', text: 'expired' };
   const tone = days < VERY_SOON_DAYS ? 'bad' : days < SOON_DAYS ? 'warn' : 'good';
   return { to, endMs, tone, text: `${countOf(days, 'day')} left` };
 }

@@ -58,14 +58,14 @@ function NoQuorum({
   readonly onClose: () => void;
 }): VNode {
   return (
-    <Dialog title="The members cannot be changed now" onClose={onClose}>
-      <Notice tone="bad" title="There is no quorum">
+    <Dialog title="Cannot change membership" onClose={onClose}>
+      <Notice tone="bad" title="Quorum is lost">
         {fault}
       </Notice>
       <p>
-        If most machines are gone for good, one that is left can go on alone by{' '}
-        <code>--force-new-cluster</code>. Never while the others may still come back: there would be
-        two clusters.
+        If a majority of members is permanently lost, restart one surviving member with{' '}
+        <code>--force-new-cluster</code>. Do not do this if the other members might return, because
+        it would cause a split brain.
       </p>
     </Dialog>
   );
@@ -101,7 +101,7 @@ function AddDialog({ sight, onClose }: ChangeProps): VNode {
   const other = sight.cluster.members.find(({ member }) => member.isLearner);
   return (
     <Dialog
-      title="Add a member"
+      title="Add member"
       onClose={onClose}
       isReady={isComplete(newcomer)}
       action={{
@@ -111,12 +111,12 @@ function AddDialog({ sight, onClose }: ChangeProps): VNode {
       }}
     >
       <p>
-        It joins as a learner, which copies everything and does not vote: nothing is risked. The
-        next step shows the command that starts it.
+        The new member joins as a learner, which replicates data but does not vote, so quorum is not
+        affected. The next step shows the command to start it.
       </p>
       {other !== undefined && (
-        <Notice tone="warn" title={`${nameOf(other)} is a learner already`}>
-          A cluster takes one at a time by default: make it a voter or remove it first.
+        <Notice tone="warn" title={`${nameOf(other)} is already a learner`}>
+          By default, a cluster allows only one learner. Promote or remove it first.
         </Notice>
       )}
       <NewcomerFields of={newcomer} onInput={setNewcomer} />
@@ -126,7 +126,7 @@ function AddDialog({ sight, onClose }: ChangeProps): VNode {
           checked={!stays}
           onChange={(event) => setStays(!event.currentTarget.checked)}
         />
-        Make it a voter once it has caught up
+        Promote to voting member once it has caught up
       </label>
     </Dialog>
   );
@@ -162,7 +162,7 @@ function NewcomerFields({
           placeholder="http://10.0.0.4:2380"
           onInput={(event) => onInput({ ...of, peer: event.currentTarget.value })}
         />
-        <span class="muted">Where the other members reach it.</span>
+        <span class="muted">The URL that other members connect to.</span>
       </label>
       <label>
         Client URL
@@ -173,7 +173,7 @@ function NewcomerFields({
           placeholder={clientUrlFor(of.peer) || 'http://10.0.0.4:2379'}
           onInput={(event) => onInput({ ...of, client: event.currentTarget.value })}
         />
-        <span class="muted">Where clients will reach it. For the command only.</span>
+        <span class="muted">The URL that clients connect to. Used only in the start command.</span>
       </label>
     </>
   );
@@ -185,20 +185,17 @@ function LeadDialog({ of, onClose, onDone }: OfOne): VNode {
   const name = nameOf(of);
   return (
     <Dialog
-      title={`Make ${name} the leader`}
+      title={`Transfer leadership to ${name}`}
       onClose={onClose}
       action={{
-        name: 'Make leader',
+        name: 'Transfer leadership',
         run: async () => {
           await openClient().request(InsightService.moveLeader, { targetID: of.member.ID });
-          onDone(`${name} leads now`);
+          onDone(`${name} is now the leader`);
         },
       }}
     >
-      <p>
-        Writes wait for a moment while the lead is handed over. Nothing is lost, and connections
-        stay.
-      </p>
+      <p>Writes pause briefly during the transfer. No data is lost, and clients stay connected.</p>
     </Dialog>
   );
 }
@@ -231,12 +228,12 @@ function ReplaceDialog({ of, sight, onClose }: OfOne): VNode {
       }}
     >
       <p>
-        For a member whose machine or data is gone for good. It is removed first: it is down, so no
-        vote is lost by that. Then the new one joins as a learner, and votes once it has caught up.
+        Replace a member if its host or data is permanently lost. The failed member is removed
+        first. The new member then joins as a learner and is promoted once it has caught up.
       </p>
       <NewcomerFields of={newcomer} onInput={setNewcomer} />
       {fault !== null && (
-        <Notice tone="warn" title="Not like this">
+        <Notice tone="warn" title="Cannot replace this member">
           {shownText(fault)}
         </Notice>
       )}
@@ -260,7 +257,7 @@ function RemoveDialog({ of, sight, onClose, onDone }: OfOne): VNode {
         run: async () => {
           await removeMember(openClient(), of.member.ID);
           if (place.value.params['join'] === hexId(of.member.ID)) stopFollowing();
-          onDone(`${name} was removed: its process ends by itself`);
+          onDone(`${name} was removed. If its process is running, it exits automatically.`);
         },
       }}
     >
@@ -272,12 +269,14 @@ function RemoveDialog({ of, sight, onClose, onDone }: OfOne): VNode {
             checked={isSure}
             onChange={(event) => setSure(event.currentTarget.checked)}
           />
-          I know that the cluster will stand still
+          I understand that the cluster will become unavailable
         </label>
       )}
       <p>
-        Its data directory is of no use afterwards: empty it before a member is added with it.
-        {isServing && ` This page comes from ${name}: open it at another member then.`}
+        A removed member cannot rejoin with its existing data. Empty its data directory before you
+        reuse it.
+        {isServing &&
+          ` ${name} serves this console, so you will need to reopen the console on another member.`}
       </p>
     </Dialog>
   );
@@ -287,8 +286,8 @@ function RiskNotice({ of: { level, text } }: { readonly of: Risk }): VNode {
   if (level === 'none') return <p>{text}</p>;
   const [tone, title] =
     level === 'quorum'
-      ? (['bad', 'This costs the quorum'] as const)
-      : (['warn', 'Less may fail afterwards'] as const);
+      ? (['bad', 'The cluster will lose quorum'] as const)
+      : (['warn', 'Fault tolerance will decrease'] as const);
   return (
     <Notice tone={tone} title={title}>
       {text}

@@ -42,34 +42,34 @@ export function Joining({ id, sight, mayPromote }: JoiningProps): VNode {
     mayPromote && !stays && state.type === 'ready' ? one : undefined,
     sight,
   );
-  const name = shownText(one?.member.name || params['name'] || 'the new member');
+  const name = shownText(one?.member.name || params['name'] || 'new member');
   const close = <button onClick={stopFollowing}>Close</button>;
   if (one === undefined || state.type === 'removed') {
     return <Notice tone="quiet" title="This member is not in the cluster" action={close} />;
   }
   if (state.type === 'voter') {
     return (
-      <Notice tone="good" title={`${name} is a voter now`} action={close}>
+      <Notice tone="good" title={`${name} is now a voting member`} action={close}>
         {survivalOf(all).text}.
       </Notice>
     );
   }
   const isStarted = one.member.name !== '';
   return (
-    <Card title={`${name} joins`} actions={close}>
+    <Card title={`Adding ${name}`} actions={close}>
       <ol class="steps">
-        <Step state="done">Added. As a learner it does not vote, so nothing is risked.</Step>
+        <Step state="done">Added as a learner. Quorum is not affected.</Step>
         <Step state={isStarted ? 'done' : 'now'}>
           {isStarted ? 'Started.' : <StartIt one={one} sight={sight} />}
         </Step>
         <Step state={isStarted ? 'now' : 'next'}>
-          {isStarted ? <Copying state={state} /> : 'It copies what the others have.'}
+          {isStarted ? <Copying state={state} /> : 'The learner catches up with the leader.'}
         </Step>
         {!stays && (
           <Step state="next">
             {mayPromote
-              ? 'It is made a voter by itself, while this page is open.'
-              : 'Somebody with role root makes it a voter.'}{' '}
+              ? 'The learner is promoted automatically if you keep this page open.'
+              : 'A user with the root role must promote the learner.'}{' '}
             {promotionRisk({ ...one, member: { ...one.member, name } }, all).text}
           </Step>
         )}
@@ -110,11 +110,11 @@ function StartIt({ one, sight }: { readonly one: MemberFacts; readonly sight: Si
   return (
     <div class="stack">
       <p>
-        Start it on its machine, with an empty data directory
-        {isSecure && ' and the certificate flags that the other members have'}:
+        Start the member on its host with an empty data directory
+        {isSecure && ' and the same TLS flags as the other members'}:
       </p>
       <Command>{startingLines(start, one.member, members).join('\n')}</Command>
-      <p class="muted">Waiting for its process …</p>
+      <p class="muted">Waiting for the member to start…</p>
     </div>
   );
 }
@@ -125,9 +125,7 @@ function Copying({ state }: { readonly state: NewcomerState }): VNode {
   return (
     <div class="stack">
       <p>Catching up with the leader: {text}.</p>
-      {percent !== null && (
-        <progress max={100} value={percent} aria-label="Part of the log that it has" />
-      )}
+      {percent !== null && <progress max={100} value={percent} aria-label="Replication progress" />}
     </div>
   );
 }

@@ -43,9 +43,9 @@ export function MemberList({ of, hasPollFailed, onChange }: ListProps): VNode {
         ))}
       </ul>
       <p class="muted safety-foot">
-        To restart one: stop its process, start it with the same flags, and wait until it is up to
-        date here before the next.
-        {onChange === null && ' To change members you need role root.'}
+        For a rolling restart, restart one member at a time with the same flags, and wait until it
+        is up to date before you continue.
+        {onChange === null && ' Membership changes require the root role.'}
       </p>
     </Card>
   );
@@ -114,10 +114,10 @@ function Actions({ of, all, onChange }: ActionsProps): VNode {
       {member.isLearner && (
         <button
           class="small"
-          aria-label={`Make voter ${name}`}
+          aria-label={`Promote ${name}`}
           onClick={() => goWith({ join: hexId(member.ID), stays: '' })}
         >
-          Make voter
+          Promote
         </button>
       )}
       {isDown && offer('replace', 'Replace')}

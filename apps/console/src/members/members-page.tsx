@@ -32,7 +32,7 @@ export function MembersPage(): VNode {
       actions={
         mayChange && (
           <button class="main" onClick={() => setChange({ what: 'add' })}>
-            Add a member
+            Add member
           </button>
         )
       }

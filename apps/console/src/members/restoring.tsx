@@ -15,11 +15,11 @@ export function HowToRestore({
   const token = `restored-${new Date().toISOString().slice(0, 10)}`;
   return (
     <details class="restoring">
-      <summary>How to restore one</summary>
+      <summary>How to restore a backup</summary>
       <div class="stack">
         <p>
-          That makes a new cluster with the keys, users and leases of the backup. Stop all members,
-          copy the file to each machine, and run there:
+          Restoring creates a new cluster with the keys, users and leases in the backup. Stop all
+          members, copy the backup file to each host, and run that member’s command:
         </p>
         {voters.map((member) => (
           <Command key={member.ID}>
@@ -27,8 +27,8 @@ export function HowToRestore({
           </Command>
         ))}
         <p>
-          Then start the members with their old flags and the new data directories. The old ones
-          stay as they are.
+          Then start each member with its previous flags and the new data directory. The original
+          data directories are not modified.
         </p>
       </div>
     </details>

@@ -17,7 +17,7 @@ export function SaveNow(): VNode {
   };
   return (
     <button disabled={download.value?.state === 'coming'} onClick={save}>
-      Download the current state
+      Download snapshot
     </button>
   );
 }
@@ -32,22 +32,21 @@ export function DownloadLine(): VNode | null {
   switch (now.state) {
     case 'failed':
       return (
-        <Notice tone="bad" title={`${now.name} did not come whole`} action={close}>
-          {now.failure?.message}. Where pages fail, <code>conclavectl snapshot save FILE</code> goes
-          on.
+        <Notice tone="bad" title={`Failed to download ${now.name}`} action={close}>
+          {now.failure?.message}. Try again, or run <code>conclavectl snapshot save FILE</code>.
         </Notice>
       );
     case 'saved':
       return (
-        <Notice tone="good" title={`${now.name} was handed to the browser`} action={close}>
-          {size}. Check it there with <code>conclavectl snapshot status {now.name}</code>
+        <Notice tone="good" title={`Downloaded ${now.name}`} action={close}>
+          {size}. To verify the file, run <code>conclavectl snapshot status {now.name}</code>
         </Notice>
       );
     case 'coming':
       return (
-        <Notice tone="quiet" title={now.name} action={close}>
+        <Notice tone="quiet" title={`Downloading ${now.name}`} action={close}>
           <div class="row">
-            <Progress label="Part that has come" {...now} /> {size}
+            <Progress label="Download progress" {...now} /> {size}
           </div>
         </Notice>
       );

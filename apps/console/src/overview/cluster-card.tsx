@@ -23,7 +23,7 @@ export function ClusterCard({
   const keys = filling?.keys ?? keysOf(facts.members);
   const known = (value: number | null): string => (value === null ? 'unknown' : countText(value));
   return (
-    <Card title="The cluster">
+    <Card title="Cluster">
       <Facts
         of={[
           ['Last backup', backupText(facts)],
@@ -31,8 +31,8 @@ export function ClusterCard({
           ['Revision', <a href={placeHref('history')}>{countText(revision)}</a>],
           ['Leases', <a href={placeHref('live', { view: 'leases' })}>{known(facts.leases)}</a>],
           ['Watches', countText(watches)],
-          ['Users', accessText(facts.authEnabled)],
-          ['etcd’s API', reports[0]?.status?.version ?? 'unknown'],
+          ['Authentication', accessText(facts.authEnabled)],
+          ['etcd API version', reports[0]?.status?.version ?? 'unknown'],
         ]}
       />
     </Card>
@@ -50,14 +50,12 @@ function backupText(facts: ClusterFacts): ComponentChildren {
   const last = lastBackupOf(facts);
   const words =
     last === null
-      ? 'none is known'
+      ? 'none recorded'
       : `${agoText(last.atMs, facts.nowMs)}, ${bytesText(last.bytes)}`;
   return <a href={placeHref('members')}>{words}</a>;
 }
 
 function accessText(isOn: boolean | null): ComponentChildren {
   if (isOn === null) return 'unknown';
-  return (
-    <a href={placeHref('access')}>{isOn ? 'have to log in' : 'everybody may do everything'}</a>
-  );
+  return <a href={placeHref('access')}>{isOn ? 'enabled' : 'disabled'}</a>;
 }

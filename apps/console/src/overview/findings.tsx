@@ -15,20 +15,20 @@ const TONES: Readonly<Record<Finding['level'], Tone>> = {
 
 /** Where the console itself can do it, or shows more. */
 const PAGES: Partial<Record<Finding['code'], readonly [page: string, words: string]>> = {
-  'member-down': ['members', 'Replace it'],
-  'not-started': ['members', 'To the members'],
-  learner: ['members', 'To the members'],
-  'one-member': ['members', 'Add a member'],
-  'even-members': ['members', 'To the members'],
-  corrupt: ['members', 'Replace it'],
-  'hash-differs': ['members', 'Replace it'],
-  'no-backup': ['members', 'Take a backup'],
-  'backup-old': ['members', 'Take a backup'],
-  'open-to-all': ['access', 'Make users'],
-  'slow-disk': ['slow', 'What is slow'],
-  'slow-cpu': ['slow', 'Who asks'],
-  'many-watches': ['slow', 'Who watches'],
-  'slow-watches': ['slow', 'Which they are'],
+  'member-down': ['members', 'Replace member'],
+  'not-started': ['members', 'View members'],
+  learner: ['members', 'View members'],
+  'one-member': ['members', 'Add member'],
+  'even-members': ['members', 'View members'],
+  corrupt: ['members', 'Replace member'],
+  'hash-differs': ['members', 'Replace member'],
+  'no-backup': ['members', 'View backups'],
+  'backup-old': ['members', 'View backups'],
+  'open-to-all': ['access', 'Manage access'],
+  'slow-disk': ['slow', 'View slow requests'],
+  'slow-cpu': ['slow', 'View top clients'],
+  'many-watches': ['slow', 'View top watches'],
+  'slow-watches': ['slow', 'View top watches'],
 };
 
 export function Findings({
@@ -46,7 +46,7 @@ export function Findings({
 }): VNode | null {
   if (of.length === 0) return null;
   return (
-    <section class="card findings" aria-label="What to do">
+    <section class="card findings" aria-label="Health findings">
       <ul>
         {groupsOf(of).map((group, i, groups) => (
           <FindingRow
@@ -91,7 +91,7 @@ function FindingRow({
       <details open={one.level === 'trouble'}>
         <summary>
           {sentence(one.what, facts)}
-          {more.length > 0 && <span class="muted"> and {more.length} more like it</span>}
+          {more.length > 0 && <span class="muted"> (+{more.length} similar)</span>}
         </summary>
         {more.map(({ what }) => (
           <p key={what}>{sentence(what, facts)}</p>

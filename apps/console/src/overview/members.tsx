@@ -46,15 +46,17 @@ function MemberCard({
       </header>
       {report === null ? (
         <p class="muted">
-          {one.isOlder ? 'It runs an older release, which tells no more.' : facts.faults.join('; ')}
+          {one.isOlder
+            ? 'This member runs an older release that does not report status.'
+            : facts.faults.join('; ')}
         </p>
       ) : (
         <Facts
           of={[
-            ['Log', lagText(facts, everybody)],
+            ['Raft log', lagText(facts, everybody)],
             ['Disk', diskText(report.diskFreeBytes, report.diskTotalBytes)],
-            ['Release', report.version],
-            ['Up for', spanText(report.nowMs - report.startedMs)],
+            ['Version', report.version],
+            ['Uptime', spanText(report.nowMs - report.startedMs)],
           ]}
         />
       )}

@@ -22,7 +22,7 @@ export function QuotaCard({
 }): VNode {
   const space = spaceOf(facts.members);
   return (
-    <Card title="What fills the quota">
+    <Card title="Storage usage">
       {space !== null && (
         <p class="used">
           <meter
@@ -32,10 +32,10 @@ export function QuotaCard({
             high={space.quota * 0.95}
             optimum={0}
             value={space.used}
-            aria-label="Used of the quota"
+            aria-label="Quota usage"
           />
-          <strong>{bytesText(space.used)}</strong> of {bytesText(space.quota)} at{' '}
-          {nameOf(space.one)}, {partText(space.used / space.quota)}
+          <strong>{bytesText(space.used)}</strong> of {bytesText(space.quota)} quota (
+          {partText(space.used / space.quota)}) on {nameOf(space.one)}
         </p>
       )}
       <Shown of={filling}>
@@ -44,9 +44,7 @@ export function QuotaCard({
             <Prefixes of={value} />
             {value.oldBytes > OLD_PART * allOf(value) && (
               <div class="row">
-                <p class="muted">
-                  About {bytesText(value.oldBytes)} of it are old versions of keys.
-                </p>
+                <p class="muted">Key history uses about {bytesText(value.oldBytes)}.</p>
                 <RoomButton facts={facts} done={filling.again} />
               </div>
             )}
@@ -58,7 +56,7 @@ export function QuotaCard({
 }
 
 function Prefixes({ of }: { readonly of: Filling }): VNode {
-  if (of.keys === 0) return <p class="muted">There are no keys.</p>;
+  if (of.keys === 0) return <p class="muted">The cluster has no keys.</p>;
   const shown = of.prefixes.slice(0, ROWS);
   const all = allOf(of);
   const rest = of.prefixes.slice(ROWS);

@@ -20,7 +20,7 @@ export function SpaceButton({ facts, done }: SpaceProps): VNode {
   return (
     <>
       <button class="small main" onClick={open}>
-        Allow writes
+        Disarm alarm
       </button>
       {isOpen && <AlarmDialog done={close} />}
     </>
@@ -32,7 +32,7 @@ export function RoomButton({ facts, done }: SpaceProps): VNode {
   return (
     <>
       <button class="small" onClick={open}>
-        Make room
+        Reclaim space
       </button>
       {isOpen && <RoomDialog facts={facts} done={close} />}
     </>
@@ -51,8 +51,10 @@ function useOpen(done: () => void): [isOpen: boolean, open: () => void, close: (
 function AlarmDialog({ done }: Pick<SpaceProps, 'done'>): VNode {
   const run = (): Promise<void> => disarm(openClient());
   return (
-    <Dialog title="Allow writes again" onClose={done} action={{ name: 'Allow writes', run }}>
-      <p>There is room in the quota. The alarm that was raised when there was none is ended.</p>
+    <Dialog title="Disarm the NOSPACE alarm" onClose={done} action={{ name: 'Disarm alarm', run }}>
+      <p>
+        Storage usage is below the quota. Disarm the alarm so that the cluster accepts writes again.
+      </p>
     </Dialog>
   );
 }
@@ -61,18 +63,22 @@ function RoomDialog({ facts, done }: SpaceProps): VNode {
   const revision = Math.max(...facts.members.map(({ status }) => status?.header?.revision ?? 0));
   const run = (): Promise<void> => makeRoom(openClient(), revision);
   return (
-    <Dialog title="Make room" onClose={done} action={{ name: 'Make room', isRisky: true, run }}>
+    <Dialog
+      title="Compact and defragment"
+      onClose={done}
+      action={{ name: 'Compact and defragment', isRisky: true, run }}
+    >
       <p>
-        Old versions of all keys are forgotten, up to revision {countText(revision)}, which is now.
-        If writes were refused for want of room, they are allowed again.
+        This compacts the keyspace to the current revision ({countText(revision)}), defragments
+        storage, and disarms any NOSPACE alarm.
       </p>
       <p>
-        What keys are at this moment stays. What they were can no longer be seen or brought back,
-        and programs that follow changes from an earlier revision have to begin anew.
+        Compaction keeps current values and permanently deletes history. Clients that watch from an
+        earlier revision must resynchronize.
       </p>
       <p class="muted">
-        If the store is full again soon, delete keys that nobody needs, or start the members with a
-        larger <code>--quota-backend-bytes</code>.
+        If this does not free enough space, delete unused keys or restart the members with a larger{' '}
+        <code>--quota-backend-bytes</code>.
       </p>
     </Dialog>
   );

@@ -10,19 +10,19 @@ export function deedOf({
   version,
   method,
 }: Author): readonly [word: string, tone: DeedTone] {
-  if (deleted) return [method === 'LeaseExpire' ? 'ran out' : 'deleted', 'bad'];
+  if (deleted) return [method === 'LeaseExpire' ? 'expired' : 'deleted', 'bad'];
   return version === 1 ? ['created', 'good'] : ['changed', 'quiet'];
 }
 
 /** Empty: nobody remembers. */
 export function nameOf({ user, method, timeMs }: Author): string {
-  if (method === 'LeaseExpire') return 'its lease ran out';
+  if (method === 'LeaseExpire') return 'lease expiry';
   if (user !== '') return user;
-  return timeMs === 0 ? '' : 'somebody without a name';
+  return timeMs === 0 ? '' : 'anonymous';
 }
 
 /** `10.0.0.7 through gateway g1` */
 export function whereOf({ address, gateway }: Author): string {
-  const parts = [address, gateway === '' ? '' : `through gateway ${gateway}`];
+  const parts = [address, gateway === '' ? '' : `via gateway ${gateway}`];
   return parts.filter((part) => part !== '').join(' ');
 }

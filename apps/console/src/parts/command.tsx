@@ -15,7 +15,7 @@ export function Command({ children }: { readonly children: string }): VNode {
 export function CopyButton({ text }: { readonly text: string }): VNode {
   const [said, setSaid] = useState('Copy');
   const copy = async (): Promise<void> => {
-    setSaid((await copied(text)) ? 'Copied' : 'Select and copy it');
+    setSaid((await copied(text)) ? 'Copied' : 'Copy failed; select the text');
     setTimeout(() => setSaid('Copy'), 2_000);
   };
   return (

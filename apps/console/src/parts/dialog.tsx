@@ -65,7 +65,7 @@ export function Dialog(props: DialogProps): VNode {
               class={action.isRisky === true ? 'risky' : 'main'}
               disabled={!isReady || isBusy}
             >
-              {isBusy ? 'Working …' : action.name}
+              {isBusy ? 'Working…' : action.name}
             </button>
           )}
         </div>

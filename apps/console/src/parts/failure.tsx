@@ -27,27 +27,27 @@ function wordsOf(
   isRepeated: boolean,
 ): readonly ['quiet' | 'warn' | 'bad', string, string] {
   const { value } = session;
-  const user = value.type === 'open' && value.user !== '' ? value.user : 'you';
+  const user = value.type === 'open' && value.user !== '' ? `User ${value.user}` : 'This client';
   switch (error.code) {
     case 'permission-denied':
-      return ['quiet', `This is not for ${user}`, 'It needs a role that allows it, such as root.'];
-    case 'unimplemented':
       return [
         'quiet',
-        'This member cannot tell',
-        'It runs a release that does not know the question yet.',
+        'Permission denied',
+        `${user} does not have the required role or permission.`,
       ];
+    case 'unimplemented':
+      return ['quiet', 'Not supported by this member', 'Upgrade the member to use this feature.'];
     case 'unavailable':
     case 'timeout': {
       const then = isRepeated
-        ? 'It is asked again.'
-        : 'It may have been done all the same: look before you try again.';
-      return ['warn', 'No answer', `${reasonOf(error)}. ${then}`];
+        ? 'Retrying automatically.'
+        : 'The operation may still have succeeded. Check before you try again.';
+      return ['warn', 'No response from the cluster', `${reasonOf(error)}. ${then}`];
     }
     case 'compacted':
-      return ['warn', 'This revision is no longer kept', 'Choose a later one, or now.'];
+      return ['warn', 'This revision has been compacted', 'Select a later revision.'];
     default:
-      return ['bad', 'That did not work', reasonOf(error)];
+      return ['bad', 'Operation failed', reasonOf(error)];
   }
 }
 
@@ -63,7 +63,7 @@ export function Shown<T>({ of, children }: ShownProps<T>): VNode {
     <>
       {failure !== null && <Failure of={failure} again={again} />}
       {value !== null && children(value)}
-      {value === null && failure === null && <p class="loading">Asking the cluster …</p>}
+      {value === null && failure === null && <p class="loading">Loading…</p>}
     </>
   );
 }

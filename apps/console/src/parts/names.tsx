@@ -1,7 +1,7 @@
 /** Which keys something is about: the first ones by name, and how many others there are. */
 import type { VNode } from 'preact';
 import { shownBytes } from '@conclave/base';
-import { countOf } from './units.js';
+import { countText } from './units.js';
 
 interface NamesProps {
   readonly of: readonly Uint8Array[];
@@ -12,11 +12,11 @@ interface NamesProps {
 export function Names({ of: keys, count }: NamesProps): VNode {
   const more = count - keys.length;
   return (
-    <ul class="names" tabIndex={0} aria-label="The first of them">
+    <ul class="names" tabIndex={0} aria-label="Affected keys">
       {keys.map((key) => (
         <li key={shownBytes(key)}>{shownBytes(key)}</li>
       ))}
-      {more > 0 && <li class="muted">and {countOf(more, 'other')}</li>}
+      {more > 0 && <li class="muted">and {countText(more)} more</li>}
     </ul>
   );
 }

@@ -32,7 +32,7 @@ export function TimeBar(): VNode | null {
   if (value === null) return null;
   const timeline = timelineOf(value);
   return (
-    <section class="time-bar" aria-label="Time">
+    <section class="time-bar" aria-label="Revision selector">
       <Now timeline={timeline} revision={revision} />
       {timeline.moments.length > 1 && <Slider timeline={timeline} revision={revision} />}
     </section>
@@ -50,7 +50,7 @@ function Now({
   return (
     <div class="row">
       <Icon name="time" />
-      {revision === 0 ? <strong>Now</strong> : <MomentOf revision={revision} />}
+      {revision === 0 ? <strong>Latest</strong> : <MomentOf revision={revision} />}
       <label class="revision">
         <span class="muted">revision</span>
         <LateInput
@@ -63,7 +63,7 @@ function Now({
       </label>
       {revision !== 0 && (
         <button type="button" class="small" onClick={() => goWith({ rev: '' })}>
-          Back to now
+          Back to latest
         </button>
       )}
     </div>
@@ -115,7 +115,7 @@ function Slider({
     <div class="slider">
       <input
         type="range"
-        aria-label="Moment"
+        aria-label="Point in time"
         aria-valuetext={step === last ? 'now' : said}
         min={0}
         max={last}
@@ -131,7 +131,7 @@ function Slider({
       </div>
       {timeline.isCut && (
         <p class="muted">
-          Before revision {countText(moments[0]?.revision ?? 0)} all is compacted.
+          History before revision {countText(moments[0]?.revision ?? 0)} has been compacted.
         </p>
       )}
     </div>

@@ -70,7 +70,7 @@ export function marksOf({ moments }: Timeline, count: number, nowMs: number): re
   for (let i = 0; i < count; i++) {
     const at = Math.round((i * last) / (count - 1));
     const { timeMs, revision } = moments[at] as Moment;
-    const name = revision === 1 ? 'the beginning' : `revision ${revision}`;
+    const name = `revision ${revision}`;
     const text = at === last ? 'now' : timeMs === 0 ? name : shortTime(timeMs, nowMs);
     if (marks[marks.length - 1]?.text === text) continue;
     marks.push({ percent: (at * 100) / last, text });

@@ -20,7 +20,7 @@ export function ValueChange({ before, after }: ValueChangeProps): VNode {
   const shown = isWhole ? lines : lines.slice(0, LINES);
   return (
     <div class="value-change">
-      <pre tabIndex={0} aria-label="What changed">
+      <pre tabIndex={0} aria-label="Value diff">
         {shown.map(({ kind, text }, at) => (
           <span key={at} class={kind}>{`${text}\n`}</span>
         ))}
@@ -35,5 +35,5 @@ export function ValueChange({ before, after }: ValueChangeProps): VNode {
 }
 
 function sameText(before: Uint8Array | null, after: Uint8Array | null): string {
-  return (before ?? after ?? []).length === 0 ? 'The value is empty.' : 'The same value again.';
+  return (before ?? after ?? []).length === 0 ? 'The value is empty.' : 'The value is unchanged.';
 }

@@ -10,7 +10,7 @@ import { type Busiest, askBusiest } from './ask.js';
 
 const EVERY_MS = 5_000;
 const ROWS_MAX = 8;
-const COUNTING = 'Counting …';
+const COUNTING = 'Collecting data…';
 
 export function BusiestCards({ member }: { readonly member: string }): VNode {
   const before = useRef<Busiest | null>(null);
@@ -24,14 +24,14 @@ export function BusiestCards({ member }: { readonly member: string }): VNode {
   );
   return (
     <>
-      <h2>Busiest just now</h2>
+      <h2>Top clients, prefixes and watches</h2>
       <Shown of={asked}>
         {({ clients, prefixes, watches, isNew }) => (
           <div class="busiest">
             <Top
               title="Clients"
-              heads={['Requests', 'Asked', 'Answered']}
-              none={isNew ? COUNTING : 'Nobody asks.'}
+              heads={['Requests', 'Traffic in', 'Traffic out']}
+              none={isNew ? COUNTING : 'No active clients.'}
             >
               {clients.slice(0, ROWS_MAX).map((row) => (
                 <Line key={row.client} title={row.client} name={row.client}>
@@ -42,9 +42,9 @@ export function BusiestCards({ member }: { readonly member: string }): VNode {
               ))}
             </Top>
             <Top
-              title="Keys"
+              title="Prefixes"
               heads={['Writes', 'Reads']}
-              none={isNew ? COUNTING : 'No key is read or written.'}
+              none={isNew ? COUNTING : 'No recent reads or writes.'}
             >
               {prefixes.slice(0, ROWS_MAX).map((row) => (
                 <Line key={row.prefix} title={row.prefix} name={<PrefixLink of={row.prefix} />}>
@@ -55,8 +55,8 @@ export function BusiestCards({ member }: { readonly member: string }): VNode {
             </Top>
             <Top
               title="Watches"
-              heads={['Watchers', 'Events', 'Behind']}
-              none="Nothing is watched."
+              heads={['Watchers', 'Events', 'Lagging']}
+              none="No active watches."
             >
               {watches.slice(0, ROWS_MAX).map((row) => (
                 <Line key={row.range} title={row.range} name={<code>{row.range}</code>}>

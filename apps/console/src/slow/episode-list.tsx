@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { Card, Facts } from '../parts/layout.js';
-import { agoText, bytesText, countOf, durationText, timeText } from '../parts/units.js';
+import { agoText, bytesText, durationText, timeText } from '../parts/units.js';
 import { goWith, place, placeHref } from '../place.js';
 import { keyToParam } from '../key-text.js';
 import type { Episode } from './episodes.js';
@@ -52,7 +52,7 @@ function Row({ of: { slowest, others }, longestUs }: RowProps): VNode {
         <summary onClick={toggle}>
           <span class="asked">
             {what} {keys !== '' && <code>{keys}</code>}
-            {others.length > 0 && <span class="muted"> and {countOf(others.length, 'other')}</span>}
+            {others.length > 0 && <span class="muted"> (+{others.length} similar)</span>}
           </span>
           <span class={`took ${call.tookUs >= SLOW_US ? 'warn-text' : ''}`}>
             {msText(call.tookUs)}
@@ -62,9 +62,10 @@ function Row({ of: { slowest, others }, longestUs }: RowProps): VNode {
           </time>
           <Bar of={slowest} longestUs={longestUs} />
           <span class="why">
-            {partText(why.us, call.tookUs)} it {why.reason}.
+            The request {why.reason}
+            {partText(why.us, call.tookUs)}.
             {why.before !== '' && <span class="warn-text"> {why.before}</span>}
-            {failure !== '' && <span class="bad-text"> Then {failure}.</span>}
+            {failure !== '' && <span class="bad-text"> {failure}.</span>}
           </span>
         </summary>
         {isOpen && <Details of={slowest} others={others} />}
@@ -87,11 +88,11 @@ function Details({
       <Course of={of} />
       <Facts
         of={[
-          ['When', timeText(call.timeMs)],
-          ['Asked by', who === '' ? 'the member itself' : who],
+          ['Time', timeText(call.timeMs)],
+          ['Client', who === '' ? 'internal request' : who],
           ['Member', <a href={placeHref('members', {})}>{member}</a>],
           ['Request', `${call.method}, ${bytesText(call.requestBytes)}`],
-          ['Answer', bytesText(call.answerBytes)],
+          ['Response', bytesText(call.answerBytes)],
           ...keyLink(of),
         ]}
       />
@@ -103,7 +104,7 @@ function Details({
 function keyLink({ call, keys }: ToldCall): [string, VNode][] {
   if (call.key.length === 0 || call.rangeEnd.length > 0) return [];
   const key = keyToParam(call.key);
-  return [['Key', <a href={placeHref('history', { key })}>Who changed {keys}</a>]];
+  return [['Key', <a href={placeHref('history', { key })}>History of {keys}</a>]];
 }
 
 /** What it waited for, one thing after the other. */
@@ -140,7 +141,7 @@ function Course({ of: { why, call, member } }: { readonly of: ToldCall }): VNode
   const share = (us: number): string => `${((100 * us) / call.tookUs).toFixed(2)}%`;
   return (
     <table class="course">
-      <caption>Until</caption>
+      <caption>Time by phase</caption>
       <tbody>
         {rows.map(({ cause, us, fromUs }, i) => (
           <tr key={i}>
@@ -162,7 +163,7 @@ function Course({ of: { why, call, member } }: { readonly of: ToldCall }): VNode
 function Others({ of }: { readonly of: readonly ToldCall[] }): VNode {
   return (
     <>
-      <h3>Held up with it</h3>
+      <h3>Similar requests at that time</h3>
       <ul class="others">
         {of.slice(0, SHOWN_FIRST).map((one, i) => (
           <li key={i}>
@@ -177,7 +178,7 @@ function Others({ of }: { readonly of: readonly ToldCall[] }): VNode {
 }
 
 function partText(us: number, ofUs: number): string {
-  return us >= MOST * ofUs ? 'All the while' : `${msText(us)} of ${msText(ofUs)}`;
+  return us >= MOST * ofUs ? '' : ` (${msText(us)} of ${msText(ofUs)})`;
 }
 
 function msText(us: number): string {

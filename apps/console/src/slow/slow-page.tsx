@@ -13,9 +13,9 @@ import { EpisodeList } from './episode-list.js';
 const EVERY_MS = 10_000;
 /** By the parameter `within`; the first is where none is named. */
 const SPANS = [
-  { name: '', ms: 86_400_000, text: 'the last day' },
-  { name: '1h', ms: 3_600_000, text: 'the last hour' },
-  { name: '10m', ms: 600_000, text: 'the last 10 minutes' },
+  { name: '', ms: 86_400_000, text: 'last 24 hours' },
+  { name: '1h', ms: 3_600_000, text: 'last hour' },
+  { name: '10m', ms: 600_000, text: 'last 10 minutes' },
 ] as const;
 /** A request that took less gives nobody a reason to look. */
 const QUICK_US = 50_000;
@@ -31,8 +31,8 @@ export function SlowPage(): VNode {
   const members = asked.value?.members ?? [];
   return (
     <Page
-      title="Why slow"
-      about="The slowest requests, and what each of them waited for."
+      title="Performance"
+      about="The slowest requests, with a latency breakdown for each."
       actions={<Choice members={members} member={member} within={span.name} find={find} />}
     >
       <Shown of={asked}>{(sight) => <Slowest of={sight} find={find} span={span.text} />}</Shown>
@@ -53,20 +53,20 @@ function Slowest({ of: { calls, silent }, find, span }: SlowestProps): VNode {
   return (
     <>
       {silent.length > 0 && (
-        <Notice tone="warn" title="Not every member tells">
+        <Notice tone="warn" title="No data from some members">
           {silent.join('; ')}
         </Notice>
       )}
       {find === '' && tookUs < QUICK_US && (
-        <Notice tone="good" title="Nothing was slow">
+        <Notice tone="good" title="No slow requests">
           {tookUs === 0
-            ? `Every request of ${span} took less than a few milliseconds.`
-            : `The slowest request of ${span} took ${durationText(tookUs / 1_000)}.`}
+            ? `No request in the ${span} took more than a few milliseconds.`
+            : `The slowest request in the ${span} took ${durationText(tookUs / 1_000)}.`}
         </Notice>
       )}
       {find !== '' && episodes.length === 0 && (
-        <Notice tone="quiet" title={`None of the slowest requests of ${span} fits “${find}”`}>
-          What you look for was quicker than those, or another member was asked.
+        <Notice tone="quiet" title={`No slow requests in the ${span} match “${find}”`}>
+          Only the slowest requests are recorded. Try a longer time range or another member.
         </Notice>
       )}
       {episodes.length > 0 && <EpisodeList of={episodes} />}
@@ -92,7 +92,7 @@ function Choice({ members, member, within, find }: ChoiceProps): VNode {
         onInput={(event) => goWith({ find: event.currentTarget.value, call: '' }, 'replace')}
       />
       <select
-        aria-label="Within"
+        aria-label="Time range"
         value={within}
         onChange={(event) => goWith({ within: event.currentTarget.value, call: '' })}
       >

@@ -11,7 +11,7 @@ test.each([
   ['app/', 'app0', 'app/*'],
   ['\0', '\0', 'all keys'],
   ['', '\0', 'all keys'],
-  ['app/', '\0', 'app/ and behind'],
+  ['app/', '\0', 'app/ and all later keys'],
   ['a', 'c', 'a to c'],
   ['a\n', '', 'a\\n'],
 ])('the keys from %j to %j are shown as %s', (key, end, text) => {
@@ -20,8 +20,8 @@ test.each([
 
 test.each([
   [{ user: 'ann', address: '10.0.0.7:5123' }, 'ann at 10.0.0.7'],
-  [{ address: '10.0.0.7:5123 gateway g1 10.0.0.2:80' }, '10.0.0.7 through gateway g1'],
-  [{ user: 'ann', address: 'gateway g1 10.0.0.2:80' }, 'ann through gateway g1'],
+  [{ address: '10.0.0.7:5123 gateway g1 10.0.0.2:80' }, '10.0.0.7 via gateway g1'],
+  [{ user: 'ann', address: 'gateway g1 10.0.0.2:80' }, 'ann via gateway g1'],
   [{ address: '[::1]:5123' }, '[::1]'],
   [{ address: 'edge' }, ''],
 ])('who asked is told from %j', (fields, text) => {
@@ -32,9 +32,9 @@ test('a request has a name that people know, and says how it failed', () => {
   expect(told({ method: '/etcdserverpb.KV/Range' }).what).toBe('Read');
   const method = '/etcdserverpb.Auth/Authenticate';
   expect(told({ method }).what).toBe('Login');
-  expect(told({ method, user: 'ann' }).what).toBe('Login of ann');
+  expect(told({ method, user: 'ann' }).what).toBe('Login as ann');
   expect(told({ method: '/etcdserverpb.Lease/LeaseGrant' }).what).toBe('Lease grant');
   expect(told({ code: 0 }).failure).toBe('');
-  expect(told({ code: 4 }).failure).toBe('its time was up');
-  expect(told({ code: 14 }).failure).toBe('it failed: Unavailable');
+  expect(told({ code: 4 }).failure).toBe('Its deadline was exceeded');
+  expect(told({ code: 14 }).failure).toBe('It failed with Unavailable');
 });

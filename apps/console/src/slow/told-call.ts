@@ -38,7 +38,7 @@ export function toldCall(call: SlowCall, member: string): ToldCall {
     member,
     call,
     what:
-      method === LOGIN && call.user !== '' ? `Login of ${shownText(call.user)}` : whatOf(method),
+      method === LOGIN && call.user !== '' ? `Login as ${shownText(call.user)}` : whatOf(method),
     keys: rangeText(key, rangeEnd),
     who: whoText(call),
     failure: failureText(call.code),
@@ -60,7 +60,8 @@ export function rangeText(key: Uint8Array, end: Uint8Array): string {
   const first = shownBytes(key);
   if (end.length === 0) return first;
   const isOpen = end.length === 1 && end[0] === 0;
-  if (isOpen) return key.length <= 1 && (key[0] ?? 0) === 0 ? 'all keys' : `${first} and behind`;
+  if (isOpen)
+    return key.length <= 1 && (key[0] ?? 0) === 0 ? 'all keys' : `${first} and all later keys`;
   const isPrefix = prefixEnd(toByteString(key)) === toByteString(end);
   return isPrefix ? `${first}*` : `${first} to ${shownBytes(end)}`;
 }
@@ -72,40 +73,40 @@ function whoText({ user, address }: SlowCall): string {
   const parts = [
     shownText(user),
     host === '' ? '' : `${user === '' ? '' : 'at '}${shownText(host)}`,
-    gateway === undefined ? '' : `through gateway ${shownText(gateway.split(' ')[0] ?? '')}`,
+    gateway === undefined ? '' : `via gateway ${shownText(gateway.split(' ')[0] ?? '')}`,
   ];
   return parts.filter((part) => part !== '').join(' ');
 }
 
 function failureText(code: number): string {
   if (code === Status.OK) return '';
-  if (code === Status.CANCELLED) return 'the client gave up';
-  if (code === Status.DEADLINE_EXCEEDED) return 'its time was up';
-  return `it failed: ${STATUS_NAMES[code] ?? `code ${code}`}`;
+  if (code === Status.CANCELLED) return 'The client canceled it';
+  if (code === Status.DEADLINE_EXCEEDED) return 'Its deadline was exceeded';
+  return `It failed with ${STATUS_NAMES[code] ?? `code ${code}`}`;
 }
 
 /** Behind `until`: what ended a phase. */
 export function causeText(cause: Cause, member: string): string {
   switch (cause) {
     case 'propose':
-      return 'a leader took it';
+      return 'Proposal';
     case 'log write':
-      return `${member} had it on disk`;
+      return `WAL write on ${member}`;
     case 'replicate':
-      return 'a majority had it';
+      return 'Replication';
     case 'apply':
-      return 'its turn came';
+      return 'Apply';
     case 'read index':
-      return 'the leader confirmed';
+      return 'Read index';
     case 'apply wait':
-      return `${member} caught up`;
+      return `Apply wait on ${member}`;
     case 'engine read':
-      return 'the store was read';
+      return 'Storage read';
     case 'ask leader':
-      return 'the leader answered';
+      return 'Request to the leader';
     case 'stalled':
-      return `${member} went on`;
+      return `Event-loop stall on ${member}`;
     case 'work':
-      return 'it was done';
+      return 'Processing';
   }
 }

@@ -53,5 +53,5 @@ test('changes are told by what there was and is', () => {
   expect(kind({ toRevision: 7 })).toBe('created');
   expect(kind({ fromRevision: 3 })).toBe('deleted');
   expect(kind({ fromRevision: 3, toRevision: 7 })).toBe('changed');
-  expect(kind({ fromRevision: 3, toRevision: 7, recreated: true })).toBe('made anew');
+  expect(kind({ fromRevision: 3, toRevision: 7, recreated: true })).toBe('recreated');
 });

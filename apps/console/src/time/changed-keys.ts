@@ -56,5 +56,5 @@ export function kindOf({
 }: KeyChange): readonly [word: string, tone: DeedTone] {
   if (fromRevision === 0) return ['created', 'good'];
   if (toRevision === 0) return ['deleted', 'bad'];
-  return [recreated ? 'made anew' : 'changed', 'quiet'];
+  return [recreated ? 'recreated' : 'changed', 'quiet'];
 }

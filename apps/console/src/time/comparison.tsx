@@ -27,7 +27,7 @@ const SPANS: Readonly<Record<string, readonly [text: string, ms: number]>> = {
   '1h': ['1 hour', 60 * MINUTE_MS],
   '1d': ['1 day', 1_440 * MINUTE_MS],
   '1w': ['1 week', 10_080 * MINUTE_MS],
-  all: ['All that is kept', Number.POSITIVE_INFINITY],
+  all: ['All history', Number.POSITIVE_INFINITY],
 };
 const SPAN = '1h';
 
@@ -56,7 +56,7 @@ function Chosen({ timeline }: { readonly timeline: Timeline }): VNode {
   const [from, to] = isBehind ? [moment, other] : [other, moment];
   const end = to === 0 ? 'now' : momentText(timeline, to);
   return (
-    <Card title="What changed">
+    <Card title="Compare revisions">
       <div class="stack">
         <Question from={from} span={span} isNow={moment === 0} onAsk={() => setLooks(looks + 1)} />
         <Answer
@@ -92,16 +92,16 @@ function Question({ from, span, isNow, onAsk }: QuestionProps): VNode {
       }}
     >
       <label>
-        Below the prefix
+        Key prefix
         <input name="at" key={at} defaultValue={paramToField(at)} autoComplete="off" />
       </label>
       <label>
-        Since revision
+        From revision
         <input name="from" type="number" required key={from} min={1} defaultValue={String(from)} />
       </label>
       <button>Compare</button>
       <fieldset class="spans">
-        <legend>{isNow ? 'Or in the last' : 'Or before that moment'}</legend>
+        <legend>{isNow ? 'Time range' : 'Time range before the selected revision'}</legend>
         {Object.entries(SPANS).map(([name, [text]]) => (
           <button
             key={name}
@@ -166,12 +166,12 @@ function Answer({ at, from, to, between }: AnswerProps): VNode {
           </ul>
           {found.hasMore && limit < ROWS_MAX && (
             <button type="button" onClick={() => setLimit(Math.min(ROWS_MAX, limit * 4))}>
-              More changes
+              Show more
             </button>
           )}
           {found.hidesSome && (
-            <Notice tone="quiet" title="There may be more">
-              Only keys that you may read are compared.
+            <Notice tone="quiet" title="Some keys are hidden">
+              The comparison includes only keys that you have permission to read.
             </Notice>
           )}
         </>
@@ -182,7 +182,7 @@ function Answer({ at, from, to, between }: AnswerProps): VNode {
 
 function summaryOf({ changes, hasMore }: ChangedKeys): string {
   if (hasMore) return `more than ${countText(changes.length)} keys changed`;
-  return changes.length === 0 ? 'nothing changed' : `${countOf(changes.length, 'key')} changed`;
+  return changes.length === 0 ? 'no changes' : `${countOf(changes.length, 'key')} changed`;
 }
 
 interface RowProps extends Moments {
@@ -220,7 +220,7 @@ function LastBy({ name, to }: Pick<DifferenceProps, 'name' | 'to'>): VNode | nul
   const author = value?.authors[0];
   if (author === undefined || author.timeMs === 0) return null;
   const parts = [nameOf(author), whereOf(author), agoText(author.timeMs)];
-  return <p class="muted">Last by {parts.filter((part) => part !== '').join(', ')}</p>;
+  return <p class="muted">Last changed by {parts.filter((part) => part !== '').join(', ')}</p>;
 }
 
 function Difference({ name, from, to, isNow }: DifferenceProps): VNode {
@@ -244,7 +244,7 @@ function Difference({ name, from, to, isNow }: DifferenceProps): VNode {
             <LastBy name={name} to={to} />
             <div class="actions">
               <a class="button" href={placeHref('history', { key: keyToParam(name), rev })}>
-                All changes of this key
+                View key history
               </a>
             </div>
           </>

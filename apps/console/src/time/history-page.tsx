@@ -27,7 +27,7 @@ function OfKey({ name }: { readonly name: string }): VNode {
       }
       actions={
         <a class="button" href={placeHref('history', { at: folderOf(name) })}>
-          What else changed
+          View changes in this folder
         </a>
       }
     >
@@ -44,10 +44,10 @@ function All({ at }: { readonly at: string }): VNode {
   return (
     <Page
       title="History"
-      about="Go back to any moment that is kept, see what changed, and who changed a key."
+      about="View the change history of a key, or compare two revisions."
       actions={
         <a class="button" href={placeHref('keys', { at, rev })}>
-          {revision === 0 ? 'All keys' : 'All keys at this moment'}
+          {revision === 0 ? 'Browse keys' : 'Browse keys at this revision'}
         </a>
       }
     >
@@ -60,10 +60,10 @@ function All({ at }: { readonly at: string }): VNode {
         }}
       >
         <label class="grow">
-          Who changed this key?
+          Key
           <input name="key" placeholder="app/config" autoComplete="off" />
         </label>
-        <button>Show its history</button>
+        <button>View history</button>
       </form>
       <TimeBar />
       <Comparison />

@@ -34,7 +34,7 @@ export function KeyHistory({ name }: { readonly name: Uint8Array }): VNode {
           <Changes name={name} answer={answer} again={asked.again} />
           {answer.more && limit < ROWS_MAX && (
             <button type="button" onClick={() => setLimit(Math.min(ROWS_MAX, limit * 4))}>
-              Older changes
+              Show older changes
             </button>
           )}
           {!answer.more && <Beginning answer={answer} />}
@@ -58,8 +58,8 @@ function Changes({ name, answer, again }: ChangesProps): VNode {
   const open = chosen === 0 ? authors[0] : authors.find(({ revision }) => revision <= chosen);
   if (authors.length === 0) {
     return (
-      <Notice tone="quiet" title="Nothing is kept of this key">
-        It was not there at any revision that can still be read.
+      <Notice tone="quiet" title="No history for this key">
+        The key never existed, or its history has been compacted.
       </Notice>
     );
   }
@@ -115,7 +115,7 @@ function Head({ author }: { readonly author: Author }): VNode {
         <strong>{nameOf(author)}</strong> <span class="muted">{whereOf(author)}</span>
       </span>{' '}
       {timeMs === 0 ? (
-        <span class="muted">nobody remembers who and when</span>
+        <span class="muted">author and time unknown</span>
       ) : (
         <time title={timeText(timeMs)}>{agoText(timeMs)}</time>
       )}{' '}
@@ -155,16 +155,16 @@ function Detail({ name, author, isNewest, isFirstKept, onBack }: DetailProps): V
           const entry = deleted ? before : after;
           return (
             <>
-              {isFirstKept && <p class="muted">What it was before is compacted.</p>}
+              {isFirstKept && <p class="muted">The previous value has been compacted.</p>}
               <ValueChange before={before?.value ?? null} after={after?.value ?? null} />
               <div class="actions">
                 {entry !== null && (deleted || !isNewest) && (
                   <button type="button" {...toWrite} onClick={() => onBack(entry)}>
-                    {deleted ? 'Bring it back' : 'Bring this value back'}
+                    {deleted ? 'Restore key' : 'Restore this value'}
                   </button>
                 )}
                 <a class="button" href={keyHref(name, revision)}>
-                  All keys at this moment
+                  Browse keys at this revision
                 </a>
               </div>
             </>
@@ -181,10 +181,10 @@ function Beginning({ answer }: { readonly answer: AuthorsResponse }): VNode | nu
   const oldest = authors[authors.length - 1];
   const said: string[] = [];
   if (compactRevision > 0 && oldest?.version !== 1) {
-    said.push(`What was before revision ${countText(compactRevision)} is compacted.`);
+    said.push(`History before revision ${countText(compactRevision)} has been compacted.`);
   }
   if (sinceMs > 0 && authors.some(({ timeMs }) => timeMs === 0)) {
-    said.push(`The members remember who changed what since ${timeText(sinceMs)}.`);
+    said.push(`Authors and times are available only for changes after ${timeText(sinceMs)}.`);
   }
   return said.length === 0 ? null : <p class="muted">{said.join(' ')}</p>;
 }

@@ -27,24 +27,24 @@ export function Restore({ entry, onClose, onDone }: RestoreProps): VNode {
     if (now.value === null) return;
     if (await isRestored(openClient(), entry, now.value.entry)) return onDone();
     setTries(tries + 1);
-    const text = 'somebody changed the key just now. Below is what would become of it';
+    const text = 'Another client modified the key. Review the updated diff and try again.';
     throw new ClientError('conflict', text);
   };
   const isBack = now.value?.entry === null;
   return (
     <Dialog
-      title={isBack ? 'Bring the key back' : 'Bring this value back'}
+      title={isBack ? 'Restore deleted key' : 'Restore previous value'}
       isWide
       isReady={now.value !== null}
-      action={{ name: 'Bring it back', run }}
+      action={{ name: 'Restore', run }}
       onClose={onClose}
     >
       <p>
-        <code>{shownBytes(entry.keyBytes)}</code> gets the value of revision{' '}
+        This sets <code>{shownBytes(entry.keyBytes)}</code> to its value at revision{' '}
         {countText(entry.revision)}.
         {isBack &&
           entry.lease !== 0n &&
-          ' It hung on a lease then; now it stays until it is deleted.'}
+          ' The key is restored without its lease, so it will not expire.'}
       </p>
       <Shown of={now}>
         {({ entry: current }) => (

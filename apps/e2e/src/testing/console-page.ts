@@ -55,7 +55,7 @@ export class ConsolePage {
   }
 
   async logIn(name: string, password: string): Promise<void> {
-    await this.fill('Name', name);
+    await this.fill('Username', name);
     await this.fill('Password', password);
     await this.click('Log in');
     await until(`${name} is logged in`, () =>

@@ -18,13 +18,13 @@ export function ChangeLease({ entry, onClose }: KeyDialogProps): VNode {
     const client = openClient();
     const id = await leaseOf(client, wish);
     await changeLease(client, entry, id);
-    say(id === 0n ? 'It stays until it is deleted now' : 'It goes with its lease now');
+    say(id === 0n ? 'Key detached from its lease' : 'Key attached to the lease');
   };
   return (
     <Dialog
-      title="How long it stays"
+      title="Change lease"
       isReady={isWhole(wish)}
-      action={{ name: 'Change', run }}
+      action={{ name: 'Apply', run }}
       onClose={onClose}
     >
       <p>

@@ -53,24 +53,24 @@ test('a key moves with its lease, unless the place is taken or it was changed', 
   await client.kv.put('a', '1', { lease });
   await client.kv.put('b', '2');
   const a = await entryOf('a');
-  await expect(moveKey(client, a, encodeUtf8('b'))).rejects.toThrow('there is a key b already');
+  await expect(moveKey(client, a, encodeUtf8('b'))).rejects.toThrow('Key b already exists');
   await expect(copyKey(client, a, { to: encodeUtf8('b'), keepsLease: false })).rejects.toThrow(
-    'there is a key b already',
+    'Key b already exists',
   );
   await moveKey(client, a, encodeUtf8('c'));
   expect(await namesBelow('')).toEqual(['b', 'c']);
   expect((await entryOf('c')).lease).toBe(lease.id);
   await copyKey(client, await entryOf('c'), { to: encodeUtf8('d'), keepsLease: false });
   expect((await entryOf('d')).lease).toBe(0n);
-  await expect(moveKey(client, a, encodeUtf8('e'))).rejects.toThrow('a was changed');
+  await expect(moveKey(client, a, encodeUtf8('e'))).rejects.toThrow('a was modified');
 });
 
 test('a key that was changed meanwhile is neither deleted nor hung on a lease', async () => {
   await client.kv.put('a', '1');
   const old = await entryOf('a');
   await client.kv.put('a', '2');
-  await expect(deleteKey(client, old)).rejects.toThrow('a was changed by somebody else');
-  await expect(changeLease(client, old, 0n)).rejects.toThrow('a was changed by somebody else');
+  await expect(deleteKey(client, old)).rejects.toThrow('a was modified by another client');
+  await expect(changeLease(client, old, 0n)).rejects.toThrow('a was modified by another client');
   await deleteKey(client, await entryOf('a'));
   expect(await client.kv.get('a')).toBeNull();
 });

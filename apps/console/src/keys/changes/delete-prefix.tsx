@@ -51,7 +51,7 @@ export function DeletePrefix({ at, onClose }: FolderDialogProps): VNode {
       <Shown of={asked}>{(found) => <WhatGoes found={found} at={at} />}</Shown>
       {word !== '' && (
         <label>
-          Type {word} to say that you mean it
+          Type {word} to confirm
           <input
             value={typed}
             inputmode="numeric"
@@ -62,8 +62,8 @@ export function DeletePrefix({ at, onClose }: FolderDialogProps): VNode {
       )}
       {done !== null && (
         <div role="status">
-          {countOf(done.deleted, 'key')} deleted. Cancel leaves the others.
-          <progress aria-label="Deleted" value={done.deleted + done.left} max={count} />
+          {countOf(done.deleted, 'key')} deleted so far. Cancel to keep the remaining keys.
+          <progress aria-label="Deletion progress" value={done.deleted + done.left} max={count} />
         </div>
       )}
     </Dialog>
@@ -76,8 +76,9 @@ function WhatGoes({ found, at }: { readonly found: ListResult; readonly at: stri
   return (
     <div class="stack">
       <p>
-        {countOf(count, 'key')} would go{at === '' && ', all that this cluster has'}. What is
-        written there from now on stays.
+        This deletes {countOf(count, 'key')}
+        {at === '' && ', which is every key in the cluster'}. Keys written after this dialog opened
+        are not deleted.
       </p>
       <Names of={entries.map(({ keyBytes }) => keyBytes)} count={count} />
     </div>
@@ -86,8 +87,8 @@ function WhatGoes({ found, at }: { readonly found: ListResult; readonly at: stri
 
 function wordsOf(done: Deleted, at: string, isStopped: boolean): readonly [string, string | null] {
   const { deleted, left } = done;
-  const text = `${countOf(deleted, 'key')} ${placeWords(at)} ${deleted === 1 ? 'was' : 'were'} deleted`;
-  const kept = `${countOf(left, 'key')} changed meanwhile, and stayed`;
-  if (isStopped) return [text, 'It was stopped; the others are still there.'];
+  const text = `Deleted ${countOf(deleted, 'key')} ${placeWords(at)}`;
+  const kept = `Skipped ${countOf(left, 'key')} that changed after the preview`;
+  if (isStopped) return [text, 'Canceled. The remaining keys were not deleted.'];
   return [text, left === 0 ? null : `${kept}.`];
 }

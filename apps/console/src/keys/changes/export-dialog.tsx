@@ -36,8 +36,8 @@ export function ExportKeys({ at, onClose }: FolderDialogProps): VNode {
     const made = await exportKeys(openClient(), options, tell, stop.current.signal);
     download(at, '.jsonl', made.file);
     say(
-      `${countOf(made.keys, 'key')} exported, ${bytesText(made.file.size)}`,
-      `As they were at revision ${countText(made.revision)}.`,
+      `Exported ${countOf(made.keys, 'key')} (${bytesText(made.file.size)})`,
+      `The file contains their values at revision ${countText(made.revision)}.`,
     );
   };
   return (
@@ -50,16 +50,18 @@ export function ExportKeys({ at, onClose }: FolderDialogProps): VNode {
       <Shown of={asked}>
         {({ count }) => (
           <p>
-            {count === 0 ? 'There are no keys' : countOf(count, 'key')} {placeWords(at)}
-            {revision > 0 && ` at revision ${countText(revision)}`}. The file is text, a line for
-            each key; it can be imported here or by <code>conclavectl import</code>.
+            {count === 0 ? 'There are no keys' : `This exports ${countOf(count, 'key')}`}{' '}
+            {placeWords(at)}
+            {revision > 0 && ` at revision ${countText(revision)}`}. The file is in JSON Lines
+            format, with one key per line. You can import it in the console or with{' '}
+            <code>conclavectl import</code>.
           </p>
         )}
       </Shown>
-      {part > 0 && <progress value={part} aria-label="Exported" />}
+      {part > 0 && <progress value={part} aria-label="Export progress" />}
       {(asked.value?.count ?? 0) > MANY_KEYS && name !== null && (
         <>
-          <p class="muted">For so many keys, better on a terminal:</p>
+          <p class="muted">For an export of this size, use the command line:</p>
           <Command>{`conclavectl export ${quoted(name)} --prefix > keys.jsonl`}</Command>
         </>
       )}

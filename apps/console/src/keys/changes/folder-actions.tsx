@@ -64,5 +64,5 @@ export function FolderActions(): VNode {
 
 /** `below app/`, or where all keys are. */
 export function placeWords(at: string): string {
-  return at === '' ? 'in the whole cluster' : `below ${shownBytes(paramToKey(at))}`;
+  return at === '' ? 'in the cluster' : `with prefix ${shownBytes(paramToKey(at))}`;
 }

@@ -76,8 +76,8 @@ export function ImportKeys({ onClose }: FolderDialogProps): VNode {
     const source = { file: trial.file, isSorted };
     const { written, left } = await importKeys(openClient(), source, rules, tell, signal);
     const more = left === 0 ? null : leftText(left, trial.onlyAbsent);
-    const stopped = 'It was stopped. Importing the file again goes on with it.';
-    say(`${countOf(written, 'key')} imported`, signal.aborted ? stopped : more);
+    const stopped = 'Canceled. To resume, import the same file again.';
+    say(`Imported ${countOf(written, 'key')}`, signal.aborted ? stopped : more);
   };
   return (
     <Dialog
@@ -87,12 +87,12 @@ export function ImportKeys({ onClose }: FolderDialogProps): VNode {
       onClose={onClose}
     >
       <p>
-        A file of <code>conclavectl export</code>, or of Export here. Keys get the names that stand
-        in it. Nothing is written before you have seen what changes.
+        Select a file exported by the console or by <code>conclavectl export</code>. Keys are
+        imported under their original names. You can review the changes before anything is written.
       </p>
       <input
         type="file"
-        aria-label="The file"
+        aria-label="File to import"
         onChange={(event) => {
           const chosen = (event.currentTarget as HTMLInputElement).files?.[0];
           if (chosen === undefined) return;
@@ -109,10 +109,10 @@ export function ImportKeys({ onClose }: FolderDialogProps): VNode {
             if (file !== null) void look(file, !onlyAbsent);
           }}
         />
-        Only keys that are not there yet
+        Skip keys that already exist
       </label>
-      {state.type === 'reading' && <p role="status">Looking what would change …</p>}
-      {part > 0 && <progress value={part} aria-label="Done of the file" />}
+      {state.type === 'reading' && <p role="status">Preparing the preview…</p>}
+      {part > 0 && <progress value={part} aria-label="Import progress" />}
       {state.type === 'failed' && <Failure of={state.error} />}
       {trial !== null && <WhatChanges of={trial} />}
     </Dialog>
@@ -134,16 +134,14 @@ async function tried(
 function nameOf(trial: Trial | null): string {
   return trial === null || trial.result.written === 0
     ? 'Import'
-    : `Write ${countOf(trial.result.written, 'key')}`;
+    : `Import ${countOf(trial.result.written, 'key')}`;
 }
 
 function WhatChanges({ of: { result, onlyAbsent } }: { readonly of: Trial }): VNode {
   const { written, left, examples } = result;
   return (
     <div class="stack" role="status">
-      <p>
-        {written === 0 ? 'Nothing would change.' : `${countOf(written, 'key')} would be written:`}
-      </p>
+      <p>{written === 0 ? 'Nothing to import.' : `${countOf(written, 'key')} will be written:`}</p>
       {written > 0 && <Names of={examples} count={written} />}
       {left > 0 && <p class="muted">{leftText(left, onlyAbsent)}</p>}
     </div>
@@ -151,7 +149,5 @@ function WhatChanges({ of: { result, onlyAbsent } }: { readonly of: Trial }): VN
 }
 
 function leftText(left: number, onlyAbsent: boolean): string {
-  const why = onlyAbsent ? 'is there already' : 'has that value already';
-  const whyMany = onlyAbsent ? 'are there already' : 'have these values already';
-  return `${countOf(left, 'key')} ${left === 1 ? why : whyMany}.`;
+  return `${countOf(left, onlyAbsent ? 'existing key' : 'unchanged key')} skipped.`;
 }

@@ -77,11 +77,11 @@ function unchanged({ keyBytes, revision }: Entry): ReturnType<ReturnType<typeof 
 
 function refusal(key: Uint8Array, to: Uint8Array, isTaken: boolean): ClientError {
   if (!isTaken) return changedMeanwhile(key);
-  const text = `there is a key ${shownBytes(to)} already: choose another name, or delete it first`;
+  const text = `Key ${shownBytes(to)} already exists. Choose another name, or delete that key first.`;
   return new ClientError('failed-precondition', text);
 }
 
 function changedMeanwhile(key: Uint8Array): ClientError {
-  const text = `${shownBytes(key)} was changed by somebody else meanwhile: look at it again first`;
+  const text = `Key ${shownBytes(key)} was modified by another client. Close this dialog, review the key and try again.`;
   return new ClientError('failed-precondition', text);
 }

@@ -25,20 +25,20 @@ export function CopyKey({ entry, onClose }: KeyDialogProps): VNode {
   const run = async (): Promise<void> => {
     const revision = await copyKey(openClient(), entry, { to, keepsLease });
     goWith({ key: name });
-    say(`Copied from ${shownBytes(key)} as revision ${countText(revision)}`);
+    say(`Copied from ${shownBytes(key)} at revision ${countText(revision)}`);
   };
   return (
     <Dialog
-      title="Copy this key"
+      title="Copy key"
       isReady={to.length > 0 && !equalBytes(to, key)}
       action={{ name: 'Copy', run }}
       onClose={onClose}
     >
-      <NameField label="To" name={name} onChange={setName} />
+      <NameField label="Destination key" name={name} onChange={setName} />
       {lease !== 0n && (
         <label class="check">
           <input type="checkbox" checked={keepsLease} onChange={() => setKeepsLease(!keepsLease)} />
-          The copy hangs on the same lease, and goes with it
+          Attach the copy to the same lease
         </label>
       )}
     </Dialog>
@@ -52,17 +52,17 @@ export function MoveKey({ entry, onClose }: KeyDialogProps): VNode {
   const run = async (): Promise<void> => {
     const revision = await moveKey(openClient(), entry, to);
     goWith({ key: name });
-    say(`Moved from ${shownBytes(key)} as revision ${countText(revision)}`);
+    say(`Moved from ${shownBytes(key)} at revision ${countText(revision)}`);
   };
   return (
     <Dialog
-      title="Move this key"
+      title="Move key"
       isReady={to.length > 0 && !equalBytes(to, key)}
       action={{ name: 'Move', run }}
       onClose={onClose}
     >
-      <NameField label="To" name={name} onChange={setName} />
-      <p class="muted">Whoever reads it by its old name finds nothing there from then on.</p>
+      <NameField label="Destination key" name={name} onChange={setName} />
+      <p class="muted">The original key is deleted. Its history remains under the original name.</p>
     </Dialog>
   );
 }
@@ -72,18 +72,15 @@ export function DeleteKey({ entry, onClose }: KeyDialogProps): VNode {
   const run = async (): Promise<void> => {
     const revision = await deleteKey(openClient(), entry);
     say(
-      `${shownBytes(key)} was deleted by revision ${countText(revision)}`,
-      'Its history can bring it back until that is compacted.',
+      `Deleted ${shownBytes(key)} at revision ${countText(revision)}`,
+      'You can restore the key from the History page until the next compaction.',
     );
   };
   return (
-    <Dialog
-      title="Delete this key"
-      action={{ name: 'Delete', isRisky: true, run }}
-      onClose={onClose}
-    >
+    <Dialog title="Delete key" action={{ name: 'Delete', isRisky: true, run }} onClose={onClose}>
       <p>
-        <code>{shownBytes(key)}</code> goes, unless somebody changes it before you press Delete.
+        Delete <code>{shownBytes(key)}</code>? If another client modifies the key before you
+        confirm, it is not deleted.
       </p>
     </Dialog>
   );

@@ -30,19 +30,19 @@ export function LeaseChoice({ wish, onChange }: LeaseChoiceProps): VNode {
   return (
     <div class="row">
       <label class="check">
-        It stays
+        Lease
         <select
           value={wish.type === 'old' ? String(wish.id) : wish.type}
           onChange={(event) => choose((event.currentTarget as HTMLSelectElement).value)}
         >
-          <option value="none">until it is deleted</option>
-          <option value="new">for some time</option>
+          <option value="none">None (never expires)</option>
+          <option value="new">New lease</option>
           {wish.type === 'old' && !shown.includes(wish.id) && (
-            <option value={String(wish.id)}>as long as lease {hexId(wish.id)}</option>
+            <option value={String(wish.id)}>Lease {hexId(wish.id)}</option>
           )}
           {shown.map((id) => (
             <option key={id} value={String(id)}>
-              as long as lease {hexId(id)}
+              Lease {hexId(id)}
             </option>
           ))}
         </select>
@@ -54,14 +54,14 @@ export function LeaseChoice({ wish, onChange }: LeaseChoiceProps): VNode {
             min="1"
             max="9000000000"
             required
-            aria-label="Seconds that it stays"
+            aria-label="TTL in seconds"
             value={wish.seconds}
             onInput={(event) => {
               const { valueAsNumber } = event.currentTarget as HTMLInputElement;
               onChange({ type: 'new', seconds: valueAsNumber });
             }}
           />
-          seconds
+          seconds (TTL)
         </label>
       )}
     </div>

@@ -39,11 +39,11 @@ export function NewKey({ at, onClose }: FolderDialogProps): VNode {
     const lease = await leaseOf(client, wish);
     const done = await saveKey(client, { key, value, base: null, lease });
     if (!done.isSaved) {
-      const taken = `there is a key ${shownBytes(key)} already: choose another name, or edit it`;
+      const taken = `Key ${shownBytes(key)} already exists. Choose another name, or edit that key.`;
       throw new ClientError('already-exists', taken);
     }
     goWith({ key: name });
-    say(`Created as revision ${countText(done.revision)}`);
+    say(`Created at revision ${countText(done.revision)}`);
   };
   return (
     <Dialog
@@ -53,7 +53,7 @@ export function NewKey({ at, onClose }: FolderDialogProps): VNode {
       action={{ name: 'Create', run }}
       onClose={onClose}
     >
-      <NameField label="Name" name={name} onChange={setName} />
+      <NameField label="Key" name={name} onChange={setName} />
       {file === null ? (
         <div class="new-value">
           Value
@@ -62,11 +62,11 @@ export function NewKey({ at, onClose }: FolderDialogProps): VNode {
         </div>
       ) : (
         <p>
-          The value is the file <b>{file.name}</b>, {bytesText(file.size)}.
+          The value will be read from <b>{file.name}</b> ({bytesText(file.size)}).
         </p>
       )}
       <label class="file">
-        {file === null ? 'Take the value from a file' : 'Take another file'}
+        {file === null ? 'Load value from file' : 'Choose another file'}
         <input
           type="file"
           onChange={(event) => {
@@ -83,5 +83,5 @@ export function NewKey({ at, onClose }: FolderDialogProps): VNode {
 async function wrongIn(name: string, text: string): Promise<string | null> {
   const language = languageOf(name, text);
   const fault = text === '' ? null : await faultOf(text, language);
-  return fault === null ? null : `This is no ${language === 'json' ? 'JSON' : 'YAML'}: ${fault}`;
+  return fault === null ? null : `Invalid ${language === 'json' ? 'JSON' : 'YAML'}: ${fault}`;
 }

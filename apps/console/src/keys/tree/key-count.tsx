@@ -18,17 +18,19 @@ export function KeyCount(props: KeyCountProps): VNode {
   if (isAsking) {
     return (
       <div class="key-count" role="status">
-        Looking …
+        Loading…
       </div>
     );
   }
   return (
     <div class="key-count" role="status">
-      <span>{isCounting ? `more than ${countOf(keys, 'key')} …` : countOf(keys, 'key')}</span>
+      <span>
+        {isCounting ? `more than ${countOf(keys, 'key')} (counting…)` : countOf(keys, 'key')}
+      </span>
       {revisionOfPlace() !== 0 && (
         <span class="warn-text">as of revision {countText(revision)}</span>
       )}
-      {hidesSome && <span>only what you may read</span>}
+      {hidesSome && <span>filtered by your permissions</span>}
     </div>
   );
 }

@@ -43,7 +43,7 @@ export function KeyList({ list }: KeyListProps): VNode {
   }, [follower]);
   if (follower === null || follower.shown === null) {
     const failure = follower?.failure ?? null;
-    if (failure === null) return <p class="loading">Asking the cluster …</p>;
+    if (failure === null) return <p class="loading">Loading…</p>;
     return <Failure of={failure} again={() => follower?.again()} />;
   }
   const { shown, failure } = follower;
@@ -139,15 +139,17 @@ function rowsInView(shown: ShownRows, follower: TreeFollower, long: LongList): I
 function Nothing(): VNode {
   const { find = '', at = '' } = place.value.params;
   if (find === '')
-    return <p class="muted">{at === '' ? 'There are no keys yet.' : 'It is empty.'}</p>;
-  const how = find.includes('*') ? 'matches' : 'begins with';
+    return (
+      <p class="muted">{at === '' ? 'The cluster has no keys.' : 'No keys with this prefix.'}</p>
+    );
+  const how = find.includes('*') ? 'matches' : 'starts with';
   const anywhere = `**${find.replace(/^\*+|\*+$/g, '')}**`;
   return (
     <p class="muted">
       No key {how} <code>{find}</code>.{' '}
       {anywhere !== find && (
         <a href={placeHref('keys', { ...place.value.params, find: anywhere })}>
-          Look for it anywhere in a key
+          Search anywhere in key names
         </a>
       )}
     </p>

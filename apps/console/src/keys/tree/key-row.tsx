@@ -46,7 +46,7 @@ export function KeyRow(props: KeyRowProps): VNode {
     'aria-setsize': level.rowCount,
     'aria-selected': isChosen,
   } as const;
-  if (row === null) return <div {...at} aria-label="not there yet" aria-busy="true" />;
+  if (row === null) return <div {...at} aria-label="Loading" aria-busy="true" />;
   const { rev = '', at: here = '' } = params;
   const href = isFolder
     ? placeHref('keys', { at: name, rev })
@@ -72,7 +72,7 @@ export function KeyRow(props: KeyRowProps): VNode {
       >
         {labelOf(row.name, level.depth === 0 ? folder : level.prefix)}
       </a>
-      {isNew && <span class="dot" role="img" aria-label="changed within the last minute" />}
+      {isNew && <span class="dot" role="img" aria-label="Modified in the last minute" />}
       {isFolder && <span class="count">{countOf(row.keys, 'key')}</span>}
     </div>
   );
@@ -80,6 +80,6 @@ export function KeyRow(props: KeyRowProps): VNode {
 
 function aboutOf({ row }: ShownRow): string {
   if (row === null) return '';
-  const changed = `changed at revision ${countText(row.modRevision)}`;
-  return row.keys > 0 ? `last ${changed}` : `${changed}, version ${countText(row.version)}`;
+  const changed = `Last modified at revision ${countText(row.modRevision)}`;
+  return row.keys > 0 ? changed : `${changed}, version ${countText(row.version)}`;
 }

@@ -14,7 +14,7 @@ export function KeyTree(): VNode {
   const section = useRef<HTMLElement>(null);
   useAbove(section);
   return (
-    <section ref={section} class="key-tree card" aria-label="All keys">
+    <section ref={section} class="key-tree card" aria-label="Key browser">
       <Search key={at} at={at} find={find} onDown={() => list.current?.focus()} />
       <Way at={at} rev={rev} />
       <KeyList list={list} />
@@ -69,8 +69,8 @@ function Search({ at, find, onDown }: SearchProps): VNode {
         ref={field}
         type="search"
         aria-label="Search keys"
-        placeholder={`Search ${where}; * makes it a pattern`}
-        title="How names begin; with a * a pattern: * is any text without /, ** any text"
+        placeholder={`Search ${where} (prefix or glob)`}
+        title="Enter a prefix or a glob pattern: * matches any text except /, and ** matches any text"
         autocomplete="off"
         spellcheck={false}
         value={find}
@@ -84,7 +84,7 @@ function Search({ at, find, onDown }: SearchProps): VNode {
 function Way({ at, rev }: { readonly at: string; readonly rev: string }): VNode {
   const crumbs = crumbsOf(paramToKey(at));
   return (
-    <nav class="crumbs" aria-label="Folders">
+    <nav class="crumbs" aria-label="Breadcrumb">
       <Step crumb={{ text: 'All keys', at: '' }} rev={rev} isHere={crumbs.length === 0} />
       {crumbs.map((crumb, i) => (
         <Step key={crumb.at} crumb={crumb} rev={rev} isHere={i === crumbs.length - 1} />

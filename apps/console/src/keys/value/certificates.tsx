@@ -13,7 +13,7 @@ export function Certificates({ text }: { readonly text: string }): VNode {
       {certificatesOf(text).map((one, at) => (
         <li key={at}>
           {one === null ? (
-            <p class="muted">This certificate cannot be read.</p>
+            <p class="muted">This certificate could not be parsed.</p>
           ) : (
             <OneCertificate of={one} />
           )}
@@ -30,10 +30,10 @@ function OneCertificate({ of: one }: { readonly of: Certificate }): VNode {
     <Facts
       of={[
         ['Subject', one.subject],
-        ...(one.names.length === 0 ? [] : [['Names', one.names.join(', ')] as const]),
-        ['Issuer', isOwn ? 'itself' : one.issuer],
+        ...(one.names.length === 0 ? [] : [['Alternative names', one.names.join(', ')] as const]),
+        ['Issuer', isOwn ? 'Self-signed' : one.issuer],
         [
-          'Good until',
+          'Expires',
           <>
             {timeText(one.untilMs)} <Tag tone={tone}>{left}</Tag>
           </>,
@@ -44,8 +44,8 @@ function OneCertificate({ of: one }: { readonly of: Certificate }): VNode {
 }
 
 function leftOf({ fromMs, untilMs }: Certificate, nowMs: number): readonly [Tone, string] {
-  if (nowMs < fromMs) return ['warn', 'not good yet'];
+  if (nowMs < fromMs) return ['warn', 'not yet valid'];
   const days = Math.floor((untilMs - nowMs) / DAY_MS);
-  if (nowMs > untilMs) return ['bad', 'has run out'];
+  if (nowMs > untilMs) return ['bad', 'expired'];
   return [days < SOON_DAYS ? 'warn' : 'good', `${countOf(days, 'day')} left`];
 }

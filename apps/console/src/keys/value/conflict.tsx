@@ -28,44 +28,46 @@ export function Conflict({ name, draft, theirs, mine, onChosen }: ConflictProps)
     onChosen();
   };
   return (
-    <section class="conflict" aria-label="Two changes" role="alert">
+    <section class="conflict" aria-label="Edit conflict" role="alert">
       <h3>
         {theirs === null
-          ? 'Somebody deleted this key while you were editing it'
-          : 'Somebody changed this value while you were editing it'}
+          ? 'Another client deleted this key while you were editing it'
+          : 'Another client modified this key while you were editing it'}
       </h3>
-      <p>Nothing of yours is stored yet.</p>
+      <p>Your changes have not been saved. Choose how to resolve the conflict.</p>
       <div class="both">
         <div>
-          <h4>{theirs === null ? 'Theirs' : <Theirs entry={theirs} />}</h4>
+          <h4>{theirs === null ? 'Their changes' : <Theirs entry={theirs} />}</h4>
           <ValueChange before={base?.value ?? null} after={theirs?.value ?? null} />
         </div>
         <div>
-          <h4>Yours</h4>
+          <h4>Your changes</h4>
           <ValueChange before={base?.value ?? null} after={mine} />
         </div>
       </div>
       <div class="actions">
         {both !== null && (
           <button type="button" class="main" onClick={() => goOn(both)}>
-            Join both
+            Merge changes
           </button>
         )}
         <button type="button" onClick={() => goOn(draft.text)}>
-          Go on with yours
+          Keep my version
         </button>
         <button
           type="button"
           onClick={() => {
             setDraft(name, null);
-            say('Your change was given up');
+            say('Your changes were discarded');
           }}
         >
-          Take theirs
+          Discard my changes
         </button>
       </div>
       {theirs !== null && both === null && !form.isHex && (
-        <p class="muted">Both changed the same lines, so nobody but you can join them.</p>
+        <p class="muted">
+          The changes affect the same lines, so they cannot be merged automatically.
+        </p>
       )}
     </section>
   );
@@ -74,7 +76,7 @@ export function Conflict({ name, draft, theirs, mine, onChosen }: ConflictProps)
 function Theirs({ entry }: { readonly entry: Entry }): VNode {
   const { keyBytes, revision } = entry;
   const { value } = useAsked((client) => authorOf(client, keyBytes, revision), [revision]);
-  const who = value === null || value.user === '' ? 'Theirs' : `By ${value.user}`;
+  const who = value === null || value.user === '' ? 'Their changes' : `Changes by ${value.user}`;
   const when = value === null || value.timeMs === 0 ? '' : `, ${agoText(value.timeMs)}`;
   return (
     <>

@@ -53,11 +53,13 @@ export function EditValue({ name, draft }: EditValueProps): VNode {
           onChosen={() => setTrouble({ type: 'none' })}
         />
       )}
-      {form.isHex && <p class="muted">These bytes are no text: they are edited as digits.</p>}
+      {form.isHex && (
+        <p class="muted">This value cannot be edited as text. Edit it in hexadecimal.</p>
+      )}
       <Code
         text={draft.text}
         language={language}
-        label="The new value"
+        label="New value"
         hasFocus
         onChange={(text) => (draft.text = text)}
         onSave={() => void save(false)}
@@ -70,12 +72,14 @@ export function EditValue({ name, draft }: EditValueProps): VNode {
           title="Ctrl+S"
           onClick={() => void save(false)}
         >
-          {trouble.type === 'busy' ? 'Saving …' : 'Save'}
+          {trouble.type === 'busy' ? 'Saving…' : 'Save'}
         </button>
         <button type="button" onClick={() => setDraft(name, null)}>
           Cancel
         </button>
-        {form.oneLine !== null && <span class="muted">It is stored in one line, as before.</span>}
+        {form.oneLine !== null && (
+          <span class="muted">The JSON is saved on a single line, like the original.</span>
+        )}
       </div>
     </div>
   );
@@ -88,12 +92,12 @@ async function saved(name: Uint8Array, draft: OpenDraft, isChecked: boolean): Pr
   if (typeof value === 'string') return { type: 'fault', text: value, mayBeSaved: false };
   const fault = isChecked ? null : await faultOf(text, language);
   if (fault !== null) {
-    const said = `This is no ${LANGUAGE_NAMES[language]}: ${fault}`;
+    const said = `Invalid ${LANGUAGE_NAMES[language]}: ${fault}`;
     return { type: 'fault', text: said, mayBeSaved: true };
   }
   if (base !== null && equalBytes(value, base.value)) {
     setDraft(name, null);
-    say('Nothing was changed');
+    say('No changes to save');
     return { type: 'none' };
   }
   try {
@@ -106,7 +110,7 @@ async function saved(name: Uint8Array, draft: OpenDraft, isChecked: boolean): Pr
       const stored = await client.kv.get(name, { revision: done.revision });
       setDraft(name, { ...draft, base: stored, baseText: text });
     }
-    say(`Saved as revision ${countText(done.revision)}`);
+    say(`Saved at revision ${countText(done.revision)}`);
     return { type: 'none' };
   } catch (error) {
     return { type: 'failure', error: failureOf(error) };
@@ -121,11 +125,11 @@ interface FaultProps {
 function Fault({ of: { text, mayBeSaved }, save }: FaultProps): VNode {
   const button = (
     <button type="button" onClick={save}>
-      Save it all the same
+      Save anyway
     </button>
   );
   return (
-    <Notice tone="warn" title="Not saved yet" action={mayBeSaved ? button : undefined}>
+    <Notice tone="warn" title="Value not saved" action={mayBeSaved ? button : undefined}>
       {text}
     </Notice>
   );

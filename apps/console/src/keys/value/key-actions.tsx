@@ -45,7 +45,7 @@ export function KeyActions({ entry }: { readonly entry: Entry }): VNode {
       <a
         class="button small"
         href={placeHref('history', { key: keyToParam(entry.keyBytes) })}
-        title="Who changed it, when, and how"
+        title="View the change history of this key"
       >
         History
       </a>

@@ -24,7 +24,7 @@ export function KeyFacts({ entry }: { readonly entry: Entry }): VNode {
       <Fact name="Revision">
         <a
           href={placeHref('history', { key })}
-          title={`Created at revision ${countText(createRevision)}. To its history`}
+          title={`Created at revision ${countText(createRevision)}. Click to view the history.`}
         >
           {countText(revision)}
         </a>
@@ -64,7 +64,7 @@ function Changed({ entry: { keyBytes, revision } }: { readonly entry: Entry }): 
   if (value === null || value.timeMs === 0) return null;
   const { timeMs, user, address } = value;
   return (
-    <Fact name="Changed">
+    <Fact name="Modified">
       <span title={`${timeText(timeMs)}${address === '' ? '' : `, from ${address}`}`}>
         {agoText(timeMs)}
         {user !== '' && ` by ${user}`}
@@ -103,8 +103,8 @@ function LeaseLeft({ id }: { readonly id: bigint }): VNode {
   if (value === null) return <code>{name}</code>;
   const leftMs = Math.max(0, value.endMs - nowMs);
   return (
-    <span title={`Lease ${name}. Unless it is renewed, the key goes with it`}>
-      {value.isOver ? 'has run out' : `${leftText(leftMs / 1_000)} left`}
+    <span title={`Lease ${name}. The key is deleted when the lease expires.`}>
+      {value.isOver ? 'expired' : `${leftText(leftMs / 1_000)} left`}
     </span>
   );
 }

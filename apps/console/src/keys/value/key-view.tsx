@@ -19,9 +19,9 @@ import { ValueView } from './value-view.js';
 export function KeyView(): VNode {
   const { key = '' } = place.value.params;
   return (
-    <section class="key-view" aria-label="The chosen key">
+    <section class="key-view" aria-label="Key details">
       {key === '' ? (
-        <p class="card nothing">Choose a key to see what it holds.</p>
+        <p class="card nothing">Select a key to view its value.</p>
       ) : (
         <OneKey key={key} param={key} revision={revisionOfPlace()} />
       )}
@@ -80,10 +80,10 @@ function AsItWas({ revision }: { readonly revision: number }): VNode {
   return (
     <Notice
       tone="quiet"
-      title={`As it was at revision ${countText(revision)}`}
+      title={`Viewing revision ${countText(revision)}`}
       action={
         <button type="button" class="small" onClick={() => goWith({ rev: '' })}>
-          Show it now
+          View latest
         </button>
       }
     />
@@ -94,8 +94,8 @@ function Missing(): VNode {
   const { key = '' } = place.value.params;
   const isNow = revisionOfPlace() === 0;
   return (
-    <Notice tone="quiet" title={isNow ? 'There is no such key' : 'There was no such key then'}>
-      <a href={placeHref('history', { key })}>Its history</a> tells what is known of it.
+    <Notice tone="quiet" title={isNow ? 'Key not found' : 'The key did not exist at this revision'}>
+      <a href={placeHref('history', { key })}>View its history</a>
     </Notice>
   );
 }

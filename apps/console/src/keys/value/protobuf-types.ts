@@ -19,7 +19,8 @@ export class MessageTypes {
     this.#registry = registryOf(file);
     const messages = [...this.#registry].filter(({ kind }) => kind === 'message');
     this.names = messages.map(({ typeName }) => typeName).sort();
-    if (this.names.length === 0) throw new Error(`${NO_SET}: it has no messages`);
+    if (this.names.length === 0)
+      throw new Error(`The descriptor set contains no message types. ${DESCRIPTOR_HINT}`);
   }
 
   /** As JSON, in lines. Null: the bytes are no such message. */
@@ -59,13 +60,14 @@ export class MessageTypes {
   }
 }
 
-const NO_SET =
-  'That is no descriptor set; `protoc --descriptor_set_out=FILE --include_imports` writes one';
+const DESCRIPTOR_HINT = 'Generate one with: protoc --descriptor_set_out=FILE --include_imports';
 
 function registryOf(file: Uint8Array): FileRegistry {
   try {
     return createFileRegistry(fromBinary(FileDescriptorSetSchema, file));
   } catch (cause) {
-    throw new Error(`${NO_SET}: ${(cause as Error).message}`, { cause });
+    throw new Error(`Invalid descriptor set (${(cause as Error).message}). ${DESCRIPTOR_HINT}`, {
+      cause,
+    });
   }
 }

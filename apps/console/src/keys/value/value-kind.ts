@@ -13,7 +13,7 @@ export const KIND_NAMES: Readonly<Record<Kind, string>> = {
   text: 'Text',
   certificate: 'Certificate',
   protobuf: 'Protobuf',
-  hex: 'Bytes',
+  hex: 'Hex',
 };
 
 const CERTIFICATE = '-----BEGIN CERTIFICATE-----';

@@ -31,14 +31,14 @@ export function ValueView({ name, value }: ValueViewProps): VNode {
     <div class="value">
       <div class="value-head">
         <label class="check">
-          Shown as
+          View as
           <select
             value={chosen ?? ''}
             onChange={(event) => {
               goWith({ as: (event.currentTarget as HTMLSelectElement).value }, 'replace');
             }}
           >
-            <option value="">{KIND_NAMES[guess]} (guessed)</option>
+            <option value="">{KIND_NAMES[guess]} (detected)</option>
             {KINDS.map((one) => (
               <option key={one} value={one}>
                 {KIND_NAMES[one]}
@@ -70,7 +70,7 @@ function ByKind({ kind, value }: { readonly kind: Kind; readonly value: Uint8Arr
     case 'hex':
       return (
         <Part value={value} max={SHOWN_HEX_BYTES}>
-          {(part) => <Code text={hexLines(part)} language="text" label="The bytes" wraps={false} />}
+          {(part) => <Code text={hexLines(part)} language="text" label="Hex dump" wraps={false} />}
         </Part>
       );
     case 'protobuf':
@@ -114,9 +114,9 @@ function TextCode({
   return (
     <>
       {language === 'json' && isWhole && !isJson && (
-        <p class="muted">This is no JSON object or list.</p>
+        <p class="muted">The value is not a JSON object or array.</p>
       )}
-      <Code text={text} language={language} label="The value" />
+      <Code text={text} language={language} label="Value" />
     </>
   );
 }
@@ -138,7 +138,7 @@ function Part({ value, max, children }: PartProps): VNode {
       {isCut && (
         <p class="row">
           <span class="muted">
-            The first {bytesText(max)} of {bytesText(value.length)}.
+            Showing the first {bytesText(max)} of {bytesText(value.length)}.
           </span>
           <button type="button" class="small" onClick={() => setWhole(true)}>
             Show all
