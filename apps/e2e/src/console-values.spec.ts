@@ -277,7 +277,7 @@ withBrowser('a file of an export shows what it would change, and then does it', 
   await page.says('was truncated or edited');
   await giveFile(page, 'whole.jsonl', made);
   await page.says('2 keys will be written');
-  await page.says('1 unchanged key skipped');
+  await page.says('1 unchanged key will be skipped');
   expect(await page.violations()).toEqual([]);
   await page.pictures('value-import');
   expect(await textOf('exp/a')).toBeUndefined();

@@ -48,7 +48,7 @@ export function LivePage(): VNode {
   ));
   return (
     <Page
-      title={view.name === 'locks' ? view.title : 'Live'}
+      title={view === CHANGES ? 'Live changes' : view.title}
       about={view.about}
       actions={
         <nav class="views" aria-label="Views">

@@ -190,12 +190,8 @@ function Place({ lock, place, state, sinceMs, authorOf, onEnd }: PlaceProps): VN
         </span>
       </div>
       <Left of={place} />
-      <a
-        class="muted token"
-        href={keyHref(key)}
-        title="Fencing token: the create revision of this key"
-      >
-        token {countText(createRevision)}
+      <a class="muted token" href={keyHref(key)} title="The create revision of this key">
+        fencing token {countText(createRevision)}
       </a>
       {lease !== 0n && (
         <button

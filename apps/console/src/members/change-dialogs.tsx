@@ -286,7 +286,7 @@ function RiskNotice({ of: { level, text } }: { readonly of: Risk }): VNode {
   if (level === 'none') return <p>{text}</p>;
   const [tone, title] =
     level === 'quorum'
-      ? (['bad', 'The cluster will lose quorum'] as const)
+      ? (['bad', 'This removal is unsafe'] as const)
       : (['warn', 'Fault tolerance will decrease'] as const);
   return (
     <Notice tone={tone} title={title}>

@@ -19,7 +19,7 @@ export function HowToRestore({
       <div class="stack">
         <p>
           Restoring creates a new cluster with the keys, users and leases in the backup. Stop all
-          members, copy the backup file to each host, and run that member’s command:
+          members, copy the backup file to their hosts, and run the matching command on each host:
         </p>
         {voters.map((member) => (
           <Command key={member.ID}>

@@ -37,7 +37,7 @@ export function MayRestart({
 }: MemberProps & { readonly evidence: RestartEvidence }): VNode {
   const { may, because } = restartOf(of, all, evidence);
   if (of.member.name === '') return <p class="muted">Not started yet</p>;
-  if (may === 'down') return <p class="muted">Not running</p>;
+  if (may === 'down') return <p class="muted">Restart or replace this member.</p>;
   return (
     <p>
       <span class="muted">Safe to restart?</span>{' '}

@@ -30,7 +30,7 @@ export function BusiestCards({ member }: { readonly member: string }): VNode {
           <div class="busiest">
             <Top
               title="Clients"
-              heads={['Requests', 'Traffic in', 'Traffic out']}
+              heads={['Requests', 'Bytes in', 'Bytes out']}
               none={isNew ? COUNTING : 'No active clients.'}
             >
               {clients.slice(0, ROWS_MAX).map((row) => (

@@ -75,7 +75,7 @@ export function ImportKeys({ onClose }: FolderDialogProps): VNode {
     const rules = { onlyAbsent: trial.onlyAbsent, dryRun: false };
     const source = { file: trial.file, isSorted };
     const { written, left } = await importKeys(openClient(), source, rules, tell, signal);
-    const more = left === 0 ? null : leftText(left, trial.onlyAbsent);
+    const more = left === 0 ? null : `Skipped ${leftText(left, trial.onlyAbsent)}.`;
     const stopped = 'Canceled. To resume, import the same file again.';
     say(`Imported ${countOf(written, 'key')}`, signal.aborted ? stopped : more);
   };
@@ -143,11 +143,11 @@ function WhatChanges({ of: { result, onlyAbsent } }: { readonly of: Trial }): VN
     <div class="stack" role="status">
       <p>{written === 0 ? 'Nothing to import.' : `${countOf(written, 'key')} will be written:`}</p>
       {written > 0 && <Names of={examples} count={written} />}
-      {left > 0 && <p class="muted">{leftText(left, onlyAbsent)}</p>}
+      {left > 0 && <p class="muted">{leftText(left, onlyAbsent)} will be skipped.</p>}
     </div>
   );
 }
 
 function leftText(left: number, onlyAbsent: boolean): string {
-  return `${countOf(left, onlyAbsent ? 'existing key' : 'unchanged key')} skipped.`;
+  return countOf(left, onlyAbsent ? 'existing key' : 'unchanged key');
 }

@@ -13,7 +13,7 @@ export const KIND_NAMES: Readonly<Record<Kind, string>> = {
   text: 'Text',
   certificate: 'Certificate',
   protobuf: 'Protobuf',
-  hex: 'Hex',
+  hex: 'Binary',
 };
 
 const CERTIFICATE = '-----BEGIN CERTIFICATE-----';
