@@ -195,7 +195,7 @@ function checkAccess({
       code: 'open-to-all',
       what: `authentication is disabled on ${open.map(nameOf).join(', ')}`,
       why: 'any client that can connect can read, change and delete all data',
-      cure: 'create a user for each application, then run: conclavectl user add root && conclavectl auth enable; clients without credentials are then rejected. Alternatively, require client certificates with --client-cert-auth (see docs/guides/operators/tls.md)',
+      cure: 'create a user for each application, then run: conclavectl user add root && conclavectl auth enable; clients without credentials are then rejected. Alternatively, require client certificates with --client-cert-auth (see docs/guides/operators/authentication.md)',
     },
   ];
 }

@@ -40,7 +40,9 @@ export function ChangeRow({ change, isOpen, onToggle }: RowProps): VNode {
           <Tag tone={TONES[kind]}>{kind}</Tag>
           <code class="key">{shownBytes(key)}</code>
           <Short change={change} />
-          <span class="muted revision">{countText(revision)}</span>
+          <span class="muted revision" title="Revision">
+            {countText(revision)}
+          </span>
         </summary>
         {isOpen && <Detail change={change} />}
       </details>

@@ -63,7 +63,7 @@ function Question({ of: { at, pattern, only, revision } }: { readonly of: Follow
         <LateInput
           type="search"
           value={pattern === '' ? paramToField(at) : pattern}
-          placeholder="app/ or app/*/config (default: all keys)"
+          placeholder="app/ or app/*/config"
           onDone={(text) => askFor(text, at)}
         />
       </label>
