@@ -77,7 +77,7 @@ function RoomDialog({ facts, done }: SpaceProps): VNode {
         earlier revision must resynchronize.
       </p>
       <p class="muted">
-        If this does not free enough space, delete unused keys or restart the members with a larger{' '}
+        If you need more space, delete unused keys or restart the members with a larger{' '}
         <code>--quota-backend-bytes</code>.
       </p>
     </Dialog>
