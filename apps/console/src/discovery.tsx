@@ -178,7 +178,7 @@ function Next({
       </div>
       {isComplete && (
         <p>
-          New members can no longer join with this token. Gateways can still find the cluster with{' '}
+          New members cannot join with this token. Gateways can still find the cluster with{' '}
           <code>--discovery {url}</code>.
         </p>
       )}
