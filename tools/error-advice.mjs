@@ -16,7 +16,7 @@ export const ADVICE = {
   'import-unknown':
     'Another command completed, aborted or restarted the migration. Run only one `conclavectl migrate` at a time.',
   'import-order':
-    'The source history does not follow the data already copied. Run `conclavectl migrate abort`, then migrate again.',
+    'The source history does not match the copied data. Migrate again with `--start-over`.',
   'session-unknown':
     "A gateway's write deduplication session expired, and this attempt was not applied. The gateway handles this error itself.",
   'sequence-too-low':

@@ -39,7 +39,8 @@ function nodePart(of) {
   return [
     '## conclave-node',
     '',
-    'Flags have the same names as in etcd. Each can also be set with the listed environment variable, or with the same variable prefixed `ETCD_`.',
+    'Flags have the same names as in etcd. Each can also be set with the listed environment',
+    'variable. The prefix `ETCD_` works in place of `CONCLAVE_`, as in `ETCD_NAME`.',
     'Setting both a flag and its variable is an error. `--config-file` (`CONCLAVE_CONFIG_FILE`) reads the settings from a YAML file whose keys are',
     'flag names; all other flags and variables are then ignored.',
     '',

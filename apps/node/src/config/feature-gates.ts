@@ -30,11 +30,11 @@ export const GATES: ReadonlyMap<string, Gate> = new Map([
   ],
   [
     'FastLeaseKeepAlive',
-    { stage: 'AllBeta', why: 'lease keepalives are never rejected under load' },
+    { stage: 'AllBeta', why: 'a lease renewal always waits for earlier commits' },
   ],
   [
     'PriorityRequest',
-    { stage: 'AllAlpha', why: 'lease revocations are never rejected under load' },
+    { stage: 'AllAlpha', why: 'lease revocations always have priority under load' },
   ],
 ]);
 
