@@ -207,7 +207,6 @@ export class ApiContext {
     answerBytes: number,
     isOk = true,
   ): void {
-    this.replica.timeline.reads++;
     if (what === 'range') this.durations.rangeDone(isOk, tookMs);
     if (tookMs >= 1) call.engineUs = Math.round(tookMs * 1_000);
     const warningMs = this.options.warningApplyMs ?? WARNING_APPLY_MS;

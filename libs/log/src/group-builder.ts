@@ -21,7 +21,7 @@ import {
 import { HARD_STATE_BYTES, cutBytes, writeCut, writeHardState } from './segment-head.js';
 
 /** Data up to this size is copied; longer data goes to the disk from where it is. */
-export const COPY_BYTES_MAX = 16 * 1024;
+const COPY_BYTES_MAX = 16 * 1024;
 
 export function entryRecordBytes(entry: Entry): number {
   return RECORD_HEAD_BYTES + ENTRY_FIXED_BYTES + entry.data.length;

@@ -12,12 +12,7 @@ import {
 } from '@conclave/base';
 import type { Entry, HardState, SnapshotMeta } from '@conclave/wire';
 import type { Segment } from './entry-index.js';
-import {
-  COPY_BYTES_MAX,
-  HARD_STATE_RECORD_BYTES,
-  cutRecordBytes,
-  entryRecordBytes,
-} from './group-builder.js';
+import { HARD_STATE_RECORD_BYTES, cutRecordBytes, entryRecordBytes } from './group-builder.js';
 
 export type Done = (failure: DiskFailure | null) => void;
 export type Publish = (firstSegment: number, done: DiskDone) => void;
@@ -27,7 +22,6 @@ export interface Append {
   readonly hardState: HardState | null;
   /** Shortened when a reset meanwhile put the first of them behind the cut. */
   entries: readonly Entry[];
-  readonly othersWait: boolean;
   readonly done: Done;
 }
 
@@ -42,13 +36,6 @@ export interface Reset {
   readonly cut: SnapshotMeta;
   readonly publish: Publish;
   readonly done: Done;
-}
-
-/** One small entry: somebody writes, waits for the answer, and nobody else does anything. */
-export function isLone(requests: readonly (Append | Cut)[]): boolean {
-  const [only] = requests;
-  if (requests.length !== 1 || only?.type !== 'append' || only.othersWait) return false;
-  return only.entries.length === 1 && (only.entries[0] as Entry).data.length <= COPY_BYTES_MAX;
 }
 
 /** What the write in flight will have changed. */

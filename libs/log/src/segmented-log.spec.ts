@@ -46,33 +46,6 @@ test('requests that arrive while a write is in flight form one group', () => {
   expect(h.log.lastIndex).toBe(50);
 });
 
-test('the disk is told of one small entry that others do not wait beside, and of nothing else', () => {
-  const h = new LogHarness();
-  h.pass(500);
-  const lone: unknown[] = [];
-  const write = h.disk.write.bind(h.disk) as (...of: unknown[]) => void;
-  h.disk.write = (...of: unknown[]) => {
-    lone.push(of[4]);
-    write(...of);
-  };
-  const append = (...entries: Entry[]): void => {
-    h.log.append({ entries, hardState: null }, () => {});
-  };
-  append(entry(1, 1));
-  append(entry(2, 1));
-  append(entry(3, 1));
-  h.turns.run();
-  append(entry(4, 1, 'x'.repeat(20_000)));
-  h.turns.run();
-  append(entry(5, 1), entry(6, 1));
-  h.turns.run();
-  append(entry(7, 1));
-  h.turns.run();
-  h.log.append({ entries: [entry(8, 1)], hardState: null, othersWait: true }, () => {});
-  h.turns.run();
-  expect(lone).toEqual([true, false, false, false, true, false]);
-});
-
 test('appends made inside callbacks are written together', () => {
   const h = new LogHarness();
   h.pass(500);

@@ -37,7 +37,6 @@ import {
   type Reset,
   Tail,
   bodyBytes,
-  isLone,
   raised,
 } from './requests.js';
 import { SegmentFiles } from './segment-files.js';
@@ -154,9 +153,9 @@ export class SegmentedLog implements DurableLog {
   }
 
   append(request: AppendRequest, done: Done): void {
-    const { hardState, entries, othersWait = false } = request;
+    const { hardState, entries } = request;
     this.#tail.append(entries, hardState);
-    this.#enqueue({ type: 'append', hardState, entries, othersWait, done });
+    this.#enqueue({ type: 'append', hardState, entries, done });
   }
 
   cutTo(index: Index, confState: ConfState, done: Done): void {
@@ -284,7 +283,7 @@ export class SegmentedLog implements DurableLog {
     this.writtenBytes += end - (roll ? 0 : at);
     this.#flight = { requests, segment, group: this.#nextGroup, end, chain };
     const written = (failure: DiskFailure | null): void => this.#written(failure);
-    this.#disk.write(target.name, roll ? 0 : at, chunks, written, !roll && isLone(requests));
+    this.#disk.write(target.name, roll ? 0 : at, chunks, written);
   }
 
   /** Entries before the HardState, whose commit may name them. */

@@ -43,8 +43,6 @@ export interface AppendRequest {
   readonly hardState: HardState | null;
   /** The first may be at or below lastIndex: what stands behind it is overwritten. */
   readonly entries: readonly Entry[];
-  /** Others are served meanwhile, who shall not wait for the disk. */
-  readonly othersWait?: boolean;
 }
 
 /**

@@ -132,23 +132,6 @@ test('what a follower vouches for while a write is under way leaves with it, wit
   expect(empty).toBe(0);
 });
 
-test('the log is told of a write beside which others read, not of one whose writer read', () => {
-  const cluster = new MiniCluster({ members: 1, seed });
-  const member = leaderOf(cluster);
-  written(cluster, put(member, 'k', '0'));
-  const append = member.log.append.bind(member.log);
-  const told: unknown[] = [];
-  member.log.append = (request, done) => {
-    if (request.entries.length > 0) told.push(request.othersWait);
-    append(request, done);
-  };
-  for (const reads of [0, 1, 2, 30, 1]) {
-    member.running.timeline.reads += reads;
-    written(cluster, put(member, 'k', `${reads}`));
-  }
-  expect(told).toEqual([false, false, true, true, false]);
-});
-
 test('a leader that was stopped ends no lease in the term of the next one', () => {
   const cluster = new MiniCluster({ members: 3, seed });
   const old = leaderOf(cluster);

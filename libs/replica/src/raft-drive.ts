@@ -16,8 +16,6 @@ import type { Timeline } from './timeline.js';
 
 /** As etcd has it. */
 const SLOW_SYNC_MS = 1_000;
-/** Who writes a key may read it before; more reads between two writes are those of others. */
-const OWN_READS = 1;
 
 export interface RaftDriveParts {
   readonly raft: RawNode;
@@ -57,8 +55,6 @@ export class RaftDrive {
   #draining = false;
   #stopped = false;
   #appendsInFlight = 0;
-  /** Answered before the last entries were appended. */
-  #reads = 0;
   /** Appends that hold messages only, behind the last one the log was given; in order. */
   #riders: Append[] = [];
 
@@ -140,9 +136,8 @@ export class RaftDrive {
     const startMs = clock.monotonicMs();
     const traced = traces === null ? null : traces.appending(entries, raft.isLeader);
     const group = entries.length === 0 ? -1 : handed(timeline, entries, startMs);
-    const othersWait = entries.length > 0 && this.#othersRead();
     this.#appendsInFlight++;
-    log.append({ hardState, entries, othersWait }, (failure) => {
+    log.append({ hardState, entries }, (failure) => {
       this.#appendsInFlight--;
       if (failure) {
         this.#events.fatal(`cannot write the WAL: ${failure.message}`);
@@ -171,14 +166,6 @@ export class RaftDrive {
       this.drain();
       if (this.#appendsInFlight === 0) this.#switch.appendsDone();
     });
-  }
-
-  /** Whether more was read since the last write than its writer may have. */
-  #othersRead(): boolean {
-    const { reads } = this.#parts.timeline;
-    const since = reads - this.#reads;
-    this.#reads = reads;
-    return since > OWN_READS;
   }
 
   #appended({ messages, sequence }: Append): void {

@@ -39,8 +39,6 @@ export class Timeline {
   readRound: ReadRound | null = null;
   /** Changes when the reads gathered so far are asked for: until then others may share one of them. */
   readRounds = 0;
-  /** How many reads of keys were answered, linearizable or not. */
-  reads = 0;
   readonly #groups = new Steps(GROUPS_MAX);
   readonly #durable = new Float64Array(GROUPS_MAX);
   readonly #commits = new Steps(GROUPS_MAX);

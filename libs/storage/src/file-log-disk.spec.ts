@@ -61,7 +61,7 @@ test('close answers once, after what is under way', async () => {
   expect(answers).toEqual(['created', 'closed']);
 });
 
-test('the event loop keeps running while a lone write is stalled', async () => {
+test('the event loop keeps running while a write is stalled', async () => {
   const directory = temporaryDirectory();
   new FileLogDisk(directory).createSync('a', 4096);
   let resume: (() => void) | undefined;
@@ -70,23 +70,12 @@ test('the event loop keeps running while a lone write is stalled', async () => {
   };
   const { system } = faultyFs({ calls: ['writeSync'], code: 'EIO' });
   const disk = new FileLogDisk(directory, { ...system, write: stalled as typeof fs.write });
-  const written = outcome((done) => disk.write('a', 5, [Uint8Array.of(1, 2)], done, true));
+  const written = outcome((done) => disk.write('a', 5, [Uint8Array.of(1, 2)], done));
   const nextIteration = new Promise((resolve) => setImmediate(resolve, 'running'));
   expect(await Promise.race([written, nextIteration])).toBe('running');
   resume?.();
   expect(await written).toBe('ok');
   expect([...disk.readSync('a', 4, 4)]).toEqual([0, 1, 2, 0]);
-  await outcome((done) => disk.close(done));
-});
-
-test('a lone write that fails is final as any other', async () => {
-  const directory = temporaryDirectory();
-  new FileLogDisk(directory).createSync('a', 4096);
-  const { system } = faultyFs({ calls: ['write', 'writeSync'], code: 'EIO', times: 1 });
-  const disk = new FileLogDisk(directory, system);
-  const write = (): Promise<string> =>
-    outcome((done) => disk.write('a', 0, [Uint8Array.of(1)], done, true));
-  expect([await write(), await write()]).toEqual(['EIO', 'EIO']);
   await outcome((done) => disk.close(done));
 });
 

@@ -11,7 +11,6 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { type DiskDone, type DiskFailure, type LogDisk, assert } from '@conclave/base';
-import { BusyPoll } from './busy-poll.js';
 import { diskError, diskFailure } from './disk-trouble.js';
 import {
   type FileSystem,
@@ -36,7 +35,6 @@ export class FileLogDisk implements LogDisk {
   readonly #fds = new Map<string, number>();
   /** Files with a write under way. */
   readonly #writing = new Set<string>();
-  readonly #poll = new BusyPoll();
   #zeros: Uint8Array = new Uint8Array(0);
   #failure: DiskFailure | null = null;
   #underWay = 0;
@@ -161,13 +159,7 @@ export class FileLogDisk implements LogDisk {
     });
   }
 
-  write(
-    name: string,
-    offset: number,
-    chunks: readonly Uint8Array[],
-    done: DiskDone,
-    isLone = false,
-  ): void {
+  write(name: string, offset: number, chunks: readonly Uint8Array[], done: DiskDone): void {
     assert(!this.#writing.has(name), 'one write per file in flight');
     const end = this.#begin(`write ${name}`, done);
     if (end === null) return;
@@ -179,9 +171,7 @@ export class FileLogDisk implements LogDisk {
       return;
     }
     this.#writing.add(name);
-    const stopPolling = isLone ? this.#poll.start() : null;
     const written = (error: unknown): void => {
-      stopPolling?.();
       this.#writing.delete(name);
       end(error);
     };

@@ -35,16 +35,9 @@ export interface LogDisk {
   /**
    * Writes the chunks one behind the other at `offset`; durable (as after fdatasync) once `done`
    * reports null. The caller keeps the chunks unchanged until then. May reach beyond the end of the
-   * file, which grows. At most one write per file at a time. `isLone` marks a small write on an
-   * otherwise idle member: the implementation may spend CPU to lower its latency, but must not block.
+   * file, which grows. At most one write per file at a time.
    */
-  write(
-    name: string,
-    offset: number,
-    chunks: readonly Uint8Array[],
-    done: DiskDone,
-    isLone?: boolean,
-  ): void;
+  write(name: string, offset: number, chunks: readonly Uint8Array[], done: DiskDone): void;
   read(
     name: string,
     offset: number,
