@@ -100,11 +100,19 @@ describe('a stalled disk', () => {
   });
 
   test('the bound counts from when an entry arose, though no Ready was ever taken', () => {
-    const c = InstantCluster.of(1, { diskStallTicks: 4 });
+    const c = InstantCluster.of(3, { diskStallTicks: 4 });
     c.elect(1);
     c.propose(1, 'x');
     for (let n = 0; n < 4; n++) c.at(1).node.tick();
     expect(c.at(1).node.isLeader).toBe(false);
+  });
+
+  test('the only voter reports the stall and keeps leading', () => {
+    const c = InstantCluster.of(1, { diskStallTicks: 4 });
+    c.elect(1);
+    c.propose(1, 'x');
+    for (let n = 0; n < 4; n++) c.at(1).node.tick();
+    expect(c.at(1).node).toMatchObject({ isDiskStalled: true, isLeader: true });
   });
 });
 

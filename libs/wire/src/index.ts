@@ -24,9 +24,11 @@ export {
   TokenFetchRequest,
   TokenFetchResponse,
   TokenRenewRequest,
+  TokenRenewResponse,
   V2Error,
   V2Request,
   V2Response,
+  ValidToken,
   V2StatsRequest,
   V2StatsResponse,
 } from './generated/conclave.js';

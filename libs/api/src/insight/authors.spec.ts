@@ -156,7 +156,9 @@ describe('Authors', () => {
   test('more than 1,000 revisions, and no key, are refused', () => {
     const bench = new Bench();
     const revisions = Array.from({ length: 1_001 }, (_, i) => i);
-    expect(bench.refused(AUTHORS, { key: a1, revisions })).toContain('3 conclave: 1000 revisions');
+    expect(bench.refused(AUTHORS, { key: a1, revisions })).toBe(
+      '3 conclave: too many revisions in request: 1001 (limit 1000)',
+    );
     expect(bench.refused(AUTHORS)).toContain('key is not provided');
   });
 });

@@ -62,6 +62,8 @@ function randomScalar(field: protobuf.Field, random: Random): unknown {
       return random.pick(TEXTS);
     case 'bool':
       return random.chance(0.5);
+    case 'int32':
+      return random.pick([0, 1, -1, 300, 2 ** 31 - 1, -(2 ** 31)]);
     case 'uint32':
       return random.pick([0, 1, 300, 2 ** 31, 2 ** 32 - 1]);
     case 'int64':
