@@ -13,10 +13,16 @@ export function checkMembers(facts: ClusterFacts): readonly Finding[] {
   const voters = members.filter(({ member }) => !member.isLearner);
   const silent = voters.filter((one) => !isThere(one, members));
   const alive = voters.length - silent.length;
-  const hasQuorum = alive >= quorumOf(voters.length);
+  const reachesQuorum = alive >= quorumOf(voters.length);
+  // A successful test request proves a quorum, even if the members cannot be reached from this host.
+  const hasQuorum = reachesQuorum || facts.readFault === '' || facts.writeFault === '';
+  const isHidden = (one: MemberFacts): boolean =>
+    hasQuorum && !reachesQuorum && !isThere(one, members);
   return [
     ...(hasQuorum ? [] : [noQuorum(voters, silent)]),
-    ...members.flatMap((one) => silence(one, members, { voters: voters.length, alive })),
+    ...members.flatMap((one) =>
+      isHidden(one) ? [hidden(one)] : silence(one, members, { voters: voters.length, alive }),
+    ),
     ...(hasQuorum ? checkLeader(facts) : []),
     ...members.flatMap((one) => checkLearner(one, members)),
     ...members.flatMap((one) => checkBehind(one, members)),
@@ -36,6 +42,20 @@ function noQuorum(voters: readonly MemberFacts[], silent: readonly MemberFacts[]
       `restart the unreachable members (${silent.map(nameOf).join(', ')}) with their existing data directories; ` +
       'if they are permanently lost, restart one surviving member with --force-new-cluster (see docs/guides/operators/membership.md)',
   };
+}
+
+function hidden(one: MemberFacts): Finding {
+  return {
+    level: 'warning',
+    code: 'not-from-here',
+    what: `${nameOf(one)} cannot be checked from this host: ${whyUnreachable(one)}`,
+    why: 'the cluster has a quorum, but the state of this member is unknown',
+    cure: "run the check on a host that can reach the members' client URLs, such as a member's own host or container",
+  };
+}
+
+function whyUnreachable({ faults }: MemberFacts): string {
+  return faults.join('; ') || 'no client URL is advertised';
 }
 
 function silence(
@@ -72,7 +92,7 @@ function silence(
       },
     ];
   }
-  const reason = faults.join('; ') || 'no client URL is advertised';
+  const reason = whyUnreachable(one);
   if (isSeen(one, all)) {
     return [
       {

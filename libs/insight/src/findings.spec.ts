@@ -108,7 +108,18 @@ test('a member that its peers reach is not called dead, and counts for the quoru
   const members = [memberOf(1, { metrics: seen }), memberOf(2, silent), memberOf(3, silent)];
   expect(codesOf(judged(members))).toEqual(['not-from-here', 'not-from-here']);
   const dead = [memberOf(1), memberOf(2, silent), memberOf(3, silent)];
-  expect(codesOf(judged(dead))).toEqual(['no-quorum', 'member-down', 'member-down']);
+  const failing = { readFault: 'timeout', writeFault: 'timeout' };
+  expect(codesOf(judged(dead, failing))).toEqual(['no-quorum', 'member-down', 'member-down']);
+});
+
+test.each([
+  { readFault: '', writeFault: null },
+  { readFault: null, writeFault: '' },
+])('quorum is not reported lost if a test request succeeds through a gateway: %j', (probes) => {
+  const hidden: Told = { url: null, status: null, faults: ['getaddrinfo ENOTFOUND'] };
+  const findings = judged([memberOf(1), memberOf(2, hidden), memberOf(3, hidden)], probes);
+  expect(codesOf(findings)).toEqual(['not-from-here', 'not-from-here']);
+  expect(writeOutageOf(findings)).toBeNull();
 });
 
 test('of five members one may go, and the second one is trouble', () => {
