@@ -203,7 +203,7 @@ export const ERROR_TABLE: Readonly<Record<ApiErrorCode, CallFailure>> = Object.f
   ),
   importing: row(
     Status.UNAVAILABLE,
-    'conclave: this cluster is the target of a migration and rejects writes until the migration completes',
+    'conclave: this cluster is the target of a migration and rejects writes until you run conclavectl migrate switch or migrate abort',
   ),
   'import-copying': row(Status.UNAVAILABLE, STORE_FILLING),
   'import-not-empty': row(
