@@ -178,7 +178,7 @@ describe(`a live migration (SEED=${SEED})`, () => {
     await says(first, 'copied up to revision');
     const watchedFrom = (await source.client.range({ key: ALL.key })).header?.revision ?? 0;
     const refused = await cluster.etcdctl(['put', 'a', 'b']);
-    expect(refused.stderr).toContain('rejects writes until the migration completes');
+    expect(refused.stderr).toContain('rejects writes until you run conclavectl migrate switch');
 
     const leader = assertDefined((await cluster.leader()) ?? undefined, 'there is a leader');
     await leader.process.stop('SIGKILL');
