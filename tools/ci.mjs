@@ -7,6 +7,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
+const SNAPSHOT_TESTS = 'apps/e2e/src/snapshot.spec.ts';
 const INSTALL_MS = 300_000;
 const totals = { passed: 0, failed: 0, skipped: 0 };
 /** A line for each stage, printed at the end: much of a long output may be cut before one reads it. */
@@ -17,6 +18,10 @@ const seed = 1 + Math.floor(Math.random() * 1_000_000);
 console.log(`FRESH_SEED=${seed}`);
 
 await stage('npm test', 'npm', ['test'], {});
+installPackages();
+const e2eEnvironment = { CONCLAVE_E2E: '1', PATH: withForeigners() };
+// These tests mostly wait for throttled snapshot transfers, so they run alongside the other stages.
+const snapshotTests = e2eStage('snapshot transfer tests', [SNAPSHOT_TESTS]);
 // Level 1 at seeds that no earlier commit has run, and the same seeds, the same runs (both levels).
 await stage('fresh seeds', 'npm', ['run', '-s', 'sim', '--', '--seeds', '1000', '--fresh'], {});
 await stage(
@@ -26,17 +31,17 @@ await stage(
   {},
 );
 await stage('determinism', 'npm', ['run', '-s', 'sim:determinism'], {});
-installPackages();
-await stage(
-  'process tests',
-  path.join(root, 'node_modules/.bin/jest'),
-  // A test that timed out leaves things open; the others' results count all the same.
-  ['--colors=false', '--runInBand', '--forceExit', 'apps/e2e/'],
-  { CONCLAVE_E2E: '1', PATH: withForeigners() },
-);
+await e2eStage('end-to-end tests', ['apps/e2e/', '--testPathIgnorePatterns', SNAPSHOT_TESTS]);
+await snapshotTests;
 console.log(`\n${summary.join('\n')}\n`);
 console.log(`${totals.passed} passed, ${totals.failed} failed, ${totals.skipped} skipped`);
 process.exitCode = totals.failed === 0 ? 0 : 1;
+
+function e2eStage(name, selection) {
+  // A test that timed out leaves handles open; the other results still count.
+  const args = ['--colors=false', '--runInBand', '--forceExit', ...selection];
+  return stage(name, path.join(root, 'node_modules/.bin/jest'), args, e2eEnvironment);
+}
 
 function installPackages() {
   const wanted = {
