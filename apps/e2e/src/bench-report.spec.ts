@@ -28,7 +28,7 @@ describe('bench report', () => {
     const written = readFileSync(page, 'utf8');
     expect(written).toMatch(/^# Title\n[\s\S]*\nby hand\n$/);
     expect(written).toMatch(
-      /^\| Put throughput, 100 clients \| [\d,]+\/s \| [\d,]+\/s \| \d+\.\d\d \(/m,
+      /^\| Put throughput, 100 clients \(quick run\) \| [\d,]+\/s \| [\d,]+\/s \| \d+\.\d\d \(/m,
     );
     expect(readdirSync(join(docs, 'benchmarks'))).toEqual(['results.json']);
 
