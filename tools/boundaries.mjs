@@ -2,6 +2,7 @@
 // source file, at package.json, and at tsconfig references; finds cycles. Returns faults as text.
 import fs from 'node:fs';
 import path from 'node:path';
+import { packagesIn } from './packages.mjs';
 
 const IMPORT =
   /(?:^|\n)\s*(?:import|export)\s[^'"]*?from\s*['"]([^'"]+)['"]|(?:^|\n)\s*import\s*['"]([^'"]+)['"]|\b(?:import|require)\(\s*['"]([^'"]+)['"]\s*\)/g;
@@ -18,7 +19,7 @@ export function boundaryFaults(root) {
   }
   for (const [name, app] of Object.entries(layers.apps)) checkApp(root, layers, name, app, faults);
   for (const kind of ['libs', 'apps']) {
-    for (const name of list(path.join(root, kind))) {
+    for (const name of packagesIn(root, kind).map((at) => path.basename(at))) {
       const known = kind === 'libs' ? layers.rooms[name] : layers.apps[name];
       if (!known) faults.push(`${kind}/${name}: not in tools/layers.json`);
     }
@@ -27,23 +28,16 @@ export function boundaryFaults(root) {
   return faults;
 }
 
-function list(directory) {
-  return fs.existsSync(directory)
-    ? fs
-        .readdirSync(directory)
-        .filter((n) => fs.existsSync(path.join(directory, n, 'package.json')))
-    : [];
-}
-
 function checkRoom(root, layers, name, room, faults) {
-  const directory = path.join(root, 'libs', name);
-  if (!fs.existsSync(directory)) return;
+  const found = packagesIn(root, 'libs').find((at) => path.basename(at) === name);
+  if (found === undefined) return;
+  const directory = path.join(root, found);
   const allowed = new Set(room.imports.map((i) => `@conclave/${i}`));
   const packages = new Set(Object.keys(room.packages));
   for (const file of sources(path.join(directory, 'src'))) {
     const relative = path.relative(root, file);
     if (name !== 'member' && name !== 'log') {
-      checkWiring(file, relative, isTest(file) || room.layer === 'testing', faults);
+      checkWiring(file, relative, isTest(file) || room.layer === 'test-support', faults);
     }
     if (isTest(file)) continue;
     for (const target of importsOf(file)) {
@@ -136,7 +130,7 @@ function checkOrder(layers, faults) {
         continue;
       }
       const upward = rank.get(layers.rooms[to].layer) > rank.get(layers.rooms[name].layer);
-      if (upward && layers.rooms[name].layer !== 'adapter') {
+      if (upward) {
         faults.push(`layers.json: ${name} imports ${to} of a higher layer`);
       }
       visit(to, [...trail, name]);

@@ -61,11 +61,19 @@ describe('a small tree with planted faults', () => {
   });
 
   test.each([
-    ['raft', "import { Link } from '@conclave/link';\n", 'raft may not import @conclave/link'],
+    [
+      'raft',
+      "import { Link } from '@conclave/peer-links';\n",
+      'raft may not import @conclave/peer-links',
+    ],
     ['raft', "import { readFileSync } from 'node:fs';\n", 'raft is pure and imports node:fs'],
     ['link', "import express from 'express';\n", 'package express is not granted to link'],
     ['raft', "export { x } from '../../base/src/x.js';\n", 'outside its room'],
-    ['raft', "const x = require('@conclave/link');\n", 'raft may not import @conclave/link'],
+    [
+      'raft',
+      "const x = require('@conclave/peer-links');\n",
+      'raft may not import @conclave/peer-links',
+    ],
     ['raft', "const x = await import('ws');\n", 'package ws is not granted to raft'],
   ])('an import of %s that crosses a boundary is found: %s', (room, text, fault) => {
     source(room, text);
@@ -88,15 +96,15 @@ describe('a small tree with planted faults', () => {
 
   test('a dependency, a reference and a cycle that the table does not grant are found', () => {
     writeFileSync(
-      join(root, 'libs/raft/package.json'),
-      JSON.stringify({ dependencies: { '@conclave/link': '*', lodash: '1.0.0' } }),
+      join(root, 'libs/core/raft/package.json'),
+      JSON.stringify({ dependencies: { '@conclave/peer-links': '*', lodash: '1.0.0' } }),
     );
     writeFileSync(
       join(root, 'libs/base/tsconfig.json'),
       JSON.stringify({ references: [{ path: '../raft' }] }),
     );
     const found = faults('boundaries', root).join('\n');
-    expect(found).toContain('depends on @conclave/link');
+    expect(found).toContain('depends on @conclave/peer-links');
     expect(found).toContain('depends on lodash');
     expect(found).toContain('libs/base/tsconfig.json: references ../raft');
   });
@@ -145,12 +153,21 @@ describe('npm run check, on a small tree', () => {
   beforeAll(() => {
     root = mkdtempSync(join(tmpdir(), 'conclave-check-'));
     const own = ['tsconfig.base.json', 'tsconfig.spec.json', '.oxlintrc.json', '.oxfmtrc.json'];
-    for (const file of [...own, 'examples/tsconfig.json', 'tools/codegen', 'libs/wire/proto']) {
+    for (const file of [
+      ...own,
+      'examples/tsconfig.json',
+      'tools/codegen',
+      'libs/protocol/wire/proto',
+    ]) {
       cpSync(join(ROOT, file), join(root, file), { recursive: true });
     }
-    cpSync(join(ROOT, 'libs/wire/src/generated'), join(root, 'libs/wire/src/generated'), {
-      recursive: true,
-    });
+    cpSync(
+      join(ROOT, 'libs/protocol/wire/src/generated'),
+      join(root, 'libs/protocol/wire/src/generated'),
+      {
+        recursive: true,
+      },
+    );
     symlinkSync(join(ROOT, 'node_modules'), join(root, 'node_modules'));
     put(
       'tools/layers.json',
@@ -166,7 +183,7 @@ describe('npm run check, on a small tree', () => {
     put('package.json', version);
     put('package-lock.json', '{ "packages": {} }\n');
     put('libs/base/package.json', version);
-    put('libs/process/src/version.ts', "export const CONCLAVE_VERSION = '1.0.0';\n");
+    put('libs/platform/process/src/version.ts', "export const CONCLAVE_VERSION = '1.0.0';\n");
     put(
       'libs/base/tsconfig.json',
       `{
@@ -191,7 +208,7 @@ describe('npm run check, on a small tree', () => {
   });
 
   test('one fault of each kind fails each check, and is named', () => {
-    put('libs/base/src/boundary.ts', "export { link } from '@conclave/link';\n");
+    put('libs/base/src/boundary.ts', "export { link } from '@conclave/peer-links';\n");
     put('libs/base/src/untidy.ts', `// As ${'spec'} 2.8 has it.\nexport const a = 1;\n`);
     put('README.md', '[a page](NONE.md)\n');
     put('package.json', '{\n  "version": "2.0.0"\n}\n');
@@ -210,7 +227,7 @@ export function begin(): object {
 `,
     );
     put('libs/base/src/format.ts', 'export const  spaced = 1;\n');
-    put('libs/wire/src/generated/by-hand.ts', '// Not from a .proto file.\n');
+    put('libs/protocol/wire/src/generated/by-hand.ts', '// Not from a .proto file.\n');
     const { status, output } = check();
     expect(status).toBe(1);
     expect(output.match(/^(ok|FAIL) .*/gm)).toEqual([
@@ -226,7 +243,7 @@ export function begin(): object {
       'FAIL  generated code',
     ]);
     for (const fault of [
-      'base may not import @conclave/link',
+      'base may not import @conclave/peer-links',
       'untidy.ts:1: cites what no reader has',
       'NONE.md leads nowhere',
       'libs/base/package.json: 1.0.0',

@@ -110,7 +110,7 @@ function declarations(folder) {
         );
       }
       const target = own
-        ? path.join(root, 'libs', own[1], 'dist/index.d.ts')
+        ? path.join(fs.realpathSync(path.join(root, 'node_modules', name)), 'dist/index.d.ts')
         : path.resolve(path.dirname(file), name).replace(/\.js$/, '.d.ts');
       if (!seen.has(target)) left.push(target);
       seen.add(target);
@@ -128,10 +128,11 @@ function declarations(folder) {
   }
 }
 
-/** `libs/wire/dist/a/b.d.ts` -> `wire/a/b.d.ts` */
+/** `libs/protocol/wire/dist/a/b.d.ts` -> `wire/a/b.d.ts` */
 function typesAt(file) {
-  const [name, , ...rest] = path.relative(path.join(root, 'libs'), file).split(path.sep);
-  return path.join(name, ...rest);
+  const parts = path.relative(root, file).split(path.sep);
+  const dist = parts.indexOf('dist');
+  return path.join(parts[dist - 1], ...parts.slice(dist + 1));
 }
 
 function manifest() {

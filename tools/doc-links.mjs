@@ -1,15 +1,14 @@
 // Every relative link in the repository's Markdown must lead to a file, and to a heading where it names one.
 import fs from 'node:fs';
 import path from 'node:path';
+import { workspacePackages } from './packages.mjs';
 
 export function linkFaults(root) {
   return pagesOf(root).flatMap((page) => faultsOf(root, page));
 }
 
 function pagesOf(root) {
-  const rooms = ['libs', 'apps'].flatMap((kind) =>
-    fs.readdirSync(path.join(root, kind)).map((name) => `${kind}/${name}/README.md`),
-  );
+  const rooms = workspacePackages(root).map((directory) => `${directory}/README.md`);
   const docs = fs.readdirSync(path.join(root, 'docs'), { recursive: true, encoding: 'utf8' });
   const topLevel = fs.readdirSync(root);
   return [...topLevel, ...rooms, ...docs.map((name) => `docs/${name}`)].filter(

@@ -7,8 +7,8 @@ import { code, table, writeOrCheck } from './generated-page.mjs';
 import { loadSource } from './load-source.mjs';
 
 const { ERROR_TABLE, Status, httpStatusOf } = await loadSource(`
-  export { ERROR_TABLE } from './libs/api/src/error-table.ts';
-  export { httpStatusOf } from './libs/edge/src/json/json-status.ts';
+  export { ERROR_TABLE } from './libs/server/api/src/error-table.ts';
+  export { httpStatusOf } from './libs/transport/client-endpoints/src/json/json-status.ts';
   export { Status } from '@conclave/base';
 `);
 
@@ -35,8 +35,13 @@ function literalsIn(directory) {
 
 function findProblems(ownErrors) {
   const problems = [];
-  const api = literalsIn('libs/api/src');
-  const others = ['libs/edge/src', 'libs/grpc/src', 'libs/snapshot/src', 'apps/node/src'];
+  const api = literalsIn('libs/server/api/src');
+  const others = [
+    'libs/transport/client-endpoints/src',
+    'libs/transport/grpc/src',
+    'libs/server/snapshot/src',
+    'apps/node/src',
+  ];
   const literals = [...api, ...others.flatMap(literalsIn)];
   const listed = [...EXTENSION_ERRORS, ...TRANSPORT_ERRORS].map(([, text]) => text);
   for (const text of listed) {

@@ -2,19 +2,22 @@
 // So does `@conclave/client`, what the examples import: bundle.mjs writes it.
 import fs from 'node:fs';
 import path from 'node:path';
+import { packagesIn } from './packages.mjs';
 
 export function linkRooms(root) {
   const links = path.join(root, 'node_modules', '@conclave');
   if (!fs.existsSync(links)) return;
   link(path.join(links, 'client'), path.join('..', '..', 'dist', 'client'));
-  for (const name of fs.readdirSync(path.join(root, 'libs'))) {
-    const isRoom = fs.existsSync(path.join(root, 'libs', name, 'package.json'));
-    if (isRoom) link(path.join(links, name), path.join('..', '..', 'libs', name));
+  for (const directory of packagesIn(root, 'libs')) {
+    link(path.join(links, path.basename(directory)), path.join('..', '..', directory));
   }
 }
 
 function link(place, target) {
-  // Also where it leads to nothing yet.
-  const isThere = fs.lstatSync(place, { throwIfNoEntry: false }) !== undefined;
-  if (!isThere) fs.symlinkSync(target, place, 'junction');
+  const existing = fs.lstatSync(place, { throwIfNoEntry: false });
+  if (existing?.isSymbolicLink() === false) return;
+  if (existing !== undefined && fs.readlinkSync(place) === target) return;
+  // The link is stale if the package has moved.
+  fs.rmSync(place, { force: true });
+  fs.symlinkSync(target, place, 'junction');
 }

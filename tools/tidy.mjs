@@ -3,6 +3,7 @@
 // exempt, and tests may be long. The length of functions is a rule of the linter (.oxlintrc.json).
 import fs from 'node:fs';
 import path from 'node:path';
+import { packagesIn } from './packages.mjs';
 import { isTest, sources } from './boundaries.mjs';
 import { referenceFaults } from './references.mjs';
 
@@ -23,9 +24,10 @@ export function tidyFaults(root) {
   const layers = JSON.parse(fs.readFileSync(path.join(root, 'tools/layers.json'), 'utf8'));
   const faults = referenceFaults(root);
   for (const kind of ['libs', 'apps']) {
-    for (const name of fs.readdirSync(path.join(root, kind))) {
+    for (const directory of packagesIn(root, kind)) {
+      const name = path.basename(directory);
       const pure = kind === 'libs' && layers.rooms[name]?.pure === true;
-      for (const file of sources(path.join(root, kind, name, 'src'))) {
+      for (const file of sources(path.join(root, directory, 'src'))) {
         if (file.includes(`${path.sep}generated${path.sep}`)) continue;
         checkFile(root, file, pure, faults);
       }

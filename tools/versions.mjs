@@ -2,8 +2,9 @@
 // programs say of themselves. And one version of each package that the programs are installed with.
 import fs from 'node:fs';
 import path from 'node:path';
+import { workspacePackages } from './packages.mjs';
 
-const SPOKEN = 'libs/process/src/version.ts';
+const SPOKEN = 'libs/platform/process/src/version.ts';
 const SPOKEN_LINE = /(?<=CONCLAVE_VERSION = ')[^']*(?=')/;
 
 export function versionFaults(root) {
@@ -43,12 +44,7 @@ export function spreadVersion(root) {
 }
 
 function manifestsOf(root) {
-  return ['libs', 'apps'].flatMap((kind) =>
-    fs
-      .readdirSync(path.join(root, kind))
-      .map((name) => `${kind}/${name}/package.json`)
-      .filter((file) => fs.existsSync(path.join(root, file))),
-  );
+  return workspacePackages(root).map((directory) => `${directory}/package.json`);
 }
 
 /** The root itself is the empty name. */

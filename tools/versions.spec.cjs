@@ -11,10 +11,15 @@ beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'conclave-versions-'));
   const room = { version: '1.2.3', dependencies: { koffi: '3.0.0' } };
   write('package.json', room);
-  write('libs/process/package.json', room);
+  write('libs/platform/process/package.json', room);
   write('apps/cli/package.json', room);
-  write('libs/process/src/version.ts', "export const CONCLAVE_VERSION = '1.2.3';\n");
-  const entries = { '': room, 'libs/process': room, 'apps/cli': room, 'node_modules/koffi': {} };
+  write('libs/platform/process/src/version.ts', "export const CONCLAVE_VERSION = '1.2.3';\n");
+  const entries = {
+    '': room,
+    'libs/platform/process': room,
+    'apps/cli': room,
+    'node_modules/koffi': {},
+  };
   write('package-lock.json', { version: '1.2.3', packages: entries });
 });
 afterEach(() => rmSync(root, { recursive: true }));
@@ -35,16 +40,18 @@ test('a version raised in one place is missed in the others, until it is spread'
   expect(call('versionFaults')).toEqual([]);
   write('package.json', { version: '1.3.0', dependencies: { koffi: '3.0.0' } });
   expect(call('versionFaults')).toEqual([
-    'libs/process/package.json: 1.2.3, but package.json has 1.3.0',
+    'libs/platform/process/package.json: 1.2.3, but package.json has 1.3.0',
     'apps/cli/package.json: 1.2.3, but package.json has 1.3.0',
-    'libs/process/src/version.ts: 1.2.3, but package.json has 1.3.0',
+    'libs/platform/process/src/version.ts: 1.2.3, but package.json has 1.3.0',
     'package-lock.json, "": 1.2.3, but package.json has 1.3.0',
-    'package-lock.json, "libs/process": 1.2.3, but package.json has 1.3.0',
+    'package-lock.json, "libs/platform/process": 1.2.3, but package.json has 1.3.0',
     'package-lock.json, "apps/cli": 1.2.3, but package.json has 1.3.0',
   ]);
   call('spreadVersion');
   expect(call('versionFaults')).toEqual([]);
-  expect(readFileSync(join(root, 'libs/process/src/version.ts'), 'utf8')).toContain("'1.3.0'");
+  expect(readFileSync(join(root, 'libs/platform/process/src/version.ts'), 'utf8')).toContain(
+    "'1.3.0'",
+  );
 });
 
 test('a package that is installed beside the programs has the version that they were tested with', () => {

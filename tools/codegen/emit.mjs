@@ -5,7 +5,8 @@ import { emitMessage } from './emit-message.mjs';
 import { emitShapes } from './emit-shapes.mjs';
 import { propertyName } from './model.mjs';
 
-const HEAD = '// Generated from libs/wire/proto by tools/codegen. Do not edit; run it again.';
+const HEAD =
+  '// Generated from libs/protocol/wire/proto by tools/codegen. Do not edit; run it again.';
 
 const RUNTIME = [
   { from: '@conclave/base', names: ['EMPTY_BYTES'] },

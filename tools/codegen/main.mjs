@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// Writes libs/wire/src/generated from libs/wire/proto. `--check` writes nothing and fails on drift.
+// Writes libs/protocol/wire/src/generated from libs/protocol/wire/proto. `--check` writes nothing
+// and fails on drift.
 
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,8 +10,8 @@ import { buildModel } from './model.mjs';
 import { parseProto } from './parse.mjs';
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '../..');
-const protoDir = join(root, 'libs/wire/proto');
-const outDir = join(root, 'libs/wire/src/generated');
+const protoDir = join(root, 'libs/protocol/wire/proto');
+const outDir = join(root, 'libs/protocol/wire/src/generated');
 
 const protos = readdirSync(protoDir)
   .filter((name) => name.endsWith('.proto'))
@@ -31,7 +32,7 @@ for (const [name, text] of wanted) {
 }
 if (process.argv.includes('--check')) {
   if (drift.length > 0) {
-    console.error(`generated code differs from libs/wire/proto: ${drift.join(', ')}`);
+    console.error(`generated code differs from libs/protocol/wire/proto: ${drift.join(', ')}`);
     console.error('run: node tools/codegen/main.mjs');
     process.exit(1);
   }

@@ -13,7 +13,7 @@ export const root = path.dirname(path.dirname(path.dirname(fileURLToPath(import.
  * `instead`: {file, text}, a whole file that is read as another text.
  */
 export async function bundleSimulator(
-  entry = 'libs/sim/src/consensus/index.ts',
+  entry = 'libs/test-support/sim/src/consensus/index.ts',
   patches = [],
   instead = null,
 ) {

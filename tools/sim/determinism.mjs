@@ -23,8 +23,8 @@ const few = Math.min(seeds, Number(values['other-node']));
 const node24 = values['without-node-24'] ? null : fetchNode24();
 
 const totals = { passed: 0, failed: 0 };
-await level('1', 'libs/sim/src/consensus/index.ts', {}, 5);
-await level('2', 'libs/sim/src/cluster/index.ts', {}, 1);
+await level('1', 'libs/test-support/sim/src/consensus/index.ts', {}, 5);
+await level('2', 'libs/test-support/sim/src/cluster/index.ts', {}, 1);
 console.log(`${totals.passed} passed, ${totals.failed} failed`);
 process.exitCode = totals.failed === 0 ? 0 : 1;
 

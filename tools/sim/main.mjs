@@ -3,7 +3,7 @@
 //   npm run sim -- --seeds 500 --fresh          seeds that the commit picks, so each commit has its own
 //   npm run sim -- --seed 7 --hash              the trace hash of one seed
 //   npm run sim -- --seed 7 --until 900 --trace a transcript
-//   npm run sim -- --seed 7 --shrink            a small script in libs/sim/testdata/regressions
+//   npm run sim -- --seed 7 --shrink            a small script in libs/test-support/sim/testdata/regressions
 //   npm run sim -- --script FILE [--trace]      replays a script (those of level 2 begin with l2-)
 //   npm run sim -- ... --plant 11               with a mutant planted, see mutants.mjs
 import { spawnSync } from 'node:child_process';
@@ -39,7 +39,7 @@ const { values } = parseArgs({
   },
 });
 
-/** Exit codes by what they mean; see libs/sim/src/failure.ts. */
+/** Exit codes by what they mean; see libs/test-support/sim/src/failure.ts. */
 const WHAT = ['clean', 'crash', 'safety', 'liveness', 'correctness'];
 
 const planted = [...MUTANTS, ...MUTANTS_TWO].find(({ id }) => id === values.plant);
@@ -53,10 +53,13 @@ const drawOptions = {
 };
 
 /** The core: what level 1 is there to run. */
-const CORE = ['libs/raft/src', 'libs/log/src'];
+const CORE = ['libs/core/raft/src', 'libs/server/log/src'];
 
 /** Level 1: consensus alone. Level 2: all rooms, gateways and clients. */
-const ENTRIES = { 1: 'libs/sim/src/consensus/index.ts', 2: 'libs/sim/src/cluster/index.ts' };
+const ENTRIES = {
+  1: 'libs/test-support/sim/src/consensus/index.ts',
+  2: 'libs/test-support/sim/src/cluster/index.ts',
+};
 const isScriptOfTwo = values.script !== undefined && path.basename(values.script).startsWith('l2-');
 const level = isScriptOfTwo ? '2' : values.level;
 if (!Object.hasOwn(ENTRIES, level)) throw new Error('--level: 1 or 2');
@@ -90,7 +93,7 @@ function shrink(simulator, scenario) {
   if (outcome.exitCode === 0) return 0;
   const prefix = level === '2' ? 'l2-' : '';
   const name = values.name ?? `${prefix}seed-${scenario.seed}-${outcome.rule.toLowerCase()}`;
-  const file = path.join(root, 'libs/sim/testdata/regressions', `${name}.json`);
+  const file = path.join(root, 'libs/test-support/sim/testdata/regressions', `${name}.json`);
   fs.mkdirSync(path.dirname(file), { recursive: true });
   fs.writeFileSync(file, `${JSON.stringify({ name, ...small }, null, 2)}\n`);
   console.log(`written: ${path.relative(root, file)}`);

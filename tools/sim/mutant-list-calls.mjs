@@ -16,7 +16,7 @@ export const CALLS = [
     draw: ofWholeCalls,
     patches: [
       patch(
-        'calls/src/call-opener.ts',
+        'libs/protocol/call-mux/src/call-opener.ts',
         'const whole = this.#take(callId);\n    if (whole === undefined) return this.#calls.get(callId)?.answer(',
         'const whole = this.#take(callId + 1) ?? this.#take(callId);\n' +
           '    if (whole === undefined) return this.#calls.get(callId)?.answer(',
@@ -32,7 +32,7 @@ export const CALLS = [
     },
     patches: [
       patch(
-        'calls/src/inbound.ts',
+        'libs/protocol/call-mux/src/inbound.ts',
         'this.#paused = false;\n    this.#deliver();\n    this.#giveCredit();',
         'this.#paused = false;\n    this.#deliver();\n    this.#taken = 0;',
       ),
@@ -45,7 +45,7 @@ export const CALLS = [
     draw: { ...ofWholeCalls, kinds: ['reset', 'kill', 'gateway-pause'] },
     patches: [
       patch(
-        'api/src/whole/writes.ts',
+        'libs/server/api/src/whole/writes.ts',
         'return this.#writes.session;',
         'return this.ticket % 8 > 0 ? this.#writes.session : 0n;',
       ),
@@ -58,7 +58,7 @@ export const CALLS = [
     draw: ofWholeCalls,
     patches: [
       patch(
-        'calls/src/call-answerer.ts',
+        'libs/protocol/call-mux/src/call-answerer.ts',
         'entrance.ask(this, callId, message, timeoutMs, place)',
         'entrance.ask(this, callId, message, timeoutMs,\n' +
           '        place && { ...place, sequence: place.sequence + (callId % 8 ? 0 : 1) })',
@@ -72,7 +72,7 @@ export const CALLS = [
     draw: { override: { ...ofWholeCalls.override, changesRights: true } },
     patches: [
       patch(
-        'calls/src/heads.ts',
+        'libs/protocol/call-mux/src/heads.ts',
         'for (const [name, value] of known) if (metadata.get(name) !== value) return false;',
         '',
       ),
@@ -84,7 +84,11 @@ export const CALLS = [
     limit: 100,
     draw: ofSmallLinks,
     patches: [
-      patch('calls/src/call-scheduler.ts', 'this.#waiting = false;\n    this.#flush();', ''),
+      patch(
+        'libs/protocol/call-mux/src/call-scheduler.ts',
+        'this.#waiting = false;\n    this.#flush();',
+        '',
+      ),
     ],
   },
   {
@@ -94,7 +98,7 @@ export const CALLS = [
     draw: ofSmallLinks,
     patches: [
       patch(
-        'calls/src/inbound.ts',
+        'libs/protocol/call-mux/src/inbound.ts',
         'const pieces = this.#pieces;',
         'const pieces = this.#pieces.length > 2 ? this.#pieces.slice(1) : this.#pieces;',
       ),
@@ -106,7 +110,11 @@ export const CALLS = [
     limit: 100,
     draw: { override: { ...ofWholeCalls.override, changesRights: true } },
     patches: [
-      patch('api/src/whole/ranges.ts', "api.access.keyRefusal(head, 'range', request)", 'null'),
+      patch(
+        'libs/server/api/src/whole/ranges.ts',
+        "api.access.keyRefusal(head, 'range', request)",
+        'null',
+      ),
     ],
   },
 ];

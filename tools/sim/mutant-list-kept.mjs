@@ -23,13 +23,13 @@ export const KEPT = [
     what: 'a gateway goes on with what it kept of a key that was changed',
     limit: 60,
     draw,
-    patches: [patch('router/src/kept-gets.ts', 'this.#answers.forget(', 'Math.abs(')],
+    patches: [patch('libs/server/router/src/kept-gets.ts', 'this.#answers.forget(', 'Math.abs(')],
   },
   {
     id: '105',
     what: 'a get takes the word of a question that had left before the get came',
     limit: 400,
     draw,
-    patches: [patch('router/src/kept-gets.ts', '!newest.isSent && ', '')],
+    patches: [patch('libs/server/router/src/kept-gets.ts', '!newest.isSent && ', '')],
   },
 ];

@@ -15,7 +15,7 @@ export const SHARES = [
     draw,
     patches: [
       patch(
-        'router/src/shared-watch.ts',
+        'libs/server/router/src/shared-watch.ts',
         'missed.push(events);',
         'if (bytes > 0) missed.length = 0;',
       ),
@@ -27,7 +27,11 @@ export const SHARES = [
     limit: 60,
     draw,
     patches: [
-      patch('router/src/shared-watch.ts', 'if (next <= this.watch.floor) return null;', ''),
+      patch(
+        'libs/server/router/src/shared-watch.ts',
+        'if (next <= this.watch.floor) return null;',
+        '',
+      ),
     ],
   },
   {
@@ -37,7 +41,7 @@ export const SHARES = [
     draw,
     patches: [
       patch(
-        'router/src/shared-side.ts',
+        'libs/server/router/src/shared-side.ts',
         'view === null || watcher.next > events.first',
         'view === null',
       ),

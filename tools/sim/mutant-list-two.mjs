@@ -26,13 +26,13 @@ export const MUTANTS_TWO = [
     draw: SNAPSHOTS,
     patches: [
       patch(
-        'replica/src/snapshot-switch.ts',
+        'libs/server/replica/src/snapshot-switch.ts',
         'this.#log.reset(\n      meta,',
         'const { firstSegment: old } = directory.current;\n' +
           '    directory.switchTo({ stateNumber, firstSegment: old }, () => this.#log.reset(\n      meta,',
       ),
       patch(
-        'replica/src/snapshot-switch.ts',
+        'libs/server/replica/src/snapshot-switch.ts',
         "finish('installed');\n        });\n      },\n    );",
         "finish('installed');\n        });\n      },\n    ));",
       ),
@@ -44,12 +44,12 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'replica/src/state-writer.ts',
+        'libs/server/replica/src/state-writer.ts',
         'this.#engine.write(ops, (failure) => {',
         'this.#engine.write(ops.slice(-4), () => this.#engine.write(ops.slice(0, -4), (failure) => {',
       ),
       patch(
-        'replica/src/state-writer.ts',
+        'libs/server/replica/src/state-writer.ts',
         'this.#settle();\n    });\n  }\n\n  /** Time passes: what waits',
         'this.#settle();\n    }));\n  }\n\n  /** Time passes: what waits',
       ),
@@ -61,7 +61,7 @@ export const MUTANTS_TWO = [
     limit: 50,
     patches: [
       patch(
-        'statemachine/src/state-machine.ts',
+        'libs/core/statemachine/src/state-machine.ts',
         'this.#appliedIndex = meta.index;\n      this.#appliedTerm',
         'this.#appliedIndex = Math.max(0, meta.index - 1);\n      this.#appliedTerm',
       ),
@@ -73,7 +73,7 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'statemachine/src/applier.ts',
+        'libs/core/statemachine/src/applier.ts',
         'leases.grant(request.ID, request.TTL, nowMs, index);',
         'leases.grant(request.ID, request.TTL + (Math.floor(nowMs) % 7 === 0 ? 1 : 0), nowMs, index);',
       ),
@@ -85,7 +85,7 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'statemachine/src/applier.ts',
+        'libs/core/statemachine/src/applier.ts',
         'const result = store.write(request, this.#leaseExists);',
         'const result = store.write(request, (id) => !leases.primary || this.#leaseExists(id));',
       ),
@@ -97,7 +97,7 @@ export const MUTANTS_TWO = [
     limit: 500,
     patches: [
       patch(
-        'statemachine/src/applier.ts',
+        'libs/core/statemachine/src/applier.ts',
         'const result = store.write(request, this.#leaseExists);',
         "const bare = request.type === 'txn' && !leases.primary\n" +
           '      ? { ...request, request: { ...request.request, compare: [] } }\n      : request;\n' +
@@ -112,7 +112,7 @@ export const MUTANTS_TWO = [
     draw: { override: { leases: 6, movesLeader: true, operatorPaceMs: 300 } },
     patches: [
       patch(
-        'statemachine/src/applier.ts',
+        'libs/core/statemachine/src/applier.ts',
         'if (request.term !== entry.term) return this.#ok();\n    const present',
         'if (request.term > entry.term) return this.#ok();\n    const present',
       ),
@@ -124,7 +124,7 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'router/src/single-call.ts',
+        'libs/server/router/src/single-call.ts',
         'let metadata = this.#slot?.session.named(this.#metadata) ?? this.#metadata;',
         'let metadata = this.#metadata;',
       ),
@@ -136,17 +136,17 @@ export const MUTANTS_TWO = [
     limit: 300,
     patches: [
       patch(
-        'watch/src/catch-up.ts',
+        'libs/core/watch/src/catch-up.ts',
         'if (watcher.next < compactRevision) this.#host.overtaken(watcher, compactRevision);\n      else this.add(watcher);',
         'watcher.next = Math.max(watcher.next, compactRevision);\n      this.add(watcher);',
       ),
       patch(
-        'watch/src/catch-up.ts',
+        'libs/core/watch/src/catch-up.ts',
         'if (watcher.next < compactRevision) this.#host.overtaken(watcher, compactRevision);\n      }',
         '}',
       ),
       patch(
-        'watch/src/watch-room.ts',
+        'libs/core/watch/src/watch-room.ts',
         'else if (watcher.next < this.#ports.store.compactRevision) {\n      this.#compact(watcher, this.#ports.store.compactRevision);\n    } else {',
         'else {',
       ),
@@ -158,7 +158,7 @@ export const MUTANTS_TWO = [
     limit: 300,
     patches: [
       patch(
-        'watch/src/stream.ts',
+        'libs/core/watch/src/stream.ts',
         'if (this.#watchers.size === 0 || this.lagging > 0 || this.compacted > 0) return;',
         'if (this.#watchers.size === 0) return;',
       ),
@@ -170,7 +170,7 @@ export const MUTANTS_TWO = [
     limit: 300,
     patches: [
       patch(
-        'watch/src/watch-room.ts',
+        'libs/core/watch/src/watch-room.ts',
         'if (watcher.stream.outbox.full) this.#fallBack(watcher, revision);',
         'if (watcher.stream.outbox.full) this.#fallBack(watcher, revision + 1);',
       ),
@@ -183,7 +183,7 @@ export const MUTANTS_TWO = [
     draw: SNAPSHOTS,
     patches: [
       patch(
-        'watch/src/watch-room.ts',
+        'libs/core/watch/src/watch-room.ts',
         'this.#fallBack(watcher, Math.max(watcher.next, missed));',
         'watcher.next = revision + 1;',
       ),
@@ -195,7 +195,7 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'log/src/segmented-log.ts',
+        'libs/server/log/src/segmented-log.ts',
         'if (failure !== null || this.#failure !== null) {\n      const first',
         'if (failure !== null && this.#failure !== null) {\n      const first',
       ),
@@ -208,7 +208,7 @@ export const MUTANTS_TWO = [
     draw: { kinds: ['roll-back'], override: { members: 3, changesMembers: false } },
     patches: [
       patch(
-        'raft/src/raft.ts',
+        'libs/core/raft/src/raft.ts',
         'initial.restarted ? newRecall',
         'initial.held === null ? newRecall',
       ),
@@ -220,7 +220,7 @@ export const MUTANTS_TWO = [
     limit: 1_000,
     patches: [
       patch(
-        'mvcc/src/key-history.ts',
+        'libs/core/mvcc/src/key-history.ts',
         'let first = last;\n    while (first > 0',
         'if (this.tombstoneAt(last)) return last + 1;\n    let first = last;\n    while (first > 0',
       ),
@@ -232,7 +232,11 @@ export const MUTANTS_TWO = [
     limit: 1_000,
     draw: { override: { leases: 6 } },
     patches: [
-      patch('api/src/keep-alive.ts', 'this.#api.reads.add(this);', 'this.confirmed(null);'),
+      patch(
+        'libs/server/api/src/keep-alive.ts',
+        'this.#api.reads.add(this);',
+        'this.confirmed(null);',
+      ),
     ],
   },
   {
@@ -241,7 +245,7 @@ export const MUTANTS_TWO = [
     limit: 300,
     patches: [
       patch(
-        'router/src/session.ts',
+        'libs/server/router/src/session.ts',
         'while (this.#lowest < this.#next && this.#finished[this.#lowest % SESSION_WINDOW] === 1) {',
         'while (this.#lowest < this.#next) {',
       ),
@@ -253,7 +257,7 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'replica/src/read-queue.ts',
+        'libs/server/replica/src/read-queue.ts',
         'if (this.#ports.applied() >= index) {',
         'if (index > 0) {',
       ),
@@ -265,7 +269,7 @@ export const MUTANTS_TWO = [
     limit: 300,
     patches: [
       patch(
-        'router/src/watcher.ts',
+        'libs/server/router/src/watcher.ts',
         'return this.groupOpen ? this.groupRevision : this.next;',
         'return this.groupOpen ? this.groupRevision : this.next + (this.next > 0 ? 1 : 0);',
       ),
@@ -277,7 +281,7 @@ export const MUTANTS_TWO = [
     limit: 300,
     patches: [
       patch(
-        'lease/src/lessor.ts',
+        'libs/core/lease/src/lessor.ts',
         'lease.deadlineMs = nowMs + left * 1_000 + extendMs;',
         'lease.deadlineMs ||= nowMs + left * 500;',
       ),
@@ -289,7 +293,7 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'replica/src/state-writer.ts',
+        'libs/server/replica/src/state-writer.ts',
         'const noted = this.#written;',
         'const noted = this.machine.appliedIndex;',
       ),
@@ -299,7 +303,7 @@ export const MUTANTS_TWO = [
     id: '37',
     what: 'a gateway takes a member for linked after its link has ended',
     limit: 100,
-    patches: [patch('router/src/link-pool.ts', 'this.#linked.delete(memberId);', '')],
+    patches: [patch('libs/server/router/src/link-pool.ts', 'this.#linked.delete(memberId);', '')],
   },
   {
     id: '38',
@@ -307,7 +311,7 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'router/src/link-pool.ts',
+        'libs/server/router/src/link-pool.ts',
         'this.#router.memberReport(linkId, isNews',
         'if (isNews) this.#router.memberReport(linkId, isNews',
       ),

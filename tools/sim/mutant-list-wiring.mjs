@@ -1,7 +1,7 @@
 // Planted bugs in how a member and a gateway are put together, and in what they owe to foreign clients. The
 // same form as in mutant-list.mjs; run at level 2.
 
-export const patch = (file, find, replace) => ({ file: `libs/${file}`, find, replace });
+export const patch = (file, find, replace) => ({ file, find, replace });
 
 /** Short worlds with few clients: what is wrong here shows without much to do. */
 const small = (override, { member, kinds } = {}) => ({
@@ -66,12 +66,12 @@ export const WIRING = [
     draw: small({ changesMembers: false }, { kinds: ['wipe', 'kill', 'isolate', 'halves'] }),
     patches: [
       patch(
-        'member/src/handshake.ts',
+        'libs/server/member/src/handshake.ts',
         'known.incarnation !== null && ',
         'known.incarnation === 0n && ',
       ),
       patch(
-        'member/src/handshake.ts',
+        'libs/server/member/src/handshake.ts',
         'if (incarnation !== null && ',
         'if (incarnation === 0n && ',
       ),
@@ -83,8 +83,12 @@ export const WIRING = [
     limit: 100,
     draw: small({ newcomers: true, ...GATEWAYS }),
     patches: [
-      patch('router/src/router.ts', 'this.#core.sessions.prepare();', ''),
-      patch('router/src/router.ts', 'if (table.leaderTerm !== term) this.#newLeader();', ''),
+      patch('libs/server/router/src/router.ts', 'this.#core.sessions.prepare();', ''),
+      patch(
+        'libs/server/router/src/router.ts',
+        'if (table.leaderTerm !== term) this.#newLeader();',
+        '',
+      ),
     ],
   },
   {
@@ -93,7 +97,11 @@ export const WIRING = [
     limit: 30,
     draw: small({}, { member: { quotaBytes: 200_000 } }),
     patches: [
-      patch('replica/src/physical-compaction.ts', 'this.#ports.writer.space.compacted();', ''),
+      patch(
+        'libs/server/replica/src/physical-compaction.ts',
+        'this.#ports.writer.space.compacted();',
+        '',
+      ),
     ],
   },
   {
@@ -101,7 +109,7 @@ export const WIRING = [
     what: 'what others held is forgotten at a restart',
     limit: 100,
     draw: ROLL_BACK,
-    patches: [patch('member/src/held.ts', 'known: table.rows,', 'known: new Map(),')],
+    patches: [patch('libs/server/member/src/held.ts', 'known: table.rows,', 'known: new Map(),')],
   },
   {
     id: '43',
@@ -110,11 +118,15 @@ export const WIRING = [
     draw: small(MOVES, { kinds: ['kill', 'isolate'] }),
     patches: [
       patch(
-        'replica/src/configuration.ts',
+        'libs/server/replica/src/configuration.ts',
         'if (this.#ports.machine.members !== this.#linked) this.#linkSoon();',
         '',
       ),
-      patch('member/src/peers.ts', 'this.#saysWhereItIs(hello.from, hello.peerURLs);', ''),
+      patch(
+        'libs/server/member/src/peers.ts',
+        'this.#saysWhereItIs(hello.from, hello.peerURLs);',
+        '',
+      ),
     ],
   },
   {
@@ -123,7 +135,11 @@ export const WIRING = [
     limit: 200,
     draw: small({ ...MOVES, ...GATEWAYS }, { kinds: ['kill', 'isolate'] }),
     patches: [
-      patch('router/src/link-pool.ts', 'for (const url of told) this.#add(url, false);', ''),
+      patch(
+        'libs/server/router/src/link-pool.ts',
+        'for (const url of told) this.#add(url, false);',
+        '',
+      ),
     ],
   },
   {
@@ -136,7 +152,7 @@ export const WIRING = [
     ),
     patches: [
       patch(
-        'api/src/cluster.ts',
+        'libs/server/api/src/cluster.ts',
         'if (heir === null) return remove();',
         'if (heir === null) return remove();\n' +
           '  if (!api.replica.isLeader) {\n' +
@@ -153,7 +169,7 @@ export const WIRING = [
     draw: small(GATEWAYS),
     patches: [
       patch(
-        'router/src/seen.ts',
+        'libs/server/router/src/seen.ts',
         'get revision(): number {\n    return this.#revision;',
         'get revision(): number {\n    return 0;',
       ),
@@ -166,7 +182,7 @@ export const WIRING = [
     draw: small({ workers: 4, watchers: 6 }, { member: { fragmentBytesMax: 200 } }),
     patches: [
       patch(
-        'watch/src/response.ts',
+        'libs/core/watch/src/response.ts',
         'Math.min(bytesMax, SEVERAL_REVISIONS_BYTES_MAX)',
         'Number.POSITIVE_INFINITY',
       ),
@@ -179,7 +195,7 @@ export const WIRING = [
     draw: small({}, { kinds: ['other-flags', 'kill'] }),
     patches: [
       patch(
-        'member/src/founding.ts',
+        'libs/server/member/src/founding.ts',
         'if (here.some(',
         'const named = foundersOf(flags, idOf).map((m) => m.id);\n' +
           '  if (!members.every((m) => named.includes(m.id))) return identity.memberId;\n' +
@@ -192,7 +208,13 @@ export const WIRING = [
     what: "a member's own word on where it is does not count",
     limit: 100,
     draw: small(MOVES, { kinds: ['kill', 'isolate'] }),
-    patches: [patch('member/src/peers.ts', 'this.#saysWhereItIs(hello.from, hello.peerURLs);', '')],
+    patches: [
+      patch(
+        'libs/server/member/src/peers.ts',
+        'this.#saysWhereItIs(hello.from, hello.peerURLs);',
+        '',
+      ),
+    ],
   },
   {
     id: '51',
@@ -205,7 +227,7 @@ export const WIRING = [
     },
     patches: [
       patch(
-        'member/src/peers.ts',
+        'libs/server/member/src/peers.ts',
         "if (reason?.code === 'unknown-member') this.#askWhoIsThere(hello.peerURLs);",
         '',
       ),
@@ -216,7 +238,7 @@ export const WIRING = [
     what: 'a member that was started again takes itself for new',
     limit: 100,
     draw: ROLL_BACK,
-    patches: [patch('member/src/member.ts', 'restarted: !born', 'restarted: false')],
+    patches: [patch('libs/server/member/src/member.ts', 'restarted: !born', 'restarted: false')],
   },
   {
     id: '54',
@@ -225,7 +247,7 @@ export const WIRING = [
     draw: SNAPSHOTS,
     patches: [
       patch(
-        'member/src/member.ts',
+        'libs/server/member/src/member.ts',
         'return this.#running?.engine ?? this.opened.engine;',
         'return this.opened.engine;',
       ),
@@ -238,7 +260,7 @@ export const WIRING = [
     draw: small(CHANGES, { kinds: ['kill', 'isolate'] }),
     patches: [
       patch(
-        'member/src/peers.ts',
+        'libs/server/member/src/peers.ts',
         "return { state: 'removed', incarnation: null };",
         "return { state: 'unknown', incarnation: null };",
       ),
@@ -251,12 +273,12 @@ export const WIRING = [
     draw: small(CHANGES),
     patches: [
       patch(
-        'member/src/open-member.ts',
+        'libs/server/member/src/open-member.ts',
         "import type { Beginning } from './founding.js';",
         "import { type Beginning, foundedWith } from './founding.js';",
       ),
       patch(
-        'member/src/open-member.ts',
+        'libs/server/member/src/open-member.ts',
         'const { cut, hardState, entries } = beginning;',
         "const self = { id: identity.memberId, name: '', peerURLs: [] };\n" +
           '  const isFirst = beginning.entries.length === 0 && beginning.cut.index === 0;\n' +
@@ -269,7 +291,7 @@ export const WIRING = [
     what: 'the room of snapshots is not told how time passes',
     limit: 100,
     draw: SNAPSHOTS,
-    patches: [patch('member/src/member.ts', '(now) => this.#snapshots.tick(now),', '')],
+    patches: [patch('libs/server/member/src/member.ts', '(now) => this.#snapshots.tick(now),', '')],
   },
   {
     id: '60',
@@ -278,7 +300,7 @@ export const WIRING = [
     draw: small(CHANGES, { kinds: ['kill', 'isolate'] }),
     patches: [
       patch(
-        'member/src/peers.ts',
+        'libs/server/member/src/peers.ts',
         "if (code === 'removed') this.#ports.removed(0);",
         "if (code === 'removed') return;",
       ),
@@ -291,7 +313,7 @@ export const WIRING = [
     draw: ROLL_BACK,
     patches: [
       patch(
-        'member/src/peers.ts',
+        'libs/server/member/src/peers.ts',
         'this.#ports.replica()?.peerState(to, isUp);',
         'if (isUp) this.#ports.replica()?.peerState(to, isUp);',
       ),
@@ -304,7 +326,7 @@ export const WIRING = [
     draw: RIGHTS,
     patches: [
       patch(
-        'api/src/access.ts',
+        'libs/server/api/src/access.ts',
         'return enabled ? this.#judge(range, revision) : null;',
         'return enabled && revision < 0 ? this.#judge(range, revision) : null;',
       ),
@@ -317,7 +339,7 @@ export const WIRING = [
     draw: STALE_RIGHTS,
     patches: [
       patch(
-        'api/src/kv.ts',
+        'libs/server/api/src/kv.ts',
         'else api.linearizable(call, () => readRange(api, call, request, glob));',
         "else if (api.access.keyRefusal(call.head, 'range', request)) call.fail('permission-denied');\n" +
           '  else api.linearizable(call, () => readRange(api, call, request, glob));',
@@ -331,7 +353,7 @@ export const WIRING = [
     draw: small({ ...GATEWAYS, readsAtLeader: 0, workers: 6 }),
     patches: [
       patch(
-        'replica/src/replica.ts',
+        'libs/server/replica/src/replica.ts',
         '    const cancel = this.#reads.add(',
         '    if (!this.isLeader) {\n      done(null);\n      return NOTHING;\n    }\n' +
           '    const cancel = this.#reads.add(',

@@ -1,8 +1,7 @@
 // Bugs that are planted on purpose: each must be found within its limit of seeds.
 // A patch is an exact replacement in one file; `draw` makes the worlds that can show it likelier.
 
-const raft = (file, find, replace) => ({ file: `libs/raft/src/${file}`, find, replace });
-const log = (file, find, replace) => ({ file: `libs/log/src/${file}`, find, replace });
+import { patch } from './mutant-list-wiring.mjs';
 
 export const MUTANTS = [
   {
@@ -10,8 +9,8 @@ export const MUTANTS = [
     what: 'a vote is answered before it is durable',
     limit: 50,
     patches: [
-      raft(
-        'election.ts',
+      patch(
+        'libs/core/raft/src/election.ts',
         'r.sendAfterTerm(voteResponse(VOTE_RESPONSE, m.from, r.slot, r.term, false, 0, 0));',
         'r.send(voteResponse(VOTE_RESPONSE, m.from, r.slot, r.term, false, 0, 0));',
       ),
@@ -21,15 +20,15 @@ export const MUTANTS = [
     id: '2',
     what: 'a restarted member forgets its vote',
     limit: 100,
-    patches: [raft('raft.ts', 'this.vote = hardState.vote;', 'this.vote = 0;')],
+    patches: [patch('libs/core/raft/src/raft.ts', 'this.vote = hardState.vote;', 'this.vote = 0;')],
   },
   {
     id: '3',
     what: 'the up-to-date check compares the index only',
     limit: 300,
     patches: [
-      raft(
-        'raft-log.ts',
+      patch(
+        'libs/core/raft/src/raft-log.ts',
         'return term > lastTerm || (term === lastTerm && index >= this.lastIndex);',
         'return index >= this.lastIndex || term > lastTerm + 1_000_000;',
       ),
@@ -41,8 +40,8 @@ export const MUTANTS = [
     limit: 3_000,
     draw: { plain: true },
     patches: [
-      raft(
-        'commit.ts',
+      patch(
+        'libs/core/raft/src/commit.ts',
         'if (index <= r.log.commit || r.log.term(index) !== r.term) return false;',
         'if (index <= r.log.commit) return false;',
       ),
@@ -53,8 +52,8 @@ export const MUTANTS = [
     what: 'an append always truncates behind its previous entry',
     limit: 100,
     patches: [
-      raft(
-        'step-follower.ts',
+      patch(
+        'libs/core/raft/src/step-follower.ts',
         'const from = log.findNew(m.entries);',
         'const from = m.index >= log.commit ? 0 : log.findNew(m.entries);',
       ),
@@ -67,8 +66,8 @@ export const MUTANTS = [
     what: 'a follower acknowledges its last index, durable or not',
     limit: 300,
     patches: [
-      raft(
-        'step-follower.ts',
+      patch(
+        'libs/core/raft/src/step-follower.ts',
         'r.sendAfterAppend(appendResponse(m.from, r.slot, r.term, agreed, false, 0, 0));',
         'r.sendAfterTerm(appendResponse(m.from, r.slot, r.term, log.lastIndex, false, 0, 0));',
       ),
@@ -79,8 +78,8 @@ export const MUTANTS = [
     what: 'a write that was overwritten still vouches for its entries (ABA)',
     limit: 3_000,
     patches: [
-      raft(
-        'unstable.ts',
+      patch(
+        'libs/core/raft/src/unstable.ts',
         'for (const append of this.#inFlight) if (append.vouches > kept) append.vouches = kept;',
         '',
       ),
@@ -91,8 +90,8 @@ export const MUTANTS = [
     what: 'a leader counts itself before its own write is durable',
     limit: 100,
     patches: [
-      raft(
-        'election.ts',
+      patch(
+        'libs/core/raft/src/election.ts',
         'r.uncommittedBytes += data.length;\n  r.unstable.touch(r.tick);',
         'r.uncommittedBytes += data.length;\n  r.unstable.touch(r.tick);\n' +
           '  r.tracker.get(r.slot)?.acknowledge(entry.index);',
@@ -104,8 +103,8 @@ export const MUTANTS = [
     what: 'a follower commits what the leader commits, whether its log agrees or not',
     limit: 300,
     patches: [
-      raft(
-        'commit.ts',
+      patch(
+        'libs/core/raft/src/commit.ts',
         'const index = commit < agreed ? commit : agreed;',
         'const index = commit;',
       ),
@@ -116,8 +115,8 @@ export const MUTANTS = [
     what: 'a heartbeat carries the commit index to those who do not have so much',
     limit: 300,
     patches: [
-      raft(
-        'replication.ts',
+      patch(
+        'libs/core/raft/src/replication.ts',
         'const commit = Math.min(peer.match, r.log.commit);',
         'const commit = r.log.commit;',
       ),
@@ -127,15 +126,21 @@ export const MUTANTS = [
     id: '10',
     what: 'a snapshot older than what is committed is accepted',
     limit: 300,
-    patches: [raft('snapshot.ts', 'if (meta.index <= r.log.commit) {', 'if (meta.index < 0) {')],
+    patches: [
+      patch(
+        'libs/core/raft/src/snapshot.ts',
+        'if (meta.index <= r.log.commit) {',
+        'if (meta.index < 0) {',
+      ),
+    ],
   },
   {
     id: '12',
     what: 'replay begins at the applied entry, not behind it',
     limit: 50,
     patches: [
-      raft(
-        'raft.ts',
+      patch(
+        'libs/core/raft/src/raft.ts',
         'this.log = new RaftLog(cut.index, cut.term, applied, commit, entries);',
         'const from = entries[0] !== undefined && entries[0].index <= applied ? applied - 1 : applied;' +
           '\n    this.log = new RaftLog(cut.index, cut.term, from, commit, entries);',
@@ -147,8 +152,8 @@ export const MUTANTS = [
     what: 'reads are answered before the leader has committed in its term',
     limit: 1_000,
     patches: [
-      raft(
-        'reads.ts',
+      patch(
+        'libs/core/raft/src/reads.ts',
         'const added = r.reads.add(from, context, hasCommittedInTerm(r) ? r.log.commit : -1);\n' +
           '  if (added && hasCommittedInTerm(r)) answerReads(r);',
         'const added = r.reads.add(from, context, r.log.commit);\n  if (added) answerReads(r);',
@@ -160,8 +165,8 @@ export const MUTANTS = [
     what: 'a read joins a round that was sent before it came',
     limit: 10_000,
     patches: [
-      raft(
-        'read-only.ts',
+      patch(
+        'libs/core/raft/src/read-only.ts',
         'this.round++;\n    for (const',
         'if (this.#pending.length === 0) this.round++;\n    for (const',
       ),
@@ -172,8 +177,8 @@ export const MUTANTS = [
     what: 'a read of the very turn in which the lead is lost stays behind',
     limit: 100,
     patches: [
-      raft(
-        'read-only.ts',
+      patch(
+        'libs/core/raft/src/read-only.ts',
         'dropped.push(r.context);\n    this.#fresh = [];\n    this.#waiting',
         'dropped.push(r.context);\n    this.#waiting',
       ),
@@ -184,7 +189,11 @@ export const MUTANTS = [
     what: 'a change is proposed without a commit in the own term',
     limit: 10_000,
     patches: [
-      raft('election.ts', 'r.pendingConfIndex = r.termFirstIndex;', 'r.pendingConfIndex = 0;'),
+      patch(
+        'libs/core/raft/src/election.ts',
+        'r.pendingConfIndex = r.termFirstIndex;',
+        'r.pendingConfIndex = 0;',
+      ),
     ],
   },
   {
@@ -192,8 +201,8 @@ export const MUTANTS = [
     what: 'two changes at once',
     limit: 10_000,
     patches: [
-      raft(
-        'membership.ts',
+      patch(
+        'libs/core/raft/src/membership.ts',
         'if (r.pendingConfIndex > r.log.applied) return true;\n  return isJoint',
         'return isJoint',
       ),
@@ -204,8 +213,8 @@ export const MUTANTS = [
     what: 'the buffer of entries is used again after a message was sent',
     limit: 100,
     patches: [
-      raft(
-        'raft-log.ts',
+      patch(
+        'libs/core/raft/src/raft-log.ts',
         'return this.#entries.slice(lo + offset, end + offset);',
         'const scratch = ((this as any).scratch ??= []);\n    scratch.length = 0;\n' +
           '    for (let i = lo + offset; i < end + offset; i++) scratch.push(this.#entries[i]);\n' +
@@ -218,8 +227,8 @@ export const MUTANTS = [
     what: 'of several entries in one proposal the first alone counts against the bound',
     limit: 300,
     patches: [
-      raft(
-        'propose.ts',
+      patch(
+        'libs/core/raft/src/propose.ts',
         'bytes += entry.data.length;\n    if (entry.type',
         'bytes = entries[0]?.data.length ?? 0;\n    if (entry.type',
       ),
@@ -230,8 +239,16 @@ export const MUTANTS = [
     what: 'half is a majority of an even number',
     limit: 100,
     patches: [
-      raft('quorum.ts', 'sorted[n >> 1] as Index', 'sorted[(n - 1) >> 1] as Index'),
-      raft('quorum.ts', 'const needed = (n >> 1) + 1;', 'const needed = (n + 1) >> 1;'),
+      patch(
+        'libs/core/raft/src/quorum.ts',
+        'sorted[n >> 1] as Index',
+        'sorted[(n - 1) >> 1] as Index',
+      ),
+      patch(
+        'libs/core/raft/src/quorum.ts',
+        'const needed = (n >> 1) + 1;',
+        'const needed = (n + 1) >> 1;',
+      ),
     ],
   },
   {
@@ -239,8 +256,12 @@ export const MUTANTS = [
     what: 'a joint configuration counts one half only',
     limit: 100,
     patches: [
-      raft('quorum.ts', 'return a < b ? a : b;', 'return a;'),
-      raft('quorum.ts', 'if (a === b) return a;', 'if (outgoing.length > 0) return a;'),
+      patch('libs/core/raft/src/quorum.ts', 'return a < b ? a : b;', 'return a;'),
+      patch(
+        'libs/core/raft/src/quorum.ts',
+        'if (a === b) return a;',
+        'if (outgoing.length > 0) return a;',
+      ),
     ],
   },
   {
@@ -248,8 +269,8 @@ export const MUTANTS = [
     what: 'a leader or candidate does not yield to a higher term',
     limit: 300,
     patches: [
-      raft(
-        'step.ts',
+      patch(
+        'libs/core/raft/src/step.ts',
         'becomeFollower(r, m.term, isFromLeader(m) ? m.from : 0);',
         'if (r.role === Role.LEADER || r.role === Role.CANDIDATE) return false;\n' +
           '  becomeFollower(r, m.term, isFromLeader(m) ? m.from : 0);',
@@ -261,8 +282,8 @@ export const MUTANTS = [
     what: 'who hears that a peer can be reached greets it as its leader, whether it leads or not',
     limit: 100,
     patches: [
-      raft(
-        'raw-node.ts',
+      patch(
+        'libs/core/raft/src/raw-node.ts',
         'if (r.role === Role.LEADER && peer !== undefined && slot !== r.slot)',
         'if (peer !== undefined && slot !== r.slot)',
       ),
@@ -273,8 +294,8 @@ export const MUTANTS = [
     what: 'no lease protects a leader from those who do not hear it',
     limit: 4000,
     patches: [
-      raft(
-        'election.ts',
+      patch(
+        'libs/core/raft/src/election.ts',
         'if (!r.config.checkQuorum || r.leader === 0 || r.leader === asker) return false;',
         'if (r.slot > 0) return false;',
       ),
@@ -285,8 +306,8 @@ export const MUTANTS = [
     what: 'CheckQuorum counts what was sent, not what came back',
     limit: 500,
     patches: [
-      raft(
-        'tracker.ts',
+      patch(
+        'libs/core/raft/src/tracker.ts',
         'peer.slot === self || peer.recentActive);',
         'peer.slot > 0 || self > 0);',
       ),
@@ -298,8 +319,8 @@ export const MUTANTS = [
     limit: 100,
     draw: { realLogShare: 1 },
     patches: [
-      log(
-        'segmented-log.ts',
+      patch(
+        'libs/server/log/src/segmented-log.ts',
         'if (failure !== null || this.#failure !== null) {\n      const first',
         'if (failure !== null && this.#failure !== null) {\n      const first',
       ),
@@ -311,13 +332,13 @@ export const MUTANTS = [
     limit: 300,
     draw: { realLogShare: 1 },
     patches: [
-      log(
-        'segment-walk.ts',
+      patch(
+        'libs/server/log/src/segment-walk.ts',
         'if (head === null || head.previousEnd <= end) continue;',
         'if (head === null || head.previousEnd >= 0) continue;',
       ),
-      log(
-        'recovery.ts',
+      patch(
+        'libs/server/log/src/recovery.ts',
         'const mark = this.#mark;\n    const shorter',
         'const mark = this.#mark;\n    if (mark.group >= 0) return;\n    const shorter',
       ),
@@ -328,8 +349,8 @@ export const MUTANTS = [
     what: 'a full window is not freed when its answers are lost',
     limit: 500,
     patches: [
-      raft(
-        'step-leader.ts',
+      patch(
+        'libs/core/raft/src/step-leader.ts',
         "peer.paused = false;\n  if (peer.state === 'snapshot')",
         "if (peer.state === 'snapshot')",
       ),

@@ -17,7 +17,10 @@ const { values } = parseArgs({
 
 const only = values.only === undefined ? null : new Set(values.only.split(','));
 const from = Number(values.from);
-const ENTRIES = { 1: 'libs/sim/src/consensus/index.ts', 2: 'libs/sim/src/cluster/index.ts' };
+const ENTRIES = {
+  1: 'libs/test-support/sim/src/consensus/index.ts',
+  2: 'libs/test-support/sim/src/cluster/index.ts',
+};
 const all = [
   ...MUTANTS.map((mutant) => ({ ...mutant, level: '1' })),
   ...MUTANTS_TWO.map((mutant) => ({ ...mutant, level: '2' })),

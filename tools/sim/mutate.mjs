@@ -111,7 +111,7 @@ async function simulate({ file, text }) {
   let bundle;
   try {
     bundle = await bundleSimulator(
-      'libs/sim/src/consensus/index.ts',
+      'libs/test-support/sim/src/consensus/index.ts',
       [],
       file === '' ? null : { file, text },
     );

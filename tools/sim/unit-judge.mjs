@@ -47,7 +47,7 @@ module.exports = async () => {
 `;
 
 /**
- * Judges the tests in `folder` (libs/raft/src) with `mutant` ({file, text}, or null) in place. Answers
+ * Judges the tests in `folder` (libs/core/raft/src) with `mutant` ({file, text}, or null) in place. Answers
  * {ok, how}: how is 'no end', or the name of the test that failed.
  */
 export async function runUnitTests(folder, mutant) {

@@ -4,7 +4,7 @@
  * flag is not given.
  */
 import { NO_TLS_FILES } from '@conclave/base';
-import { Tls } from '@conclave/net';
+import { Tls } from '@conclave/sockets';
 import { type Flags, parseBool, parseWaitMs } from '@conclave/process';
 import { parseGoInt } from './go-int.js';
 import type { HintContext } from './hints/failure-log.js';

@@ -11,7 +11,7 @@
  */
 import { hexId } from '@conclave/base';
 import { GrpcCallError } from '@conclave/grpc';
-import { newcomerOf, replaceFault } from '@conclave/insight';
+import { newcomerOf, replaceFault } from '@conclave/diagnostics';
 import { ClusterService, type Member } from '@conclave/wire';
 import type { Endpoints } from './endpoints.js';
 import { type Printer, doneText, startingText } from './member-text.js';

@@ -1,6 +1,6 @@
 /** What `member add` and `member replace` say besides the answers of the cluster. */
 import { hexId } from '@conclave/base';
-import { startingLines } from '@conclave/insight';
+import { startingLines } from '@conclave/diagnostics';
 import type { Member, ResponseHeader } from '@conclave/wire';
 
 /** Where a command's words go. */

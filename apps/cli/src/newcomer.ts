@@ -4,7 +4,7 @@
  */
 import { Status, hexId } from '@conclave/base';
 import { GrpcCallError } from '@conclave/grpc';
-import { newcomerState } from '@conclave/insight';
+import { newcomerState } from '@conclave/diagnostics';
 import {
   ClusterService,
   type MemberAddResponse,

@@ -1,7 +1,7 @@
 /** Who answers: the Status of each member at its client URLs, asked all at once. */
 import { Status, type StatusCode } from '@conclave/base';
 import { GrpcCallError } from '@conclave/grpc';
-import type { Seen } from '@conclave/insight';
+import type { Seen } from '@conclave/diagnostics';
 import { type Member, MaintenanceService, type StatusResponse } from '@conclave/wire';
 import { type Endpoints, LoginError } from './endpoints.js';
 

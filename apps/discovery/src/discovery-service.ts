@@ -11,7 +11,7 @@ import {
   StoreError,
   type StoreLimits,
 } from '@conclave/discovery';
-import { Http1Server, PortListener, Tls } from '@conclave/net';
+import { Http1Server, PortListener, Tls } from '@conclave/sockets';
 import { CONCLAVE_VERSION } from '@conclave/process';
 import { RocksEngine, makeDataDirectory } from '@conclave/storage';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';

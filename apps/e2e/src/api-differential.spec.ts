@@ -9,7 +9,7 @@ import { Random, encodeUtf8, fromByteString } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import { Feature } from '@conclave/statemachine';
 import { METHODS_BY_PATH, PutRequest, RangeRequest, TxnRequest } from '@conclave/wire';
-import { Bench, requestBytes } from '../../../libs/api/src/testing/bench.js';
+import { Bench, requestBytes } from '../../../libs/server/api/src/testing/bench.js';
 import { ReferenceEtcd, STOCK_LIMITS, etcdMinor, etcdVersion } from './testing/reference-etcd.js';
 
 const REQUESTS = 3_000;

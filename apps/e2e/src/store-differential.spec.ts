@@ -27,8 +27,8 @@ import {
   RandomRequests,
   isReadTxn,
   withoutIgnore,
-} from '../../../libs/mvcc/src/testing/random-requests.js';
-import { StoreHarness } from '../../../libs/mvcc/src/testing/store-harness.js';
+} from '../../../libs/core/mvcc/src/testing/random-requests.js';
+import { StoreHarness } from '../../../libs/core/mvcc/src/testing/store-harness.js';
 import type { RawAnswer, RawClient } from './testing/raw-client.js';
 import { ReferenceEtcd, STOCK_LIMITS, etcdMinor, etcdVersion } from './testing/reference-etcd.js';
 

@@ -9,7 +9,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createHash, randomInt } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { revocationList } from '../../../libs/net/src/testing/certificate-builder.js';
+import { revocationList } from '../../../libs/transport/sockets/src/testing/certificate-builder.js';
 import {
   buildChain,
   type Chain,
@@ -17,8 +17,8 @@ import {
   type Mutation,
   MUTATIONS,
   REVOKED_SERIAL,
-} from '../../../libs/net/src/testing/chain-cases.js';
-import { dialChain, isServed } from '../../../libs/net/src/testing/chain-probes.js';
+} from '../../../libs/transport/sockets/src/testing/chain-cases.js';
+import { dialChain, isServed } from '../../../libs/transport/sockets/src/testing/chain-probes.js';
 import { placeFlags } from './testing/cluster.js';
 import { freePorts } from './testing/ports.js';
 import { TestProcess, run, startApp, until } from './testing/process.js';

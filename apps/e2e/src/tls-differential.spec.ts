@@ -3,7 +3,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Signed, TestAuthority } from '../../../libs/net/src/testing/authority.js';
+import {
+  type Signed,
+  TestAuthority,
+} from '../../../libs/transport/sockets/src/testing/authority.js';
 import { placeFlags } from './testing/cluster.js';
 import { freePorts } from './testing/ports.js';
 import { TestProcess, startApp, until } from './testing/process.js';

@@ -3,7 +3,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from '@conclave/sdk';
-import { buildChain, LOOPBACK, MUTATIONS } from '../../../libs/net/src/testing/chain-cases.js';
+import {
+  buildChain,
+  LOOPBACK,
+  MUTATIONS,
+} from '../../../libs/transport/sockets/src/testing/chain-cases.js';
 import { placeFlags } from './testing/cluster.js';
 import { freePorts } from './testing/ports.js';
 import { type TestProcess, runApp, startApp, until } from './testing/process.js';

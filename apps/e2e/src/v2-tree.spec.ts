@@ -3,11 +3,11 @@
  * leaves whole while everybody else is served. In one process with its client, so that the pauses can be seen.
  */
 import { NO_PROBE, Random } from '@conclave/base';
-import { ClientEdge } from '@conclave/edge';
+import { ClientEdge } from '@conclave/client-endpoints';
 import { API_DEFAULTS, Api } from '@conclave/api';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { V2Service } from '@conclave/wire';
-import { Bench } from '../../../libs/api/src/testing/bench.js';
+import { Bench } from '../../../libs/server/api/src/testing/bench.js';
 import { run } from './testing/process.js';
 
 const KEYS = Number(process.env['V2_KEYS'] ?? 50_000);

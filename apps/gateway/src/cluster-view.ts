@@ -3,8 +3,8 @@
  * what a member said a moment ago.
  */
 import { Status, hexId } from '@conclave/base';
-import type { AlarmName, NodeVersions, NodeView } from '@conclave/edge';
-import { callOnce } from '@conclave/net';
+import type { AlarmName, NodeVersions, NodeView } from '@conclave/client-endpoints';
+import { callOnce } from '@conclave/sockets';
 import { ETCD_VERSION } from '@conclave/process';
 import {
   AlarmRequest,

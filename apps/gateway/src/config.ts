@@ -5,7 +5,7 @@
 import type { TlsFiles } from '@conclave/base';
 import { type FeedOptions, feedOptions } from '@conclave/feed';
 import { parseListenUrl } from '@conclave/grpc';
-import { dialTarget } from '@conclave/link';
+import { dialTarget } from '@conclave/peer-links';
 import {
   type FlagFault,
   type FlagReader,

@@ -2,7 +2,7 @@
 import { type Server, createServer, get } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { NO_PROBE, Random, type ServerCall, Status } from '@conclave/base';
-import { DEFAULT_LINK_OPTIONS, LinkHost, LinkServer } from '@conclave/link';
+import { DEFAULT_LINK_OPTIONS, LinkHost, LinkServer } from '@conclave/peer-links';
 import { GATEWAY_CATALOGUE, Telemetry } from '@conclave/telemetry';
 import {
   AlarmMember,

@@ -3,14 +3,14 @@
  * for them. It keeps nothing that matters after its end.
  */
 import { randomBytes } from 'node:crypto';
-import { Tls } from '@conclave/net';
+import { Tls } from '@conclave/sockets';
 import { type Clock, Random, type Scheduler, type Tracer } from '@conclave/base';
 import { GatewayCore, gatewayOptions } from '@conclave/router';
 import { MemberFinder } from '@conclave/discovery';
-import { CONSOLE_FOLDER, ClientEdge } from '@conclave/edge';
+import { CONSOLE_FOLDER, ClientEdge } from '@conclave/client-endpoints';
 import { Feed } from '@conclave/feed';
 import type { GrpcLimits } from '@conclave/grpc';
-import { type Beat, DEFAULT_LINK_OPTIONS, gatewayDial, startBeat } from '@conclave/link';
+import { type Beat, DEFAULT_LINK_OPTIONS, gatewayDial, startBeat } from '@conclave/peer-links';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { ClusterView } from './cluster-view.js';

@@ -1,5 +1,5 @@
 import { type Probe, hexId } from '@conclave/base';
-import type { NodeView } from '@conclave/edge';
+import type { NodeView } from '@conclave/client-endpoints';
 import { ALARM_NAMES } from '@conclave/member';
 import type { Replica } from '@conclave/replica';
 import type { Alarm } from '@conclave/statemachine';

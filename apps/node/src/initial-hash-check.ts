@@ -1,6 +1,6 @@
 import { type Probe, hexId } from '@conclave/base';
 import type { OpenedMember } from '@conclave/member';
-import type { Tls } from '@conclave/net';
+import type { Tls } from '@conclave/sockets';
 import type { HashResult } from '@conclave/mvcc';
 import { differing } from '@conclave/replica';
 import { askHashes } from './peer-hash.js';

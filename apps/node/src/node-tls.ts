@@ -1,6 +1,6 @@
 /** TLS of a member: for its clients, and for its peers and gateways. */
 import type { Probe } from '@conclave/base';
-import { AddressRule, parseDialUrl, Tls } from '@conclave/net';
+import { AddressRule, parseDialUrl, Tls } from '@conclave/sockets';
 import type { TlsConfig } from './config/tls-config.js';
 
 /** Throws a `TlsError` that names the file when one cannot be used. */

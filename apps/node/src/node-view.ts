@@ -1,5 +1,5 @@
 import { hexId } from '@conclave/base';
-import type { NodeVersions, NodeView } from '@conclave/edge';
+import type { NodeVersions, NodeView } from '@conclave/client-endpoints';
 import { ALARM_NAMES } from '@conclave/member';
 import type { Replica } from '@conclave/replica';
 

@@ -8,10 +8,10 @@ import {
   type HttpExtension,
   debugVars,
   versionsJson,
-} from '@conclave/edge';
+} from '@conclave/client-endpoints';
 import { Feed } from '@conclave/feed';
-import { SharedBeats } from '@conclave/link';
-import { Http1Server, PortListener, type Tls } from '@conclave/net';
+import { SharedBeats } from '@conclave/peer-links';
+import { Http1Server, PortListener, type Tls } from '@conclave/sockets';
 import { Member, type Pulse, memberOptions } from '@conclave/member';
 import { CONCLAVE_VERSION, ETCD_VERSION } from '@conclave/process';
 import type { Replica } from '@conclave/replica';

@@ -1,6 +1,6 @@
 /** Who this member is by its flags, its directory and the members that run; then its data are opened. */
 import { randomBytes } from 'node:crypto';
-import type { Tls } from '@conclave/net';
+import type { Tls } from '@conclave/sockets';
 import { ConclaveError, type Probe, type Scheduler } from '@conclave/base';
 import {
   type Beginning,

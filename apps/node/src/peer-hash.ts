@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { type Probe, type Revision, hexId } from '@conclave/base';
-import type { Http1Handler, Tls } from '@conclave/net';
+import type { Http1Handler, Tls } from '@conclave/sockets';
 import type { HashResult, Store } from '@conclave/mvcc';
 import type { MemberHash, StateHash } from '@conclave/replica';
 import type { MemberRecord } from '@conclave/statemachine';

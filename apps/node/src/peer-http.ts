@@ -1,4 +1,4 @@
-import type { Http1Handler, Tls } from '@conclave/net';
+import type { Http1Handler, Tls } from '@conclave/sockets';
 import type { KnownPeer, RemoteCluster } from '@conclave/member';
 import type { Machine, MemberRecord } from '@conclave/statemachine';
 import { PEER_HASH_PATH, peerHashHttp } from './peer-hash.js';

@@ -9,8 +9,8 @@ import {
   PeerLinks,
   type SharedBeats,
   SnapshotLinks,
-} from '@conclave/link';
-import type { Tls } from '@conclave/net';
+} from '@conclave/peer-links';
+import type { Tls } from '@conclave/sockets';
 import type { PeerNetwork, PeerSide } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
 import { tracedHandler } from '@conclave/telemetry';

@@ -4,7 +4,7 @@ import {
   type IncomingMessage,
   request,
 } from 'node:http';
-import { dial, parseDialUrl, type Tls } from '@conclave/net';
+import { dial, parseDialUrl, type Tls } from '@conclave/sockets';
 
 const BODY_BYTES_MAX = 1024 * 1024;
 

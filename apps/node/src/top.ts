@@ -7,7 +7,7 @@
  */
 import type { TopAnswer } from '@conclave/api';
 import { type ByteString, type Clock, decodeUtf8, fromByteString } from '@conclave/base';
-import type { HttpExtension } from '@conclave/edge';
+import type { HttpExtension } from '@conclave/client-endpoints';
 import type { KvStore, PrefixSizes } from '@conclave/mvcc';
 import type { RangeWatchers, WatchRoom, WatchersByRange } from '@conclave/watch';
 import type { Traffic } from './traffic.js';

@@ -23,7 +23,7 @@ const REPLACEMENTS: readonly (readonly [RegExp, string])[] = [
 ];
 
 const TEXT_FILE = /\.(md|ya?ml|json|service|sh|[cm]?js|env)$/;
-const TEST_CODE = /\.(spec|bench)\.ts$|\/(testing|generated)\/|^(apps\/e2e|libs\/(sim|testkit))\//;
+const TEST_CODE = /\.(spec|bench)\.ts$|\/(testing|generated)\/|^(apps\/e2e|libs\/test-support)\//;
 
 function filesIn(folder: string): string[] {
   const names = readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' });
@@ -79,12 +79,12 @@ test('the manual, the examples and the deployment files use standard terms', () 
 });
 
 test('the messages of the programs use standard terms', () => {
-  const packages = ['apps', 'libs'].flatMap((kind) =>
-    readdirSync(join(ROOT, kind)).map((name) => `${kind}/${name}/src`),
-  );
-  const sources = packages
+  const sources = ['apps', 'libs']
     .flatMap(filesIn)
-    .filter((file) => /\.tsx?$/.test(file) && !TEST_CODE.test(file));
+    .filter(
+      (file) =>
+        /\/src\/.*\.tsx?$/.test(file) && !file.includes('node_modules') && !TEST_CODE.test(file),
+    );
   const strings = (content: string, file: string): string =>
     stringsIn(content, file.endsWith('x')).join('|');
   expect(report(sources, strings)).toEqual([]);

@@ -8,7 +8,7 @@ import {
   safeJson,
   valueDiff,
   valueFields,
-} from '@conclave/values';
+} from '@conclave/diff-export';
 import type { Colours } from '../colour.js';
 
 /** `keysOnly`: the values were not read. */

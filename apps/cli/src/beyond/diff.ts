@@ -5,7 +5,7 @@
  * data, and holds a page of each.
  */
 import type { KeyValue } from '@conclave/wire';
-import { changesBetween, kindOf } from '@conclave/values';
+import { changesBetween, kindOf } from '@conclave/diff-export';
 import type { Colours } from '../colour.js';
 import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';

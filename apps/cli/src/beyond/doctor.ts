@@ -12,8 +12,8 @@ import {
   levelLabel,
   plural,
   writeOutageOf,
-} from '@conclave/insight';
-import { safeJson } from '@conclave/values';
+} from '@conclave/diagnostics';
+import { safeJson } from '@conclave/diff-export';
 import type { Colours } from '../colour.js';
 import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';

@@ -12,7 +12,7 @@ import {
   joined,
   toEdit,
   unchangedSince,
-} from '@conclave/values';
+} from '@conclave/diff-export';
 import type { Colours } from '../colour.js';
 import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';

@@ -1,5 +1,5 @@
 /** `conclavectl export [KEY] [--prefix] [--rev N]`: keys and values at one revision, as lines of JSON. */
-import { entryLine, headLine } from '@conclave/values';
+import { entryLine, headLine } from '@conclave/diff-export';
 import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';
 import { countText } from '../count-text.js';

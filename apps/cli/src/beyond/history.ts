@@ -1,7 +1,7 @@
 /** `conclavectl history KEY`: every retained revision of a key, oldest first, with its author and diff. */
 import { encodeUtf8, hexId, shownBytes } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
-import { bytesFields, safeJson, valueFields } from '@conclave/values';
+import { bytesFields, safeJson, valueFields } from '@conclave/diff-export';
 import type { Colours } from '../colour.js';
 import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';

@@ -11,7 +11,7 @@ import {
   readImportFile,
   renamed,
   validateImportFile,
-} from '@conclave/values';
+} from '@conclave/diff-export';
 import { troubleText } from '../snapshot/command.js';
 
 const CHUNK_BYTES = 256 * 1024;

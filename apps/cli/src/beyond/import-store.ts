@@ -1,7 +1,7 @@
 /** The cluster that an import writes to: asked again while members come and go. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { compareBytes, equalBytes, shownBytes } from '@conclave/base';
-import type { FileEntry, ImportStore } from '@conclave/values';
+import type { FileEntry, ImportStore } from '@conclave/diff-export';
 import {
   DeleteRangeRequest,
   type KeyValue,

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
-import type { Renaming } from '@conclave/values';
+import type { Renaming } from '@conclave/diff-export';
 import { entriesOf, fileFacts } from './import-file.js';
 import { rangeOfFile } from './import.js';
 

@@ -14,7 +14,7 @@ import {
   bytesFields,
   renamed,
   safeJson,
-} from '@conclave/values';
+} from '@conclave/diff-export';
 import { endOfPrefix } from '../auth-command-line.js';
 import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';

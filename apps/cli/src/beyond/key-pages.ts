@@ -7,7 +7,7 @@
  */
 import { EMPTY_BYTES, EMPTY_METADATA, Status, concatBytes } from '@conclave/base';
 import { GrpcCallError } from '@conclave/grpc';
-import { PageLimit } from '@conclave/values';
+import { PageLimit } from '@conclave/diff-export';
 import { type KeyValue, KvService, type RangeRequest, type RangeResponse } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
 import type { KeyRange } from './own-line.js';

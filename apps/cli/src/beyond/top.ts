@@ -6,7 +6,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { cutText } from '@conclave/base';
 import { parseWaitMs } from '@conclave/process';
-import { safeJson } from '@conclave/values';
+import { safeJson } from '@conclave/diff-export';
 import type { Colours } from '../colour.js';
 import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';

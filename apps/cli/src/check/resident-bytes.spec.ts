@@ -1,4 +1,4 @@
-import type { Tls } from '@conclave/net';
+import type { Tls } from '@conclave/sockets';
 import { residentBytes } from './resident-bytes.js';
 
 test('the certificate of an IPv6 endpoint is compared with its address, without brackets', async () => {

@@ -1,7 +1,7 @@
 /** What memory a server says that it has, by its metrics. */
 import * as http from 'node:http';
 import * as https from 'node:https';
-import { httpDialOptions } from '@conclave/net';
+import { httpDialOptions } from '@conclave/sockets';
 import { ExitFault } from '../command-fault.js';
 import type { Connection } from '../connection.js';
 

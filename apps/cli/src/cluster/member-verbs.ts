@@ -1,6 +1,6 @@
 /** `member ...`: words, faults and outputs are etcdctl's; `replace` and how `add` goes on are ours. */
 import { decodeUtf8 } from '@conclave/base';
-import { joiningText } from '@conclave/insight';
+import { joiningText } from '@conclave/diagnostics';
 import { parseWaitMs } from '@conclave/process';
 import { ClusterService, MemberAddResponse, MemberListResponse } from '@conclave/wire';
 import { EXIT_FORMAT, ExitFault, TypedFault } from '../command-fault.js';

@@ -1,7 +1,7 @@
 /** How long the certificates of members and gateways are good for, and the command that renews them. */
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { MetricsText, nameOf } from '@conclave/insight';
+import { MetricsText, nameOf } from '@conclave/diagnostics';
 import type { Sight } from '../overview/sight.js';
 import { Command } from '../parts/command.js';
 import { Card, Tag } from '../parts/layout.js';

@@ -1,4 +1,4 @@
-import { MetricsText } from '@conclave/insight';
+import { MetricsText } from '@conclave/diagnostics';
 import { endingsOf } from './certificates.js';
 
 const NOW_MS = Date.parse('2026-06-01T12:00:00Z');

@@ -1,5 +1,5 @@
 /** When certificates end, by the metric that members and gateways tell it with. */
-import type { MetricsText } from '@conclave/insight';
+import type { MetricsText } from '@conclave/diagnostics';
 import { countOf } from '../parts/units.js';
 
 const METRIC = 'conclave_tls_certificate_expiry_seconds';

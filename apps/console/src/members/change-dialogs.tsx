@@ -9,7 +9,7 @@ import {
   nameOf,
   removalRisk,
   replaceFault,
-} from '@conclave/insight';
+} from '@conclave/diagnostics';
 import { InsightService } from '@conclave/wire';
 import type { Sight } from '../overview/sight.js';
 import { Dialog } from '../parts/dialog.js';

@@ -2,7 +2,7 @@
  * Changes of the members, as `conclavectl member` makes them: what passes by itself is waited for, and
  * whatever was done by a try whose answer was lost is found done.
  */
-import { newcomerOf } from '@conclave/insight';
+import { newcomerOf } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import { ClusterService, type Member } from '@conclave/wire';
 

@@ -12,7 +12,7 @@ import {
   promotionRisk,
   startingLines,
   survivalOf,
-} from '@conclave/insight';
+} from '@conclave/diagnostics';
 import type { ClientError } from '@conclave/sdk';
 import { failureOf } from '../asked.js';
 import type { Sight } from '../overview/sight.js';

@@ -9,7 +9,7 @@ import {
   leadFault,
   leads,
   nameOf,
-} from '@conclave/insight';
+} from '@conclave/diagnostics';
 import type { MemberSight, Sight } from '../overview/sight.js';
 import { useEvidence } from '../overview/use-evidence.js';
 import { Card } from '../parts/layout.js';

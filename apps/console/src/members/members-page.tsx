@@ -4,7 +4,7 @@
  */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { findingsOf, survivalOf, writeOutageOf } from '@conclave/insight';
+import { findingsOf, survivalOf, writeOutageOf } from '@conclave/diagnostics';
 import { useAsked } from '../asked.js';
 import { askSight } from '../overview/ask.js';
 import { POLL_INTERVAL_MS, type Sight } from '../overview/sight.js';

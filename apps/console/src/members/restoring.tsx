@@ -1,6 +1,6 @@
 /** How a backup becomes a cluster again: the commands, ready to be copied. */
 import type { VNode } from 'preact';
-import { restoringLines } from '@conclave/insight';
+import { restoringLines } from '@conclave/diagnostics';
 import type { Member } from '@conclave/wire';
 import { Command } from '../parts/command.js';
 

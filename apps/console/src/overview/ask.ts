@@ -1,5 +1,5 @@
 /** What the overview asks: how each member is, again and again; what fills them, now and then. */
-import type { Backup } from '@conclave/insight';
+import type { Backup } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import {
   AlarmAction,

@@ -1,5 +1,5 @@
 import type { ComponentChildren, VNode } from 'preact';
-import { type ClusterFacts, lastBackupOf } from '@conclave/insight';
+import { type ClusterFacts, lastBackupOf } from '@conclave/diagnostics';
 import type { ReportResponse } from '@conclave/wire';
 import { Card, Facts } from '../parts/layout.js';
 import { agoText, bytesText, countText } from '../parts/units.js';

@@ -1,5 +1,5 @@
 /** What fills the quota, from what Insight.Top answers. */
-import type { PrefixFacts } from '@conclave/insight';
+import type { PrefixFacts } from '@conclave/diagnostics';
 
 export interface Prefix extends PrefixFacts {
   /** What old versions of its keys take besides. */

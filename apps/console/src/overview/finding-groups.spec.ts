@@ -1,4 +1,4 @@
-import type { Finding } from '@conclave/insight';
+import type { Finding } from '@conclave/diagnostics';
 import { groupsOf } from './finding-groups.js';
 
 const found = (level: Finding['level'], code: Finding['code'], what: string): Finding => {

@@ -1,4 +1,4 @@
-import type { Finding } from '@conclave/insight';
+import type { Finding } from '@conclave/diagnostics';
 
 /** Findings of one kind: three members with slow disks are one thing to look at. */
 export interface FindingGroup {

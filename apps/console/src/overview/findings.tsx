@@ -1,6 +1,12 @@
 /** What is wrong, and the one thing that helps: a command to copy, a button, or the page that does it. */
 import type { VNode } from 'preact';
-import { type ClusterFacts, type Finding, cureParts, levelLabel, nameOf } from '@conclave/insight';
+import {
+  type ClusterFacts,
+  type Finding,
+  cureParts,
+  levelLabel,
+  nameOf,
+} from '@conclave/diagnostics';
 import { CopyButton } from '../parts/command.js';
 import { Tag, type Tone } from '../parts/layout.js';
 import { placeHref } from '../place.js';

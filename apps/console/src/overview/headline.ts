@@ -1,4 +1,4 @@
-import { type Finding, type MemberFacts, survivalOf, writeOutageOf } from '@conclave/insight';
+import { type Finding, type MemberFacts, survivalOf, writeOutageOf } from '@conclave/diagnostics';
 
 export interface Headline {
   readonly tone: 'good' | 'warn' | 'bad';

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { type MemberFacts, nameOf } from '@conclave/insight';
+import { type MemberFacts, nameOf } from '@conclave/diagnostics';
 import { useAsked } from '../asked.js';
 import { Plot } from '../parts/plot.js';
 import { countText, durationText } from '../parts/units.js';

@@ -1,7 +1,7 @@
 /** Each member as it is, and whether it may be restarted now. */
 import type { VNode } from 'preact';
 import { hexId } from '@conclave/base';
-import { type RestartEvidence, nameOf } from '@conclave/insight';
+import { type RestartEvidence, nameOf } from '@conclave/diagnostics';
 import { Facts } from '../parts/layout.js';
 import { MayRestart, MemberRole, lagText } from '../parts/member-state.js';
 import { bytesText, spanText } from '../parts/units.js';

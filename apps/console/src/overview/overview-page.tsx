@@ -1,6 +1,6 @@
 /** Cluster health, restart safety, load and quota usage on one page. */
 import type { VNode } from 'preact';
-import { type Finding, findingsOf, survivalOf } from '@conclave/insight';
+import { type Finding, findingsOf, survivalOf } from '@conclave/diagnostics';
 import { useAsked } from '../asked.js';
 import { Shown } from '../parts/failure.js';
 import { Notice, Page } from '../parts/layout.js';

@@ -1,6 +1,6 @@
 /** What fills the quota: how much there is, and the prefixes that take it, each a way to its keys. */
 import type { VNode } from 'preact';
-import { type ClusterFacts, nameOf, spaceOf } from '@conclave/insight';
+import { type ClusterFacts, nameOf, spaceOf } from '@conclave/diagnostics';
 import type { Asked } from '../asked.js';
 import { Shown } from '../parts/failure.js';
 import { Card } from '../parts/layout.js';

@@ -1,4 +1,4 @@
-import { findingsOf, restartOf, survivalOf } from '@conclave/insight';
+import { findingsOf, restartOf, survivalOf } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { AlarmType, Member, ReportResponse, ResponseHeader, StatusResponse } from '@conclave/wire';
 import { headlineOf } from './headline.js';

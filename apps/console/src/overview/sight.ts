@@ -8,7 +8,7 @@ import {
   MetricsText,
   type RestartEvidence,
   byName,
-} from '@conclave/insight';
+} from '@conclave/diagnostics';
 import type { ClientError } from '@conclave/sdk';
 import type { Member, ReportResponse } from '@conclave/wire';
 

@@ -1,7 +1,7 @@
 /** A store that is full, or nearly: what is forgotten to make room, and writes are allowed again. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { type ClusterFacts, isShortOfSpace } from '@conclave/insight';
+import { type ClusterFacts, isShortOfSpace } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import { Dialog } from '../parts/dialog.js';
 import { countText } from '../parts/units.js';

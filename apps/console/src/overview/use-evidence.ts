@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import type { RestartEvidence } from '@conclave/insight';
+import type { RestartEvidence } from '@conclave/diagnostics';
 import { isCutOff } from '../session.js';
 import { type Sight, evidenceOf } from './sight.js';
 

@@ -1,4 +1,4 @@
-import { MetricsText } from '@conclave/insight';
+import { MetricsText } from '@conclave/diagnostics';
 import type { Told } from './sight.js';
 
 /**

@@ -7,7 +7,7 @@ import {
   lagOf,
   leads,
   restartOf,
-} from '@conclave/insight';
+} from '@conclave/diagnostics';
 import { Tag } from './layout.js';
 import { countOf } from './units.js';
 

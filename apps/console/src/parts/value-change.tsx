@@ -1,7 +1,7 @@
 /** What changed in a value, line by line; JSON as JSON that is laid out. */
 import { useMemo, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import { valueDiff } from '@conclave/values';
+import { valueDiff } from '@conclave/diff-export';
 import { shownLines } from './shown-lines.js';
 
 /** More are shown when asked for. */

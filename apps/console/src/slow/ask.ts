@@ -9,7 +9,7 @@ import {
   busiestClients,
   busiestPrefixes,
   busiestWatches,
-} from '@conclave/insight';
+} from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import { ClusterService, InsightService } from '@conclave/wire';
 import { failureOf } from '../asked.js';

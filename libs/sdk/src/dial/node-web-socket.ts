@@ -4,7 +4,7 @@
  */
 import type { ConnectionOptions } from 'node:tls';
 import type { ClientOptions } from 'ws';
-import { httpDialOptions } from '@conclave/net';
+import { httpDialOptions } from '@conclave/sockets';
 import type { TlsOptions } from './dial-options.js';
 import type { OpenWebSocket, WebSocketLike } from './web-socket.js';
 

@@ -2,7 +2,7 @@
 import { createServer, type Server } from 'node:http';
 import * as net from 'node:net';
 import { NO_PROBE, EMPTY_METADATA, type EndOrigin, type ServerCall, Status } from '@conclave/base';
-import { ClientEdge } from '@conclave/edge';
+import { ClientEdge } from '@conclave/client-endpoints';
 import { KvService, WatchService } from '@conclave/wire';
 import { WebSocketServer } from 'ws';
 import { Client, prefix } from '../index.js';

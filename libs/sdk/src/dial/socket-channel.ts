@@ -13,7 +13,7 @@ import {
   Status,
   timerMs,
 } from '@conclave/base';
-import { CallOpener, type CallsOptions, type CallsPorts } from '@conclave/calls';
+import { CallOpener, type CallsOptions, type CallsPorts } from '@conclave/call-mux';
 import { CallFrames, DecodeError, decodeLinkFrames, encodeLinkFrames } from '@conclave/wire';
 import type { ClosableChannel } from '../calls/channels.js';
 import { nextTurns } from './next-turn.js';

@@ -1,7 +1,7 @@
 /**
  * Adapts a standard WebSocket (or one from `ws`) to the message socket that the call protocol needs.
  */
-import type { FrameSocketEvents, MessageSocket } from '@conclave/calls';
+import type { FrameSocketEvents, MessageSocket } from '@conclave/call-mux';
 
 /** The part of the standard `WebSocket` interface that the client uses. */
 export interface WebSocketLike {

@@ -20,7 +20,7 @@ import {
   type PrefixFacts,
   byName,
   isShortOfSpace,
-} from '@conclave/insight';
+} from '@conclave/diagnostics';
 import { askMember, isRefused, pageAt, statusAt } from './ask-member.js';
 
 const READ_MS = 3_000;

@@ -4,11 +4,11 @@ import { request as tlsRequest } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { Status, type StatusCode } from '@conclave/base';
 import { GrpcCallError } from '@conclave/grpc';
-import { httpDialOptions, peerCertificate } from '@conclave/net';
+import { httpDialOptions, peerCertificate } from '@conclave/sockets';
 import { MaintenanceService, type Member, type StatusResponse } from '@conclave/wire';
 import type { Connection } from '../../connection.js';
 import { type Endpoints, LoginError, failureText } from '../../endpoints.js';
-import { type MemberFacts, MetricsText } from '@conclave/insight';
+import { type MemberFacts, MetricsText } from '@conclave/diagnostics';
 
 const ASK_MS = 2_000;
 const BODY_BYTES_MAX = 32 * 1024 * 1024;

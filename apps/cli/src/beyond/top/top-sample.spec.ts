@@ -1,4 +1,4 @@
-import { type MemberFacts, MetricsText } from '@conclave/insight';
+import { type MemberFacts, MetricsText } from '@conclave/diagnostics';
 import { Member, StatusResponse } from '@conclave/wire';
 import { type TopSample, viewOf } from './top-sample.js';
 

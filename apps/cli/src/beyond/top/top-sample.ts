@@ -16,7 +16,7 @@ import {
   byName,
   nameOf,
   toTenth,
-} from '@conclave/insight';
+} from '@conclave/diagnostics';
 import type { MemberRow, TopView } from './top-view.js';
 
 export interface TopSample {

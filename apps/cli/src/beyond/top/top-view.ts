@@ -1,7 +1,7 @@
 /** What `conclavectl top` shows, as lines that fit a terminal. Pure. */
 import { cutText, bytesText } from '@conclave/base';
 import type { Colours } from '../../colour.js';
-import type { ClientRow, PrefixRow, WatchRow } from '@conclave/insight';
+import type { ClientRow, PrefixRow, WatchRow } from '@conclave/diagnostics';
 
 export interface MemberRow {
   readonly name: string;

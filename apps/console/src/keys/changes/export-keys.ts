@@ -1,7 +1,7 @@
 /** The file that `conclavectl export` writes, made here: all keys below a prefix, as they were at one revision. */
 import { concatBytes } from '@conclave/base';
 import { type Client, KvService, prefix as below } from '@conclave/sdk';
-import { PageLimit, entryLine, headLine } from '@conclave/values';
+import { PageLimit, entryLine, headLine } from '@conclave/diff-export';
 
 export interface Export {
   readonly file: Blob;

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ClientError } from '@conclave/sdk';
-import type { LinesFacts } from '@conclave/values';
+import type { LinesFacts } from '@conclave/diff-export';
 import { failureOf } from '../../asked.js';
 import { Dialog } from '../../parts/dialog.js';
 import { Failure } from '../../parts/failure.js';

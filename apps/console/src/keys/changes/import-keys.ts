@@ -8,7 +8,7 @@ import {
   type LinesFacts,
   readImportFile,
   validateImportFile,
-} from '@conclave/values';
+} from '@conclave/diff-export';
 
 const PIECE_BYTES = 1024 * 1024;
 /** A stock cluster takes so many operations in a transaction. */

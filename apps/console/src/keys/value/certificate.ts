@@ -3,7 +3,7 @@
  * is not as it should be reads as nothing.
  */
 import { decodeUtf8, toHex } from '@conclave/base';
-import { decodeBase64 } from '@conclave/values';
+import { decodeBase64 } from '@conclave/diff-export';
 
 export interface Certificate {
   /** Such as `CN=ann, O=staff`. */

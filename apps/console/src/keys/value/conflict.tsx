@@ -1,7 +1,7 @@
 /** Two have changed one value: what each did, and what may become of it. Nothing is stored here. */
 import type { VNode } from 'preact';
 import type { Entry } from '@conclave/sdk';
-import { joined } from '@conclave/values';
+import { joined } from '@conclave/diff-export';
 import { useAsked } from '../../asked.js';
 import { agoText, countText } from '../../parts/units.js';
 import { ValueChange } from '../../parts/value-change.js';

@@ -10,7 +10,7 @@ import {
   oneLineFormOf,
   oneLineJson,
   toEdit,
-} from '@conclave/values';
+} from '@conclave/diff-export';
 
 export type Language = 'json' | 'yaml' | 'text';
 

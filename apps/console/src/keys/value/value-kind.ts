@@ -1,6 +1,6 @@
 /** What a value is, guessed from its bytes. Wrong guesses cost nothing: each kind shows all of it. */
 import { linesTextOf, textOf } from '@conclave/base';
-import { isJson } from '@conclave/values';
+import { isJson } from '@conclave/diff-export';
 import { isKubernetes } from './kubernetes-value.js';
 import { isMessage } from './protobuf-fields.js';
 

@@ -2,7 +2,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { decodeUtf8, shownBytes, textOf } from '@conclave/base';
-import { indentedJson } from '@conclave/values';
+import { indentedJson } from '@conclave/diff-export';
 import { bytesBlob, download } from '../../parts/download.js';
 import { bytesText } from '../../parts/units.js';
 import { goWith, place } from '../../place.js';

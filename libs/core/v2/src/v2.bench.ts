@@ -1,0 +1,75 @@
+import { V2Request } from '@conclave/wire';
+import { Listing, V2Fault, V2Store } from './index.js';
+
+/**
+ * A tree of 250,000 keys: what a write costs, and how long one turn takes at most.
+ *
+ *     npx esbuild libs/core/v2/src/v2.bench.ts --bundle --platform=node \
+ *       --conditions=@conclave/source --outfile=/tmp/v2-bench.js && node --expose-gc /tmp/v2-bench.js
+ */
+const KEYS = 250_000;
+const PER_DIRECTORY = 1_000;
+const NOW = 1_767_225_600_000_000_000n;
+const VALUE = 'x'.repeat(200);
+
+function show(what: string, ms: number, unit = 'ms'): void {
+  console.log(`${what.padEnd(44)} ${ms.toFixed(unit === 'ms' ? 1 : 2).padStart(9)} ${unit}`);
+}
+
+/** Milliseconds of CPU: others may be at work, too. */
+function timed(task: () => void): number {
+  const from = process.cpuUsage();
+  task();
+  const { user, system } = process.cpuUsage(from);
+  return (user + system) / 1_000;
+}
+
+function pathOf(i: number, isFlat: boolean): string {
+  return isFlat ? `/flat/${i}` : `/deep/${Math.floor(i / PER_DIRECTORY)}/${i}`;
+}
+
+function fill(store: V2Store, isFlat: boolean): void {
+  for (let i = 0; i < KEYS; i++) {
+    const expiration = NOW + BigInt(i) * 1_000_000n;
+    const path = pathOf(i, isFlat);
+    store.change(V2Request.create({ method: 'PUT', path, val: VALUE, time: NOW, expiration }));
+  }
+}
+
+/** Writes a listing turn by turn; answers the longest one. */
+function longestTurn(store: V2Store, isSorted: boolean): number {
+  const turns: (() => void)[] = [];
+  const root = store.nodeAt('/');
+  if (root instanceof V2Fault) throw new Error('the root is there');
+  const options = { isRecursive: true, isSorted, nowNs: NOW };
+  const listing = new Listing(options, { yieldTo: (task) => void turns.push(task) }, () => {});
+  let longest = timed(() => void listing.start(root));
+  for (let turn = turns.shift(); turn !== undefined; turn = turns.shift()) {
+    longest = Math.max(longest, timed(turn));
+  }
+  return longest;
+}
+
+for (const isFlat of [false, true]) {
+  console.log(isFlat ? '\nall in one directory' : `${PER_DIRECTORY} in each directory`);
+  globalThis.gc?.();
+  const before = process.memoryUsage().heapUsed;
+  const store = new V2Store();
+  show('a write', (timed(() => fill(store, isFlat)) * 1_000) / KEYS, 'µs');
+  store.takeChanges();
+  globalThis.gc?.();
+  show('memory of a key', (process.memoryUsage().heapUsed - before) / KEYS, 'bytes');
+  show('the longest turn of a listing', longestTurn(store, false));
+  show('the longest turn of a sorted one', longestTurn(store, true));
+  const soon = NOW + 1_000_000_000n;
+  show(
+    '1,000 keys that end',
+    timed(() => void store.expire(soon)),
+  );
+  const path = isFlat ? '/flat' : '/deep';
+  const remove = V2Request.create({ method: 'DELETE', path, recursive: true });
+  show(
+    'all keys deleted at once',
+    timed(() => void store.change(remove)),
+  );
+}

@@ -1,0 +1,219 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { AlarmType, HashKVResponse, type StatusResponse } from '@conclave/wire';
+import { CODES, type ClusterFacts, type Finding, type MemberFacts } from './facts.js';
+import { findingsOf, writeOutageOf } from './findings.js';
+import { DAY_MS, NOW_MS, type Told, clusterOf, memberOf } from './testing/members.js';
+
+function judged(
+  members: readonly MemberFacts[],
+  more: Partial<ClusterFacts> = {},
+): readonly Finding[] {
+  const fine = {
+    silent: [],
+    readFault: '',
+    writeFault: '',
+    alarms: [],
+    authEnabled: true,
+    leases: 0,
+  };
+  const rest = { prefixes: null, backup: null, showedCertificate: false, nowMs: NOW_MS };
+  return findingsOf({ members, ...fine, ...rest, ...more });
+}
+
+const codesOf = (findings: readonly Finding[]): readonly string[] =>
+  findings.map(({ code }) => code);
+const three = (last: Told = {}): readonly MemberFacts[] => [
+  memberOf(1),
+  memberOf(2),
+  memberOf(3, last),
+];
+
+test('of three members that are well there is nothing to tell', () => {
+  expect(judged(three())).toEqual([]);
+});
+
+test.each<[string, Told]>([
+  ['clocks-apart', { clockMs: 5_000 }],
+  ['certificate-ends', { certificateEndMs: NOW_MS + 3 * DAY_MS }],
+  [
+    'certificate-ends',
+    { metrics: `conclave_tls_certificate_expiry_seconds{port="peers"} ${NOW_MS / 1e3}` },
+  ],
+  ['few-files', { metrics: 'process_open_fds 900\nprocess_max_fds 1024' }],
+  ['many-watches', { metrics: 'etcd_debugging_mvcc_watcher_total 200000' }],
+  [
+    'slow-watches',
+    {
+      metrics:
+        'etcd_debugging_mvcc_slow_watcher_total 3\netcd_debugging_mvcc_pending_events_total 20000',
+    },
+  ],
+  ['slow-cpu', { metrics: 'conclave_recent_event_loop_delay_seconds 0.256' }],
+  ['slow-disk', { metrics: 'conclave_recent_wal_fsync_seconds 0.128' }],
+  [
+    'backup-old',
+    { metrics: `conclave_backup_last_success_seconds ${(NOW_MS - 2 * DAY_MS) / 1e3}` },
+  ],
+  ['localhost-urls', { member: { peerURLs: ['http://localhost:2380'] } }],
+  ['localhost-urls', { member: { clientURLs: ['http://[::1]:2379'] } }],
+  ['versions-differ', { status: { ...(memberOf(3).status as StatusResponse), version: '3.6.0' } }],
+  ['behind', { status: { ...(memberOf(3).status as StatusResponse), raftAppliedIndex: -9_000 } }],
+])('%s is told of the one member that has it', (code, told) => {
+  const findings = judged(three(told));
+  expect(codesOf(findings)).toEqual([code]);
+  expect(findings[0]?.what).toContain(code === 'backup-old' ? '48 hours' : 'n3');
+});
+
+test('what was slow once is told of for minutes, and of a member that knows no better since its start', () => {
+  const slow = (name: string): string =>
+    `${name}_bucket{le="0.128"} 10\n${name}_bucket{le="0.256"} 100\n${name}_count 100\n`;
+  const old =
+    slow('conclave_event_loop_delay_seconds') +
+    slow('etcd_disk_wal_fsync_duration_seconds') +
+    `etcd_server_leader_changes_seen_total 50\nprocess_start_time_seconds ${NOW_MS / 1e3 - 7_200}`;
+  const found = judged(three({ metrics: old }));
+  expect(found.map(({ what }) => what)).toEqual([
+    'the leader changed 25 times per hour on average since startup',
+    'n3: p99 WAL fsync latency above 128 ms (since startup)',
+    'n3: p99 event-loop delay above 128 ms (since startup)',
+  ]);
+  const recent = ['event_loop_delay_seconds', 'wal_fsync_seconds', 'leader_changes'];
+  const well = recent.map((name) => `conclave_recent_${name} 0\n`).join('');
+  expect(judged(three({ metrics: well + old }))).toEqual([]);
+  const changed = { metrics: 'conclave_recent_leader_changes 6' };
+  expect(judged(three(changed))[0]?.what).toBe('the leader changed 6 times in the last hour');
+});
+
+test('a member whose metrics did not come is not taken for another build', () => {
+  const ours = { metrics: 'conclave_supported_feature_number 3' };
+  const mute = { ...memberOf(3), metrics: null };
+  expect(judged([memberOf(1, ours), memberOf(2, ours), mute])).toEqual([]);
+  const older = { metrics: 'conclave_supported_feature_number 2' };
+  expect(codesOf(judged([memberOf(1, ours), memberOf(2, older), mute]))).toEqual([
+    'versions-differ',
+  ]);
+});
+
+test('whoever reaches a member may do all: only if that is so', () => {
+  expect(codesOf(judged(three(), { authEnabled: false }))).toEqual(['open-to-all']);
+  expect(judged(three(), { authEnabled: false, showedCertificate: true })).toEqual([]);
+  expect(judged(three(), { authEnabled: null })).toEqual([]);
+});
+
+test('a member that its peers reach is not called dead, and counts for the quorum', () => {
+  const silent: Told = { url: null, status: null, faults: ['timeout'] };
+  const seen =
+    'etcd_network_active_peers{Local="1",Remote="3"} 1\netcd_network_active_peers{Remote="2"} 1';
+  const members = [memberOf(1, { metrics: seen }), memberOf(2, silent), memberOf(3, silent)];
+  expect(codesOf(judged(members))).toEqual(['not-from-here', 'not-from-here']);
+  const dead = [memberOf(1), memberOf(2, silent), memberOf(3, silent)];
+  const failing = { readFault: 'timeout', writeFault: 'timeout' };
+  expect(codesOf(judged(dead, failing))).toEqual(['no-quorum', 'member-down', 'member-down']);
+});
+
+test.each([
+  { readFault: '', writeFault: null },
+  { readFault: null, writeFault: '' },
+])('quorum is not reported lost if a test request succeeds through a gateway: %j', (probes) => {
+  const hidden: Told = { url: null, status: null, faults: ['getaddrinfo ENOTFOUND'] };
+  const findings = judged([memberOf(1), memberOf(2, hidden), memberOf(3, hidden)], probes);
+  expect(codesOf(findings)).toEqual(['not-from-here', 'not-from-here']);
+  expect(writeOutageOf(findings)).toBeNull();
+});
+
+test('of five members one may go, and the second one is trouble', () => {
+  const silent: Told = { url: null, status: null, faults: ['timeout'] };
+  const five = [1, 2, 3].map((n) => memberOf(n));
+  const levels = (last: readonly MemberFacts[]): readonly string[] =>
+    judged([...five, ...last]).map(({ level }) => level);
+  expect(levels([memberOf(4), memberOf(5, silent)])).toEqual(['warning']);
+  expect(levels([memberOf(4, silent), memberOf(5, silent)])).toEqual(['trouble', 'trouble']);
+});
+
+test('the member whose data differ is the one in the minority, and only behind the same compaction', () => {
+  const hashed = (n: number, hash: number, compactRevision = 1): MemberFacts =>
+    memberOf(n, { hash: HashKVResponse.create({ hash, compactRevision }) });
+  const [found] = judged([hashed(1, 7), hashed(2, 8), hashed(3, 7)]);
+  expect(found).toMatchObject({ code: 'hash-differs', what: expect.stringMatching(/^n2: /) });
+  expect(judged([hashed(1, 7), hashed(2, 8, 2), hashed(3, 7)])).toEqual([]);
+});
+
+test('room: the one command that helps, by what is used', () => {
+  const alarms = [{ memberID: 3n, alarm: AlarmType.NOSPACE }];
+  const [empty] = judged(three(), { alarms });
+  expect(empty?.cure).toBe('conclavectl alarm disarm');
+  const status = { ...(memberOf(3).status as StatusResponse), dbSizeInUse: 900, dbSize: 900 };
+  const [near] = judged(three({ status }));
+  expect(near).toMatchObject({ code: 'quota-near', level: 'warning' });
+  expect(near?.cure).toContain('conclavectl compaction 9 && conclavectl defrag --cluster;');
+  // Free pages of an etcd's file count, those of a Conclave do not.
+  const file = { ...status, dbSizeInUse: 10 };
+  expect(codesOf(judged(three({ status: file })))).toEqual(['quota-near']);
+  const ours = { status: file, metrics: 'conclave_cluster_feature_number 3' };
+  expect(judged(three(ours))).toEqual([]);
+});
+
+describe('states in which writes fail', () => {
+  const withStatus = (fields: Partial<StatusResponse>): Told => ({
+    status: { ...(memberOf(3).status as StatusResponse), ...fields },
+  });
+  const all = (fields: Partial<StatusResponse>): readonly MemberFacts[] =>
+    [1, 2, 3].map((n) => memberOf(n, withStatus(fields)));
+  const migration = 'conclave: this cluster follows another one (conclavectl migrate): writes wait';
+  const noLeader = { leader: 0n, errors: ['etcdserver: no leader'] };
+  const stalled = withStatus({ errors: ['conclave: the disk has stalled'] });
+  const timeouts = { readFault: 'timeout', writeFault: 'timeout' };
+
+  test.each<[string, Finding['rejectsWrites'], readonly MemberFacts[], Partial<ClusterFacts>]>([
+    ['migrating', 'cluster', all({ errors: [migration] }), {}],
+    ['migrating', 'cluster', all({ errors: [migration] }), { readFault: 'initial copy' }],
+    ['no-space', 'cluster', three(), { alarms: [{ memberID: 3n, alarm: AlarmType.NOSPACE }] }],
+    ['no-space', 'cluster', all({ errors: ['memberID:3 alarm:NOSPACE '] }), { alarms: null }],
+    ['no-space', 'cluster', three(withStatus({ dbSize: 1_000 })), {}],
+    ['corrupt', 'cluster', three(), { alarms: [{ memberID: 3n, alarm: AlarmType.CORRUPT }] }],
+    ['corrupt', 'cluster', all({ errors: ['alarm:CORRUPT '] }), { alarms: null }],
+    ['no-quorum', 'cluster', clusterOf('oxx'), timeouts],
+    ['no-leader', 'cluster', all(noLeader), timeouts],
+    ['cut-off', 'member', three(withStatus(noLeader)), {}],
+    ['behind', 'member', three(withStatus({ raftAppliedIndex: -9_000 })), {}],
+    ['disk-stalled', 'member', three(stalled), {}],
+    ['disk-stalled', 'cluster', [memberOf(1, stalled)], timeouts],
+    ['no-writes', 'member', three(), { writeFault: 'timeout' }],
+  ])('%s is critical and affects the %s (case %#)', (code, rejectsWrites, members, more) => {
+    const findings = judged(members, more).filter(
+      (one) => one.code !== 'member-down' && one.level !== 'note',
+    );
+    expect(findings).toMatchObject([{ code, level: 'trouble', rejectsWrites }]);
+    expect(writeOutageOf(findings)).not.toBeNull();
+  });
+
+  test('a failed member or a lagging follower is not a write outage', () => {
+    expect(writeOutageOf(judged(clusterOf('oox')))).toBeNull();
+    const lagging = three(withStatus({ raftIndex: -9_000, raftAppliedIndex: -9_000 }));
+    expect(judged(lagging)).toMatchObject([{ code: 'behind', level: 'warning' }]);
+  });
+
+  test('a follower that has not yet applied the switch does not indicate a migration', () => {
+    expect(judged(three(withStatus({ raftAppliedIndex: 99, errors: [migration] })))).toEqual([]);
+  });
+
+  test('an unrecognized status error is never reported as healthy', () => {
+    expect(judged(three(withStatus({ errors: ['disk is read-only'] })))).toMatchObject([
+      { code: 'status-error', level: 'trouble', what: 'n3 reports an error: disk is read-only' },
+    ]);
+  });
+
+  test('an alarm for a member that was already removed only needs to be disarmed', () => {
+    const [finding] = judged(three(), { alarms: [{ memberID: 9n, alarm: AlarmType.CORRUPT }] });
+    expect(finding?.cure).toBe('conclavectl alarm disarm');
+  });
+});
+
+test('each finding is explained in docs/guides/operators/troubleshooting.md', () => {
+  const page = readFileSync(
+    join(__dirname, '../../../../docs/guides/operators/troubleshooting.md'),
+    'utf8',
+  );
+  expect(CODES.filter((code) => !page.includes(`\`${code}\``))).toEqual([]);
+});

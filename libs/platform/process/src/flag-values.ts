@@ -1,0 +1,173 @@
+/**
+ * A flag, and the values it takes: as Go's flag package and etcd read them, for every program alike.
+ */
+import { editDistance } from '@conclave/base';
+import { urlFault } from '@conclave/sockets';
+
+export type FlagType =
+  | 'string'
+  | 'bool'
+  | 'int'
+  | 'uint'
+  | 'duration'
+  | 'urls'
+  | 'list'
+  | 'enum'
+  | 'float';
+
+export interface Flag {
+  readonly name: string;
+  readonly type: FlagType;
+  /** As written on the command line. */
+  readonly fallback: string;
+  readonly help: string;
+  /** For `enum`. */
+  readonly values?: readonly string[];
+}
+
+/** One value, checked for its type. */
+export type CheckedValue =
+  | { readonly ok: true; readonly value: string }
+  | { readonly ok: false; readonly reason: string };
+
+/** Of a name that nobody knows; what is longer is no slip of the finger. */
+const GIVEN_MAX = 64;
+
+const TRUE = new Set(['1', 't', 'T', 'true', 'TRUE', 'True']);
+const FALSE = new Set(['0', 'f', 'F', 'false', 'FALSE', 'False']);
+
+const UNIT_MS: Readonly<Record<string, number>> = {
+  ns: 1e-6,
+  us: 1e-3,
+  µs: 1e-3,
+  μs: 1e-3,
+  ms: 1,
+  s: 1_000,
+  m: 60_000,
+  h: 3_600_000,
+};
+
+/** The flag's description for `--help`, followed by the allowed values of an enum. */
+export function flagHelp({ help, values }: Flag): string {
+  return values === undefined ? help : `${help} One of: ${values.join(', ')}.`;
+}
+
+/** Go's boolean syntax; null if it is none. */
+export function parseBool(text: string): boolean | null {
+  if (TRUE.has(text)) return true;
+  if (FALSE.has(text)) return false;
+  return null;
+}
+
+/** A Go duration (`1m30s`, `1.5h`, `-5ms`, `0`) in milliseconds; null if it is none. */
+export function parseDurationMs(text: string): number | null {
+  const negative = text.startsWith('-');
+  let rest = negative || text.startsWith('+') ? text.slice(1) : text;
+  if (rest === '0') return 0;
+  if (rest === '') return null;
+  let total = 0;
+  while (rest !== '') {
+    const part = /^(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h)/.exec(rest);
+    if (!part) return null;
+    total += Number(part[1]) * (UNIT_MS[part[2] as string] as number);
+    rest = rest.slice(part[0].length);
+  }
+  return negative ? -total : total;
+}
+
+/** A duration that somebody waits for: as above, but never negative. */
+export function parseWaitMs(text: string): number | null {
+  const ms = parseDurationMs(text);
+  return ms === null || ms < 0 ? null : ms;
+}
+
+/** Checks `text` for `flag`; the value is normalised (`true`/`false` for booleans). */
+export function checkValue(flag: Flag, text: string): CheckedValue {
+  switch (flag.type) {
+    case 'bool': {
+      const value = parseBool(text);
+      return value === null ? parseError('expected true or false') : good(String(value));
+    }
+    case 'int':
+    case 'uint':
+      if (!/^[+-]?(0x[\da-f]+|\d+)$/i.test(text)) return parseError(integerAdvice(flag.name, text));
+      return flag.type === 'uint' && text.startsWith('-')
+        ? parseError('the value must not be negative')
+        : good(String(Number(text)));
+    case 'float':
+      return text !== '' && Number.isFinite(Number(text))
+        ? good(text)
+        : parseError('expected a number');
+    case 'duration':
+      return parseDurationMs(text) === null ? parseError(durationAdvice(text)) : good(text);
+    case 'urls': {
+      if (text === '') return good('');
+      for (const url of text.split(',')) {
+        const fault = urlFault(url);
+        if (fault) return bad(fault);
+      }
+      return good(text);
+    }
+    case 'enum':
+      return flag.values?.includes(text)
+        ? good(text)
+        : bad(`invalid value, expected one of ${flag.values?.join(', ')}`);
+    case 'string':
+    case 'list':
+      return good(text);
+  }
+}
+
+/** Integer flags that hold a time. The names mean the same in every program. */
+const TIME_UNITS: ReadonlyMap<string, readonly [name: string, ms: number]> = new Map([
+  ['heartbeat-interval', ['milliseconds', 1]],
+  ['election-timeout', ['milliseconds', 1]],
+  ['auth-token-ttl', ['seconds', 1_000]],
+]);
+
+/** Describes the expected integer and, if `text` has a recognizable unit, gives the number to use. */
+function integerAdvice(name: string, text: string): string {
+  const time = TIME_UNITS.get(name);
+  if (time !== undefined) {
+    const value = (parseWaitMs(text.replace(' ', '')) ?? Number.NaN) / time[1];
+    const fix = Number.isSafeInteger(value) ? `; for ${text}, use ${value}` : '';
+    return `expected a whole number of ${time[0]} without a unit${fix}`;
+  }
+  if (!name.endsWith('-bytes')) return 'expected a whole number without a unit or separators';
+  const expected = 'expected a whole number of bytes without a unit';
+  const [, amount, prefix = ''] = /^(\d+(?:\.\d+)?) ?([KMGT])i?B?$/i.exec(text) ?? [];
+  if (amount === undefined) return expected;
+  // Binary multiples, as in etcd's documentation, where "8GB" is 8589934592.
+  const bytes = Math.round(Number(amount) * 1024 ** ('KMGT'.indexOf(prefix.toUpperCase()) + 1));
+  return `${expected}; for ${amount} ${prefix.toUpperCase()}iB, use ${bytes}`;
+}
+
+function durationAdvice(text: string): string {
+  const days = /^(\d+)d$/.exec(text)?.[1];
+  if (days !== undefined) return `the largest unit is h; for ${text}, use ${Number(days) * 24}h`;
+  return 'expected a duration with a unit, such as 500ms, 30s, 5m or 1h';
+}
+
+/** "parse error" is the text of Go's flag package. */
+function parseError(advice: string): CheckedValue {
+  return bad(`parse error: ${advice}`);
+}
+
+/** The known name with the smallest edit distance, if that is at most a third of its length. */
+export function nearest(given: string, names: Iterable<string>): string | null {
+  let best: string | null = null;
+  let least = Number.POSITIVE_INFINITY;
+  for (const name of names) {
+    const distance = editDistance(given.slice(0, GIVEN_MAX), name);
+    if (distance < least) [least, best] = [distance, name];
+  }
+  return best !== null && least <= Math.max(1, Math.floor(best.length / 3)) ? best : null;
+}
+
+function good(value: string): CheckedValue {
+  return { ok: true, value };
+}
+
+function bad(reason: string): CheckedValue {
+  return { ok: false, reason };
+}

@@ -1,0 +1,42 @@
+// Generated from libs/protocol/wire/proto by tools/codegen. Do not edit; run it again.
+import { type Compact, compact } from '../protobuf/compact.js';
+import { ResponseHeader } from './compact-rpc.js';
+import { Lease } from './compact-lease.js';
+import { KeyValue } from './compact-mvcc.js';
+import { Role, User } from './compact-auth.js';
+
+/** `conclave.ImportStep`. Unknown values are kept, hence any number. */
+export const ImportStep = {
+  BEGIN: 0,
+  COPY: 1,
+  OPEN: 2,
+  FOLLOW: 3,
+  END: 4,
+} as const;
+export type ImportStep = number;
+
+export const ChangesSinceRequest: Compact = /* @__PURE__ */ compact('revision:n1');
+export const ChangesSinceResponse: Compact = /* @__PURE__ */ compact('header:m1 isOpen:o2 isComplete:o3 keys:b4', () => [ResponseHeader]);
+export const TokenRenewRequest: Compact = /* @__PURE__ */ compact('tokens:s*1');
+export const TokenRenewResponse: Compact = /* @__PURE__ */ compact('');
+export const TokenFetchRequest: Compact = /* @__PURE__ */ compact('tokens:s*1 appliedIndex:N2');
+export const TokenFetchResponse: Compact = /* @__PURE__ */ compact('tokens:m*1', () => [ValidToken]);
+export const ValidToken: Compact = /* @__PURE__ */ compact('token:s1 username:s2 remainingMs:N3');
+export const SessionOpenRequest: Compact = /* @__PURE__ */ compact('');
+export const SessionOpenResponse: Compact = /* @__PURE__ */ compact('');
+export const SessionCloseRequest: Compact = /* @__PURE__ */ compact('');
+export const SessionCloseResponse: Compact = /* @__PURE__ */ compact('');
+export const SessionOpen: Compact = /* @__PURE__ */ compact('session:L1');
+export const SessionClose: Compact = /* @__PURE__ */ compact('session:L1');
+export const FeatureSet: Compact = /* @__PURE__ */ compact('feature:N1');
+export const LeaseExpire: Compact = /* @__PURE__ */ compact('leaseID:l*1 term:N2');
+export const V2Request: Compact = /* @__PURE__ */ compact('ID:L1 method:s2 path:s3 val:s4 dir:o5 prevValue:s6 prevIndex:N7 prevExist:o?8 expiration:l9 wait:o10 since:N11 recursive:o12 sorted:o13 quorum:o14 time:l15 stream:o16 refresh:o?17 resumed:o1000');
+export const V2Response: Compact = /* @__PURE__ */ compact('etcdIndex:N1 raftIndex:N2 raftTerm:N3 event:b4 error:m5 created:o6', () => [V2Error]);
+export const V2StatsRequest: Compact = /* @__PURE__ */ compact('name:s1');
+export const V2StatsResponse: Compact = /* @__PURE__ */ compact('json:s1');
+export const V2Error: Compact = /* @__PURE__ */ compact('code:u1 cause:s2 index:N3');
+export const ImportRequest: Compact = /* @__PURE__ */ compact('step:i1 id:s2 leases:m*3 versions:m*4 goneLeases:l*5 users:m6 compactRevision:n7 revision:n8', () => [Lease, ImportVersion, ImportUsers]);
+export const ImportVersion: Compact = /* @__PURE__ */ compact('kv:m1 sub:n2', () => [KeyValue]);
+export const ImportUsers: Compact = /* @__PURE__ */ compact('enabled:o1 revision:N2 users:m*3 roles:m*4', () => [User, Role]);
+export const ImportStateRequest: Compact = /* @__PURE__ */ compact('');
+export const ImportResponse: Compact = /* @__PURE__ */ compact('header:m1 id:s2 copying:o3 revision:n4 compactRevision:n5', () => [ResponseHeader]);

@@ -1,0 +1,155 @@
+/**
+ * A link in the simulated network, in place of the `link` room's sockets: Calls as production carries them
+ * (room `calls`), frame by frame, over a connection that breaks, stalls and falls behind.
+ *
+ * Both ends are processes of ours: one that calls the other broken has found a fault, and the run ends.
+ */
+import { type CallHandler, assert, peerAt } from '@conclave/base';
+import {
+  CallAnswerer,
+  CallOpener,
+  type CallOpenerEvents,
+  type CallsOptions,
+  type FrameSocketEvents,
+  type MessageSocket,
+} from '@conclave/call-mux';
+import { WHOLE_CALLS_FEATURE } from '@conclave/wire';
+import type { Coverage } from '../coverage.js';
+import { Connection, type ConnectionPorts } from './connection.js';
+import type { Host } from './host.js';
+import type { Pipe } from './network.js';
+
+export interface LinkWorld {
+  readonly links: ConnectionPorts;
+  readonly linkOptions: CallsOptions;
+  readonly coverage: Coverage;
+  /** What the process on this machine says in its hello: its build. */
+  featureOf(host: Host): number;
+}
+
+/** As production has them, but for the bytes of one Call; with little of these all else is small, too. */
+export function linkOptions(callCreditBytes: number): CallsOptions {
+  return {
+    callCreditBytes,
+    callBatchBytes: callCreditBytes,
+    callBufferedBytesMax: callCreditBytes / 4,
+    requestBytesMax: 64 * 1024 * 1024,
+    responseBytesMax: 1024 * 1024 * 1024,
+    callsMax: 100_000,
+    linkBytesMax: 1024 * 1024 * 1024,
+  };
+}
+
+export class CallLink {
+  readonly connection: Connection;
+  readonly opener: CallOpener;
+  readonly answerer: CallAnswerer;
+  readonly #openerEnd: SimSocket;
+
+  constructor(
+    world: LinkWorld,
+    opener: Host,
+    server: Host,
+    handler: CallHandler,
+    events: CallOpenerEvents,
+  ) {
+    const { links, linkOptions: options } = world;
+    const connection = new Connection(links, opener, server, {
+      openerClosed: () => near.lost(),
+      serverClosed: () => far.lost(),
+    });
+    const { there, back } = connection;
+    const fellBehind = (): void => world.coverage.count('link fell behind');
+    const near = new SimSocket(connection, there, back, fellBehind);
+    const far = new SimSocket(connection, back, there, fellBehind);
+    const portsOf = ({ scheduler }: Host) => ({ scheduler, deadlines: null });
+    this.connection = connection;
+    this.opener = new CallOpener(near, options, events, portsOf(opener));
+    const peer = peerAt(opener.name);
+    const ended = (): void => undefined;
+    this.answerer = new CallAnswerer(far, options, handler, peer, ended, portsOf(server));
+    near.meet(far, this.opener);
+    far.meet(near, this.answerer);
+    this.#openerEnd = near;
+    const feature = Math.min(world.featureOf(opener), world.featureOf(server));
+    const knowsWhole = feature >= WHOLE_CALLS_FEATURE;
+    world.coverage.count(`link with${knowsWhole ? '' : 'out'} whole calls`);
+    if (!knowsWhole) return;
+    this.opener.allowUnary();
+    this.answerer.allowUnary();
+  }
+
+  /** The opener has no use for it any more. */
+  close(reason: string): void {
+    this.#openerEnd.close(reason);
+  }
+}
+
+/** One end. What has not arrived yet counts as not taken by the system. */
+class SimSocket implements MessageSocket {
+  readonly rttMs = -1;
+  isClosed = false;
+  bufferedBytes = 0;
+  readonly #connection: Connection;
+  readonly #out: Pipe;
+  readonly #in: Pipe;
+  readonly #fellBehind: () => void;
+  #other: SimSocket | null = null;
+  #events: FrameSocketEvents | null = null;
+
+  constructor(connection: Connection, out: Pipe, back: Pipe, fellBehind: () => void) {
+    this.#connection = connection;
+    this.#out = out;
+    this.#in = back;
+    this.#fellBehind = fellBehind;
+  }
+
+  meet(other: SimSocket, events: FrameSocketEvents): void {
+    this.#other = other;
+    this.#events = events;
+  }
+
+  send(bytes: Uint8Array): void {
+    this.#send(bytes, false);
+  }
+
+  sendAndTell(bytes: Uint8Array): void {
+    this.#fellBehind();
+    this.#send(bytes, true);
+  }
+
+  #send(bytes: Uint8Array, tells: boolean): void {
+    if (this.isClosed) return;
+    this.bufferedBytes += bytes.length;
+    this.#out.send(() => {
+      this.bufferedBytes -= bytes.length;
+      if (tells) this.#in.send(() => !this.isClosed && this.#events?.drained());
+      this.#other?.receive(bytes);
+    });
+  }
+
+  receive(bytes: Uint8Array): void {
+    if (!this.isClosed) this.#events?.message(bytes);
+  }
+
+  close(reason: string): void {
+    if (this.isClosed) return;
+    // Behind all that was sent.
+    this.#out.send(() => this.#connection.break());
+    this.#end(reason);
+  }
+
+  destroy(reason: string): void {
+    assert(false, `a link between processes of ours: ${reason}`);
+  }
+
+  /** The connection is gone, and this end has noticed. */
+  lost(): void {
+    if (!this.isClosed) this.#end('connection lost');
+  }
+
+  #end(reason: string): void {
+    this.isClosed = true;
+    this.#events?.closed(reason, 'broken');
+  }
+}

@@ -1,0 +1,105 @@
+/**
+ * How a gateway reaches members in the simulated network, in place of `gatewayDial` and `LinkHost` of the
+ * `link` room: one URL, dialled again after each end, and over the link what the member tells.
+ */
+import type { CallOpenerEvents } from '@conclave/call-mux';
+import type { DialOwner, Dialling, LinkOwner } from '@conclave/router';
+import { CallLink, type LinkWorld } from './call-link.js';
+import type { Host } from './host.js';
+import type { SimMember } from './member.js';
+
+export interface DialWorld extends LinkWorld {
+  readonly clusterId: bigint;
+  /** Who listens there for members and gateways. */
+  at(url: string): SimMember | undefined;
+}
+
+interface Link {
+  readonly member: SimMember;
+  readonly calls: CallLink;
+}
+
+const DIAL_MS = 200;
+const REPORT_MS = 250;
+
+export class SimDial implements Dialling {
+  readonly url: string;
+  readonly #world: DialWorld;
+  readonly #host: Host;
+  readonly #owner: DialOwner;
+  #link: Link | null = null;
+  isClosed = false;
+
+  constructor(world: DialWorld, host: Host, url: string, owner: DialOwner) {
+    this.url = url;
+    this.#world = world;
+    this.#host = host;
+    this.#owner = owner;
+    this.#dialIn(0);
+  }
+
+  close(reason: string): void {
+    this.isClosed = true;
+    // Later: we may be inside a call of the link.
+    this.#host.scheduler.yieldTo(() => this.#link?.calls.close(reason));
+  }
+
+  /** A member has something new to say of itself; runs in the member's process. */
+  report(member: SimMember): void {
+    if (this.#link?.member === member) this.#tell(this.#link, true);
+  }
+
+  #dialIn(ms: number): void {
+    this.#host.after(ms, () => {
+      if (!this.isClosed && !this.#dial()) this.#dialIn(DIAL_MS);
+    });
+  }
+
+  #dial(): boolean {
+    const member = this.#world.at(this.url);
+    if (member === undefined || !this.#reaches(member)) return false;
+    const { id: memberId, host, handler } = member;
+    const { clusterId } = this.#world;
+    const owner = this.#owner.met({ clusterId, memberId, name: host.name });
+    if (typeof owner === 'string') return false;
+    const calls = new CallLink(this.#world, this.#host, host, handler, this.#eventsFor(owner));
+    const link = { member, calls };
+    this.#link = link;
+    owner.up(calls.opener);
+    host.deliver(host.life, () => this.#tell(link, true));
+    this.#beat(link, host.life);
+    return true;
+  }
+
+  #eventsFor(owner: LinkOwner): CallOpenerEvents {
+    return {
+      members: (frame) => owner.members(frame),
+      closed: (reason) => {
+        this.#link = null;
+        owner.closed(reason);
+        this.#dialIn(DIAL_MS);
+      },
+    };
+  }
+
+  #reaches({ host, network: listening }: SimMember): boolean {
+    const { network } = this.#world.links;
+    if (!host.isUp || host.isPaused || listening === null) return false;
+    return !network.isBlocked(this.#host, host) && !network.isBlocked(host, this.#host);
+  }
+
+  #beat(link: Link, life: number): void {
+    const { host } = link.member;
+    if (!link.calls.connection.isOpen || host.life !== life) return;
+    this.#world.links.timeline.after(REPORT_MS, () => this.#beat(link, life));
+    // A member that stands still says nothing, and has said nothing when it goes on.
+    if (!host.isPaused) host.deliver(life, () => this.#tell(link, false));
+  }
+
+  /** As a beat it says nothing of who there is: that is told at once when it changes. */
+  #tell({ member, calls }: Link, isWhole: boolean): void {
+    const frame = member.network?.side.members();
+    if (frame === undefined) return;
+    calls.answerer.pushMembers(isWhole ? frame : { ...frame, members: [] });
+  }
+}

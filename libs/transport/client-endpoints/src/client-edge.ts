@@ -1,0 +1,239 @@
+/**
+ * The client edge: everything a client can speak to, put together. One handler behind it answers the
+ * Calls; it may be the api of a member in this process or the router of a gateway.
+ */
+import type { ServerResponse } from 'node:http';
+
+import type { CallHandler, Probe, Tracer } from '@conclave/base';
+import {
+  createGrpcServer,
+  type GrpcLimits,
+  grpcLimits,
+  type GrpcServer,
+  HTTP_SERVICE,
+} from '@conclave/grpc';
+import {
+  type BoundPort,
+  Http1Server,
+  type OpenFiles,
+  PortListener,
+  type Tls,
+  type UpgradeHook,
+} from '@conclave/sockets';
+
+import { consoleHttp } from './console-http.js';
+import { etcdServices } from './etcd-services.js';
+import { sendError } from './http-answer.js';
+import { HealthHttp } from './health-http.js';
+import { HealthHandler } from './health-service.js';
+import { HttpGuard } from './http-guard.js';
+import { Http2Bridge } from './http2-bridge.js';
+import { type HttpExtension, httpRouter } from './http-router.js';
+import { JsonGateway, jsonGatewayLimits } from './json/json-gateway.js';
+import type { NodeView } from './node-view.js';
+import { PageFiles } from './page-files.js';
+import { type StoreCheck, storeCheck } from './store-check.js';
+import { CLIENT_SOCKET_PATH, ClientSockets } from './socket/client-sockets.js';
+import { socketLimits } from './socket/socket-limits.js';
+import { V2Http } from './v2/v2-http.js';
+import { v2Limits } from './v2/v2-limits.js';
+
+export interface ClientEdgeOptions {
+  readonly limits?: Partial<GrpcLimits>;
+  readonly cors?: readonly string[];
+  readonly hostWhitelist?: readonly string[];
+  /** `--metrics=extensive`. */
+  readonly extensiveMetrics?: boolean;
+  /** `--warning-unary-request-duration`, in milliseconds; 0 or absent: slow requests are not logged. */
+  readonly warningRequestMs?: number;
+  /** How long a health check may wait for the store, in milliseconds. */
+  readonly requestTimeoutMs?: number;
+  /** JSON below `/v3/` (`--enable-grpc-gateway`); on by default. */
+  readonly jsonGateway?: boolean;
+  /** etcd's v2 API below `/v2/` (`--enable-v2`); off by default. */
+  readonly v2?: boolean;
+  /** The folder with the files of the console; null or absent: it is not served (`--console=false`). */
+  readonly consoleFolder?: string | null;
+  /** The common name in a client's certificate is its user (`--client-cert-auth`); off by default. */
+  readonly certificateIsUser?: boolean;
+  /** Ports may be shared with other processes (`--socket-reuse-port`). */
+  readonly reusePort?: boolean;
+}
+
+export interface ClientEdgePorts {
+  /** Answers the Calls of clients. */
+  readonly handler: CallHandler;
+  readonly view: NodeView;
+  readonly probe: Probe;
+  /** Begins and continues traces of gRPC calls; null or absent: traces are off. */
+  readonly tracer?: Tracer | null;
+  /** The descriptors of the process: clients leave it some. */
+  readonly files?: OpenFiles;
+  /** For `https` URLs; null or absent: there are none. */
+  readonly tls?: Tls | null;
+  /** The body of `/metrics`. */
+  readonly exposition: () => string;
+  /** HTTP/1.1 Upgrade requests on client ports, for links that share a port. */
+  readonly upgrade?: UpgradeHook;
+  /** Paths beyond the edge's own. */
+  readonly extension?: HttpExtension;
+}
+
+/** What is spoken on a URL. */
+export type EdgeProtocols = 'all' | 'grpc' | 'http' | 'metrics';
+
+const ANY = ['*'] as const;
+const REQUEST_TIMEOUT_MS = 7000;
+const SHUTDOWN_TEXT = 'etcdserver: server stopped';
+/** What streams broken off at the end of a shutdown get to send their last line. */
+const LAST_WORDS_MS = 200;
+
+export class ClientEdge {
+  readonly #grpc: GrpcServer;
+  readonly #http: Http1Server;
+  readonly #metricsHttp: Http1Server;
+  readonly #sockets: ClientSockets;
+  readonly #health = new HealthHandler();
+  readonly #json: JsonGateway | null;
+  readonly #v2: V2Http | null;
+  readonly #probe: Probe;
+  readonly #reusePort: boolean;
+  readonly #files: OpenFiles | undefined;
+  readonly #tls: Tls | null;
+  /** One listener per protocol set, so that an `http` and an `https` URL can share a port. */
+  readonly #listeners = new Map<EdgeProtocols, PortListener>();
+  #servesClients = false;
+
+  constructor(options: ClientEdgeOptions, ports: ClientEdgePorts) {
+    const { handler, view, probe, exposition } = ports;
+    this.#probe = probe;
+    this.#reusePort = options.reusePort ?? false;
+    this.#files = ports.files;
+    this.#tls = ports.tls ?? null;
+    const extensive = options.extensiveMetrics ?? false;
+    const slowMs = options.warningRequestMs ?? 0;
+    const meter = { probe, extensive, slowMs, nowMs: (): number => performance.now() };
+    const services = etcdServices(
+      handler,
+      this.#health,
+      meter,
+      ports.tracer ?? null,
+      options.certificateIsUser ?? false,
+    );
+    const limits = grpcLimits(options.limits ?? {});
+    const { messageBytesMax } = limits;
+    const json =
+      options.jsonGateway === false
+        ? null
+        : new JsonGateway(jsonGatewayLimits(messageBytesMax), services);
+    this.#json = json;
+    const requestTimeoutMs = options.requestTimeoutMs ?? REQUEST_TIMEOUT_MS;
+    const v2Ports = { services, clusterId: () => view.clusterId() };
+    const v2 = options.v2 === true ? new V2Http(v2Limits(requestTimeoutMs), v2Ports) : null;
+    this.#v2 = v2;
+    const store = storeCheck(handler, requestTimeoutMs);
+    // A port for metrics answers earlier than those of clients.
+    const check: StoreCheck = (serializable, done) => {
+      if (serializable || this.#servesClients) store(serializable, done);
+      else done('the server is not ready to serve clients');
+    };
+    const routes = { health: new HealthHttp(view, check, probe), view, probe, exposition };
+    const guard = new HttpGuard({ cors: options.cors ?? ANY, hosts: options.hostWhitelist ?? ANY });
+    const version = (): string => view.versions().server;
+    const sockets = new ClientSockets(socketLimits(limits), { guard, services, probe, version });
+    this.#sockets = sockets;
+    const { consoleFolder = null } = options;
+    const pages = consoleFolder === null ? null : consoleHttp(new PageFiles(consoleFolder));
+    const extension: HttpExtension = (request, response, path) => {
+      if (path === CLIENT_SOCKET_PATH) return onlyUpgrades(response);
+      if (pages?.(request, response, path) === true) return true;
+      if (json?.handle(request, response, path) === true) return true;
+      if (v2?.handle(request, response, path) === true) return true;
+      return ports.extension?.(request, response, path) ?? false;
+    };
+    this.#http = new Http1Server({
+      handler: httpRouter({ guard, metricsOnly: false, extension }, routes),
+      upgrade: (request, socket, head) =>
+        sockets.handleUpgrade(request, socket, head) ||
+        (ports.upgrade?.(request, socket, head) ?? false),
+    });
+    this.#grpc = createGrpcServer({
+      services: new Map([...services, [HTTP_SERVICE, new Http2Bridge(this.#http)]]),
+      ...(options.limits === undefined ? {} : { limits: options.limits }),
+      shutdownMessage: SHUTDOWN_TEXT,
+      probe,
+    });
+    this.#metricsHttp = new Http1Server({
+      handler: httpRouter({ guard: null, metricsOnly: true, extension: null }, routes),
+    });
+  }
+
+  /** Resolves once connections are taken; rejects with a `ListenError` of the net room. */
+  async listen(url: string, protocols: EdgeProtocols = 'all'): Promise<BoundPort> {
+    const listener = this.#listeners.get(protocols) ?? this.#createListener(protocols);
+    this.#listeners.set(protocols, listener);
+    const bound = await listener.listen(url);
+    if (protocols !== 'metrics') this.#servesClients = true;
+    return bound;
+  }
+
+  #createListener(protocols: EdgeProtocols): PortListener {
+    const http = protocols === 'metrics' ? this.#metricsHttp : this.#http;
+    const speaksGrpc = protocols === 'all' || protocols === 'grpc';
+    return new PortListener({
+      protocols: {
+        http2: speaksGrpc
+          ? (socket, peer) => this.#grpc.accept(socket, peer, protocols === 'grpc')
+          : null,
+        http1: protocols === 'grpc' ? null : (socket) => http.accept(socket),
+      },
+      ...(this.#files === undefined ? {} : { files: this.#files }),
+      reusePort: this.#reusePort,
+      tls: this.#tls,
+      probe: this.#probe,
+    });
+  }
+
+  /** What the gRPC health service says; a server serves from the start. */
+  setServing(isServing: boolean): void {
+    this.#health.setServing(isServing);
+  }
+
+  get callCount(): number {
+    return this.#grpc.callCount + this.#sockets.callCount + (this.#json?.callCount ?? 0);
+  }
+
+  get connectionCount(): number {
+    return this.#grpc.connectionCount + this.#sockets.connectionCount;
+  }
+
+  /**
+   * No new connections and calls from now on; open calls may end within `graceMs`, then they are
+   * told UNAVAILABLE `etcdserver: server stopped`. `done` once every connection is closed.
+   */
+  shutdown(graceMs: number, done: () => void): void {
+    this.setServing(false);
+    for (const listener of this.#listeners.values()) listener.close();
+    let open = 4;
+    const closed = (): void => {
+      if (--open === 0) done();
+    };
+    // A wait would last for ever.
+    this.#v2?.endWaits();
+    const lastWords = setTimeout(() => this.#json?.endCalls(SHUTDOWN_TEXT), graceMs);
+    this.#grpc.shutdown(graceMs, closed);
+    this.#sockets.shutdown(graceMs, SHUTDOWN_TEXT, closed);
+    this.#http.shutdown(graceMs + LAST_WORDS_MS, () => {
+      clearTimeout(lastWords);
+      closed();
+    });
+    this.#metricsHttp.shutdown(graceMs, closed);
+  }
+}
+
+/** A request for a path of WebSockets that asks for none. */
+function onlyUpgrades(response: ServerResponse): true {
+  response.setHeader('Upgrade', 'websocket');
+  sendError(response, 426, '426 Upgrade Required: this path accepts only WebSocket connections');
+  return true;
+}

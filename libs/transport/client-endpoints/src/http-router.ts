@@ -1,0 +1,97 @@
+/**
+ * HTTP/1.1 on the client port: which path is what, and the rules that hold for all of them.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+
+import type { Probe } from '@conclave/base';
+import type { Http1Handler } from '@conclave/sockets';
+
+import { debugVars } from './debug-vars.js';
+import type { HealthHttp } from './health-http.js';
+import { onlyGet, redirect, sendBody, sendError } from './http-answer.js';
+import type { HttpGuard } from './http-guard.js';
+import { cleanPath, type HttpTarget, parseTarget } from './http-path.js';
+import { type NodeView, versionsJson } from './node-view.js';
+
+const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
+const JSON_TYPE = 'application/json';
+const VARS_TYPE = 'application/json; charset=utf-8';
+const SCRAPED = Object.freeze({ code: '200' });
+const SCRAPE_CODES = ['200', '500', '503'] as const;
+
+/** Takes a request over and answers true, or leaves it alone and answers false. */
+export type HttpExtension = (
+  request: IncomingMessage,
+  response: ServerResponse,
+  path: string,
+) => boolean;
+
+export interface HttpRouterPorts {
+  readonly health: HealthHttp;
+  readonly view: NodeView;
+  readonly probe: Probe;
+  /** The body of `/metrics`. */
+  readonly exposition: () => string;
+}
+
+export interface HttpRouterOptions {
+  /** Null on a metrics port, which neither checks hosts nor knows origins. */
+  readonly guard: HttpGuard | null;
+  /** Only `/metrics`, `/health`, `/livez` and `/readyz`. */
+  readonly metricsOnly: boolean;
+  /** Asked before 404: further protocols over HTTP/1.1. */
+  readonly extension: HttpExtension | null;
+}
+
+/** The handler of an `Http1Server`. */
+export function httpRouter(options: HttpRouterOptions, ports: HttpRouterPorts): Http1Handler {
+  const { guard, metricsOnly, extension } = options;
+  const { health, view, probe, exposition } = ports;
+  for (const code of SCRAPE_CODES) {
+    probe.count('promhttp_metric_handler_requests_total', 0, { code });
+  }
+
+  function metrics(response: ServerResponse): void {
+    probe.gauge('promhttp_metric_handler_requests_in_flight', 1);
+    const body = exposition();
+    probe.gauge('promhttp_metric_handler_requests_in_flight', 0);
+    probe.count('promhttp_metric_handler_requests_total', 1, SCRAPED);
+    sendBody(response, 200, METRICS_TYPE, body);
+  }
+
+  function route(request: IncomingMessage, response: ServerResponse, target: HttpTarget): boolean {
+    const { path, query } = target;
+    if (path === '/metrics') {
+      metrics(response);
+    } else if (path === '/health') {
+      if (onlyGet(request, response)) health.health(query, response);
+      else probe.log('warn', '/health error', { 'status-code': 405 });
+    } else if (health.answers(path)) {
+      if (onlyGet(request, response)) health.checks(path, query, response);
+    } else if (path === '/version' && !metricsOnly) {
+      if (onlyGet(request, response)) sendBody(response, 200, JSON_TYPE, versionsJson(view));
+    } else if (path === '/debug/vars' && !metricsOnly) {
+      if (onlyGet(request, response)) sendBody(response, 200, VARS_TYPE, debugVars(view));
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  return (request, response) => {
+    // Bodies of endpoints that have none are read and forgotten.
+    if (guard !== null && !guard.admits(request, response)) return;
+    const target = parseTarget(request.url ?? '/');
+    if (target === null) {
+      sendError(response, 400, '400 Bad Request');
+      return;
+    }
+    if (target.path !== '*' && cleanPath(target.path) !== target.path) {
+      redirect(request, response, `${encodeURI(cleanPath(target.path))}${target.rawQuery}`);
+      return;
+    }
+    if (route(request, response, target)) return;
+    if (extension !== null && extension(request, response, target.path)) return;
+    sendError(response, 404, '404 page not found');
+  };
+}

@@ -1,0 +1,264 @@
+/** The sockets of clients on a real port of the whole edge, over a handler that plays the member. */
+import { request as httpRequest } from 'node:http';
+
+import { type ClientCallEvents, EMPTY_METADATA, Status } from '@conclave/base';
+import { CallOpener } from '@conclave/call-mux';
+import { FrameSocket } from '@conclave/peer-links';
+import {
+  decodeLinkFrames,
+  encodeLinkFrames,
+  KvService,
+  type LinkFrame,
+  RangeRequest,
+  RangeResponse,
+  SessionService,
+  WatchService,
+} from '@conclave/wire';
+import { NO_PROBE, type Probe } from '@conclave/base';
+import { WebSocket } from 'ws';
+
+import { ClientEdge, type ClientEdgeOptions } from '../client-edge.js';
+import { Member } from '../testing/member.js';
+import { CLIENT_SOCKET_PATH } from './client-sockets.js';
+
+let member: Member;
+let edge: ClientEdge;
+let port: number;
+let counts: Map<string, number>;
+let logs: string[];
+const sockets: WebSocket[] = [];
+
+const probe: Probe = {
+  ...NO_PROBE,
+  count(name, by = 1, labels = {}) {
+    const key = [name, ...Object.values(labels)].join(' ');
+    counts.set(key, (counts.get(key) ?? 0) + by);
+  },
+  log: (_level, message, fields) => void logs.push(`${message} ${fields?.['reason'] ?? ''}`),
+};
+
+async function start(options: ClientEdgeOptions = {}): Promise<void> {
+  member = new Member();
+  counts = new Map();
+  logs = [];
+  edge = new ClientEdge(options, { handler: member, view: member, probe, exposition: String });
+  port = (await edge.listen('http://127.0.0.1:0')).port;
+}
+
+afterEach(async () => {
+  for (const ws of sockets.splice(0)) ws.terminate();
+  await new Promise<void>((done) => edge.shutdown(0, done));
+});
+
+function dial(headers: Record<string, string> = {}): WebSocket {
+  const ws = new WebSocket(`ws://127.0.0.1:${port}${CLIENT_SOCKET_PATH}`, { headers });
+  ws.on('error', () => undefined);
+  sockets.push(ws);
+  return ws;
+}
+
+const opened = (ws: WebSocket): Promise<unknown> => new Promise((done) => ws.once('open', done));
+const HELLO: LinkFrame = { type: 'client-hello', frames: 9, name: 'test' };
+
+/** What an upgrade is told that does not come up. */
+function refusalOf(headers: Record<string, string>): Promise<[number, string]> {
+  return new Promise((resolve) => {
+    dial(headers).on('unexpected-response', (_request, response) => {
+      let text = '';
+      response.on('data', (piece) => (text += String(piece)));
+      response.on('end', () => resolve([response.statusCode ?? 0, text]));
+    });
+  });
+}
+
+async function connect(): Promise<CallOpener> {
+  const ws = dial();
+  await opened(ws);
+  const clock = { monotonicMs: () => performance.now(), wallMs: () => 0 };
+  const times = { pingMs: 1_000, livenessMs: 10_000, closeMs: 100 };
+  return new Promise((resolve) => {
+    const socket = new FrameSocket(
+      ws,
+      { clock, ...times },
+      {
+        message(bytes) {
+          const [welcome] = decodeLinkFrames(bytes);
+          if (welcome?.type !== 'welcome') throw new Error(`${welcome?.type} for a hello`);
+          expect(welcome).toEqual({
+            type: 'welcome',
+            frames: 2,
+            callsMax: 16_384,
+            version: '3.6.9',
+          });
+          const options = {
+            ...{ callBufferedBytesMax: 1e6, callBatchBytes: 1e5, callCreditBytes: 262_144 },
+            ...{ requestBytesMax: 1e6, responseBytesMax: 1e6, callsMax: 1e5, linkBytesMax: 1e9 },
+          };
+          const scheduler = { yieldTo: (task: () => void) => void setImmediate(task) };
+          const owner = { members() {}, closed() {} };
+          const opener = new CallOpener(socket, options, owner, { scheduler, deadlines: null });
+          socket.handTo(opener);
+          opener.welcomed(welcome);
+          resolve(opener);
+        },
+        drained() {},
+        closed() {},
+      },
+    );
+    socket.send(encodeLinkFrames([HELLO]));
+  });
+}
+
+interface Ended {
+  readonly messages: Uint8Array[];
+  readonly status: number;
+  readonly text: string;
+}
+
+function ask(
+  opener: CallOpener,
+  method: string,
+  message: Uint8Array,
+  metadata = EMPTY_METADATA,
+): Promise<Ended> {
+  return new Promise((resolve) => {
+    const messages: Uint8Array[] = [];
+    const events: ClientCallEvents = {
+      message: (bytes) => void messages.push(bytes),
+      ended: (status, text) => resolve({ messages, status, text }),
+      drained() {},
+    };
+    const call = opener.open(method, metadata, 30_000, events);
+    call.send(message);
+    call.halfClose();
+  });
+}
+
+const RANGE = RangeRequest.encode(RangeRequest.create({ key: Uint8Array.of(97) }));
+
+test('a call is answered as by gRPC, counted, and cannot speak as a member or gateway', async () => {
+  await start();
+  const opener = await connect();
+  const metadata = new Map([
+    ['token', 't.1'],
+    ['conclave-session', 'x'],
+    ['conclave-common-name', 'root'],
+  ]);
+  const { messages, status } = await ask(opener, KvService.range.path, RANGE, metadata);
+  expect(status).toBe(Status.OK);
+  expect(RangeResponse.decode(messages[0] as Uint8Array).count).toBe(7);
+  expect(member.heads.at(-1)?.metadata).toEqual(new Map([['token', 't.1']]));
+  expect(member.heads.at(-1)?.peer.address).toMatch(/^127\.0\.0\.1:\d+$/);
+  expect(counts.get('grpc_server_handled_total Range etcdserverpb.KV unary OK')).toBe(1);
+  const session = await ask(opener, SessionService.open.path, new Uint8Array(0));
+  expect(session).toMatchObject({
+    status: Status.UNIMPLEMENTED,
+    text: 'unknown service conclave.Session',
+  });
+});
+
+test('an endless call is cancelled when its client is gone', async () => {
+  await start();
+  const opener = await connect();
+  const events = { message() {}, ended() {}, drained() {} };
+  opener.open(WatchService.watch.path, EMPTY_METADATA, null, events).send(Uint8Array.of());
+  await ask(opener, KvService.range.path, RANGE);
+  expect([edge.callCount, edge.connectionCount]).toEqual([1, 1]);
+  sockets[0]?.terminate();
+  while (member.cancelled === 0) await new Promise((done) => setImmediate(done));
+  expect([edge.callCount, edge.connectionCount]).toEqual([0, 0]);
+});
+
+test('pages of another origin get in only where --cors names them', async () => {
+  await start({ cors: ['https://console.example'] });
+  expect(await refusalOf({ origin: 'https://evil.example' })).toEqual([
+    403,
+    'Origin "https://evil.example" is not allowed to connect; list it explicitly in --cors (* is not sufficient).\n',
+  ]);
+  expect(await refusalOf({ origin: 'null' })).toMatchObject([403, expect.any(String)]);
+  await opened(dial({ origin: 'https://console.example' }));
+  await opened(dial({ origin: `http://127.0.0.1:${port}` }));
+});
+
+test("etcd's default, every origin, opens no socket to foreign pages", async () => {
+  await start();
+  expect(await refusalOf({ origin: 'https://any.example' })).toMatchObject([
+    403,
+    expect.any(String),
+  ]);
+  await opened(dial({ origin: `http://127.0.0.1:${port}` }));
+  await opened(dial());
+});
+
+test('a host that is not on the list is refused, as for every other path', async () => {
+  await start({ hostWhitelist: ['db.example'] });
+  const [status, text] = await refusalOf({ host: 'rebound.example' });
+  expect(status).toBe(421);
+  expect(text).toContain('--host-whitelist "rebound.example"');
+  await opened(dial({ host: 'db.example:2379' }));
+});
+
+test('who does not greet as a client is told so and sent away', async () => {
+  await start();
+  const ids = { clusterId: 0n, from: 0n, to: 0n, incarnation: 0n, session: 0n };
+  const gateway: LinkFrame = {
+    ...{ type: 'hello', role: 'gateway', ...ids },
+    ...{ feature: 1, name: 'g', peerURLs: [] },
+  };
+  const ws = dial();
+  await opened(ws);
+  const answer = new Promise<Buffer>((done) => ws.once('message', done));
+  ws.send(encodeLinkFrames([gateway]));
+  expect(decodeLinkFrames(new Uint8Array(await answer))).toEqual([
+    {
+      type: 'refusal',
+      code: 'bad-hello',
+      text: 'expected a client handshake, got a hello frame',
+    },
+  ]);
+  await new Promise((done) => ws.once('close', done));
+  expect(logs).toContain('rejected connection expected a client handshake, got a hello frame');
+});
+
+test.each([
+  ['text', 'hello'],
+  ['a frame of no kind', Uint8Array.of(1, 99)],
+  ['a batch larger than any of ours', new Uint8Array(600 * 1024)],
+])('%s ends the connection, and nothing else', async (_name, sent) => {
+  await start();
+  const ws = dial();
+  await opened(ws);
+  ws.send(encodeLinkFrames([HELLO]));
+  await new Promise((done) => ws.once('message', done));
+  const closed = new Promise((done) => ws.once('close', done));
+  ws.send(sent);
+  await closed;
+  expect((await ask(await connect(), KvService.range.path, RANGE)).status).toBe(Status.OK);
+  expect(logs).toHaveLength(1);
+});
+
+test('a plain request for the path is told what it takes', async () => {
+  await start();
+  const status = await new Promise((resolve) => {
+    const path = CLIENT_SOCKET_PATH;
+    httpRequest({ host: '127.0.0.1', port, path, agent: false }, (response) => {
+      response.resume();
+      resolve([response.statusCode, response.headers.upgrade]);
+    }).end();
+  });
+  expect(status).toEqual([426, 'websocket']);
+});
+
+test('a shutdown asks clients to go, lets calls end, and then breaks them off', async () => {
+  await start();
+  const opener = await connect();
+  member.isStuck = true;
+  const stuck = ask(opener, KvService.range.path, RANGE);
+  while (member.heads.length === 0) await new Promise((done) => setImmediate(done));
+  await new Promise<void>((done) => edge.shutdown(50, done));
+  expect(await stuck).toMatchObject({
+    status: Status.UNAVAILABLE,
+    text: 'etcdserver: server stopped',
+  });
+  expect(member.cancelled).toBe(1);
+});

@@ -1,0 +1,193 @@
+/**
+ * The WebSockets of clients, at a path of the client port: Calls in batches, for browsers and for
+ * programs that ask much at a time. Behind the greeting stand the same doors as for gRPC, so that a Call
+ * is counted, traced and refused alike.
+ *
+ *     upgrade -> HttpGuard (host, origin) -> client-hello -> welcome -> frames (room `calls`) -> ServiceDoor
+ *
+ * Invariant: a stranger costs at most one socket for `helloMs`, and what `SocketLimits` says afterwards.
+ */
+import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
+import {
+  type CallHandler,
+  type PeerIdentity,
+  type Probe,
+  refuseCall,
+  type ServerCall,
+  type ServerCallEvents,
+  Status,
+} from '@conclave/base';
+import { CallAnswerer, type CallsPorts, type SocketEnd } from '@conclave/call-mux';
+import { DeadlineWheel } from '@conclave/grpc';
+import { FrameSocket, readClientHello, refusal, SOCKET_LIMITS } from '@conclave/peer-links';
+import { identityOf, lastWords, LOG_BURST, LOGS_PER_SECOND, TokenBucket } from '@conclave/sockets';
+import { CallFrames, encodeLinkFrames, type RefusalReason } from '@conclave/wire';
+import { type WebSocket, WebSocketServer } from 'ws';
+import type { HttpGuard } from '../http-guard.js';
+import type { SocketLimits } from './socket-limits.js';
+
+/** Below a name of ours, so that no path of etcd, today's or tomorrow's, is in the way. */
+export const CLIENT_SOCKET_PATH = '/conclave/calls';
+
+export interface ClientSocketsPorts {
+  readonly guard: HttpGuard;
+  /** Handlers by service, the same that gRPC has. */
+  readonly services: ReadonlyMap<string, CallHandler>;
+  readonly probe: Probe;
+  /** What a client is told of this server. */
+  version(): string;
+}
+
+const CLOCK = { monotonicMs: () => performance.now(), wallMs: () => Date.now() };
+const IGNORED = Object.freeze({ message() {}, drained() {}, closed() {} });
+
+export class ClientSockets {
+  readonly #limits: SocketLimits;
+  readonly #ports: ClientSocketsPorts;
+  readonly #server: WebSocketServer;
+  readonly #handler: CallHandler;
+  readonly #logRate = new TokenBucket(LOG_BURST, LOGS_PER_SECOND, performance.now());
+  readonly #calls: CallsPorts = {
+    scheduler: { yieldTo: (task) => void setImmediate(task) },
+    deadlines: new DeadlineWheel(),
+  };
+  /** Accepted and not closed; null before the greeting. */
+  readonly #sockets = new Map<FrameSocket, CallAnswerer | null>();
+  /** Set at the end: no new connections. */
+  #leaving: string | null = null;
+  #whenEmpty: (() => void) | null = null;
+
+  constructor(limits: SocketLimits, ports: ClientSocketsPorts) {
+    this.#limits = limits;
+    this.#ports = ports;
+    const { payloadBytesMax: maxPayload } = limits;
+    const options = { ...SOCKET_LIMITS, noServer: true, clientTracking: false, maxPayload };
+    this.#server = new WebSocketServer(options);
+    this.#handler = { open: (call) => this.#open(call) };
+  }
+
+  get connectionCount(): number {
+    return this.#sockets.size;
+  }
+
+  get callCount(): number {
+    let calls = 0;
+    for (const answerer of this.#sockets.values()) calls += answerer?.openCalls ?? 0;
+    return calls;
+  }
+
+  /** Takes an upgrade at our path and answers true; leaves any other alone. */
+  handleUpgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
+    if ((request.url ?? '').split('?', 1)[0] !== CLIENT_SOCKET_PATH) return false;
+    socket.on('error', () => socket.destroy());
+    const refused = this.#ports.guard.refusalOf(request) ?? this.#refusal();
+    if (refused === null) {
+      const peer = identityOf(request.socket);
+      this.#server.handleUpgrade(request, socket, head, (ws) => this.#greet(ws, peer));
+    } else lastWords(socket as Socket, ...refused);
+    return true;
+  }
+
+  #refusal(): readonly [status: string, text: string] | null {
+    if (this.#leaving !== null) return ['503 Service Unavailable', this.#leaving];
+    if (this.#sockets.size < this.#limits.connectionsMax) return null;
+    return ['503 Service Unavailable', 'Too many open connections.'];
+  }
+
+  #greet(ws: WebSocket, peer: PeerIdentity): void {
+    const { helloMs } = this.#limits;
+    const timeout = setTimeout(
+      () => socket.destroy('handshake timed out', 'violation'),
+      helloMs,
+    ).unref();
+    let heard = false;
+    const socket = new FrameSocket(
+      ws,
+      { clock: CLOCK, ...this.#limits },
+      {
+        message: (bytes) => {
+          if (heard) return;
+          heard = true;
+          clearTimeout(timeout);
+          this.#hello(socket, bytes, peer);
+        },
+        drained() {},
+        closed: (reason, end) => {
+          clearTimeout(timeout);
+          this.#closed(socket, reason, end, peer);
+        },
+      },
+    );
+    this.#sockets.set(socket, null);
+  }
+
+  #hello(socket: FrameSocket, bytes: Uint8Array, peer: PeerIdentity): void {
+    const hello = readClientHello(bytes);
+    if (!('type' in hello)) return this.#refuse(socket, hello, peer);
+    const { callsMax } = this.#limits;
+    const frames = Math.min(hello.frames, CallFrames.UNARY);
+    const version = this.#ports.version();
+    socket.send(encodeLinkFrames([{ type: 'welcome', frames, callsMax, version }]));
+    const { cancelBurst, cancelsPerSecond } = this.#limits;
+    const cancels = new TokenBucket(cancelBurst, cancelsPerSecond, performance.now());
+    const ports = { ...this.#calls, allowsCancel: () => cancels.take(performance.now()) };
+    const answerer = new CallAnswerer(socket, this.#limits, this.#handler, peer, () => {}, ports);
+    if (frames >= CallFrames.UNARY) answerer.allowUnary();
+    this.#sockets.set(socket, answerer);
+    socket.handTo({
+      message: (frames) => answerer.message(frames),
+      drained: () => answerer.drained(),
+      closed: (reason, end) => {
+        answerer.closed(reason);
+        this.#closed(socket, reason, end, peer);
+      },
+    });
+    if (this.#leaving !== null) answerer.leave(this.#leaving);
+  }
+
+  #refuse(socket: FrameSocket, { code, text }: RefusalReason, peer: PeerIdentity): void {
+    socket.send(encodeLinkFrames([refusal(code, text)]));
+    socket.handTo(IGNORED);
+    socket.close(code);
+    this.#closed(socket, text, 'violation', peer);
+  }
+
+  #closed(socket: FrameSocket, reason: string, end: SocketEnd, peer: PeerIdentity): void {
+    if (!this.#sockets.delete(socket)) return;
+    if (end === 'violation' && this.#logRate.take(performance.now())) {
+      const fields = { 'remote-addr': peer.address, reason };
+      this.#ports.probe.log('warn', 'rejected connection', fields);
+    }
+    if (this.#sockets.size === 0) this.#whenEmpty?.();
+  }
+
+  #open(call: ServerCall): ServerCallEvents {
+    const { method } = call.head;
+    const service = method.slice(1, method.lastIndexOf('/'));
+    const door = this.#ports.services.get(service);
+    if (door !== undefined) return door.open(call);
+    return refuseCall(call, Status.UNIMPLEMENTED, `unknown service ${service}`);
+  }
+
+  /**
+   * No new connections, and clients are asked to go; calls may end within `graceMs`, then they are told
+   * UNAVAILABLE `text`. `done` once every connection is closed.
+   */
+  shutdown(graceMs: number, text: string, done: () => void): void {
+    this.#leaving = text;
+    if (this.#sockets.size === 0) return void setImmediate(done);
+    const grace = setTimeout(() => {
+      for (const [socket, answerer] of this.#sockets) {
+        if (answerer === null) socket.close(text);
+        else answerer.breakOff(text);
+      }
+    }, graceMs);
+    this.#whenEmpty = () => {
+      clearTimeout(grace);
+      done();
+    };
+    for (const answerer of this.#sockets.values()) answerer?.leave(text);
+  }
+}

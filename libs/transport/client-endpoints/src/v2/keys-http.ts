@@ -1,0 +1,206 @@
+/**
+ * `/v2/keys` over HTTP: a request becomes one Call of `conclave.V2`, and its answer etcd's JSON with its
+ * `X-Etcd-*` headers.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { type CallHandler, Status } from '@conclave/base';
+import { type Asker, callOnce } from '@conclave/sockets';
+import { V2Request, V2Response, V2Service } from '@conclave/wire';
+
+import { HttpOutput } from '../http-output.js';
+import type { Askers } from './askers.js';
+import { readForm } from './go-form.js';
+import {
+  JSON_TYPE,
+  type KeyError,
+  KeyErrorCode,
+  UNAUTHORIZED,
+  keyErrorOf,
+  sendKeyError,
+  setIndexes,
+} from './key-error.js';
+import { readKeyRequest } from './key-request.js';
+import { KeyWait } from './key-wait.js';
+import { Bodies, type Body } from './request-body.js';
+import type { V2Limits } from './v2-limits.js';
+
+export interface KeysPorts {
+  /** Answers `conclave.V2`. */
+  readonly handler: CallHandler;
+  readonly askers: Pick<Askers, 'of' | 'forget'>;
+  /** Sends an error; absent: with etcd's status. */
+  readonly refuse?: (response: ServerResponse, error: KeyError) => void;
+}
+
+const ROUTE = '/v2/keys';
+const NO_BODY = Buffer.alloc(0);
+const LINE_END = Buffer.from('\n');
+/** Actions whose nodes `noValueOnSuccess` leaves out. */
+const SHORT_ACTION = /^\{"action":"(set|compareAndSwap|create|update)"/;
+const ACTION_BYTES_MAX = 40;
+/** Above it an answer leaves in pieces, so that a client that stops reading is noticed. */
+const ONE_PIECE_BYTES_MAX = 64 * 1024;
+
+const { INVALID_FORM, RAFT_INTERNAL } = KeyErrorCode;
+const TOO_MANY: KeyError = {
+  code: RAFT_INTERNAL,
+  cause: 'etcdserver: too many requests',
+  index: 0,
+};
+const BODY_FAULTS: Readonly<Record<Exclude<Body, Buffer>, KeyError>> = {
+  'too-large': { code: INVALID_FORM, cause: 'http: POST too large', index: 0 },
+  'too-slow': { code: INVALID_FORM, cause: 'timed out reading the request body', index: 0 },
+  'too-many': TOO_MANY,
+};
+
+export class KeysHttp {
+  readonly #limits: V2Limits;
+  readonly #ports: KeysPorts;
+  readonly #refuse: (response: ServerResponse, error: KeyError) => void;
+  /** For all bodies of the v2 API, so that one bound holds for them together. */
+  readonly bodies: Bodies;
+  readonly #waits = new Set<KeyWait>();
+  /** By the address of the connection. */
+  readonly #waitsOf = new Map<string, number>();
+
+  constructor(limits: V2Limits, ports: KeysPorts) {
+    this.#limits = limits;
+    this.#ports = ports;
+    this.#refuse = ports.refuse ?? sendKeyError;
+    this.bodies = new Bodies(limits);
+  }
+
+  /** `path`: below `/v2/keys`. The method is one that there is. */
+  handle(request: IncomingMessage, response: ServerResponse, path: string): void {
+    if (!hasForm(request)) {
+      this.answer(request, response, path, NO_BODY);
+      return;
+    }
+    this.bodies.read(request, (body) => {
+      if (typeof body === 'string') this.#refuse(response, BODY_FAULTS[body]);
+      else this.answer(request, response, path, body);
+    });
+  }
+
+  /** The same, for a request whose body was read before. */
+  answer(request: IncomingMessage, response: ServerResponse, path: string, body: Buffer): void {
+    const mark = request.url?.indexOf('?') ?? -1;
+    const query = mark < 0 ? '' : (request.url as string).slice(mark + 1);
+    // A body of no type is no form.
+    const type = request.headers['content-type'] ?? 'application/octet-stream';
+    const form = readForm(query, hasForm(request) ? type : null, body);
+    const read = readKeyRequest(request.method ?? '', path, form, Date.now());
+    if (!read.ok) {
+      this.#refuse(response, read.error);
+      return;
+    }
+    const asked = read.request;
+    const ask = (mayRepeat: boolean): void => {
+      this.#ports.askers.of(request, ROUTE, (asker) => {
+        if (response.destroyed) return;
+        const failed = (error: KeyError): void => {
+          // The token behind a password may have run out.
+          const isStale = error === UNAUTHORIZED && this.#ports.askers.forget(request);
+          if (isStale && mayRepeat) ask(false);
+          else this.#refuse(response, error);
+        };
+        if (asker === null) this.#refuse(response, UNAUTHORIZED);
+        else if (asked.wait && !asked.quorum) this.#wait(response, asked, asker, failed);
+        else this.#do(response, asked, read.noValueOnSuccess, asker, failed);
+      });
+    };
+    ask(true);
+  }
+
+  #do(
+    response: ServerResponse,
+    asked: V2Request,
+    isShort: boolean,
+    asker: Asker,
+    failed: (error: KeyError) => void,
+  ): void {
+    const { requestTimeoutMs, readTimeoutMs, stalledMs } = this.#limits;
+    const isRead = asked.method === 'GET' || asked.method === 'HEAD';
+    callOnce(
+      this.#ports.handler,
+      V2Service.do.path,
+      V2Request.encode(asked),
+      isRead ? readTimeoutMs : requestTimeoutMs,
+      (code, message, bytes) => {
+        if (response.destroyed) return;
+        if (code !== Status.OK || bytes === null) failed(keyErrorOf(code, message));
+        else {
+          const answer = V2Response.decode(bytes);
+          if (answer.error !== null) this.#refuse(response, answer.error);
+          else sendAnswer(response, answer, isShort, stalledMs);
+        }
+      },
+      asker,
+    );
+  }
+
+  #wait(
+    response: ServerResponse,
+    asked: V2Request,
+    asker: Asker,
+    failed: (error: KeyError) => void,
+  ): void {
+    const { waitsMax, waitsPerConnectionMax } = this.#limits;
+    const { address } = asker.peer;
+    // All clients of a unix socket have one name.
+    const before = address === 'unix' ? 0 : (this.#waitsOf.get(address) ?? 0);
+    if (this.#waits.size >= waitsMax || before >= waitsPerConnectionMax) {
+      this.#refuse(response, TOO_MANY);
+      return;
+    }
+    const wait = new KeyWait(response, this.#ports.handler, asked, asker, this.#limits, failed);
+    this.#waits.add(wait);
+    this.#waitsOf.set(address, before + 1);
+    response.once('close', () => {
+      wait.gone();
+      this.#waits.delete(wait);
+      const left = (this.#waitsOf.get(address) ?? 1) - 1;
+      if (left > 0) this.#waitsOf.set(address, left);
+      else this.#waitsOf.delete(address);
+    });
+    wait.start();
+  }
+
+  /** Ends the answers to all who wait; they will ask again, somebody else. */
+  endWaits(): void {
+    for (const wait of this.#waits) wait.end();
+  }
+}
+
+function hasForm({ method }: IncomingMessage): boolean {
+  return method === 'PUT' || method === 'POST';
+}
+
+function sendAnswer(
+  response: ServerResponse,
+  answer: V2Response,
+  isShort: boolean,
+  stalledMs: number,
+): void {
+  setIndexes(response, answer);
+  response.statusCode = answer.created ? 201 : 200;
+  const event = isShort ? shortened(answer.event) : answer.event;
+  response.setHeader('Content-Type', JSON_TYPE);
+  response.setHeader('Content-Length', event.length + LINE_END.length);
+  if (event.length <= ONE_PIECE_BYTES_MAX) {
+    response.end(Buffer.concat([event, LINE_END]));
+    return;
+  }
+  const output = new HttpOutput(response, stalledMs, () => undefined);
+  response.once('close', () => output.clear());
+  // A tree may have a hundred megabytes: it is not copied.
+  output.push(Buffer.from(event.buffer, event.byteOffset, event.length));
+  output.push(LINE_END);
+  output.end();
+}
+
+function shortened(event: Uint8Array): Uint8Array {
+  const head = Buffer.from(event.subarray(0, ACTION_BYTES_MAX)).toString('latin1');
+  const action = SHORT_ACTION.exec(head)?.[1];
+  return action === undefined ? event : Buffer.from(`{"action":"${action}"}`);
+}

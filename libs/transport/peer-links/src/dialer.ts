@@ -1,0 +1,275 @@
+/**
+ * Keeps one connection to one target standing: dials its URLs in turn, says hello, hands the open
+ * socket to the owner, and dials again after its end, with back-off.
+ *
+ * Invariants: at most one connection or attempt at a time; `up` and its `closed` alternate; nothing
+ * happens after `close`.
+ */
+import type { IncomingMessage } from 'node:http';
+import type { Socket } from 'node:net';
+import { type ClientOptions, WebSocket } from 'ws';
+import type { Clock, Probe, Random } from '@conclave/base';
+import { type Hello, type HelloAnswer, type RefusalCode, encodeLinkFrames } from '@conclave/wire';
+import { dial, type Tls } from '@conclave/sockets';
+import { Backoff } from '@conclave/call-mux';
+import {
+  FrameSocket,
+  type FrameSocketEvents,
+  type Liveness,
+  type SocketEnd,
+  clientOptions,
+} from './frame-socket.js';
+import { readHelloAnswer } from './handshake.js';
+import { dialTarget } from './link-url.js';
+import { LogOnce } from './log-once.js';
+import type { LinkOptions } from './options.js';
+
+/** Characters of a refusal that are shown. */
+const WORDS_MAX = 300;
+
+export interface LinkPorts {
+  readonly clock: Clock;
+  /** For jitter alone. */
+  readonly random: Pick<Random, 'fraction'>;
+  readonly probe: Probe;
+  /** For `https` URLs; null or absent: a server is judged by the authorities that Node knows. */
+  readonly tls?: Tls | null;
+  /** For signs of life; absent: each connection has a timer of its own. */
+  readonly startBeat?: Liveness['startBeat'];
+}
+
+export interface DialerTarget {
+  /** Frames are sent unmasked in effect: see `clientOptions`. */
+  readonly plain?: boolean;
+  /** For logs. */
+  readonly label: string;
+  readonly path: string;
+  readonly payloadBytesMax: number;
+  hello(): Hello;
+}
+
+export interface DialerEvents {
+  /**
+   * Connected and accepted: answers who takes the socket's events, or a text why the owner does not
+   * want this connection.
+   */
+  up(socket: FrameSocket, answer: HelloAnswer): FrameSocketEvents | string;
+  /** The other side does not want us; it is asked again, for it may learn. */
+  refused(code: RefusalCode, text: string): void;
+  /** No connection came to be. */
+  failed(text: string): void;
+}
+
+export class Dialer {
+  readonly #options: LinkOptions;
+  readonly #ports: LinkPorts;
+  readonly #target: DialerTarget;
+  readonly #events: DialerEvents;
+  readonly #backoff: Backoff;
+  readonly #logOnce: LogOnce;
+  #urls: readonly string[];
+  #turn = 0;
+  #timer: NodeJS.Timeout | null = null;
+  #dialling: WebSocket | null = null;
+  #socket: FrameSocket | null = null;
+  #closed = false;
+  /** When the attempts began to fail; null while the link stands or none has failed. */
+  #failingSinceMs: number | null = null;
+
+  constructor(
+    options: LinkOptions,
+    ports: LinkPorts,
+    target: DialerTarget,
+    urls: readonly string[],
+    events: DialerEvents,
+  ) {
+    this.#options = options;
+    this.#ports = ports;
+    this.#target = target;
+    this.#urls = urls;
+    this.#events = events;
+    this.#backoff = new Backoff(options.backoffMs, options.backoffMaxMs, ports.random);
+    this.#logOnce = new LogOnce(ports.probe);
+    this.#wait(0);
+  }
+
+  /** For the next attempt, which comes at once if they changed; a connection that stands stays. */
+  setUrls(urls: readonly string[]): void {
+    if (urls.join() === this.#urls.join()) return;
+    this.#urls = urls;
+    this.#turn = 0;
+    this.hurry();
+  }
+
+  /** Dials now instead of waiting for the back-off. */
+  hurry(): void {
+    if (this.#timer === null || this.#closed) return;
+    clearTimeout(this.#timer);
+    this.#timer = null;
+    this.#wait(0);
+  }
+
+  close(reason: string): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    this.#timer = null;
+    this.#dialling?.terminate();
+    this.#dialling = null;
+    const socket = this.#socket;
+    this.#socket = null;
+    socket?.close(reason);
+  }
+
+  #wait(ms: number): void {
+    if (this.#closed || this.#timer !== null) return;
+    this.#timer = setTimeout(() => {
+      this.#timer = null;
+      this.#dial();
+    }, ms);
+    this.#timer.unref();
+  }
+
+  #dial(): void {
+    if (this.#urls.length === 0) return this.#failed('no peer URL is known');
+    const url = this.#urls[this.#turn++ % this.#urls.length] as string;
+    const target = dialTarget(url, this.#target.path);
+    if (!target.ok) return this.#failed(target.text);
+    let socket: Socket;
+    try {
+      socket = dial(target.to, this.#ports.tls ?? null);
+    } catch (error) {
+      return this.#failed(`${url}: ${(error as Error).message}`);
+    }
+    // Until the WebSocket is open, which takes this limit away.
+    socket.setTimeout(this.#options.handshakeMs);
+    const options = { ...this.#clientOptions(), createConnection: () => socket };
+    const ws = new WebSocket(target.url, options);
+    this.#dialling = ws;
+    const fail = (error: Error): void => {
+      if (this.#dialling !== ws) return;
+      this.#dialling = null;
+      this.#failed(`${url}: ${error.message}${adviceFor(error)}`);
+    };
+    ws.on('error', fail);
+    ws.once('unexpected-response', (request, response) => {
+      readWords(response, (words) => {
+        request.destroy();
+        fail(new Error(refusalText(response.statusCode ?? 0, words)));
+      });
+    });
+    ws.once('open', () => {
+      if (this.#dialling !== ws) return ws.terminate();
+      ws.off('error', fail);
+      this.#greet(ws, url);
+    });
+  }
+
+  #clientOptions(): ClientOptions {
+    const { payloadBytesMax, plain = false } = this.#target;
+    return clientOptions(this.#options.handshakeMs, payloadBytesMax, plain);
+  }
+
+  /** The WebSocket is open: say who we are and wait for the answer. */
+  #greet(ws: WebSocket, url: string): void {
+    const { pingMs, livenessMs, closeMs, handshakeMs } = this.#options;
+    const { clock, startBeat } = this.#ports;
+    const timeout = setTimeout(() => socket.destroy('handshake timed out'), handshakeMs);
+    timeout.unref();
+    const socket = new FrameSocket(
+      ws,
+      { clock, pingMs, livenessMs, closeMs, ...(startBeat && { startBeat }) },
+      {
+        message: (bytes) => {
+          clearTimeout(timeout);
+          this.#answered(socket, bytes, url);
+        },
+        drained() {},
+        closed: (reason) => {
+          clearTimeout(timeout);
+          if (this.#dialling !== ws) return;
+          this.#dialling = null;
+          this.#failed(`${url}: ${reason}`);
+        },
+      },
+    );
+    socket.send(encodeLinkFrames([this.#target.hello()]));
+  }
+
+  #answered(socket: FrameSocket, bytes: Uint8Array, url: string): void {
+    const answer = readHelloAnswer(bytes);
+    this.#dialling = null;
+    if (answer.type === 'refusal') {
+      socket.close('refused');
+      this.#logOnce.log(`refused ${answer.code}`, 'warn', 'connection rejected by member', {
+        to: this.#target.label,
+        url,
+        path: this.#target.path,
+        code: answer.code,
+        error: answer.text,
+      });
+      this.#events.refused(answer.code, answer.text);
+      return this.#wait(this.#backoff.next());
+    }
+    const owner = this.#events.up(socket, answer);
+    if (typeof owner === 'string') {
+      socket.close(owner);
+      return this.#wait(this.#backoff.next());
+    }
+    this.#logOnce.over('');
+    this.#failingSinceMs = null;
+    // The next search begins with the first URL again: it is the one that is likeliest.
+    this.#turn = 0;
+    this.#socket = socket;
+    this.#backoff.reset();
+    const closed = (reason: string, end: SocketEnd): void => {
+      this.#socket = null;
+      owner.closed(reason, end);
+      this.#wait(this.#backoff.next());
+    };
+    if (socket.isClosed) return closed('closed immediately after the handshake', 'broken');
+    socket.handTo({
+      message: (frame) => owner.message(frame),
+      drained: () => owner.drained(),
+      closed,
+    });
+  }
+
+  #failed(text: string): void {
+    const nowMs = this.#ports.clock.monotonicMs();
+    this.#failingSinceMs ??= nowMs;
+    // Everybody starts, and starts again, at his own time: that is no news yet.
+    if (nowMs - this.#failingSinceMs >= this.#options.failingMs) {
+      this.#logOnce.log(`failed ${text}`, 'warn', 'failed to connect to member', {
+        to: this.#target.label,
+        path: this.#target.path,
+        error: text,
+      });
+    }
+    this.#events.failed(text);
+    this.#wait(this.#backoff.next());
+  }
+}
+
+/** The beginning of what a server says. */
+function readWords(response: IncomingMessage, done: (words: string) => void): void {
+  let words = '';
+  response.setEncoding('utf8');
+  response.on('data', (piece: string) => (words = (words + piece).slice(0, WORDS_MAX)));
+  response.once('close', () => done(words.trim()));
+}
+
+function refusalText(status: number, words: string): string {
+  // Wrong scheme, or a certificate that does not do: the port itself says so.
+  if ((status === 400 || status === 403) && words !== '') return words;
+  const text = `unexpected HTTP status ${status}`;
+  if (status < 400 || status >= 500) return text;
+  return `${text}; check that the URL is the peer URL of a member (usually port 2380)`;
+}
+
+/** Whose certificate is refused in the handshake is not told more. */
+function adviceFor({ message }: Error): string {
+  return /socket hang up|ECONNRESET/.test(message)
+    ? ' (see the log of the remote member for the reason)'
+    : '';
+}

@@ -1,0 +1,37 @@
+/** How a gateway reaches its members: calls over a WebSocket, dialled again after its end. */
+import type { Dial } from '@conclave/router';
+import { type Hello, WHOLE_CALLS_FEATURE } from '@conclave/wire';
+import { CallOpener } from '@conclave/call-mux';
+import { Dialer, type LinkPorts } from './dialer.js';
+import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
+
+/** `name`: for the members' logs. */
+export function gatewayDial(
+  options: LinkOptions,
+  ports: LinkPorts,
+  { name, feature }: { readonly name: string; readonly feature: number },
+): Dial {
+  const { payloadBytesMax } = options;
+  const ids = { from: 0n, to: 0n, incarnation: 0n, session: 0n };
+  return (url, owner) => {
+    const hello = (): Hello => {
+      const clusterId = owner.clusterId();
+      return { type: 'hello', role: 'gateway', clusterId, ...ids, feature, name, peerURLs: [] };
+    };
+    const target = { label: url, path: '/link', payloadBytesMax, hello };
+    const dialer = new Dialer(options, ports, target, [url], {
+      up(socket, answer) {
+        const link = owner.met(answer);
+        if (typeof link === 'string') return link;
+        const opener = new CallOpener(socket, options, link, LINK_CALLS_PORTS);
+        if (answer.feature >= WHOLE_CALLS_FEATURE) opener.allowUnary();
+        link.up(opener);
+        return opener;
+      },
+      refused: (code) => owner.refused(code),
+      failed() {},
+    });
+    // Later: we may be inside the dialer's call.
+    return { close: (reason) => queueMicrotask(() => dialer.close(reason)) };
+  };
+}

@@ -1,4 +1,0 @@
-// Generated from libs/wire/proto by tools/codegen. Do not edit; run it again.
-import { type Compact, compact } from '../protobuf/compact.js';
-
-export const Lease: Compact = /* @__PURE__ */ compact('ID:l1 TTL:n2 remainingTTL:n3 freshIndex:N1000');
