@@ -59,8 +59,8 @@ export const CALLS = [
     patches: [
       patch(
         'libs/protocol/call-mux/src/call-answerer.ts',
-        'entrance.ask(this, callId, message, timeoutMs, place)',
-        'entrance.ask(this, callId, message, timeoutMs,\n' +
+        'entrance.handle(this, callId, message, timeoutMs, place)',
+        'entrance.handle(this, callId, message, timeoutMs,\n' +
           '        place && { ...place, sequence: place.sequence + (callId % 8 ? 0 : 1) })',
       ),
     ],

@@ -20,15 +20,15 @@ const IDENTITY = { clusterId: 7n, memberId: 1n, incarnation: 9n, feature: 1, nam
 /** Answers Range, Status, Alarm and whatever else with an empty message. */
 function answer(call: ServerCall, alarms: readonly AlarmType[]): void {
   const header = ResponseHeader.create({ clusterId: 7n, memberId: 1n, revision: 5 });
-  if (call.head.method === '/etcdserverpb.KV/Range') {
+  if (call.headers.method === '/etcdserverpb.KV/Range') {
     call.send(RangeResponse.encode(RangeResponse.create({ header })));
-  } else if (call.head.method === '/etcdserverpb.Maintenance/Status') {
+  } else if (call.headers.method === '/etcdserverpb.Maintenance/Status') {
     const errors = alarms.map((alarm) => {
       const name = alarm === AlarmType.NOSPACE ? 'NOSPACE' : 'CORRUPT';
       return `memberID:1 alarm:${name} `;
     });
     call.send(StatusResponse.encode(StatusResponse.create({ header, version: '3.6.77', errors })));
-  } else if (call.head.method === '/etcdserverpb.Maintenance/Alarm') {
+  } else if (call.headers.method === '/etcdserverpb.Maintenance/Alarm') {
     const members = alarms.map((alarm) => AlarmMember.create({ memberID: 1n, alarm }));
     call.send(AlarmResponse.encode(AlarmResponse.create({ header, alarms: members })));
   } else call.send(new Uint8Array(0));
@@ -52,7 +52,7 @@ class Member {
         open: (call) => ({
           message() {},
           halfClosed: () => {
-            this.methods.push(call.head.method);
+            this.methods.push(call.headers.method);
             answer(call, this.alarms);
           },
           cancelled() {},

@@ -11,7 +11,7 @@
 import {
   type ByteString,
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   type Clock,
   type ServerCall,
   type ServerCallEvents,
@@ -106,7 +106,7 @@ export class Traffic {
     return {
       open: (call) => {
         if (!this.#isCounting) return handler.open(call);
-        const { address } = call.head.peer;
+        const { address } = call.headers.peer;
         if (NO_CLIENT.test(address)) return handler.open(call);
         const client = clientAt(address);
         this.client(client).calls++;
@@ -114,12 +114,12 @@ export class Traffic {
         counted.start(handler);
         return counted;
       },
-      whole: (head) => {
-        const whole = handler.whole?.(head) ?? null;
+      unary: (head) => {
+        const whole = handler.unary?.(head) ?? null;
         if (whole === null || NO_CLIENT.test(head.peer.address)) return whole;
         return {
-          ask: (...asked) => (this.#isCounting ? null : whole.ask(...asked)),
-          go: () => whole.go(),
+          handle: (...asked) => (this.#isCounting ? null : whole.handle(...asked)),
+          flush: () => whole.flush(),
         };
       },
     };
@@ -161,7 +161,7 @@ export class Traffic {
   }
 
   /** What is said of keys in a request; what cannot be read is the handler's to refuse. */
-  asked({ method }: CallHead, bytes: Uint8Array): void {
+  asked({ method }: RequestHeaders, bytes: Uint8Array): void {
     try {
       if (method === KvService.put.path) this.#key(KvService.put.request.decode(bytes).key, true);
       else if (method === KvService.range.path) {
@@ -239,14 +239,14 @@ function rate(count: number, seconds: number): number {
 }
 
 class CountedCall implements ServerCall, ServerCallEvents {
-  readonly head: CallHead;
+  readonly headers: RequestHeaders;
   readonly #call: ServerCall;
   readonly #client: string;
   readonly #traffic: Traffic;
   #events: ServerCallEvents | null = null;
 
   constructor(call: ServerCall, client: string, traffic: Traffic) {
-    this.head = call.head;
+    this.headers = call.headers;
     this.#call = call;
     this.#client = client;
     this.#traffic = traffic;
@@ -275,7 +275,7 @@ class CountedCall implements ServerCall, ServerCallEvents {
 
   message(bytes: Uint8Array): void {
     this.#traffic.client(this.#client).requestBytes += bytes.length;
-    this.#traffic.asked(this.head, bytes);
+    this.#traffic.asked(this.headers, bytes);
     this.#events?.message(bytes);
   }
 

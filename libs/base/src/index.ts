@@ -41,10 +41,10 @@ export { type Index, NUMBER_MAX, type Revision, type Term, hexId } from './units
 export { decodeUtf8, encodeUtf8, utf8Length, writeUtf8 } from './utf8.js';
 export type { BlobStore } from './ports/blob-store.js';
 export {
-  BACKUP_PLACE,
-  Extra,
+  BACKUP_POSITION,
+  ExtensionMetadata,
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   type Channel,
   type ClientCall,
   type ClientCallEvents,
@@ -57,7 +57,7 @@ export {
   Status,
   type StatusCode,
   NO_CALL,
-  refuseCall,
+  rejectCall,
   sendLong,
 } from './ports/call.js';
 export { MESSAGE_HEAD_BYTES, putMessageHead, sendFramed } from './framed-messages.js';
@@ -94,7 +94,13 @@ export {
   SessionMetadata,
   withPlace,
 } from './ports/session.js';
-export type { AskedCall, Asker, WholeCall, WholeHandler, WritePlace } from './ports/whole-call.js';
+export type {
+  UnaryServerCall,
+  UnaryResponder,
+  UnaryClientCall,
+  UnaryHandler,
+  WriteSequence,
+} from './ports/unary-call.js';
 export { RESUMABLE } from './ports/resumable.js';
 export type { RollingFile } from './ports/rolling-file.js';
 export {

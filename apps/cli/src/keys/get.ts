@@ -5,7 +5,7 @@
  * looked at all the same: etcd, and members of older builds, know no patterns and send the whole
  * range.
  */
-import { EMPTY_METADATA, Extra, type Metadata, toByteString } from '@conclave/base';
+import { EMPTY_METADATA, ExtensionMetadata, type Metadata, toByteString } from '@conclave/base';
 import { KvService, RangeRequest, RangeResponse, SortOrder, SortTarget } from '@conclave/wire';
 import { EXIT_FORMAT, ExitFault, TypedFault } from '../command-fault.js';
 import { GET } from '../flag-table.js';
@@ -120,7 +120,7 @@ function valueFault(text: string): ExitFault {
 }
 
 export function metadataOf({ glob }: AskedKeys): Metadata {
-  return glob === null ? EMPTY_METADATA : new Map([[Extra.KEY_GLOB_BIN, glob.pattern]]);
+  return glob === null ? EMPTY_METADATA : new Map([[ExtensionMetadata.KEY_GLOB_BIN, glob.pattern]]);
 }
 
 async function getKeys(asked: GetAsked, { endpoints }: Place): Promise<RangeResponse> {

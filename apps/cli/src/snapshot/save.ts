@@ -12,7 +12,7 @@ import { createHash, type Hash } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { BACKUP_PLACE, EMPTY_METADATA, Status } from '@conclave/base';
+import { BACKUP_POSITION, EMPTY_METADATA, Status } from '@conclave/base';
 import { GrpcCallError } from '@conclave/grpc';
 import { readBackupHead } from '@conclave/storage';
 import { SnapshotRequest, SnapshotResponse } from '@conclave/wire';
@@ -89,7 +89,7 @@ async function receiveFrom(
   endpoints: Endpoints,
   bar: ProgressBar,
 ): Promise<SaveReport> {
-  const metadata = part.place === null ? EMPTY_METADATA : new Map([[BACKUP_PLACE, part.place]]);
+  const metadata = part.place === null ? EMPTY_METADATA : new Map([[BACKUP_POSITION, part.place]]);
   const stream = await endpoints.stream(url, METHOD, metadata);
   await stream.send(SnapshotRequest.encode({}));
   stream.end();

@@ -1,6 +1,6 @@
 /** The changes of some keys, read while a page shows them, and looked at a few times a second. */
 import { useEffect, useState } from 'preact/hooks';
-import { encodeUtf8, Extra, toByteString } from '@conclave/base';
+import { encodeUtf8, ExtensionMetadata, toByteString } from '@conclave/base';
 import { type Client, type ClientError, prefix, type Watch } from '@conclave/sdk';
 import { InsightService } from '@conclave/wire';
 import { failureOf } from '../asked.js';
@@ -86,7 +86,7 @@ function watchOf(client: Client, followed: Followed, signal: AbortSignal): Watch
     timeoutMs: Infinity,
     ...(only === undefined ? {} : { only }),
     ...(revision > 0 ? { revision } : {}),
-    ...(pattern === '' ? {} : { metadata: new Map([[Extra.KEY_GLOB_BIN, bytes]]) }),
+    ...(pattern === '' ? {} : { metadata: new Map([[ExtensionMetadata.KEY_GLOB_BIN, bytes]]) }),
   });
 }
 

@@ -1,4 +1,4 @@
-import { BACKUP_PLACE, type Metadata } from '@conclave/base';
+import { BACKUP_POSITION, type Metadata } from '@conclave/base';
 import { type Client, ClientError } from '@conclave/sdk';
 import { type Piece, backupPieces, snapshotPieces } from './pieces.js';
 
@@ -57,7 +57,7 @@ test('a snapshot names itself at its beginning, and its rest is asked for by tha
     _message: unknown,
     { metadata }: { metadata?: Metadata },
   ): AsyncGenerator<{ blob: Uint8Array; remainingBytes: number }> {
-    const place = metadata?.get(BACKUP_PLACE);
+    const place = metadata?.get(BACKUP_POSITION);
     places.push(place);
     const from = Number(place?.split(':')[1] ?? 0);
     const to = place === undefined ? 40 : bytes.length;

@@ -2,7 +2,7 @@
  * A backup as it comes, in pieces. A connection that breaks is made again, and the rest is asked for
  * from where the last piece ended.
  */
-import { BACKUP_PLACE } from '@conclave/base';
+import { BACKUP_POSITION } from '@conclave/base';
 import { type Client, ClientError } from '@conclave/sdk';
 import { InsightService, MaintenanceService } from '@conclave/wire';
 
@@ -57,7 +57,8 @@ export async function* snapshotPieces(
   const tries = new Tries(PASSING, signal, pause);
   const head = new Head();
   for (let offset = 0; ;) {
-    const metadata = offset === 0 ? undefined : new Map([[BACKUP_PLACE, `${head.id}:${offset}`]]);
+    const metadata =
+      offset === 0 ? undefined : new Map([[BACKUP_POSITION, `${head.id}:${offset}`]]);
     const options = { signal, metadata, timeoutMs: Number.POSITIVE_INFINITY };
     try {
       const answers = client.requestStream(MaintenanceService.snapshot, {}, options);

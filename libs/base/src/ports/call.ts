@@ -10,7 +10,7 @@
 import type { LongMessage } from '../long-message.js';
 import type { PeerIdentity } from './tls.js';
 import type { TraceSpan } from './trace.js';
-import type { WholeCall, WholeHandler } from './whole-call.js';
+import type { UnaryClientCall, UnaryHandler } from './unary-call.js';
 
 /** gRPC status codes (google.rpc.Code). */
 export const Status = {
@@ -43,10 +43,10 @@ export const EMPTY_METADATA: Metadata = new Map();
  * Metadata of Maintenance.Snapshot: `<id>:<offset>`, a backup that was half received, and how far. A client
  * may send it, so it is not one of the names between gateway and member (`conclave-*`).
  */
-export const BACKUP_PLACE = 'backup-place';
+export const BACKUP_POSITION = 'backup-place';
 
 /** Metadata by which a client asks for what etcd does not have (docs/guides/developers/api-extensions.md). */
-export const Extra = {
+export const ExtensionMetadata = {
   /** Range, RangeStream and Watch: a pattern; other keys are as if they were not there. */
   KEY_GLOB: 'key-glob',
   /** The same for a pattern that is not ASCII. */
@@ -62,7 +62,7 @@ export interface HttpOrigin {
   readonly route: string;
 }
 
-export interface CallHead {
+export interface RequestHeaders {
   /** Full gRPC path, e.g. `/etcdserverpb.KV/Put`; '' for a request that is no Call, in a trace. */
   readonly method: string;
   readonly metadata: Metadata;
@@ -78,7 +78,7 @@ export interface CallHead {
 
 /** The answering side's view of a Call: what a handler may do. All methods are no-ops after `end`. */
 export interface ServerCall {
-  readonly head: CallHead;
+  readonly headers: RequestHeaders;
   /**
    * Sends one response message. Ownership of `message` passes to the call: never changed afterwards.
    * False: over credit; the message is queued all the same, wait for `drained` before the next one.
@@ -119,7 +119,7 @@ const NO_EVENTS: ServerCallEvents = Object.freeze({
 });
 
 /** Answers a call that nobody takes; of what its client says further nothing is heard. */
-export function refuseCall(call: ServerCall, code: StatusCode, message: string): ServerCallEvents {
+export function rejectCall(call: ServerCall, code: StatusCode, message: string): ServerCallEvents {
   call.end(code, message);
   return NO_EVENTS;
 }
@@ -130,7 +130,7 @@ export interface CallHandler {
   /**
    * What answers whole Calls of this head, whose time left is not looked at. Absent or null: they are opened.
    */
-  whole?(head: CallHead): WholeHandler | null;
+  unary?(head: RequestHeaders): UnaryHandler | null;
 }
 
 /** The asking side's view of a Call. */
@@ -175,7 +175,7 @@ export interface Channel {
     events: ClientCallEvents,
   ): ClientCall;
   /** Sends a whole Call. Absent or false: it cannot go that way now, and is to be opened. */
-  ask?(call: WholeCall): boolean;
+  sendUnary?(call: UnaryClientCall): boolean;
   /** Gives up a Call that `ask` took: it is told nothing more. */
-  giveUp?(call: WholeCall): void;
+  cancelUnary?(call: UnaryClientCall): void;
 }

@@ -1,6 +1,6 @@
 import type { Metadata } from './call.js';
 import { CallerMetadata } from './caller.js';
-import type { WritePlace } from './whole-call.js';
+import type { WriteSequence } from './unary-call.js';
 
 /**
  * How a write says which session it belongs to, so that it is applied once or not at all however
@@ -20,7 +20,7 @@ export const SessionMetadata = {
 } as const;
 
 /** `metadata` that names a session, with the place of one of its writes in words. */
-export function withPlace(metadata: Metadata, place: WritePlace | null): Metadata {
+export function withPlace(metadata: Metadata, place: WriteSequence | null): Metadata {
   if (place === null) return metadata;
   const own = new Map(metadata);
   own.set(SessionMetadata.SEQUENCE, String(place.sequence));

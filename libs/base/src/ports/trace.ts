@@ -5,7 +5,7 @@
  *
  * A span is an object, made for sampled requests only. Whoever begins one ends it, exactly once.
  */
-import type { CallHead } from './call.js';
+import type { RequestHeaders } from './call.js';
 
 export type TraceValue = string | number | boolean;
 
@@ -29,7 +29,7 @@ export interface Tracer {
    * The span of a call that came in: continues the caller's trace. `mayBegin`: a call without one may
    * begin a trace of its own, if chance says so. Null: it is not sampled.
    */
-  call(head: CallHead, mayBegin: boolean): TraceSpan | null;
+  call(head: RequestHeaders, mayBegin: boolean): TraceSpan | null;
   /** A span whose parent came as bytes in a log entry; null: they are no context. */
   resume(context: Uint8Array, name: string): TraceSpan | null;
 }
@@ -41,7 +41,7 @@ export const TRACE_CONTEXT_BYTES = 25;
 export const TraceMetadata = { PARENT: 'traceparent', STATE: 'tracestate' } as const;
 
 /** `head` of a Call that has `span`: for whoever handles it here, and in the metadata for the next process. */
-export function tracedHead(head: CallHead, span: TraceSpan): CallHead {
+export function tracedHead(head: RequestHeaders, span: TraceSpan): RequestHeaders {
   const metadata = new Map(head.metadata).set(TraceMetadata.PARENT, span.traceparent);
   return { ...head, metadata, trace: span };
 }

@@ -151,7 +151,7 @@ export class RegistryKeys implements CallHandler {
           answer.fail(KEY_NOT_FOUND, request.path, 0);
           return;
         }
-        const isWait = call.head.method === V2Service.wait.path;
+        const isWait = call.headers.method === V2Service.wait.path;
         const done = isWait
           ? this.#wait(target, request, answer).then((cancel) => (stop = cancel))
           : this.#do(target, request, answer);

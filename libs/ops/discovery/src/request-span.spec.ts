@@ -1,4 +1,4 @@
-import { type CallHead, type TraceSpan, type Tracer } from '@conclave/base';
+import { type RequestHeaders, type TraceSpan, type Tracer } from '@conclave/base';
 import { routeOf } from './request-span.js';
 import { Rig } from './testing/rig.js';
 
@@ -22,7 +22,7 @@ test.each([
 });
 
 test('a request continues its caller: name, context and status, and no token', async () => {
-  const heads: CallHead[] = [];
+  const heads: RequestHeaders[] = [];
   const lines: string[] = [];
   const span: TraceSpan = {
     traceparent: '',

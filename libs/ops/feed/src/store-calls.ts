@@ -43,7 +43,7 @@ export interface WatchSink {
 
 /** One watch of all keys in [lo, hi). */
 export class StoreWatch implements ServerCall {
-  readonly head: ServerCall['head'];
+  readonly headers: ServerCall['headers'];
   readonly #sink: WatchSink;
   readonly #handler: CallHandler;
   readonly #create: Uint8Array;
@@ -56,7 +56,7 @@ export class StoreWatch implements ServerCall {
     startRevision: number,
     sink: WatchSink,
   ) {
-    this.head = { method: WATCH, metadata: AS_ROOT, timeoutMs: null, peer: PEER };
+    this.headers = { method: WATCH, metadata: AS_ROOT, timeoutMs: null, peer: PEER };
     this.#sink = sink;
     this.#handler = handler;
     const createRequest: WatchCreateRequest = {

@@ -1,4 +1,4 @@
-import { type CallHead, peerAt, TRACE_CONTEXT_BYTES } from '@conclave/base';
+import { type RequestHeaders, peerAt, TRACE_CONTEXT_BYTES } from '@conclave/base';
 import { OtlpTracer } from './otlp-tracer.js';
 import type { RecordedSpan } from './recorded-span.js';
 import type { Sampling } from './settings.js';
@@ -27,7 +27,7 @@ function tracer(sampling: Sampling, chance = 0): Opened {
   return { of: new OtlpTracer(sink, sampling, () => chance), spans };
 }
 
-function head(metadata: Record<string, string>): CallHead {
+function head(metadata: Record<string, string>): RequestHeaders {
   const method = '/etcdserverpb.KV/Put';
   return {
     method,

@@ -2,7 +2,7 @@
  * The port `Tracer`. Whether a request is traced is decided here, by `sampler.ts`, before anything is made
  * for it: an unsampled request costs a map lookup. Spans go to the sink when they end.
  */
-import type { CallHead, TraceSpan, TraceValue, Tracer } from '@conclave/base';
+import type { RequestHeaders, TraceSpan, TraceValue, Tracer } from '@conclave/base';
 import { TraceMetadata } from '@conclave/base';
 import { createTraceState } from '@opentelemetry/api';
 import { RecordedSpan, SpanKind, type SpanParent, type SpanSink } from './recorded-span.js';
@@ -25,7 +25,7 @@ export class OtlpTracer implements Tracer {
     this.#chance = chance;
   }
 
-  call(head: CallHead, begins: boolean): TraceSpan | null {
+  call(head: RequestHeaders, begins: boolean): TraceSpan | null {
     const text = head.metadata.get(TraceMetadata.PARENT);
     const parent = text === undefined ? null : parseTraceparent(text);
     if (parent === null) {
@@ -42,7 +42,7 @@ export class OtlpTracer implements Tracer {
     return new RecordedSpan(this.#sink, name, remote(parent, undefined));
   }
 
-  #serve(head: CallHead, parent: SpanParent | null): TraceSpan {
+  #serve(head: RequestHeaders, parent: SpanParent | null): TraceSpan {
     const { method, http, peer } = head;
     const attributes: Record<string, TraceValue> = { 'conclave.peer': peer.address };
     if (method !== '') {

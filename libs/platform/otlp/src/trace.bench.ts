@@ -30,7 +30,7 @@ const batches = new SpanBatches(
 
 const EVENTS = { message() {}, halfClosed() {}, cancelled() {}, drained() {} };
 const CALL: ServerCall = {
-  head: {
+  headers: {
     method: '/etcdserverpb.KV/Put',
     metadata: new Map([['user-agent', 'bench']]),
     timeoutMs: null,
@@ -55,7 +55,7 @@ function measure(name: string, times: number, task: () => void): void {
 }
 
 function recordOne(all: OtlpTracer): void {
-  const call = all.call(CALL.head, true);
+  const call = all.call(CALL.headers, true);
   const propose = call?.child('propose');
   const context = propose?.contextBytes() as Uint8Array;
   const spans = ['log write', 'replicate', 'apply'].map((name) => all.resume(context, name));

@@ -1,6 +1,6 @@
 import {
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   peerAt,
   type ServerCall,
   type ServerCallEvents,
@@ -40,9 +40,9 @@ class Echo implements CallHandler {
 
 function call(method = '/etcdserverpb.KV/Put'): ServerCall {
   const metadata = new Map([['traceparent', 'theirs']]);
-  const head: CallHead = { method, metadata, timeoutMs: null, peer: peerAt('p') };
+  const head: RequestHeaders = { method, metadata, timeoutMs: null, peer: peerAt('p') };
   return {
-    head,
+    headers: head,
     send: () => true,
     end: (code, message) => void lines.push(`status ${code} ${message}`),
     pauseInput() {},
@@ -69,8 +69,8 @@ test('a call that is not sampled, and a stream without end, go through as they c
 test('a sampled call hands its span on, and ends it with its status', () => {
   const echo = new Echo();
   const events = tracedHandler(echo, SAMPLES, true).open(call());
-  expect(echo.calls[0]?.head.trace).toBe(SPAN);
-  expect(echo.calls[0]?.head.metadata.get('traceparent')).toBe('ours');
+  expect(echo.calls[0]?.headers.trace).toBe(SPAN);
+  expect(echo.calls[0]?.headers.metadata.get('traceparent')).toBe('ours');
   events.message(new Uint8Array(1));
   events.halfClosed();
   events.cancelled();

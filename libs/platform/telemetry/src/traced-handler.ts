@@ -8,7 +8,7 @@
  */
 import {
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   type ServerCall,
   type ServerCallEvents,
   Status,
@@ -32,7 +32,7 @@ export function tracedHandler(
   if (tracer === null) return handler;
   return {
     open(call) {
-      const { head } = call;
+      const { headers: head } = call;
       const isEndless = METHOD_ROWS_BY_PATH.get(head.method)?.rule.kind === 'stream';
       const span = isEndless ? null : tracer.call(head, mayBegin);
       if (span === null) return handler.open(call);
@@ -40,15 +40,15 @@ export function tracedHandler(
       traced.start(handler);
       return traced;
     },
-    whole(head) {
+    unary(head) {
       const isUntraced = !mayBegin && !head.metadata.has(TraceMetadata.PARENT);
-      return isUntraced ? (handler.whole?.(head) ?? null) : null;
+      return isUntraced ? (handler.unary?.(head) ?? null) : null;
     },
   };
 }
 
 class TracedCall implements ServerCall, ServerCallEvents {
-  readonly head: CallHead;
+  readonly headers: RequestHeaders;
   readonly #call: ServerCall;
   readonly #span: TraceSpan;
   #events: ServerCallEvents | null = null;
@@ -58,7 +58,7 @@ class TracedCall implements ServerCall, ServerCallEvents {
   constructor(call: ServerCall, span: TraceSpan) {
     this.#call = call;
     this.#span = span;
-    this.head = tracedHead(call.head, span);
+    this.headers = tracedHead(call.headers, span);
   }
 
   start(handler: CallHandler): void {

@@ -3,7 +3,7 @@
  */
 import {
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   type DeadlineWheel,
   type Expiring,
   type LongMessage,
@@ -30,7 +30,7 @@ export interface AnswererParts {
 }
 
 export class AnsweredCall implements ServerCall, OutboundEvents, InboundOwner, Expiring {
-  readonly head: CallHead;
+  readonly headers: RequestHeaders;
   deadlineBucket = -1;
   readonly #callId: number;
   readonly #parts: AnswererParts;
@@ -46,9 +46,9 @@ export class AnsweredCall implements ServerCall, OutboundEvents, InboundOwner, E
   /** Of such a request. */
   #heldBytes = 0;
 
-  constructor(callId: number, head: CallHead, parts: AnswererParts) {
+  constructor(callId: number, head: RequestHeaders, parts: AnswererParts) {
     this.#callId = callId;
-    this.head = head;
+    this.headers = head;
     this.#parts = parts;
     this.#out = new Outbound(callId, parts.options.callCreditBytes, this);
   }
@@ -82,7 +82,7 @@ export class AnsweredCall implements ServerCall, OutboundEvents, InboundOwner, E
   }
 
   #isLate(): boolean {
-    const { timeoutMs } = this.head;
+    const { timeoutMs } = this.headers;
     const { deadlines } = this.#parts;
     if (timeoutMs === null || deadlines === null) return false;
     if (timeoutMs > 0) deadlines.add(this, timeoutMs);

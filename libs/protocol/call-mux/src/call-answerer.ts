@@ -8,16 +8,16 @@
  * then `go`.
  */
 import {
-  type AskedCall,
-  type Asker,
+  type UnaryServerCall,
+  type UnaryResponder,
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   EMPTY_METADATA,
   NumberMap,
   type PeerIdentity,
   Status,
   type StatusCode,
-  type WholeHandler,
+  type UnaryHandler,
   withPlace,
 } from '@conclave/base';
 import {
@@ -39,7 +39,7 @@ const NO_HEAD = 'the call refers to headers that were never sent';
 /** Of a Call whose handler is done with it. */
 const NO_HEAD_LEFT = { method: '', metadata: EMPTY_METADATA, timeoutMs: null } as const;
 
-export class CallAnswerer implements FrameSocketEvents, Asker {
+export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
   readonly #socket: MessageSocket;
   readonly #options: CallsOptions;
   readonly #handler: CallHandler;
@@ -49,11 +49,11 @@ export class CallAnswerer implements FrameSocketEvents, Asker {
   readonly #heads = new HeadList();
   readonly #calls = new Map<number, AnsweredCall>();
   /** Those at an entrance for whole Calls. */
-  readonly #asked = new NumberMap<AskedCall>();
+  readonly #asked = new NumberMap<UnaryServerCall>();
   /** Null: whoever asks sees to them. */
   readonly #deadlines: AskedDeadlines | null;
   /** That were asked by the message being read. */
-  #entrances: WholeHandler[] = [];
+  #entrances: UnaryHandler[] = [];
   readonly #ports: CallsPorts;
   readonly #onClosed: (reason: string) => void;
   #closed = false;
@@ -112,9 +112,9 @@ export class CallAnswerer implements FrameSocketEvents, Asker {
     this.#ports.scheduler.yieldTo(() => this.#socket.close(reason));
   }
 
-  #breakOff(call: AskedCall, status: StatusCode, reason: string): void {
+  #breakOff(call: UnaryServerCall, status: StatusCode, reason: string): void {
     call.cancel();
-    this.failed(call, status, reason);
+    this.onError(call, status, reason);
   }
 
   #exceeded(callId: number): void {
@@ -134,7 +134,7 @@ export class CallAnswerer implements FrameSocketEvents, Asker {
     const entrances = this.#entrances;
     if (entrances.length === 0) return;
     this.#entrances = [];
-    for (const entrance of entrances) entrance.go();
+    for (const entrance of entrances) entrance.flush();
   }
 
   #frame(frame: LinkFrame): void {
@@ -174,7 +174,7 @@ export class CallAnswerer implements FrameSocketEvents, Asker {
       if (!this.#mayOpen(callId)) return;
       const { budget } = this.#parts;
       if (budget.held + message.length > budget.max) return this.#refuse(callId);
-      const asked = entrance.ask(this, callId, message, timeoutMs, place);
+      const asked = entrance.handle(this, callId, message, timeoutMs, place);
       if (asked !== null) return this.#keep(asked, entrance, timeoutMs);
     }
     const { method } = known;
@@ -183,24 +183,24 @@ export class CallAnswerer implements FrameSocketEvents, Asker {
     call?.beginWhole(this.#handler, message);
   }
 
-  #entranceOf(known: HeardHead): WholeHandler | null {
+  #entranceOf(known: HeardHead): UnaryHandler | null {
     if (known.whole === undefined) {
       const { method, metadata } = known;
       const head = { method, metadata, timeoutMs: null, peer: this.#peer };
-      known.whole = this.#handler.whole?.(head) ?? null;
+      known.whole = this.#handler.unary?.(head) ?? null;
     }
     return known.whole;
   }
 
-  #keep(call: AskedCall, entrance: WholeHandler, timeoutMs: number | null): void {
+  #keep(call: UnaryServerCall, entrance: UnaryHandler, timeoutMs: number | null): void {
     if (this.#entrances.at(-1) !== entrance) this.#entrances.push(entrance);
-    if (call.isOver) return;
-    this.#asked.set(call.ticket, call);
+    if (call.isFinished) return;
+    this.#asked.set(call.callId, call);
     this.#parts.budget.held += call.requestBytes;
-    if (timeoutMs !== null) this.#deadlines?.add(call.ticket, timeoutMs);
+    if (timeoutMs !== null) this.#deadlines?.add(call.callId, timeoutMs);
   }
 
-  answered(call: AskedCall, message: Uint8Array): void {
+  onResponse(call: UnaryServerCall, message: Uint8Array): void {
     const callId = this.#over(call);
     if (this.#closed) return;
     if (message.length <= LINK_UNARY_BYTES_MAX) {
@@ -211,12 +211,12 @@ export class CallAnswerer implements FrameSocketEvents, Asker {
     large.answerWhole(message);
   }
 
-  failed(call: AskedCall, status: StatusCode, message: string): void {
+  onError(call: UnaryServerCall, status: StatusCode, message: string): void {
     const callId = this.#over(call);
     if (!this.#closed) this.#scheduler.answer({ type: 'end', callId, status, message });
   }
 
-  #over({ ticket, requestBytes }: AskedCall): number {
+  #over({ callId: ticket, requestBytes }: UnaryServerCall): number {
     if (this.#asked.delete(ticket)) {
       this.#parts.budget.held -= requestBytes;
       this.#deadlines?.remove(ticket);
@@ -225,7 +225,7 @@ export class CallAnswerer implements FrameSocketEvents, Asker {
   }
 
   /** Null: it was refused. */
-  #open(callId: number, head: CallHead): AnsweredCall | null {
+  #open(callId: number, head: RequestHeaders): AnsweredCall | null {
     if (!this.#mayOpen(callId)) return null;
     const call = new AnsweredCall(callId, head, this.#parts);
     this.#calls.set(callId, call);

@@ -19,7 +19,7 @@ import {
   NumberMap,
   Status,
   type StatusCode,
-  type WholeCall,
+  type UnaryClientCall,
 } from '@conclave/base';
 import {
   CallFrames,
@@ -58,7 +58,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
   readonly #scheduler: CallScheduler;
   readonly #parts: OpenerParts;
   readonly #calls = new NumberMap<OpenedCall>();
-  readonly #asked = new NumberMap<WholeCall>();
+  readonly #asked = new NumberMap<UnaryClientCall>();
   readonly #deadlines: AskedDeadlines | null;
   /** Of the newest whole Call: known to fit into a frame. */
   #fitting: Metadata | null = null;
@@ -153,7 +153,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
     return call;
   }
 
-  ask(call: WholeCall): boolean {
+  sendUnary(call: UnaryClientCall): boolean {
     const { request, metadata, timeoutMs } = call;
     if (this.#closed || request.length > LINK_UNARY_BYTES_MAX) return false;
     const hasRoom = this.#underWay < this.#underWayMax && !this.#isFull;
@@ -169,7 +169,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
     return true;
   }
 
-  giveUp(call: WholeCall): void {
+  cancelUnary(call: UnaryClientCall): void {
     const { callId, isSent } = call;
     if (this.#take(callId) === undefined) return this.#calls.get(callId)?.cancel();
     if (isSent) this.#scheduler.control({ type: 'cancel', callId });
@@ -179,13 +179,13 @@ export class CallOpener implements Channel, FrameSocketEvents {
     const call = this.#asked.get(callId);
     // Its answer began to come, in pieces.
     if (call === undefined) return this.#calls.get(callId)?.deadlineExceeded();
-    this.giveUp(call);
+    this.cancelUnary(call);
     const origin = call.isSent ? 'lost' : 'unsent';
-    call.failed(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT, origin);
+    call.onError(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT, origin);
   }
 
   /** Undefined: it is no whole Call, or was over before. */
-  #take(callId: number): WholeCall | undefined {
+  #take(callId: number): UnaryClientCall | undefined {
     const call = this.#asked.get(callId);
     if (call === undefined) return undefined;
     this.#asked.delete(callId);
@@ -268,18 +268,18 @@ export class CallOpener implements Channel, FrameSocketEvents {
   #answer(callId: number, message: Uint8Array): void {
     const whole = this.#take(callId);
     if (whole === undefined) return this.#calls.get(callId)?.answer(message, this.#socket);
-    whole.answered(message.length <= COPY_BYTES_MAX ? copyOf(message) : message);
+    whole.onResponse(message.length <= COPY_BYTES_MAX ? copyOf(message) : message);
   }
 
   #end(callId: number, status: StatusCode, text: string): void {
     const whole = this.#take(callId);
     if (whole === undefined) return this.#calls.get(callId)?.end(status, text, this.#socket);
-    whole.failed(status, text, 'handler');
+    whole.onError(status, text, 'handler');
   }
 
   /** A whole Call whose answer is too large for one frame goes on like others. */
   #inPieces(callId: number): void {
-    const whole = this.#asked.get(callId) as WholeCall;
+    const whole = this.#asked.get(callId) as UnaryClientCall;
     this.#asked.delete(callId);
     const call = new OpenedCall(callId, new AnswerInPieces(whole), this.#parts);
     call.goOn();
@@ -319,17 +319,17 @@ export class CallOpener implements Channel, FrameSocketEvents {
     this.#deadlines?.clear();
     for (const call of asked) {
       call.callId = 0;
-      call.failed(Status.UNAVAILABLE, this.#lostText, call.isSent ? 'lost' : 'unsent');
+      call.onError(Status.UNAVAILABLE, this.#lostText, call.isSent ? 'lost' : 'unsent');
     }
   }
 }
 
 /** The answer to a whole Call that does not come whole. */
 class AnswerInPieces implements ClientCallEvents {
-  readonly #call: WholeCall;
+  readonly #call: UnaryClientCall;
   #message: Uint8Array | LongMessage | null = null;
 
-  constructor(call: WholeCall) {
+  constructor(call: UnaryClientCall) {
     this.#call = call;
   }
 
@@ -343,8 +343,8 @@ class AnswerInPieces implements ClientCallEvents {
 
   ended(code: StatusCode, text: string, origin: EndOrigin = 'handler'): void {
     this.#call.callId = 0;
-    if (code === Status.OK && this.#message !== null) this.#call.answered(this.#message);
-    else this.#call.failed(code, text, origin);
+    if (code === Status.OK && this.#message !== null) this.#call.onResponse(this.#message);
+    else this.#call.onError(code, text, origin);
   }
 
   drained(): void {}

@@ -18,7 +18,7 @@ import {
   LongMessage,
   type Scheduler,
   Status,
-  type WholeCall,
+  type UnaryClientCall,
   assertLe,
 } from '@conclave/base';
 import {
@@ -48,7 +48,7 @@ export class CallScheduler {
   readonly #options: CallsOptions;
   readonly #scheduler: Scheduler;
   readonly #control = new Fifo<LinkFrame>();
-  readonly #asked = new Fifo<WholeCall>();
+  readonly #asked = new Fifo<UnaryClientCall>();
   readonly #answers = new Fifo<AnswerFrame | EndFrame>();
   #ring = new Fifo<Outbound>();
   #scheduled = false;
@@ -100,7 +100,7 @@ export class CallScheduler {
   }
 
   /** A small Call to an other side that knows such frames. It is left out if it is given up before. */
-  ask(call: WholeCall): void {
+  ask(call: UnaryClientCall): void {
     this.#asked.push(call);
     this.#queuedBytes += call.request.length;
     this.#schedule();
@@ -260,7 +260,7 @@ export class CallScheduler {
     while (heads !== null && bytes < bytesMax && batch.length < framesMax) {
       const call = this.#asked.shift();
       if (call === undefined) break;
-      const { callId, request: message, place, timeoutMs } = call;
+      const { callId, request: message, writeSequence: place, timeoutMs } = call;
       this.#queuedBytes -= message.length;
       if (callId === 0) continue;
       const at = batch.length;

@@ -65,7 +65,7 @@ class Ends {
     return {
       message: (bytes) => answer(call, bytes),
       halfClosed() {},
-      cancelled: () => void this.cancelled.push(call.head.method),
+      cancelled: () => void this.cancelled.push(call.headers.method),
       drained() {},
     };
   }
@@ -105,7 +105,7 @@ test('calls of one turn are one frame each, in one message each way, their head 
   expect(asked.map(({ messages, ends: ended }) => [messages, ended])).toEqual(
     [1, 2, 3].map((n) => [[Uint8Array.of(n)], [OK]]),
   );
-  expect(ends.calls[2]?.head).toEqual({
+  expect(ends.calls[2]?.headers).toEqual({
     method: PUT,
     metadata: token,
     timeoutMs: 500,
@@ -132,7 +132,7 @@ test('writes of one session share a head, and each arrives as the one it is', ()
   for (const metadata of writes) ends.ask(Uint8Array.of(1), PUT, metadata);
   ends.turns.run();
   expect(ends.types(ends.asking)).toEqual([['head', 'unary', 'unary', 'unary']]);
-  expect(ends.calls.map(({ head }) => head.metadata)).toEqual(writes);
+  expect(ends.calls.map(({ headers: head }) => head.metadata)).toEqual(writes);
 });
 
 test('a write keeps its session behind a call of the same client that has none', () => {
@@ -146,14 +146,14 @@ test('a write keeps its session behind a call of the same client that has none',
   ]);
   for (const metadata of [reads, writes]) ends.ask(Uint8Array.of(1), PUT, metadata);
   ends.turns.run();
-  expect(ends.calls.map(({ head }) => head.metadata)).toEqual([reads, writes]);
+  expect(ends.calls.map(({ headers: head }) => head.metadata)).toEqual([reads, writes]);
 });
 
 test('more heads than there are numbers: each call still arrives under its own', () => {
   const ends = new Ends();
   for (let n = 0; n < 40; n++) ends.ask(Uint8Array.of(n), `/a.B/M${n % 20}`);
   ends.turns.run();
-  expect(ends.calls.map(({ head }) => head.method)).toEqual(
+  expect(ends.calls.map(({ headers: head }) => head.method)).toEqual(
     Array.from({ length: 40 }, (_, n) => `/a.B/M${n % 20}`),
   );
 });

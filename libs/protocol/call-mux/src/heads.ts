@@ -6,8 +6,8 @@ import {
   CallerMetadata,
   type Metadata,
   SessionMetadata,
-  type WholeHandler,
-  type WritePlace,
+  type UnaryHandler,
+  type WriteSequence,
 } from '@conclave/base';
 import { CALL_HEADS_MAX, type HeadFrame, type LinkFrame } from '@conclave/wire';
 
@@ -74,7 +74,7 @@ export class HeadTable {
 /** A head as the answering side has it. */
 export interface HeardHead extends Head {
   /** Answers whole Calls under it; null: nobody does; undefined: nobody was asked yet. */
-  whole: WholeHandler | null | undefined;
+  whole: UnaryHandler | null | undefined;
 }
 
 export class HeadList {
@@ -103,7 +103,7 @@ function placed(metadata: Metadata): number {
 }
 
 /** Which write of its session a Call is, by its metadata; null: none. */
-export function placeOf(metadata: Metadata): WritePlace | null {
+export function placeOf(metadata: Metadata): WriteSequence | null {
   const text = metadata.get(SessionMetadata.SEQUENCE);
   if (text === undefined) return null;
   const sequence = Number(text);

@@ -1,8 +1,8 @@
 // Calls that are handed over whole at one end, and taken whole at the other.
 import {
-  type AskedCall,
-  type Asker,
-  type CallHead,
+  type UnaryServerCall,
+  type UnaryResponder,
+  type RequestHeaders,
   EMPTY_METADATA,
   type EndOrigin,
   LongMessage,
@@ -10,9 +10,9 @@ import {
   type ServerCall,
   type ServerCallEvents,
   Status,
-  type WholeCall,
-  type WholeHandler,
-  type WritePlace,
+  type UnaryClientCall,
+  type UnaryHandler,
+  type WriteSequence,
   peerAt,
 } from '@conclave/base';
 import { LINK_UNARY_BYTES_MAX, encodeLinkFrames } from '@conclave/wire';
@@ -21,12 +21,12 @@ import { CallOpener } from './call-opener.js';
 import { TEST_CALLS, TestSocket, Turns } from './testing/pair.js';
 
 const PUT = '/etcdserverpb.KV/Put';
-const PLACE: WritePlace = { sequence: 9, lowest: 7, address: '10.0.0.1:80' };
+const PLACE: WriteSequence = { sequence: 9, lowest: 7, address: '10.0.0.1:80' };
 
-class Asking implements WholeCall {
+class Asking implements UnaryClientCall {
   readonly method: string;
   readonly metadata: Metadata;
-  readonly place: WritePlace | null;
+  readonly writeSequence: WriteSequence | null;
   readonly timeoutMs = 500;
   readonly request: Uint8Array;
   callId = 0;
@@ -35,35 +35,40 @@ class Asking implements WholeCall {
   /** Of the answers, those that came in pieces. */
   inPieces = 0;
 
-  constructor(request: Uint8Array, place: WritePlace | null = null, metadata = EMPTY_METADATA) {
+  constructor(request: Uint8Array, place: WriteSequence | null = null, metadata = EMPTY_METADATA) {
     this.method = PUT;
     this.metadata = metadata;
-    this.place = place;
+    this.writeSequence = place;
     this.request = request;
   }
 
-  answered(message: Uint8Array | LongMessage): void {
+  onResponse(message: Uint8Array | LongMessage): void {
     const isLong = message instanceof LongMessage;
     if (isLong) this.inPieces++;
     this.ends.push(isLong ? message.join() : message);
   }
 
-  failed(code: number, text: string, origin: EndOrigin): void {
+  onError(code: number, text: string, origin: EndOrigin): void {
     this.ends.push([code, text, origin]);
   }
 }
 
-class Taken implements AskedCall {
-  readonly ticket: number;
-  readonly asker: Asker;
+class Taken implements UnaryServerCall {
+  readonly callId: number;
+  readonly asker: UnaryResponder;
   readonly message: Uint8Array;
-  readonly place: WritePlace | null;
-  isOver = false;
+  readonly place: WriteSequence | null;
+  isFinished = false;
   isCancelled = false;
 
-  constructor(asker: Asker, ticket: number, message: Uint8Array, place: WritePlace | null) {
+  constructor(
+    asker: UnaryResponder,
+    ticket: number,
+    message: Uint8Array,
+    place: WriteSequence | null,
+  ) {
     this.asker = asker;
-    this.ticket = ticket;
+    this.callId = ticket;
     this.message = message;
     this.place = place;
   }
@@ -73,24 +78,24 @@ class Taken implements AskedCall {
   }
 
   answer(message: Uint8Array): void {
-    this.isOver = true;
-    this.asker.answered(this, message);
+    this.isFinished = true;
+    this.asker.onResponse(this, message);
   }
 
   fail(code: 5, text: string): void {
-    this.isOver = true;
-    this.asker.failed(this, code, text);
+    this.isFinished = true;
+    this.asker.onError(this, code, text);
   }
 
   cancel(): void {
-    this.isOver = true;
+    this.isFinished = true;
     this.isCancelled = true;
   }
 }
 
 /** Takes what is asked of it and answers when told; calls whose request is empty are to be opened. */
-class Entrance implements WholeHandler {
-  readonly heads: CallHead[] = [];
+class Entrance implements UnaryHandler {
+  readonly heads: RequestHeaders[] = [];
   readonly taken: Taken[] = [];
   readonly opened: ServerCall[] = [];
   readonly events: string[] = [];
@@ -103,18 +108,18 @@ class Entrance implements WholeHandler {
     return { message: () => {}, halfClosed: end, cancelled() {}, drained() {} };
   }
 
-  whole(head: CallHead): WholeHandler {
+  whole(head: RequestHeaders): UnaryHandler {
     this.heads.push(head);
     return this;
   }
 
-  ask(
-    asker: Asker,
+  handle(
+    asker: UnaryResponder,
     ticket: number,
     message: Uint8Array,
     _timeoutMs: number | null,
-    place: WritePlace | null,
-  ): AskedCall | null {
+    place: WriteSequence | null,
+  ): UnaryServerCall | null {
     if (message.length === 0) return null;
     const call = new Taken(asker, ticket, message, place);
     this.taken.push(call);
@@ -123,7 +128,7 @@ class Entrance implements WholeHandler {
     return call;
   }
 
-  go(): void {
+  flush(): void {
     this.events.push('go');
   }
 }
@@ -168,7 +173,7 @@ class Ends {
 
   ask(...of: ConstructorParameters<typeof Asking>): Asking {
     const call = new Asking(...of);
-    expect(this.opener.ask(call)).toBe(true);
+    expect(this.opener.sendUnary(call)).toBe(true);
     return call;
   }
 
@@ -220,7 +225,7 @@ test('what the entrance does not take is opened, with its place in words', () =>
   const ends = new Ends();
   const call = ends.ask(new Uint8Array(0), PLACE);
   ends.turns.run();
-  expect([...(ends.entrance.opened[0]?.head.metadata ?? [])]).toEqual([
+  expect([...(ends.entrance.opened[0]?.headers.metadata ?? [])]).toEqual([
     ['conclave-sequence', '9'],
     ['conclave-lowest', '7'],
     ['conclave-address', '10.0.0.1:80'],
@@ -234,8 +239,8 @@ test('a call given up before it left never leaves, and one that has left is canc
   const left = ends.ask(Uint8Array.of(1));
   ends.turns.run();
   const waiting = ends.ask(Uint8Array.of(2));
-  ends.opener.giveUp(waiting);
-  ends.opener.giveUp(left);
+  ends.opener.cancelUnary(waiting);
+  ends.opener.cancelUnary(left);
   ends.turns.run();
   expect(ends.entrance.taken.map((call) => [call.message[0], call.isCancelled])).toEqual([
     [1, true],
@@ -254,7 +259,7 @@ test('a lost connection ends each call once, tells what had left, and cancels th
   expect(left.ends).toEqual([[Status.UNAVAILABLE, text, 'lost']]);
   expect(waiting.ends).toEqual([[Status.UNAVAILABLE, text, 'unsent']]);
   expect(ends.entrance.taken[0]?.isCancelled).toBe(true);
-  expect(ends.opener.ask(new Asking(Uint8Array.of(3)))).toBe(false);
+  expect(ends.opener.sendUnary(new Asking(Uint8Array.of(3)))).toBe(false);
   expect(ends.open).toBe(0);
 });
 
@@ -329,7 +334,7 @@ describe.each(['opener', 'answerer'] as const)('where the %s keeps time', (keepe
     const ends = new Ends(TEST_CALLS, keeper);
     const [first, second] = [1, 2].map((n) => ends.ask(Uint8Array.of(n)));
     ends.turns.run();
-    ends.opener.giveUp(first as Asking);
+    ends.opener.cancelUnary(first as Asking);
     ends.turns.run();
     ends.asking.destroy('gone');
     ends.turns.run();
@@ -358,11 +363,11 @@ test('calls that are given up before they leave do not pile up', () => {
   let taken = 0;
   for (let i = 0; i < 3 * TEST_CALLS.callsMax; i++) {
     const whole = new Asking(Uint8Array.of(1));
-    if (opener.ask(whole)) taken++;
-    opener.giveUp(whole);
+    if (opener.sendUnary(whole)) taken++;
+    opener.cancelUnary(whole);
     opener.open(PUT, EMPTY_METADATA, null, events).cancel();
   }
   expect(taken).toBeLessThanOrEqual(TEST_CALLS.callsMax);
   turns.run();
-  expect(opener.ask(new Asking(Uint8Array.of(1)))).toBe(true);
+  expect(opener.sendUnary(new Asking(Uint8Array.of(1)))).toBe(true);
 });

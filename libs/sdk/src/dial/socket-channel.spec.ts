@@ -58,7 +58,7 @@ class Pour {
     };
     return {
       message: (bytes) => {
-        if (call.head.method === WatchService.watch.path) return;
+        if (call.headers.method === WatchService.watch.path) return;
         left = bytes[0] ?? 0;
         go();
       },

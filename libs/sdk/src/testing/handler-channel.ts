@@ -6,7 +6,7 @@
  */
 import {
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   type Channel,
   type ClientCall,
   type ClientCallEvents,
@@ -20,10 +20,10 @@ import {
 
 export class HandlerChannel implements Channel {
   readonly #handler: CallHandler;
-  readonly #peer: CallHead['peer'];
+  readonly #peer: RequestHeaders['peer'];
 
   /** `peer`: who asks, for rights, logs and traces. */
-  constructor(handler: CallHandler, peer: CallHead['peer']) {
+  constructor(handler: CallHandler, peer: RequestHeaders['peer']) {
     this.#handler = handler;
     this.#peer = peer;
   }
@@ -65,7 +65,7 @@ class Pipe {
 
 /** The handler's side; `asking` is the other one's. */
 class LocalCall implements ServerCall {
-  readonly head: CallHead;
+  readonly headers: RequestHeaders;
   readonly asking: ClientCall;
   readonly #asker: ClientCallEvents;
   readonly #requests = new Pipe();
@@ -77,8 +77,8 @@ class LocalCall implements ServerCall {
   #end: { readonly status: StatusCode; readonly message: string } | null = null;
   #timer: ReturnType<typeof setTimeout> | null = null;
 
-  constructor(head: CallHead, asker: ClientCallEvents) {
-    this.head = head;
+  constructor(head: RequestHeaders, asker: ClientCallEvents) {
+    this.headers = head;
     this.#asker = asker;
     this.asking = {
       send: (message) => this.#isOver || this.#requests.pass(message, this.#request),
@@ -95,7 +95,7 @@ class LocalCall implements ServerCall {
   }
 
   begin(handler: CallHandler): void {
-    const { timeoutMs } = this.head;
+    const { timeoutMs } = this.headers;
     if (timeoutMs !== null) {
       this.#timer = setTimeout(() => {
         this.#leave(Status.DEADLINE_EXCEEDED, 'context deadline exceeded');

@@ -21,7 +21,7 @@ import {
 } from '@conclave/auth';
 import {
   type ByteString,
-  type CallHead,
+  type RequestHeaders,
   CallerMetadata,
   type Index,
   type Metadata,
@@ -66,7 +66,7 @@ export class Access {
     return this.#replica.machine.auth.isLoading;
   }
 
-  callerOf({ metadata }: CallHead): Caller | AccessErrorCode {
+  callerOf({ metadata }: RequestHeaders): Caller | AccessErrorCode {
     const { enabled, revision } = this.#replica.machine.auth;
     if (!enabled) return NOBODY;
     const username = metadata.get(CallerMetadata.USER);
@@ -82,7 +82,7 @@ export class Access {
    * Why the caller may not call a method that takes this right, as far as that can be told before
    * its request.
    */
-  methodRefusal(right: MethodRight, head: CallHead): AccessErrorCode | null {
+  methodRefusal(right: MethodRight, head: RequestHeaders): AccessErrorCode | null {
     if (right === 'open' || right === 'inside') return null;
     const caller = this.callerOf(head);
     if (right === 'optional') return caller === 'bad-token' ? caller : null;
@@ -92,7 +92,7 @@ export class Access {
   }
 
   /** Null: whoever calls is an administrator, or this user. */
-  selfRefusal(head: CallHead, isSelf: (username: string) => boolean): AccessErrorCode | null {
+  selfRefusal(head: RequestHeaders, isSelf: (username: string) => boolean): AccessErrorCode | null {
     const caller = this.callerOf(head);
     if (typeof caller === 'string') return caller;
     const refusal = this.#replica.machine.auth.adminRefusal(caller);
@@ -100,9 +100,9 @@ export class Access {
   }
 
   /** Of a read that does not go through the log. */
-  keyRefusal(head: CallHead, type: 'range', request: RangeRequest): AccessErrorCode | null;
-  keyRefusal(head: CallHead, type: 'txn', request: TxnRequest): AccessErrorCode | null;
-  keyRefusal(head: CallHead, type: 'range' | 'txn', request: object): AccessErrorCode | null {
+  keyRefusal(head: RequestHeaders, type: 'range', request: RangeRequest): AccessErrorCode | null;
+  keyRefusal(head: RequestHeaders, type: 'txn', request: TxnRequest): AccessErrorCode | null;
+  keyRefusal(head: RequestHeaders, type: 'range' | 'txn', request: object): AccessErrorCode | null {
     if (!this.isOn) return null;
     const rights = this.#rightsOf(head);
     if (typeof rights === 'string') return rights;
@@ -111,7 +111,7 @@ export class Access {
   }
 
   /** The keys that the caller may read; null: all. */
-  readableKeys(head: CallHead): RangeSet | AccessErrorCode | null {
+  readableKeys(head: RequestHeaders): RangeSet | AccessErrorCode | null {
     if (!this.isOn) return null;
     const rights = this.#rightsOf(head);
     return typeof rights === 'string' ? rights : rights.read;
@@ -121,14 +121,18 @@ export class Access {
    * To see the keys on a lease takes the right to read them, to keep it alive the right to write
    * them.
    */
-  leaseRefusal(head: CallHead, lease: bigint, right: 'read' | 'write'): AccessErrorCode | null {
+  leaseRefusal(
+    head: RequestHeaders,
+    lease: bigint,
+    right: 'read' | 'write',
+  ): AccessErrorCode | null {
     if (!this.isOn) return null;
     const rights = this.#rightsOf(head);
     if (typeof rights === 'string') return rights;
     return coversLease(rights[right], lease, this.#keysOf) ? null : 'permission-denied';
   }
 
-  watchRights(head: CallHead): WatchRights {
+  watchRights(head: RequestHeaders): WatchRights {
     return new WatcherRights(this.#replica, () => this.callerOf(head));
   }
 
@@ -136,7 +140,7 @@ export class Access {
    * The index of the entry that made the caller's token known, if it is not applied here yet:
    * whoever logged in elsewhere may be faster than the log. 0: nothing to wait for.
    */
-  awaitedIndex(head: CallHead): Index {
+  awaitedIndex(head: RequestHeaders): Index {
     // The applied index is 0 until the snapshot has been loaded.
     if (this.isLoading) return 1;
     const token = this.simpleToken(head);
@@ -145,12 +149,12 @@ export class Access {
   }
 
   /** The token that the caller sent, valid or not. Undefined if there is none or tokens are JWTs. */
-  simpleToken({ metadata }: CallHead): string | undefined {
+  simpleToken({ metadata }: RequestHeaders): string | undefined {
     return this.#keys === null ? tokenOf(metadata) : undefined;
   }
 
   /** What says on another member who calls. */
-  credentials(head: CallHead): Metadata {
+  credentials(head: RequestHeaders): Metadata {
     const caller = this.callerOf(head);
     const out = new Map<string, string>();
     if (typeof caller !== 'string' && caller.username !== '') {
@@ -163,7 +167,7 @@ export class Access {
     return out;
   }
 
-  #rightsOf(head: CallHead): KeyRights | AccessErrorCode {
+  #rightsOf(head: RequestHeaders): KeyRights | AccessErrorCode {
     const caller = this.callerOf(head);
     return typeof caller === 'string' ? caller : this.#replica.machine.auth.keyRights(caller);
   }

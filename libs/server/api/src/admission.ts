@@ -9,7 +9,7 @@
  *    another member is taken into account.
  */
 import {
-  type CallHead,
+  type RequestHeaders,
   type ServerCall,
   type ServerCallEvents,
   Status,
@@ -25,14 +25,14 @@ import { type ApiErrorCode, failureOf } from './error-table.js';
 export type Begin = (call: ServerCall) => ServerCallEvents;
 
 /** Its caller is known, and may call this method: there is nothing to wait for. */
-export function mayBegin(api: ApiContext, row: MethodRow, head: CallHead): boolean {
+export function mayBegin(api: ApiContext, row: MethodRow, head: RequestHeaders): boolean {
   if (api.access.awaitedIndex(head) !== 0 || refusalOf(api, row, head) !== null) return false;
   // `refusalOf` has validated the token of every call but a watch stream.
   return row.rule.shape !== 'watch' || missingToken(api, row, head) === undefined;
 }
 
 /** The caller's simple token, if the method needs it and this member does not have it. */
-function missingToken(api: ApiContext, row: MethodRow, head: CallHead): string | undefined {
+function missingToken(api: ApiContext, row: MethodRow, head: RequestHeaders): string | undefined {
   if (row.right === 'open' || api.access.callerOf(head) !== 'bad-token') return undefined;
   return api.access.simpleToken(head);
 }
@@ -43,16 +43,16 @@ export function admit(
   call: ServerCall,
   begin: Begin,
 ): ServerCallEvents {
-  if (mayBegin(api, row, call.head)) return begin(call);
+  if (mayBegin(api, row, call.headers)) return begin(call);
   const held = new HeldCall(api, row, call, begin);
-  held.wait(api.access.awaitedIndex(call.head));
+  held.wait(api.access.awaitedIndex(call.headers));
   return held;
 }
 
 /**
  * A stream of watches is open to all: each watcher is judged by itself, and answered on the stream.
  */
-function refusalOf(api: ApiContext, row: MethodRow, head: CallHead): AccessErrorCode | null {
+function refusalOf(api: ApiContext, row: MethodRow, head: RequestHeaders): AccessErrorCode | null {
   return row.rule.shape === 'watch' ? null : api.access.methodRefusal(row.right, head);
 }
 
@@ -113,10 +113,10 @@ class HeldCall implements ServerCallEvents {
     if (this.#over) return;
     const next = (): void => {
       if (this.#over) return;
-      if (refusalOf(this.#api, this.#row, this.#call.head) === null) this.#go();
+      if (refusalOf(this.#api, this.#row, this.#call.headers) === null) this.#go();
       else this.#confirm();
     };
-    const token = missingToken(this.#api, this.#row, this.#call.head);
+    const token = missingToken(this.#api, this.#row, this.#call.headers);
     if (token === undefined) next();
     else this.#api.tokenSync.recover([token], next);
   }
@@ -126,7 +126,7 @@ class HeldCall implements ServerCallEvents {
     const judge = (): void => {
       if (this.#over) return;
       // Without a quorum the state that there is has to do.
-      const refusal = refusalOf(this.#api, this.#row, this.#call.head);
+      const refusal = refusalOf(this.#api, this.#row, this.#call.headers);
       // Whether a transaction needs a user depends on its body, so its handler rejects it.
       if (refusal === null || this.#row.path === KvService.txn.path) return this.#go();
       this.#reject(refusal);

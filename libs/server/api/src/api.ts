@@ -7,14 +7,14 @@
  */
 import {
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   type ServerCall,
   type ServerCallEvents,
   Status,
   type StatusCode,
-  type WholeHandler,
+  type UnaryHandler,
   decodeUtf8,
-  refuseCall,
+  rejectCall,
   sendFramed,
 } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
@@ -61,15 +61,15 @@ export class Api implements CallHandler {
   }
 
   open(call: ServerCall): ServerCallEvents {
-    const { method } = call.head;
+    const { method } = call.headers;
     const served = SERVED.get(method);
     if (served === undefined) {
-      return refuseCall(call, Status.UNIMPLEMENTED, unknownMethodText(method));
+      return rejectCall(call, Status.UNIMPLEMENTED, unknownMethodText(method));
     }
-    const refusal = this.#gate(call.head, served);
+    const refusal = this.#gate(call.headers, served);
     if (refusal !== null) {
       const failure = failureOf(refusal);
-      return refuseCall(call, failure.code, failure.message);
+      return rejectCall(call, failure.code, failure.message);
     }
     const { access } = this.#api;
     if (!access.isOn && !access.isLoading) return this.#begin(served, call);
@@ -81,13 +81,13 @@ export class Api implements CallHandler {
     this.#api.tokenSync.poll();
   }
 
-  whole(head: CallHead): WholeHandler | null {
+  unary(head: RequestHeaders): UnaryHandler | null {
     return entranceOf(this.#api, head);
   }
 
   #beginAdmitted(served: Served, call: ServerCall): ServerCallEvents {
     const { access, tokenSync } = this.#api;
-    const token = LONG_LIVED.has(served.row.path) ? access.simpleToken(call.head) : undefined;
+    const token = LONG_LIVED.has(served.row.path) ? access.simpleToken(call.headers) : undefined;
     if (token === undefined) return this.#begin(served, call);
     const tracked = new TrackedCall(call);
     tracked.onEnd(tokenSync.hold(token));
@@ -102,7 +102,7 @@ export class Api implements CallHandler {
   }
 
   /** Whether this member may serve the call now, in etcd's order of checks. */
-  #gate(head: CallHead, served: Served): ApiErrorCode | null {
+  #gate(head: RequestHeaders, served: Served): ApiErrorCode | null {
     const { replica } = this.#api;
     if (head.timeoutMs !== null && head.timeoutMs <= 0) return 'deadline';
     if (replica.isLearner && !served.row.onLearner) return 'not-for-learner';
@@ -122,7 +122,7 @@ export class Api implements CallHandler {
   }
 
   #openStream(Stream: OpenStream, call: ServerCall): ServerCallEvents {
-    if (call.head.metadata.get('hasleader') !== 'true') return new Stream(this.#api, call);
+    if (call.headers.metadata.get('hasleader') !== 'true') return new Stream(this.#api, call);
     const tracked = new TrackedCall(call);
     const stream = new Stream(this.#api, tracked);
     tracked.onEnd(this.#leaderLoss.watch(() => stream.lost()));
@@ -140,8 +140,8 @@ class TrackedCall implements ServerCall {
     this.#call = call;
   }
 
-  get head(): CallHead {
-    return this.#call.head;
+  get headers(): RequestHeaders {
+    return this.#call.headers;
   }
 
   onEnd(cleanup: Cancel): void {

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import {
-  type CallHead,
+  type RequestHeaders,
   CallerMetadata,
   type Channel,
   type Metadata,
@@ -157,10 +157,10 @@ describe('certificates', () => {
     const call = bench.open(RANGE);
     const certificate = { commonName: 'root', hostnames: [] };
     const peer = { address: 'gateway', certificate };
-    const head: CallHead = { ...call.head, peer };
+    const head: RequestHeaders = { ...call.headers, peer };
     const ended: string[] = [];
     const events = bench.api.open({
-      head,
+      headers: head,
       send: () => true,
       end: (code, message) => void ended.push(`${code} ${message}`),
       pauseInput: () => undefined,

@@ -3,7 +3,7 @@
  * through the log, as a linearizable read, or at once.
  */
 import { NOBODY } from '@conclave/auth';
-import { type CallHead, CallerMetadata, NUMBER_MAX, type Revision } from '@conclave/base';
+import { type RequestHeaders, CallerMetadata, NUMBER_MAX, type Revision } from '@conclave/base';
 import {
   type Cancel,
   type Origin,
@@ -142,7 +142,7 @@ export class ApiContext {
 
   /** Proposes outside any session; judged by the rights of whoever calls. */
   ask(
-    head: CallHead,
+    head: RequestHeaders,
     { field, body }: Pick<Proposal, 'field' | 'body'>,
     timeoutMs: number,
     done: (result: ProposalResult) => void,
@@ -163,7 +163,7 @@ export class ApiContext {
    * Users or roles changed, or authentication was switched on, between the moment when the caller was
    * recognised and that of apply. Nothing was done, so the same may be asked again by whoever it is now.
    */
-  isOutdated(head: CallHead, result: ProposalResult): boolean {
+  isOutdated(head: RequestHeaders, result: ProposalResult): boolean {
     if (!result.ok || result.result.ok) return false;
     const { code } = result.result;
     if (code === 'old-auth-revision') return true;
@@ -264,14 +264,14 @@ export class ApiContext {
 }
 
 /** A gateway says where its client is, beside what changes the store. */
-export function originOf({ metadata, peer }: CallHead): Origin {
+export function originOf({ metadata, peer }: RequestHeaders): Origin {
   const client = metadata.get(CallerMetadata.ADDRESS);
   if (client === undefined) return { client: peer.address, gateway: '' };
   return { client, gateway: peer.address };
 }
 
 /** The same for people. */
-export function clientOf(head: CallHead): string {
+export function clientOf(head: RequestHeaders): string {
   const { client, gateway } = originOf(head);
   return gateway === '' ? client : `${client} ${gateway}`;
 }

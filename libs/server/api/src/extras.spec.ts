@@ -1,7 +1,7 @@
 /** What clients ask for by metadata, beyond etcd: patterns for keys, and which compares failed. */
 import {
   EMPTY_METADATA,
-  Extra,
+  ExtensionMetadata,
   type Metadata,
   SessionMetadata,
   encodeUtf8,
@@ -25,7 +25,7 @@ const WATCH = '/etcdserverpb.Watch/Watch';
 const b = encodeUtf8;
 const ALL = { key: b('\0'), rangeEnd: b('\0') };
 
-const glob = (pattern: string): Metadata => new Map([[Extra.KEY_GLOB, pattern]]);
+const glob = (pattern: string): Metadata => new Map([[ExtensionMetadata.KEY_GLOB, pattern]]);
 const keysOf = (kvs: readonly KeyValue[]): string[] => kvs.map((kv) => toByteString(kv.key));
 
 describe('a pattern for keys', () => {
@@ -56,7 +56,7 @@ describe('a pattern for keys', () => {
   test('a pattern may come as bytes', () => {
     const bench = new Bench();
     for (const key of ['ä', 'o']) bench.ok(`${KV}/Put`, { key: b(key) });
-    const metadata = new Map([[Extra.KEY_GLOB_BIN, toByteString(b('ä*'))]]);
+    const metadata = new Map([[ExtensionMetadata.KEY_GLOB_BIN, toByteString(b('ä*'))]]);
     expect(bench.ok(`${KV}/Range`, ALL, metadata)).toMatchObject({ count: 1 });
   });
 
@@ -107,7 +107,7 @@ describe('a pattern for keys', () => {
 });
 
 describe('compares that failed', () => {
-  const ASKED: Metadata = new Map([[Extra.FAILED_COMPARES, 'true']]);
+  const ASKED: Metadata = new Map([[ExtensionMetadata.FAILED_COMPARES, 'true']]);
   const version = (key: string, wanted: number, rangeEnd = ''): object => ({
     target: CompareTarget.VERSION,
     result: CompareResult.EQUAL,

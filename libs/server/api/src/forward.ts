@@ -6,7 +6,7 @@
  * other's leadership cannot play ball.
  */
 import {
-  type CallHead,
+  type RequestHeaders,
   type Metadata,
   type StatusCode,
   Status,
@@ -35,7 +35,7 @@ export type Reached =
 /** Sends `requests` to the leader as one call; collects as many answers. Null: no leader to ask. */
 export function askLeader(
   api: ApiContext,
-  head: CallHead,
+  head: RequestHeaders,
   requests: readonly Uint8Array[],
   timeoutMs: number,
   done: (reached: Reached) => void,
@@ -72,7 +72,7 @@ export function askLeader(
 /** The leader judges the caller itself. */
 export function forwardedMetadata(
   api: ApiContext,
-  head: CallHead,
+  head: RequestHeaders,
   span: TraceSpan | undefined,
 ): Metadata {
   const metadata = new Map([...FORWARDED_METADATA, ...api.access.credentials(head)]);

@@ -112,7 +112,7 @@ export class KeepAliveCall implements ServerCallEvents, Reader {
 
   #begin(): void {
     if (this.#api.replica.isLeader) return this.#confirm();
-    if (wasForwarded(this.#call.head.metadata)) return this.#fail('no-leader');
+    if (wasForwarded(this.#call.headers.metadata)) return this.#fail('no-leader');
     this.#forward();
   }
 
@@ -133,7 +133,7 @@ export class KeepAliveCall implements ServerCallEvents, Reader {
     const { leases } = machine;
     while (this.#round.length > 0) {
       const { id, revision } = this.#round[0] as Asked;
-      const refusal = this.#api.access.leaseRefusal(this.#call.head, id, 'write');
+      const refusal = this.#api.access.leaseRefusal(this.#call.headers, id, 'write');
       if (refusal !== null) return this.#fail(refusal);
       const renewed = leases.renew(id, nowMs);
       if (renewed === 'not-primary') return this.#again();
@@ -207,7 +207,7 @@ export class KeepAliveCall implements ServerCallEvents, Reader {
             return () => undefined;
           }
           const requests = this.#round.map(({ id }) => LeaseKeepAliveRequest.encode({ ID: id }));
-          const { head } = this.#call;
+          const { headers: head } = this.#call;
           return askLeader(this.#api, head, requests, this.#api.requestTimeoutMs, (reached) => {
             if (this.#state !== 'round') return;
             if (reached.ok && this.#relay(reached.messages)) return;

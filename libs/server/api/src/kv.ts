@@ -6,7 +6,7 @@
  * of the quota comes before every other check, as at etcd.
  */
 import { hasInvertedRange, withoutInvertedRanges } from '@conclave/auth';
-import { Extra, Status } from '@conclave/base';
+import { ExtensionMetadata, Status } from '@conclave/base';
 import type { KeyGlob, RangeResult } from '@conclave/mvcc';
 import {
   CompactionRequest,
@@ -102,7 +102,7 @@ export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   if (fault !== null) return call.fail(fault);
   const write = { type: 'txn', request } as const;
   const proposed = api.access.isOn ? withoutInvertedRanges(write).request : request;
-  if (call.head.metadata.get(Extra.FAILED_COMPARES) === 'true')
+  if (call.head.metadata.get(ExtensionMetadata.FAILED_COMPARES) === 'true')
     return txnTelling(api, call, proposed);
   if (!isReadOnly(request)) {
     const entry = proposed === request ? body : TxnRequest.encode(proposed);

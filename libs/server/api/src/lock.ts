@@ -3,7 +3,7 @@
  * lowest create revision. A lock alone does not keep two holders apart for ever, since a lease can
  * end unnoticed: what it guards should compare the create revision of the key.
  */
-import { type CallHead, EMPTY_BYTES } from '@conclave/base';
+import { type RequestHeaders, EMPTY_BYTES } from '@conclave/base';
 import {
   DeleteRangeRequest,
   LockRequest,
@@ -63,7 +63,7 @@ function answer(api: ApiContext, call: UnaryCall, key: Uint8Array, revision: num
 }
 
 /** The client went away while waiting: its place in the queue goes too. */
-export function giveUp(api: ApiContext, head: CallHead, key: Uint8Array): void {
+export function giveUp(api: ApiContext, head: RequestHeaders, key: Uint8Array): void {
   const body = DeleteRangeRequest.encode(DeleteRangeRequest.create({ key }));
   const request = { field: RequestField.DELETE_RANGE, body };
   api.ask(head, request, api.requestTimeoutMs, () => undefined);

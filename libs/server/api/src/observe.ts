@@ -74,7 +74,7 @@ export class ObserveCall implements ServerCallEvents {
     const cancel = this.#api.replica.linearizableRead(this.#api.requestTimeoutMs, (error) => {
       if (this.#ended) return;
       const request = firstUnder(this.#prefix as string);
-      const refusal = error ?? this.#api.access.keyRefusal(this.#call.head, 'range', request);
+      const refusal = error ?? this.#api.access.keyRefusal(this.#call.headers, 'range', request);
       if (refusal !== null) return this.#fail(refusal);
       this.#api.replica.machine.store.range(request, (result) => {
         if (this.#ended) return;
@@ -122,7 +122,7 @@ export class ObserveCall implements ServerCallEvents {
     visit: (response: WatchResponse) => boolean,
   ): void {
     this.#cancel?.();
-    this.#cancel = watchFrom(this.#api, this.#call.head, range, startRevision, (response) => {
+    this.#cancel = watchFrom(this.#api, this.#call.headers, range, startRevision, (response) => {
       if (this.#ended) return false;
       if (response.canceled) {
         this.#look();

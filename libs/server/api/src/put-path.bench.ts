@@ -54,13 +54,13 @@ const TOKEN: Metadata = new Map([['token', 'AbCdEfGhIjKlMnOp.1']]);
 
 /** One client: sends its next request once the one before is answered. */
 class Caller implements ServerCall {
-  readonly head;
+  readonly headers;
   readonly #run: Run;
   events: ServerCallEvents | null = null;
 
   constructor(method: string, run: Run) {
     const metadata = AUTH ? TOKEN : EMPTY_METADATA;
-    this.head = { method, metadata, timeoutMs: null, peer: peerAt('bench') };
+    this.headers = { method, metadata, timeoutMs: null, peer: peerAt('bench') };
     this.#run = run;
   }
 
@@ -69,7 +69,7 @@ class Caller implements ServerCall {
   }
 
   end(code: number, message: string): void {
-    if (code !== Status.OK) throw new Error(`${this.head.method}: ${code} ${message}`);
+    if (code !== Status.OK) throw new Error(`${this.headers.method}: ${code} ${message}`);
     this.#run.ended(this);
   }
 

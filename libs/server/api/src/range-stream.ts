@@ -64,7 +64,7 @@ export class RangeStream implements ServerCallEvents {
   constructor(api: ApiContext, call: ServerCall) {
     this.#api = api;
     this.#call = call;
-    this.#tellsRevision = call.head.metadata.has(RESUMABLE);
+    this.#tellsRevision = call.headers.metadata.has(RESUMABLE);
   }
 
   message(bytes: Uint8Array): void {
@@ -77,7 +77,7 @@ export class RangeStream implements ServerCallEvents {
     }
     const fault = faultOf(this.#request);
     if (fault !== null) return this.#fail(fault);
-    const glob = globOf(this.#call.head.metadata);
+    const glob = globOf(this.#call.headers.metadata);
     if (typeof glob === 'string') return this.#end(Status.INVALID_ARGUMENT, glob);
     this.#glob = glob;
     this.#request = narrowed(this.#request, glob);
@@ -112,7 +112,7 @@ export class RangeStream implements ServerCallEvents {
 
   #read(): void {
     const request = this.#request as RangeRequest;
-    const refusal = this.#api.access.keyRefusal(this.#call.head, 'range', request);
+    const refusal = this.#api.access.keyRefusal(this.#call.headers, 'range', request);
     if (refusal !== null) return this.#fail(refusal);
     const { store } = this.#api.replica.machine;
     if (this.#storeRevision === 0) this.#storeRevision = store.revision;

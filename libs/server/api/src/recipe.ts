@@ -8,7 +8,7 @@
 import {
   EMPTY_BYTES,
   type ByteString,
-  type CallHead,
+  type RequestHeaders,
   Status,
   fromByteString,
   toByteString,
@@ -159,7 +159,7 @@ export class Recipe {
  */
 export function watchFrom(
   api: ApiContext,
-  head: CallHead,
+  head: RequestHeaders,
   range: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array },
   startRevision: number,
   visit: (response: WatchResponse) => boolean,

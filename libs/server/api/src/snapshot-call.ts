@@ -9,7 +9,7 @@
  * A client of ours whose connection broke names the backup and the offset in the metadata (`BACKUP_PLACE`)
  * and gets the rest, from the member that still keeps it.
  */
-import { BACKUP_PLACE, type ServerCall, Status } from '@conclave/base';
+import { BACKUP_POSITION, type ServerCall, Status } from '@conclave/base';
 import { DecodeError, SnapshotRequest, SnapshotResponse } from '@conclave/wire';
 import type { ApiContext } from './context.js';
 import { failureOf } from './error-table.js';
@@ -57,9 +57,9 @@ export class SnapshotCall {
         'conclave: snapshots are not available on this member',
       );
     }
-    const place = placeOf(this.#call.head.metadata.get(BACKUP_PLACE));
+    const place = placeOf(this.#call.headers.metadata.get(BACKUP_POSITION));
     if (place === 'bad') {
-      const text = `conclave: metadata ${BACKUP_PLACE} must have the form <id>:<offset>`;
+      const text = `conclave: metadata ${BACKUP_POSITION} must have the form <id>:<offset>`;
       return this.#end(Status.INVALID_ARGUMENT, text);
     }
     this.#open(source, place);

@@ -91,7 +91,7 @@ class Members {
         const server = this.down.has(peer)
           ? null
           : peer.api.open({
-              head: { method: known, metadata, timeoutMs, peer: peerAt('member') },
+              headers: { method: known, metadata, timeoutMs, peer: peerAt('member') },
               send: (bytes) => {
                 events.message(bytes);
                 return true;

@@ -5,7 +5,7 @@
  * (what nobody waits for is not proposed).
  */
 import {
-  type CallHead,
+  type RequestHeaders,
   EMPTY_BYTES,
   type LongMessage,
   type ServerCall,
@@ -53,8 +53,8 @@ export class UnaryCall implements ServerCallEvents, CallMoments {
     this.#served = served;
   }
 
-  get head(): CallHead {
-    return this.#call.head;
+  get head(): RequestHeaders {
+    return this.#call.headers;
   }
 
   get row(): MethodRow {
@@ -106,7 +106,7 @@ export class UnaryCall implements ServerCallEvents, CallMoments {
     if (this.#state === 'ended') return;
     const cancel = this.#cancel;
     const tookMs = this.#api.replica.nowMs - this.startMs;
-    this.#over(codeWhenLeft(this.#call.head.timeoutMs, tookMs), 0);
+    this.#over(codeWhenLeft(this.#call.headers.timeoutMs, tookMs), 0);
     cancel?.();
     this.#onCancelled?.();
   }

@@ -103,7 +103,7 @@ export class V2WaitCall implements ServerCallEvents {
     const { index, json } = event;
     // What was written since the caller lost the right to it is not for it.
     const { access } = this.#api;
-    const refusal = access.isOn ? access.methodRefusal('admin', this.#call.head) : null;
+    const refusal = access.isOn ? access.methodRefusal('admin', this.#call.headers) : null;
     if (refusal !== null) return this.#fail(refusal);
     this.#query = { ...(this.#query as WaitQuery), since: index + 1 };
     this.#send(v2Answer(this.#api, { etcdIndex: index, event: json }));

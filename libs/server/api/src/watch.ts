@@ -18,7 +18,7 @@ export class WatchCall implements ServerCallEvents {
 
   constructor(api: ApiContext, call: ServerCall) {
     this.#call = call;
-    const glob = globOf(call.head.metadata);
+    const glob = globOf(call.headers.metadata);
     this.#stream = api.replica.watches.open(
       {
         send: (response, events) => this.#ended || this.#send(api, response, events),
@@ -29,7 +29,7 @@ export class WatchCall implements ServerCallEvents {
         this.#headerMs = api.replica.nowMs;
         return api.header(revision);
       },
-      api.access.watchRights(call.head),
+      api.access.watchRights(call.headers),
       typeof glob === 'string' ? null : glob,
     );
     if (typeof glob === 'string') this.#end(Status.INVALID_ARGUMENT, glob);

@@ -15,7 +15,7 @@ import {
   type Scheduler,
   Status,
   type Tracer,
-  refuseCall,
+  rejectCall,
 } from '@conclave/base';
 import {
   AutoCompaction,
@@ -232,7 +232,7 @@ export class Member {
         replica: () => this.#running,
         handler: {
           open: (call) => this.#answering.open(call),
-          whole: (head) => this.#answering.whole?.(head) ?? null,
+          unary: (head) => this.#answering.unary?.(head) ?? null,
         },
         acceptSnapshot: (from, stream) => this.#snapshots.accept(from, stream),
       },
@@ -298,5 +298,5 @@ export class Member {
 
 /** Answers before the member stands, and after its end. */
 export const NOT_READY: CallHandler = {
-  open: (call) => refuseCall(call, Status.UNAVAILABLE, 'etcdserver: server stopped'),
+  open: (call) => rejectCall(call, Status.UNAVAILABLE, 'etcdserver: server stopped'),
 };

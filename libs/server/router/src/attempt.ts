@@ -12,8 +12,8 @@ import {
   Status,
   type StatusCode,
   type TraceSpan,
-  type WholeCall,
-  type WritePlace,
+  type UnaryClientCall,
+  type WriteSequence,
   withPlace,
 } from '@conclave/base';
 import type { LinkEntry } from './member-table.js';
@@ -27,12 +27,12 @@ export interface AttemptOwner {
 export interface Asked {
   readonly method: string;
   readonly metadata: Metadata;
-  readonly place: WritePlace | null;
+  readonly place: WriteSequence | null;
   readonly timeoutMs: number | null;
   readonly request: Uint8Array;
 }
 
-export class Attempt implements ClientCallEvents, WholeCall {
+export class Attempt implements ClientCallEvents, UnaryClientCall {
   /** Null once it is no longer the current one. */
   owner: AttemptOwner | null;
   readonly entry: LinkEntry;
@@ -40,7 +40,7 @@ export class Attempt implements ClientCallEvents, WholeCall {
   readonly span: TraceSpan | null;
   readonly method: string;
   readonly metadata: Metadata;
-  readonly place: WritePlace | null;
+  readonly writeSequence: WriteSequence | null;
   readonly timeoutMs: number | null;
   readonly request: Uint8Array;
   callId = 0;
@@ -54,7 +54,7 @@ export class Attempt implements ClientCallEvents, WholeCall {
     this.span = span;
     this.method = asked.method;
     this.metadata = asked.metadata;
-    this.place = asked.place;
+    this.writeSequence = asked.place;
     this.timeoutMs = asked.timeoutMs;
     this.request = asked.request;
   }
@@ -62,8 +62,8 @@ export class Attempt implements ClientCallEvents, WholeCall {
   /** It may end before this returns. `mayBeWhole`: one message answers it. */
   begin(mayBeWhole: boolean): void {
     const { channel } = this.entry;
-    if (mayBeWhole && channel.ask?.(this) === true) return;
-    const metadata = withPlace(this.metadata, this.place);
+    if (mayBeWhole && channel.sendUnary?.(this) === true) return;
+    const metadata = withPlace(this.metadata, this.writeSequence);
     const down = channel.open(this.method, metadata, this.timeoutMs, this);
     this.#down = down;
     // A closed channel ends the attempt before `open` returns.
@@ -73,7 +73,7 @@ export class Attempt implements ClientCallEvents, WholeCall {
   }
 
   cancel(): void {
-    if (this.#down === null) this.entry.channel.giveUp?.(this);
+    if (this.#down === null) this.entry.channel.cancelUnary?.(this);
     else this.#down.cancel();
   }
 
@@ -99,13 +99,13 @@ export class Attempt implements ClientCallEvents, WholeCall {
 
   drained(): void {}
 
-  answered(message: Uint8Array | LongMessage): void {
+  onResponse(message: Uint8Array | LongMessage): void {
     this.owner?.answered(this, message);
     // Unless that was enough.
     this.ended(Status.OK, '');
   }
 
-  failed(code: StatusCode, text: string, origin: EndOrigin): void {
+  onError(code: StatusCode, text: string, origin: EndOrigin): void {
     this.ended(code, text, origin);
   }
 }

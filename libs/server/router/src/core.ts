@@ -4,10 +4,10 @@
  */
 import type { Metadata, Probe } from '@conclave/base';
 import {
-  BACKUP_PLACE,
+  BACKUP_POSITION,
   CallerMetadata,
   EMPTY_METADATA,
-  Extra,
+  ExtensionMetadata,
   type StatusCode,
 } from '@conclave/base';
 import type { LinkEntry, MemberTable } from './member-table.js';
@@ -56,8 +56,8 @@ const FORWARDED: readonly string[] = [
   'client-api-version',
   'traceparent',
   'tracestate',
-  BACKUP_PLACE,
-  ...Object.values(Extra),
+  BACKUP_POSITION,
+  ...Object.values(ExtensionMetadata),
   CallerMetadata.COMMON_NAME,
 ];
 

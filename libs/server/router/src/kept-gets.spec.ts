@@ -1,7 +1,7 @@
 /** Gets that a gateway answers with what it was answered before: what was written is never missed. */
 import {
-  type AskedCall,
-  type Asker,
+  type UnaryServerCall,
+  type UnaryResponder,
   EMPTY_BYTES,
   type Metadata,
   type StatusCode,
@@ -21,12 +21,12 @@ interface Answer {
   readonly revision: number;
 }
 
-class Client implements Asker {
+class Client implements UnaryResponder {
   readonly answers = new Map<number, Answer>();
   readonly failures: string[] = [];
   onAnswer: (ticket: number, answer: Answer) => void = () => {};
 
-  answered({ ticket }: AskedCall, message: Uint8Array): void {
+  onResponse({ callId: ticket }: UnaryServerCall, message: Uint8Array): void {
     const { header, kvs } = RangeResponse.decode(message);
     const { value, modRevision } = kvs[0] ?? { value: EMPTY_BYTES, modRevision: 0 };
     const answer = { value: decodeUtf8(value), modRevision, revision: header?.revision ?? 0 };
@@ -34,7 +34,7 @@ class Client implements Asker {
     this.onAnswer(ticket, answer);
   }
 
-  failed(_call: AskedCall, code: StatusCode, text: string): void {
+  onError(_call: UnaryServerCall, code: StatusCode, text: string): void {
     this.failures.push(`${code} ${text}`);
   }
 }
@@ -63,7 +63,7 @@ class Stage {
     const head = { method, metadata, timeoutMs: null, peer: peerAt('') };
     const request = RangeRequest.encode(RangeRequest.create({ key: encodeUtf8(key) }));
     const ticket = ++this.#tickets;
-    this.cluster.router.whole(head)?.ask(this.client, ticket, request, timeoutMs, null);
+    this.cluster.router.unary(head)?.handle(this.client, ticket, request, timeoutMs, null);
     return ticket;
   }
 
@@ -351,12 +351,12 @@ test('what asks for more than a key, or with metadata that counts, is asked of a
   });
   expect(globbed).toEqual([1, 0]);
   const head = { method: KvService.range.path, timeoutMs: null, peer: peerAt('') };
-  const handler = at.cluster.router.whole({ ...head, metadata: new Map() });
+  const handler = at.cluster.router.unary({ ...head, metadata: new Map() });
   const key = encodeUtf8('a');
   for (const more of [{ revision: 2 }, { rangeEnd: encodeUtf8('b') }, { keysOnly: true }]) {
     const request = RangeRequest.encode(RangeRequest.create({ key, ...more }));
     const sent = at.sent(() => {
-      handler?.ask(at.client, 1_000, request, null, null);
+      handler?.handle(at.client, 1_000, request, null, null);
       at.clock.run(10);
     });
     expect([more, sent]).toEqual([more, [1, 0]]);
@@ -369,8 +369,8 @@ test('who goes away while it waits is not answered, and nothing is left of it', 
   at.warm('a');
   const head = { method: KvService.range.path, metadata: new Map(), timeoutMs: null };
   const request = RangeRequest.encode(RangeRequest.create({ key: encodeUtf8('a') }));
-  const handler = at.cluster.router.whole({ ...head, peer: peerAt('') });
-  const call = handler?.ask(at.client, 1_000, request, null, null);
+  const handler = at.cluster.router.unary({ ...head, peer: peerAt('') });
+  const call = handler?.handle(at.client, 1_000, request, null, null);
   call?.cancel();
   expect(at.cluster.router.openCalls).toBe(0);
   at.clock.run(20);

@@ -24,7 +24,7 @@ import {
   type Revision,
   Status,
   type StatusCode,
-  type WholeCall,
+  type UnaryClientCall,
 } from '@conclave/base';
 import { ChangesService, ChangesSinceRequest, allocate } from '@conclave/wire';
 import { headerRevision } from './answer-revision.js';
@@ -36,7 +36,7 @@ import type { Seen } from './seen.js';
 
 /** One that waits to hear whether what is kept for it still holds. */
 export interface KeptGet {
-  readonly isOver: boolean;
+  readonly isFinished: boolean;
   kept(answer: Uint8Array): void;
   /** It is to be asked of a member. */
   notKept(): void;
@@ -54,10 +54,10 @@ const REST_MS = 1_000;
 const MANY = 4;
 const NOTHING_KEPT = -1;
 
-class Question implements WholeCall {
+class Question implements UnaryClientCall {
   readonly method = ChangesService.since.path;
   readonly metadata = EMPTY_METADATA;
-  readonly place = null;
+  readonly writeSequence = null;
   readonly timeoutMs = null;
   readonly request: Uint8Array;
   callId = 0;
@@ -79,11 +79,11 @@ class Question implements WholeCall {
     this.request = ChangesSinceRequest.encode({ revision: since });
   }
 
-  answered(message: Uint8Array | LongMessage): void {
+  onResponse(message: Uint8Array | LongMessage): void {
     this.#owner.told(this, message instanceof LongMessage ? message.join() : message);
   }
 
-  failed(code: StatusCode): void {
+  onError(code: StatusCode): void {
     this.#owner.refused(this, code);
   }
 }
@@ -166,7 +166,7 @@ export class KeptGets {
       const { entry, askedMs } = question;
       const isLate = nowMs - askedMs > this.#options.leaderlessMs;
       if (!isLate && this.#table.isGood(entry, nowMs)) continue;
-      entry.channel.giveUp?.(question);
+      entry.channel.cancelUnary?.(question);
       this.#rest();
       this.#leave(question);
     }
@@ -208,7 +208,7 @@ export class KeptGets {
     let kept = 0;
     for (let i = 0; i < gets.length; i++) {
       const get = gets[i] as KeptGet;
-      if (get.isOver) continue;
+      if (get.isFinished) continue;
       const body = this.#holdingAt(revision, keys[i] as Uint8Array);
       if (body === null) {
         get.notKept();
@@ -247,7 +247,7 @@ export class KeptGets {
       return null;
     }
     const question = new Question(this, leader, this.#life, this.#validAt, nowMs);
-    if (this.#unable.has(leader) || leader.channel.ask?.(question) !== true) {
+    if (this.#unable.has(leader) || leader.channel.sendUnary?.(question) !== true) {
       this.#rest();
       return null;
     }
@@ -264,7 +264,7 @@ export class KeptGets {
   /** All that wait for it are asked of members. */
   #leave(question: Question): void {
     this.#end(question);
-    for (const get of question.gets) if (!get.isOver) get.notKept();
+    for (const get of question.gets) if (!get.isFinished) get.notKept();
   }
 
   /** It does not help at present: gets go as if there were nothing here. */

@@ -1,18 +1,18 @@
 // Calls that come whole at a gateway get what those get that are opened.
-import { type AskedCall, type Asker, type StatusCode, peerAt } from '@conclave/base';
+import { type UnaryServerCall, type UnaryResponder, type StatusCode, peerAt } from '@conclave/base';
 import { SessionModel, writeId } from './testing/session-model.js';
 import { FakeCluster, type FakeMember, SeededClock } from './testing/sim.js';
 
 const PUT = '/etcdserverpb.KV/Put';
 
-class Answers implements Asker {
+class Answers implements UnaryResponder {
   readonly ends: [ticket: number, how: string][] = [];
 
-  answered({ ticket }: AskedCall): void {
+  onResponse({ callId: ticket }: UnaryServerCall): void {
     this.ends.push([ticket, 'answered']);
   }
 
-  failed({ ticket }: AskedCall, code: StatusCode, text: string): void {
+  onError({ callId: ticket }: UnaryServerCall, code: StatusCode, text: string): void {
     this.ends.push([ticket, `${code} ${text}`]);
   }
 }
@@ -24,9 +24,9 @@ function setUp(seed: number, callsMax = 100) {
   clock.run(500);
   const answers = new Answers();
   const head = { method: PUT, metadata: new Map(), timeoutMs: null, peer: peerAt('1.2.3.4:5') };
-  const entrance = cluster.router.whole(head);
-  const ask = (ticket: number): AskedCall | null | undefined =>
-    entrance?.ask(answers, ticket, writeId(ticket), null, null);
+  const entrance = cluster.router.unary(head);
+  const ask = (ticket: number): UnaryServerCall | null | undefined =>
+    entrance?.handle(answers, ticket, writeId(ticket), null, null);
   return { clock, model, cluster, answers, ask };
 }
 
@@ -54,7 +54,7 @@ test('a cancelled call is not answered, and one beyond the number of calls is to
   clock.run(1_000);
   expect(answers.ends).toEqual([[2, 'answered']]);
   expect(cluster.router.openCalls).toBe(0);
-  const refused = cluster.router.whole({
+  const refused = cluster.router.unary({
     method: '/etcdserverpb.Watch/Watch',
     metadata: new Map(),
     timeoutMs: null,

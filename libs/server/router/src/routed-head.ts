@@ -3,14 +3,14 @@
  * Gets of single keys are answered from what is kept, where that helps (`kept-gets.ts`).
  */
 import {
-  type AskedCall,
-  type Asker,
-  type CallHead,
+  type UnaryServerCall,
+  type UnaryResponder,
+  type RequestHeaders,
   type Metadata,
   type ServerCall,
   Status,
   type StatusCode,
-  type WholeHandler,
+  type UnaryHandler,
   isPlainMetadata,
 } from '@conclave/base';
 import { KvService, type MethodRule } from '@conclave/wire';
@@ -20,9 +20,9 @@ import { keyOfGet } from './methods.js';
 import type { SharedMetadata } from './shared-metadata.js';
 import { SingleCall } from './single-call.js';
 
-export class RoutedHead implements WholeHandler {
+export class RoutedHead implements UnaryHandler {
   readonly #core: RouterCore;
-  readonly #head: CallHead;
+  readonly #head: RequestHeaders;
   readonly #rule: MethodRule;
   readonly #forwarded: Metadata;
   readonly #address: string;
@@ -36,7 +36,7 @@ export class RoutedHead implements WholeHandler {
    */
   constructor(
     core: RouterCore,
-    head: CallHead,
+    head: RequestHeaders,
     rule: MethodRule,
     shared: SharedMetadata,
     begins: () => boolean,
@@ -51,12 +51,12 @@ export class RoutedHead implements WholeHandler {
   }
 
   /** A client has no place in a session: that is given here. */
-  ask(
-    asker: Asker,
+  handle(
+    asker: UnaryResponder,
     ticket: number,
     message: Uint8Array,
     timeoutMs: number | null,
-  ): AskedCall | null {
+  ): UnaryServerCall | null {
     if (!this.#begins()) return null;
     const { method, metadata, peer } = this.#head;
     const head = { method, metadata, timeoutMs, peer };
@@ -71,17 +71,17 @@ export class RoutedHead implements WholeHandler {
     return new SingleCall(this.#core, call, this.#rule, this.#forwarded, this.#address);
   }
 
-  go(): void {}
+  flush(): void {}
 }
 
 /** The client's side of one of them. */
-class RoutedCall implements ServerCall, AskedCall, KeptGet {
-  readonly ticket: number;
-  readonly head: CallHead;
-  isOver = false;
+class RoutedCall implements ServerCall, UnaryServerCall, KeptGet {
+  readonly callId: number;
+  readonly headers: RequestHeaders;
+  isFinished = false;
   readonly #core: RouterCore;
   readonly #owner: RoutedHead;
-  readonly #asker: Asker;
+  readonly #asker: UnaryResponder;
   readonly #request: Uint8Array;
   #answer: Uint8Array | null = null;
   /** Null: it waits for what is kept. */
@@ -94,17 +94,17 @@ class RoutedCall implements ServerCall, AskedCall, KeptGet {
   constructor(
     core: RouterCore,
     owner: RoutedHead,
-    asker: Asker,
+    asker: UnaryResponder,
     ticket: number,
     request: Uint8Array,
-    head: CallHead,
+    head: RequestHeaders,
   ) {
     this.#core = core;
     this.#owner = owner;
     this.#asker = asker;
-    this.ticket = ticket;
+    this.callId = ticket;
     this.#request = request;
-    this.head = head;
+    this.headers = head;
   }
 
   get requestBytes(): number {
@@ -119,7 +119,7 @@ class RoutedCall implements ServerCall, AskedCall, KeptGet {
 
   /** The same for a get of `key`, unless what is kept will do. */
   get(key: Uint8Array): void {
-    const { timeoutMs } = this.head;
+    const { timeoutMs } = this.headers;
     this.#key = key;
     // A question may be in vain, and nobody shall miss a deadline by it.
     const hasTime = timeoutMs === null || timeoutMs > 2 * this.#core.options.leaderlessMs;
@@ -133,9 +133,9 @@ class RoutedCall implements ServerCall, AskedCall, KeptGet {
   }
 
   kept(answer: Uint8Array): void {
-    this.isOver = true;
+    this.isFinished = true;
     this.#core.closed();
-    this.#asker.answered(this, answer);
+    this.#asker.onResponse(this, answer);
   }
 
   notKept(): void {
@@ -148,12 +148,12 @@ class RoutedCall implements ServerCall, AskedCall, KeptGet {
   }
 
   end(code: StatusCode, text: string): void {
-    if (this.isOver) return;
-    this.isOver = true;
+    if (this.isFinished) return;
+    this.isFinished = true;
     const answer = this.#answer;
-    if (code !== Status.OK || answer === null) return this.#asker.failed(this, code, text);
+    if (code !== Status.OK || answer === null) return this.#asker.onError(this, code, text);
     if (this.#key !== null) this.#core.kept.keep(this.#key, answer, this.#keptLife);
-    this.#asker.answered(this, answer);
+    this.#asker.onResponse(this, answer);
   }
 
   pauseInput(): void {}
@@ -161,8 +161,8 @@ class RoutedCall implements ServerCall, AskedCall, KeptGet {
   resumeInput(): void {}
 
   cancel(): void {
-    if (this.isOver) return;
-    this.isOver = true;
+    if (this.isFinished) return;
+    this.isFinished = true;
     if (this.#single === null) this.#core.closed();
     else this.#single.cancelled();
   }

@@ -11,18 +11,18 @@
  */
 import {
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   EMPTY_BYTES,
   EMPTY_METADATA,
   peerAt,
-  refuseCall,
+  rejectCall,
   type ServerCall,
   type ServerCallEvents,
   SESSION_CLOSE_METHOD,
   SESSION_OPEN_METHOD,
   SessionMetadata,
   Status,
-  type WholeHandler,
+  type UnaryHandler,
 } from '@conclave/base';
 import { MethodRules } from '@conclave/wire';
 import { type RouterCore, forwardedMetadata, wantsLeader } from './core.js';
@@ -87,7 +87,7 @@ export class Router implements CallHandler {
     };
     this.#shares = new WatchShares(options, ports, (call) => {
       this.#openCalls++;
-      return new WatchCall(this.#core, call, call.head.metadata, false, null);
+      return new WatchCall(this.#core, call, call.headers.metadata, false, null);
     });
   }
 
@@ -102,15 +102,15 @@ export class Router implements CallHandler {
   }
 
   open(call: ServerCall): ServerCallEvents {
-    const { method, metadata, peer } = call.head;
+    const { method, metadata, peer } = call.headers;
     const rule = methodRule(method);
-    if (rule === undefined) return refuseCall(call, Status.UNIMPLEMENTED, unknownMethod(method));
+    if (rule === undefined) return rejectCall(call, Status.UNIMPLEMENTED, unknownMethod(method));
     if (this.#openCalls >= this.#options.callsMax) {
-      return refuseCall(call, Status.RESOURCE_EXHAUSTED, Texts.TOO_MANY_REQUESTS);
+      return rejectCall(call, Status.RESOURCE_EXHAUSTED, Texts.TOO_MANY_REQUESTS);
     }
     const leaderWanted = wantsLeader(metadata);
     if (leaderWanted && !this.hasLeader) {
-      return refuseCall(call, Status.UNAVAILABLE, Texts.NO_LEADER);
+      return rejectCall(call, Status.UNAVAILABLE, Texts.NO_LEADER);
     }
     this.#openCalls++;
     const forwarded = forwardedMetadata(metadata);
@@ -124,7 +124,7 @@ export class Router implements CallHandler {
     return new SingleCall(this.#core, call, rule, forwarded, address);
   }
 
-  whole(head: CallHead): WholeHandler | null {
+  unary(head: RequestHeaders): UnaryHandler | null {
     const rule = methodRule(head.method);
     if (rule?.shape !== 'unary' || head.trace !== undefined) return null;
     const leaderWanted = wantsLeader(head.metadata);
@@ -235,7 +235,7 @@ export class Router implements CallHandler {
 
   #ownCall(method: string, session: Session, done: (ok: boolean) => void): void {
     const up: ServerCall = {
-      head: { method, metadata: EMPTY_METADATA, timeoutMs: null, peer: peerAt('router') },
+      headers: { method, metadata: EMPTY_METADATA, timeoutMs: null, peer: peerAt('router') },
       send: () => true,
       end: (code) => {
         this.#ownCalls.delete(call);

@@ -6,7 +6,7 @@
  * Open while it has a shared watch.
  */
 import {
-  type CallHead,
+  type RequestHeaders,
   type Metadata,
   type ServerCall,
   type ServerCallEvents,
@@ -32,7 +32,7 @@ import type { Watcher } from './watcher.js';
 const OWN_BYTES_MAX = 13;
 
 export class SharedStream implements ServerCall {
-  readonly head: CallHead;
+  readonly headers: RequestHeaders;
   readonly shares: WatchShares;
   /** Made of the credentials. */
   readonly name: string;
@@ -52,7 +52,7 @@ export class SharedStream implements ServerCall {
     this.shares = shares;
     this.name = name;
     const method = '/etcdserverpb.Watch/Watch';
-    this.head = { method, metadata, timeoutMs: null, peer: peerAt('router') };
+    this.headers = { method, metadata, timeoutMs: null, peer: peerAt('router') };
   }
 
   get fragmentBytesMax(): number {

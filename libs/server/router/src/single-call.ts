@@ -26,7 +26,7 @@ import {
   type StatusCode,
   TraceMetadata,
   type TraceSpan,
-  type WritePlace,
+  type WriteSequence,
   hexId,
   sendLong,
 } from '@conclave/base';
@@ -112,7 +112,7 @@ export class SingleCall
 
   /** Begins with `request`, for who has it whole; so many milliseconds of its time are over. */
   start(request: Uint8Array, waitedMs = 0): void {
-    const { method, timeoutMs } = this.#up.head;
+    const { method, timeoutMs } = this.#up.headers;
     const { requestTimeoutMs, requestTimeoutMaxMs } = this.#core.options;
     this.#rule = classify(method, this.#rule, request);
     this.#request = request;
@@ -214,9 +214,9 @@ export class SingleCall
   #run(entry: LinkEntry, users = entry.users, isNewest = false): void {
     this.#tries++;
     this.#isNewest = isNewest;
-    const trace = this.#up.head.trace;
+    const trace = this.#up.headers.trace;
     const span = trace === undefined ? null : this.#beginSpan(trace, entry);
-    const method = this.#up.head.method;
+    const method = this.#up.headers.method;
     const place = this.#writePlace();
     const metadata = this.#metadataOf(span, place);
     const request = this.#place?.next() ?? (this.#request as Uint8Array);
@@ -229,13 +229,13 @@ export class SingleCall
     attempt.begin(this.#rule.shape === 'unary');
   }
 
-  #writePlace(): WritePlace | null {
+  #writePlace(): WriteSequence | null {
     const slot = this.#slot;
     if (slot === null) return null;
     return { sequence: slot.sequence, lowest: slot.session.lowest, address: this.#address };
   }
 
-  #metadataOf(span: TraceSpan | null, place: WritePlace | null): Metadata {
+  #metadataOf(span: TraceSpan | null, place: WriteSequence | null): Metadata {
     let metadata = this.#slot?.session.named(this.#metadata) ?? this.#metadata;
     if (place === null && this.#address !== '') {
       metadata = new Map(metadata).set(CallerMetadata.ADDRESS, this.#address);
@@ -260,7 +260,7 @@ export class SingleCall
   /** An answer of the current attempt. A unary call is complete with it. */
   answered(attempt: Attempt, message: Uint8Array | LongMessage): void {
     const isLong = message instanceof LongMessage;
-    const revision = answerRevision(this.#up.head.method, isLong ? message.head : message);
+    const revision = answerRevision(this.#up.headers.method, isLong ? message.head : message);
     if (revision > 0 && revision < this.#floor && this.#passed === 0) {
       const { target } = this.#rule;
       if (target === 'leader' || target === 'voter') this.#core.seen.doubt();

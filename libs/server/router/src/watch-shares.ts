@@ -11,7 +11,7 @@
  */
 import {
   CallerMetadata,
-  Extra,
+  ExtensionMetadata,
   Fifo,
   type Metadata,
   type Probe,
@@ -36,8 +36,8 @@ const CREDENTIALS: readonly string[] = [
   'token',
   'authorization',
   CallerMetadata.COMMON_NAME,
-  Extra.KEY_GLOB,
-  Extra.KEY_GLOB_BIN,
+  ExtensionMetadata.KEY_GLOB,
+  ExtensionMetadata.KEY_GLOB_BIN,
 ];
 
 export class WatchShares {

@@ -8,14 +8,14 @@
 import {
   CallerMetadata,
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   type Metadata,
   type ServerCall,
   type ServerCallEvents,
   Status,
   type Tracer,
-  type WholeHandler,
-  refuseCall,
+  type UnaryHandler,
+  rejectCall,
   tracedHead,
 } from '@conclave/base';
 import { HealthService, METHOD_ROWS } from '@conclave/wire';
@@ -36,7 +36,7 @@ export function withoutOwnNames(metadata: Metadata): Metadata {
   return new Map([...metadata].filter(([name]) => !name.startsWith(OWN_PREFIX)));
 }
 
-function clientHead(head: CallHead, certificateIsUser: boolean): CallHead {
+function clientHead(head: RequestHeaders, certificateIsUser: boolean): RequestHeaders {
   const { certificate } = head.peer;
   const given = withoutOwnNames(head.metadata);
   const metadata =
@@ -71,30 +71,30 @@ class ServiceDoor implements CallHandler {
   }
 
   open(call: ServerCall): ServerCallEvents {
-    const meter = this.#methods.get(call.head.method);
+    const meter = this.#methods.get(call.headers.method);
     if (meter === undefined) {
-      const name = call.head.method.slice(this.#service.length + 2);
+      const name = call.headers.method.slice(this.#service.length + 2);
       const text = `unknown method ${name} for service ${this.#service}`;
-      return refuseCall(call, Status.UNIMPLEMENTED, text);
+      return rejectCall(call, Status.UNIMPLEMENTED, text);
     }
-    const head = clientHead(call.head, this.#certificateIsUser);
+    const head = clientHead(call.headers, this.#certificateIsUser);
     const tracer = meter.isTraced ? this.#tracer : null;
     const span = tracer === null ? null : tracer.call(head, true);
     const seen = span === null ? head : tracedHead(head, span);
     const metered = new MeteredCall(call, seen, meter, span);
-    if (!this.#versions.count(call.head.metadata, meter.isUnary)) {
+    if (!this.#versions.count(call.headers.metadata, meter.isUnary)) {
       const text = 'etcdserver: invalid client api version';
-      return refuseCall(metered, Status.INVALID_ARGUMENT, text);
+      return rejectCall(metered, Status.INVALID_ARGUMENT, text);
     }
     metered.start(this.#handler);
     return metered;
   }
 
   /** Calls that may have spans are opened. */
-  whole(given: CallHead): WholeHandler | null {
+  unary(given: RequestHeaders): UnaryHandler | null {
     const meter = this.#methods.get(given.method);
     if (meter === undefined || !meter.isUnary || this.#tracer !== null) return null;
-    const entrance = this.#handler.whole?.(clientHead(given, this.#certificateIsUser)) ?? null;
+    const entrance = this.#handler.unary?.(clientHead(given, this.#certificateIsUser)) ?? null;
     const version = this.#versions.seriesOf(given.metadata, true);
     if (entrance === null || version === null) return null;
     return new MeteredEntrance(entrance, meter, given.peer.address, version);

@@ -33,7 +33,7 @@ export class HealthHandler implements CallHandler {
   #isServing = true;
 
   open(call: ServerCall): ServerCallEvents {
-    const { method } = call.head;
+    const { method } = call.headers;
     const isWatch = method === HealthService.watch.path;
     return {
       message: (bytes) => {

@@ -28,13 +28,13 @@ export class Http2Bridge implements CallHandler {
   }
 
   open(call: ServerCall): ServerCallEvents {
-    const { metadata } = call.head;
+    const { metadata } = call.headers;
     if (!isAskable(metadata.get(':method'), metadata.get(':path'))) return refuse(call);
     const [ours, theirs] = duplexPair();
     // They end together, as the two ends of a socket do.
     ours.once('close', () => theirs.destroy());
     theirs.once('close', () => ours.destroy());
-    identify(theirs as Socket, call.head.peer);
+    identify(theirs as Socket, call.headers.peer);
     this.#server.accept(theirs as Socket);
     try {
       return new Exchange(call as HttpCall, ours);
@@ -78,7 +78,7 @@ class Exchange implements ServerCallEvents {
   constructor(call: HttpCall, connection: Duplex) {
     this.#call = call;
     this.#connection = connection;
-    const { metadata } = call.head;
+    const { metadata } = call.headers;
     this.#request = httpRequest({
       createConnection: () => connection,
       method: metadata.get(':method') ?? 'GET',

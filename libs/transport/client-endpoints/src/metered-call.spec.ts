@@ -56,7 +56,7 @@ function open(method: string, echo: Echo, tracer: Tracer | null = SAMPLES): Serv
   const door = etcdServices(echo, echo, meter, tracer).get(service) as CallHandler;
   const metadata = new Map([[TraceMetadata.PARENT, 'theirs']]);
   return door.open({
-    head: { method, metadata, timeoutMs: null, peer: peerAt('p') },
+    headers: { method, metadata, timeoutMs: null, peer: peerAt('p') },
     send: () => true,
     end: () => undefined,
     pauseInput: () => undefined,
@@ -73,7 +73,7 @@ test('a sampled call hands its span on, and ends it with its status; only the fi
     'rpc.grpc.status_code=0',
     'end ',
   ]);
-  const head = echo.calls[0]?.head;
+  const head = echo.calls[0]?.headers;
   expect(head?.trace).toBe(SPAN);
   expect(head?.metadata.get(TraceMetadata.PARENT)).toBe('ours');
 });
@@ -101,8 +101,8 @@ test.each([WatchService.watch.path, LeaseService.leaseKeepAlive.path])(
       const echo = new Echo();
       open(path, echo, tracer).message(Uint8Array.of(1));
       expect(lines).toEqual([]);
-      expect(echo.calls[0]?.head.trace).toBeUndefined();
-      expect(echo.calls[0]?.head.metadata.get(TraceMetadata.PARENT)).toBe('theirs');
+      expect(echo.calls[0]?.headers.trace).toBeUndefined();
+      expect(echo.calls[0]?.headers.metadata.get(TraceMetadata.PARENT)).toBe('theirs');
     }
   },
 );
@@ -122,7 +122,7 @@ test('a unary call that takes longer than allowed is one line; a stream may last
     const events = etcdServices(echo, echo, meter)
       .get(service)
       ?.open({
-        head: { method, metadata: new Map(), timeoutMs: null, peer: peerAt('10.0.0.1:5') },
+        headers: { method, metadata: new Map(), timeoutMs: null, peer: peerAt('10.0.0.1:5') },
         send: () => true,
         end: () => undefined,
         pauseInput: () => undefined,

@@ -9,7 +9,7 @@
  */
 import {
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   type LongMessage,
   MESSAGE_HEAD_BYTES,
   type ServerCall,
@@ -24,7 +24,7 @@ import {
 import type { MethodMeter } from './method-meter.js';
 
 export class MeteredCall implements ServerCall, ServerCallEvents {
-  readonly head: CallHead;
+  readonly headers: RequestHeaders;
   readonly #call: ServerCall;
   readonly #meter: MethodMeter;
   /** Only where somebody will ask how long it took. */
@@ -39,9 +39,9 @@ export class MeteredCall implements ServerCall, ServerCallEvents {
   #responseBytes = 0;
 
   /** `head` is what the handler sees; `call.head` is the transport's. */
-  constructor(call: ServerCall, head: CallHead, meter: MethodMeter, span: TraceSpan | null) {
+  constructor(call: ServerCall, head: RequestHeaders, meter: MethodMeter, span: TraceSpan | null) {
     this.#call = call;
-    this.head = head;
+    this.headers = head;
     this.#meter = meter;
     this.#span = span;
     const isTimed = meter.isTimed || head.timeoutMs !== null;
@@ -128,7 +128,7 @@ export class MeteredCall implements ServerCall, ServerCallEvents {
   cancelled(): void {
     if (this.#isOver) return;
     const events = this.#events;
-    const code = this.#meter.leftWith(this.head.timeoutMs, this.#startMs);
+    const code = this.#meter.leftWith(this.headers.timeoutMs, this.#startMs);
     const isLate = code === Status.DEADLINE_EXCEEDED;
     this.#finish(code, isLate ? 'deadline exceeded' : 'canceled by the client');
     events?.cancelled();
@@ -152,7 +152,7 @@ export class MeteredCall implements ServerCall, ServerCallEvents {
       span.set('rpc.grpc.status_code', code);
       span.end(code === Status.OK ? '' : message || `code ${code}`);
     }
-    const { address } = this.head.peer;
+    const { address } = this.headers.peer;
     this.#meter.over(code, this.#startMs, address, this.#requestBytes, this.#responseBytes);
   }
 }

@@ -1,9 +1,9 @@
 /** Calls that come whole: counted, logged and stripped of our own names as those that are opened. */
 import {
-  type AskedCall,
-  type Asker,
+  type UnaryServerCall,
+  type UnaryResponder,
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   NO_PROBE,
   peerAt,
   type ServerCall,
@@ -18,7 +18,7 @@ const [OK, FAILS, HANGS] = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)
 
 /** Answers alike whichever way it is asked. */
 class Both implements CallHandler {
-  head: CallHead | null = null;
+  head: RequestHeaders | null = null;
   cancelled = 0;
 
   open(call: ServerCall) {
@@ -34,22 +34,22 @@ class Both implements CallHandler {
     };
   }
 
-  whole(head: CallHead) {
+  unary(head: RequestHeaders) {
     this.head = head;
     return {
-      ask: (asker: Asker, ticket: number, bytes: Uint8Array): AskedCall => {
+      handle: (asker: UnaryResponder, callId: number, bytes: Uint8Array): UnaryServerCall => {
         const cancel = (): void => void this.cancelled++;
-        const asked = { ticket, requestBytes: bytes.length, isOver: false, cancel };
-        if (bytes === OK) asker.answered(asked, bytes);
-        if (bytes === FAILS) asker.failed(asked, Status.NOT_FOUND, 'no');
+        const asked = { callId, requestBytes: bytes.length, isFinished: false, cancel };
+        if (bytes === OK) asker.onResponse(asked, bytes);
+        if (bytes === FAILS) asker.onError(asked, Status.NOT_FOUND, 'no');
         return asked;
       },
-      go: () => undefined,
+      flush: () => undefined,
     };
   }
 }
 
-function headWith(...metadata: [string, string][]): CallHead {
+function headWith(...metadata: [string, string][]): RequestHeaders {
   const { path: method } = KvService.put;
   return { method, metadata: new Map(metadata), timeoutMs: null, peer: peerAt('10.0.0.1:5') };
 }
@@ -77,26 +77,26 @@ test.each([
   const [opened, whole]: [string[], string[]] = [[], []];
   const handler = new Both();
   const idle = { send: () => true, pauseInput: () => undefined, resumeInput: () => undefined };
-  const events = doorTo(handler, opened).open({ head, ...idle, end: () => undefined });
+  const events = doorTo(handler, opened).open({ headers: head, ...idle, end: () => undefined });
   events.message(bytes);
   if (bytes === HANGS) events.cancelled();
   const told: string[] = [];
-  const asker: Asker = {
-    answered: ({ ticket }, answer) => void told.push(`${ticket} ${answer.join()}`),
-    failed: ({ ticket }, code, text) => void told.push(`${ticket} ${code} ${text}`),
+  const asker: UnaryResponder = {
+    onResponse: ({ callId: callId }, answer) => void told.push(`${callId} ${answer.join()}`),
+    onError: ({ callId: callId }, code, text) => void told.push(`${callId} ${code} ${text}`),
   };
-  const asked = doorTo(handler, whole).whole?.(head)?.ask(asker, 7, bytes, null, null);
+  const asked = doorTo(handler, whole).unary?.(head)?.handle(asker, 7, bytes, null, null);
   if (bytes === HANGS) asked?.cancel();
   expect(whole.toSorted()).toEqual(opened.toSorted());
   expect(whole.length).toBeGreaterThan(5);
   expect(told).toEqual(bytes === HANGS ? [] : [bytes === OK ? '7 1' : '7 5 no']);
-  expect([handler.cancelled, asked?.isOver]).toEqual([bytes === HANGS ? 2 : 0, true]);
+  expect([handler.cancelled, asked?.isFinished]).toEqual([bytes === HANGS ? 2 : 0, true]);
 });
 
 test('a client cannot speak in the session of another, and where calls are traced they are opened', () => {
   const handler = new Both();
-  doorTo(handler).whole?.(headWith([SessionMetadata.SESSION, '0123456789abcdef'], ['a', 'b']));
+  doorTo(handler).unary?.(headWith([SessionMetadata.SESSION, '0123456789abcdef'], ['a', 'b']));
   expect([...(handler.head?.metadata ?? [])]).toEqual([['a', 'b']]);
   const tracer = { call: () => null, resume: () => null };
-  expect(doorTo(handler, [], tracer).whole?.(headWith())).toBeNull();
+  expect(doorTo(handler, [], tracer).unary?.(headWith())).toBeNull();
 });

@@ -3,41 +3,41 @@
  * that are opened (`MeteredCall`), one object a call. It stands between the two as both who asks and what was asked.
  */
 import {
-  type AskedCall,
-  type Asker,
+  type UnaryServerCall,
+  type UnaryResponder,
   type ProbeSeries,
   Status,
   type StatusCode,
-  type WholeHandler,
-  type WritePlace,
+  type UnaryHandler,
+  type WriteSequence,
 } from '@conclave/base';
 
 import type { MethodMeter } from './method-meter.js';
 
-export class MeteredEntrance implements WholeHandler {
-  readonly #entrance: WholeHandler;
+export class MeteredEntrance implements UnaryHandler {
+  readonly #entrance: UnaryHandler;
   readonly #meter: MethodMeter;
   readonly #address: string;
   readonly #version: ProbeSeries;
 
   /** `address` is the client's, for those that are slow; `version` counts by the client's. */
-  constructor(entrance: WholeHandler, meter: MethodMeter, address: string, version: ProbeSeries) {
+  constructor(entrance: UnaryHandler, meter: MethodMeter, address: string, version: ProbeSeries) {
     this.#entrance = entrance;
     this.#meter = meter;
     this.#address = address;
     this.#version = version;
   }
 
-  ask(
-    asker: Asker,
+  handle(
+    asker: UnaryResponder,
     ticket: number,
     message: Uint8Array,
     timeoutMs: number | null,
-    place: WritePlace | null,
-  ): AskedCall | null {
+    place: WriteSequence | null,
+  ): UnaryServerCall | null {
     const meter = this.#meter;
     const call = new MeteredAsk(asker, ticket, message.length, timeoutMs, meter, this.#address);
-    const asked = this.#entrance.ask(call, ticket, message, timeoutMs, place);
+    const asked = this.#entrance.handle(call, ticket, message, timeoutMs, place);
     if (asked === null) return null;
     call.asked = asked;
     this.#version.add(1);
@@ -47,17 +47,17 @@ export class MeteredEntrance implements WholeHandler {
     return call;
   }
 
-  go(): void {
-    this.#entrance.go();
+  flush(): void {
+    this.#entrance.flush();
   }
 }
 
-class MeteredAsk implements Asker, AskedCall {
-  readonly ticket: number;
+class MeteredAsk implements UnaryResponder, UnaryServerCall {
+  readonly callId: number;
   readonly requestBytes: number;
-  isOver = false;
-  asked: AskedCall | null = null;
-  readonly #asker: Asker;
+  isFinished = false;
+  asked: UnaryServerCall | null = null;
+  readonly #asker: UnaryResponder;
   readonly #meter: MethodMeter;
   readonly #address: string;
   readonly #timeoutMs: number | null;
@@ -65,7 +65,7 @@ class MeteredAsk implements Asker, AskedCall {
   readonly #startMs: number;
 
   constructor(
-    asker: Asker,
+    asker: UnaryResponder,
     ticket: number,
     requestBytes: number,
     timeoutMs: number | null,
@@ -73,7 +73,7 @@ class MeteredAsk implements Asker, AskedCall {
     address: string,
   ) {
     this.#asker = asker;
-    this.ticket = ticket;
+    this.callId = ticket;
     this.requestBytes = requestBytes;
     this.#meter = meter;
     this.#address = address;
@@ -81,29 +81,29 @@ class MeteredAsk implements Asker, AskedCall {
     this.#startMs = meter.isTimed || timeoutMs !== null ? meter.nowMs() : 0;
   }
 
-  answered(_asked: AskedCall, message: Uint8Array): void {
-    if (this.isOver) return;
+  onResponse(_asked: UnaryServerCall, message: Uint8Array): void {
+    if (this.isFinished) return;
     const meter = this.#meter;
     meter.sent.add(1);
     meter.sentBytes.add(message.length);
     this.#over(Status.OK, message.length);
-    this.#asker.answered(this, message);
+    this.#asker.onResponse(this, message);
   }
 
-  failed(_asked: AskedCall, code: StatusCode, text: string): void {
-    if (this.isOver) return;
+  onError(_asked: UnaryServerCall, code: StatusCode, text: string): void {
+    if (this.isFinished) return;
     this.#over(code, 0);
-    this.#asker.failed(this, code, text);
+    this.#asker.onError(this, code, text);
   }
 
   cancel(): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     this.#over(this.#meter.leftWith(this.#timeoutMs, this.#startMs), 0);
     this.asked?.cancel();
   }
 
   #over(code: StatusCode, answerBytes: number): void {
-    this.isOver = true;
+    this.isFinished = true;
     this.#meter.over(code, this.#startMs, this.#address, this.requestBytes, answerBytes);
   }
 }

@@ -140,6 +140,6 @@ test('a deadline that a client has indexed holds for each of its calls', () => {
   const again = [3, 5, 7].map((id) => frame(Frame.HEADERS, Flag.END_HEADERS, id, indexed));
   const wire = new Wire();
   wire.feed(HELLO, frame(Frame.HEADERS, Flag.END_HEADERS, 1, fields), ...again);
-  expect(wire.calls.map(({ call }) => call.head.timeoutMs)).toEqual([5000, 5000, 5000, 5000]);
+  expect(wire.calls.map(({ call }) => call.headers.timeoutMs)).toEqual([5000, 5000, 5000, 5000]);
   wire.connection.destroy();
 });

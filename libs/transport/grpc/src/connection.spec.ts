@@ -313,7 +313,7 @@ test.each(WRONG)('%s gets its error', (_name, bytes, expected) => {
       // Nothing is read behind it, and the handler knows.
       expect(wire.feed(headers(99, REQUEST, END)).story()).toEqual([]);
       expect(
-        wire.calls.every((seen) => seen.cancelled || !seen.call.head.method.endsWith('Hang')),
+        wire.calls.every((seen) => seen.cancelled || !seen.call.headers.method.endsWith('Hang')),
       ).toBe(true);
       expect(wire.connection.callCount).toBe(0);
       expect(wire.socket.writableEnded).toBe(true);

@@ -2,7 +2,7 @@
  * The entrances for whole calls of one connection, by what its calls have in common: method and metadata. The
  * deadline is each call's own, and clients tell another one each time.
  */
-import type { CallHandler, CallHead, Metadata, WholeHandler } from '@conclave/base';
+import type { CallHandler, RequestHeaders, Metadata, UnaryHandler } from '@conclave/base';
 
 /** Of more heads than these the oldest is forgotten. */
 const HEADS_MAX = 8;
@@ -10,9 +10,9 @@ const HEADS_MAX = 8;
 const NAMES_MAX = 8;
 
 interface KnownHead {
-  readonly head: CallHead;
+  readonly head: RequestHeaders;
   /** Undefined: no second call came yet. */
-  entrance: WholeHandler | null | undefined;
+  entrance: UnaryHandler | null | undefined;
 }
 
 export class Entrances {
@@ -20,12 +20,12 @@ export class Entrances {
   #next = 0;
 
   /** Null: the call is opened, as is the first one of each head. `handler` is that of the head's service. */
-  of(head: CallHead, handler: CallHandler): WholeHandler | null {
-    if (handler.whole === undefined || head.metadata.size > NAMES_MAX) return null;
+  of(head: RequestHeaders, handler: CallHandler): UnaryHandler | null {
+    if (handler.unary === undefined || head.metadata.size > NAMES_MAX) return null;
     for (const known of this.#known) {
       if (known.head.method !== head.method || !isSame(known.head.metadata, head.metadata))
         continue;
-      if (known.entrance === undefined) known.entrance = handler.whole(known.head);
+      if (known.entrance === undefined) known.entrance = handler.unary(known.head);
       return known.entrance;
     }
     this.#known[this.#next] = { head: { ...head, timeoutMs: null }, entrance: undefined };

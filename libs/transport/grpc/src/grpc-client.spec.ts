@@ -132,7 +132,7 @@ test('the server enforces a deadline and tells the handler to stop', async () =>
   const { error } = await unary('Hang', Buffer.from('x'), { deadline: Date.now() + 1_000 });
   expect(error?.code).toBe(status.DEADLINE_EXCEEDED);
   await until(() => rig.calls[0]?.cancelled === true);
-  expect(rig.calls[0]?.call.head.timeoutMs).toBeGreaterThan(0);
+  expect(rig.calls[0]?.call.headers.timeoutMs).toBeGreaterThan(0);
 });
 
 test('a cancelled call tells the handler once, and what it sends after that is lost', async () => {

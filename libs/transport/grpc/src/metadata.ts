@@ -5,7 +5,7 @@
  * are no metadata. Of a field given several times the first counts, as in etcd.
  */
 import {
-  type CallHead,
+  type RequestHeaders,
   EMPTY_METADATA,
   peerAt,
   type PeerIdentity,
@@ -16,7 +16,7 @@ import {
 import { parseTimeout } from './timeout.js';
 
 /** The head of a call that was refused before it had one. */
-export const NO_HEAD: CallHead = Object.freeze({
+export const NO_HEAD: RequestHeaders = Object.freeze({
   method: '',
   metadata: EMPTY_METADATA,
   timeoutMs: null,
@@ -42,7 +42,7 @@ export interface CallForm {
 export type HeadResult =
   | (CallForm & {
       readonly ok: true;
-      readonly head: CallHead;
+      readonly head: RequestHeaders;
       /** Service and method of the path `/service/method`. */
       readonly service: string;
     })

@@ -2,7 +2,7 @@
  * The header blocks of one client: put together from their frames, decoded, checked, and read as the head of
  * a call.
  */
-import type { CallHandler, Metadata, PeerIdentity, WholeHandler } from '@conclave/base';
+import type { CallHandler, Metadata, PeerIdentity, UnaryHandler } from '@conclave/base';
 
 import { Entrances } from './entrances.js';
 import { BlockCollector, KeptBlocks } from './header-blocks.js';
@@ -21,7 +21,7 @@ export type HeadOutcome =
       readonly result: HeadResult;
       readonly handler: CallHandler | null;
       /** Where calls under this head may go that come whole; null: nowhere. */
-      readonly entrance: WholeHandler | null;
+      readonly entrance: UnaryHandler | null;
       /** What the call's metadata holds beyond what other calls share with it. */
       readonly heldBytes: number;
     }
@@ -111,7 +111,7 @@ export class RequestHeads {
   }
 
   /** Who compresses or wants another content type is served as calls are that are opened. */
-  #entranceOf(result: HeadResult, handler: CallHandler | null): WholeHandler | null {
+  #entranceOf(result: HeadResult, handler: CallHandler | null): UnaryHandler | null {
     if (!result.ok || handler === null) return null;
     if (metadataBytes(result.head.metadata) > KNOWN_BYTES_MAX) return null;
     if (result.isGzip || result.contentType !== CONTENT_TYPE) return null;

@@ -10,7 +10,7 @@
  */
 import {
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   type LongMessage,
   type ServerCall,
   type ServerCallEvents,
@@ -101,7 +101,7 @@ const FIELD_BYTES = 12;
 /** A call, seen by its handler as a `ServerCall`, or as an `HttpCall`. */
 export class Http2Call implements HttpCall, Expiring, Writer {
   readonly id: number;
-  readonly head: CallHead;
+  readonly headers: RequestHeaders;
   deadlineBucket = -1;
   /** Since when the client has taken nothing; -1 if it takes. Belongs to the connection's sweep. */
   stalledSinceMs = -1;
@@ -135,9 +135,9 @@ export class Http2Call implements HttpCall, Expiring, Writer {
   #code: StatusCode = Status.OK;
   #message = '';
 
-  constructor(id: number, head: CallHead, form: CallForm, outWindow: number, host: CallHost) {
+  constructor(id: number, head: RequestHeaders, form: CallForm, outWindow: number, host: CallHost) {
     this.id = id;
-    this.head = head;
+    this.headers = head;
     this.#contentType = form.contentType;
     this.outWindow = outWindow;
     this.#host = host;
@@ -164,7 +164,7 @@ export class Http2Call implements HttpCall, Expiring, Writer {
 
   /** Hands the call to its handler; a deadline that has already passed is answered here. */
   start(handler: CallHandler): void {
-    const timeoutMs = this.head.timeoutMs;
+    const timeoutMs = this.headers.timeoutMs;
     if (isOver(timeoutMs)) {
       this.end(Status.DEADLINE_EXCEEDED, DEADLINE_TEXT);
       return;

@@ -1,5 +1,10 @@
 /** Calls that come whole may go another way to their handler; their client must not see which. */
-import { type AskedCall, type Asker, Status, type WholeHandler } from '@conclave/base';
+import {
+  type UnaryServerCall,
+  type UnaryResponder,
+  Status,
+  type UnaryHandler,
+} from '@conclave/base';
 import { Flag, Frame, Setting } from './frames.js';
 import { type Chance, seeded } from './testing/chance.js';
 import {
@@ -17,7 +22,7 @@ import {
   wireRoom,
 } from './testing/wire.js';
 
-interface Asked extends AskedCall {
+interface Asked extends UnaryServerCall {
   readonly text: string;
   readonly timeoutMs: number | null;
   isCancelled: boolean;
@@ -29,37 +34,37 @@ class Entrances {
   readonly asked: Asked[] = [];
   goes = 0;
 
-  readonly of = ({ method }: { readonly method: string }): WholeHandler | null => {
+  readonly of = ({ method }: { readonly method: string }): UnaryHandler | null => {
     const name = method.slice('/test.Echo/'.length);
     if (!['Unary', 'Fail', 'Hang'].includes(name)) return null;
     return {
-      ask: (asker, ticket, bytes, timeoutMs) => this.#ask(name, asker, ticket, bytes, timeoutMs),
-      go: () => void this.goes++,
+      handle: (asker, ticket, bytes, timeoutMs) => this.#ask(name, asker, ticket, bytes, timeoutMs),
+      flush: () => void this.goes++,
     };
   };
 
   #ask(
     name: string,
-    asker: Asker,
+    asker: UnaryResponder,
     ticket: number,
     bytes: Uint8Array,
     timeoutMs: number | null,
-  ): AskedCall | null {
+  ): UnaryServerCall | null {
     const text = Buffer.from(bytes).toString('latin1');
     if (text === 'open me') return null;
     const asked: Asked = {
-      ticket,
+      callId: ticket,
       text,
       timeoutMs,
       requestBytes: bytes.length,
-      isOver: false,
+      isFinished: false,
       isCancelled: false,
       cancel: () => void (asked.isCancelled = true),
-      answer: (answer) => asker.answered(asked, Buffer.from(answer, 'latin1')),
+      answer: (answer) => asker.onResponse(asked, Buffer.from(answer, 'latin1')),
     };
     this.asked.push(asked);
-    if (name === 'Unary') asker.answered(asked, bytes);
-    if (name === 'Fail') asker.failed(asked, Status.FAILED_PRECONDITION, text);
+    if (name === 'Unary') asker.onResponse(asked, bytes);
+    if (name === 'Fail') asker.onError(asked, Status.FAILED_PRECONDITION, text);
     return asked;
   }
 }

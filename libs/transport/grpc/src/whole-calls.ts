@@ -6,7 +6,7 @@
  *
  * Invariant: at most one head waits, and none beyond the chunk that it came in.
  */
-import type { WholeHandler } from '@conclave/base';
+import type { UnaryHandler } from '@conclave/base';
 
 import { FRAME_HEAD_BYTES } from './framing.js';
 import { NO_HEAD, PLAIN_FORM } from './metadata.js';
@@ -35,7 +35,7 @@ export class WholeCalls {
   /** Of the DATA frame that came for it, as flow control counts. */
   #length = 0;
   /** Where calls were asked since the last `go`. */
-  #entrance: WholeHandler | null = null;
+  #entrance: UnaryHandler | null = null;
 
   constructor(host: WholeCallsHost, streams: StreamTable) {
     this.#host = host;
@@ -109,7 +109,7 @@ export class WholeCalls {
   #go(): void {
     const entrance = this.#entrance;
     this.#entrance = null;
-    entrance?.go();
+    entrance?.flush();
   }
 }
 

@@ -6,11 +6,11 @@
  * an `Http2Call`, which takes its place then: so the rules of flow control are written once.
  */
 import {
-  type AskedCall,
-  type Asker,
+  type UnaryServerCall,
+  type UnaryResponder,
   Status,
   type StatusCode,
-  type WholeHandler,
+  type UnaryHandler,
 } from '@conclave/base';
 
 import type { Expiring } from './deadlines.js';
@@ -24,7 +24,7 @@ import { type Writer, Wrote } from './write-line.js';
 /** Answers a call without a handler, in the place of `stream`. */
 export type Reopen = (stream: WholeStream) => Http2Call;
 
-export class WholeStream implements Asker, Expiring, Writer {
+export class WholeStream implements UnaryResponder, Expiring, Writer {
   readonly id: number;
   readonly isInputOver = true;
   readonly isHeadSent = false;
@@ -36,7 +36,7 @@ export class WholeStream implements Asker, Expiring, Writer {
   readonly #host: CallHost;
   readonly #reopen: Reopen;
   #state: 'asked' | 'answered' | 'over' = 'asked';
-  #asked: AskedCall | null = null;
+  #asked: UnaryServerCall | null = null;
   #answer: Uint8Array | null = null;
   #isLookedAt = false;
 
@@ -48,10 +48,10 @@ export class WholeStream implements Asker, Expiring, Writer {
   }
 
   /** False: the handler wants it opened. */
-  ask(entrance: WholeHandler, message: Uint8Array, timeoutMs: number | null): boolean {
+  ask(entrance: UnaryHandler, message: Uint8Array, timeoutMs: number | null): boolean {
     // Before its handler looks at the clock: whoever tells the client that time is up, it is this.
     if (timeoutMs !== null) this.#host.deadlines.add(this, timeoutMs);
-    const asked = entrance.ask(this, this.id, message, timeoutMs, null);
+    const asked = entrance.handle(this, this.id, message, timeoutMs, null);
     if (asked === null) {
       this.#stopDeadline();
       return false;
@@ -74,7 +74,7 @@ export class WholeStream implements Asker, Expiring, Writer {
     return isAgain;
   }
 
-  answered(_call: AskedCall, message: Uint8Array): void {
+  onResponse(_call: UnaryServerCall, message: Uint8Array): void {
     if (this.#state !== 'asked') return;
     if (FRAME_HEAD_BYTES + message.length > FRAME_BYTES_MAX) {
       this.#handOver(message);
@@ -89,7 +89,7 @@ export class WholeStream implements Asker, Expiring, Writer {
     this.#host.wantsToWrite(this);
   }
 
-  failed(_call: AskedCall, code: StatusCode, text: string): void {
+  onError(_call: UnaryServerCall, code: StatusCode, text: string): void {
     if (this.#state === 'asked') this.#leave().end(code, text);
   }
 

@@ -27,7 +27,7 @@ class Member {
   readonly host: LinkHost;
   readonly server: LinkServer;
   readonly loopback: Loopback;
-  readonly seen: { head: ServerCall['head']; cancelled: boolean; halfClosed: boolean }[] = [];
+  readonly seen: { head: ServerCall['headers']; cancelled: boolean; halfClosed: boolean }[] = [];
   readonly calls: ServerCall[] = [];
   leaderId = 1n;
   urls: string[] = [];
@@ -67,20 +67,21 @@ class Member {
   }
 
   #open(call: ServerCall): ServerCallEvents {
-    const record = { head: call.head, cancelled: false, halfClosed: false };
+    const record = { head: call.headers, cancelled: false, halfClosed: false };
     this.seen.push(record);
     this.calls.push(call);
     let size = 0;
     return {
       message: (bytes) => {
         size += bytes.length;
-        if (call.head.method === '/echo') call.send(bytes);
-        if (call.head.method === '/big') call.send(new Uint8Array(3_000_000).fill(bytes[0] ?? 0));
+        if (call.headers.method === '/echo') call.send(bytes);
+        if (call.headers.method === '/big')
+          call.send(new Uint8Array(3_000_000).fill(bytes[0] ?? 0));
       },
       halfClosed: () => {
         record.halfClosed = true;
-        if (call.head.method === '/count') call.send(Uint8Array.of(size & 255, size >> 8));
-        if (call.head.method !== '/silent') call.end(Status.OK, 'well');
+        if (call.headers.method === '/count') call.send(Uint8Array.of(size & 255, size >> 8));
+        if (call.headers.method !== '/silent') call.end(Status.OK, 'well');
       },
       cancelled: () => {
         record.cancelled = true;

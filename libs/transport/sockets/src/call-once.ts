@@ -5,7 +5,7 @@
 import {
   AS_ROOT,
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   peerAt,
   type ServerCall,
   type ServerCallEvents,
@@ -17,7 +17,8 @@ import {
 export type CallDone = (code: StatusCode, message: string, response: Uint8Array | null) => void;
 
 /** Who asks; by default the process itself, which may do everything. */
-export type Asker = Pick<CallHead, 'metadata' | 'peer'> & Partial<Pick<CallHead, 'http'>>;
+export type Asker = Pick<RequestHeaders, 'metadata' | 'peer'> &
+  Partial<Pick<RequestHeaders, 'http'>>;
 
 const OURSELVES: Asker = Object.freeze({ metadata: AS_ROOT, peer: peerAt('edge') });
 
@@ -48,7 +49,7 @@ export function callOnce(
     open?.cancelled();
   }, timerMs(timeoutMs));
   const call: ServerCall = {
-    head: { method, timeoutMs, ...asker },
+    headers: { method, timeoutMs, ...asker },
     send(message) {
       response ??= message;
       return true;

@@ -1,4 +1,4 @@
-import type { Index, Metadata, StatusCode, Term, WritePlace } from '@conclave/base';
+import type { Index, Metadata, StatusCode, Term, WriteSequence } from '@conclave/base';
 import type { SnapshotMeta } from '../raft/message.js';
 
 /**
@@ -181,7 +181,7 @@ export interface UnaryFrame {
   /** As in `OpenFrame`. */
   readonly timeoutMs: number | null;
   /** Null: it is no write of a session. */
-  readonly place: WritePlace | null;
+  readonly place: WriteSequence | null;
   /** At most LINK_UNARY_BYTES_MAX. Decoded: a view of the input. */
   readonly message: Uint8Array;
 }

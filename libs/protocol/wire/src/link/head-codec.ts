@@ -2,7 +2,7 @@ import {
   EMPTY_METADATA,
   type Metadata,
   NUMBER_MAX,
-  type WritePlace,
+  type WriteSequence,
   assert,
   utf8Length,
 } from '@conclave/base';
@@ -19,14 +19,14 @@ export const METADATA_BYTES_MAX = 32 * 1024;
 const ADDRESS_BYTES_MAX = 255;
 
 /** Most writes are answered in order, so that the distance is small. */
-export function putPlace({ sequence, lowest, address }: WritePlace, w: ByteWriter): void {
+export function putPlace({ sequence, lowest, address }: WriteSequence, w: ByteWriter): void {
   assert(lowest >= 1 && lowest <= sequence, 'the lowest sequence is in [1, sequence]');
   w.number(sequence);
   w.number(sequence - lowest);
   w.string(address.slice(0, ADDRESS_BYTES_MAX / 3));
 }
 
-export function readPlace(r: ByteReader): WritePlace {
+export function readPlace(r: ByteReader): WriteSequence {
   const sequence = r.number();
   const lowest = sequence - r.number();
   if (lowest < 1) r.fail('the lowest sequence number must be at least 1');

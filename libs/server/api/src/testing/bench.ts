@@ -1,7 +1,7 @@
 /** An api over a fake replica, and the client's side of its calls. */
 import {
   assert,
-  type CallHead,
+  type RequestHeaders,
   EMPTY_METADATA,
   type Metadata,
   NO_PROBE,
@@ -24,7 +24,7 @@ export interface Ended {
 
 /** One call as its client sees it. */
 export class TestCall implements ServerCall {
-  readonly head: CallHead;
+  readonly headers: RequestHeaders;
   readonly messages: Uint8Array[] = [];
   ended: Ended | null = null;
   paused = false;
@@ -32,8 +32,8 @@ export class TestCall implements ServerCall {
   credit = Number.POSITIVE_INFINITY;
   events: ServerCallEvents | null = null;
 
-  constructor(head: CallHead) {
-    this.head = head;
+  constructor(head: RequestHeaders) {
+    this.headers = head;
   }
 
   send(message: Uint8Array): boolean {

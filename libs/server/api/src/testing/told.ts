@@ -1,9 +1,9 @@
 /** What a client is told of a call, by either way: status and text, and the bytes of its answer. */
 import {
-  type Asker,
+  type UnaryResponder,
   EMPTY_METADATA,
   type Metadata,
-  type WritePlace,
+  type WriteSequence,
   peerAt,
   withPlace,
 } from '@conclave/base';
@@ -15,19 +15,19 @@ export function toldWhole(
   method: string,
   body: Uint8Array,
   metadata: Metadata = EMPTY_METADATA,
-  place: WritePlace | null = null,
+  place: WriteSequence | null = null,
 ): string | null {
-  const entrance = bench.api.whole({ method, metadata, timeoutMs: null, peer: peerAt('test') });
+  const entrance = bench.api.unary({ method, metadata, timeoutMs: null, peer: peerAt('test') });
   let answer = 'no answer';
-  const asker: Asker = {
-    answered: (_call, message) => void (answer = `0  ${Buffer.from(message).toString('hex')}`),
-    failed: (_call, code, text) => void (answer = `${code} ${text} `),
+  const asker: UnaryResponder = {
+    onResponse: (_call, message) => void (answer = `0  ${Buffer.from(message).toString('hex')}`),
+    onError: (_call, code, text) => void (answer = `${code} ${text} `),
   };
-  const asked = entrance?.ask(asker, 1, body, null, place) ?? null;
+  const asked = entrance?.handle(asker, 1, body, null, place) ?? null;
   if (asked === null) return null;
-  entrance?.go();
+  entrance?.flush();
   bench.replica.tasks.run();
-  expect(asked.isOver).toBe(true);
+  expect(asked.isFinished).toBe(true);
   return answer;
 }
 
@@ -36,7 +36,7 @@ export function toldOpened(
   method: string,
   body: Uint8Array,
   metadata: Metadata = EMPTY_METADATA,
-  place: WritePlace | null = null,
+  place: WriteSequence | null = null,
 ): string {
   const { ended, messages } = bench.raw(method, body, withPlace(metadata, place));
   return `${ended?.code} ${ended?.message} ${Buffer.concat(messages).toString('hex')}`;

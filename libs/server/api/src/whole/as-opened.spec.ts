@@ -1,11 +1,11 @@
 // Calls that come whole are answered as those that are opened, and what came together is read together.
 import {
-  type AskedCall,
-  type Asker,
+  type UnaryServerCall,
+  type UnaryResponder,
   type Metadata,
   Status,
   type StatusCode,
-  type WritePlace,
+  type WriteSequence,
   assertDefined,
   encodeUtf8,
   peerAt,
@@ -21,17 +21,21 @@ const TXN = '/etcdserverpb.KV/Txn';
 
 const b = encodeUtf8;
 const SESSION: Metadata = new Map([['conclave-session', '00000000000000ab']]);
-const place = (sequence: number): WritePlace => ({ sequence, lowest: 1, address: '10.0.0.1:80' });
+const place = (sequence: number): WriteSequence => ({
+  sequence,
+  lowest: 1,
+  address: '10.0.0.1:80',
+});
 
 /** Hears how calls end, as `code text bytes`. */
-class Answers implements Asker {
+class Answers implements UnaryResponder {
   readonly heard = new Map<number, string>();
 
-  answered({ ticket }: AskedCall, message: Uint8Array): void {
+  onResponse({ callId: ticket }: UnaryServerCall, message: Uint8Array): void {
     this.#hear(ticket, `0  ${Buffer.from(message).toString('hex')}`);
   }
 
-  failed({ ticket }: AskedCall, code: StatusCode, text: string): void {
+  onError({ callId: ticket }: UnaryServerCall, code: StatusCode, text: string): void {
     this.#hear(ticket, `${code} ${text} `);
   }
 
@@ -48,7 +52,7 @@ function newBench(): Bench {
 }
 
 const entranceOf = (bench: Bench, method: string, metadata: Metadata = SESSION) =>
-  bench.api.whole({ method, metadata, timeoutMs: null, peer: peerAt('gateway g') });
+  bench.api.unary({ method, metadata, timeoutMs: null, peer: peerAt('gateway g') });
 
 const put = (key: string) => ({
   request: { $case: 'requestPut', requestPut: PutRequest.create({ key: b(key) }) },
@@ -77,10 +81,10 @@ test('answers are those of calls that were opened, errors, texts and metrics inc
   const answers = new Answers();
   ASKED.forEach(([method, request], i) => {
     const entrance = assertDefined(entranceOf(whole, method) ?? undefined, 'it is direct');
-    const call = entrance.ask(answers, i, request, null, place(i + 1));
-    entrance.go();
+    const call = entrance.handle(answers, i, request, null, place(i + 1));
+    entrance.flush();
     whole.replica.tasks.run();
-    expect(call?.isOver).toBe(true);
+    expect(call?.isFinished).toBe(true);
     const other = opened.raw(method, request, withPlace(SESSION, place(i + 1)));
     const bytes = other.messages.map((message) => Buffer.from(message).toString('hex')).join();
     const how = `${other.ended?.code} ${other.ended?.message} ${bytes}`;
@@ -94,9 +98,9 @@ test('ranges that come together are one linearizable read; a cancelled one is no
   const answers = new Answers();
   const entrance = entranceOf(bench, RANGE);
   const request = requestBytes(RANGE, { key: b('a') });
-  const calls = [1, 2, 3].map((n) => entrance?.ask(answers, n, request, 500, null));
+  const calls = [1, 2, 3].map((n) => entrance?.handle(answers, n, request, 500, null));
   expect(bench.replica.reads).toBe(0);
-  entrance?.go();
+  entrance?.flush();
   calls[1]?.cancel();
   bench.replica.tasks.run();
   expect(bench.replica.reads).toBe(1);
@@ -107,7 +111,7 @@ test('who leaves when their time is over is kept among the slow ones as such', (
   const bench = newBench();
   const entrance = entranceOf(bench, RANGE);
   const request = requestBytes(RANGE, { key: b('a') });
-  const calls = [500, 5_000].map((ms, i) => entrance?.ask(new Answers(), i, request, ms, null));
+  const calls = [500, 5_000].map((ms, i) => entrance?.handle(new Answers(), i, request, ms, null));
   bench.replica.advance(500);
   for (const call of calls) call?.cancel();
   const { calls: slow } = bench.ok('/conclave.Insight/Slow', {});
@@ -120,8 +124,8 @@ test('a write that comes twice under its place is made once', () => {
   const answers = new Answers();
   const entrance = entranceOf(bench, PUT);
   const request = requestBytes(PUT, { key: b('a') });
-  for (const ticket of [1, 2]) entrance?.ask(answers, ticket, request, null, place(1));
-  entrance?.go();
+  for (const ticket of [1, 2]) entrance?.handle(answers, ticket, request, null, place(1));
+  entrance?.flush();
   bench.replica.tasks.run();
   expect(answers.heard.get(2)).toBe(answers.heard.get(1));
   expect(bench.ok(RANGE, { key: b('a') }).kvs[0].version).toBe(1);
@@ -132,10 +136,10 @@ test('writes that come together are proposed as one; who has left by then is not
   const answers = new Answers();
   const entrance = entranceOf(bench, PUT);
   const request = requestBytes(PUT, { key: b('a') });
-  const calls = [1, 2, 3].map((n) => entrance?.ask(answers, n, request, 500, place(n)));
+  const calls = [1, 2, 3].map((n) => entrance?.handle(answers, n, request, 500, place(n)));
   calls[1]?.cancel();
   const before = bench.replica.proposals.length;
-  entrance?.go();
+  entrance?.flush();
   expect(bench.replica.groups).toEqual([2]);
   expect(bench.replica.proposals.slice(before).map((p) => p.sequence)).toEqual([1, 3]);
   calls[2]?.cancel();
@@ -149,14 +153,14 @@ test.each(['before', 'after'])('a write keeps its place if time is up %s it was 
   const answers = new Answers();
   const entrance = entranceOf(bench, PUT);
   const request = requestBytes(PUT, { key: b('a') });
-  const late = entrance?.ask(answers, 1, request, 500, place(1));
-  entrance?.go();
+  const late = entrance?.handle(answers, 1, request, 500, place(1));
+  entrance?.flush();
   if (when === 'before') late?.cancel();
   bench.replica.tasks.run();
   if (when === 'after') late?.cancel();
-  entrance?.ask(answers, 2, request, 500, place(1));
-  entrance?.ask(answers, 3, request, 500, place(2));
-  entrance?.go();
+  entrance?.handle(answers, 2, request, 500, place(1));
+  entrance?.handle(answers, 3, request, 500, place(2));
+  entrance?.flush();
   bench.replica.tasks.run();
   expect(answers.heard.has(1)).toBe(when === 'after');
   expect(answers.heard.get(2)).toMatch(/^0 /);
@@ -167,14 +171,14 @@ test('what needs a second look is opened', () => {
   const bench = newBench();
   const answers = new Answers();
   const read = requestBytes(TXN, {});
-  expect(entranceOf(bench, TXN)?.ask(answers, 1, read, null, place(1))).toBe(null);
+  expect(entranceOf(bench, TXN)?.handle(answers, 1, read, null, place(1))).toBe(null);
   const write = requestBytes(PUT, { key: b('a') });
-  expect(entranceOf(bench, PUT)?.ask(answers, 1, write, null, null)).toBe(null);
-  expect(entranceOf(bench, PUT)?.ask(answers, 1, write, 0, place(1))).toBe(null);
+  expect(entranceOf(bench, PUT)?.handle(answers, 1, write, null, null)).toBe(null);
+  expect(entranceOf(bench, PUT)?.handle(answers, 1, write, 0, place(1))).toBe(null);
   expect(entranceOf(bench, RANGE, new Map([['key-glob', 'a*']]))).toBe(null);
   expect(entranceOf(bench, RANGE, new Map([['hasleader', 'true']]))).toBe(null);
   expect(entranceOf(bench, '/etcdserverpb.Watch/Watch')).toBe(null);
   Object.defineProperty(bench.replica, 'isLearner', { value: true });
-  expect(entranceOf(bench, RANGE)?.ask(answers, 1, write, null, null)).toBe(null);
+  expect(entranceOf(bench, RANGE)?.handle(answers, 1, write, null, null)).toBe(null);
   expect(answers.heard.size).toBe(0);
 });

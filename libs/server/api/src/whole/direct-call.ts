@@ -3,13 +3,13 @@
  * There may be a hundred thousand a second, so it is one object, and its answer goes straight to who asked.
  */
 import {
-  type AskedCall,
-  type Asker,
-  type CallHead,
+  type UnaryServerCall,
+  type UnaryResponder,
+  type RequestHeaders,
   CallerMetadata,
   Status,
   type StatusCode,
-  type WritePlace,
+  type WriteSequence,
 } from '@conclave/base';
 import type { ReadRound } from '@conclave/replica';
 import type { MethodRow } from '@conclave/wire';
@@ -21,36 +21,36 @@ import type { Awaited } from '../insight/where-it-waited.js';
 /** What all Calls under one head share. */
 export interface SharedHead {
   readonly api: ApiContext;
-  readonly head: CallHead;
+  readonly head: RequestHeaders;
   readonly row: MethodRow;
 }
 
-export abstract class DirectCall implements AskedCall, PastCall {
-  readonly ticket: number;
+export abstract class DirectCall implements UnaryServerCall, PastCall {
+  readonly callId: number;
   readonly body: Uint8Array;
-  isOver = false;
+  isFinished = false;
   startMs: number;
   awaited: Awaited = '';
   entry = 0;
   round: ReadRound | null = null;
   engineUs = 0;
   protected readonly shared: SharedHead;
-  protected readonly place: WritePlace | null;
-  readonly #asker: Asker;
+  protected readonly place: WriteSequence | null;
+  readonly #asker: UnaryResponder;
   readonly #timeoutMs: number | null;
 
   constructor(
     shared: SharedHead,
-    asker: Asker,
+    asker: UnaryResponder,
     ticket: number,
     body: Uint8Array,
     timeoutMs: number | null,
-    place: WritePlace | null,
+    place: WriteSequence | null,
     startMs = shared.api.replica.nowMs,
   ) {
     this.shared = shared;
     this.#asker = asker;
-    this.ticket = ticket;
+    this.callId = ticket;
     this.body = body;
     this.#timeoutMs = timeoutMs;
     this.place = place;
@@ -66,7 +66,7 @@ export abstract class DirectCall implements AskedCall, PastCall {
   }
 
   /** Made anew where its client is to be named: for those that were slow. */
-  get head(): CallHead {
+  get head(): RequestHeaders {
     const { head } = this.shared;
     if (this.place === null || this.place.address === '') return head;
     const metadata = new Map(head.metadata).set(CallerMetadata.ADDRESS, this.place.address);
@@ -75,9 +75,9 @@ export abstract class DirectCall implements AskedCall, PastCall {
 
   /** `nowMs`: for who knows what the time is. */
   reply(message: Uint8Array, nowMs = this.shared.api.replica.nowMs): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     this.#over(Status.OK, message.length, nowMs);
-    this.#asker.answered(this, message);
+    this.#asker.onResponse(this, message);
   }
 
   fail(code: ApiErrorCode): void {
@@ -86,13 +86,13 @@ export abstract class DirectCall implements AskedCall, PastCall {
   }
 
   end(code: StatusCode, text: string): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     this.#over(code, 0);
-    this.#asker.failed(this, code, text);
+    this.#asker.onError(this, code, text);
   }
 
   cancel(): void {
-    if (this.isOver) return;
+    if (this.isFinished) return;
     const tookMs = this.shared.api.replica.nowMs - this.startMs;
     this.#over(codeWhenLeft(this.#timeoutMs, tookMs), 0);
     this.stop();
@@ -105,7 +105,7 @@ export abstract class DirectCall implements AskedCall, PastCall {
   protected abstract count(isOk: boolean, tookMs: number): void;
 
   #over(code: StatusCode, answerBytes: number, nowMs = this.shared.api.replica.nowMs): void {
-    this.isOver = true;
+    this.isFinished = true;
     const { api, row } = this.shared;
     const tookMs = nowMs - this.startMs;
     this.count(code === Status.OK, tookMs);

@@ -1,5 +1,5 @@
 /** The entrance for whole Calls: which of them are answered directly, and by what. */
-import { type CallHead, type WholeHandler, isPlainMetadata } from '@conclave/base';
+import { type RequestHeaders, type UnaryHandler, isPlainMetadata } from '@conclave/base';
 import { KvService, METHOD_ROWS_BY_PATH } from '@conclave/wire';
 import type { ApiContext } from '../context.js';
 import { sessionIdOf } from '../session-metadata.js';
@@ -13,7 +13,7 @@ const WRITES: ReadonlyMap<string, WriteKind> = new Map([
 ]);
 
 /** Null: calls under this head are opened. */
-export function entranceOf(api: ApiContext, head: CallHead): WholeHandler | null {
+export function entranceOf(api: ApiContext, head: RequestHeaders): UnaryHandler | null {
   const { method, metadata } = head;
   const row = METHOD_ROWS_BY_PATH.get(method);
   if (row === undefined || !isPlainMetadata(metadata)) return null;

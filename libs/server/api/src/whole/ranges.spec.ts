@@ -1,4 +1,4 @@
-import { type Asker, EMPTY_METADATA, Status, encodeUtf8, peerAt } from '@conclave/base';
+import { type UnaryResponder, EMPTY_METADATA, Status, encodeUtf8, peerAt } from '@conclave/base';
 import { requestBytes } from '../testing/bench.js';
 import { SecuredBench } from '../testing/secured-bench.js';
 
@@ -12,15 +12,15 @@ test('rights are looked at once a read is confirmed: they may have changed since
     return () => undefined;
   };
   const ends: unknown[] = [];
-  const asker: Asker = {
-    answered: () => void ends.push('answered'),
-    failed: (_call, code, text) => void ends.push([code, text]),
+  const asker: UnaryResponder = {
+    onResponse: () => void ends.push('answered'),
+    onError: (_call, code, text) => void ends.push([code, text]),
   };
   const head = { method: METHOD, metadata: EMPTY_METADATA, timeoutMs: null, peer: peerAt('g') };
-  const ranges = bench.api.whole(head);
+  const ranges = bench.api.unary(head);
   const request = requestBytes(METHOD, { key: encodeUtf8('a') });
-  expect(ranges?.ask(asker, 1, request, null, null)).toMatchObject({ isOver: false });
-  ranges?.go();
+  expect(ranges?.handle(asker, 1, request, null, null)).toMatchObject({ isOver: false });
+  ranges?.flush();
   bench.enable();
   confirm();
   expect(ends).toEqual([[Status.INVALID_ARGUMENT, 'etcdserver: user name is empty']]);

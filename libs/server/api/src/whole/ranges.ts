@@ -1,5 +1,5 @@
 /** Ranges that come whole. Those that come together are confirmed as one linearizable read. */
-import { type Asker, Status, type WholeHandler } from '@conclave/base';
+import { type UnaryResponder, Status, type UnaryHandler } from '@conclave/base';
 import type { RangeResult } from '@conclave/mvcc';
 import type { ReadRound, ReplicaErrorCode } from '@conclave/replica';
 import { DecodeError, RangeRequest } from '@conclave/wire';
@@ -7,7 +7,7 @@ import { checkRange } from '../kv-check.js';
 import { DirectCall, type SharedHead } from './direct-call.js';
 import { goesDirectly, unreadable } from './gate.js';
 
-export class DirectRanges implements WholeHandler {
+export class DirectRanges implements UnaryHandler {
   readonly #shared: SharedHead;
   /** That wait for `go`. */
   #gathered: RangeCall[] = [];
@@ -18,8 +18,8 @@ export class DirectRanges implements WholeHandler {
     this.#shared = shared;
   }
 
-  ask(
-    asker: Asker,
+  handle(
+    asker: UnaryResponder,
     ticket: number,
     message: Uint8Array,
     timeoutMs: number | null,
@@ -43,7 +43,7 @@ export class DirectRanges implements WholeHandler {
     return call;
   }
 
-  go(): void {
+  flush(): void {
     const calls = this.#gathered;
     if (calls.length === 0) return;
     this.#gathered = [];
@@ -74,7 +74,7 @@ class RangeCall extends DirectCall {
 
   /** As `answer`. */
   confirmed(error: ReplicaErrorCode | null, round: ReadRound | null, nowMs: number): number {
-    if (this.isOver) return nowMs;
+    if (this.isFinished) return nowMs;
     this.awaited = 'read index';
     this.round = round;
     if (error === null) return this.answer(nowMs);
@@ -100,7 +100,7 @@ class RangeCall extends DirectCall {
       nowMs = api.replica.nowMs;
       const bytes = result.ok ? result.body.length : 0;
       api.readDone(this, 'range', nowMs - startMs, bytes, result.ok);
-      if (this.isOver) return;
+      if (this.isFinished) return;
       if (result.ok) this.reply(api.answer(result.revision, result.body), nowMs);
       else this.fail(result.code);
     };

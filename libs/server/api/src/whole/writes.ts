@@ -3,7 +3,7 @@
  * any.
  */
 import { type Caller, NOBODY, hasInvertedRange } from '@conclave/auth';
-import { type Asker, Status, type WholeHandler, type WritePlace } from '@conclave/base';
+import { type UnaryResponder, Status, type UnaryHandler, type WriteSequence } from '@conclave/base';
 import {
   type GroupCancel,
   type GroupDone,
@@ -70,7 +70,7 @@ export const TXN: WriteKind = {
   },
 };
 
-export class DirectWrites implements WholeHandler {
+export class DirectWrites implements UnaryHandler {
   readonly kind: WriteKind;
   readonly session: bigint;
   readonly #shared: SharedHead;
@@ -83,12 +83,12 @@ export class DirectWrites implements WholeHandler {
     this.session = session;
   }
 
-  ask(
-    asker: Asker,
+  handle(
+    asker: UnaryResponder,
     ticket: number,
     message: Uint8Array,
     timeoutMs: number | null,
-    place: WritePlace | null,
+    place: WriteSequence | null,
   ): WriteCall | null {
     const { api } = this.#shared;
     const isPlaced = place !== null;
@@ -102,13 +102,13 @@ export class DirectWrites implements WholeHandler {
       if (!(error instanceof DecodeError)) throw error;
       call.end(Status.INTERNAL, unreadable(error));
     }
-    if (this.#gathered.length === PROPOSAL_GROUP_MAX) this.go();
+    if (this.#gathered.length === PROPOSAL_GROUP_MAX) this.flush();
     return call;
   }
 
-  go(): void {
+  flush(): void {
     if (this.#gathered.length === 0) return;
-    const calls = this.#gathered.filter((call) => !call.isOver);
+    const calls = this.#gathered.filter((call) => !call.isFinished);
     this.#gathered = [];
     this.propose(calls);
   }
@@ -141,11 +141,11 @@ class WriteCall extends DirectCall implements Proposal {
   constructor(
     writes: DirectWrites,
     shared: SharedHead,
-    asker: Asker,
+    asker: UnaryResponder,
     ticket: number,
     body: Uint8Array,
     timeoutMs: number | null,
-    place: WritePlace | null,
+    place: WriteSequence | null,
   ) {
     super(shared, asker, ticket, body, timeoutMs, place);
     this.#writes = writes;
@@ -187,7 +187,7 @@ class WriteCall extends DirectCall implements Proposal {
     if (result.ok) this.entry = api.replica.appliedIndex;
     const { nowMs } = api.replica;
     api.durations.requestDone(operationOf(this.field), isOk, nowMs - this.#triedMs);
-    if (this.isOver) return;
+    if (this.isFinished) return;
     if (!isOk && this.#tries > 1 && api.isOutdated(head, result)) {
       this.#tries--;
       this.#triedMs = nowMs;

@@ -22,7 +22,7 @@ import {
   type ServerCallEvents,
   Status,
   type StatusCode,
-  type WholeCall,
+  type UnaryClientCall,
   withPlace,
 } from '@conclave/base';
 import { VirtualClock } from '@conclave/testkit';
@@ -142,7 +142,7 @@ export class FakeMember implements Channel {
   linkId = -1;
   readonly #clock: SeededClock;
   readonly #service: MemberService;
-  readonly #whole = new WeakMap<WholeCall, ClientCall>();
+  readonly #whole = new WeakMap<UnaryClientCall, ClientCall>();
 
   constructor(clock: SeededClock, id: bigint, service: MemberService) {
     this.#clock = clock;
@@ -154,9 +154,9 @@ export class FakeMember implements Channel {
     return 1 + this.#clock.random.below(this.delayMaxMs);
   }
 
-  ask(call: WholeCall): boolean {
+  sendUnary(call: UnaryClientCall): boolean {
     if (!this.#clock.random.chance(this.wholeChance)) return false;
-    const { method, metadata, place, timeoutMs, request } = call;
+    const { method, metadata, writeSequence: place, timeoutMs, request } = call;
     const answer = new WholeAnswer(call);
     const opened = this.open(method, withPlace(metadata, place), timeoutMs, answer);
     this.#whole.set(call, opened);
@@ -168,7 +168,7 @@ export class FakeMember implements Channel {
     return true;
   }
 
-  giveUp(call: WholeCall): void {
+  cancelUnary(call: UnaryClientCall): void {
     this.#whole.get(call)?.cancel();
   }
 
@@ -199,10 +199,10 @@ export class FakeMember implements Channel {
 
 /** How a whole call ends, told by the events of an opened one. */
 class WholeAnswer implements ClientCallEvents {
-  readonly #call: WholeCall;
+  readonly #call: UnaryClientCall;
   #message: Uint8Array | null = null;
 
-  constructor(call: WholeCall) {
+  constructor(call: UnaryClientCall) {
     this.#call = call;
   }
 
@@ -212,9 +212,9 @@ class WholeAnswer implements ClientCallEvents {
 
   ended(code: StatusCode, text: string, origin: EndOrigin = 'handler'): void {
     const message = this.#message;
-    if (code !== Status.OK || message === null) return this.#call.failed(code, text, origin);
+    if (code !== Status.OK || message === null) return this.#call.onError(code, text, origin);
     const isLong = message.length > LINK_UNARY_BYTES_MAX;
-    this.#call.answered(isLong ? new LongMessage([message], message.length) : message);
+    this.#call.onResponse(isLong ? new LongMessage([message], message.length) : message);
   }
 
   drained(): void {}
@@ -233,7 +233,7 @@ export class ClientSide {
   constructor(clock: SeededClock, router: Router, method: string, options: ClientOptions = {}) {
     this.#clock = clock;
     const call: ServerCall = {
-      head: {
+      headers: {
         method,
         metadata: options.metadata ?? EMPTY_METADATA,
         timeoutMs: options.timeoutMs ?? null,

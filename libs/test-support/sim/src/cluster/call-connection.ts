@@ -231,7 +231,7 @@ class SimCall {
     this.#serverState = 'open';
     const { server } = this.#channel.connection;
     const serverCall: ServerCall = {
-      head: {
+      headers: {
         method: this.#method,
         metadata: this.#metadata,
         timeoutMs: this.#timeoutMs,

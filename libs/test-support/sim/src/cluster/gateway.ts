@@ -8,7 +8,7 @@ import {
   type Probe,
   type Random,
   Status,
-  refuseCall,
+  rejectCall,
 } from '@conclave/base';
 import { GatewayCore, gatewayOptions } from '@conclave/router';
 import { type DialWorld, SimDial } from './gateway-dial.js';
@@ -52,7 +52,7 @@ export class SimGateway implements Endpoint {
       open: (call) => {
         const router = this.#core?.router;
         if (router !== undefined) return openWhole(router, call);
-        return refuseCall(call, Status.UNAVAILABLE, 'connection refused');
+        return rejectCall(call, Status.UNAVAILABLE, 'connection refused');
       },
     };
   }

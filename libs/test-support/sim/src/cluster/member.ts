@@ -102,7 +102,7 @@ export class SimMember {
     this.disk = new MemberDisk(this.host, () => timeline.nowMs, world.shape.disk, random.fork());
     this.handler = {
       open: (call) => (this.#running?.api ?? NOT_READY).open(call),
-      whole: (head) => this.#running?.api.whole?.(head) ?? null,
+      unary: (head) => this.#running?.api.unary?.(head) ?? null,
     };
   }
 

@@ -1,7 +1,7 @@
 /** A client's gets as a gRPC edge hands them to a gateway: whole, where the gateway takes them so. */
 import {
-  type AskedCall,
-  type Asker,
+  type UnaryServerCall,
+  type UnaryResponder,
   type CallHandler,
   type ServerCall,
   type ServerCallEvents,
@@ -11,14 +11,14 @@ import {
 import { KvService } from '@conclave/wire';
 
 export function openWhole(handler: CallHandler, call: ServerCall): ServerCallEvents {
-  if (call.head.method !== KvService.range.path) return handler.open(call);
+  if (call.headers.method !== KvService.range.path) return handler.open(call);
   return new WholeWay(handler, call);
 }
 
-class WholeWay implements ServerCallEvents, Asker {
+class WholeWay implements ServerCallEvents, UnaryResponder {
   readonly #handler: CallHandler;
   readonly #call: ServerCall;
-  #asked: AskedCall | null = null;
+  #asked: UnaryServerCall | null = null;
   #isOver = false;
   /** Where it was not taken whole. */
   #opened: ServerCallEvents | null = null;
@@ -29,10 +29,10 @@ class WholeWay implements ServerCallEvents, Asker {
   }
 
   message(bytes: Uint8Array): void {
-    const { head } = this.#call;
-    const whole = this.#handler.whole?.(head) ?? null;
-    this.#asked = whole?.ask(this, 1, bytes, head.timeoutMs, null) ?? null;
-    if (this.#asked !== null) return whole?.go();
+    const { headers: head } = this.#call;
+    const whole = this.#handler.unary?.(head) ?? null;
+    this.#asked = whole?.handle(this, 1, bytes, head.timeoutMs, null) ?? null;
+    if (this.#asked !== null) return whole?.flush();
     this.#opened = this.#handler.open(this.#call);
     this.#opened.message(bytes);
   }
@@ -51,13 +51,13 @@ class WholeWay implements ServerCallEvents, Asker {
     this.#opened?.drained();
   }
 
-  answered(_call: AskedCall, message: Uint8Array): void {
+  onResponse(_call: UnaryServerCall, message: Uint8Array): void {
     this.#isOver = true;
     this.#call.send(message);
     this.#call.end(Status.OK, '');
   }
 
-  failed(_call: AskedCall, code: StatusCode, text: string): void {
+  onError(_call: UnaryServerCall, code: StatusCode, text: string): void {
     this.#isOver = true;
     this.#call.end(code, text);
   }

@@ -13,7 +13,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   type ServerCall,
   type ServerCallEvents,
   Status,
@@ -51,7 +51,7 @@ const JSON_TYPE = 'application/json';
 const ONE_PIECE_BYTES_MAX = 64 * 1024;
 
 export class JsonExchange implements ServerCall {
-  readonly head: CallHead;
+  readonly headers: RequestHeaders;
   readonly #method: JsonMethod;
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
@@ -70,13 +70,13 @@ export class JsonExchange implements ServerCall {
   #slow: NodeJS.Timeout | null = null;
 
   constructor(
-    head: CallHead,
+    head: RequestHeaders,
     method: JsonMethod,
     request: IncomingMessage,
     response: ServerResponse,
     host: JsonExchangeHost,
   ) {
-    this.head = head;
+    this.headers = head;
     this.#method = method;
     this.#request = request;
     this.#response = response;
@@ -87,7 +87,7 @@ export class JsonExchange implements ServerCall {
 
   /** Begins to read; afterwards everything comes by events. */
   start(): void {
-    const { timeoutMs } = this.head;
+    const { timeoutMs } = this.headers;
     this.#response.once('close', () => this.#gone());
     if (timeoutMs !== null && timeoutMs < DEADLINE_MS_MIN) {
       this.#deadlineExceeded();

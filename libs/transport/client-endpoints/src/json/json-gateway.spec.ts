@@ -144,7 +144,7 @@ test('a request is a Call: message, half close, answer; and knows its route', as
   };
   const answer = await post('/v3beta/kv/put', '{"key":"YQ=="}', { 'Grpc-Timeout': '5S' });
   expect(answer).toEqual({ status: 200, body: '{}' });
-  expect(handler.calls[0]?.head).toMatchObject({
+  expect(handler.calls[0]?.headers).toMatchObject({
     method: '/etcdserverpb.KV/Put',
     timeoutMs: 5000,
     http: { method: 'POST', route: '/v3/kv/put' },

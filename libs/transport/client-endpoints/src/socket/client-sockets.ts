@@ -14,7 +14,7 @@ import {
   type CallHandler,
   type PeerIdentity,
   type Probe,
-  refuseCall,
+  rejectCall,
   type ServerCall,
   type ServerCallEvents,
   Status,
@@ -164,11 +164,11 @@ export class ClientSockets {
   }
 
   #open(call: ServerCall): ServerCallEvents {
-    const { method } = call.head;
+    const { method } = call.headers;
     const service = method.slice(1, method.lastIndexOf('/'));
     const door = this.#ports.services.get(service);
     if (door !== undefined) return door.open(call);
-    return refuseCall(call, Status.UNIMPLEMENTED, `unknown service ${service}`);
+    return rejectCall(call, Status.UNIMPLEMENTED, `unknown service ${service}`);
   }
 
   /**

@@ -1,7 +1,7 @@
 /** What the tests of this room put behind the edge. */
 import {
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   type ServerCall,
   type ServerCallEvents,
   Status,
@@ -13,7 +13,7 @@ import type { AlarmName, NodeVersions, NodeView } from '../node-view.js';
 
 /** A member of a few lines: Range answers, Watch stays open, everything else is unknown. */
 export class Member implements CallHandler, NodeView {
-  readonly heads: CallHead[] = [];
+  readonly heads: RequestHeaders[] = [];
   readonly ranges: RangeRequest[] = [];
   active: AlarmName[] = [];
   leader = true;
@@ -47,7 +47,7 @@ export class Member implements CallHandler, NodeView {
   }
 
   open(call: ServerCall): ServerCallEvents {
-    this.heads.push(call.head);
+    this.heads.push(call.headers);
     return {
       message: (bytes) => this.#message(call, bytes),
       halfClosed() {},
@@ -57,7 +57,7 @@ export class Member implements CallHandler, NodeView {
   }
 
   #message(call: ServerCall, bytes: Uint8Array): void {
-    if (call.head.method === WatchService.watch.path || this.isStuck) return;
+    if (call.headers.method === WatchService.watch.path || this.isStuck) return;
     const range = RangeRequest.decode(bytes);
     this.ranges.push(range);
     const failure = this.rangeFailure;

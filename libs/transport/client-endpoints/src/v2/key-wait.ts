@@ -10,7 +10,7 @@
 import type { ServerResponse } from 'node:http';
 import {
   type CallHandler,
-  type CallHead,
+  type RequestHeaders,
   type ServerCall,
   type ServerCallEvents,
   Status,
@@ -140,7 +140,7 @@ export class KeyWait {
 
 /** One try at one member. */
 class WaitTry implements ServerCall {
-  readonly head: CallHead;
+  readonly headers: RequestHeaders;
   readonly #wait: KeyWait;
   #events: ServerCallEvents | null = null;
   #isDrainWanted = false;
@@ -148,7 +148,7 @@ class WaitTry implements ServerCall {
 
   constructor(wait: KeyWait, asker: Asker) {
     this.#wait = wait;
-    this.head = { method: V2Service.wait.path, timeoutMs: null, ...asker };
+    this.headers = { method: V2Service.wait.path, timeoutMs: null, ...asker };
   }
 
   start(handler: CallHandler, request: Uint8Array): void {

@@ -40,7 +40,8 @@ class Store implements CallHandler {
     this.calls.push(call);
     return {
       message: (bytes) => {
-        if (call.head.method.startsWith('/conclave.V2/')) this.asked.push(V2Request.decode(bytes));
+        if (call.headers.method.startsWith('/conclave.V2/'))
+          this.asked.push(V2Request.decode(bytes));
         this.answer(call, bytes);
       },
       halfClosed() {},
@@ -258,7 +259,7 @@ describe('waits', () => {
 
   test('with quorum there is no wait, as at etcd', async () => {
     expect((await ask('GET', '/v2/keys/a?wait=true&quorum=true')).body).toBe(`${GOT}\n`);
-    expect(store.calls[0]?.head.method).toBe(V2Service.do.path);
+    expect(store.calls[0]?.headers.method).toBe(V2Service.do.path);
   });
 
   test('a wait whose member went away is asked again from behind what its client knows', async () => {
@@ -321,7 +322,7 @@ describe('who asks', () => {
     let logins = 0;
     let isStale = false;
     store.answer = (call) => {
-      const { method, metadata } = call.head;
+      const { method, metadata } = call.headers;
       if (method === AuthService.authenticate.path) {
         call.send(
           AuthenticateResponse.encode(AuthenticateResponse.create({ token: `t${++logins}` })),
@@ -341,7 +342,7 @@ describe('who asks', () => {
   test('a wait is not refused for a stale token', async () => {
     let logins = 0;
     store.answer = (call) => {
-      const { method, metadata } = call.head;
+      const { method, metadata } = call.headers;
       if (method === AuthService.authenticate.path) {
         const token = `t${++logins}`;
         call.send(AuthenticateResponse.encode(AuthenticateResponse.create({ token })));
@@ -361,7 +362,7 @@ describe('who asks', () => {
     let logins = 0;
     const shown: (string | undefined)[] = [];
     store.answer = (call) => {
-      const { method, metadata } = call.head;
+      const { method, metadata } = call.headers;
       if (method === AuthService.authenticate.path) {
         const token = `t${++logins}`;
         call.send(AuthenticateResponse.encode(AuthenticateResponse.create({ token })));
@@ -379,7 +380,7 @@ describe('who asks', () => {
 
   test('a wrong password, and nobody where somebody is needed, get code 110', async () => {
     store.answer = (call) => {
-      const isLogin = call.head.method === AuthService.authenticate.path;
+      const isLogin = call.headers.method === AuthService.authenticate.path;
       const text = isLogin
         ? 'authentication failed, invalid user ID or password'
         : 'user name is empty';
@@ -394,11 +395,11 @@ describe('who asks', () => {
 
   test('while authentication is off a password is not looked at', async () => {
     store.answer = (call) => {
-      if (call.head.method !== AuthService.authenticate.path) reply(call, { event: GOT });
+      if (call.headers.method !== AuthService.authenticate.path) reply(call, { event: GOT });
       else call.end(Status.FAILED_PRECONDITION, 'etcdserver: authentication is not enabled');
     };
     expect((await ask('GET', '/v2/keys', null, basic('a:b'))).status).toBe(200);
-    expect(store.calls.at(-1)?.head.metadata.has('authorization')).toBe(false);
+    expect(store.calls.at(-1)?.headers.metadata.has('authorization')).toBe(false);
   });
 });
 

@@ -32,7 +32,7 @@ export class V2Http {
   constructor(limits: V2Limits, { services, clusterId }: V2Ports) {
     const handler: CallHandler = {
       open: (call) => {
-        const [, service = ''] = call.head.method.split('/');
+        const [, service = ''] = call.headers.method.split('/');
         return (services.get(service) as CallHandler).open(call);
       },
     };

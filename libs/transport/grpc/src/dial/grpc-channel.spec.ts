@@ -60,7 +60,7 @@ describe('GrpcChannel', () => {
       ['raw-bin', '\u0000\u00ff'],
     ]);
     await channel.unary('/test.Echo/Unary', encodeUtf8('x'), { metadata });
-    const seen = rig.calls[0]?.call.head.metadata;
+    const seen = rig.calls[0]?.call.headers.metadata;
     expect(seen?.get('token')).toBe('abc');
     expect(seen?.get('raw-bin')).toBe('\u0000\u00ff');
   });

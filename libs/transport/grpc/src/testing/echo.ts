@@ -94,7 +94,7 @@ const METHODS: Readonly<Record<string, Behaviour>> = {
   /** Answers with the metadata it was sent. */
   Metadata: ({ call }) => ({
     halfClosed() {
-      call.send(encodeUtf8(JSON.stringify([...call.head.metadata])));
+      call.send(encodeUtf8(JSON.stringify([...call.headers.metadata])));
       call.end(Status.OK, '');
     },
   }),
@@ -113,7 +113,7 @@ export function echoHandler(calls: SeenCall[], event: () => void): CallHandler {
     open(call) {
       const seen: SeenCall = { call, messages: [], halfClosed: false, cancelled: false, drains: 0 };
       calls.push(seen);
-      const name = call.head.method.slice('/test.Echo/'.length);
+      const name = call.headers.method.slice('/test.Echo/'.length);
       const behaviour = Object.hasOwn(METHODS, name) ? METHODS[name] : undefined;
       if (behaviour === undefined) {
         call.end(Status.UNIMPLEMENTED, `unknown method ${name} for service test.Echo`);

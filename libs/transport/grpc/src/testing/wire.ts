@@ -197,9 +197,9 @@ export class Wire implements ConnectionHost<Http2Connection> {
   constructor(
     limits: Partial<GrpcLimits> = {},
     room: WireRoom = wireRoom(),
-    whole: CallHandler['whole'] = () => null,
+    whole: CallHandler['unary'] = () => null,
   ) {
-    this.#handler = { ...echoHandler(this.calls, () => undefined), whole };
+    this.#handler = { ...echoHandler(this.calls, () => undefined), unary: whole };
     this.limits = grpcLimits(limits);
     this.scratch = room.scratch;
     this.#out = room.out;

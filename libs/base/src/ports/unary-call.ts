@@ -9,7 +9,7 @@ import type { LongMessage } from '../long-message.js';
 import type { EndOrigin, Metadata, StatusCode } from './call.js';
 
 /** Which write of its session a Call is: what `SessionMetadata` says in words, beside the session itself. */
-export interface WritePlace {
+export interface WriteSequence {
   /** From 1. */
   readonly sequence: number;
   /** In [1, sequence]. */
@@ -21,48 +21,48 @@ export interface WritePlace {
 // ------------------------------------------------------------------ who answers
 
 /** Answers whole Calls of one head. */
-export interface WholeHandler {
+export interface UnaryHandler {
   /**
    * Takes a Call; `ticket` is the asker's name for it. `message` is a view that may pin much more: whoever
    * keeps it for long copies it. May be answered before this returns. Null: this one is to be opened.
    */
-  ask(
-    asker: Asker,
-    ticket: number,
+  handle(
+    responder: UnaryResponder,
+    callId: number,
     message: Uint8Array,
     timeoutMs: number | null,
-    place: WritePlace | null,
-  ): AskedCall | null;
+    writeSequence: WriteSequence | null,
+  ): UnaryServerCall | null;
   /** No more come with those asked before: to be called in the turn of the last `ask`. */
-  go(): void;
+  flush(): void;
 }
 
 /** A Call as its handler has it. */
-export interface AskedCall {
-  readonly ticket: number;
+export interface UnaryServerCall {
+  readonly callId: number;
   /** Bytes of its request, held until it is over. */
   readonly requestBytes: number;
   /** It was answered or cancelled. */
-  readonly isOver: boolean;
+  readonly isFinished: boolean;
   /** Its client went away, or its time is up: stop work, answer nothing. */
   cancel(): void;
 }
 
 /** Is told how each Call ended that was not cancelled: once, by one of the two. */
-export interface Asker {
+export interface UnaryResponder {
   /** It ended well. Ownership of `message` passes on: never changed afterwards. */
-  answered(call: AskedCall, message: Uint8Array): void;
-  failed(call: AskedCall, code: StatusCode, text: string): void;
+  onResponse(call: UnaryServerCall, message: Uint8Array): void;
+  onError(call: UnaryServerCall, code: StatusCode, text: string): void;
 }
 
 // ------------------------------------------------------------------ who asks
 
 /** A Call that is sent whole, as whoever asks it has it; told once how it ended, by one of the two. */
-export interface WholeCall {
+export interface UnaryClientCall {
   readonly method: string;
   /** What it shares with other Calls: said once over a link, above all if it is the same object. */
   readonly metadata: Metadata;
-  readonly place: WritePlace | null;
+  readonly writeSequence: WriteSequence | null;
   readonly timeoutMs: number | null;
   readonly request: Uint8Array;
   /** Belongs to the channel; 0: it has none. */
@@ -70,6 +70,6 @@ export interface WholeCall {
   /** Belongs to the channel: it has left. */
   isSent: boolean;
   /** As `message` or `longMessage`, and `ended` of `ClientCallEvents` with OK. */
-  answered(message: Uint8Array | LongMessage): void;
-  failed(code: StatusCode, text: string, origin: EndOrigin): void;
+  onResponse(message: Uint8Array | LongMessage): void;
+  onError(code: StatusCode, text: string, origin: EndOrigin): void;
 }
