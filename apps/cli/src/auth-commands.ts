@@ -1,6 +1,6 @@
 /** `user ...`, `role ...` and `auth ...`: asks the cluster, prints what came of it. */
 import { unreachable } from '@conclave/base';
-import { AuthRoleGetResponse, AuthService } from '@conclave/wire';
+import { EtcdError, AuthRoleGetResponse, AuthService } from '@conclave/wire';
 import { type AuthVerb, type NewPassword, readAccess } from './auth-command-line.js';
 import { revokedKeysText } from './auth-text.js';
 import { askAndShow, mustHaveForm } from './cluster/shown.js';
@@ -106,9 +106,9 @@ async function enable({ endpoints }: Place): Promise<void> {
   try {
     await endpoints.ask(AuthService.authEnable, {});
   } catch (error) {
-    if (failureText(error) !== 'etcdserver: root user does not have root role') throw error;
+    if (failureText(error) !== EtcdError.ROOT_ROLE_MISSING) throw error;
     await endpoints.ask(AuthService.roleAdd, { name: 'root' }).catch((fault: unknown) => {
-      if (failureText(fault) !== 'etcdserver: role name already exists') throw fault;
+      if (failureText(fault) !== EtcdError.ROLE_EXISTS) throw fault;
     });
     await endpoints.ask(AuthService.userGrantRole, { user: 'root', role: 'root' });
     await endpoints.ask(AuthService.authEnable, {});

@@ -12,7 +12,7 @@
 import { hexId } from '@conclave/base';
 import { GrpcCallError } from '@conclave/grpc';
 import { newcomerOf, replaceFault } from '@conclave/diagnostics';
-import { ClusterService, type Member } from '@conclave/wire';
+import { EtcdError, ClusterService, type Member } from '@conclave/wire';
 import type { Endpoints } from './endpoints.js';
 import { type Printer, doneText, startingText } from './member-text.js';
 import { addLearner, promoteWhenReady } from './newcomer.js';
@@ -29,11 +29,7 @@ export interface ReplaceAsked {
 }
 
 /** Answers that pass by themselves, as the dead one may have led. */
-const PASSING = [
-  'etcdserver: leader changed',
-  'etcdserver: no leader',
-  'etcdserver: request timed out',
-];
+const PASSING = [EtcdError.LEADER_CHANGED, EtcdError.NO_LEADER, EtcdError.TIMEOUT];
 const TRIES_MAX = 10;
 const PAUSE_MS = 1000;
 

@@ -6,6 +6,7 @@ import { Status, hexId } from '@conclave/base';
 import { GrpcCallError } from '@conclave/grpc';
 import { newcomerState } from '@conclave/diagnostics';
 import {
+  EtcdError,
   ClusterService,
   type MemberAddResponse,
   type MemberListResponse,
@@ -71,7 +72,7 @@ export async function addLearner(
       const request = { peerURLs: [...peerURLs], isLearner: true };
       return await endpoints.ask(ClusterService.memberAdd, request);
     } catch (error) {
-      const isPassing = (error as Error).message === 'etcdserver: unhealthy cluster';
+      const isPassing = (error as Error).message === EtcdError.UNHEALTHY_CLUSTER;
       if (!isPassing || performance.now() > deadlineMs) throw error;
       if (!said) {
         say('the cluster is unhealthy; waiting until all members have been connected for 5s');

@@ -7,7 +7,7 @@
  */
 import { type ReadonlySignal, signal } from '@preact/signals';
 import { Client, ClientError, type User } from '@conclave/sdk';
-import { InsightService } from '@conclave/wire';
+import { EtcdError, InsightService } from '@conclave/wire';
 
 export type Session =
   | { readonly type: 'connecting' }
@@ -79,7 +79,7 @@ export async function openSession(
     if (!(error instanceof ClientError)) throw error;
     if (state.value !== meanwhile) return;
     if (isUnanswered(error)) return comeBack(user, reasonOf(error));
-    const isFirst = user === null && error.message === 'etcdserver: user name is empty';
+    const isFirst = user === null && error.message === EtcdError.USER_EMPTY;
     state.value = { type: 'login', reason: isFirst ? '' : loginReason(error) };
   }
 }
@@ -127,7 +127,7 @@ export function isUnanswered({ code }: ClientError): boolean {
 }
 
 export function isLoginWanted({ code, message }: ClientError): boolean {
-  return code === 'unauthenticated' || message === 'etcdserver: user name is empty';
+  return code === 'unauthenticated' || message === EtcdError.USER_EMPTY;
 }
 
 /** The cluster no longer takes what it was shown: a password was changed, a user deleted. */

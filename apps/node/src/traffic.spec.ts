@@ -17,7 +17,7 @@ const handler: CallHandler = {
 
 function ask(traffic: Traffic, address: string, method: string, request: Uint8Array): void {
   const head = { method, metadata: new Map(), timeoutMs: null, peer: peerAt(address) };
-  const call = { head, send: () => true, end() {}, pauseInput() {}, resumeInput() {} };
+  const call = { headers: head, send: () => true, end() {}, pauseInput() {}, resumeInput() {} };
   traffic
     .counted(handler)
     .open(call as ServerCall)

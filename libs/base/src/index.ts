@@ -119,3 +119,4 @@ export {
   type TraceValue,
   tracedHead,
 } from './ports/trace.js';
+export { prefixEnd, prefixRangeEnd } from './prefix.js';

@@ -1,4 +1,5 @@
 import { ConclaveError, type EndOrigin, Status, type StatusCode } from '@conclave/base';
+import { EtcdError } from '@conclave/wire';
 
 /**
  * The values of `ClientError.code`.
@@ -111,7 +112,7 @@ const CODES: Readonly<Record<StatusCode, ClientErrorCode>> = {
 /**
  * etcd returns OUT_OF_RANGE for both compacted and future revisions, so only the text identifies this.
  */
-const COMPACTED = 'etcdserver: mvcc: required revision has been compacted';
+const COMPACTED = EtcdError.COMPACTED;
 
 /** Converts a gRPC status to an error. The server's message is not changed. */
 export function errorOfStatus(

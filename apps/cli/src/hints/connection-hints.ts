@@ -1,5 +1,6 @@
 /** Suggests the flag or URL that fixes a failed connection or a rejected anonymous request. */
 import { Status } from '@conclave/base';
+import { EtcdError } from '@conclave/wire';
 import { type CallFailure, recentFailures } from './failure-log.js';
 import { probe } from './scheme-probe.js';
 
@@ -9,7 +10,6 @@ const UNKNOWN_CA =
 /** The TLS alerts with which servers reject a missing or untrusted client certificate. */
 const CLIENT_CERTIFICATE_REJECTED =
   /tls: (certificate required|bad certificate|unknown ca|handshake failure)/;
-const NO_USER = 'etcdserver: user name is empty';
 
 /** Returns the hints for the calls that have failed in this process, without duplicates. */
 export async function connectionHints(): Promise<readonly string[]> {
@@ -20,7 +20,7 @@ export async function connectionHints(): Promise<readonly string[]> {
 export async function hintFor(failure: CallFailure): Promise<string | null> {
   const { url, code, message, isFromServer, flagPrefix = '', hasClientCertificate } = failure;
   const flag = (name: string): string => `--${flagPrefix}${name}`;
-  if (message === NO_USER)
+  if (message === EtcdError.USER_EMPTY)
     return `authentication is enabled. Pass ${flag('user')} NAME[:PASSWORD].`;
   if (isFromServer || code !== Status.UNAVAILABLE) return null;
   if (UNKNOWN_CA.test(message)) {

@@ -2,7 +2,7 @@
  * `watch`: prints events as they come, or runs a command for each; with `-i` the watches are typed.
  */
 import { decodeUtf8, fromByteString } from '@conclave/base';
-import { EventType, WatchResponse } from '@conclave/wire';
+import { EtcdError, EventType, WatchResponse } from '@conclave/wire';
 import { ExitFault } from '../command-fault.js';
 import { WATCH } from '../flag-table.js';
 import { goQuote } from '../print/go-quote.js';
@@ -88,8 +88,8 @@ class CommandFailed extends ExitFault {
 }
 
 function reasonOf({ compactRevision, cancelReason }: WatchResponse): string {
-  if (compactRevision > 0) return 'etcdserver: mvcc: required revision has been compacted';
-  return cancelReason || 'etcdserver: mvcc: required revision is a future revision';
+  if (compactRevision > 0) return EtcdError.COMPACTED;
+  return cancelReason || EtcdError.FUTURE_REVISION;
 }
 
 /** Watches go on while further ones are typed; the end of the input ends all. */

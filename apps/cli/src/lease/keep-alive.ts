@@ -1,7 +1,7 @@
 /** Renews a lease at whichever endpoint answers, as often as its life wants it. */
 import { Status, assertDefined } from '@conclave/base';
 import { GrpcCallError } from '@conclave/grpc';
-import { type LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
+import { EtcdError, type LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
 
 const RETRY_MS = 500;
@@ -9,7 +9,7 @@ const RETRY_MS = 500;
 const TRIES = 5;
 /** Of a lease whose time to live nobody has told yet: etcd's client takes the same. */
 const TTL_MS_FIRST = 5_000;
-export const LEASE_IS_GONE = 'etcdserver: requested lease not found';
+export const LEASE_IS_GONE = EtcdError.LEASE_NOT_FOUND;
 
 export class KeepAlive {
   readonly #endpoints: Endpoints;

@@ -8,6 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { EMPTY_METADATA, type Metadata, Status, toByteString } from '@conclave/base';
 import { GrpcCallError, type GrpcStream } from '@conclave/grpc';
 import {
+  EtcdError,
   AlarmAction,
   AlarmType,
   AuthService,
@@ -251,5 +252,5 @@ export function isTooLarge({ message }: GrpcCallError): boolean {
 export function isPassing(error: unknown): boolean {
   if (!(error instanceof GrpcCallError) || isTooLarge(error)) return false;
   if (error.code === Status.UNAVAILABLE || error.code === Status.DEADLINE_EXCEEDED) return true;
-  return error.origin !== 'handler' || error.message === 'etcdserver: too many requests';
+  return error.origin !== 'handler' || error.message === EtcdError.TOO_MANY_REQUESTS;
 }

@@ -8,6 +8,7 @@
  */
 import { concatBytes } from '@conclave/base';
 import {
+  EtcdError,
   DeleteRangeRequest,
   type Event,
   EventType,
@@ -66,9 +67,7 @@ export class Mirror {
     await new Watching(this.#from, asked).run(async (response) => {
       if (response.canceled) {
         const isCompacted = response.compactRevision > 0;
-        reason = isCompacted
-          ? 'etcdserver: mvcc: required revision has been compacted'
-          : response.cancelReason;
+        reason = isCompacted ? EtcdError.COMPACTED : response.cancelReason;
         return false;
       }
       await this.#follow(response.events);

@@ -4,14 +4,14 @@
  */
 import { newcomerOf } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
-import { ClusterService, type Member } from '@conclave/wire';
+import { EtcdError, ClusterService, type Member } from '@conclave/wire';
 
 const PASSING = [
   // Links count as healthy after five seconds.
-  'etcdserver: unhealthy cluster',
-  'etcdserver: leader changed',
-  'etcdserver: no leader',
-  'etcdserver: request timed out',
+  EtcdError.UNHEALTHY_CLUSTER,
+  EtcdError.LEADER_CHANGED,
+  EtcdError.NO_LEADER,
+  EtcdError.TIMEOUT,
 ];
 const TRIES_MAX = 15;
 const PAUSE_MS = 1_000;

@@ -1,6 +1,7 @@
 import { EMPTY_BYTES, type Revision, toByteString } from '@conclave/base';
 import type { KeyGlob } from '@conclave/mvcc';
 import {
+  EtcdError,
   ALIKE_BYTES_MAX,
   type WatchCreateRequest,
   type WatchRequest,
@@ -29,9 +30,7 @@ import { Watcher } from './watcher.js';
 
 const EMPTY_RANGE = 'mvcc: watcher range is empty';
 const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream';
-const COMPACTED = 'etcdserver: mvcc: required revision has been compacted';
 /** etcd knows no such bound; its text for overload. */
-const TOO_MANY = 'etcdserver: too many requests';
 
 const FILTER_NO_PUT = 0;
 const FILTER_NO_DELETE = 1;
@@ -230,8 +229,9 @@ export class Stream implements WatchStream {
     );
     if (refusal !== null) return this.#refuse(refusal);
     // A watcher compacted away keeps its id but wants nothing more; the bound counts it all the same.
-    if (this.#watchers.size >= this.#options.watchersMax) return this.#refuse(TOO_MANY);
-    if (create.startRevision < 0) return this.#refuse(COMPACTED);
+    if (this.#watchers.size >= this.#options.watchersMax)
+      return this.#refuse(EtcdError.TOO_MANY_REQUESTS);
+    if (create.startRevision < 0) return this.#refuse(EtcdError.COMPACTED);
     if (range === null) return this.#refuse(EMPTY_RANGE);
     if (create.watchId !== 0 && this.#watchers.has(create.watchId))
       return this.#refuse(DUPLICATE_ID);

@@ -1,12 +1,11 @@
 /** Parses the `errors` field of Maintenance.Status, which a member returns even without a quorum. */
-import { type AlarmMember, AlarmType } from '@conclave/wire';
+import { EtcdError, type AlarmMember, AlarmType } from '@conclave/wire';
 import type { MemberFacts } from './facts.js';
 
 /** etcd omits a member ID of zero. */
 const ALARM = /^(?:memberID:\s*(\d+)\s+)?alarm:\s*(\w+)/;
 const MIGRATION = /^conclave: .*migrat/;
 const DISK_STALLED = 'conclave: the disk has stalled';
-const NO_LEADER = 'etcdserver: no leader';
 const ALARM_TYPES = new Map([
   ['NOSPACE', AlarmType.NOSPACE],
   ['CORRUPT', AlarmType.CORRUPT],
@@ -32,7 +31,7 @@ export function statusErrorsOf({ status }: MemberFacts): StatusErrors {
     if (alarm !== undefined) alarms.push({ memberID: BigInt(id), alarm });
     else if (MIGRATION.test(error)) isMigrating = true;
     else if (error === DISK_STALLED) isDiskStalled = true;
-    else if (error !== NO_LEADER) unrecognized.push(error);
+    else if (error !== EtcdError.NO_LEADER) unrecognized.push(error);
   }
   return { alarms, isMigrating, isDiskStalled, unrecognized };
 }

@@ -12,7 +12,7 @@ import {
   Status,
   type StatusCode,
 } from '@conclave/base';
-import { copyOf } from '@conclave/wire';
+import { EtcdError, copyOf } from '@conclave/wire';
 import type { CallScheduler } from './call-scheduler.js';
 import { COPY_BYTES_MAX, Inbound, type InboundOwner, type LinkBudget } from './inbound.js';
 import type { CallsOptions } from './options.js';
@@ -63,7 +63,7 @@ export class AnsweredCall implements ServerCall, OutboundEvents, InboundOwner, E
     this.#isWhole = true;
     const { budget } = this.#parts;
     if (budget.held + message.length > budget.max) {
-      return this.end(Status.RESOURCE_EXHAUSTED, 'etcdserver: too many requests');
+      return this.end(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
     }
     this.#heldBytes = message.length;
     budget.held += message.length;

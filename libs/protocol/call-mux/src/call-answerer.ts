@@ -21,6 +21,7 @@ import {
   withPlace,
 } from '@conclave/base';
 import {
+  EtcdError,
   LINK_UNARY_BYTES_MAX,
   type LinkFrame,
   type MembersFrame,
@@ -249,7 +250,7 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
       type: 'end',
       callId,
       status: Status.RESOURCE_EXHAUSTED,
-      message: 'etcdserver: too many requests',
+      message: EtcdError.TOO_MANY_REQUESTS,
     });
   }
 

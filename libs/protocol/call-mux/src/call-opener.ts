@@ -22,6 +22,7 @@ import {
   type UnaryClientCall,
 } from '@conclave/base';
 import {
+  EtcdError,
   CallFrames,
   LINK_UNARY_BYTES_MAX,
   type LinkFrame,
@@ -139,7 +140,7 @@ export class CallOpener implements Channel, FrameSocketEvents {
       return NO_CALL;
     }
     if (this.#isFull) {
-      events.ended(Status.RESOURCE_EXHAUSTED, 'etcdserver: too many requests', 'unsent');
+      events.ended(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS, 'unsent');
       return NO_CALL;
     }
     const call = new OpenedCall(this.#takeId(), events, this.#parts);

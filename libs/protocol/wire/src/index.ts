@@ -381,3 +381,4 @@ export {
   type RaftMessage,
   type SnapshotMeta,
 } from './raft/message.js';
+export { EtcdError } from './etcd-errors.js';

@@ -5,6 +5,7 @@
  * repeat.
  */
 import { EMPTY_METADATA, type Metadata, Status, type StatusCode } from '@conclave/base';
+import { EtcdError } from '@conclave/wire';
 import { ClientError } from '../client-error.js';
 
 /** The credentials of a user. */
@@ -13,15 +14,11 @@ export interface User {
   readonly password: string;
 }
 
-const AUTH_IS_OFF = 'etcdserver: authentication is not enabled';
 /**
  * etcd's errors if users changed or authentication was enabled after the login. They have no distinct
  * status.
  */
-const CHANGED: readonly string[] = [
-  'etcdserver: revision of auth store is old',
-  'etcdserver: user name is empty',
-];
+const CHANGED: readonly string[] = [EtcdError.OLD_AUTH_REVISION, EtcdError.USER_EMPTY];
 
 export function isTokenRefused(status: StatusCode | null, message: string): boolean {
   return status === Status.UNAUTHENTICATED || CHANGED.includes(message);
@@ -74,7 +71,7 @@ export class Credentials {
       return (await this.#logIn?.()) ?? null;
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
-      if (error.message === AUTH_IS_OFF) return null;
+      if (error.message === EtcdError.AUTH_NOT_ENABLED) return null;
       if (error.code === 'unavailable' || error.code === 'timeout') throw error;
       const { status, endpoint, message } = error;
       throw new ClientError('unauthenticated', message, { status, endpoint, cause: error });

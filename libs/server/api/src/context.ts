@@ -14,7 +14,7 @@ import {
   memberProposal,
 } from '@conclave/replica';
 import { operationOf } from '@conclave/statemachine';
-import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
+import { EtcdError, AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
 import { Access } from './access.js';
 import { Durations } from './durations.js';
 import { HeaderEncoder } from './header.js';
@@ -252,7 +252,7 @@ export class ApiContext {
     this.#alarmUnderWay = true;
     this.ports.probe.log('warn', 'message exceeded backend quota; raising alarm', {
       'quota-size-bytes': this.quotaBytes,
-      error: 'etcdserver: no space',
+      error: EtcdError.NO_SPACE_ALARM,
     });
     const request = { action: AlarmAction.ACTIVATE, memberID: memberId, alarm: AlarmType.NOSPACE };
     this.replica.propose(

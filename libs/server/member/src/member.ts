@@ -28,6 +28,7 @@ import {
 } from '@conclave/replica';
 import type { Backups, Pace, Sha256 } from '@conclave/snapshot';
 import { type WatchHub, WatchRoom } from '@conclave/watch';
+import { EtcdError } from '@conclave/wire';
 import { backupRoom } from './backup-room.js';
 import { ClusterLog } from './cluster-log.js';
 import { keptHeld } from './held.js';
@@ -298,5 +299,5 @@ export class Member {
 
 /** Answers before the member stands, and after its end. */
 export const NOT_READY: CallHandler = {
-  open: (call) => rejectCall(call, Status.UNAVAILABLE, 'etcdserver: server stopped'),
+  open: (call) => rejectCall(call, Status.UNAVAILABLE, EtcdError.STOPPED),
 };

@@ -21,6 +21,7 @@ import {
   type UpgradeHook,
 } from '@conclave/sockets';
 
+import { EtcdError } from '@conclave/wire';
 import { consoleHttp } from './console-http.js';
 import { etcdServices } from './etcd-services.js';
 import { sendError } from './http-answer.js';
@@ -84,7 +85,6 @@ export type EdgeProtocols = 'all' | 'grpc' | 'http' | 'metrics';
 
 const ANY = ['*'] as const;
 const REQUEST_TIMEOUT_MS = 7000;
-const SHUTDOWN_TEXT = 'etcdserver: server stopped';
 /** What streams broken off at the end of a shutdown get to send their last line. */
 const LAST_WORDS_MS = 200;
 
@@ -160,7 +160,7 @@ export class ClientEdge {
     this.#grpc = createGrpcServer({
       services: new Map([...services, [HTTP_SERVICE, new Http2Bridge(this.#http)]]),
       ...(options.limits === undefined ? {} : { limits: options.limits }),
-      shutdownMessage: SHUTDOWN_TEXT,
+      shutdownMessage: EtcdError.STOPPED,
       probe,
     });
     this.#metricsHttp = new Http1Server({
@@ -220,9 +220,9 @@ export class ClientEdge {
     };
     // A wait would last for ever.
     this.#v2?.endWaits();
-    const lastWords = setTimeout(() => this.#json?.endCalls(SHUTDOWN_TEXT), graceMs);
+    const lastWords = setTimeout(() => this.#json?.endCalls(EtcdError.STOPPED), graceMs);
     this.#grpc.shutdown(graceMs, closed);
-    this.#sockets.shutdown(graceMs, SHUTDOWN_TEXT, closed);
+    this.#sockets.shutdown(graceMs, EtcdError.STOPPED, closed);
     this.#http.shutdown(graceMs + LAST_WORDS_MS, () => {
       clearTimeout(lastWords);
       closed();

@@ -18,7 +18,7 @@ import {
   rejectCall,
   tracedHead,
 } from '@conclave/base';
-import { HealthService, METHOD_ROWS } from '@conclave/wire';
+import { EtcdError, HealthService, METHOD_ROWS } from '@conclave/wire';
 
 import { ClientVersions } from './client-version.js';
 import { MeteredCall } from './metered-call.js';
@@ -83,7 +83,7 @@ class ServiceDoor implements CallHandler {
     const seen = span === null ? head : tracedHead(head, span);
     const metered = new MeteredCall(call, seen, meter, span);
     if (!this.#versions.count(call.headers.metadata, meter.isUnary)) {
-      const text = 'etcdserver: invalid client api version';
+      const text = EtcdError.INVALID_CLIENT_API_VERSION;
       return rejectCall(metered, Status.INVALID_ARGUMENT, text);
     }
     metered.start(this.#handler);

@@ -7,12 +7,12 @@
  */
 import { type CallHandler, encodeUtf8, STORE_FILLING, Status } from '@conclave/base';
 import { callOnce } from '@conclave/sockets';
-import { KvService, RangeRequest } from '@conclave/wire';
+import { EtcdError, KvService, RangeRequest } from '@conclave/wire';
 
 const KEY = encodeUtf8('health');
-const AUTH_TEXTS: ReadonlySet<string> = new Set([
-  'etcdserver: user name is empty',
-  'etcdserver: permission denied',
+const AUTH_TEXTS: ReadonlySet<string> = new Set<string>([
+  EtcdError.USER_EMPTY,
+  EtcdError.PERMISSION_DENIED,
 ]);
 
 function request(serializable: boolean): Uint8Array {

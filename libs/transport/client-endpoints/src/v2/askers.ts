@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { type CallHandler, type Metadata, Status } from '@conclave/base';
 import { type Asker, callOnce, identityOf } from '@conclave/sockets';
-import { AuthenticateRequest, AuthenticateResponse, AuthService } from '@conclave/wire';
+import { EtcdError, AuthenticateRequest, AuthenticateResponse, AuthService } from '@conclave/wire';
 
 import { readJsonHead } from '../json/json-head.js';
 
@@ -16,7 +16,7 @@ const LOGIN_MS = 10_000;
 const AUTHORIZATION = 'authorization';
 const BASIC = /^basic +([A-Za-z0-9+/]+={0,2})$/i;
 /** Nobody need say who he is. */
-const IS_OFF = 'etcdserver: authentication is not enabled';
+const IS_OFF = EtcdError.AUTH_NOT_ENABLED;
 
 interface Kept {
   /** Null: authentication is off. */

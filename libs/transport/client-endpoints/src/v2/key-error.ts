@@ -3,6 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { Status, type StatusCode, quoteText } from '@conclave/base';
 import type { V2Response } from '@conclave/wire';
 
+import { EtcdError } from '@conclave/wire';
 import { sendBody } from '../http-answer.js';
 
 export interface KeyError {
@@ -81,10 +82,10 @@ export function sendKeyError(
 }
 
 /** What says that the caller has no right to it. */
-const NO_RIGHT: ReadonlySet<string> = new Set([
-  'etcdserver: user name is empty',
-  'etcdserver: permission denied',
-  'etcdserver: invalid auth token',
+const NO_RIGHT: ReadonlySet<string> = new Set<string>([
+  EtcdError.USER_EMPTY,
+  EtcdError.PERMISSION_DENIED,
+  EtcdError.BAD_TOKEN,
 ]);
 
 export const UNAUTHORIZED: KeyError = Object.freeze({
@@ -101,7 +102,7 @@ export function isNoRight(message: string): boolean {
 export function keyErrorOf(status: StatusCode, message: string): KeyError {
   if (isNoRight(message)) return UNAUTHORIZED;
   const isLate = status === Status.DEADLINE_EXCEEDED;
-  const cause = isLate ? 'etcdserver: request timed out' : message;
+  const cause = isLate ? EtcdError.TIMEOUT : message;
   return { code: KeyErrorCode.RAFT_INTERNAL, cause, index: 0 };
 }
 

@@ -17,7 +17,7 @@ import {
   type StatusCode,
 } from '@conclave/base';
 import type { Asker } from '@conclave/sockets';
-import { V2Request, V2Response, V2Service } from '@conclave/wire';
+import { EtcdError, V2Request, V2Response, V2Service } from '@conclave/wire';
 
 import { HttpOutput } from '../http-output.js';
 import { JSON_TYPE, type KeyError, keyErrorOf, setIndexes } from './key-error.js';
@@ -79,7 +79,7 @@ export class KeyWait {
     if (this.#isOver) return;
     this.#over();
     if (this.#response.headersSent) this.#output.end();
-    else this.#refuse(keyErrorOf(Status.UNAVAILABLE, 'etcdserver: server stopped'));
+    else this.#refuse(keyErrorOf(Status.UNAVAILABLE, EtcdError.STOPPED));
   }
 
   #over(): void {

@@ -5,7 +5,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type CallHandler, Status } from '@conclave/base';
 import { type Asker, callOnce } from '@conclave/sockets';
-import { V2Request, V2Response, V2Service } from '@conclave/wire';
+import { EtcdError, V2Request, V2Response, V2Service } from '@conclave/wire';
 
 import { HttpOutput } from '../http-output.js';
 import type { Askers } from './askers.js';
@@ -44,7 +44,7 @@ const ONE_PIECE_BYTES_MAX = 64 * 1024;
 const { INVALID_FORM, RAFT_INTERNAL } = KeyErrorCode;
 const TOO_MANY: KeyError = {
   code: RAFT_INTERNAL,
-  cause: 'etcdserver: too many requests',
+  cause: EtcdError.TOO_MANY_REQUESTS,
   index: 0,
 };
 const BODY_FAULTS: Readonly<Record<Exclude<Body, Buffer>, KeyError>> = {

@@ -6,6 +6,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type CallHandler, Status, type StatusCode, hexId, quoteText } from '@conclave/base';
 import { type Asker, callOnce, urlFault } from '@conclave/sockets';
 import {
+  EtcdError,
   ClusterService,
   MaintenanceService,
   type Member,
@@ -38,8 +39,6 @@ export interface MembersPorts {
 
 const MEMBERS = '/v2/members';
 const MACHINES = '/v2/machines';
-const PEER_URLS_EXIST = 'etcdserver: Peer URLs already exists';
-const NOT_FOUND = 'etcdserver: member not found';
 const BODY_ERRORS = {
   'too-large': 'it is too large',
   'too-many': 'too many concurrent requests',
@@ -179,7 +178,7 @@ export class MembersHttp {
     request: Uint8Array,
     asker: Asker,
     answered: Answered,
-    notFound = NOT_FOUND,
+    notFound = EtcdError.MEMBER_NOT_FOUND,
   ): void {
     const { handler, requestTimeoutMs } = this.#ports;
     callOnce(
@@ -231,7 +230,8 @@ function refuse(
   notFound: string,
 ): void {
   if (isNoRight(message)) sendMessage(response, 401, 'Insufficient credentials');
-  else if (message === PEER_URLS_EXIST) sendMessage(response, 409, 'membership: peerURL exists');
+  else if (message === EtcdError.PEER_URLS_EXIST)
+    sendMessage(response, 409, 'membership: peerURL exists');
   else if (code === Status.NOT_FOUND) sendMessage(response, 404, notFound);
   else sendMessage(response, 500, 'Internal Server Error');
 }
