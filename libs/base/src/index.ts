@@ -101,6 +101,7 @@ export type {
   UnaryHandler,
   WriteSequence,
 } from './ports/unary-call.js';
+export { collectUnary } from './unary-adapter.js';
 export { RESUMABLE } from './ports/resumable.js';
 export type { RollingFile } from './ports/rolling-file.js';
 export {

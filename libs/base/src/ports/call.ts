@@ -125,10 +125,15 @@ export function rejectCall(call: ServerCall, code: StatusCode, message: string):
 }
 
 export interface CallHandler {
-  /** Takes a call. Unknown methods are answered by the handler with UNIMPLEMENTED. */
+  /**
+   * Starts a call of any method, and ends it with UNIMPLEMENTED if the method is unknown. A handler
+   * that implements `unary` passes its unary methods to `collectUnary`.
+   */
   open(call: ServerCall): ServerCallEvents;
   /**
-   * What answers whole Calls of this head, whose time left is not looked at. Absent or null: they are opened.
+   * Returns the handler for unary calls with these headers, ignoring `timeoutMs`. Returns null if
+   * the method is unknown or streaming; the caller then uses `open`. A traced call has headers, and
+   * therefore a handler, of its own.
    */
   unary?(head: RequestHeaders): UnaryHandler | null;
 }

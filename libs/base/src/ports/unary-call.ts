@@ -1,30 +1,33 @@
 /**
- * Calls that are whole when they come: one message, answered by one message or by a status. Most are. This
- * is a way beside `open` on which they cost little: what a handler must know of a head it prepares once,
- * there is one object a Call, and what came together may be dealt with together.
+ * Unary calls: one request message, followed by one response message or an error status.
  *
- * Both ways mean the same. Either side may do without this one: then Calls are opened.
+ * `UnaryHandler` is the only interface that implements them. A transport that receives a complete
+ * request at once calls it directly. A request that arrives as an opened call reaches the same
+ * handler through `collectUnary`.
  */
 import type { LongMessage } from '../long-message.js';
 import type { EndOrigin, Metadata, StatusCode } from './call.js';
 
-/** Which write of its session a Call is: what `SessionMetadata` says in words, beside the session itself. */
+/** The position of a write in its session: the binary form of the per-call `SessionMetadata`. */
 export interface WriteSequence {
-  /** From 1. */
+  /** Starts at 1. */
   readonly sequence: number;
-  /** In [1, sequence]. */
+  /** The lowest sequence number that still awaits a response, in [1, sequence]. */
   readonly lowest: number;
-  /** Where its client is (`CallerMetadata.ADDRESS`); empty: not said. */
+  /** The client's address (`CallerMetadata.ADDRESS`), or empty if unknown. */
   readonly address: string;
 }
 
-// ------------------------------------------------------------------ who answers
-
-/** Answers whole Calls of one head. */
+/**
+ * Handles the unary calls that share one set of request headers. Transports reuse a handler for
+ * many calls, but it may also serve only one, so it must be cheap to create.
+ */
 export interface UnaryHandler {
   /**
-   * Takes a Call; `ticket` is the asker's name for it. `message` is a view that may pin much more: whoever
-   * keeps it for long copies it. May be answered before this returns. Null: this one is to be opened.
+   * Starts a call. The responder may be invoked before this method returns.
+   *
+   * `message` may be a view of a much larger buffer: copy it to retain it for long. `timeoutMs`
+   * replaces the timeout in the headers. If `writeSequence` is null, the metadata may contain it.
    */
   handle(
     responder: UnaryResponder,
@@ -33,43 +36,41 @@ export interface UnaryHandler {
     timeoutMs: number | null,
     writeSequence: WriteSequence | null,
   ): UnaryServerCall | null;
-  /** No more come with those asked before: to be called in the turn of the last `ask`. */
+  /** Ends a batch of calls. Must be called in the same event-loop iteration as `handle`. */
   flush(): void;
 }
 
-/** A Call as its handler has it. */
+/** A unary call in progress, as returned by its handler. */
 export interface UnaryServerCall {
+  /** The ID that was passed to `handle`. */
   readonly callId: number;
-  /** Bytes of its request, held until it is over. */
+  /** The size of the request, which stays in memory until the call finishes. */
   readonly requestBytes: number;
-  /** It was answered or cancelled. */
+  /** True once the call has a result or was cancelled. */
   readonly isFinished: boolean;
-  /** Its client went away, or its time is up: stop work, answer nothing. */
+  /** Stops the work without a response, because the client left or the deadline passed. */
   cancel(): void;
 }
 
-/** Is told how each Call ended that was not cancelled: once, by one of the two. */
+/** Receives exactly one result for each call that is not cancelled. */
 export interface UnaryResponder {
-  /** It ended well. Ownership of `message` passes on: never changed afterwards. */
-  onResponse(call: UnaryServerCall, message: Uint8Array): void;
+  /** Takes ownership of `message`, which must not change afterwards. */
+  onResponse(call: UnaryServerCall, message: Uint8Array | LongMessage): void;
   onError(call: UnaryServerCall, code: StatusCode, text: string): void;
 }
 
-// ------------------------------------------------------------------ who asks
-
-/** A Call that is sent whole, as whoever asks it has it; told once how it ended, by one of the two. */
+/** The client side of a unary call on a `Channel`. Receives exactly one result. */
 export interface UnaryClientCall {
   readonly method: string;
-  /** What it shares with other Calls: said once over a link, above all if it is the same object. */
+  /** Sent once per link. Calls that share the same object are the cheapest to match. */
   readonly metadata: Metadata;
   readonly writeSequence: WriteSequence | null;
   readonly timeoutMs: number | null;
   readonly request: Uint8Array;
-  /** Belongs to the channel; 0: it has none. */
+  /** Set by the channel; 0 until it has assigned an ID. */
   callId: number;
-  /** Belongs to the channel: it has left. */
+  /** Set by the channel when the request has been written. */
   isSent: boolean;
-  /** As `message` or `longMessage`, and `ended` of `ClientCallEvents` with OK. */
   onResponse(message: Uint8Array | LongMessage): void;
   onError(code: StatusCode, text: string, origin: EndOrigin): void;
 }

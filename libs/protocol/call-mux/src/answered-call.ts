@@ -75,9 +75,9 @@ export class AnsweredCall implements ServerCall, OutboundEvents, InboundOwner, E
   }
 
   /** It came whole and was answered so: only its answer is too large for one frame. */
-  answerWhole(message: Uint8Array): void {
+  answerWhole(message: Uint8Array | LongMessage): void {
     this.#isWhole = true;
-    this.send(message);
+    this.#parts.scheduler.message(this.#out, message);
     this.end(Status.OK, '');
   }
 

@@ -13,6 +13,7 @@ import {
   type CallHandler,
   type RequestHeaders,
   EMPTY_METADATA,
+  LongMessage,
   NumberMap,
   type PeerIdentity,
   Status,
@@ -201,11 +202,12 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
     if (timeoutMs !== null) this.#deadlines?.add(call.callId, timeoutMs);
   }
 
-  onResponse(call: UnaryServerCall, message: Uint8Array): void {
+  onResponse(call: UnaryServerCall, message: Uint8Array | LongMessage): void {
     const callId = this.#over(call);
     if (this.#closed) return;
     if (message.length <= LINK_UNARY_BYTES_MAX) {
-      return this.#scheduler.answer({ type: 'answer', callId, message });
+      const bytes = message instanceof LongMessage ? message.join() : message;
+      return this.#scheduler.answer({ type: 'answer', callId, message: bytes });
     }
     const large = new AnsweredCall(callId, { ...NO_HEAD_LEFT, peer: this.#peer }, this.#parts);
     this.#calls.set(callId, large);

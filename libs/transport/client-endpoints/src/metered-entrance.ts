@@ -5,6 +5,7 @@
 import {
   type UnaryServerCall,
   type UnaryResponder,
+  type LongMessage,
   type ProbeSeries,
   Status,
   type StatusCode,
@@ -81,7 +82,7 @@ class MeteredAsk implements UnaryResponder, UnaryServerCall {
     this.#startMs = meter.isTimed || timeoutMs !== null ? meter.nowMs() : 0;
   }
 
-  onResponse(_asked: UnaryServerCall, message: Uint8Array): void {
+  onResponse(_asked: UnaryServerCall, message: Uint8Array | LongMessage): void {
     if (this.isFinished) return;
     const meter = this.#meter;
     meter.sent.add(1);

@@ -8,6 +8,7 @@
 import {
   type UnaryServerCall,
   type UnaryResponder,
+  LongMessage,
   Status,
   type StatusCode,
   type UnaryHandler,
@@ -74,9 +75,9 @@ export class WholeStream implements UnaryResponder, Expiring, Writer {
     return isAgain;
   }
 
-  onResponse(_call: UnaryServerCall, message: Uint8Array): void {
+  onResponse(_call: UnaryServerCall, message: Uint8Array | LongMessage): void {
     if (this.#state !== 'asked') return;
-    if (FRAME_HEAD_BYTES + message.length > FRAME_BYTES_MAX) {
+    if (message instanceof LongMessage || FRAME_HEAD_BYTES + message.length > FRAME_BYTES_MAX) {
       this.#handOver(message);
       return;
     }
@@ -119,9 +120,10 @@ export class WholeStream implements UnaryResponder, Expiring, Writer {
   }
 
   /** The answer leaves in pieces, as the windows allow. */
-  #handOver(answer: Uint8Array): Http2Call {
+  #handOver(answer: Uint8Array | LongMessage): Http2Call {
     const call = this.#leave();
-    call.send(answer);
+    if (answer instanceof LongMessage) call.sendLong(answer);
+    else call.send(answer);
     call.end(Status.OK, '');
     return call;
   }

@@ -1,0 +1,81 @@
+/**
+ * Passes a unary request that arrives as an opened call to its `UnaryHandler`. This happens if the
+ * request spans several frames, is compressed, or comes from a protocol with no unary form.
+ */
+import { LongMessage } from './long-message.js';
+import {
+  type ServerCall,
+  type ServerCallEvents,
+  Status,
+  type StatusCode,
+  sendLong,
+} from './ports/call.js';
+import type { UnaryHandler, UnaryResponder, UnaryServerCall } from './ports/unary-call.js';
+
+/**
+ * Waits for the request message of `call` and passes it to `handler`. As in etcd, further messages
+ * are ignored, and a missing message ends the call with UNKNOWN "EOF".
+ *
+ * If the call ends before its message arrives, `handler` never sees it and `onIncomplete` runs.
+ */
+export function collectUnary(
+  handler: UnaryHandler,
+  call: ServerCall,
+  onIncomplete: ((reason: 'eof' | 'cancelled') => void) | null = null,
+): ServerCallEvents {
+  return new UnaryAdapter(handler, call, onIncomplete);
+}
+
+class UnaryAdapter implements ServerCallEvents, UnaryResponder {
+  readonly #handler: UnaryHandler;
+  readonly #call: ServerCall;
+  readonly #onIncomplete: ((reason: 'eof' | 'cancelled') => void) | null;
+  #state: 'waiting' | 'started' | 'finished' = 'waiting';
+  #started: UnaryServerCall | null = null;
+
+  constructor(
+    handler: UnaryHandler,
+    call: ServerCall,
+    onIncomplete: ((reason: 'eof' | 'cancelled') => void) | null,
+  ) {
+    this.#handler = handler;
+    this.#call = call;
+    this.#onIncomplete = onIncomplete;
+  }
+
+  message(bytes: Uint8Array): void {
+    if (this.#state !== 'waiting') return;
+    this.#state = 'started';
+    this.#started = this.#handler.handle(this, 1, bytes, this.#call.headers.timeoutMs, null);
+    this.#handler.flush();
+  }
+
+  halfClosed(): void {
+    if (this.#state !== 'waiting') return;
+    this.#state = 'finished';
+    this.#onIncomplete?.('eof');
+    this.#call.end(Status.UNKNOWN, 'EOF');
+  }
+
+  cancelled(): void {
+    const state = this.#state;
+    this.#state = 'finished';
+    if (state === 'waiting') this.#onIncomplete?.('cancelled');
+    else if (state === 'started') this.#started?.cancel();
+  }
+
+  /** The single response is sent regardless of flow-control credit. */
+  drained(): void {}
+
+  onResponse(_call: UnaryServerCall, message: Uint8Array | LongMessage): void {
+    this.#state = 'finished';
+    if (message instanceof LongMessage) sendLong(this.#call, message);
+    else this.#call.send(message);
+    this.#call.end(Status.OK, '');
+  }
+
+  onError(_call: UnaryServerCall, code: StatusCode, text: string): void {
+    this.#state = 'finished';
+    this.#call.end(code, text);
+  }
+}
