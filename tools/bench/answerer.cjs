@@ -1,7 +1,7 @@
 'use strict';
-// Servers that answer every call with the same empty message. One reads the frames of any client: what is
-// left is the client's own cost. The other, `plain`, does not even look at what comes: what is left is what
-// Node takes to read and write a socket, which no server in Node can be without.
+// Servers that respond to every call with the same empty message. The default server parses frames
+// and measures the client's own cost. The `plain` server ignores its input and measures the cost of
+// socket I/O in Node.js, a lower bound for any server.
 
 const net = require('node:net');
 const {
@@ -23,7 +23,10 @@ const EMPTY_MESSAGE = Buffer.alloc(5);
 const TOP_UP_BYTES = 2 ** 28;
 const STREAM_AT = 5;
 
-/** Header blocks as a Go server sends them: the first enters its fields, the others index them. */
+/**
+ * Returns header blocks as a Go server sends them: the first response adds its fields to the HPACK
+ * table, and later responses refer to them by index.
+ */
 function headerBlocks() {
   const field = (name, value) =>
     Buffer.concat([
@@ -49,7 +52,7 @@ function answer([head, trailers]) {
   ]);
 }
 
-/** Offsets of the stream ids in an answer. */
+/** Returns the offsets of the stream IDs in a response. */
 function idsIn(bytes) {
   const places = [];
   for (let at = 0; at < bytes.length; at += HEAD_BYTES + bytes.readUIntBE(at, 3)) {
@@ -98,7 +101,7 @@ function serve(socket) {
   socket.on('error', () => socket.destroy());
 }
 
-/** For a client with one call at a time on each connection: its n-th chunk is its n-th call. */
+/** Requires one call at a time per connection, so that each chunk is exactly one call. */
 function servePlainly(socket) {
   const [first, later] = Object.values(headerBlocks()).map((blocks) => {
     const bytes = answer(blocks);
@@ -108,7 +111,7 @@ function servePlainly(socket) {
   socket.once('data', () => {
     socket.write(Buffer.concat([settings([]), settingsAck()]));
     socket.on('data', (chunk) => {
-      if (chunk.length === HEAD_BYTES) return; // It has seen our settings.
+      if (chunk.length === HEAD_BYTES) return; // SETTINGS acknowledgment.
       const { bytes, ids } = id === 1 ? first : later;
       for (const at of ids) bytes.writeUInt32BE(id, at);
       socket.write(bytes);
@@ -118,7 +121,7 @@ function servePlainly(socket) {
   socket.on('error', () => socket.destroy());
 }
 
-/** Listens on a free port of 127.0.0.1; `listening(port)`. */
+/** Listens on a free loopback port and calls `listening(port)`. */
 function startAnswerer(listening, isPlain = false) {
   const server = net.createServer({ noDelay: true }, isPlain ? servePlainly : serve);
   server.listen(0, '127.0.0.1', () => listening(server.address().port));

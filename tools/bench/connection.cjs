@@ -1,11 +1,12 @@
 'use strict';
-// One HTTP/2 connection that carries unary gRPC calls, made to cost as little as possible: what is sent
-// in one turn leaves in one write, what arrives is parsed in place, a call allocates nothing.
+// A minimal gRPC client connection. It batches the writes of an event-loop iteration, parses input
+// in place and allocates nothing per call.
 //
-// A call is an object of the caller's, used again and again: `newCall`. It comes back with a code: '0' to
-// '16' of gRPC, or what went wrong in words. One that holds its stream comes back with each answer, and its
-// next message goes the same way.
-// Flow control is kept in both directions; a body that does not fit the windows waits its turn.
+// The caller owns each call object (`newCall`) and reuses it. A call completes with a code: a gRPC
+// status from '0' to '16', or a description of a transport failure. A call that holds its stream
+// open completes once per response and sends its next message on the same stream.
+//
+// Flow control applies in both directions. A body that exceeds the windows is queued.
 
 const net = require('node:net');
 const tls = require('node:tls');
@@ -32,14 +33,17 @@ const { HpackDecoder, RequestEncoder } = require('./hpack.cjs');
 const READ_BYTES = 64 * 1024;
 const WRITE_BYTES = 32 * 1024;
 const GRPC_HEAD_BYTES = 5;
-/** The connection's window is topped up each time so much was read. */
+/** The connection window is replenished after this many bytes. */
 const TOP_UP_BYTES = 2 ** 26;
 const STREAM_ID_MAX = 2 ** 30;
 const HEADER_BLOCK_MAX = 256 * 1024;
 
 /**
- * `bytes` of response messages, heads included; `capture`: null, or an array that gets the pieces; `sink`:
- * null, or who takes them as they come; `holder`: the connection on which its stream stays open, or null.
+ * Creates a reusable call.
+ * - `bytes`: size of the response messages, including gRPC prefixes.
+ * - `capture`: if set, an array that receives a copy of each chunk.
+ * - `sink`: if set, consumes the chunks as they arrive.
+ * - `holder`: the connection on which the call's stream stays open, if any.
  */
 function newCall() {
   const times = { start: 0, sent: 0 };
@@ -60,9 +64,9 @@ function newCall() {
 }
 
 class Connection {
-  /** Calls under way, by stream. */
+  /** In-flight calls by stream ID. */
   calls = new Map();
-  /** True from the server's SETTINGS on, while calls may be sent. */
+  /** True after the server's SETTINGS, until the connection starts to drain or close. */
   ready = false;
   maxStreams = Infinity;
   #events;
@@ -78,20 +82,21 @@ class Connection {
   #streamWindow = WINDOW_DEFAULT;
   #frameSize = FRAME_SIZE_DEFAULT;
   #read = 0;
-  /** Bodies that wait for a window: {id, bytes, at, window}. */
+  /** Bodies blocked by flow control: {bytes, at, window, flags} by stream ID. */
   #bodies = new Map();
-  /** A header block that goes on in CONTINUATION. */
+  /** An incomplete header block that expects a CONTINUATION frame. */
   #block = null;
   #reading = false;
-  /** No further calls; closed behind the last answer. Holds why. */
+  /** If set, the reason for draining. The connection closes after the last response. */
   #draining = null;
   #closed = false;
 
   /**
-   * `events`: ready(), done(call, code, text), turn() before the write of a turn, closed(why). `done` may
-   * send the next call at once.
+   * `events` has the callbacks ready(), done(call, code, text), turn() and closed(why). `turn` runs
+   * before each batch is written, and `done` may send the next call synchronously.
+   * `security` holds options for `tls.connect`, or is null for plaintext. `token` and `deadlineMs`
+   * are sent with every call.
    */
-  /** `security`: options of `tls.connect`; null: plain text. `token`, `deadlineMs`: sent with each call. */
   constructor(host, port, events, security = null, token = '', deadlineMs = 0) {
     this.#events = events;
     this.#encoder = new RequestEncoder(`${host}:${port}`, token, deadlineMs);
@@ -126,8 +131,8 @@ class Connection {
   }
 
   /**
-   * Sends `message` (copied) to `path`. It leaves with the next `flush`, which a `done` handler need not
-   * call. The connection must have room. `isHeld`: the stream stays open for the call's next message.
+   * Queues a copy of `message` for the next `flush`, which is automatic after a `done` callback.
+   * Requires `hasCapacity`. If `isHeld` is true, the stream stays open for the call's next message.
    */
   send(call, path, message, isHeld = false) {
     if (isHeld && call.holder === this) {
@@ -140,7 +145,7 @@ class Connection {
     this.#message(call.id, message, isHeld ? 0 : Flag.END_STREAM);
   }
 
-  /** A held stream has its whole window each time: who answered a message has taken it. */
+  /** Assumes a full stream window, because the server has consumed the previous message. */
   #message(id, message, flags) {
     const body = GRPC_HEAD_BYTES + message.length;
     if (
@@ -158,7 +163,7 @@ class Connection {
     }
   }
 
-  /** The same for any number of messages: `bytes` has them with their gRPC heads, and is kept. */
+  /** Sends any number of messages that already have gRPC prefixes. Takes ownership of `bytes`. */
   sendFramed(call, path, bytes) {
     this.#begin(call, path);
     this.#sendBody(call.id, bytes, Flag.END_STREAM);
@@ -184,21 +189,24 @@ class Connection {
     this.#sendBodies();
   }
 
-  /** Gives a call up: it is done with `why`. */
+  /** Cancels a call and completes it with the code `why`. */
   cancel(call, why) {
     if (!this.calls.has(call.id)) return;
     this.#append(resetStream(call.id, CANCEL));
     this.#finish(call, why, '');
   }
 
-  /** Writes what was sent. Within a `done` handler nothing happens: the turn's end writes. */
+  /**
+   * Writes the queued frames. Inside a `done` callback, the write is deferred until all input is
+   * parsed.
+   */
   flush() {
     if (this.#reading || this.#at === 0 || this.#closed) return;
     const bytes = this.#out.subarray(0, this.#at);
     this.#at = 0;
     const wasIdle = this.#socket.writableLength === 0;
     this.#socket.write(bytes);
-    // Written or encrypted at once, as nearly always: the buffer is ours again.
+    // The buffer can be reused only if it was written or encrypted synchronously, as is usual.
     if (this.#socket.writableLength > 0 && !(this.#isTls && wasIdle))
       this.#out = Buffer.allocUnsafeSlow(WRITE_BYTES);
   }
@@ -289,7 +297,7 @@ class Connection {
     }
   }
 
-  /** Whether the one answer to a held call's message ends with `bytes[from, to)`. */
+  /** Reports whether `bytes[from, to)` completes the response of a held call. */
   #isWhole(call, bytes, from, to) {
     if (call.bytes === to - from) {
       if (call.bytes < GRPC_HEAD_BYTES) throw new Error('the head of an answer was cut in two');
@@ -321,7 +329,7 @@ class Connection {
     this.#fields(block.flags, id, block.bytes, 0, block.bytes.length);
   }
 
-  /** Every block is decoded, also of a call that was given up: the table needs it. */
+  /** Decodes the blocks of cancelled calls too, to keep the HPACK table in sync. */
   #fields(flags, id, bytes, lo, hi) {
     const fields = this.#decoder.decode(bytes, lo, hi);
     const call = this.calls.get(id);
@@ -389,7 +397,7 @@ class Connection {
     }
   }
 
-  /** Calls above the named stream were not processed; the others still get their answers. */
+  /** Fails the calls that the server did not process. The others still receive their responses. */
   #goAway(bytes, lo, hi) {
     const last = bytes.readUInt32BE(lo) & WINDOW_MAX;
     const code = bytes.readUInt32BE(lo + 4);

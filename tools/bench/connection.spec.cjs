@@ -1,11 +1,11 @@
 'use strict';
-// Our client against node:http2, whose frames and header compression are another's (nghttp2).
+// Tests the client against node:http2, an independent implementation (nghttp2).
 const http2 = require('node:http2');
 const { Connection, newCall } = require('./connection.cjs');
 const { FrameReader } = require('./frame-reader.cjs');
 const { frame } = require('./frames.cjs');
 
-/** A gRPC server of one line: `answer(path, body, stream)`. */
+/** A gRPC server that passes each request to a callback. */
 class Server {
   sessions = [];
   sockets = [];
@@ -95,7 +95,7 @@ afterEach(async () => {
 const ok = (stream, body) => reply(stream, { 'grpc-status': '0', 'grpc-message': '' }, body);
 
 describe('connection', () => {
-  it('sends what a gRPC server needs, and its message unchanged', async () => {
+  it('sends the required gRPC headers and the unmodified message', async () => {
     let seen;
     await open((headers, body, stream) => {
       seen = { headers: { ...headers }, body };
@@ -114,7 +114,7 @@ describe('connection', () => {
     expect(seen.body).toEqual(Buffer.concat([Buffer.from([0, 0, 0, 0, 5]), message]));
   });
 
-  it("reads status and text of an error, also when it is the answer's only header block", async () => {
+  it('reads the status and message of an error, including a trailers-only response', async () => {
     const failure = { 'grpc-status': '11', 'grpc-message': 'etcdserver: too far' };
     await open((headers, _, stream) => {
       if (headers[':path'] === '/trailers') reply(stream, failure);
@@ -125,7 +125,7 @@ describe('connection', () => {
     expect(await client.ask('/only')).toMatchObject(wanted);
   });
 
-  it('keeps the header table in step over every byte that nghttp2 can compress', async () => {
+  it('decodes every byte that nghttp2 can compress', async () => {
     const texts = [];
     for (let byte = 0x20; byte < 0x100; byte++) {
       if (byte !== 0x7f) texts.push(`${'a'.repeat(60)}${String.fromCharCode(byte)}b`);
@@ -140,7 +140,7 @@ describe('connection', () => {
     }
   });
 
-  it('holds bodies back until the windows of stream and connection let them go', async () => {
+  it('queues bodies until the stream and connection windows allow them', async () => {
     const settings = { initialWindowSize: 1_000, maxFrameSize: 16_384 };
     await open((_, body, stream) => ok(stream, body), settings);
     const messages = [300_000, 10, 40_000, 999, 5].map((n, i) => Buffer.alloc(n, i));
@@ -153,7 +153,7 @@ describe('connection', () => {
     }
   });
 
-  it('carries thousands of calls at once and after one another', async () => {
+  it('handles thousands of concurrent and sequential calls', async () => {
     await open((_, body, stream) => ok(stream, body));
     const total = 3_000;
     for (let round = 0; round < 3; round++) {
@@ -172,7 +172,7 @@ describe('connection', () => {
     expect(client.connection.calls.size).toBe(0);
   });
 
-  it('says when a server resets a stream or leaves out the trailers', async () => {
+  it('reports a stream reset and missing trailers', async () => {
     await open((headers, _, stream) => {
       if (headers[':path'] === '/reset') stream.close(http2.constants.NGHTTP2_ENHANCE_YOUR_CALM);
       else {
@@ -184,7 +184,7 @@ describe('connection', () => {
     expect((await client.ask('/bare')).code).toBe('no trailers');
   });
 
-  it('finishes calls below a GOAWAY and then closes', async () => {
+  it('completes accepted calls after a GOAWAY and then closes', async () => {
     await open((_, __, stream, { sessions }) => {
       sessions[0].goaway(0, stream.id);
       setImmediate(() => ok(stream));
@@ -195,7 +195,7 @@ describe('connection', () => {
     expect(await client.closed).toMatch(/^goaway 0/);
   });
 
-  it('ends every call when the connection is lost', async () => {
+  it('fails every call when the connection is lost', async () => {
     await open((_, __, ___, { sockets }) => sockets[0].destroy());
     const started = [client.start('/a'), client.start('/b')];
     client.connection.flush();
@@ -203,7 +203,7 @@ describe('connection', () => {
     expect(client.connection.ready).toBe(false);
   });
 
-  it('answers pings and knows the limit of streams', async () => {
+  it('responds to pings and reads the stream limit', async () => {
     await open((_, __, stream) => ok(stream), { maxConcurrentStreams: 7 });
     expect(client.connection.maxStreams).toBe(7);
     const payload = Buffer.from('12345678');
@@ -213,7 +213,7 @@ describe('connection', () => {
     expect(pong).toEqual(payload);
   });
 
-  it('gives up a call without losing the ones beside it', async () => {
+  it('cancels one call without affecting the others', async () => {
     await open((headers, _, stream) => {
       if (headers[':path'] !== '/never') ok(stream);
     });
@@ -226,14 +226,14 @@ describe('connection', () => {
     expect((await client.ask('/again')).code).toBe('0');
   });
 
-  it('holds the stream of a call that says so, and comes back with each answer', async () => {
+  it('keeps a held stream open and completes once per response', async () => {
     const streams = new Set();
     await open(() => undefined);
     server.http.on('stream', (stream) => {
       stream.respond({ ':status': 200, 'content-type': 'application/grpc' });
       stream.on('data', (chunk) => {
         streams.add(stream.id);
-        // Pieces, as a server may cut them.
+        // A server may split a message across frames.
         stream.write(chunk.subarray(0, 6));
         setTimeout(() => stream.write(chunk.subarray(6)), 5);
       });
@@ -252,19 +252,22 @@ describe('frame reader', () => {
   const frames = [0, 1, 8, 300, 16_384, 0].map((n, i) => frame(i, i, i, Buffer.alloc(n, i)));
   const stream = Buffer.concat(frames);
 
-  it.each([1, 2, 8, 9, 10, 100, 16_392, 100_000])('cuts chunks of %d bytes alike', (size) => {
-    const seen = [];
-    const reader = new FrameReader((type, flags, id, bytes, lo, hi) => {
-      seen.push(frame(type, flags, id, Buffer.from(bytes.subarray(lo, hi))));
-    });
-    for (let at = 0; at < stream.length; at += size) {
-      const chunk = stream.subarray(at, at + size);
-      reader.read(chunk, chunk.length);
-    }
-    expect(seen).toEqual(frames);
-  });
+  it.each([1, 2, 8, 9, 10, 100, 16_392, 100_000])(
+    'parses the same frames from chunks of %d bytes',
+    (size) => {
+      const seen = [];
+      const reader = new FrameReader((type, flags, id, bytes, lo, hi) => {
+        seen.push(frame(type, flags, id, Buffer.from(bytes.subarray(lo, hi))));
+      });
+      for (let at = 0; at < stream.length; at += size) {
+        const chunk = stream.subarray(at, at + size);
+        reader.read(chunk, chunk.length);
+      }
+      expect(seen).toEqual(frames);
+    },
+  );
 
-  it('refuses a frame above the size that was allowed', () => {
+  it('rejects a frame above the size limit', () => {
     const reader = new FrameReader(() => undefined);
     const head = frame(0, 0, 1, Buffer.alloc(16_385)).subarray(0, 9);
     expect(() => reader.read(head, 9)).toThrow('a frame of 16385 bytes');

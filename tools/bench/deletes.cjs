@@ -1,6 +1,6 @@
 'use strict';
-// Keys that are deleted one by one as kube-apiserver does it: if the key has the revision that the
-// caller saw, delete it; if not, tell what is there.
+// Deletes keys one by one as kube-apiserver does: a transaction deletes the key if its revision
+// matches, and otherwise returns its current value.
 
 const {
   TXN,
@@ -14,10 +14,10 @@ const {
 
 const KVS_FIELD = 2;
 const MOD_REVISION_FIELD = 3;
-/** Of `Compare.target`. */
+/** Value of `Compare.target`. */
 const MOD = 2;
 
-/** The revisions of the keys in an answer to Range, in its order. */
+/** Returns the modification revisions in a Range response, in key order. */
 function revisionsOf(answer) {
   const revisions = [];
   eachField(answer, (field, value) => {
@@ -39,13 +39,13 @@ function deleteMessage(key, revision) {
   ]);
 }
 
-/** Each key once, in order. A workload of `Load`. */
+/** A workload that deletes each key once, in order. */
 class Deletes {
   #revisions;
   #keySize;
   #next = 0;
 
-  /** `revisions`: of the keys 0, 1 .. */
+  /** `revisions[n]` is the modification revision of key `n`. */
   constructor({ keySize }, revisions) {
     this.#keySize = keySize;
     this.#revisions = revisions;
@@ -56,7 +56,7 @@ class Deletes {
     return { path: TXN, message: deleteMessage(keyOf(this.#keySize, n), this.#revisions[n]) };
   }
 
-  /** Whether all are gone is seen afterwards. */
+  /** The caller verifies afterwards that all keys were deleted. */
   accept() {
     return null;
   }

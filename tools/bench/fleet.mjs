@@ -1,5 +1,5 @@
-// Processes on this machine for a measurement: clusters of Conclave and of etcd, and gateways, each with its
-// own data below one directory, on free loopback ports. Only what was started here is ever ended.
+// Starts and stops local Conclave clusters, etcd clusters and gateways. They listen on free
+// loopback ports and keep their data under one directory.
 import { execFileSync, spawn } from 'node:child_process';
 import fs from 'node:fs';
 import http from 'node:http';
@@ -16,15 +16,15 @@ const OUTPUT_MAX = 4_000;
 const root = path.dirname(path.dirname(path.dirname(fileURLToPath(import.meta.url))));
 const url = (port, scheme = 'http') => `${scheme}://127.0.0.1:${port}`;
 
-/** The command of our program `app`: node, gateway. */
+/** Returns the command that runs `app`, which is `node` or `gateway`. */
 export const bundle = (app) => [process.execPath, path.join(root, 'dist', `conclave-${app}.js`)];
 
 export class Fleet {
-  /** Where all that belongs to this run is kept, until `stop`. */
+  /** Holds all data of this run. `stop` removes it. */
   directory;
-  /** What clients show and believe, as `tls.connect` takes it; null: plain text. */
+  /** Client options for `tls.connect`, or null for plaintext. */
   tls = null;
-  /** {name, command, env, port, process, output, ended}; `ended` is null while it runs. */
+  /** {name, command, env, port, process, output, ended}; `ended` is null while the process runs. */
   #processes = [];
   #files = null;
 
@@ -41,8 +41,8 @@ export class Fleet {
   }
 
   /**
-   * Starts `count` members that found a cluster; `letter` tells their names and data from others'. Takes two
-   * of `ports` for each.
+   * Bootstraps a cluster of `count` members whose names start with `letter`. Removes two entries
+   * from `ports` per member.
    */
   cluster({ letter, command, flags = [], env = {} }, count, ports) {
     const members = Array.from({ length: count }, (_, i) => ({
@@ -73,7 +73,7 @@ export class Fleet {
     };
   }
 
-  /** Starts `count` gateways of ours before a cluster of ours; from then on they are its endpoints. */
+  /** Starts `count` gateways in front of a Conclave cluster and makes them its endpoints. */
   gateways(cluster, count, ports, env = {}) {
     const peers = cluster.members.map((member) => member.peerUrl).join(',');
     for (let i = 0; i < count; i++) {
@@ -86,25 +86,25 @@ export class Fleet {
     if (count > 0) cluster.endpoints = cluster.gateways.map(({ port }) => this.#endpoint(port));
   }
 
-  /** Resolves when all that was started is healthy; rejects if one ended or takes too long. */
+  /** Resolves when all processes are healthy. Rejects if one exits or times out. */
   async healthy() {
     await Promise.all(this.#processes.map((started) => this.#healthy(started)));
   }
 
-  /** Ends every process and starts it again on its data. */
+  /** Restarts every process with its existing data. */
   async restart() {
     await Promise.all(this.#processes.map(endProcess));
     for (const started of this.#processes) this.#run(started);
     await this.healthy();
   }
 
-  /** Ends what was started, and nothing else; removes the data. */
+  /** Stops the processes and removes their data. */
   async stop() {
     await Promise.all(this.#processes.map(endProcess));
     fs.rmSync(this.directory, { recursive: true, force: true });
   }
 
-  /** Clients and peers show certificates of the same authority. */
+  /** Clients and peers use certificates from the same CA. */
   #tlsFlags() {
     if (this.#files === null) return [];
     const { ca, cert, key } = this.#files;
@@ -151,7 +151,10 @@ export class Fleet {
   }
 }
 
-/** One authority and one certificate for servers, members and clients, of the kind most people have: RSA. */
+/**
+ * Creates a CA and one certificate for servers, peers and clients. Uses RSA, the most common key
+ * type.
+ */
 function makeCertificates(directory) {
   const file = (name) => path.join(directory, name);
   const [ca, caKey, cert, key] = ['ca.crt', 'ca.key', 'all.crt', 'all.key'].map(file);
@@ -192,7 +195,7 @@ function healthStatus(at, tls) {
   });
 }
 
-/** Ports on the loopback that were free a moment ago. */
+/** Returns loopback ports that were free at the time of the call. */
 export async function freePorts(count) {
   const servers = await Promise.all(
     Array.from(

@@ -1,5 +1,5 @@
 'use strict';
-// Cuts a byte stream into frames. A frame that lies whole in one chunk is never copied.
+// Splits a byte stream into frames. Only frames that span chunks are copied.
 
 const { FRAME_SIZE_DEFAULT, HEAD_BYTES } = require('./frames.cjs');
 
@@ -8,12 +8,12 @@ class FrameReader {
   #rest = Buffer.alloc(HEAD_BYTES + FRAME_SIZE_DEFAULT);
   #have = 0;
 
-  /** `visit(type, flags, streamId, bytes, lo, hi)`: payload is `bytes[lo, hi)`, valid during the call. */
+  /** `visit(type, flags, streamId, bytes, lo, hi)` borrows the payload `bytes[lo, hi)`. */
   constructor(visit) {
     this.#visit = visit;
   }
 
-  /** Reads `bytes[0, length)`; throws when a frame is larger than we allow. */
+  /** Parses `bytes[0, length)`. Throws if a frame exceeds the size limit. */
   read(bytes, length) {
     let at = 0;
     while (this.#have > 0) {

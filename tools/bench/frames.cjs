@@ -1,5 +1,5 @@
 'use strict';
-// HTTP/2 frames (RFC 9113): numbers, and writing the small ones.
+// HTTP/2 frame constants and encoders (RFC 9113).
 
 const Frame = {
   DATA: 0,
@@ -28,7 +28,7 @@ const FRAME_SIZE_DEFAULT = 16_384;
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 const CANCEL = 8;
 
-/** Writes a frame's head at `at`; answers the offset behind it. */
+/** Writes a frame header at `at` and returns the offset after it. */
 function writeHead(out, at, length, type, flags, streamId) {
   out[at] = length >>> 16;
   out[at + 1] = length >>> 8;
@@ -49,7 +49,7 @@ function frame(type, flags, streamId, payload) {
   return out;
 }
 
-/** `pairs`: [setting, value]. */
+/** `pairs` is a list of [setting, value]. */
 function settings(pairs) {
   const payload = Buffer.alloc(6 * pairs.length);
   pairs.forEach(([setting, value], i) => {

@@ -1,6 +1,6 @@
 'use strict';
-// Latencies in buckets that are at most 1/64 of their value wide, so a quantile is right to 1.6 %, from
-// 1 µs to over an hour, and recording costs no allocation.
+// A latency histogram for values from 1 µs to about 35 minutes. A bucket is at most 1/64 of its
+// value wide, so quantiles are accurate to 1.6%. Recording does not allocate.
 
 const SUB_BITS = 6;
 const SUB = 2 ** SUB_BITS;
@@ -12,7 +12,7 @@ class Histogram {
   max = 0;
   #buckets = new Float64Array(BUCKETS);
 
-  /** `ms` >= 0. */
+  /** `ms` must not be negative. */
   record(ms) {
     this.count++;
     this.sum += ms;
@@ -21,7 +21,7 @@ class Histogram {
     this.#buckets[bucketOf(us)]++;
   }
 
-  /** The smallest value in ms that at least `q` of all are at or below (to the bucket's width). */
+  /** Returns the `q` quantile in milliseconds, rounded up to the end of its bucket. */
   quantile(q) {
     if (this.count === 0) return 0;
     let left = Math.max(1, Math.ceil(q * this.count));
@@ -43,14 +43,14 @@ function bucketOf(us) {
   return (shift << SUB_BITS) + (us >>> shift);
 }
 
-/** The largest value of the bucket. */
+/** Returns the largest value in the bucket. */
 function upperOf(bucket) {
   if (bucket < 2 * SUB) return bucket;
   const shift = (bucket >> SUB_BITS) - 1;
   return ((bucket & (SUB - 1)) + SUB + 1) * 2 ** shift - 1;
 }
 
-/** Of at least one number. */
+/** `values` must not be empty. */
 function median(values) {
   const sorted = [...values].sort((a, b) => a - b);
   const middle = sorted.length >> 1;

@@ -1,11 +1,11 @@
 'use strict';
-// HPACK (RFC 7541) as far as a gRPC client needs it: a complete decoder, because the table must stay
-// in step with every block, and an encoder for the few fields a request has.
+// HPACK (RFC 7541) for a gRPC client. The decoder is complete, because its table must track every
+// block. The encoder handles only the fields of a request.
 //
-// The Huffman code of appendix B is canonical: codes ascend by length, then by symbol. So the lengths
-// are the whole table.
+// The Huffman code of appendix B is canonical (codes ascend by length, then by symbol), so the code
+// lengths define it.
 
-/** Code lengths of symbols 0 to 255; end-of-string has 30. */
+/** Code lengths of symbols 0 to 255. The end-of-string symbol has length 30. */
 const LENGTHS = [
   13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28,
   28, 28, 28, 28, 28, 28, 28, 28, 6, 10, 10, 12, 13, 6, 8, 11, 10, 10, 8, 11, 8, 6, 6, 6, 5, 5, 5,
@@ -91,7 +91,10 @@ www-authenticate|`
 
 class HpackError extends Error {}
 
-/** Nodes of the decoding tree: [child 0, child 1]; a symbol s is stored as -1 - s, no child as 0. */
+/**
+ * Builds the decoding tree as pairs of children. Symbol s is stored as -1 - s, and 0 means no
+ * child.
+ */
 function buildTree() {
   const symbols = LENGTHS.map((length, symbol) => ({ length, symbol }));
   symbols.push({ length: 30, symbol: END_OF_STRING });
@@ -124,7 +127,7 @@ function insert(tree, code, length, symbol) {
 
 const TREE = buildTree();
 
-/** Text of a Huffman string in `bytes[lo, hi)`, as latin1. */
+/** Decodes the Huffman string in `bytes[lo, hi)` as Latin-1. */
 function decodeHuffman(bytes, lo, hi) {
   let text = '';
   let node = 0;
@@ -148,13 +151,13 @@ function decodeHuffman(bytes, lo, hi) {
       ones = true;
     }
   }
-  // Padding is a prefix of end-of-string, that is ones, and shorter than a byte.
+  // Padding must be at most 7 bits, all ones.
   if (depth > 7 || !ones) throw new HpackError('bad padding of a Huffman string');
   return text;
 }
 
 class HpackDecoder {
-  /** The fields of the last block: `{name, value}`, not to be changed; valid until the next. */
+  /** The `{name, value}` fields of the last block. Read-only, and valid until the next `decode`. */
   fields = [];
   #entries = [];
   #size = 0;
@@ -163,7 +166,7 @@ class HpackDecoder {
   #at = 0;
   #end = 0;
 
-  /** Decodes one whole block `bytes[lo, hi)`; throws HpackError, after which the decoder is void. */
+  /** Decodes the complete block `bytes[lo, hi)`. After an HpackError, the decoder is unusable. */
   decode(bytes, lo, hi) {
     const fields = this.fields;
     fields.length = 0;
@@ -257,12 +260,12 @@ function string(text) {
   return [...integer(text.length, 7, 0), ...Buffer.from(text, 'latin1')];
 }
 
-/** Below it, nothing is indexed; four fields and a path need far less. */
+/** Indexing is disabled for smaller tables. Larger ones hold all fields without eviction. */
 const INDEXING_SIZE_MIN = 1024;
 
 /**
- * The header blocks of gRPC requests on one connection. The first block of a path enters what it says
- * into the server's table; later ones are six bytes of indexes.
+ * Encodes the request headers of one connection. The first block for a path adds its fields to the
+ * server's table, and later blocks are six bytes of indexes.
  */
 class RequestEncoder {
   #authority;
@@ -276,14 +279,14 @@ class RequestEncoder {
   #deadlineUs;
   #calls = 0;
 
-  /** `token`: of a user who has logged in; '' for none. `deadlineMs`: that calls tell; 0: none. */
+  /** `token` is an authentication token, or ''. `deadlineMs` is the timeout to send, or 0. */
   constructor(authority, token = '', deadlineMs = 0) {
     this.#authority = authority;
     this.#token = token;
     this.#deadlineUs = deadlineMs * 1000;
   }
 
-  /** SETTINGS_HEADER_TABLE_SIZE of the server. */
+  /** Applies the server's SETTINGS_HEADER_TABLE_SIZE. */
   setTableSize(size) {
     const limit = size < INDEXING_SIZE_MIN ? 0 : Math.min(size, TABLE_SIZE);
     if (limit === this.#limit) return;
@@ -294,11 +297,11 @@ class RequestEncoder {
     this.#blocks.clear();
   }
 
-  /** Borrowed; to be sent exactly once per call of this method, in this order. */
+  /** Returns a borrowed block. Each block must be sent exactly once, in the order of the calls. */
   block(path) {
     const shared = this.#shared(path);
     if (this.#deadlineUs === 0) return shared;
-    // What is left of a deadline is another number each time, as with clients that have a context.
+    // Vary the timeout, as real clients do when they send the time remaining.
     const left = this.#deadlineUs - (this.#calls++ % 1000);
     return Buffer.concat([
       shared,
@@ -319,7 +322,7 @@ class RequestEncoder {
     this.#field(out, 'te', 0, 'trailers');
     if (this.#token !== '') this.#field(out, 'token', 0, this.#token);
     const block = Buffer.from(out);
-    // Indexes of all other blocks moved if this one inserted.
+    // An insertion shifts the indexes in all cached blocks.
     if (this.#count !== before) this.#blocks.clear();
     else if (!changes) this.#blocks.set(path, block);
     return block;

@@ -8,9 +8,9 @@ const decode = (decoder, text) => {
 };
 
 describe('hpack decoder', () => {
-  it('reads the responses of RFC 7541 C.6, with Huffman strings and evictions', () => {
+  it('decodes the responses of RFC 7541 C.6, with Huffman strings and evictions', () => {
     const decoder = new HpackDecoder();
-    // The examples' table has 256 bytes.
+    // The examples use a table of 256 bytes.
     decode(decoder, '3fe101');
     expect(
       decode(
@@ -50,7 +50,7 @@ describe('hpack decoder', () => {
     ['a table larger than allowed', '3fe21f'],
     ['a table size behind a field', '8820'],
     ['a block cut in a field', '40'],
-  ])('refuses %s', (_, text) => {
+  ])('rejects %s', (_, text) => {
     expect(() => decode(new HpackDecoder(), text)).toThrow(HpackError);
   });
 });
@@ -84,7 +84,7 @@ describe('request encoder', () => {
     expect(Math.min(...lengths)).toBeGreaterThan(40);
   });
 
-  it('goes on when the server shrinks its table later', () => {
+  it('handles a later reduction of the table size', () => {
     const encoder = new RequestEncoder('h:1');
     const decoder = new HpackDecoder();
     encodeAll(encoder, decoder);

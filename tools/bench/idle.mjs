@@ -1,15 +1,15 @@
-// `idle`: what members use of a core while nobody asks them anything.
+// The `idle` command: CPU use of members without any requests.
 import { startBoth } from './local.mjs';
 import { threadSeconds } from './pressure.mjs';
 import { median } from './summary.mjs';
 
-/** What a start leaves to do is done by then; members keep their compiled code after 5 s. */
+/** Covers the background work after start-up, such as writing the code cache after 5 s. */
 export const SETTLE_MS = 12_000;
 const MEMBERS = 3;
 
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Per cent of one core, the mean of all `pids`, over `seconds`. */
+/** Returns the mean CPU use of `pids` over `seconds`, as a percentage of one core. */
 export async function idle({ pids }, { seconds }) {
   const used = () => pids.reduce((sum, pid) => sum + threadSeconds(pid), 0);
   const startMs = performance.now();
@@ -19,7 +19,7 @@ export async function idle({ pids }, { seconds }) {
   return { cpuPerCent: ((used() - before) / pids.length / tookS) * 100 };
 }
 
-/** Both clusters rest at the same time. `onStart` is given what ends all. Answers `{figures, lines}`. */
+/** Measures both clusters concurrently. Passes a cleanup function to `onStart`. */
 export async function compareIdle(options, say, onStart) {
   const both = startBoth({ ...options, members: MEMBERS, gateways: 0 }, say);
   onStart(() => both.stop());

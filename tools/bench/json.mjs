@@ -1,9 +1,8 @@
-// Puts by JSON over HTTP/1.1, at two servers in turn (A B A B), each with its process' CPU seconds:
-//
-//   node tools/bench/json.mjs HOST:PORT,PID HOST:PORT,PID [--rounds 5] [--puts 10000] [--clients 32]
-//
-// The client is node:http, which costs more than the servers: rates are a lower bound, CPU seconds are not
-// touched by it.
+// Measures puts over the JSON gateway on running servers, in alternating rounds:
+//   node tools/bench/json.mjs HOST:PORT,PID HOST:PORT,PID [--rounds 5] [--puts 10000] [--clients
+//   32]
+// The node:http client uses more CPU than the servers, so the rates are lower bounds. The servers'
+// CPU time is not affected.
 import http from 'node:http';
 import { parseArgs } from 'node:util';
 import { cpuSeconds } from './pressure.mjs';

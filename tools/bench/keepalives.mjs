@@ -1,5 +1,5 @@
-// Clients that keep a lease alive: each has one of its own and holds a stream to the server, as client
-// libraries do, on which it sends the next renewal when the last one was answered.
+// Lease keepalive load. Each client has its own lease and stream, as in client libraries, and sends
+// the next renewal when it receives a response.
 import leases from './lease-load.cjs';
 import load from './load.cjs';
 import { cpuSeconds } from './pressure.mjs';
@@ -8,8 +8,8 @@ const { Grants, KeepAlives, LEASES, countLeases } = leases;
 const { Load } = load;
 
 /**
- * One run at a system that is up, behind `warmup` seconds. The leases are granted in the first run; none may
- * be lost. Answers what `Load.run` does, and `serverCpuSeconds` of `pids`.
+ * Runs one round after `warmup` seconds. The first round grants the leases, and a lost lease is an
+ * error. Returns the result of `Load.run` with the `serverCpuSeconds` of `pids`.
  */
 export async function keepalives({ endpoints, pids, tls = null, token = '' }, options) {
   const { clients, conns, seconds, total = null, warmup = 1, rate = 0 } = options;

@@ -1,18 +1,18 @@
 'use strict';
-// Leases that are granted and kept alive, as workloads of `Load`.
+// Workloads that grant, renew and use leases.
 
 const { PUT, decodeMessage, eachField, keyOf, numberField, putMessage } = require('./workload.cjs');
 
 const LEASE = '/etcdserverpb.Lease';
 const LEASES = `${LEASE}/LeaseLeases`;
-/** Lease 1 is FIRST_ID + 1: not what anybody else would take. */
+/** Lease n has the ID FIRST_ID + n, which is unlikely to collide with other leases. */
 const FIRST_ID = 0x62656e6368_0000n;
-/** None ends while we measure. */
+/** Long enough that no lease expires during a run. */
 const TTL_S = 3_600;
 const LEASES_FIELD = 2;
 const PUT_LEASE_FIELD = 3;
 
-/** Grants leases, behind `had` that are there already. A workload of `Load`. */
+/** A workload that grants leases, continuing after `had` existing ones. */
 class Grants {
   #next;
 
@@ -31,12 +31,12 @@ class Grants {
   }
 }
 
-/** Renews them. A workload of `Load`. */
+/** A workload that renews leases. */
 class KeepAlives {
   #clients = 0;
   #requests = [];
 
-  /** A call is a client: its lease is the one that it got with its first request. */
+  /** Each call represents one client, and is assigned a lease on its first request. */
   next(call) {
     if (call.key === 0) {
       call.key = ++this.#clients;
@@ -46,13 +46,13 @@ class KeepAlives {
     return this.#requests[call.key];
   }
 
-  /** Whether all leases are still there is seen afterwards. */
+  /** The caller verifies afterwards that no lease was lost. */
   accept() {
     return null;
   }
 }
 
-/** Each put moves a random key to a random one of our first `leases`. A workload of `Load`. */
+/** A workload that attaches random keys to random leases among the first `leases`. */
 class LeasedPuts {
   #options;
   #value;
@@ -75,7 +75,7 @@ class LeasedPuts {
   }
 }
 
-/** How many of our leases are in an answer to `LEASES`. */
+/** Counts the benchmark's leases in a LeaseLeases response. */
 function countLeases(answer) {
   let count = 0;
   eachField(answer, (field, value) => {

@@ -1,4 +1,4 @@
-// The figures of `life` as the lines of its table.
+// Formats the results of the `life` command.
 import os from 'node:os';
 import { median } from './summary.mjs';
 
@@ -53,7 +53,7 @@ export function lifeTable(f) {
   ];
 }
 
-/** `--only restart`: median and range of each, etcd's too if there is one. */
+/** Formats `--only restart`: the median and range of each figure. */
 export function restartLines({ keys, conclave, etcd }) {
   const cell = (rounds, name, unit, digits) => {
     if (rounds.length === 0) return 'not installed';
@@ -85,7 +85,7 @@ function aligned(rows) {
   );
 }
 
-/** p99 meanwhile against p99 before, of rounds that have both. */
+/** Formats the ratio of p99 during an operation to p99 before it. */
 export function ratioLines(whose, rounds) {
   const ratios = rounds.flatMap(({ ratio }) => (ratio === undefined ? [] : [ratio]));
   if (ratios.length === 0) return [];

@@ -1,10 +1,9 @@
-// `npm run bench -- life [flags]`: the life of a cluster with much data, as one table.
+// The `life` command: backup, restore, restart and member addition on a large data set.
 //
-// Three members of ours are filled; a backup is saved, a member stopped and started again, the backup
-// restored. Then, under a steady load of writes (open loop, so that a stall shows in the latencies): a
-// while as it is, a fourth member added until it has caught up, a backup saved. Last, what was done without
-// load is done with three members of etcd that were filled in the same way. Only what it started is ever
-// ended.
+// It fills three members, saves a backup, restarts a member and restores the backup. It then
+// applies an open-loop write load, so that stalls show in the latencies, and measures a baseline,
+// the addition of a fourth member, and a backup. Finally it repeats the steps without load on three
+// etcd members with the same data.
 import { spawn, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -35,10 +34,10 @@ const COUNT_FIELD = 4;
 const FILL_CLIENTS = 64;
 const FILL_CONNS = 8;
 const FILLS_MAX = 10;
-/** One process for each phase of load, so that its own work does not show in the next. */
+/** Enough clients to sustain the open-loop rate during a stall. */
 const PHASE_CLIENTS = 2_000;
 
-/** Answers `{lines, json}`; `say` gets a line as each step ends. */
+/** Returns `{figures, lines}` and logs a line after each step. */
 export async function life(options, say, onStart) {
   const directory = fs.mkdtempSync(path.join(options.dir || os.tmpdir(), 'conclave-life-'));
   const bench = new Life(options, directory, say);
@@ -51,8 +50,8 @@ export async function life(options, say, onStart) {
 }
 
 /**
- * Joins under load alone, at a cluster of `program` (argv; null: ours): --rounds of `{before, joined}`, each
- * with the p99 of writes.
+ * Measures only the addition of a member under load. `program` is the command to run, or null for
+ * Conclave. Returns `{before, joined}` with the write p99 for each round.
  */
 export async function joins(options, program, onStart) {
   const directory = fs.mkdtempSync(path.join(options.dir || os.tmpdir(), 'conclave-life-'));
@@ -132,7 +131,7 @@ class Life {
     return { figures, lines: lifeTable(figures) };
   }
 
-  /** One part of it alone, as often as --rounds says: for whoever works on that part. */
+  /** Runs only the backup or the restore, `--rounds` times. */
   async #part(only, ours) {
     const backup = path.join(this.#directory, 'backup');
     const figures = { keys: this.#options.keys, only, rounds: [] };
@@ -155,7 +154,7 @@ class Life {
     return { figures, lines: [...ratioLines('ours', figures.rounds), this.#busy()] };
   }
 
-  /** `--only join`: ours, then etcd's, since both at once would not leave each other's latencies alone. */
+  /** Runs `--only join`. The systems run sequentially so that they do not affect each other. */
   async #joinsOfBoth(ours, keys) {
     const figures = { keys, only: 'join', conclave: await this.#joins(ours), etcd: [] };
     for (const member of ours) await end(member, 'SIGTERM');
@@ -180,7 +179,7 @@ class Life {
     return `load average ${this.#loads[0].toFixed(1)} at first, ${busy.toFixed(1)} at most`;
   }
 
-  /** The member added last goes again, and its data. */
+  /** Removes the most recently added member and its data. */
   async #leave(members) {
     const member = members.pop();
     const { body } = await post(`${url(members[0].port)}/v3/cluster/member/list`);
@@ -190,7 +189,7 @@ class Life {
     fs.rmSync(member.dataDir, { recursive: true, force: true });
   }
 
-  /** A founding cluster; each member's client port takes calls once it is ready. */
+  /** Bootstraps a cluster and waits until every member is healthy. */
   async #cluster(letter, count, program = null) {
     const ports = await freePorts(2 * count);
     const members = Array.from({ length: count }, (_, i) => ({
@@ -245,8 +244,9 @@ class Life {
   }
 
   /**
-   * All keys once. A leader that changes on a busy machine fails some calls: those keys alone are sent again,
-   * so that both sides hold the same, and by few clients, so that calls do not queue until they time out.
+   * Writes every key once. A leader change on a busy machine fails some calls, so the missing keys
+   * are retried until both systems hold the same data. Few clients are used, so that calls do not
+   * time out in a queue.
    */
   async #fill(members, keys) {
     const startMs = performance.now();
@@ -271,7 +271,7 @@ class Life {
     return seconds;
   }
 
-  /** Write latencies while `work` runs, or for --seconds. */
+  /** Measures write latency while `work` runs, or for `--seconds` if it is null. */
   async #under(members, what, work) {
     const { rate, seconds } = this.#options;
     const load = rate > 0 ? rate : 1_000;
@@ -286,7 +286,7 @@ class Life {
       const cpuBefore = new Map(members.map((m) => [m, cpuSeconds(m.process.pid)]));
       const pressureBefore = pressureNow();
       const delaysBefore = await this.#delays(members.slice(0, 3));
-      // In pieces, so that the load ends soon after the work, and a spread can be told.
+      // Run in short intervals, to stop soon after the work ends and to report a range.
       do {
         const result = await many.run(new Workload(options), { seconds: 2, rate: load });
         if (result.failed > 0) this.#say(`${what}: ERRORS ${JSON.stringify(result.errors)}`);
@@ -319,9 +319,9 @@ class Life {
     );
   }
 
-  /** Until a member that was added serves and stands where the others stand. */
+  /** Adds a member and returns the seconds until it has caught up. */
   async #join(members) {
-    // Not chosen earlier: a connection of ours could have got the port meanwhile.
+    // Choose the ports late, because an outgoing connection could take them.
     const [port, peerPort] = await freePorts(2);
     const { program } = members[0];
     const name = `${members[0].name[0]}${members.length + 1}`;
@@ -366,7 +366,7 @@ class Life {
     return seconds;
   }
 
-  /** How long from the start of the process until `member` answers a read of its own data. */
+  /** Measures the time from process start until `member` serves all keys. */
   async #restarts(member, all, keys, rounds) {
     const took = [];
     const cpu = [];
@@ -393,7 +393,7 @@ class Life {
     return done;
   }
 
-  /** `--only restart`: ours and etcd's in turn, so that a busy moment of the machine meets both. */
+  /** Runs `--only restart`. The systems alternate so that machine noise affects both. */
   async #restartsInTurn(ours, keys, rounds) {
     for (const member of ours) await end(member, 'SIGTERM');
     const etcd = hasEtcd() ? await this.#filled('e', ['etcd'], keys) : null;
@@ -407,7 +407,7 @@ class Life {
     return { figures, lines: [...restartLines(figures), this.#busy()] };
   }
 
-  /** The first right answer to a serializable count of all keys. */
+  /** Waits until a serializable count returns all keys. */
   async #counted(member, keys) {
     const until = Date.now() + READY_MS;
     const { keySize, valSize } = this.#options;
@@ -428,7 +428,7 @@ class Life {
     throw new Error(`${member.name} has not all ${keys} keys of ${valSize} bytes`);
   }
 
-  /** The same data in etcd: three members, as ours. Null where there is no etcd. */
+  /** Measures three etcd members with the same data. Returns null if etcd is not installed. */
   async #etcd(keys, rounds) {
     if (!hasEtcd()) return null;
     const members = await this.#filled('e', ['etcd'], keys);

@@ -1,7 +1,9 @@
 'use strict';
-// Drives one system: many clients on few connections, each with one call under way (closed loop), or
-// calls at a given rate whatever the answers do (open loop; then latency counts from the moment a call
-// was due, so a stall is not hidden by the calls it kept from being sent).
+// Generates load on one system, with many clients sharing a few connections.
+//
+// In a closed loop, each client has one call in flight. In an open loop, calls start at a fixed
+// rate, and latency counts from the time a call was due. A stall is therefore not hidden by the
+// calls that it delayed (coordinated omission).
 
 const { Connection, newCall } = require('./connection.cjs');
 const { Histogram } = require('./histogram.cjs');
@@ -10,12 +12,12 @@ const { decodeMessage } = require('./workload.cjs');
 const RESILENT_MS = 100;
 const SILENT_MS = 10_000;
 const SWEEP_MS = 100;
-/** Open loop: most calls started between two looks at the clock's other duties. */
+/** Maximum number of calls that an open loop starts before it yields to the event loop. */
 const BURST_MAX = 1_000;
 const ERROR_CODES_MAX = 100;
 const GRPC_HEAD_BYTES = 5;
 
-/** A connection slot: the connection, which may be replaced, and the clients that live on it. */
+/** A connection, which is replaced if it fails, and the clients that use it. */
 class Slot {
   connection = null;
   idle = [];
@@ -32,8 +34,10 @@ class Load {
   #turnAt = 0;
   #lastReady = performance.now();
 
-  /** `endpoints`: [{host, port}]; `options`: clients, conns, timeoutMs, `token`, `deadlineMs`,
-   *  and `tls` for endpoints with `isTls`. */
+  /**
+   * `endpoints` is [{host, port, isTls}]. `options` has clients, conns, timeoutMs, token,
+   * deadlineMs and tls.
+   */
   constructor(endpoints, options) {
     this.#endpoints = endpoints;
     this.#options = options;
@@ -42,7 +46,7 @@ class Load {
     for (let i = 0; i < options.clients; i++) this.#slots[i % conns].idle.push(newCall());
   }
 
-  /** Opens all connections; rejects if one cannot be opened in `connectMs` (else: the timeout of a call). */
+  /** Opens all connections. Rejects after `connectMs`, which defaults to the call timeout. */
   connect() {
     const until = performance.now() + (this.#options.connectMs ?? this.#options.timeoutMs);
     this.#slots.forEach((slot, i) => this.#open(slot, this.#endpoints[i % this.#endpoints.length]));
@@ -63,8 +67,8 @@ class Load {
   }
 
   /**
-   * One call outside any run; its answer, by default as fields; `decode` null: nothing is kept of it,
-   * and only its bytes are told. Rejects on any other status.
+   * Sends one call outside a run and resolves with the decoded response, or with its size if
+   * `decode` is null. Rejects unless the status is OK.
    */
   ask(path, message, decode = decodeMessage) {
     const slot = this.#slots[0];
@@ -88,8 +92,8 @@ class Load {
   }
 
   /**
-   * One phase: `until` is {total} or {seconds}, and `rate` may be 0. Resolves when every call has ended.
-   * One run at a time.
+   * Runs for `total` calls or for `seconds`. A `rate` of 0 selects a closed loop. Resolves when
+   * every call has completed. Runs must not overlap.
    */
   run(workload, { total = Infinity, seconds = Infinity, rate = 0 }) {
     const start = performance.now();
@@ -120,7 +124,7 @@ class Load {
     });
   }
 
-  /** The run begins no further calls, and ends with those under way. */
+  /** Stops starting calls. The run ends when the calls in flight complete. */
   finish() {
     if (this.#run === null) return;
     this.#run.deadline = performance.now();
@@ -155,7 +159,7 @@ class Load {
     slot.connection = connection;
   }
 
-  /** Closed loop: every client begins. */
+  /** Starts every client that is due. */
   #startAll() {
     this.#turnAt = performance.now();
     for (const slot of this.#slots) {
@@ -174,7 +178,6 @@ class Load {
     }
   }
 
-  /** Whether the run wants one more call now. */
   #mayIssue() {
     const run = this.#run;
     if (run === null || run.issued >= run.total) return false;
@@ -219,7 +222,7 @@ class Load {
     else if (run.errors.size < ERROR_CODES_MAX) run.errors.set(fault, { count: 1, text });
   }
 
-  /** The end of a turn: what it started leaves now. */
+  /** Timestamps the calls of a batch just before it is written. */
   #turn(slot) {
     const now = performance.now();
     for (const call of slot.starting) {
@@ -238,7 +241,7 @@ class Load {
     if (run.issued >= run.total || over) run.end();
   }
 
-  /** Open loop: starts what is due, on clients in turn. */
+  /** Starts the calls of an open loop that are due, round-robin over the connections. */
   #tick(run) {
     if (this.#run !== run) return;
     let at = run.issued;
@@ -262,7 +265,10 @@ class Load {
     if (this.#run === run) setTimeout(() => this.#tick(run), 1);
   }
 
-  /** Gives up calls that take too long, sees the deadline pass; a reason to stop, or null. */
+  /**
+   * Cancels calls that have timed out and checks the deadline. Returns a fatal error message or
+   * null.
+   */
   #sweep() {
     const now = performance.now();
     for (const slot of this.#slots) {
@@ -294,7 +300,7 @@ function resultOf(run, cpu) {
     requests: run.issued,
     ok: run.ok,
     failed: run.failed,
-    /** Open loop: calls that were due and never sent, because every client was waiting. */
+    /** Open-loop calls that were due but never sent, because every client was busy. */
     unsent: run.rate === 0 ? 0 : Math.max(0, due - run.issued),
     seconds: ms / 1000,
     perSecond: (run.ok * 1000) / ms,

@@ -23,7 +23,7 @@ describe('workload', () => {
   const call = () => ({ kind: 0, key: 0 });
   const fields = (bytes) => [...decodeMessage(bytes)].map(([n, v]) => [n, v.toString()]);
 
-  it('writes the messages of etcd', () => {
+  it("encodes etcd's messages", () => {
     const key = Buffer.from('00000007');
     expect(fields(putMessage(key, Buffer.from('v')))).toEqual([
       [1, '00000007'],
@@ -38,7 +38,7 @@ describe('workload', () => {
     expect([compare.get(1), BigInt.asIntN(64, compare.get(4))]).toEqual([1n, -1n]);
   });
 
-  it.each(['put', 'get', 'txn'])('fills in each key of a %s wherever it stands', (verb) => {
+  it.each(['put', 'get', 'txn'])('fills in every occurrence of the key in a %s', (verb) => {
     const workload = new Workload({ ...OPTIONS, verb, valSize: 3, keySize: 2 });
     const first = Buffer.from(workload.next(call()).message).toString('latin1');
     const second = Buffer.from(workload.next(call()).message).toString('latin1');
@@ -50,7 +50,7 @@ describe('workload', () => {
 });
 
 describe('histogram', () => {
-  it('answers quantiles to 1.6 percent over seven decades', () => {
+  it('reports quantiles within 1.6 percent over seven orders of magnitude', () => {
     const histogram = new Histogram();
     const values = Array.from({ length: 7_000 }, (_, i) => 10 ** (i / 1_000 - 2));
     for (const value of values) histogram.record(value);
@@ -80,7 +80,7 @@ describe('load', () => {
     server = load = null;
   });
 
-  it('makes exactly the calls it was told to, and notes each key', async () => {
+  it('sends exactly the requested number of calls and records each key', async () => {
     await open({ clients: 7, conns: 3 });
     const workload = new Workload(OPTIONS);
     const result = await load.run(workload, { total: 49 });
@@ -88,31 +88,31 @@ describe('load', () => {
     expect([...workload.acknowledged].filter((one) => one === 1)).toHaveLength(49);
   });
 
-  it('is answered by a server that looks at nothing, with one call on each connection', async () => {
+  it('works against the plain server with one call per connection', async () => {
     await open({ clients: 3, conns: 3 }, true);
     const [first, next] = [{ total: 10 }, { total: 50 }];
     expect(await load.run(new Workload(OPTIONS), first)).toMatchObject({ ok: 10, failed: 0 });
     expect(await load.run(new Workload(OPTIONS), next)).toMatchObject({ ok: 50, failed: 0 });
   });
 
-  it('counts an answer without the value as an error, never as a get', async () => {
+  it('counts a get without a value as an error', async () => {
     await open({ clients: 2, conns: 1 });
     const result = await load.run(new Workload({ ...OPTIONS, verb: 'get' }), { total: 10 });
     expect(result).toMatchObject({ ok: 0, failed: 10, errors: { 'key not found': { count: 10 } } });
   });
 
-  it('keeps to a rate', async () => {
+  it('does not exceed the requested rate', async () => {
     await open({ clients: 10, conns: 2 });
     const result = await load.run(new Workload(OPTIONS), { total: 60, rate: 300 });
     expect(result).toMatchObject({ ok: 60, failed: 0 });
     expect(result.perSecond).toBeLessThan(330);
   });
 
-  it('reports calls that are never answered, and goes on', async () => {
+  it('reports calls that time out and continues', async () => {
     const port = await new Promise((resolve) => {
       server = net.createServer((socket) => {
         socket.on('error', () => undefined).resume();
-        // Settings, and then silence.
+        // Send SETTINGS and nothing else.
         socket.write(Buffer.from('000000040000000000', 'hex'));
       });
       server.listen(0, '127.0.0.1', () => resolve(server.address().port));
@@ -133,7 +133,7 @@ describe('command line', () => {
       });
     });
 
-  it('names every fault at once and ends with 2', async () => {
+  it('reports all usage errors and exits with code 2', async () => {
     const ran = await main('bogus', '--clients=0', '--endpoints', 'here', '--what', 'x');
     expect(ran.code).toBe(2);
     expect(ran.stderr.split('\n').slice(0, 4)).toEqual([
@@ -144,7 +144,7 @@ describe('command line', () => {
     ]);
   });
 
-  it('ends with 1 and the reason when nobody answers', async () => {
+  it('exits with code 1 if the server is unreachable', async () => {
     const ran = await main('put', '--endpoints', '127.0.0.1:1', '--timeout-ms', '3000');
     expect(ran.code).toBe(1);
     expect(ran.stderr).toMatch(/no connection: 127\.0\.0\.1:1: ECONNREFUSED/);

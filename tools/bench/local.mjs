@@ -1,6 +1,5 @@
-// Both systems on this machine for one comparison: Conclave, and Debian's etcd or another build of Conclave
-// (`--against`, to see what a change or telemetry costs), with the same number of members. Both stay up; one
-// at a time is under load.
+// Starts the two systems of a local comparison: Conclave, and either etcd or another build of
+// Conclave (`--against`). Both keep running, but only one is under load at a time.
 import fs from 'node:fs';
 import http from 'node:http';
 import os from 'node:os';
@@ -15,7 +14,7 @@ export function startBoth(options, say) {
   return new Both(options, new Fleet(newDirectory(options, say), options));
 }
 
-/** For the data of one run: new, on a disk, where `--dir` says. */
+/** Creates the data directory of a run under `--dir`, and warns if it is not on a disk. */
 export function newDirectory(options, say) {
   const directory = fs.mkdtempSync(path.join(options.dir || os.tmpdir(), 'conclave-bench-'));
   if (fs.statfsSync(directory).type === TMPFS_MAGIC) {
@@ -29,7 +28,7 @@ class Both {
   etcd = null;
   #options;
   #fleet;
-  /** Takes telemetry and throws it away; null: there is none. */
+  /** An OTLP collector that discards its input, or null if tracing is off. */
   #sink = null;
 
   constructor(options, fleet) {
@@ -63,19 +62,21 @@ class Both {
     this.ours = ours;
   }
 
-  /** Ends every process and starts it again on its data. */
+  /** Restarts every process with its existing data. */
   restart() {
     return this.#fleet.restart();
   }
 
-  /** Ends what was started, and nothing else; removes the data. */
+  /** Stops the processes and removes their data. */
   async stop() {
     await this.#fleet.stop();
     this.#sink?.closeAllConnections();
     this.#sink?.close();
   }
 
-  /** Variables that make our processes send telemetry to `#sink`; none if it was not asked for. */
+  /**
+   * Starts the collector if `--trace-ratio` is set, and returns the variables that enable export.
+   */
   async #telemetry() {
     const { traceRatio } = this.#options;
     if (traceRatio === null) return {};

@@ -1,6 +1,5 @@
-// What a flood of logins does to everybody else: writes at a steady rate, their latency without logins, then
-// while 200 users a second log in, first with the right password, then with a wrong one.
-//
+// Measures how a flood of logins affects write latency: without logins, with 200 valid logins per
+// second, and with 200 invalid ones.
 //   node tools/bench/logins.mjs [--rounds 3]
 import load from './load.cjs';
 import { startBoth } from './local.mjs';
@@ -35,7 +34,7 @@ try {
   await both.stop();
 }
 
-/** One round of writes; `kind` says who logs in meanwhile. */
+/** Runs one round of writes. `kind` selects the concurrent logins. */
 async function round(system, kind) {
   if (kind === 'quiet') return { p99: (await system.round()).latencyMs.p99 };
   const password = kind === 'right' ? system.user.password : 'wrong';

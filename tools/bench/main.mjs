@@ -1,7 +1,8 @@
-// `npm run bench -- <verb> [flags]`: load on any etcd v3 endpoint, and comparisons of two. See
-// options.mjs for the flags and docs/reference/benchmarks.md for figures.
+// Entry point of `npm run bench`. See options.mjs for the flags and docs/reference/benchmarks.md
+// for results.
 //
-// Exit code 0: measured; 1: a system failed, lost a key, or every call was an error; 2: bad flags.
+// Exit codes: 0 on success; 1 if a system failed, lost a key or rejected every call; 2 for a usage
+// error.
 import { fork } from 'node:child_process';
 import fs from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -23,7 +24,7 @@ if (faults) {
   console.error('`npm run bench -- --help` tells all flags');
   process.exit(2);
 }
-/** A call that comes in one piece. */
+/** Small enough that a request arrives in one chunk. */
 const PLAIN_VALUE_BYTES = 256;
 const say = (line) => {
   if (!options.json) console.log(line);
@@ -69,7 +70,7 @@ async function remote() {
   }
 }
 
-/** What `tls.connect` takes of the files that were named. */
+/** Reads the TLS files into options for `tls.connect`. */
 function filesOf({ cacert, cert, key }) {
   const given = Object.entries({ ca: cacert, cert, key }).filter(([, file]) => file !== '');
   return Object.fromEntries(given.map(([name, file]) => [name, fs.readFileSync(file)]));
@@ -81,8 +82,8 @@ async function local() {
   await both.ready();
   const [ours, etcd] = [both.ours, both.etcd];
   options.tls = both.tls;
-  // etcd 3.4 copies a buffer at each read that a burst of writes, such as ours, has made large; a start
-  // makes it small again. We compare with etcd at its best.
+  // After a burst of writes, etcd 3.4 copies an enlarged buffer on every read until it is
+  // restarted. Restart both systems to compare with etcd at its best.
   const filled = options.verb === 'get' ? () => both.restart() : null;
   const pair = [
     new System('conclave', ours.endpoints, () => ours.pids(), options),
@@ -93,7 +94,7 @@ async function local() {
       options,
     ),
   ];
-  // Against another build of ours, to tell what users cost.
+  // With `--against`, only the first system uses authentication, to measure its cost.
   const secured = options.against === '' ? pair : pair.slice(0, 1);
   if (options.auth) for (const system of secured) await system.secure();
   await measure(pair, filled);
@@ -105,7 +106,7 @@ async function wholeTable(measureAll) {
   for (const line of lines) say(line);
 }
 
-/** What the tool itself can do, and what a server in Node can do at most with one call on each connection. */
+/** Measures the benchmark client's own cost, and the minimum cost of a server in Node.js. */
 async function self() {
   const own = await answered('self', { ...options, verb: 'put' });
   const perCore = own.ok / own.clientCpuSeconds;
@@ -121,7 +122,7 @@ async function self() {
   );
 }
 
-/** One round against an answerer of that kind, which has a process, and so a core, of its own. */
+/** Runs one round against a null server in a separate process. */
 async function answered(kind, load) {
   const child = fork(fileURLToPath(new URL('answerer.cjs', import.meta.url)), [kind]);
   cleanUp = async () => child.kill();
@@ -135,7 +136,7 @@ async function answered(kind, load) {
   return result;
 }
 
-/** `filled`, or null, runs between the writing of all keys and the first round. */
+/** If set, `filled` runs after the keys are written and before the first round. */
 async function measure(systems, filled = null) {
   const { verb, clients, conns, keySize, valSize, rounds } = options;
   say(

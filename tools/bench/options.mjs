@@ -1,4 +1,4 @@
-// The command line: read once into one object; every fault is named at once.
+// Parses the command line and collects all usage errors.
 import { readReportOptions } from './report/options.mjs';
 
 export const USAGE = `usage: npm run bench -- <verb> [flags]
@@ -113,11 +113,11 @@ const SWITCHES = {
   auth: 'auth',
 };
 
-/** Of a round of `sdk`, which has many. */
+/** Default round length for `sdk`, which runs many rounds. */
 const SDK_SECONDS = 2;
-/** Of `range`: an answer of 98 MiB. */
+/** Default value size for `range`, which gives a response of 98 MiB. */
 const RANGE_VALUE_BYTES = 1_000;
-/** Verbs that start systems without `local`, and what of its flags they take. */
+/** Commands that start their own servers, and the `local` flags that each accepts. */
 const OWN_SYSTEMS = {
   life: ['dir'],
   range: ['dir', 'peer', 'node-flags', 'etcd-flags', 'against', 'gateways', 'tls'],
@@ -126,12 +126,12 @@ const OWN_SYSTEMS = {
   start: ['dir', 'peer'],
 };
 const SDK_FLAGS = [...OWN_SYSTEMS.sdk, 'clients', 'seconds', 'warmup', 'rounds', 'json'];
-/** Texts that have a meaning for systems that run already. */
+/** String flags that also apply to servers that are already running. */
 const REMOTE = ['only', 'cacert', 'cert', 'key', 'user'];
 
 const camel = (name) => name.replace(/-(\w)/g, (_, letter) => letter.toUpperCase());
 
-/** `{options}` or `{faults: [...]}`. */
+/** Returns `{options}` or `{errors}`. */
 export function readOptions(args) {
   if (args[0] === 'report') return readReportOptions(args.slice(1), readOptions(['put']).options);
   const faults = [];

@@ -1,7 +1,7 @@
-// A member's HTTP pages.
+// HTTP requests to a member.
 import http from 'node:http';
 
-/** Status and body of a GET; status 0 if nobody answers. */
+/** Returns the status and body of a GET. The status is 0 if the request fails. */
 export function get(target) {
   return new Promise((resolve) => {
     const request = http.get(target, { timeout: 2_000 }, (response) => {
@@ -14,7 +14,7 @@ export function get(target) {
   });
 }
 
-/** An empty message to the JSON gateway. */
+/** Posts an empty message to the JSON gateway. */
 export async function post(target) {
   const response = await fetch(target, { method: 'POST', body: '{}' });
   return { status: response.status, body: await response.text() };
@@ -22,7 +22,7 @@ export async function post(target) {
 
 export const status = async (target) => (await get(target)).status;
 
-/** Entries a member has applied, by its metrics; 0: it does not say. */
+/** Returns the number of applied entries from a member's metrics, or 0 if unavailable. */
 export async function applied(port) {
   const { body } = await get(`http://127.0.0.1:${port}/metrics`);
   return Number(/^etcd_server_proposals_applied_total (\S+)$/m.exec(body)?.[1] ?? 0);

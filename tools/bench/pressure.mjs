@@ -1,5 +1,5 @@
-// How short of CPU the machine is while something runs, and how late each member's loop: what a latency is
-// made of that no single request shows. Linux only; elsewhere nothing is told.
+// Reads CPU time, memory, CPU pressure and event-loop delay, which help to explain latencies.
+// Requires Linux.
 import fs from 'node:fs';
 
 const DELAY = 'conclave_event_loop_delay_seconds';
@@ -7,7 +7,7 @@ const IDLE = 3;
 const TICKS_PER_SECOND = 100;
 const NS_PER_SECOND = 1e9;
 
-/** What has been so far: seconds of CPU, idle and in all; seconds in which something waited for one. */
+/** Returns the machine's cumulative idle and total CPU ticks and its CPU stall time in seconds. */
 export function pressureNow() {
   try {
     const ticks = fs.readFileSync('/proc/stat', 'utf8').split('\n')[0].trim().split(/\s+/).slice(1);
@@ -23,15 +23,17 @@ export function pressureNow() {
   }
 }
 
-/** User and system time of a process so far, threads included. Throws if it is gone. */
+/**
+ * Returns the user and system time of a process, including its threads. Throws if it has exited.
+ */
 export function cpuSeconds(pid) {
   const stat = fs.readFileSync(`/proc/${pid}/stat`, 'utf8');
-  // The name before may have blanks and brackets in it.
+  // The process name may contain spaces and parentheses.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
 }
 
-/** The same to the nanosecond, of threads that are there still: for what is shorter than some ticks. */
+/** Returns the CPU time of a process's live threads with nanosecond resolution. */
 export function threadSeconds(pid) {
   const tasks = `/proc/${pid}/task`;
   const ran = (task) => fs.readFileSync(`${tasks}/${task}/schedstat`, 'utf8').split(' ')[0];
@@ -39,13 +41,12 @@ export function threadSeconds(pid) {
   return all / NS_PER_SECOND;
 }
 
-/** In memory now. */
 export function residentMib(pid) {
   const text = fs.readFileSync(`/proc/${pid}/status`, 'utf8');
   return Math.round(Number(/VmRSS:\s+(\d+)/.exec(text)[1]) / 1024);
 }
 
-/** The time between two of them, in words. */
+/** Describes the interval between two results of `pressureNow`. */
 export function pressureText(before, after) {
   if (before === null || after === null) return '';
   const idle = (after.idle - before.idle) / (after.all - before.all);
@@ -53,13 +54,13 @@ export function pressureText(before, after) {
   return `idle ${percent(idle)}, something waited for a CPU ${percent(waited)} of the time`;
 }
 
-/** Buckets of the worst delay in each second, from a member's `/metrics`; none for others than ours. */
+/** Parses the histogram of each second's worst event-loop delay from `/metrics`. Empty for etcd. */
 export function loopDelays(metrics) {
   const rows = metrics.matchAll(new RegExp(`^${DELAY}_bucket\\{le="([^"]+)"\\} (\\d+)$`, 'gm'));
   return [...rows].map(([, le, count]) => ({ le: Number(le), count: Number(count) }));
 }
 
-/** Upper bounds, in milliseconds, of the worst delay of the median second between two of them. */
+/** Returns the upper bound, in milliseconds, of the median bucket between two histograms. */
 export function loopText(before, after) {
   const grown = after.map(({ le, count }, i) => ({ le, count: count - (before[i]?.count ?? 0) }));
   const seconds = grown.at(-1)?.count ?? 0;

@@ -1,8 +1,8 @@
-// `npm run bench -- range [flags]`: what one range of all keys costs, and what it does to others.
+// The `range` command: the cost of reading all keys, and its effect on other clients.
 //
-// Ours and etcd hold the same keys. Each in turn is asked for all of them, once with values, then for
-// the keys alone and for their number; meanwhile other clients get single keys at a steady rate, and
-// how long the unluckiest of them waited is told beside the CPU time of the servers.
+// Both systems hold the same keys. Each is queried for the values, the keys only and the count,
+// while other clients get single keys at a fixed rate. The result includes their maximum latency
+// and the servers' CPU time.
 import load from './load.cjs';
 import { startBoth } from './local.mjs';
 import { cpuSeconds, residentMib } from './pressure.mjs';
@@ -14,14 +14,14 @@ const { Load } = load;
 const { RANGE, Workload, keyOf, rangeMessage } = workloads;
 
 const OTHERS = { clients: 50, conns: 5, rate: 500 };
-/** Small answers are asked for often enough to be measured. */
+/** Cheap queries are repeated so that they take a measurable time. */
 const SHAPES = {
   'with values': { how: {}, times: 1 },
   'keys only': { how: { keysOnly: true }, times: 5 },
   'count only': { how: { countOnly: true }, times: 50 },
 };
 
-/** Answers `{figures, lines}`; `say` gets a line as each range ends. */
+/** Returns `{figures, lines}` and logs a line after each query. */
 export async function ranges(options, say, onStart) {
   const both = startBoth({ ...options, members: 1 }, say);
   onStart(() => both.stop());
@@ -56,8 +56,8 @@ export async function ranges(options, say, onStart) {
 }
 
 /**
- * One measurement of one system that holds the keys already (`System.fill`). `cpuMs` and `mib` are of each of
- * `pids`, in their order.
+ * Measures one system that is already filled. `cpuMs` and `mib` have one entry per process in
+ * `pids`.
  */
 export async function largeRange({ endpoints, pids }, options) {
   const { keys, keySize, valSize, timeoutMs, tls, shape = 'with values' } = options;
@@ -88,7 +88,7 @@ export async function largeRange({ endpoints, pids }, options) {
   }
 }
 
-/** Of numbers, and of each place in lists of numbers. */
+/** Returns the median of each field. Arrays are reduced element by element. */
 function medians(rows) {
   const of = (name) => {
     const all = rows.map((row) => row[name]);

@@ -1,6 +1,6 @@
 'use strict';
-// One client library in a process of its own: the parent says when, and how many puts are under way.
-// Arguments: the library's name, the endpoint, and the file that our libraries are built in.
+// Runs one client library in its own process, controlled by messages from the parent. The arguments
+// are the library name, the endpoint and the path of the SDK bundle.
 const { Histogram } = require('./histogram.cjs');
 const { keyOf } = require('./workload.cjs');
 const crypto = require('node:crypto');
@@ -8,10 +8,10 @@ const crypto = require('node:crypto');
 const KEYS = 100_000;
 const KEY_BYTES = 8;
 const VALUE_BYTES = 256;
-/** Random bytes that values are cut from. */
+/** Values are slices of these random bytes. */
 const POOL = crypto.randomBytes(64 * 1024);
 
-/** Each as its own users write it: `put` and `get` of one key. */
+/** Idiomatic `put` and `get` for each library. */
 const LIBRARIES = {
   etcd3(endpoint) {
     const { Etcd3 } = require('etcd3');
@@ -52,7 +52,7 @@ async function measure(clients, seconds, warmup) {
   return { ...result, clientCpuSeconds: (user + system) / 1e6 };
 }
 
-/** `clients` puts under way, each followed by the next, until the time is over and all are answered. */
+/** Keeps `clients` puts in flight for `seconds`, then waits for the last responses. */
 async function run(clients, seconds) {
   const latency = new Histogram();
   const startMs = performance.now();
@@ -71,7 +71,7 @@ async function run(clients, seconds) {
   return { ok: latency.count, perSecond, p50: latency.quantile(0.5), p99: latency.quantile(0.99) };
 }
 
-/** The put begun last must be there. */
+/** Checks that the last put is stored. */
 async function verify() {
   const found = await library.get(keyText(next - 1));
   if (found === null || Buffer.compare(found, valueOf(next - 1)) !== 0) {

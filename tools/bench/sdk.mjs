@@ -1,5 +1,5 @@
-// `sdk`: puts a second from one Node process, by our client library and by npm's `etcd3`, against a real etcd
-// and against Conclave, with fsync on. Each library has a process of its own; rounds alternate.
+// The `sdk` command: put throughput of one Node.js process with Conclave's SDK and with the `etcd3`
+// package, against etcd and Conclave. Each library has its own process, and rounds alternate.
 import { fork } from 'node:child_process';
 import os from 'node:os';
 import path from 'node:path';
@@ -9,18 +9,18 @@ import { startBoth } from './local.mjs';
 import { cpuSeconds } from './pressure.mjs';
 import { median } from './summary.mjs';
 
-/** What the others are compared with. */
+/** The baseline library. */
 const BASE = 'etcd3';
 const LIBRARIES = [BASE, 'ours'];
-/** Conclave alone takes it. */
+/** Only Conclave supports this transport. */
 const SOCKET = 'ours, WebSocket';
-/** Puts under way at a time, unless `--clients` says. */
+/** Numbers of concurrent puts, unless `--clients` is set. */
 const DEPTHS = [1, 100, 1000];
 
 const root = path.dirname(path.dirname(path.dirname(fileURLToPath(import.meta.url))));
 const micros = (seconds, ok) => (seconds * 1e6) / Math.max(1, ok);
 
-/** `onStart` is given what ends all that was started. Answers `{figures, lines}`. */
+/** Returns `{figures, lines}` and passes a cleanup function to `onStart`. */
 export async function compareSdks(options, say, onStart) {
   const both = startBoth({ ...options, members: 1, gateways: 0 }, say);
   const workers = [];
@@ -48,7 +48,6 @@ export async function compareSdks(options, say, onStart) {
   return { figures, lines: tableOf(figures) };
 }
 
-/** All libraries in turn, `rounds` times. */
 async function compare(server, cluster, libraries, { clients, rounds, seconds, warmup }, say) {
   const figures = libraries.map(({ name }) => ({ server, clients, library: name, rounds: [] }));
   for (let i = 0; i < rounds; i++) {
@@ -56,7 +55,7 @@ async function compare(server, cluster, libraries, { clients, rounds, seconds, w
       const cpu = cluster.pids().reduce((sum, pid) => sum + cpuSeconds(pid), 0);
       const result = await ask(library.process, { clients, seconds, warmup });
       const used = cluster.pids().reduce((sum, pid) => sum + cpuSeconds(pid), 0) - cpu;
-      // The warm-up is part of what the server did, and about as fast.
+      // The server's CPU time includes the warm-up, which runs at about the same rate.
       const all = (result.ok * (seconds + warmup)) / seconds;
       const round = {
         ...result,
@@ -95,7 +94,7 @@ function ask(worker, task) {
   });
 }
 
-/** Our libraries in one file, as their users have them. */
+/** Bundles the SDK into one file, as it is published. */
 async function bundle(outfile) {
   await build({
     stdin: { contents: `export { Client } from '@conclave/sdk';`, resolveDir: root },

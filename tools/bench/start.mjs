@@ -1,4 +1,4 @@
-// `start`: what a member's start costs until it serves, on data that it has.
+// The `start` command: the cost of starting a member with existing data.
 import { execFileSync, spawn } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -15,13 +15,13 @@ const POLL_MS = 10;
 const root = path.dirname(path.dirname(path.dirname(fileURLToPath(import.meta.url))));
 
 /**
- * Runs `command` until `url` answers 200, and ends it. `cpuSeconds` are those of all its threads: a start
- * is too short for the clock ticks that /proc/PID/stat counts.
+ * Runs `command` until `url` returns 200, then stops it. CPU time is read per thread, because a
+ * start is too short for the clock ticks in /proc/PID/stat.
  */
 export async function start(command, url) {
   const startMs = performance.now();
   const [file, ...args] = command;
-  // With the variable Node reads some 150 certificates before anything else, which no member needs.
+  // This variable makes Node.js load about 150 certificates that a member does not need.
   const { NODE_EXTRA_CA_CERTS: _, ...env } = process.env;
   const child = spawn(file, args, { env, stdio: ['ignore', 'ignore', 'pipe'] });
   let output = '';
@@ -43,7 +43,7 @@ export async function start(command, url) {
   }
 }
 
-/** Starts `program` on the data of its start before, if there was one. */
+/** Starts `program`, reusing the data in `directory` if there is any. */
 export async function startOn(program, directory) {
   const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
   const flags = [
@@ -55,11 +55,11 @@ export async function startOn(program, directory) {
   return start([...program, ...flags], `${client}/health`);
 }
 
-/** In turn, each on its own data. Answers `{figures, lines}`. */
+/** Alternates between the systems. Returns `{figures, lines}`. */
 export async function compareStarts(options, say, onStart) {
   const directory = fs.mkdtempSync(path.join(options.dir || os.tmpdir(), 'conclave-start-'));
   onStart(async () => fs.rmSync(directory, { recursive: true, force: true }));
-  // These starts are too short for a program to keep its code, as it does once it has served a while.
+  // These runs are too short for the program to write its own code cache.
   execFileSync(process.execPath, [
     path.join(root, 'tools/code-cache.mjs'),
     path.join(root, 'dist'),
@@ -67,7 +67,7 @@ export async function compareStarts(options, say, onStart) {
   const ours = [process.execPath, path.join(root, 'dist/conclave-node.js')];
   const systems = { conclave: ours, etcd: [options.peer || 'etcd'] };
   const figures = { conclave: [], etcd: [] };
-  // The first start makes the data.
+  // The first start creates the data and is not counted.
   for (let i = 0; i <= options.rounds; i++) {
     for (const [name, program] of Object.entries(systems)) {
       const one = await startOn(program, path.join(directory, name));

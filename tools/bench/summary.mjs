@@ -1,4 +1,4 @@
-// What a run tells people, and the JSON of the same. Errors are always part of it.
+// Summarizes results as text and JSON. Errors are always included.
 import histograms from './histogram.cjs';
 
 const whole = (n) => Math.round(n).toLocaleString('en-US');
@@ -22,14 +22,14 @@ export function roundLine(label, result) {
   return [...parts, ...trouble].join('  ');
 }
 
-/** One line for each kind of error. */
+/** Returns one line for each kind of error. */
 export function errorLines(result) {
   return Object.entries(result.errors).map(
     ([code, { count, text }]) => `           ${whole(count)} x ${code}${text ? `: ${text}` : ''}`,
   );
 }
 
-/** Sums of one system over its rounds. */
+/** Aggregates the rounds of one system. */
 export function summary(system, verified) {
   const { rounds } = system;
   const sum = (pick) => rounds.reduce((total, round) => total + pick(round), 0);
@@ -73,7 +73,10 @@ export function summaryLines(s) {
   return lines;
 }
 
-/** Ratio A / B of each pair of rounds; `cpu`, of CPU seconds per call, hardly minds a busy machine. */
+/**
+ * Returns the throughput ratio A / B of each pair of rounds. `cpu` is the ratio of CPU time per
+ * call, which is less sensitive to noise.
+ */
 export function ratio(a, b) {
   const ratios = a.rounds.map((round, i) => round.perSecond / b.rounds[i].perSecond);
   const [cpuA, cpuB] = [a.serverCpuSecondsPer100k, b.serverCpuSecondsPer100k];

@@ -1,4 +1,4 @@
-// One system under load: its connections, its keys, its processes' CPU seconds.
+// One system under load: its connections, its keys and the CPU time of its processes.
 import deletes from './deletes.cjs';
 import { keepalives } from './keepalives.mjs';
 import load from './load.cjs';
@@ -12,10 +12,10 @@ const { RANGE, STATUS, Workload, keyOf, rangeMessage, textFields } = workloads;
 
 const AUTH = '/etcdserverpb.Auth';
 const TOKEN_FIELD = 2;
-/** Of a cluster that the bench secures itself. */
+/** The user that `secure` creates. */
 const ROOT = { name: 'root', password: 'bench' };
 
-/** Of a round of `watch`, if `--total` does not say. */
+/** Number of writes in a `watch` round, unless `--total` is set. */
 const WATCHED_WRITES = 50;
 
 const FILL_CLIENTS = 200;
@@ -24,7 +24,7 @@ const RANGE_COUNT_FIELD = 4;
 const STATUS_VERSION_FIELD = 2;
 
 export class System {
-  /** `name` for people; `pids()` may be empty. */
+  /** `name` is used in the output. `pids()` may return an empty list. */
   constructor(name, endpoints, pids, options) {
     this.name = name;
     this.endpoints = endpoints;
@@ -33,7 +33,7 @@ export class System {
     this.rounds = [];
     this.acknowledged = new Uint8Array(options.keys);
     this.found = null;
-    /** {name, password} of who asks; null: nobody. */
+    /** The client's {name, password}, or null without authentication. */
     this.user = options.user;
   }
 
@@ -41,7 +41,7 @@ export class System {
     return this.endpoints.map(({ host, port }) => `${host}:${port}`).join(',');
   }
 
-  /** The server's version, and how many of our keys it has before we begin. */
+  /** Reads the server's version and the initial number of benchmark keys. */
   async look() {
     await this.#with(1, 1, async (one) => {
       const status = await one.ask(STATUS, Buffer.alloc(0));
@@ -50,7 +50,7 @@ export class System {
     });
   }
 
-  /** Switches authentication on, and asks as root from now on. */
+  /** Enables authentication and sends later requests as root. */
   async secure() {
     const { name, password } = ROOT;
     await this.#with(1, 1, async (one) => {
@@ -61,7 +61,7 @@ export class System {
     this.user = ROOT;
   }
 
-  /** Writes every key once, so that gets find something. */
+  /** Writes every key once, so that gets return values. */
   async fill() {
     const clients = Math.min(FILL_CLIENTS, this.options.keys);
     await this.#with(clients, Math.min(FILL_CONNS, clients), async (many) => {
@@ -73,7 +73,7 @@ export class System {
     });
   }
 
-  /** Warm-up and one measured round, on fresh connections; `workload`, if not that of the options. */
+  /** Runs a warm-up and one measured round on new connections. */
   async round(workload = new Workload(this.options)) {
     if (this.options.verb === 'delete') return this.#deleteAll();
     if (this.options.verb === 'watch') return this.#watch();
@@ -88,7 +88,7 @@ export class System {
     return this.rounds[this.rounds.length - 1];
   }
 
-  /** One measured round: every key is written, and then deleted as its revision is known. */
+  /** Writes every key, then measures deleting each one with a revision check. */
   async #deleteAll() {
     const { clients, conns, keys, rate } = this.options;
     await this.fill();
@@ -103,7 +103,7 @@ export class System {
     return this.rounds[this.rounds.length - 1];
   }
 
-  /** One measured round: `clients` watchers of one key, on one stream for each connection. */
+  /** Measures `clients` watchers of one key, with one stream per connection. */
   async #watch() {
     const { clients, conns, total, valSize, tls, timeoutMs } = this.options;
     const token = this.user === null ? '' : await this.#login(this.user);
@@ -137,7 +137,7 @@ export class System {
     this.rounds.push(result);
   }
 
-  /** Counts the keys afterwards: each acknowledged one must be there. */
+  /** Counts the keys to detect lost writes. */
   async verify() {
     const acknowledged = this.acknowledged.reduce((sum, one) => sum + one, 0);
     if (acknowledged === 0) return null;
@@ -145,7 +145,7 @@ export class System {
     return { acknowledged, before: this.before, found, lost: Math.max(0, acknowledged - found) };
   }
 
-  /** Keys in the range that ours are from. */
+  /** Counts the keys in the benchmark's range. */
   async #count(one) {
     const answer = await one.ask(RANGE, this.#allKeys({ countOnly: true }));
     return Number(answer.get(RANGE_COUNT_FIELD) ?? 0n);
@@ -184,7 +184,7 @@ export class System {
   }
 }
 
-/** Of each; null if there is none, or one cannot be read. */
+/** Returns the CPU time of each process, or null if there are none or one cannot be read. */
 function cpuSecondsOf(pids) {
   if (pids.length === 0) return null;
   try {

@@ -1,15 +1,15 @@
 'use strict';
-// What comes in on one stream of watches: how many watchers were created, and how many events they got.
-// Fields are stepped over, not decoded, so that a hundred thousand watchers cost the tool little.
+// Counts created watchers and events on a watch stream. Fields are skipped without decoding, to
+// keep the client cheap with 100,000 watchers.
 
 const { bytesField } = require('./workload.cjs');
 
 const GRPC_HEAD_BYTES = 5;
-/** Fields of a WatchResponse with their wire types; each fits one byte. */
+/** Single-byte tags of WatchResponse fields. */
 const Tag = { CREATED: 0x18, CANCELED: 0x20, EVENTS: 0x5a };
 const LENGTH_DELIMITED = 2;
 
-/** `count` requests to watch `key` from now on, in gRPC frames, as one body. */
+/** Returns one body with `count` gRPC-framed requests to watch `key`. */
 function createRequests(key, count) {
   const request = bytesField(1, bytesField(1, key));
   const frame = Buffer.alloc(GRPC_HEAD_BYTES + request.length);
@@ -20,15 +20,15 @@ function createRequests(key, count) {
 
 class WatchStream {
   #counts;
-  /** Of a message that goes on in the next frame. */
+  /** The start of a message that continues in the next frame. */
   #rest = null;
 
-  /** `counts`: {created, canceled, events}, which many streams may share. */
+  /** `counts` is {created, canceled, events} and may be shared between streams. */
   constructor(counts) {
     this.#counts = counts;
   }
 
-  /** Takes `bytes[lo, hi)`, which are valid during the call. */
+  /** Consumes the borrowed `bytes[lo, hi)`. */
   take(bytes, lo, hi) {
     if (this.#rest !== null) {
       const joined = Buffer.concat([this.#rest, bytes.subarray(lo, hi)]);

@@ -9,14 +9,14 @@ const framed = (...fields) => {
   return Buffer.concat([head, message]);
 };
 
-it('writes a create for each watcher', () => {
+it('encodes one create request per watcher', () => {
   const body = createRequests(Buffer.from('k'), 3);
   const length = body.length / 3;
   const create = decodeMessage(decodeMessage(body.subarray(length + 5, 2 * length)).get(1));
   expect(create.get(1).toString()).toBe('k');
 });
 
-it('counts what arrives, however the stream is cut', () => {
+it('counts responses regardless of chunk boundaries', () => {
   const header = bytesField(1, numberField(3, 1_000_000));
   const event = bytesField(11, Buffer.alloc(300, 0x5a));
   const all = Buffer.concat([

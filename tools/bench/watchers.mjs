@@ -1,4 +1,4 @@
-// Many watchers of one key: what each write costs the servers, and how many events a second arrive.
+// Measures event throughput and server CPU time with many watchers of one key.
 import connections from './connection.cjs';
 import histograms from './histogram.cjs';
 import { threadSeconds } from './pressure.mjs';
@@ -15,10 +15,9 @@ const PUT = '/etcdserverpb.KV/Put';
 const KEY = Buffer.from('bench/watched');
 
 /**
- * One run at a system that is up. `watchers` of one key are spread over `conns` connections with one
- * stream each; then the key is written `events` times, of which `ahead` may be on
- * their way to the watchers. `latencyMs`: from a write to the last watcher that hears of it. `cpuSecondsEach`: of `pids`,
- * in their order.
+ * Spreads `watchers` over `conns` connections with one stream each, then writes the key `events`
+ * times, with at most `ahead` writes undelivered. `latencyMs` is the time from a write until its
+ * last watcher receives it. `cpuSecondsEach` has one entry per process in `pids`.
  */
 export async function watchers({ endpoints, pids, tls = null, token = '' }, options) {
   const { watchers: count, conns, events, valSize = 256, timeoutMs = 60_000 } = options;
@@ -30,7 +29,7 @@ export async function watchers({ endpoints, pids, tls = null, token = '' }, opti
     const each = Array.from({ length: conns }, (_, i) => share(count, conns, i));
     for (const [i, size] of each.entries()) if (size > 0) run.watch(await open(i), size);
     await run.until(() => run.created === count, timeoutMs, 'watchers are created');
-    // The first one finds servers still busy with what came before.
+    // Discard the first write, because the servers are still busy creating watchers.
     run.write(writer, 1);
     await run.until(() => run.delivered >= count, timeoutMs, 'the first event arrives');
     run.latency = new Histogram();
@@ -79,7 +78,7 @@ class Run {
   #call = newCall();
   #left = 0;
   #isWriting = false;
-  /** When each write left that some watcher has not heard of. */
+  /** Send times of the writes that have not reached every watcher. */
   #sent = [];
   #done = 0;
   #failure = null;
@@ -158,7 +157,7 @@ class Run {
     this.#wake();
   }
 
-  /** Asked whenever something arrived. */
+  /** Waits for a condition, which is evaluated whenever data arrives. */
   until(isSo, timeoutMs, what) {
     return new Promise((resolve, reject) => {
       const finish = (error) => {

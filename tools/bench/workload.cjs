@@ -1,13 +1,13 @@
 'use strict';
-// What is asked: etcd's messages, written once as templates; a request is a template with its key and
-// value written over.
+// Request workloads. Each message is encoded once as a template, and its key and value are
+// overwritten for each request.
 
 const PUT = '/etcdserverpb.KV/Put';
 const RANGE = '/etcdserverpb.KV/Range';
 const TXN = '/etcdserverpb.KV/Txn';
 const STATUS = '/etcdserverpb.Maintenance/Status';
 
-/** Random bytes that values are cut from, so that no engine can compress them away. */
+/** Values are slices of a random pool, so that they do not compress. */
 const POOL_BYTES = 64 * 1024;
 
 function varint(value) {
@@ -20,7 +20,7 @@ function varint(value) {
 
 const bytesField = (field, bytes) =>
   Buffer.concat([varint(field * 8 + 2), varint(bytes.length), bytes]);
-/** A message whose fields 1, 2 .. are these texts. */
+/** Encodes `texts` as fields 1, 2 and so on. */
 const textFields = (...texts) =>
   Buffer.concat(texts.map((text, i) => bytesField(i + 1, Buffer.from(text))));
 const numberField = (field, value) => Buffer.concat([varint(field * 8), varint(value)]);
@@ -42,7 +42,7 @@ function rangeMessage(
   ]);
 }
 
-/** If the key's version is above -1 (always): put it and read it; else read it. */
+/** Encodes a transaction whose comparison always succeeds, and that puts and reads the key. */
 function txnMessage(key, value) {
   const compare = Buffer.concat([
     numberField(1, 1),
@@ -59,7 +59,7 @@ function txnMessage(key, value) {
   ]);
 }
 
-/** Key `n`: decimal, padded to `size` with zeros, so keys sort as their numbers do. */
+/** Writes `n` as a zero-padded decimal, so that keys sort numerically. */
 function writeKey(out, at, size, n) {
   let rest = n;
   for (let i = at + size - 1; i >= at; i--) {
@@ -75,7 +75,7 @@ function keyOf(size, n) {
   return key;
 }
 
-/** Where two messages that differ in one field differ: the offsets of runs of `length` bytes. */
+/** Returns the offsets of the runs of `length` bytes at which two messages differ. */
 function placesOf(a, b, length) {
   const places = [];
   for (let at = 0; at < a.length; at++) {
@@ -121,8 +121,8 @@ class Workload {
   acknowledged;
 
   /**
-   * `options`: verb, keySize, valSize, keys, sequential, onlyMissing (keys whose put was acknowledged are left
-   * out), consistency, reads.
+   * `options` has command, keySize, valSize, keys, sequential, consistency, reads and onlyMissing,
+   * which skips keys that were already acknowledged.
    */
   constructor(options) {
     this.#options = options;
@@ -137,7 +137,10 @@ class Workload {
     this.acknowledged = new Uint8Array(options.keys);
   }
 
-  /** The next request for `call`, whose `kind` and `key` are set; its message is valid until the next. */
+  /**
+   * Sets the `kind` and `key` of `call` and returns its request, which is valid until the next
+   * call.
+   */
   next(call) {
     const { verb, keys, sequential, onlyMissing, reads } = this.#options;
     if (onlyMissing) this.#skip();
@@ -151,18 +154,18 @@ class Workload {
     return template;
   }
 
-  /** How many keys have no acknowledged put. */
+  /** The number of keys without an acknowledged put. */
   get missing() {
     return this.acknowledged.reduce((sum, one) => sum - one, this.acknowledged.length);
   }
 
-  /** To the next key that is missing, if there is any. */
+  /** Advances to the next key without an acknowledged put. */
   #skip() {
     const { keys } = this.#options;
     for (let i = 0; i < keys && this.acknowledged[this.#next % keys] === 1; i++) this.#next++;
   }
 
-  /** Notes an answer with status 0; a fault in it as text, or null. */
+  /** Records a response with status OK. Returns an error message if it is invalid, or null. */
   accept(call) {
     if (call.kind === Kind.GET) return call.bytes >= this.#options.valSize ? null : 'key not found';
     this.acknowledged[call.key] = 1;
@@ -170,7 +173,10 @@ class Workload {
   }
 }
 
-/** Varint fields of a message, by number; bytes fields as views. Of a repeated one the last. */
+/**
+ * Returns the fields of a message by number: varints as bigints, and bytes as views. For a repeated
+ * field, the last value wins.
+ */
 function decodeMessage(bytes) {
   const fields = new Map();
   eachField(bytes, (field, value) => fields.set(field, value));

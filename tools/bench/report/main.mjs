@@ -1,5 +1,5 @@
-// `npm run bench -- report`: runs the scenarios of scenarios.cjs, then updates the benchmarks page, its plots
-// and the raw results.
+// The `report` command: runs the scenarios, then updates the benchmarks page, its plots and the raw
+// results.
 import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,8 +13,8 @@ const { putPart, writePart, writePlots } = page;
 const docs = fileURLToPath(new URL('../../../docs/reference', import.meta.url));
 
 /**
- * Answers `{figures, lines}`. `onStart` is given what ends all that was started. A quick run, whose figures
- * are worth nothing, changes no docs but those that `--docs` names.
+ * Returns `{figures, lines}` and passes a cleanup function to `onStart`. A quick run writes
+ * documentation only if `--docs` is set.
  */
 export async function report(options, say, onStart) {
   const folder = options.docs || docs;
@@ -34,7 +34,10 @@ export async function report(options, say, onStart) {
   return { figures, lines: part };
 }
 
-/** `--from` takes them as they are; a part that was measured takes its place among those that are kept. */
+/**
+ * Loads the results from `--from`, or measures them. A partial run is merged into the saved
+ * results.
+ */
 async function resultsOf(folder, options, say, onStart) {
   if (options.from !== '') return JSON.parse(fs.readFileSync(options.from, 'utf8'));
   const asked = options.only ?? scenarios.SCENARIOS.map(({ id }) => id);

@@ -1,7 +1,6 @@
-// One run of one system for each kind of scenario: `run(system, options)` answers its figures, and
-// `prepare(system, options)`, where there is one, comes before the first run.
-//
-// `system`: {name, endpoints, members, gateways}, with process ids in the last two.
+// The kinds of measurement. `run(system, options)` returns the figures of one run, and the optional
+// `prepare(system, options)` is called before the first run. A system is {name, endpoints, members,
+// gateways}, where the last two are process IDs.
 import { SETTLE_MS, idle } from '../idle.mjs';
 import leases from '../lease-load.cjs';
 import { joins } from '../life.mjs';
@@ -23,7 +22,7 @@ const sum = (values) => values.reduce((total, value) => total + value, 0);
 const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 const pidsOf = (system) => [...system.members, ...system.gateways];
 
-/** A run of `System`: every key whose put was acknowledged must be there afterwards. */
+/** Runs one round and verifies that every acknowledged key exists. */
 async function drive(system, options, workload) {
   const one = new System(system.name, system.endpoints, () => pidsOf(system), options);
   await one.look();
@@ -45,7 +44,7 @@ async function drive(system, options, workload) {
   };
 }
 
-/** What comes before the first run: code that has just begun is slow. */
+/** Options for the initial warm-up, which lets V8 optimize the code. */
 const toWarmUp = ({ firstWarmup, ...options }) => ({ ...options, warmup: 0, seconds: firstWarmup });
 const split = (list, at) => [list.slice(0, at), list.slice(at)];
 
@@ -54,7 +53,7 @@ const load = {
   run: (system, options) => drive(system, options),
 };
 
-/** Through the first of the gateways alone. */
+/** Uses only the first `gatewayCount` gateways. */
 const throughSome = {
   prepare: (system, options) => load.prepare(some(system, options), options),
   run: (system, options) => load.run(some(system, options), options),
@@ -79,7 +78,7 @@ const leasedPuts = {
   run: (system, options) => drive(system, options, new LeasedPuts(options)),
 };
 
-/** One key is written until its watchers have had `deliveries` in all. */
+/** Writes one key until its watchers have received `deliveries` events in total. */
 const fanOut = {
   async run(system, { watchers: count, conns, deliveries }) {
     const target = { endpoints: system.endpoints, pids: pidsOf(system) };
@@ -100,13 +99,13 @@ const range = {
   },
 };
 
-/** On data of its own, which the first start makes. */
+/** Uses its own data directory, which the first start creates. */
 const start = {
   prepare: (system) => startOn(system.program, system.directory),
   run: (system) => startOn(system.program, system.directory),
 };
 
-/** All runs on one cluster, since filling it takes longer than a join; etcd's are for the eye alone. */
+/** All runs share one cluster, because filling takes longer than a join. etcd gets fewer runs. */
 const join = {
   async runs({ name, program }, options) {
     const rounds = name === OURS ? options.rounds : Math.min(options.rounds, ETCD_JOINS);

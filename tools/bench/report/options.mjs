@@ -1,4 +1,4 @@
-// The flags of `report`, which are fewer than those of other verbs, and some of them its own.
+// The flags of the `report` command.
 import { parseArgs } from 'node:util';
 import rows from './rows.cjs';
 import scenarios from './scenarios.cjs';
@@ -15,7 +15,7 @@ const FLAGS = {
 };
 const IDS = new Set([...rows.ROWS, ...scenarios.SCENARIOS].map(({ id }) => id));
 
-/** `defaults`: what other verbs go by. `{options}` or `{faults: [...]}`. */
+/** `defaults` are the options of the other commands. Returns `{options}` or `{errors}`. */
 export function readReportOptions(args, defaults) {
   try {
     const { values } = parseArgs({ args, options: FLAGS });

@@ -10,10 +10,10 @@ const BEGIN = '<!-- report: written by `npm run bench -- report` from benchmarks
 const END = '<!-- end of report -->';
 const PLOTS = 'benchmarks';
 
-/** Below it, it was the end of the run. */
+/** Smaller failure rates are artifacts of stopping a run and are not reported. */
 const FAILED_PART = 0.002;
 
-/** What was run once and shortly stands among medians, so it says so. */
+/** Marks figures from a single short run. */
 const QUICK = 'quick run';
 const titleOf = (title, point) => (point.isQuick ? `${title} (${QUICK})` : title);
 
@@ -30,7 +30,7 @@ function writePart(results) {
   return parts.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines])).slice(1);
 }
 
-/** `page` with `part` between the marks. */
+/** Replaces the text between the markers in `page` with `part`. */
 function putPart(page, part) {
   const [from, to] = [page.indexOf(BEGIN), page.indexOf(END)];
   if (from < 0 || to < from) throw new Error(`the page has no place for the report: ${BEGIN}`);
@@ -69,7 +69,7 @@ function machineLine({ machine }) {
   return `Hardware: ${cpus} cores (${model}), ${memoryGib} GiB, Node ${node}.`;
 }
 
-/** What stands behind the rates: latencies, CPU and memory of each system under each load. */
+/** Returns the table of latency, CPU and memory for each load and system. */
 function loads(results) {
   const lines = [];
   for (const { id, title, values } of SCENARIOS) {
@@ -96,7 +96,7 @@ function loads(results) {
   return lines.length === 0 ? [] : [...head(...columns), ...lines];
 }
 
-/** Calls that failed, or in an open loop were never sent, are no part of any figure; so they are told. */
+/** Reports failed and unsent calls, because the figures exclude them. */
 function failures({ scenarios }) {
   return Object.entries(scenarios).flatMap(([id, points]) =>
     points.flatMap(({ runs }) =>
@@ -119,7 +119,7 @@ function images(results) {
   });
 }
 
-/** The text of each plot by the name of its file. */
+/** Returns the SVG source of each plot by file name. */
 function writePlots(results) {
   const newest = etcdsOf(results)[0];
   const plots = curvesOf(results).map(({ id, title, unit, x, lines }) => {

@@ -1,13 +1,13 @@
 'use strict';
-// A plot as SVG: lines over a few named points, each with its spread. It brings its own ground, so that it
-// reads in light and dark wherever a page shows it, and needs no script and no font of its own.
+// Renders a line chart with error bars as SVG. It has its own background for light and dark themes,
+// and needs no scripts or fonts.
 
 const WIDTH = 416;
 const HEIGHT = 270;
-/** Of the field between the axes. */
+/** The area between the axes. */
 const BOX = { left: 44, right: 316, top: 52, bottom: 218 };
 const TICKS = 4;
-/** Names at the ends of lines keep this distance. */
+/** Minimum vertical distance between line labels. */
 const LABEL_GAP = 15;
 
 const STYLE = `
@@ -32,8 +32,8 @@ const STYLE = `
 const CLASSES = ['a', 'b', 'c'];
 
 /**
- * `xs`: texts below the axis, evenly spaced. `lines`: at most three of `{name, values}`; a value for each
- * x is `{median, min, max}`, or null where there is none.
+ * `xs` are the evenly spaced axis labels. `lines` has up to three `{name, values}`, with one
+ * `{median, min, max}` or null for each label.
  */
 function plot({ title, unit, xTitle, xs, lines }) {
   const most = Math.max(...lines.flatMap(({ values }) => values.map((value) => value?.max ?? 0)));
@@ -83,13 +83,13 @@ function lineOf({ name, values }, kind, x, y, nameY) {
   ];
 }
 
-/** 1, 2 or 5 times a power of ten, at least `least`. */
+/** Returns the smallest step of at least `least` that is 1, 2 or 5 times a power of ten. */
 function stepOf(least) {
   const power = 10 ** Math.floor(Math.log10(least || 1));
   return power * [1, 2, 5, 10].find((times) => times * power >= least * 0.999);
 }
 
-/** The same heights, moved down as far as names would overlap. */
+/** Moves labels down until they do not overlap. */
 function apart(heights) {
   const order = heights.map((height, i) => ({ height, i })).sort((a, b) => a.height - b.height);
   let free = -Infinity;

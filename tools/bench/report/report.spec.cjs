@@ -33,7 +33,7 @@ const results = {
 };
 const linesWith = (lines, text) => lines.filter((line) => line.includes(text));
 
-describe('the page of the report', () => {
+describe('report page', () => {
   const part = writePart(results);
 
   it('compares with the newest etcd, by the median of paired runs', () => {
@@ -60,7 +60,7 @@ describe('the page of the report', () => {
     expect([winnerOf(80, 90), winnerOf(90, 130)]).toEqual(['**etcd**', 'within noise']);
   });
 
-  it('tells what each load cost each system', () => {
+  it('lists the cost of each load for each system', () => {
     expect(linesWith(part, '| 30.0 |')).toEqual([
       '| get, 1,000 clients | Conclave | 1.00 | 2.00 | 30.0 | 2.50 | 120 |',
       '|  | Conclave, gateway | 1.00 | 2.00 | 30.0 | 2.50 | 120 |',
@@ -68,7 +68,7 @@ describe('the page of the report', () => {
     ]);
   });
 
-  it('shows each curve that was measured as a plot of its own', () => {
+  it('renders one plot per measured curve', () => {
     const plots = writePlots(results);
     expect(Object.keys(plots)).toEqual(['keys.svg']);
     expect(linesWith(part, '.svg')).toEqual([expect.stringContaining('(benchmarks/keys.svg)')]);
@@ -78,7 +78,7 @@ describe('the page of the report', () => {
     expect(texts).toEqual(expect.arrayContaining(['1,000', '1,000,000', OURS, NEW]));
   });
 
-  it('leaves the rest of the page as it is', () => {
+  it('preserves the rest of the page', () => {
     const page = `# Benchmarks\n${BEGIN}\nold\n${END}\nby hand\n`;
     const written = putPart(page, ['new']);
     expect(written).toBe(`# Benchmarks\n${BEGIN}\n\nnew\n\n${END}\nby hand\n`);
@@ -87,7 +87,7 @@ describe('the page of the report', () => {
   });
 });
 
-it('what a quick run measured says so wherever it stands among medians, and is not judged', () => {
+it('labels the results of a quick run and names no winner for them', () => {
   const quick = ([id, points]) => [id, points.map((point) => ({ ...point, isQuick: true }))];
   const scenarios = Object.fromEntries(Object.entries(results.scenarios).map(quick));
   const mixed = merge(results, {
@@ -105,14 +105,14 @@ it('what a quick run measured says so wherever it stands among medians, and is n
   expect(writePlots(mixed)['keys.svg']).toContain('(quick run)');
 });
 
-it('a scenario that is measured again takes the place of itself alone', () => {
+it('measuring a scenario again replaces only that scenario', () => {
   const again = { machine: results.machine, scenarios: { 'put-1': [{ x: null, runs: {} }] } };
   const merged = merge(results, again);
   expect(merged.scenarios['put-1']).toBe(again.scenarios['put-1']);
   expect(merged.scenarios.keys).toBe(results.scenarios.keys);
 });
 
-it('results are kept as JSON with a line for each scenario', () => {
+it('results are stored as JSON with one line per scenario', () => {
   expect(JSON.parse(textOf(results))).toEqual(results);
   expect(textOf(results).split('\n')).toHaveLength(Object.keys(results.scenarios).length + 3);
 });

@@ -1,10 +1,8 @@
 'use strict';
-// What was measured, as it is kept: of each scenario its points, of each point the runs of each system, in
-// the order in which they were made.
+// The format of stored results. A scenario has points, and a point has the runs of each system in
+// the order of execution. A point from a quick run has `isQuick`.
 //
-//     { machine: {..}, scenarios: { 'put-100': [{ x: null, runs: { Conclave: [{..}] } }] } }
-//
-// A point of a quick run, whose figures are worth nothing, has `isQuick`.
+//   { machine: {..}, scenarios: { 'put-100': [{ x: null, runs: { Conclave: [{..}] } }] } }
 
 const { median } = require('../histogram.cjs');
 const { ETCD } = require('./scenarios.cjs');
@@ -15,13 +13,15 @@ const spreadOf = (values) => ({
   max: Math.max(...values),
 });
 
-/** `{median, min, max}` of a figure over the runs of a system; null if it has none. */
+/**
+ * Returns `{median, min, max}` of a figure over a system's runs, or null if it was not measured.
+ */
 function figureOf(point, system, figure) {
   const values = (point?.runs[system] ?? []).map((run) => run[figure]);
   return values.length === 0 || values.some((value) => value == null) ? null : spreadOf(values);
 }
 
-/** The ratio of each pair of runs that were made one after the other; null if there is no pair. */
+/** Returns the median and range of the ratios of paired runs, or null if there are no pairs. */
 function ratioOf(point, { system, figure }, base) {
   const [ours, theirs] = [point?.runs[system] ?? [], point?.runs[base.system] ?? []];
   const pairs = Math.min(ours.length, theirs.length);
@@ -29,7 +29,7 @@ function ratioOf(point, { system, figure }, base) {
   return ratios.length === 0 || ratios.some(Number.isNaN) ? null : spreadOf(ratios);
 }
 
-/** Names of the etcds that took part, the newest first. */
+/** Returns the names of the measured etcd versions, newest first. */
 function etcdsOf(results) {
   const names = new Set();
   for (const points of Object.values(results.scenarios)) {
@@ -40,12 +40,12 @@ function etcdsOf(results) {
   return [...names].sort((a, b) => b.localeCompare(a, 'en', { numeric: true }));
 }
 
-/** What was measured again takes the place of the same scenarios. */
+/** Scenarios in `now` replace those with the same ID in `before`. */
 function merge(before, now) {
   return { ...before, ...now, scenarios: { ...before?.scenarios, ...now.scenarios } };
 }
 
-/** As JSON with a scenario on each line, so that git shows what was measured again. */
+/** Serializes with one scenario per line, so that a diff shows which ones were measured again. */
 function textOf({ machine, scenarios }) {
   const lines = Object.entries(scenarios).map((one) => one.map((part) => JSON.stringify(part)));
   const all = lines.map((parts) => parts.join(': ')).join(',\n');

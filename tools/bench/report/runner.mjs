@@ -1,4 +1,4 @@
-// Runs scenarios: systems in turn, so that a busy moment of the machine meets all of them.
+// Runs scenarios. The systems alternate so that machine noise affects all of them.
 import { execFileSync } from 'node:child_process';
 import os from 'node:os';
 import { median } from '../summary.mjs';
@@ -9,16 +9,16 @@ import { Stage } from './stage.mjs';
 const { ETCD, NEWEST, SCENARIOS } = scenarios;
 
 const ROUNDS = { rounds: 5, seconds: 1, warmup: 0.2, firstWarmup: 0.5, compileSeconds: 2 };
-/** Of a curve: its points bear each other out. */
+/** A curve needs fewer rounds, because neighboring points confirm each other. */
 const CURVE_ROUNDS = 3;
-/** Of a run for tests: whether everything works, not how fast. */
+/** Settings for a smoke test. */
 const QUICK = { rounds: 1, seconds: 0.3, warmup: 0.1, firstWarmup: 0.1, compileSeconds: 0.1 };
 const QUICK_MAX = { keys: 2_000, watchers: 1_000, leases: 1_000, doors: 2, deliveries: 50_000 };
 const FIGURE_DIGITS = 4;
 
 /**
- * Answers results as results.cjs has them, and in `failed` the scenarios that broke off: the others go on.
- * `only`: ids of scenarios.
+ * Runs the scenarios whose IDs are in `only`. Returns the results (see results.cjs) and the IDs of
+ * the scenarios that `failed`. A failure does not stop the others.
  */
 export async function measureAll(only, options, say, onStart) {
   const etcds = etcdsOf(options.peer);
@@ -55,7 +55,7 @@ export async function measureAll(only, options, say, onStart) {
   return { results: { machine: machineOf(), scenarios: measured }, failed };
 }
 
-/** The newest first. */
+/** Returns the etcd programs to measure, newest first. */
 function etcdsOf(peer) {
   const programs = peer === '' ? [['etcd']] : [[peer], ['etcd']];
   const etcds = new Map();
@@ -113,7 +113,6 @@ async function runsOf(scenario, systems, options, stage) {
   return runs;
 }
 
-/** Figures are kept with as many digits as they are worth. */
 function rounded(run) {
   const short = (value) => (value == null ? null : Number(value.toPrecision(FIGURE_DIGITS)));
   return Object.fromEntries(Object.entries(run).map(([name, value]) => [name, short(value)]));

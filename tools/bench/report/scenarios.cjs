@@ -1,15 +1,15 @@
 'use strict';
-// What the report measures, and what it must answer: the only place to change for either.
+// The scenarios that the report measures.
 
-/** Ours, asked straight at the member, and through a gateway. */
+/** Conclave, accessed directly and through a gateway. */
 const OURS = 'Conclave';
 const GATEWAY = 'Conclave, gateway';
-/** Stands for each etcd that takes part. */
+/** Placeholder for every measured etcd version. */
 const ETCD = 'etcd';
-/** The newest of them alone. */
+/** Placeholder for the newest etcd version. */
 const NEWEST = 'newest etcd';
 
-/** Scenarios one after the other that name the same stage share its processes. */
+/** Consecutive scenarios with the same stage share its processes. */
 const ONE = { members: 1, gateways: 1 };
 
 const THREE = { members: 3 };
@@ -19,7 +19,7 @@ const load = (id, title, options, systems = [OURS, ETCD]) => ({
   ...{ id, title, systems, stage: ONE, measure: 'load', isFilled: true },
   options: { clients: 1_000, conns: 100, ...options },
 });
-/** A line of a plot. */
+/** Describes one line of a plot. */
 const costOf = (system) => ({ system, figure: 'cpu' });
 const curve = (id, title, rest) => ({
   ...{ id, title, unit: 'Server CPU seconds per 100,000 requests', systems: [OURS, NEWEST] },
@@ -28,8 +28,8 @@ const curve = (id, title, rest) => ({
 });
 
 /**
- * `measure` names a function of measures.mjs, which gets `options`. A curve measures once for each of
- * `values` of `option`, and is drawn with `lines`. The order is that of a run.
+ * The scenarios in order of execution. `measure` names an entry of measures.mjs, which receives
+ * `options`. A curve is measured once for each of the `values` of `option`, and plotted as `lines`.
  */
 const SCENARIOS = [
   load('get-1000', 'get, 1,000 clients', { verb: 'get' }, [OURS, GATEWAY, ETCD]),

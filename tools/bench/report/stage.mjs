@@ -1,5 +1,5 @@
-// The systems that scenarios measure, up side by side on this machine: a cluster of ours, gateways before it,
-// and a cluster of each etcd; or, with no members, only what it takes to start them.
+// Runs the systems that a scenario measures side by side: a Conclave cluster with its gateways, and
+// one cluster per baseline. With zero members, it only provides their commands and directories.
 import fs from 'node:fs';
 import path from 'node:path';
 import { Fleet, bundle, freePorts } from '../fleet.mjs';
@@ -10,18 +10,18 @@ import scenarios from './scenarios.cjs';
 const { GATEWAY, OURS } = scenarios;
 
 export class Stage {
-  /** By name: {name, program, directory, endpoints, members, gateways}. */
+  /** {name, program, directory, endpoints, members, gateways} by name. */
   systems = new Map();
   #fleet;
   #keys = 0;
 
-  /** `kind`: {members, gateways} of a scenario. */
+  /** `kind` is the {members, gateways} of a scenario. */
   constructor(kind, options, say) {
     this.kind = kind;
     this.#fleet = new Fleet(newDirectory(options, say));
   }
 
-  /** `etcds`: {name, program} of each that takes part. */
+  /** `baselines` has the {name, program} of each system to compare with. */
   async open(etcds) {
     const { members, gateways = 0 } = this.kind;
     const ports = await freePorts(2 * members * (1 + etcds.length) + gateways);
@@ -57,8 +57,8 @@ export class Stage {
   }
 
   /**
-   * Every system has at least so many keys afterwards, and is started anew: etcd 3.4 copies a buffer at each
-   * read that a burst of writes has made large.
+   * Fills every system to at least `options.keys` keys and restarts it. Without the restart, etcd
+   * 3.4 would copy an enlarged buffer on every read.
    */
   async fill(options) {
     if (options.keys <= this.#keys) return;
@@ -68,7 +68,7 @@ export class Stage {
       clusters.map(({ name, endpoints }) => new System(name, endpoints, () => [], options).fill()),
     );
     await this.#fleet.restart();
-    // Ours begins slowly: V8 compiles what is asked for often.
+    // Let V8 optimize Conclave's hot paths again.
     const mixed = { ...options, verb: 'mix', rate: 0, warmup: 0, seconds: options.compileSeconds };
     for (const { name, endpoints } of this.systems.values()) {
       if (name === OURS || name === GATEWAY) {
