@@ -18,9 +18,9 @@ const MOD_REVISION_FIELD = 3;
 const MOD = 2;
 
 /** Returns the modification revisions in a Range response, in key order. */
-function revisionsOf(answer) {
+function revisionsOf(response) {
   const revisions = [];
-  eachField(answer, (field, value) => {
+  eachField(response, (field, value) => {
     if (field === KVS_FIELD) revisions.push(decodeMessage(value).get(MOD_REVISION_FIELD));
   });
   return revisions;

@@ -64,6 +64,7 @@ export class Fleet {
       member.child = this.#spawn(name, args, env, port);
     }
     return {
+      command,
       members,
       gateways: [],
       endpoints: members.map(({ port }) => this.#endpoint(port)),
@@ -75,12 +76,15 @@ export class Fleet {
 
   /** Starts `count` gateways in front of a Conclave cluster and makes them its endpoints. */
   gateways(cluster, count, ports, env = {}) {
+    // Use the gateway of the same build as the members.
+    const [node, file] = cluster.command;
+    const program = [node, file.replace(/conclave-node(?=[^/]*$)/, 'conclave-gateway')];
     const peers = cluster.members.map((member) => member.peerUrl).join(',');
     for (let i = 0; i < count; i++) {
       const port = ports.shift();
       const name = `g${cluster.gateways.length + 1}`;
-      const door = ['--listen-client-urls', url(port, this.#scheme), ...this.#tlsFlags()];
-      const args = [...bundle('gateway'), '--name', name, '--endpoints', peers, ...door];
+      const listenFlags = ['--listen-client-urls', url(port, this.#scheme), ...this.#tlsFlags()];
+      const args = [...program, '--name', name, '--endpoints', peers, ...listenFlags];
       cluster.gateways.push({ port, child: this.#spawn(name, args, env, port) });
     }
     if (count > 0) cluster.endpoints = cluster.gateways.map(({ port }) => this.#endpoint(port));

@@ -1,6 +1,6 @@
 // The `idle` command: CPU use of members without any requests.
-import { startBoth } from './local.mjs';
-import { threadSeconds } from './pressure.mjs';
+import { startPair } from './local.mjs';
+import { threadSeconds } from './resource-usage.mjs';
 import { median } from './summary.mjs';
 
 /** Covers the background work after start-up, such as writing the code cache after 5 s. */
@@ -20,19 +20,19 @@ export async function idle({ pids }, { seconds }) {
 }
 
 /** Measures both clusters concurrently. Passes a cleanup function to `onStart`. */
-export async function compareIdle(options, say, onStart) {
-  const both = startBoth({ ...options, members: MEMBERS, gateways: 0 }, say);
-  onStart(() => both.stop());
-  await both.ready();
+export async function compareIdle(options, log, onStart) {
+  const pair = startPair({ ...options, members: MEMBERS, gateways: 0 }, log);
+  onStart(() => pair.stop());
+  await pair.ready();
   await pause(SETTLE_MS);
   const figures = { conclave: [], etcd: [] };
   for (let i = 0; i < options.rounds; i++) {
     const [ours, etcd] = await Promise.all(
-      [both.ours, both.etcd].map((cluster) => idle({ pids: cluster.pids() }, options)),
+      [pair.ours, pair.etcd].map((cluster) => idle({ pids: cluster.pids() }, options)),
     );
     figures.conclave.push(ours.cpuPerCent);
     figures.etcd.push(etcd.cpuPerCent);
-    say(`a member at rest: ${ours.cpuPerCent.toFixed(2)} %, etcd ${etcd.cpuPerCent.toFixed(2)} %`);
+    log(`idle member: ${ours.cpuPerCent.toFixed(2)} %, etcd ${etcd.cpuPerCent.toFixed(2)} %`);
   }
   const [ours, etcd] = [median(figures.conclave), median(figures.etcd)];
   const ratio = (ours / etcd).toFixed(2);

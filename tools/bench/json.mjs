@@ -5,7 +5,7 @@
 // CPU time is not affected.
 import http from 'node:http';
 import { parseArgs } from 'node:util';
-import { cpuSeconds } from './pressure.mjs';
+import { cpuSeconds } from './resource-usage.mjs';
 
 const VALUE_BYTES = 256;
 
@@ -37,13 +37,13 @@ function put({ host, port }, agent, n) {
   const headers = { 'Content-Length': body.length };
   const options = { host, port, agent, headers, method: 'POST', path: '/v3/kv/put' };
   return new Promise((resolve, reject) => {
-    const asked = http.request(options, (answer) => {
-      answer.resume();
-      if (answer.statusCode !== 200) reject(new Error(`status ${answer.statusCode}`));
-      answer.on('end', resolve);
+    const requested = http.request(options, (response) => {
+      response.resume();
+      if (response.statusCode !== 200) reject(new Error(`status ${response.statusCode}`));
+      response.on('end', resolve);
     });
-    asked.on('error', reject);
-    asked.end(body);
+    requested.on('error', reject);
+    requested.end(body);
   });
 }
 
@@ -61,7 +61,7 @@ async function round(system) {
   agent.destroy();
 }
 
-function told(list, digits) {
+function formatted(list, digits) {
   const sorted = [...list].sort((a, b) => a - b);
   const text = (x) => x.toFixed(digits);
   return `${text(sorted[sorted.length >> 1])} (${text(sorted[0])} to ${text(sorted.at(-1))})`;
@@ -71,5 +71,5 @@ for (const system of systems) await round(system);
 for (const system of systems) system.rates.length = system.cpu.length = 0;
 for (let i = 0; i < rounds; i++) for (const system of systems) await round(system);
 for (const { name, rates, cpu } of systems) {
-  console.log(`${name}: ${told(rates, 0)} puts/s, ${told(cpu, 1)} CPU s per 100,000`);
+  console.log(`${name}: ${formatted(rates, 0)} puts/s, ${formatted(cpu, 1)} CPU s per 100,000`);
 }

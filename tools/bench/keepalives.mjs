@@ -2,7 +2,7 @@
 // the next renewal when it receives a response.
 import leases from './lease-load.cjs';
 import load from './load.cjs';
-import { cpuSeconds } from './pressure.mjs';
+import { cpuSeconds } from './resource-usage.mjs';
 
 const { Grants, KeepAlives, LEASES, countLeases } = leases;
 const { Load } = load;
@@ -15,7 +15,7 @@ export async function keepalives({ endpoints, pids, tls = null, token = '' }, op
   const { clients, conns, seconds, total = null, warmup = 1, rate = 0 } = options;
   const { timeoutMs = 10_000 } = options;
   const many = new Load(endpoints, { clients, conns, timeoutMs, tls, token });
-  const count = () => many.ask(LEASES, Buffer.alloc(0), countLeases);
+  const count = () => many.request(LEASES, Buffer.alloc(0), countLeases);
   const used = () => pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
   try {
     await many.connect();

@@ -76,9 +76,9 @@ class LeasedPuts {
 }
 
 /** Counts the benchmark's leases in a LeaseLeases response. */
-function countLeases(answer) {
+function countLeases(response) {
   let count = 0;
-  eachField(answer, (field, value) => {
+  eachField(response, (field, value) => {
     if (field === LEASES_FIELD && (decodeMessage(value).get(1) ?? 0n) > FIRST_ID) count++;
   });
   return count;

@@ -7,7 +7,7 @@ export function lifeTable(f) {
   const spread = ({ median: m, min, max }) => `${s(m)} (${min.toFixed(2)} .. ${max.toFixed(2)})`;
   const part = (a, b) => `${(a / b).toFixed(2)}`;
   const rows = [
-    ['what', 'Conclave', 'etcd', 'target'],
+    ['measurement', 'Conclave', 'etcd', 'target'],
     ['a member added under load has caught up', s(f.join.seconds), '', '60 s'],
     ['write p99 before', `${f.p99BeforeMs.toFixed(1)} ms`, '', ''],
     [
@@ -67,10 +67,10 @@ export function restartLines({ keys, conclave, etcd }) {
     return [what, cell(conclave, name, unit, digits), cell(etcd, name, unit, digits), part];
   };
   const lines = aligned([
-    ['what', 'Conclave', 'etcd', 'of etcd'],
+    ['measurement', 'Conclave', 'etcd', 'of etcd'],
     row('restart until all keys are served', 'seconds', 's', 2),
     row('CPU time of that restart', 'cpuSeconds', 's', 2),
-    row('memory behind it', 'residentMib', 'MiB', 0),
+    row('memory after the restart', 'residentMib', 'MiB', 0),
   ]);
   return [...lines, `${keys} keys, ${conclave.length} restarts; Node ${process.version}`];
 }
@@ -86,9 +86,9 @@ function aligned(rows) {
 }
 
 /** Formats the ratio of p99 during an operation to p99 before it. */
-export function ratioLines(whose, rounds) {
+export function ratioLines(owner, rounds) {
   const ratios = rounds.flatMap(({ ratio }) => (ratio === undefined ? [] : [ratio]));
   if (ratios.length === 0) return [];
   const list = ratios.map((ratio) => ratio.toFixed(2)).join(', ');
-  return [`p99 ratio of ${whose} ${median(ratios).toFixed(2)} (${list})`];
+  return [`p99 ratio of ${owner} ${median(ratios).toFixed(2)} (${list})`];
 }

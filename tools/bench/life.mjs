@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 import load from './load.cjs';
 import { lifeTable, ratioLines, restartLines } from './life-table.mjs';
 import { freePorts } from './fleet.mjs';
-import { applied, get, post, status } from './pages.mjs';
+import { applied, get, post, status } from './member-http.mjs';
 import {
   cpuSeconds,
   loopDelays,
@@ -20,7 +20,7 @@ import {
   pressureNow,
   pressureText,
   residentMib,
-} from './pressure.mjs';
+} from './resource-usage.mjs';
 import { median } from './summary.mjs';
 import workloads from './workload.cjs';
 
@@ -38,9 +38,9 @@ const FILLS_MAX = 10;
 const PHASE_CLIENTS = 2_000;
 
 /** Returns `{figures, lines}` and logs a line after each step. */
-export async function life(options, say, onStart) {
+export async function life(options, log, onStart) {
   const directory = fs.mkdtempSync(path.join(options.dir || os.tmpdir(), 'conclave-life-'));
-  const bench = new Life(options, directory, say);
+  const bench = new Life(options, directory, log);
   onStart(() => bench.stop());
   try {
     return await bench.run();
@@ -67,14 +67,14 @@ export async function joins(options, program, onStart) {
 class Life {
   #options;
   #directory;
-  #say;
+  #log;
   #started = [];
   #loads = [];
 
-  constructor(options, directory, say) {
+  constructor(options, directory, log) {
     this.#options = options;
     this.#directory = directory;
-    this.#say = say;
+    this.#log = log;
   }
 
   async stop() {
@@ -92,7 +92,7 @@ class Life {
     const ours = await this.#cluster('c', 3);
     this.#loads.push(os.loadavg()[0]);
     const filled = await this.#fill(ours, keys);
-    if (only === 'restart') return this.#restartsInTurn(ours, keys, rounds);
+    if (only === 'restart') return this.#compareRestarts(ours, keys, rounds);
     if (only === 'join') return this.#joinsOfBoth(ours, keys);
     if (only !== '') return this.#part(only, ours);
     const idle = path.join(this.#directory, 'idle-backup');
@@ -138,7 +138,7 @@ class Life {
     for (let i = 0; i < this.#options.rounds; i++) {
       if (only === 'backup') {
         const seconds = await this.#save(ours, backup);
-        this.#say(`saved without load in ${seconds.toFixed(2)} s`);
+        this.#log(`saved without load in ${seconds.toFixed(2)} s`);
         const before = await this.#under(ours, 'before', null);
         const saved = await this.#under(ours, 'a backup is saved', () => this.#save(ours, backup));
         figures.rounds.push({ seconds, before, saved, ratio: saved.p99 / before.p99 });
@@ -250,7 +250,7 @@ class Life {
    */
   async #fill(members, keys) {
     const startMs = performance.now();
-    const options = { ...this.#options, verb: 'put', sequential: true, onlyMissing: true };
+    const options = { ...this.#options, command: 'put', sequential: true, onlyMissing: true };
     const workload = new Workload(options);
     let again = 0;
     for (let tries = 1; workload.missing > 0; tries++) {
@@ -265,8 +265,8 @@ class Life {
     }
     const seconds = (performance.now() - startMs) / 1_000;
     const { valSize } = this.#options;
-    this.#say(
-      `filled ${keys} keys of ${valSize} bytes in ${seconds.toFixed(1)} s, ${again} sent again`,
+    this.#log(
+      `filled ${keys} keys of ${valSize} bytes in ${seconds.toFixed(1)} s, ${again} retried`,
     );
     return seconds;
   }
@@ -275,7 +275,7 @@ class Life {
   async #under(members, what, work) {
     const { rate, seconds } = this.#options;
     const load = rate > 0 ? rate : 1_000;
-    const options = { ...this.#options, verb: 'put', sequential: false };
+    const options = { ...this.#options, command: 'put', sequential: false };
     return this.#with(members.slice(0, 3), PHASE_CLIENTS, 30, async (many) => {
       await many.run(new Workload(options), { seconds: 1, rate: load });
       const startMs = performance.now();
@@ -289,7 +289,7 @@ class Life {
       // Run in short intervals, to stop soon after the work ends and to report a range.
       do {
         const result = await many.run(new Workload(options), { seconds: 2, rate: load });
-        if (result.failed > 0) this.#say(`${what}: ERRORS ${JSON.stringify(result.errors)}`);
+        if (result.failed > 0) this.#log(`${what}: ERRORS ${JSON.stringify(result.errors)}`);
         p99s.push(result.latencyMs.p99);
         max.push(result.latencyMs.max);
       } while (
@@ -302,12 +302,12 @@ class Life {
       const cpu = members.map((m) => cpuSeconds(m.process.pid) - (cpuBefore.get(m) ?? 0));
       const delays = await this.#delays(members.slice(0, 3));
       const late = delays.map((rows, i) => loopText(delaysBefore[i], rows)).join(' ');
-      this.#say(
+      this.#log(
         `${what}: write p99 ${p99.toFixed(1)} ms (${Math.min(...p99s).toFixed(1)} .. ` +
           `${Math.max(...p99s).toFixed(1)}), max ${Math.max(...max).toFixed(0)} ms at ${load}/s` +
           (done === null ? '' : `; took ${done.seconds.toFixed(1)} s`) +
           `; CPU of each member ${cpu.map((s) => s.toFixed(1)).join(' ')} s in ${tookS.toFixed(1)} s` +
-          `; ${pressureText(pressureBefore, pressureNow())}; loops late by up to ${late} ms`,
+          `; ${pressureText(pressureBefore, pressureNow())}; event-loop delay up to ${late} ms`,
       );
       return { p99, seconds: done?.seconds ?? null, cpu, tookS };
     });
@@ -362,7 +362,7 @@ class Life {
     const done = spawnSync(process.execPath, [cli(), ...args], { encoding: 'utf8' });
     if (done.status !== 0) throw new Error(`restore: ${done.stderr}`);
     const seconds = (performance.now() - startMs) / 1_000;
-    this.#say(`restored in ${seconds.toFixed(1)} s: ${done.stdout.trim().split('\n').at(-1)}`);
+    this.#log(`restored in ${seconds.toFixed(1)} s: ${done.stdout.trim().split('\n').at(-1)}`);
     return seconds;
   }
 
@@ -376,7 +376,7 @@ class Life {
       cpu.push(one.cpuSeconds);
     }
     const texts = took.map((s, i) => `${s.toFixed(2)} (CPU ${cpu[i].toFixed(2)})`);
-    this.#say(`restart of ${member.name}: ${texts.join(', ')} s`);
+    this.#log(`restart of ${member.name}: ${texts.join(', ')} s`);
     return { took, cpu };
   }
 
@@ -394,7 +394,7 @@ class Life {
   }
 
   /** Runs `--only restart`. The systems alternate so that machine noise affects both. */
-  async #restartsInTurn(ours, keys, rounds) {
+  async #compareRestarts(ours, keys, rounds) {
     for (const member of ours) await end(member, 'SIGTERM');
     const etcd = hasEtcd() ? await this.#filled('e', ['etcd'], keys) : null;
     for (const member of etcd ?? []) await end(member, 'SIGTERM');
@@ -418,14 +418,14 @@ class Life {
       serializable: true,
     });
     while (Date.now() < until) {
-      const found = await this.#with([member], 1, 1, (one) => one.ask(RANGE, message)).catch(
+      const found = await this.#with([member], 1, 1, (one) => one.request(RANGE, message)).catch(
         () => null,
       );
       if (found !== null && Number(found.get(COUNT_FIELD) ?? 0n) === keys) return;
       if (member.process.exitCode !== null) throw new Error(`${member.name}: ${member.output}`);
       await pause(POLL_MS);
     }
-    throw new Error(`${member.name} has not all ${keys} keys of ${valSize} bytes`);
+    throw new Error(`${member.name} does not have all ${keys} keys of ${valSize} bytes`);
   }
 
   /** Measures three etcd members with the same data. Returns null if etcd is not installed. */

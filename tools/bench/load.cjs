@@ -5,17 +5,17 @@
 // rate, and latency counts from the time a call was due. A stall is therefore not hidden by the
 // calls that it delayed (coordinated omission).
 
-const { Connection, newCall } = require('./connection.cjs');
+const { Connection, newCall } = require('./client/connection.cjs');
 const { Histogram } = require('./histogram.cjs');
 const { decodeMessage } = require('./workload.cjs');
 
-const RESILENT_MS = 100;
+const RECONNECT_MS = 100;
 const SILENT_MS = 10_000;
 const SWEEP_MS = 100;
 /** Maximum number of calls that an open loop starts before it yields to the event loop. */
 const BURST_MAX = 1_000;
 const ERROR_CODES_MAX = 100;
-const GRPC_HEAD_BYTES = 5;
+const GRPC_PREFIX_BYTES = 5;
 
 /** A connection, which is replaced if it fails, and the clients that use it. */
 class Slot {
@@ -31,7 +31,7 @@ class Load {
   #slots = [];
   #run = null;
   #closed = false;
-  #turnAt = 0;
+  #batchMs = 0;
   #lastReady = performance.now();
 
   /**
@@ -51,13 +51,13 @@ class Load {
     const until = performance.now() + (this.#options.connectMs ?? this.#options.timeoutMs);
     this.#slots.forEach((slot, i) => this.#open(slot, this.#endpoints[i % this.#endpoints.length]));
     return new Promise((resolve, reject) => {
-      const look = () => {
+      const probe = () => {
         const missing = this.#slots.find((slot) => !slot.connection.ready);
         if (missing === undefined) resolve();
         else if (performance.now() > until) reject(new Error(`no connection: ${missing.why}`));
-        else setTimeout(look, 5);
+        else setTimeout(probe, 5);
       };
-      look();
+      probe();
     });
   }
 
@@ -70,7 +70,7 @@ class Load {
    * Sends one call outside a run and resolves with the decoded response, or with its size if
    * `decode` is null. Rejects unless the status is OK.
    */
-  ask(path, message, decode = decodeMessage) {
+  request(path, message, decode = decodeMessage) {
     const slot = this.#slots[0];
     const call = newCall();
     if (decode !== null) call.capture = [];
@@ -78,9 +78,9 @@ class Load {
       call.settle = (code, text) => {
         if (code !== '0') reject(new Error(`${path}: status ${code} ${text}`));
         else if (decode === null) resolve(call.bytes);
-        else resolve(decode(Buffer.concat(call.capture).subarray(GRPC_HEAD_BYTES)));
+        else resolve(decode(Buffer.concat(call.capture).subarray(GRPC_PREFIX_BYTES)));
       };
-      if (!slot.connection.hasRoom) {
+      if (!slot.connection.hasCapacity) {
         reject(new Error(`${path}: no connection`));
         return;
       }
@@ -109,8 +109,8 @@ class Load {
     this.#lastReady = start;
     return new Promise((resolve, reject) => {
       const sweep = setInterval(() => {
-        const fault = this.#sweep();
-        if (fault !== null) run.end(new Error(fault));
+        const error = this.#sweep();
+        if (error !== null) run.end(new Error(error));
       }, SWEEP_MS);
       run.end = (error) => {
         if (this.#run !== run) return;
@@ -135,17 +135,17 @@ class Load {
     const security = endpoint.isTls === true ? (this.#options.tls ?? {}) : null;
     const events = {
       ready: () => {
-        this.#turnAt ||= performance.now();
+        this.#batchMs ||= performance.now();
         this.#startSlot(slot);
       },
       done: (call, code, text) => this.#done(slot, call, code, text),
-      turn: () => this.#turn(slot),
+      endBatch: () => this.#endBatch(slot),
       closed: (why) => {
         slot.why = `${endpoint.host}:${endpoint.port}: ${why}`;
         if (this.#closed) return;
         setTimeout(() => {
           if (!this.#closed) this.#open(slot, endpoint);
-        }, RESILENT_MS);
+        }, RECONNECT_MS);
       },
     };
     const connection = new Connection(
@@ -161,10 +161,10 @@ class Load {
 
   /** Starts every client that is due. */
   #startAll() {
-    this.#turnAt = performance.now();
+    this.#batchMs = performance.now();
     for (const slot of this.#slots) {
       this.#startSlot(slot);
-      this.#turn(slot);
+      this.#endBatch(slot);
       slot.connection.flush();
     }
     this.#endIfDone();
@@ -173,7 +173,7 @@ class Load {
   #startSlot(slot) {
     const waiting = slot.idle.length;
     for (let i = 0; i < waiting && this.#mayIssue(); i++) {
-      if (!slot.connection.hasRoom) return;
+      if (!slot.connection.hasCapacity) return;
       this.#issue(slot, slot.idle.pop());
     }
   }
@@ -181,8 +181,8 @@ class Load {
   #mayIssue() {
     const run = this.#run;
     if (run === null || run.issued >= run.total) return false;
-    if (this.#turnAt >= run.deadline) return false;
-    return run.rate === 0 || dueOf(run) <= this.#turnAt;
+    if (this.#batchMs >= run.deadline) return false;
+    return run.rate === 0 || dueOf(run) <= this.#batchMs;
   }
 
   #issue(slot, call) {
@@ -200,37 +200,37 @@ class Load {
       call.settle(code, text);
       return;
     }
-    this.#turnAt ||= performance.now();
+    this.#batchMs ||= performance.now();
     const run = this.#run;
     if (run !== null) this.#account(run, call, code, text);
-    if (this.#mayIssue() && slot.connection.hasRoom) this.#issue(slot, call);
+    if (this.#mayIssue() && slot.connection.hasCapacity) this.#issue(slot, call);
     else slot.idle.push(call);
   }
 
   #account(run, call, code, text) {
     run.under--;
-    run.last = this.#turnAt;
-    const fault = code === '0' ? run.workload.accept(call) : code;
-    if (fault === null) {
+    run.last = this.#batchMs;
+    const error = code === '0' ? run.workload.accept(call) : code;
+    if (error === null) {
       run.ok++;
-      run.latency.record(this.#turnAt - call.start);
+      run.latency.record(this.#batchMs - call.start);
       return;
     }
     run.failed++;
-    const known = run.errors.get(fault);
+    const known = run.errors.get(error);
     if (known !== undefined) known.count++;
-    else if (run.errors.size < ERROR_CODES_MAX) run.errors.set(fault, { count: 1, text });
+    else if (run.errors.size < ERROR_CODES_MAX) run.errors.set(error, { count: 1, text });
   }
 
   /** Timestamps the calls of a batch just before it is written. */
-  #turn(slot) {
+  #endBatch(slot) {
     const now = performance.now();
     for (const call of slot.starting) {
       call.sent = now;
       if (call.start === 0) call.start = now;
     }
     slot.starting.length = 0;
-    this.#turnAt = 0;
+    this.#batchMs = 0;
     this.#endIfDone();
   }
 
@@ -245,23 +245,23 @@ class Load {
   #tick(run) {
     if (this.#run !== run) return;
     let at = run.issued;
-    for (let left = BURST_MAX, barren = 0; left > 0 && barren < this.#slots.length; left--) {
-      this.#turnAt = performance.now();
+    for (let left = BURST_MAX, busySlots = 0; left > 0 && busySlots < this.#slots.length; left--) {
+      this.#batchMs = performance.now();
       if (!this.#mayIssue()) break;
       const slot = this.#slots[at++ % this.#slots.length];
-      if (slot.idle.length === 0 || !slot.connection.hasRoom) {
-        barren++;
+      if (slot.idle.length === 0 || !slot.connection.hasCapacity) {
+        busySlots++;
         continue;
       }
-      barren = 0;
+      busySlots = 0;
       this.#issue(slot, slot.idle.pop());
     }
     for (const slot of this.#slots) {
       if (slot.starting.length === 0) continue;
-      this.#turn(slot);
+      this.#endBatch(slot);
       slot.connection.flush();
     }
-    this.#turnAt = 0;
+    this.#batchMs = 0;
     if (this.#run === run) setTimeout(() => this.#tick(run), 1);
   }
 
@@ -279,9 +279,9 @@ class Load {
           connection.cancel(call, 'timeout');
         }
       }
-      this.#turnAt = now;
+      this.#batchMs = now;
       if (connection.ready && this.#run?.rate === 0) this.#startSlot(slot);
-      this.#turn(slot);
+      this.#endBatch(slot);
       connection.flush();
     }
     this.#endIfDone();

@@ -2,7 +2,7 @@
 const { execFile } = require('node:child_process');
 const net = require('node:net');
 const path = require('node:path');
-const { startAnswerer } = require('./answerer.cjs');
+const { startNullServer } = require('./null-server.cjs');
 const { Histogram } = require('./histogram.cjs');
 const { Load } = require('./load.cjs');
 const {
@@ -15,7 +15,7 @@ const {
 } = require('./workload.cjs');
 
 const OPTIONS = {
-  ...{ verb: 'put', keySize: 8, valSize: 16, keys: 50 },
+  ...{ command: 'put', keySize: 8, valSize: 16, keys: 50 },
   ...{ sequential: true, consistency: 'l', reads: 0.5 },
 };
 
@@ -38,13 +38,13 @@ describe('workload', () => {
     expect([compare.get(1), BigInt.asIntN(64, compare.get(4))]).toEqual([1n, -1n]);
   });
 
-  it.each(['put', 'get', 'txn'])('fills in every occurrence of the key in a %s', (verb) => {
-    const workload = new Workload({ ...OPTIONS, verb, valSize: 3, keySize: 2 });
+  it.each(['put', 'get', 'txn'])('fills in every occurrence of the key in a %s', (command) => {
+    const workload = new Workload({ ...OPTIONS, command, valSize: 3, keySize: 2 });
     const first = Buffer.from(workload.next(call()).message).toString('latin1');
     const second = Buffer.from(workload.next(call()).message).toString('latin1');
     const count = (text, part) => text.split(part).length - 1;
-    expect(count(first, '\x0200')).toBe(verb === 'txn' ? 4 : 1);
-    expect(count(second, '\x0201')).toBe(verb === 'txn' ? 4 : 1);
+    expect(count(first, '\x0200')).toBe(command === 'txn' ? 4 : 1);
+    expect(count(second, '\x0201')).toBe(command === 'txn' ? 4 : 1);
     expect(keyOf(4, 120).toString()).toBe('0120');
   });
 });
@@ -66,7 +66,7 @@ describe('load', () => {
   let server = null;
   let load = null;
   const open = async (options, isPlain = false) => {
-    const port = await new Promise((resolve) => (server = startAnswerer(resolve, isPlain)));
+    const port = await new Promise((resolve) => (server = startNullServer(resolve, isPlain)));
     load = new Load([{ host: '127.0.0.1', port }], {
       timeoutMs: 50_000,
       connectMs: 10_000,
@@ -97,7 +97,7 @@ describe('load', () => {
 
   it('counts a get without a value as an error', async () => {
     await open({ clients: 2, conns: 1 });
-    const result = await load.run(new Workload({ ...OPTIONS, verb: 'get' }), { total: 10 });
+    const result = await load.run(new Workload({ ...OPTIONS, command: 'get' }), { total: 10 });
     expect(result).toMatchObject({ ok: 0, failed: 10, errors: { 'key not found': { count: 10 } } });
   });
 
@@ -137,10 +137,10 @@ describe('command line', () => {
     const ran = await main('bogus', '--clients=0', '--endpoints', 'here', '--what', 'x');
     expect(ran.code).toBe(2);
     expect(ran.stderr.split('\n').slice(0, 4)).toEqual([
-      '--clients is a number from 1 to 100000, not 0',
-      'an endpoint is host:port, not here',
+      '--clients must be a number from 1 to 100000, got 0',
+      'an endpoint must be host:port, got here',
       'unknown flag --what',
-      'the verb is one of put, get, txn, mix, delete, watch, keepalive, not bogus',
+      'the command must be one of put, get, txn, mix, delete, watch, keepalive, got bogus',
     ]);
   });
 

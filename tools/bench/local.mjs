@@ -10,20 +10,20 @@ const TMPFS_MAGIC = 0x0102_1994;
 
 const words = (text) => text.split(/\s+/).filter((word) => word !== '');
 
-export function startBoth(options, say) {
-  return new Both(options, new Fleet(newDirectory(options, say), options));
+export function startPair(options, log) {
+  return new SystemPair(options, new Fleet(newDirectory(options, log), options));
 }
 
 /** Creates the data directory of a run under `--dir`, and warns if it is not on a disk. */
-export function newDirectory(options, say) {
+export function newDirectory(options, log) {
   const directory = fs.mkdtempSync(path.join(options.dir || os.tmpdir(), 'conclave-bench-'));
   if (fs.statfsSync(directory).type === TMPFS_MAGIC) {
-    say(`warning: ${directory} is in memory, so nothing is synced to a disk; give a --dir`);
+    log(`warning: ${directory} is in memory, so nothing is synced to a disk; give a --dir`);
   }
   return directory;
 }
 
-class Both {
+class SystemPair {
   ours = null;
   etcd = null;
   #options;

@@ -2,7 +2,7 @@
 // second, and with 200 invalid ones.
 //   node tools/bench/logins.mjs [--rounds 3]
 import load from './load.cjs';
-import { startBoth } from './local.mjs';
+import { startPair } from './local.mjs';
 import { readOptions } from './options.mjs';
 import { System } from './system.mjs';
 import workloads from './workload.cjs';
@@ -11,12 +11,12 @@ const LOGINS_PER_SECOND = 200;
 const WRITES = ['--rate', '2000', '--clients', '200', '--conns', '20', '--seconds', '4'];
 
 const args = ['local', 'put', ...WRITES, '--rounds', '3', ...process.argv.slice(2)];
-const { options, faults } = readOptions(args);
-if (faults) throw new Error(faults.join('; '));
-const both = startBoth(options, console.log);
+const { options, errors } = readOptions(args);
+if (errors) throw new Error(errors.join('; '));
+const pair = startPair(options, console.log);
 try {
-  await both.ready();
-  const systems = { conclave: both.ours, etcd: both.etcd };
+  await pair.ready();
+  const systems = { conclave: pair.ours, etcd: pair.etcd };
   for (const [name, cluster] of Object.entries(systems)) {
     const system = new System(name, cluster.endpoints, () => cluster.pids(), options);
     await system.secure();
@@ -26,12 +26,12 @@ try {
     }
     for (const [kind, rounds] of Object.entries(figures)) {
       const of = (field) => median(rounds.map((one) => one[field])).toFixed(1);
-      const took = kind === 'quiet' ? '' : `, ${of('logins')} logins a second answered`;
+      const took = kind === 'quiet' ? '' : `, ${of('logins')} logins per second`;
       console.log(`${name.padEnd(9)} ${kind.padEnd(6)} p99 of writes ${of('p99')} ms${took}`);
     }
   }
 } finally {
-  await both.stop();
+  await pair.stop();
 }
 
 /** Runs one round of writes. `kind` selects the concurrent logins. */
@@ -48,12 +48,12 @@ async function round(system, kind) {
   };
   const workload = { next: () => request, accept: () => null };
   const seconds = options.warmup + options.seconds;
-  const [writes, answered] = await Promise.all([
+  const [writes, responded] = await Promise.all([
     system.round(),
     logins.run(workload, { seconds, rate: LOGINS_PER_SECOND }),
   ]);
   logins.close();
-  return { p99: writes.latencyMs.p99, logins: (answered.ok + answered.failed) / seconds };
+  return { p99: writes.latencyMs.p99, logins: (responded.ok + responded.failed) / seconds };
 }
 
 function median(values) {

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import os from 'node:os';
 import { compareIdle } from './idle.mjs';
 import { life } from './life.mjs';
-import { startBoth } from './local.mjs';
+import { startPair } from './local.mjs';
 import { USAGE, readOptions } from './options.mjs';
 import { errorLines, ratio, ratioLine, roundLine, summary, summaryLines } from './summary.mjs';
 import { ranges } from './range.mjs';
@@ -18,15 +18,15 @@ import { compareSdks } from './sdk.mjs';
 import { compareStarts } from './start.mjs';
 import { System } from './system.mjs';
 
-const { options, faults } = readOptions(process.argv.slice(2));
-if (faults) {
-  for (const fault of faults) console.error(fault);
-  console.error('`npm run bench -- --help` tells all flags');
+const { options, errors } = readOptions(process.argv.slice(2));
+if (errors) {
+  for (const error of errors) console.error(error);
+  console.error('Run `npm run bench -- --help` for usage.');
   process.exit(2);
 }
 /** Small enough that a request arrives in one chunk. */
 const PLAIN_VALUE_BYTES = 256;
-const say = (line) => {
+const log = (line) => {
   if (!options.json) console.log(line);
 };
 process.stdout.on('error', () => process.exit(0));
@@ -39,13 +39,13 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
 }
 try {
   if (options.help) console.log(USAGE);
-  else if (options.verb === 'report') await wholeTable(report);
-  else if (options.verb === 'self') await self();
-  else if (options.verb === 'life') await wholeTable(life);
-  else if (options.verb === 'range') await wholeTable(ranges);
-  else if (options.verb === 'sdk') await wholeTable(compareSdks);
-  else if (options.verb === 'idle') await wholeTable(compareIdle);
-  else if (options.verb === 'start') await wholeTable(compareStarts);
+  else if (options.command === 'report') await runCommand(report);
+  else if (options.command === 'self') await self();
+  else if (options.command === 'life') await runCommand(life);
+  else if (options.command === 'range') await runCommand(ranges);
+  else if (options.command === 'sdk') await runCommand(compareSdks);
+  else if (options.command === 'idle') await runCommand(compareIdle);
+  else if (options.command === 'start') await runCommand(compareStarts);
   else if (options.local) await local();
   else await remote();
 } catch (error) {
@@ -77,14 +77,14 @@ function filesOf({ cacert, cert, key }) {
 }
 
 async function local() {
-  const both = startBoth(options, say);
+  const both = startPair(options, log);
   cleanUp = () => both.stop();
   await both.ready();
   const [ours, etcd] = [both.ours, both.etcd];
   options.tls = both.tls;
   // After a burst of writes, etcd 3.4 copies an enlarged buffer on every read until it is
   // restarted. Restart both systems to compare with etcd at its best.
-  const filled = options.verb === 'get' ? () => both.restart() : null;
+  const filled = options.command === 'get' ? () => both.restart() : null;
   const pair = [
     new System('conclave', ours.endpoints, () => ours.pids(), options),
     new System(
@@ -97,34 +97,35 @@ async function local() {
   // With `--against`, only the first system uses authentication, to measure its cost.
   const secured = options.against === '' ? pair : pair.slice(0, 1);
   if (options.auth) for (const system of secured) await system.secure();
+  if (options.top) pair[0].pollTop();
   await measure(pair, filled);
 }
 
-async function wholeTable(measureAll) {
-  const { figures, lines } = await measureAll(options, say, (stop) => (cleanUp = stop));
+async function runCommand(measureAll) {
+  const { figures, lines } = await measureAll(options, log, (stop) => (cleanUp = stop));
   if (options.json) console.log(JSON.stringify(figures, null, 2));
-  for (const line of lines) say(line);
+  for (const line of lines) log(line);
 }
 
 /** Measures the benchmark client's own cost, and the minimum cost of a server in Node.js. */
 async function self() {
-  const own = await answered('self', { ...options, verb: 'put' });
+  const own = await responded('self', { ...options, command: 'put' });
   const perCore = own.ok / own.clientCpuSeconds;
-  const single = { ...options, verb: 'put', valSize: PLAIN_VALUE_BYTES, clients: options.conns };
-  const plain = await answered('plain', single);
+  const single = { ...options, command: 'put', valSize: PLAIN_VALUE_BYTES, clients: options.conns };
+  const plain = await responded('plain', single);
   if (options.json) console.log(JSON.stringify({ perCore, ...own, plain }, null, 2));
-  say(roundLine('self', own));
-  say(`${Math.round(perCore).toLocaleString('en-US')} calls per CPU second of this tool`);
-  say(roundLine('plain', plain));
+  log(roundLine('self', own));
+  log(`${Math.round(perCore).toLocaleString('en-US')} calls per CPU second of this tool`);
+  log(roundLine('plain', plain));
   const cost = ((plain.serverCpuSeconds * 1e6) / plain.ok).toFixed(1);
-  say(
-    `${cost} µs of CPU a call, if a server in Node only reads and writes ${options.conns} sockets`,
+  log(
+    `${cost} µs of CPU per call, if a server in Node only reads and writes ${options.conns} sockets`,
   );
 }
 
 /** Runs one round against a null server in a separate process. */
-async function answered(kind, load) {
-  const child = fork(fileURLToPath(new URL('answerer.cjs', import.meta.url)), [kind]);
+async function responded(kind, load) {
+  const child = fork(fileURLToPath(new URL('null-server.cjs', import.meta.url)), [kind]);
   cleanUp = async () => child.kill();
   const port = await new Promise((resolve, reject) => {
     child.once('message', (message) => resolve(message.port));
@@ -138,22 +139,22 @@ async function answered(kind, load) {
 
 /** If set, `filled` runs after the keys are written and before the first round. */
 async function measure(systems, filled = null) {
-  const { verb, clients, conns, keySize, valSize, rounds } = options;
-  say(
-    `${verb}: ${clients} clients on ${conns} connections, keys of ${keySize} and values of ` +
+  const { command, clients, conns, keySize, valSize, rounds } = options;
+  log(
+    `${command}: ${clients} clients on ${conns} connections, keys of ${keySize} and values of ` +
       `${valSize} bytes, ${options.keys} keys; ${os.cpus().length} CPUs, Node ${process.version}`,
   );
   for (const system of systems) {
-    await system.look();
-    say(`${system.name}: etcd API ${system.version} at ${system.address}`);
-    if ((verb === 'get' || verb === 'mix') && !options.noFill) await system.fill();
+    await system.probe();
+    log(`${system.name}: etcd API ${system.version} at ${system.address}`);
+    if ((command === 'get' || command === 'mix') && !options.noFill) await system.fill();
   }
   if (filled !== null && !options.noFill) await filled();
   for (let i = 0; i < (systems.length === 1 ? 1 : rounds); i++) {
     for (const system of systems) {
       const result = await system.round();
-      say(roundLine(system.name, result));
-      for (const line of errorLines(result)) say(line);
+      log(roundLine(system.name, result));
+      for (const line of errorLines(result)) log(line);
     }
   }
   await conclude(systems);
@@ -168,8 +169,8 @@ async function conclude(systems) {
     const machine = { cpus: os.cpus().length, model: os.cpus()[0]?.model, node: process.version };
     console.log(JSON.stringify({ options, machine, systems: summaries, ratio: compared }, null, 2));
   }
-  for (const line of summaries.flatMap(summaryLines)) say(line);
-  if (compared !== null) say(ratioLine(a, b, compared));
+  for (const line of summaries.flatMap(summaryLines)) log(line);
+  if (compared !== null) log(ratioLine(a, b, compared));
   const bad = summaries.some((s) => s.failed === s.requests || (s.verified?.lost ?? 0) > 0);
   if (bad) process.exitCode = 1;
 }

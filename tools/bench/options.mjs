@@ -1,77 +1,77 @@
 // Parses the command line and collects all usage errors.
 import { readReportOptions } from './report/options.mjs';
 
-export const USAGE = `usage: npm run bench -- <verb> [flags]
+export const USAGE = `Usage: npm run bench -- COMMAND [FLAGS]
 
-verbs
-  put | get | txn | mix     drive --endpoints, or compare --compare with --with
-  delete                    the same: --keys are written, then each is deleted by a transaction
-                            that compares its revision, as kube-apiserver does it
-  watch                     the same: --clients watchers of one key on --conns streams; the key is
-                            written --total times (50); rate and CPU are of events that arrive
-  keepalive                 the same: each client has a lease and a stream, and renews it on and on
-  local VERB                start a real etcd and Conclave on free ports, compare them, stop them
-  life                      three members with --keys: a member joins under load, backup, restore,
-                            restart against etcd (--rate of writes, 1000 by default)
-                            --only join|backup|restore|restart: that part alone, --rounds times
-  range                     one range of all --keys, with values, keys only, counted: what it
-                            costs ours and a real etcd, and how long single gets wait meanwhile
-  sdk                       puts from one Node process by client libraries, ours and npm's etcd3, at
-                            a real etcd and Conclave; 1, 100 and 1,000 under way, or --clients
-  idle                      CPU of a member of three at rest, etcd's and ours, --rounds of --seconds
-  start                     CPU of a start until the member serves, etcd's and ours in turn
-  self                      what this tool itself can do, against a server that does nothing; and
-                            what Node takes to read and write --conns sockets, a call on each
-  report                    compare with etcd and update docs/reference/benchmarks.md
-                            --peer FILE: another etcd beside that in PATH
-                            --only ROW,ROW: these anew, the others as they were; --quick: for tests
-                            --json FILE: the results there, too; --from FILE: write, measure nothing
-                            --docs DIR: another folder than docs/reference; --dir as below
+Commands:
+  put | get | txn | mix     Load --endpoints, or compare --compare with --with
+  delete                    Write --keys, then delete each with a revision check
+  watch                     Write one key --total times (50) for --clients watchers
+  keepalive                 Renew one lease per client continuously
+  local COMMAND             Start etcd and Conclave, and compare them with a command above
+  life                      Add a member under --rate writes (1000), back up, restore and
+                            restart; --only join|backup|restore|restart repeats one step
+  range                     Read all --keys and measure the latency of concurrent gets
+  sdk                       Compare the SDK with the etcd3 package
+  idle                      Measure the CPU use of idle members
+  start                     Measure the CPU time of starting a member
+  self                      Measure the cost of this client against a null server
+  report                    Compare with etcd and update docs/reference/benchmarks.md
 
-systems
-  --endpoints a[,b..]       host:port, or https://host:port; connections are
-                            spread over them                                (127.0.0.1:2379)
-  --cacert, --cert, --key   files for https endpoints
-  --user name:password      log in, and send the token with each call
-  --compare a[,b..]         system A of a comparison, and
-  --with a[,b..]            system B: rounds A B A B .., ratio A / B
-  --pid, --pid-a, --pid-b   process ids whose CPU seconds are told
-  --members 1|3             local: members of both clusters                 (1)
-  --gateways N              local: gateways before our members              (0)
-  --tls                     local: both speak TLS, with certificates made for it
-  --auth                    local: both have users, and clients send a token;
-                            with --against: ours alone
-  --dir DIR                 local: where both keep their data               (temporary directory)
-  --node-flags "..."        local: more flags for our members
-  --etcd-flags "..."        local: more flags for etcd
-  --peer FILE               local, range, sdk, idle, start: this etcd, not the one in PATH
-  --against FILE            local: compare with this conclave-node bundle, not with etcd
-  --trace-ratio F           local: our members send telemetry and trace this part of requests
+Flags for report:
+  --peer FILE               Also measure this etcd, in addition to the one on PATH
+  --against FILE            Compare with this conclave-node bundle, and write no docs
+  --only ROW,ROW            Measure only these rows
+  --rounds N                Rounds per row (5)
+  --quick                   Run a short smoke test
+  --json FILE               Also write the results to FILE
+  --from FILE               Generate the page from saved results
+  --docs DIR                Output directory (docs/reference)
 
-load
-  --clients N               calls under way at a time                       (1000)
-  --conns N                 connections                                     (100)
-  --total N                 calls per round, or
-  --seconds S               length of a round                               (5, sdk 2)
-  --warmup S                load before each round, not measured            (1)
-  --rounds N                pairs of rounds of a comparison                 (5)
-  --rate N                  open loop: calls per second, whatever comes back
-  --timeout-ms N            a call is given up after                        (10000)
-  --deadline-ms N           calls tell the server a deadline, as most clients do
+Running servers:
+  --endpoints A[,B...]      host:port or https://host:port (127.0.0.1:2379)
+  --cacert, --cert, --key   TLS files
+  --user NAME:PASSWORD      Authenticate and send the token with each call
+  --compare A[,B...]        System A of a comparison
+  --with A[,B...]           System B; rounds alternate, and ratios are A / B
+  --pid, --pid-a, --pid-b   Processes whose CPU time is reported
 
-requests
-  --key-size N              bytes of a key, decimal digits                  (8)
-  --val-size N              bytes of a value, random                        (256)
-  --keys N                  number of different keys                        (100000)
-  --sequential              keys in order, not at random
-  --consistency l|s         get: linearizable or serializable               (l)
-  --reads F                 mix: part of gets                               (0.9)
-  --no-fill                 get, mix: do not write all keys first
+Local servers:
+  --members N               Members per cluster (1)
+  --gateways N              Gateways in front of Conclave (0)
+  --tls                     Use TLS with generated certificates
+  --auth                    Enable authentication; with --against, only on the first system
+  --trace-ratio F           Export telemetry and trace this fraction of requests
+  --top                     Run conclavectl top against the first system
+  --dir DIR                 Data directory (a temporary directory)
+  --node-flags "..."        Additional flags for Conclave members
+  --etcd-flags "..."        Additional flags for etcd
+  --peer FILE               Use this etcd instead of the one on PATH
+  --against FILE            Compare with this conclave-node bundle instead of etcd
 
-  --json                    one JSON object instead of text
+Load:
+  --clients N               Concurrent calls (1000)
+  --conns N                 Connections (100)
+  --total N                 Calls per round, instead of --seconds
+  --seconds S               Length of a round (5; 2 for sdk)
+  --warmup S                Unmeasured load before each round (1)
+  --rounds N                Pairs of rounds in a comparison (5)
+  --rate N                  Use an open loop with N calls per second
+  --timeout-ms N            Client-side timeout of a call (10000)
+  --deadline-ms N           Deadline to send to the server, as most clients do
+
+Requests:
+  --key-size N              Key size in bytes (8)
+  --val-size N              Value size in bytes (256)
+  --keys N                  Number of distinct keys (100000)
+  --sequential              Use keys in order instead of at random
+  --consistency l|s         Linearizable or serializable gets (l)
+  --reads F                 Fraction of gets in mix (0.9)
+  --no-fill                 Do not write all keys before get or mix
+  --json                    Print JSON instead of text
 `;
 
-const VERBS = ['put', 'get', 'txn', 'mix', 'delete', 'watch', 'keepalive'];
+const COMMANDS = ['put', 'get', 'txn', 'mix', 'delete', 'watch', 'keepalive'];
 const PARTS = ['join', 'backup', 'restore', 'restart'];
 const NUMBERS = {
   members: { initial: 1, min: 1, max: 9 },
@@ -111,6 +111,7 @@ const SWITCHES = {
   'no-fill': 'noFill',
   tls: 'tls',
   auth: 'auth',
+  top: 'top',
 };
 
 /** Default round length for `sdk`, which runs many rounds. */
@@ -134,7 +135,7 @@ const camel = (name) => name.replace(/-(\w)/g, (_, letter) => letter.toUpperCase
 /** Returns `{options}` or `{errors}`. */
 export function readOptions(args) {
   if (args[0] === 'report') return readReportOptions(args.slice(1), readOptions(['put']).options);
-  const faults = [];
+  const errors = [];
   const options = { help: false, consistency: 'l', endpoints: null, compare: null, with: null };
   for (const [name, { initial }] of Object.entries(NUMBERS)) options[camel(name)] = initial;
   for (const name of Object.values(PIDS)) options[name] = [];
@@ -153,14 +154,14 @@ export function readOptions(args) {
     else if (SWITCHES[name] !== undefined) options[SWITCHES[name]] = inline !== 'false';
     else {
       const value = inline ?? args[++i];
-      if (value === undefined) faults.push(`--${name} needs a value`);
-      else readValue(name, value, options, faults);
+      if (value === undefined) errors.push(`--${name} needs a value`);
+      else readValue(name, value, options, errors);
     }
   }
-  readVerb(words, options, faults);
-  checkTogether(options, given, faults);
+  readCommand(words, options, errors);
+  checkTogether(options, given, errors);
   options.user = userOf(options.user);
-  return faults.length > 0 && !options.help ? { faults } : { options };
+  return errors.length > 0 && !options.help ? { errors } : { options };
 }
 
 function userOf(text) {
@@ -168,31 +169,31 @@ function userOf(text) {
   return text === '' ? null : { name: text.slice(0, at), password: text.slice(at + 1) };
 }
 
-function readValue(name, value, options, faults) {
+function readValue(name, value, options, errors) {
   const range = NUMBERS[name];
   if (range !== undefined) {
     const number = Number(value);
     const whole = range.fraction === true || Number.isInteger(number);
     if (value.trim() === '' || !(number >= range.min && number <= range.max) || !whole) {
-      faults.push(`--${name} is a number from ${range.min} to ${range.max}, not ${value}`);
+      errors.push(`--${name} must be a number from ${range.min} to ${range.max}, got ${value}`);
     } else options[camel(name)] = number;
   } else if (LISTS[name] !== undefined) {
-    options[LISTS[name]] = value.split(',').map((text) => readEndpoint(text, faults));
+    options[LISTS[name]] = value.split(',').map((text) => readEndpoint(text, errors));
   } else if (PIDS[name] !== undefined) {
     const pids = value.split(',').map(Number);
-    if (!pids.every((pid) => Number.isInteger(pid) && pid > 0)) faults.push(`--${name}: ${value}`);
+    if (!pids.every((pid) => Number.isInteger(pid) && pid > 0)) errors.push(`--${name}: ${value}`);
     options[PIDS[name]] = pids;
   } else if (TEXTS[name] !== undefined) options[TEXTS[name]] = value;
   else if (name === 'consistency') {
-    if (value !== 'l' && value !== 's') faults.push(`--consistency is l or s, not ${value}`);
+    if (value !== 'l' && value !== 's') errors.push(`--consistency must be l or s, got ${value}`);
     options.consistency = value;
-  } else faults.push(`unknown flag --${name}`);
+  } else errors.push(`unknown flag --${name}`);
 }
 
-function readEndpoint(text, faults) {
+function readEndpoint(text, errors) {
   const match = /^(?:http(s?):\/\/)?(\[[0-9a-f:]+\]|[^:/[\]]+):(\d{1,5})\/?$/i.exec(text);
   if (match === null) {
-    faults.push(`an endpoint is host:port, not ${text}`);
+    errors.push(`an endpoint must be host:port, got ${text}`);
     return null;
   }
   const host = match[2].replace(/^\[|\]$/g, '');
@@ -200,54 +201,67 @@ function readEndpoint(text, faults) {
   return { host: host === 'localhost' ? '127.0.0.1' : host, port: Number(match[3]), isTls };
 }
 
-function readVerb(words, options, faults) {
+function readCommand(words, options, errors) {
   options.local = words[0] === 'local';
   if (options.local) words.shift();
-  options.verb = words.shift();
-  if (words.length > 0) faults.push(`unexpected ${words.join(' ')}`);
-  if (['self', ...Object.keys(OWN_SYSTEMS)].includes(options.verb) && !options.local) return;
-  if (!VERBS.includes(options.verb)) {
-    faults.push(`the verb is one of ${VERBS.join(', ')}, not ${options.verb ?? 'nothing'}`);
+  options.command = words.shift();
+  if (words.length > 0) errors.push(`unexpected ${words.join(' ')}`);
+  if (['self', ...Object.keys(OWN_SYSTEMS)].includes(options.command) && !options.local) return;
+  if (!COMMANDS.includes(options.command)) {
+    errors.push(
+      `the command must be one of ${COMMANDS.join(', ')}, got ${options.command ?? 'nothing'}`,
+    );
   }
 }
 
-function checkSdk(options, given, faults) {
+function checkSdk(options, given, errors) {
   if (!given.has('clients')) options.clients = null;
   if (!given.has('seconds')) options.seconds = SDK_SECONDS;
   const others = [...given].filter((name) => !SDK_FLAGS.includes(name));
-  for (const name of others) faults.push(`--${name} is not for sdk`);
+  for (const name of others) errors.push(`--${name} does not apply to sdk`);
 }
 
-function checkTogether(options, given, faults) {
-  if (options.verb === 'sdk') {
-    checkSdk(options, given, faults);
+function checkTogether(options, given, errors) {
+  if (options.command === 'sdk') {
+    checkSdk(options, given, errors);
     return;
   }
-  if (options.verb === 'range' && !given.has('val-size')) options.valSize = RANGE_VALUE_BYTES;
+  if (options.command === 'range' && !given.has('val-size')) options.valSize = RANGE_VALUE_BYTES;
   if (options.keys > 10 ** options.keySize) {
-    faults.push(`--keys ${options.keys} do not fit into --key-size ${options.keySize} digits`);
+    errors.push(`--keys ${options.keys} do not fit into --key-size ${options.keySize} digits`);
   }
   if ((options.compare === null) !== (options.with === null)) {
-    faults.push('--compare and --with belong together');
+    errors.push('--compare and --with must be used together');
   }
   if (options.compare !== null && options.endpoints !== null) {
-    faults.push('either --endpoints or --compare and --with');
+    errors.push('use either --endpoints or --compare and --with');
   }
   if (options.local && (options.compare ?? options.endpoints) !== null) {
-    faults.push('local starts its own systems: no --endpoints, --compare or --with');
+    errors.push(
+      'local starts its own servers and does not accept --endpoints, --compare or --with',
+    );
   }
-  const onlyLocal = ['members', 'gateways', 'tls', 'auth', 'trace-ratio', ...Object.keys(TEXTS)];
+  const onlyLocal = [
+    'members',
+    'gateways',
+    'tls',
+    'auth',
+    'top',
+    'trace-ratio',
+    ...Object.keys(TEXTS),
+  ];
   for (const name of onlyLocal) {
     if (REMOTE.includes(name)) continue;
-    const isOwn = options.local || OWN_SYSTEMS[options.verb]?.includes(name);
-    if (!isOwn && given.has(name)) faults.push(`--${name} is for local`);
+    const isOwn = options.local || OWN_SYSTEMS[options.command]?.includes(name);
+    if (!isOwn && given.has(name)) errors.push(`--${name} requires local`);
   }
-  if (given.has('only') && options.verb !== 'life') faults.push('--only is for life');
+  if (given.has('only') && options.command !== 'life')
+    errors.push('--only requires life or report');
   if (given.has('only') && !PARTS.includes(options.only)) {
-    faults.push(`--only is one of ${PARTS.join(', ')}, not ${options.only}`);
+    errors.push(`--only must be one of ${PARTS.join(', ')}, got ${options.only}`);
   }
   if (options.user !== '' && !options.user.includes(':')) {
-    faults.push('--user is name:password');
+    errors.push('--user must be name:password');
   }
-  if (given.has('total') && given.has('seconds')) faults.push('either --total or --seconds');
+  if (given.has('total') && given.has('seconds')) errors.push('use either --total or --seconds');
 }

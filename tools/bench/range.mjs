@@ -4,8 +4,8 @@
 // while other clients get single keys at a fixed rate. The result includes their maximum latency
 // and the servers' CPU time.
 import load from './load.cjs';
-import { startBoth } from './local.mjs';
-import { cpuSeconds, residentMib } from './pressure.mjs';
+import { startPair } from './local.mjs';
+import { cpuSeconds, residentMib } from './resource-usage.mjs';
 import { median } from './summary.mjs';
 import { System } from './system.mjs';
 import workloads from './workload.cjs';
@@ -22,14 +22,14 @@ const SHAPES = {
 };
 
 /** Returns `{figures, lines}` and logs a line after each query. */
-export async function ranges(options, say, onStart) {
-  const both = startBoth({ ...options, members: 1 }, say);
-  onStart(() => both.stop());
-  await both.ready();
-  const all = { ...options, tls: both.tls };
+export async function ranges(options, log, onStart) {
+  const pair = startPair({ ...options, members: 1 }, log);
+  onStart(() => pair.stop());
+  await pair.ready();
+  const all = { ...options, tls: pair.tls };
   const named = [
-    ['conclave', both.ours],
-    [options.against === '' ? 'etcd' : 'against', both.etcd],
+    ['conclave', pair.ours],
+    [options.against === '' ? 'etcd' : 'against', pair.etcd],
   ];
   const systems = named.map(([name, cluster]) => {
     const rows = Object.fromEntries(Object.keys(SHAPES).map((shape) => [shape, []]));
@@ -42,7 +42,7 @@ export async function ranges(options, say, onStart) {
       for (const shape of Object.keys(SHAPES)) {
         const row = await largeRange(system, { ...all, shape });
         system.rows[shape].push(row);
-        say(lineOf(system.name, shape, row));
+        log(lineOf(system.name, shape, row));
       }
     }
   }
@@ -64,15 +64,15 @@ export async function largeRange({ endpoints, pids }, options) {
   const { how, times } = SHAPES[shape];
   const rangeEnd = Buffer.concat([keyOf(keySize, keys - 1), Buffer.from([0])]);
   const message = rangeMessage(keyOf(keySize, 0), { ...how, rangeEnd });
-  const asks = new Load(endpoints, { clients: 1, conns: 1, timeoutMs: 10 * timeoutMs, tls });
+  const rangeClient = new Load(endpoints, { clients: 1, conns: 1, timeoutMs: 10 * timeoutMs, tls });
   const others = new Load(endpoints, { ...OTHERS, timeoutMs, tls });
   try {
-    await Promise.all([asks.connect(), others.connect()]);
-    const gets = others.run(new Workload({ ...options, verb: 'get' }), { rate: OTHERS.rate });
+    await Promise.all([rangeClient.connect(), others.connect()]);
+    const gets = others.run(new Workload({ ...options, command: 'get' }), { rate: OTHERS.rate });
     const before = pids.map(cpuSeconds);
     const startMs = performance.now();
     let bytes = 0;
-    for (let i = 0; i < times; i++) bytes = await asks.ask(RANGE, message, null);
+    for (let i = 0; i < times; i++) bytes = await rangeClient.request(RANGE, message, null);
     const ms = (performance.now() - startMs) / times;
     const cpuMs = pids.map((pid, i) => ((cpuSeconds(pid) - before[i]) * 1_000) / times);
     others.finish();
@@ -83,7 +83,7 @@ export async function largeRange({ endpoints, pids }, options) {
     const waited = { othersMaxMs: latencyMs.max, othersP99Ms: latencyMs.p99 };
     return { ms, bytes, cpuMs, mib: pids.map(residentMib), ...waited };
   } finally {
-    asks.close();
+    rangeClient.close();
     others.close();
   }
 }

@@ -38,7 +38,7 @@ let next = 0;
 process.on('message', ({ clients, seconds, warmup }) => {
   measure(clients, seconds, warmup).then(
     (result) => process.send(result),
-    (error) => process.send({ fault: error.message }),
+    (error) => process.send({ error: error.message }),
   );
 });
 process.on('disconnect', () => process.exit(0));

@@ -5,8 +5,8 @@ import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { startBoth } from './local.mjs';
-import { cpuSeconds } from './pressure.mjs';
+import { startPair } from './local.mjs';
+import { cpuSeconds } from './resource-usage.mjs';
 import { median } from './summary.mjs';
 
 /** The baseline library. */
@@ -21,39 +21,39 @@ const root = path.dirname(path.dirname(path.dirname(fileURLToPath(import.meta.ur
 const micros = (seconds, ok) => (seconds * 1e6) / Math.max(1, ok);
 
 /** Returns `{figures, lines}` and passes a cleanup function to `onStart`. */
-export async function compareSdks(options, say, onStart) {
-  const both = startBoth({ ...options, members: 1, gateways: 0 }, say);
+export async function compareSdks(options, log, onStart) {
+  const pair = startPair({ ...options, members: 1, gateways: 0 }, log);
   const workers = [];
   onStart(async () => {
     for (const worker of workers) worker.kill();
-    await both.stop();
+    await pair.stop();
   });
-  await both.ready();
-  const file = path.join(both.directory, 'libraries.cjs');
+  await pair.ready();
+  const file = path.join(pair.directory, 'libraries.cjs');
   await bundle(file);
   const figures = [];
   for (const [server, cluster, names] of [
-    ['etcd', both.etcd, LIBRARIES],
-    ['conclave', both.ours, [...LIBRARIES, SOCKET]],
+    ['etcd', pair.etcd, LIBRARIES],
+    ['conclave', pair.ours, [...LIBRARIES, SOCKET]],
   ]) {
     const [{ host, port }] = cluster.endpoints;
     const start = (name) => startWorker(name, `http://${host}:${port}`, file);
     const started = names.map((name) => ({ name, process: start(name) }));
     workers.push(...started.map((one) => one.process));
     for (const clients of options.clients === null ? DEPTHS : [options.clients]) {
-      figures.push(...(await compare(server, cluster, started, { ...options, clients }, say)));
+      figures.push(...(await compare(server, cluster, started, { ...options, clients }, log)));
     }
     for (const one of started) one.process.kill();
   }
   return { figures, lines: tableOf(figures) };
 }
 
-async function compare(server, cluster, libraries, { clients, rounds, seconds, warmup }, say) {
+async function compare(server, cluster, libraries, { clients, rounds, seconds, warmup }, log) {
   const figures = libraries.map(({ name }) => ({ server, clients, library: name, rounds: [] }));
   for (let i = 0; i < rounds; i++) {
     for (const [at, library] of libraries.entries()) {
       const cpu = cluster.pids().reduce((sum, pid) => sum + cpuSeconds(pid), 0);
-      const result = await ask(library.process, { clients, seconds, warmup });
+      const result = await request(library.process, { clients, seconds, warmup });
       const used = cluster.pids().reduce((sum, pid) => sum + cpuSeconds(pid), 0) - cpu;
       // The server's CPU time includes the warm-up, which runs at about the same rate.
       const all = (result.ok * (seconds + warmup)) / seconds;
@@ -63,9 +63,9 @@ async function compare(server, cluster, libraries, { clients, rounds, seconds, w
         serverMicros: micros(used, all),
       };
       figures[at].rounds.push(round);
-      say(
-        `${server}, ${clients} under way, ${library.name}: ${Math.round(round.perSecond)}/s, ` +
-          `CPU us a put: client ${round.clientMicros.toFixed(0)}, server ${round.serverMicros.toFixed(0)}`,
+      log(
+        `${server}, ${clients} in flight, ${library.name}: ${Math.round(round.perSecond)}/s, ` +
+          `CPU us per put: client ${round.clientMicros.toFixed(0)}, server ${round.serverMicros.toFixed(0)}`,
       );
     }
   }
@@ -81,14 +81,14 @@ function startWorker(name, endpoint, file) {
   return fork(worker, [name, endpoint, file]);
 }
 
-function ask(worker, task) {
+function request(worker, task) {
   return new Promise((resolve, reject) => {
     const ended = (code) => reject(new Error(`a client process ended with code ${code}`));
     worker.once('exit', ended);
     worker.once('message', (result) => {
       worker.off('exit', ended);
-      if (result.fault === undefined) resolve(result);
-      else reject(new Error(result.fault));
+      if (result.error === undefined) resolve(result);
+      else reject(new Error(result.error));
     });
     worker.send(task);
   });
@@ -109,7 +109,7 @@ async function bundle(outfile) {
 }
 
 function tableOf(figures) {
-  const told = (values, digits) => {
+  const formatted = (values, digits) => {
     const text = (x) => x.toLocaleString('en-US', { maximumFractionDigits: digits });
     return `${text(median(values))} (${text(Math.min(...values))} to ${text(Math.max(...values))})`;
   };
@@ -117,21 +117,21 @@ function tableOf(figures) {
     server,
     String(clients),
     library,
-    told(
+    formatted(
       rounds.map((r) => r.perSecond),
       0,
     ),
-    told(ratios, 2),
-    told(
+    formatted(ratios, 2),
+    formatted(
       rounds.map((r) => r.clientMicros),
       0,
     ),
-    told(
+    formatted(
       rounds.map((r) => r.serverMicros),
       0,
     ),
   ]);
-  const head = ['server', 'under way', 'library', 'puts/s', `times ${BASE}`];
+  const head = ['server', 'in flight', 'library', 'puts/s', `times ${BASE}`];
   const all = [[...head, 'client CPU us/put', 'server CPU us/put'], ...rows];
   const widths = head.concat('', '').map((_, i) => Math.max(...all.map((row) => row[i].length)));
   const lines = all.map((row) =>

@@ -5,8 +5,8 @@ import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from './fleet.mjs';
-import { status } from './pages.mjs';
-import { threadSeconds } from './pressure.mjs';
+import { status } from './member-http.mjs';
+import { threadSeconds } from './resource-usage.mjs';
 import { median } from './summary.mjs';
 
 const READY_MS = 30_000;
@@ -32,7 +32,7 @@ export async function start(command, url) {
     while ((await status(url)) !== 200) {
       const isOver = performance.now() - startMs > READY_MS;
       if (isOver || child.pid === undefined || child.exitCode !== null) {
-        throw new Error(`${file} does not serve: ${output}`);
+        throw new Error(`${file} did not become healthy: ${output}`);
       }
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
@@ -56,7 +56,7 @@ export async function startOn(program, directory) {
 }
 
 /** Alternates between the systems. Returns `{figures, lines}`. */
-export async function compareStarts(options, say, onStart) {
+export async function compareStarts(options, log, onStart) {
   const directory = fs.mkdtempSync(path.join(options.dir || os.tmpdir(), 'conclave-start-'));
   onStart(async () => fs.rmSync(directory, { recursive: true, force: true }));
   // These runs are too short for the program to write its own code cache.
@@ -73,7 +73,7 @@ export async function compareStarts(options, say, onStart) {
       const one = await startOn(program, path.join(directory, name));
       if (i === 0) continue;
       figures[name].push(one);
-      say(
+      log(
         `${name}: ${one.cpuSeconds.toFixed(3)} s of CPU, serves after ${one.seconds.toFixed(2)} s`,
       );
     }

@@ -15,11 +15,11 @@ export function roundLine(label, result) {
     ...(cpu === null ? [] : [`CPU s/100k: server ${per(cpu)}`]),
     `client ${per(result.clientCpuSeconds)}`,
   ];
-  const trouble = [
+  const problems = [
     ...(result.failed > 0 ? [`ERRORS ${whole(result.failed)} of ${whole(result.requests)}`] : []),
     ...(result.unsent > 0 ? [`NOT SENT ${whole(result.unsent)}: all clients were waiting`] : []),
   ];
-  return [...parts, ...trouble].join('  ');
+  return [...parts, ...problems].join('  ');
 }
 
 /** Returns one line for each kind of error. */

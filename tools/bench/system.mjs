@@ -2,7 +2,7 @@
 import deletes from './deletes.cjs';
 import { keepalives } from './keepalives.mjs';
 import load from './load.cjs';
-import { cpuSeconds } from './pressure.mjs';
+import { cpuSeconds } from './resource-usage.mjs';
 import { watchers } from './watchers.mjs';
 import workloads from './workload.cjs';
 
@@ -11,6 +11,8 @@ const { Load } = load;
 const { RANGE, STATUS, Workload, keyOf, rangeMessage, textFields } = workloads;
 
 const AUTH = '/etcdserverpb.Auth';
+const TOP = '/conclave.Insight/Top';
+const TOP_INTERVAL_MS = 2_000;
 const TOKEN_FIELD = 2;
 /** The user that `secure` creates. */
 const ROOT = { name: 'root', password: 'bench' };
@@ -42,9 +44,9 @@ export class System {
   }
 
   /** Reads the server's version and the initial number of benchmark keys. */
-  async look() {
+  async probe() {
     await this.#with(1, 1, async (one) => {
-      const status = await one.ask(STATUS, Buffer.alloc(0));
+      const status = await one.request(STATUS, Buffer.alloc(0));
       this.version = String(status.get(STATUS_VERSION_FIELD) ?? '?');
       this.before = await this.#count(one);
     });
@@ -54,18 +56,26 @@ export class System {
   async secure() {
     const { name, password } = ROOT;
     await this.#with(1, 1, async (one) => {
-      await one.ask(`${AUTH}/UserAdd`, textFields(name, password));
-      await one.ask(`${AUTH}/UserGrantRole`, textFields(name, 'root'));
-      await one.ask(`${AUTH}/AuthEnable`, Buffer.alloc(0));
+      await one.request(`${AUTH}/UserAdd`, textFields(name, password));
+      await one.request(`${AUTH}/UserGrantRole`, textFields(name, 'root'));
+      await one.request(`${AUTH}/AuthEnable`, Buffer.alloc(0));
     });
     this.user = ROOT;
+  }
+
+  /** Requests traffic statistics in the background, as `conclavectl top` does. */
+  pollTop() {
+    const poll = () => this.#with(1, 1, (one) => one.request(TOP, Buffer.alloc(0), null));
+    // A poll fails while the members restart.
+    const report = (error) => console.error(`top: ${error.message}`);
+    setInterval(() => poll().catch(report), TOP_INTERVAL_MS).unref();
   }
 
   /** Writes every key once, so that gets return values. */
   async fill() {
     const clients = Math.min(FILL_CLIENTS, this.options.keys);
     await this.#with(clients, Math.min(FILL_CONNS, clients), async (many) => {
-      const workload = new Workload({ ...this.options, verb: 'put', sequential: true });
+      const workload = new Workload({ ...this.options, command: 'put', sequential: true });
       const result = await many.run(workload, { total: this.options.keys });
       if (result.failed > 0) {
         throw new Error(`filling ${this.name}: ${JSON.stringify(result.errors)}`);
@@ -75,9 +85,9 @@ export class System {
 
   /** Runs a warm-up and one measured round on new connections. */
   async round(workload = new Workload(this.options)) {
-    if (this.options.verb === 'delete') return this.#deleteAll();
-    if (this.options.verb === 'watch') return this.#watch();
-    if (this.options.verb === 'keepalive') return this.#keepAlive();
+    if (this.options.command === 'delete') return this.#deleteAll();
+    if (this.options.command === 'watch') return this.#watch();
+    if (this.options.command === 'keepalive') return this.#keepAlive();
     const { clients, conns, total, seconds, warmup, rate } = this.options;
     const length = total === null ? { seconds } : { total };
     await this.#with(clients, conns, async (many) => {
@@ -93,7 +103,7 @@ export class System {
     const { clients, conns, keys, rate } = this.options;
     await this.fill();
     const revisions = await this.#with(1, 1, (one) => {
-      return one.ask(RANGE, this.#allKeys({ keysOnly: true }), revisionsOf);
+      return one.request(RANGE, this.#allKeys({ keysOnly: true }), revisionsOf);
     });
     await this.#with(clients, conns, (many) => {
       return this.#measure(many, new Deletes(this.options, revisions), { total: keys, rate });
@@ -147,8 +157,8 @@ export class System {
 
   /** Counts the keys in the benchmark's range. */
   async #count(one) {
-    const answer = await one.ask(RANGE, this.#allKeys({ countOnly: true }));
-    return Number(answer.get(RANGE_COUNT_FIELD) ?? 0n);
+    const response = await one.request(RANGE, this.#allKeys({ countOnly: true }));
+    return Number(response.get(RANGE_COUNT_FIELD) ?? 0n);
   }
 
   #allKeys(how) {
@@ -163,10 +173,10 @@ export class System {
   }
 
   async #login({ name, password }) {
-    const answer = await this.#withToken('', 1, 1, (one) => {
-      return one.ask(`${AUTH}/Authenticate`, textFields(name, password));
+    const response = await this.#withToken('', 1, 1, (one) => {
+      return one.request(`${AUTH}/Authenticate`, textFields(name, password));
     });
-    return String(answer.get(TOKEN_FIELD));
+    return String(response.get(TOKEN_FIELD));
   }
 
   async #withToken(token, clients, conns, work) {

@@ -4,7 +4,7 @@
 
 const { bytesField } = require('./workload.cjs');
 
-const GRPC_HEAD_BYTES = 5;
+const GRPC_PREFIX_BYTES = 5;
 /** Single-byte tags of WatchResponse fields. */
 const Tag = { CREATED: 0x18, CANCELED: 0x20, EVENTS: 0x5a };
 const LENGTH_DELIMITED = 2;
@@ -12,9 +12,9 @@ const LENGTH_DELIMITED = 2;
 /** Returns one body with `count` gRPC-framed requests to watch `key`. */
 function createRequests(key, count) {
   const request = bytesField(1, bytesField(1, key));
-  const frame = Buffer.alloc(GRPC_HEAD_BYTES + request.length);
+  const frame = Buffer.alloc(GRPC_PREFIX_BYTES + request.length);
   frame.writeUInt32BE(request.length, 1);
-  request.copy(frame, GRPC_HEAD_BYTES);
+  request.copy(frame, GRPC_PREFIX_BYTES);
   return Buffer.alloc(count * frame.length, frame);
 }
 
@@ -37,10 +37,10 @@ class WatchStream {
       return;
     }
     let at = lo;
-    while (hi - at >= GRPC_HEAD_BYTES) {
-      const end = at + GRPC_HEAD_BYTES + bytes.readUInt32BE(at + 1);
+    while (hi - at >= GRPC_PREFIX_BYTES) {
+      const end = at + GRPC_PREFIX_BYTES + bytes.readUInt32BE(at + 1);
       if (end > hi) break;
-      this.#message(bytes, at + GRPC_HEAD_BYTES, end);
+      this.#message(bytes, at + GRPC_PREFIX_BYTES, end);
       at = end;
     }
     if (at < hi) this.#rest = Buffer.from(bytes.subarray(at, hi));

@@ -1,7 +1,7 @@
 // Measures event throughput and server CPU time with many watchers of one key.
-import connections from './connection.cjs';
+import connections from './client/connection.cjs';
 import histograms from './histogram.cjs';
-import { threadSeconds } from './pressure.mjs';
+import { threadSeconds } from './resource-usage.mjs';
 import streams from './watch-stream.cjs';
 import workloads from './workload.cjs';
 
@@ -103,7 +103,7 @@ class Run {
       const events = {
         ready: () => resolve(connection),
         done: (call, code, text) => this.#ended(call, code, text),
-        turn: () => this.#turn(),
+        endBatch: () => this.#endBatch(),
         closed: (why) => {
           this.#fail(why);
           reject(new Error(why));
@@ -124,7 +124,7 @@ class Run {
   write(connection, events) {
     this.#writer = connection;
     this.#left = events;
-    this.#turn();
+    this.#endBatch();
   }
 
   #ended(call, code, text) {
@@ -133,7 +133,7 @@ class Run {
     this.#isWriting = false;
   }
 
-  #turn() {
+  #endBatch() {
     if (this.#writer !== null) {
       while (this.#sent.length > 0 && this.delivered >= (this.#done + 1) * this.#count) {
         this.#done++;
@@ -158,7 +158,7 @@ class Run {
   }
 
   /** Waits for a condition, which is evaluated whenever data arrives. */
-  until(isSo, timeoutMs, what) {
+  until(condition, timeoutMs, what) {
     return new Promise((resolve, reject) => {
       const finish = (error) => {
         clearTimeout(timer);
@@ -168,11 +168,11 @@ class Run {
       };
       const timer = setTimeout(() => {
         const so = `${this.created} watchers, ${this.delivered} events`;
-        finish(`not within ${timeoutMs} ms: ${what} (${so})`);
+        finish(`timed out after ${timeoutMs} ms waiting until ${what} (${so})`);
       }, timeoutMs);
       this.#wake = () => {
         if (this.#failure !== null) finish(this.#failure);
-        else if (isSo()) finish(null);
+        else if (condition()) finish(null);
       };
       this.#wake();
     });

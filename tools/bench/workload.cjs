@@ -76,14 +76,14 @@ function keyOf(size, n) {
 }
 
 /** Returns the offsets of the runs of `length` bytes at which two messages differ. */
-function placesOf(a, b, length) {
-  const places = [];
+function differingOffsets(a, b, length) {
+  const offsets = [];
   for (let at = 0; at < a.length; at++) {
     if (a[at] === b[at]) continue;
-    places.push(at);
+    offsets.push(at);
     at += length - 1;
   }
-  return places;
+  return offsets;
 }
 
 class Template {
@@ -98,8 +98,8 @@ class Template {
     this.#valueSize = valSize;
     const [key, value] = [Buffer.alloc(keySize), Buffer.alloc(valSize)];
     this.message = build(key, value);
-    this.#keys = placesOf(this.message, build(Buffer.alloc(keySize, 1), value), keySize);
-    this.#values = placesOf(this.message, build(key, Buffer.alloc(valSize, 1)), valSize);
+    this.#keys = differingOffsets(this.message, build(Buffer.alloc(keySize, 1), value), keySize);
+    this.#values = differingOffsets(this.message, build(key, Buffer.alloc(valSize, 1)), valSize);
   }
 
   fill(key, pool, poolAt) {
@@ -142,10 +142,14 @@ class Workload {
    * call.
    */
   next(call) {
-    const { verb, keys, sequential, onlyMissing, reads } = this.#options;
+    const { command, keys, sequential, onlyMissing, reads } = this.#options;
     if (onlyMissing) this.#skip();
     const kind =
-      verb === 'mix' ? (Math.random() < reads ? Kind.GET : Kind.PUT) : KIND_NAMES.indexOf(verb);
+      command === 'mix'
+        ? Math.random() < reads
+          ? Kind.GET
+          : Kind.PUT
+        : KIND_NAMES.indexOf(command);
     call.kind = kind;
     call.key = sequential ? this.#next++ % keys : Math.floor(Math.random() * keys);
     const template = this.#templates[kind];
@@ -189,7 +193,7 @@ function eachField(bytes, visit) {
     let value = 0n;
     for (let shift = 0n; ; shift += 7n) {
       const byte = bytes[at++];
-      if (byte === undefined) throw new Error('a message is cut short');
+      if (byte === undefined) throw new Error('a message is truncated');
       value |= BigInt(byte & 0x7f) << shift;
       if (byte < 0x80) return value;
     }

@@ -3,6 +3,7 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
+import baseline from './baseline.cjs';
 import page from './page.cjs';
 import results from './results.cjs';
 import rows from './rows.cjs';
@@ -16,11 +17,12 @@ const docs = fileURLToPath(new URL('../../../docs/reference', import.meta.url));
  * Returns `{figures, lines}` and passes a cleanup function to `onStart`. A quick run writes
  * documentation only if `--docs` is set.
  */
-export async function report(options, say, onStart) {
+export async function report(options, log, onStart) {
   const folder = options.docs || docs;
-  const figures = await resultsOf(folder, options, say, onStart);
+  const figures = await resultsOf(folder, options, log, onStart);
   const text = results.textOf(figures);
   if (options.results !== '') fs.writeFileSync(options.results, text);
+  if (options.against !== '') return { figures, lines: baseline.baselineTable(figures) };
   const part = writePart(figures);
   if (options.docs !== '' || !options.quick) {
     const files = { 'results.json': text, ...writePlots(figures) };
@@ -38,14 +40,16 @@ export async function report(options, say, onStart) {
  * Loads the results from `--from`, or measures them. A partial run is merged into the saved
  * results.
  */
-async function resultsOf(folder, options, say, onStart) {
+async function resultsOf(folder, options, log, onStart) {
   if (options.from !== '') return JSON.parse(fs.readFileSync(options.from, 'utf8'));
-  const asked = options.only ?? scenarios.SCENARIOS.map(({ id }) => id);
+  const requested =
+    options.only ?? (options.against === '' ? scenarios.SCENARIOS : rows.ROWS).map(({ id }) => id);
   const scenarioOf = (id) => rows.ROWS.find((row) => row.id === id)?.scenario ?? id;
-  const now = await measureAll(asked.map(scenarioOf), options, say, onStart);
+  const now = await measureAll(requested.map(scenarioOf), options, log, onStart);
   if (now.failed.length > 0) process.exitCode = 1;
-  const isWhole = options.only === null && now.failed.length === 0;
-  const kept = isWhole ? null : read(folder, 'benchmarks/results.json');
+  if (options.against !== '') return now.results;
+  const isComplete = options.only === null && now.failed.length === 0;
+  const kept = isComplete ? null : read(folder, 'benchmarks/results.json');
   return kept === null ? now.results : results.merge(JSON.parse(kept), now.results);
 }
 

@@ -4,7 +4,7 @@
 import { SETTLE_MS, idle } from '../idle.mjs';
 import leases from '../lease-load.cjs';
 import { joins } from '../life.mjs';
-import { residentMib } from '../pressure.mjs';
+import { residentMib } from '../resource-usage.mjs';
 import { largeRange } from '../range.mjs';
 import { startOn } from '../start.mjs';
 import { System } from '../system.mjs';
@@ -25,7 +25,7 @@ const pidsOf = (system) => [...system.members, ...system.gateways];
 /** Runs one round and verifies that every acknowledged key exists. */
 async function drive(system, options, workload) {
   const one = new System(system.name, system.endpoints, () => pidsOf(system), options);
-  await one.look();
+  await one.probe();
   const round = await one.round(workload);
   const verified = await one.verify();
   if (verified?.lost > 0) throw new Error(`${system.name}: ${verified.lost} keys are LOST`);
@@ -54,13 +54,16 @@ const load = {
 };
 
 /** Uses only the first `gatewayCount` gateways. */
-const throughSome = {
+const gatewaySubset = {
   prepare: (system, options) => load.prepare(some(system, options), options),
   run: (system, options) => load.run(some(system, options), options),
 };
 
-function some({ name, endpoints, members, gateways }, { doors }) {
-  const first = { endpoints: endpoints.slice(0, doors), gateways: gateways.slice(0, doors) };
+function some({ name, endpoints, members, gateways }, { gatewayCount }) {
+  const first = {
+    endpoints: endpoints.slice(0, gatewayCount),
+    gateways: gateways.slice(0, gatewayCount),
+  };
   return { name, members, ...first };
 }
 
@@ -108,7 +111,7 @@ const start = {
 /** All runs share one cluster, because filling takes longer than a join. etcd gets fewer runs. */
 const join = {
   async runs({ name, program }, options) {
-    const rounds = name === OURS ? options.rounds : Math.min(options.rounds, ETCD_JOINS);
+    const rounds = name.startsWith(OURS) ? options.rounds : Math.min(options.rounds, ETCD_JOINS);
     const all = await joins({ ...options, rounds }, program, options.onStart);
     return all.map(({ before, joined }) => ({
       ...{ p99Ms: joined.p99, p99MsBefore: before.p99, seconds: joined.seconds },
@@ -116,7 +119,7 @@ const join = {
   },
 };
 
-const atRest = {
+const idleCpu = {
   prepare: () => pause(SETTLE_MS),
   run: ({ members }, { seconds }) => idle({ pids: members }, { seconds }),
 };
@@ -124,10 +127,10 @@ const atRest = {
 export const MEASURES = {
   fanOut,
   load,
-  throughSome,
+  gatewaySubset,
   deletes,
   leasedPuts,
-  atRest,
+  idleCpu,
   range,
   start,
   join,

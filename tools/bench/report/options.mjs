@@ -5,6 +5,8 @@ import scenarios from './scenarios.cjs';
 
 const FLAGS = {
   only: { type: 'string' },
+  against: { type: 'string' },
+  rounds: { type: 'string', default: '5' },
   peer: { type: 'string' },
   json: { type: 'string' },
   from: { type: 'string' },
@@ -23,11 +25,17 @@ export function readReportOptions(args, defaults) {
     const ids = only === '' ? [...IDS] : only.split(',');
     const unknown = ids.filter((id) => !IDS.has(id));
     if (unknown.length > 0 && !help) {
-      return { faults: [`--only takes ${[...IDS].join(', ')}, not ${unknown.join(', ')}`] };
+      return {
+        errors: [`--only must be one of ${[...IDS].join(', ')}, got ${unknown.join(', ')}`],
+      };
     }
-    const own = { verb: 'report', from: '', docs: '', ...rest, quick, help };
+    const rounds = Number(rest.rounds);
+    if (!Number.isInteger(rounds) || rounds < 1) {
+      return { errors: [`--rounds must be a positive integer, got ${rest.rounds}`] };
+    }
+    const own = { command: 'report', from: '', docs: '', ...rest, rounds, quick, help };
     return { options: { ...defaults, ...own, only: only === '' ? null : ids, results: json } };
   } catch (error) {
-    return { faults: [error.message] };
+    return { errors: [error.message] };
   }
 }

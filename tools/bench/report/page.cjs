@@ -33,7 +33,7 @@ function writePart(results) {
 /** Replaces the text between the markers in `page` with `part`. */
 function putPart(page, part) {
   const [from, to] = [page.indexOf(BEGIN), page.indexOf(END)];
-  if (from < 0 || to < from) throw new Error(`the page has no place for the report: ${BEGIN}`);
+  if (from < 0 || to < from) throw new Error(`the page has no report marker: ${BEGIN}`);
   return `${page.slice(0, from)}${BEGIN}\n\n${part.join('\n')}\n\n${page.slice(to)}`;
 }
 
@@ -125,8 +125,8 @@ function writePlots(results) {
   const plots = curvesOf(results).map(({ id, title, unit, x, lines }) => {
     const points = results.scenarios[id];
     const drawn = lines.map(({ name, system, figure }) => {
-      const whose = system === NEWEST ? newest : system;
-      return { name: name ?? whose, values: points.map((one) => figureOf(one, whose, figure)) };
+      const owner = system === NEWEST ? newest : system;
+      return { name: name ?? owner, values: points.map((one) => figureOf(one, owner, figure)) };
     });
     const some = drawn.filter(({ values }) => values.some((value) => value !== null));
     const xs = points.map((one) => whole(one.x));

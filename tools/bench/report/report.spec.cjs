@@ -1,8 +1,9 @@
 'use strict';
+const { baselineTable } = require('./baseline.cjs');
 const { BEGIN, END, putPart, writePart, writePlots } = require('./page.cjs');
 const { merge, textOf } = require('./results.cjs');
 const { ROWS } = require('./rows.cjs');
-const { GATEWAY, OURS, SCENARIOS } = require('./scenarios.cjs');
+const { GATEWAY, OURS, SCENARIOS, baselineOf } = require('./scenarios.cjs');
 
 const [OLD, NEW] = ['etcd 3.4.23', 'etcd 3.10.0'];
 const rates = (...all) => all.map((perSecond) => ({ perSecond }));
@@ -83,7 +84,7 @@ describe('report page', () => {
     const written = putPart(page, ['new']);
     expect(written).toBe(`# Benchmarks\n${BEGIN}\n\nnew\n\n${END}\nby hand\n`);
     expect(putPart(written, ['new'])).toBe(written);
-    expect(() => putPart('# Benchmarks\n', ['new'])).toThrow('no place');
+    expect(() => putPart('# Benchmarks\n', ['new'])).toThrow('no report marker');
   });
 });
 
@@ -122,4 +123,18 @@ it('every row has a scenario that measures its system', () => {
     expect(SCENARIOS.find(({ id }) => id === scenario)?.systems).toContain(system);
   }
   expect(new Set(ROWS.map(({ id }) => id)).size).toBe(ROWS.length);
+});
+
+it('compares with a baseline build so that a higher ratio is better for rates and costs', () => {
+  const runs = {
+    [OURS]: [load(9_000, 2)],
+    [baselineOf(OURS)]: [load(10_000, 2)],
+    [GATEWAY]: [load(8_000, 0.5)],
+    [baselineOf(GATEWAY)]: [load(4_000, 1)],
+  };
+  expect(baselineTable({ scenarios: { 'get-1000': [{ x: null, runs }] } }).slice(2)).toEqual([
+    '| Get throughput, 1,000 clients | 9000 /s | 10000 /s | 0.90 (0.90 to 0.90) |',
+    '| Get throughput, 1,000 clients, through a gateway | 8000 /s | 4000 /s | 2.00 (2.00 to 2.00) |',
+    '| Member CPU per 100,000 gateway gets | 0.5 s | 1 s | 2.00 (2.00 to 2.00) |',
+  ]);
 });

@@ -1,27 +1,34 @@
 // Runs scenarios. The systems alternate so that machine noise affects all of them.
 import { execFileSync } from 'node:child_process';
 import os from 'node:os';
+import path from 'node:path';
 import { median } from '../summary.mjs';
 import { MEASURES } from './measures.mjs';
 import scenarios from './scenarios.cjs';
 import { Stage } from './stage.mjs';
 
-const { ETCD, NEWEST, SCENARIOS } = scenarios;
+const { ETCD, NEWEST, OURS, SCENARIOS, baselineOf } = scenarios;
 
-const ROUNDS = { rounds: 5, seconds: 1, warmup: 0.2, firstWarmup: 0.5, compileSeconds: 2 };
+const ROUNDS = { seconds: 1, warmup: 0.2, firstWarmup: 0.5, compileSeconds: 2 };
 /** A curve needs fewer rounds, because neighboring points confirm each other. */
 const CURVE_ROUNDS = 3;
 /** Settings for a smoke test. */
 const QUICK = { rounds: 1, seconds: 0.3, warmup: 0.1, firstWarmup: 0.1, compileSeconds: 0.1 };
-const QUICK_MAX = { keys: 2_000, watchers: 1_000, leases: 1_000, doors: 2, deliveries: 50_000 };
+const QUICK_MAX = {
+  keys: 2_000,
+  watchers: 1_000,
+  leases: 1_000,
+  gatewayCount: 2,
+  deliveries: 50_000,
+};
 const FIGURE_DIGITS = 4;
 
 /**
  * Runs the scenarios whose IDs are in `only`. Returns the results (see results.cjs) and the IDs of
  * the scenarios that `failed`. A failure does not stop the others.
  */
-export async function measureAll(only, options, say, onStart) {
-  const etcds = etcdsOf(options.peer);
+export async function measureAll(only, options, log, onStart) {
+  const baselines = options.against === '' ? etcdsOf(options.peer) : [otherBuild(options.against)];
   const measured = {};
   const failed = [];
   const stops = [];
@@ -37,15 +44,15 @@ export async function measureAll(only, options, say, onStart) {
     try {
       if (stage?.kind !== scenario.stage) {
         await stage?.stop();
-        stage = new Stage(scenario.stage, options, say);
-        await stage.open(etcds);
+        stage = new Stage(scenario.stage, options, log);
+        await stage.open(baselines);
       }
-      measured[scenario.id] = await pointsOf(scenario, stage, etcds, all);
-      say(`${scenario.id}, ${((performance.now() - startMs) / 1_000).toFixed(0)} s`);
-      for (const line of measured[scenario.id].flatMap(linesOf)) say(line);
+      measured[scenario.id] = await pointsOf(scenario, stage, baselines, all);
+      log(`${scenario.id}, ${((performance.now() - startMs) / 1_000).toFixed(0)} s`);
+      for (const line of measured[scenario.id].flatMap(linesOf)) log(line);
     } catch (error) {
       if (isStopped) throw error;
-      say(`${scenario.id} FAILED: ${error.message}`);
+      log(`${scenario.id} FAILED: ${error.message}`);
       failed.push(scenario.id);
       await stage?.stop();
       stage = null;
@@ -55,23 +62,29 @@ export async function measureAll(only, options, say, onStart) {
   return { results: { machine: machineOf(), scenarios: measured }, failed };
 }
 
+function otherBuild(file) {
+  return { name: baselineOf(OURS), program: [process.execPath, path.resolve(file)] };
+}
+
 /** Returns the etcd programs to measure, newest first. */
 function etcdsOf(peer) {
   const programs = peer === '' ? [['etcd']] : [[peer], ['etcd']];
   const etcds = new Map();
   for (const program of programs) {
-    const told = execFileSync(program[0], ['--version'], { encoding: 'utf8' });
-    const name = `${ETCD} ${/etcd Version: (\S+)/.exec(told)[1]}`;
+    const formatted = execFileSync(program[0], ['--version'], { encoding: 'utf8' });
+    const name = `${ETCD} ${/etcd Version: (\S+)/.exec(formatted)[1]}`;
     etcds.set(name, { name, program });
   }
   const newer = (a, b) => b.name.localeCompare(a.name, 'en', { numeric: true });
   return [...etcds.values()].sort(newer);
 }
 
-async function pointsOf(scenario, stage, etcds, options) {
+async function pointsOf(scenario, stage, baselines, options) {
   const names = scenario.systems.flatMap((name) => {
-    if (name === ETCD) return etcds.map((etcd) => etcd.name);
-    return name === NEWEST ? [etcds[0].name] : [name];
+    if (options.against !== '')
+      return name === ETCD || name === NEWEST ? [] : [name, baselineOf(name)];
+    if (name === ETCD) return baselines.map((etcd) => etcd.name);
+    return name === NEWEST ? [baselines[0].name] : [name];
   });
   const systems = names.map((name) => stage.systems.get(name));
   const points = [];
@@ -101,11 +114,11 @@ async function runsOf(scenario, systems, options, stage) {
       runs[system.name] = (await measure.runs(system, options)).map(rounded);
     return runs;
   }
-  const inTurn = async (work) => {
+  const sequentially = async (work) => {
     for (const system of systems) await work(system);
   };
-  const atOnce = (work) => Promise.all(systems.map(work));
-  const withEach = scenario.isTogether ? atOnce : inTurn;
+  const concurrently = (work) => Promise.all(systems.map(work));
+  const withEach = scenario.isTogether ? concurrently : sequentially;
   if (measure.prepare !== undefined) await withEach((one) => measure.prepare(one, options));
   for (let i = 0; i < options.rounds; i++) {
     await withEach(async (one) => runs[one.name].push(rounded(await measure.run(one, options))));
@@ -120,8 +133,8 @@ function rounded(run) {
 
 function linesOf({ x, runs }) {
   return Object.entries(runs).map(([name, all]) => {
-    const told = Object.keys(all[0]).filter((figure) => all[0][figure] !== null);
-    const figures = told.map((figure) => {
+    const formatted = Object.keys(all[0]).filter((figure) => all[0][figure] !== null);
+    const figures = formatted.map((figure) => {
       return `${figure} ${median(all.map((run) => run[figure])).toPrecision(FIGURE_DIGITS)}`;
     });
     return `  ${x === null ? '' : `${x}, `}${name}: ${figures.join(', ')}`;

@@ -9,6 +9,9 @@ const ETCD = 'etcd';
 /** Placeholder for the newest etcd version. */
 const NEWEST = 'newest etcd';
 
+/** Returns the name of the same system in the build that `--against` selects. */
+const baselineOf = (system) => `${system} (baseline)`;
+
 /** Consecutive scenarios with the same stage share its processes. */
 const ONE = { members: 1, gateways: 1 };
 
@@ -32,18 +35,18 @@ const curve = (id, title, rest) => ({
  * `options`. A curve is measured once for each of the `values` of `option`, and plotted as `lines`.
  */
 const SCENARIOS = [
-  load('get-1000', 'get, 1,000 clients', { verb: 'get' }, [OURS, GATEWAY, ETCD]),
-  load('get-100', 'get, 100 clients', { verb: 'get', clients: 100 }),
-  load('get-open', 'get, open loop at 5,000/s', { verb: 'get', rate: 5_000 }),
-  load('put-1000', 'put, 1,000 clients', { verb: 'put' }, [OURS, GATEWAY, ETCD]),
-  load('put-100', 'put, 100 clients', { verb: 'put', clients: 100 }),
-  load('put-1', 'put, 1 client', { verb: 'put', clients: 1 }),
-  load('put-open', 'put, open loop at 5,000/s', { verb: 'put', rate: 5_000 }),
-  load('keepalive', 'lease keepalive, 1,000 clients', { verb: 'keepalive' }),
+  load('get-1000', 'get, 1,000 clients', { command: 'get' }, [OURS, GATEWAY, ETCD]),
+  load('get-100', 'get, 100 clients', { command: 'get', clients: 100 }),
+  load('get-open', 'get, open loop at 5,000/s', { command: 'get', rate: 5_000 }),
+  load('put-1000', 'put, 1,000 clients', { command: 'put' }, [OURS, GATEWAY, ETCD]),
+  load('put-100', 'put, 100 clients', { command: 'put', clients: 100 }),
+  load('put-1', 'put, 1 client', { command: 'put', clients: 1 }),
+  load('put-open', 'put, open loop at 5,000/s', { command: 'put', rate: 5_000 }),
+  load('keepalive', 'lease keepalive, 1,000 clients', { command: 'keepalive' }),
   curve('connections', 'Connections', {
     ...{ stage: ONE, measure: 'load', isFilled: true, x: 'connections shared by 1,000 clients' },
     ...{ option: 'conns', values: [1, 10, 100, 1_000] },
-    options: { verb: 'mix', reads: 0.5, clients: 1_000 },
+    options: { command: 'mix', reads: 0.5, clients: 1_000 },
   }),
   {
     ...{ id: 'watchers', title: '100,000 watchers of one key', systems: [GATEWAY, NEWEST] },
@@ -60,14 +63,14 @@ const SCENARIOS = [
   {
     ...{ id: 'deletes', title: '5,000 sequential deletes', systems: [OURS, ETCD] },
     ...{ stage: { members: 1 }, measure: 'deletes' },
-    options: { verb: 'delete', keys: 5_000, clients: 1, conns: 1 },
+    options: { command: 'delete', keys: 5_000, clients: 1, conns: 1 },
   },
   {
-    ...{ id: 'idle', title: 'a member of three at rest', systems: [OURS, ETCD], isTogether: true },
-    ...{ stage: THREE, measure: 'atRest', options: { seconds: 3 } },
+    ...{ id: 'idle', title: 'idle member, 3 members', systems: [OURS, ETCD], isTogether: true },
+    ...{ stage: THREE, measure: 'idleCpu', options: { seconds: 3 } },
   },
   {
-    ...load('put-three', 'put, 1,000 clients, 3 members', { verb: 'put' }),
+    ...load('put-three', 'put, 1,000 clients, 3 members', { command: 'put' }),
     stage: THREE,
   },
   {
@@ -86,7 +89,7 @@ const SCENARIOS = [
   curve('keys', 'Stored keys', {
     ...{ stage: { members: 1 }, measure: 'load', isFilled: true, x: 'stored keys' },
     ...{ option: 'keys', values: [1_000, 10_000, 100_000, 300_000] },
-    options: { verb: 'mix', reads: 0.5, clients: 1_000, conns: 100 },
+    options: { command: 'mix', reads: 0.5, clients: 1_000, conns: 100 },
   }),
   curve('leases', 'Leases', {
     ...{
@@ -100,13 +103,13 @@ const SCENARIOS = [
   }),
   curve('gateways', 'Gateways', {
     ...{ stage: { members: 1, gateways: 4 }, isFilled: true, systems: [GATEWAY] },
-    ...{ measure: 'throughSome', x: 'gateways', option: 'doors', values: [1, 2, 3, 4] },
+    ...{ measure: 'gatewaySubset', x: 'gateways', option: 'gatewayCount', values: [1, 2, 3, 4] },
     lines: [
       { name: 'the member', system: GATEWAY, figure: 'memberCpu' },
       { name: 'all gateways', system: GATEWAY, figure: 'gatewayCpu' },
     ],
-    options: { verb: 'mix', reads: 0.5, clients: 1_000, conns: 100 },
+    options: { command: 'mix', reads: 0.5, clients: 1_000, conns: 100 },
   }),
 ];
 
-module.exports = { ETCD, GATEWAY, NEWEST, OURS, SCENARIOS };
+module.exports = { ETCD, GATEWAY, NEWEST, OURS, SCENARIOS, baselineOf };

@@ -7,7 +7,9 @@ import { newDirectory } from '../local.mjs';
 import { System } from '../system.mjs';
 import scenarios from './scenarios.cjs';
 
-const { GATEWAY, OURS } = scenarios;
+const { GATEWAY, OURS, baselineOf } = scenarios;
+
+const isConclave = (name) => name.startsWith(OURS);
 
 export class Stage {
   /** {name, program, directory, endpoints, members, gateways} by name. */
@@ -16,19 +18,19 @@ export class Stage {
   #keys = 0;
 
   /** `kind` is the {members, gateways} of a scenario. */
-  constructor(kind, options, say) {
+  constructor(kind, options, log) {
     this.kind = kind;
-    this.#fleet = new Fleet(newDirectory(options, say));
+    this.#fleet = new Fleet(newDirectory(options, log));
   }
 
   /** `baselines` has the {name, program} of each system to compare with. */
-  async open(etcds) {
+  async open(baselines) {
     const { members, gateways = 0 } = this.kind;
-    const ports = await freePorts(2 * members * (1 + etcds.length) + gateways);
+    const ports = await freePorts((2 * members + gateways) * (1 + baselines.length));
     const ours = { name: OURS, program: bundle('node') };
-    const clusters = [ours, ...etcds].map(({ name, program }, i) => {
+    const clusters = [ours, ...baselines].map(({ name, program }, i) => {
       const letter = 'cdefgh'[i];
-      const flags = i === 0 ? [] : ['--log-level', 'error'];
+      const flags = isConclave(name) ? [] : ['--log-level', 'error'];
       const cluster = this.#fleet.cluster({ letter, command: program, flags }, members, ports);
       const directory = path.join(this.#fleet.directory, `${letter}-own`);
       fs.mkdirSync(directory);
@@ -39,10 +41,14 @@ export class Stage {
     if (gateways === 0) return;
     this.#fleet.gateways(clusters[0], gateways, ports);
     this.#add({ name: GATEWAY }, clusters[0], true);
+    if (isConclave(baselines[0].name)) {
+      this.#fleet.gateways(clusters[1], gateways, ports);
+      this.#add({ name: baselineOf(GATEWAY) }, clusters[1], true);
+    }
     await this.#fleet.healthy();
   }
 
-  #add(system, cluster, isThrough) {
+  #add(system, cluster, viaGateway) {
     const pids = (list) => list.map((one) => one.child.process.pid);
     const { endpoints } = cluster;
     this.systems.set(system.name, {
@@ -51,7 +57,7 @@ export class Stage {
         return pids(cluster.members);
       },
       get gateways() {
-        return isThrough ? pids(cluster.gateways) : [];
+        return viaGateway ? pids(cluster.gateways) : [];
       },
     });
   }
@@ -63,15 +69,21 @@ export class Stage {
   async fill(options) {
     if (options.keys <= this.#keys) return;
     this.#keys = options.keys;
-    const clusters = [...this.systems.values()].filter(({ name }) => name !== GATEWAY);
+    const clusters = [...this.systems.values()].filter(({ name }) => !name.startsWith(GATEWAY));
     await Promise.all(
       clusters.map(({ name, endpoints }) => new System(name, endpoints, () => [], options).fill()),
     );
     await this.#fleet.restart();
     // Let V8 optimize Conclave's hot paths again.
-    const mixed = { ...options, verb: 'mix', rate: 0, warmup: 0, seconds: options.compileSeconds };
+    const mixed = {
+      ...options,
+      command: 'mix',
+      rate: 0,
+      warmup: 0,
+      seconds: options.compileSeconds,
+    };
     for (const { name, endpoints } of this.systems.values()) {
-      if (name === OURS || name === GATEWAY) {
+      if (isConclave(name)) {
         await new System(name, endpoints, () => [], mixed).round();
       }
     }

@@ -41,15 +41,15 @@ describe('hpack decoder', () => {
   });
 
   it.each([
-    ['an index of nothing', 'ff8000'],
+    ['an unknown index', 'ff8000'],
     ['index 0', '80'],
-    ['an integer without end', 'ffffffffffffff'],
+    ['an unterminated integer', 'ffffffffffffff'],
     ['a string beyond the block', '400a61'],
     ['padding longer than seven bits', '4001618200ffff'],
     ['padding of zeros', '400161 8100'],
     ['a table larger than allowed', '3fe21f'],
-    ['a table size behind a field', '8820'],
-    ['a block cut in a field', '40'],
+    ['a table size update after a field', '8820'],
+    ['a truncated field', '40'],
   ])('rejects %s', (_, text) => {
     expect(() => decode(new HpackDecoder(), text)).toThrow(HpackError);
   });

@@ -21,7 +21,7 @@ const Setting = {
   INITIAL_WINDOW_SIZE: 4,
   MAX_FRAME_SIZE: 5,
 };
-const HEAD_BYTES = 9;
+const FRAME_HEADER_BYTES = 9;
 const WINDOW_DEFAULT = 65_535;
 const WINDOW_MAX = 2 ** 31 - 1;
 const FRAME_SIZE_DEFAULT = 16_384;
@@ -29,7 +29,7 @@ const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 const CANCEL = 8;
 
 /** Writes a frame header at `at` and returns the offset after it. */
-function writeHead(out, at, length, type, flags, streamId) {
+function writeFrameHeader(out, at, length, type, flags, streamId) {
   out[at] = length >>> 16;
   out[at + 1] = length >>> 8;
   out[at + 2] = length;
@@ -39,13 +39,13 @@ function writeHead(out, at, length, type, flags, streamId) {
   out[at + 6] = streamId >>> 16;
   out[at + 7] = streamId >>> 8;
   out[at + 8] = streamId;
-  return at + HEAD_BYTES;
+  return at + FRAME_HEADER_BYTES;
 }
 
 function frame(type, flags, streamId, payload) {
-  const out = Buffer.allocUnsafe(HEAD_BYTES + payload.length);
-  writeHead(out, 0, payload.length, type, flags, streamId);
-  payload.copy(out, HEAD_BYTES);
+  const out = Buffer.allocUnsafe(FRAME_HEADER_BYTES + payload.length);
+  writeFrameHeader(out, 0, payload.length, type, flags, streamId);
+  payload.copy(out, FRAME_HEADER_BYTES);
   return out;
 }
 
@@ -75,7 +75,7 @@ module.exports = {
   FRAME_SIZE_DEFAULT,
   Flag,
   Frame,
-  HEAD_BYTES,
+  FRAME_HEADER_BYTES,
   PREFACE,
   Setting,
   WINDOW_DEFAULT,
@@ -86,5 +86,5 @@ module.exports = {
   settings,
   settingsAck,
   windowUpdate,
-  writeHead,
+  writeFrameHeader,
 };

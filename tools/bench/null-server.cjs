@@ -7,7 +7,7 @@ const net = require('node:net');
 const {
   Flag,
   Frame,
-  HEAD_BYTES,
+  FRAME_HEADER_BYTES,
   PREFACE,
   Setting,
   WINDOW_MAX,
@@ -16,8 +16,8 @@ const {
   settings,
   settingsAck,
   windowUpdate,
-} = require('./frames.cjs');
-const { FrameReader } = require('./frame-reader.cjs');
+} = require('./client/frames.cjs');
+const { FrameReader } = require('./client/frame-reader.cjs');
 
 const EMPTY_MESSAGE = Buffer.alloc(5);
 const TOP_UP_BYTES = 2 ** 28;
@@ -44,7 +44,7 @@ function headerBlocks() {
   };
 }
 
-function answer([head, trailers]) {
+function response([head, trailers]) {
   return Buffer.concat([
     frame(Frame.HEADERS, Flag.END_HEADERS, 0, head),
     frame(Frame.DATA, 0, 0, EMPTY_MESSAGE),
@@ -54,30 +54,30 @@ function answer([head, trailers]) {
 
 /** Returns the offsets of the stream IDs in a response. */
 function idsIn(bytes) {
-  const places = [];
-  for (let at = 0; at < bytes.length; at += HEAD_BYTES + bytes.readUIntBE(at, 3)) {
-    places.push(at + STREAM_AT);
+  const offsets = [];
+  for (let at = 0; at < bytes.length; at += FRAME_HEADER_BYTES + bytes.readUIntBE(at, 3)) {
+    offsets.push(at + STREAM_AT);
   }
-  return places;
+  return offsets;
 }
 
 function serve(socket) {
   const blocks = headerBlocks();
-  const first = answer(blocks.first);
-  const later = answer(blocks.later);
+  const first = response(blocks.first);
+  const later = response(blocks.later);
   const laterIds = idsIn(later);
   let out = [];
-  let answered = 0;
+  let responded = 0;
   let read = 0;
   const reader = new FrameReader((type, flags, id, bytes, lo, hi) => {
     if (type === Frame.DATA) {
       read += hi - lo;
       if ((flags & Flag.END_STREAM) === 0) return;
-      const ids = answered === 0 ? idsIn(first) : laterIds;
-      const copy = Buffer.from(answered === 0 ? first : later);
+      const ids = responded === 0 ? idsIn(first) : laterIds;
+      const copy = Buffer.from(responded === 0 ? first : later);
       for (const at of ids) copy.writeUInt32BE(id, at);
       out.push(copy);
-      answered++;
+      responded++;
     } else if (type === Frame.SETTINGS && (flags & Flag.ACK) === 0) out.push(settingsAck());
     else if (type === Frame.PING && (flags & Flag.ACK) === 0) {
       out.push(pingAck(bytes.subarray(lo, hi)));
@@ -104,14 +104,14 @@ function serve(socket) {
 /** Requires one call at a time per connection, so that each chunk is exactly one call. */
 function servePlainly(socket) {
   const [first, later] = Object.values(headerBlocks()).map((blocks) => {
-    const bytes = answer(blocks);
+    const bytes = response(blocks);
     return { bytes, ids: idsIn(bytes) };
   });
   let id = 1;
   socket.once('data', () => {
     socket.write(Buffer.concat([settings([]), settingsAck()]));
     socket.on('data', (chunk) => {
-      if (chunk.length === HEAD_BYTES) return; // SETTINGS acknowledgment.
+      if (chunk.length === FRAME_HEADER_BYTES) return; // SETTINGS acknowledgment.
       const { bytes, ids } = id === 1 ? first : later;
       for (const at of ids) bytes.writeUInt32BE(id, at);
       socket.write(bytes);
@@ -122,14 +122,14 @@ function servePlainly(socket) {
 }
 
 /** Listens on a free loopback port and calls `listening(port)`. */
-function startAnswerer(listening, isPlain = false) {
+function startNullServer(listening, isPlain = false) {
   const server = net.createServer({ noDelay: true }, isPlain ? servePlainly : serve);
   server.listen(0, '127.0.0.1', () => listening(server.address().port));
   return server;
 }
 
 if (require.main === module) {
-  startAnswerer((port) => process.send?.({ port }), process.argv[2] === 'plain');
+  startNullServer((port) => process.send?.({ port }), process.argv[2] === 'plain');
 }
 
-module.exports = { startAnswerer };
+module.exports = { startNullServer };

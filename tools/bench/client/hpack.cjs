@@ -201,7 +201,7 @@ class HpackDecoder {
 
   #resize(limit, fieldsBefore) {
     if (limit > TABLE_SIZE) throw new HpackError(`table size ${limit} above ${TABLE_SIZE}`);
-    if (fieldsBefore > 0) throw new HpackError('a table size update behind a field');
+    if (fieldsBefore > 0) throw new HpackError('table size update after a field');
     this.#limit = limit;
     this.#evict();
   }
@@ -235,13 +235,13 @@ class HpackDecoder {
     if (length > STRING_BYTES_MAX) throw new HpackError(`a string of ${length} bytes`);
     const lo = this.#at;
     const hi = lo + length;
-    if (hi > this.#end) throw new HpackError('a string is cut short');
+    if (hi > this.#end) throw new HpackError('a string is truncated');
     this.#at = hi;
     return huffman ? decodeHuffman(this.#bytes, lo, hi) : this.#bytes.latin1Slice(lo, hi);
   }
 
   #byte() {
-    if (this.#at >= this.#end) throw new HpackError('a block is cut short');
+    if (this.#at >= this.#end) throw new HpackError('a block is truncated');
     return this.#bytes[this.#at++];
   }
 }

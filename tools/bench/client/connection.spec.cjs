@@ -10,7 +10,7 @@ class Server {
   sessions = [];
   sockets = [];
 
-  static async start(answer, settings = {}) {
+  static async start(response, settings = {}) {
     const server = new Server();
     server.http = http2.createServer({ settings });
     server.http.on('connection', (socket) => server.sockets.push(socket));
@@ -22,7 +22,7 @@ class Server {
       const chunks = [];
       stream.on('error', () => undefined);
       stream.on('data', (chunk) => chunks.push(chunk));
-      stream.on('end', () => answer(headers, Buffer.concat(chunks), stream, server));
+      stream.on('end', () => response(headers, Buffer.concat(chunks), stream, server));
     });
     await new Promise((resolve) => server.http.listen(0, '127.0.0.1', resolve));
     server.port = server.http.address().port;
@@ -51,7 +51,7 @@ class Client {
       client.connection = new Connection('127.0.0.1', port, {
         ready: resolve,
         done: (call, code, text) => client.#waiting.get(call)?.({ call, code, text }),
-        turn: () => undefined,
+        endBatch: () => undefined,
         closed: (why) => client.onClosed(why),
       });
     });
@@ -73,7 +73,7 @@ class Client {
     return ended;
   }
 
-  ask(path, message) {
+  request(path, message) {
     const { ended } = this.start(path, message);
     this.connection.flush();
     return ended;
@@ -82,8 +82,8 @@ class Client {
 
 let server = null;
 let client = null;
-const open = async (answer, settings) => {
-  server = await Server.start(answer, settings);
+const open = async (response, settings) => {
+  server = await Server.start(response, settings);
   client = await Client.open(server.port);
 };
 afterEach(async () => {
@@ -102,7 +102,7 @@ describe('connection', () => {
       ok(stream);
     });
     const message = Buffer.from('hello');
-    const { code } = await client.ask('/a.B/C', message);
+    const { code } = await client.request('/a.B/C', message);
     expect(code).toBe('0');
     expect(seen.headers).toMatchObject({
       ':method': 'POST',
@@ -121,8 +121,8 @@ describe('connection', () => {
       else stream.respond({ ':status': 200, ...failure }, { endStream: true });
     });
     const wanted = { code: '11', text: 'etcdserver: too far' };
-    expect(await client.ask('/trailers')).toMatchObject(wanted);
-    expect(await client.ask('/only')).toMatchObject(wanted);
+    expect(await client.request('/trailers')).toMatchObject(wanted);
+    expect(await client.request('/only')).toMatchObject(wanted);
   });
 
   it('decodes every byte that nghttp2 can compress', async () => {
@@ -135,7 +135,7 @@ describe('connection', () => {
       reply(stream, { 'grpc-status': '2', 'grpc-message': text });
     });
     for (let i = 0; i < texts.length; i++) {
-      const { text } = await client.ask('/x', Buffer.from([i]));
+      const { text } = await client.request('/x', Buffer.from([i]));
       expect(text).toBe(texts[i]);
     }
   });
@@ -180,8 +180,8 @@ describe('connection', () => {
         stream.end(Buffer.alloc(5));
       }
     });
-    expect((await client.ask('/reset')).code).toBe('reset 11');
-    expect((await client.ask('/bare')).code).toBe('no trailers');
+    expect((await client.request('/reset')).code).toBe('reset 11');
+    expect((await client.request('/bare')).code).toBe('no trailers');
   });
 
   it('completes accepted calls after a GOAWAY and then closes', async () => {
@@ -223,7 +223,7 @@ describe('connection', () => {
     client.connection.flush();
     expect((await never.ended).code).toBe('timeout');
     expect((await other.ended).code).toBe('0');
-    expect((await client.ask('/again')).code).toBe('0');
+    expect((await client.request('/again')).code).toBe('0');
   });
 
   it('keeps a held stream open and completes once per response', async () => {

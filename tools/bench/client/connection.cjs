@@ -15,7 +15,7 @@ const {
   FRAME_SIZE_DEFAULT,
   Flag,
   Frame,
-  HEAD_BYTES,
+  FRAME_HEADER_BYTES,
   PREFACE,
   Setting,
   WINDOW_DEFAULT,
@@ -25,14 +25,14 @@ const {
   settings,
   settingsAck,
   windowUpdate,
-  writeHead,
+  writeFrameHeader,
 } = require('./frames.cjs');
 const { FrameReader } = require('./frame-reader.cjs');
 const { HpackDecoder, RequestEncoder } = require('./hpack.cjs');
 
 const READ_BYTES = 64 * 1024;
 const WRITE_BYTES = 32 * 1024;
-const GRPC_HEAD_BYTES = 5;
+const GRPC_PREFIX_BYTES = 5;
 /** The connection window is replenished after this many bytes. */
 const TOP_UP_BYTES = 2 ** 26;
 const STREAM_ID_MAX = 2 ** 30;
@@ -92,7 +92,7 @@ class Connection {
   #closed = false;
 
   /**
-   * `events` has the callbacks ready(), done(call, code, text), turn() and closed(why). `turn` runs
+   * `events` has the callbacks ready(), done(call, code, text), endBatch() and closed(why). `endBatch` runs
    * before each batch is written, and `done` may send the next call synchronously.
    * `security` holds options for `tls.connect`, or is null for plaintext. `token` and `deadlineMs`
    * are sent with every call.
@@ -126,7 +126,7 @@ class Connection {
     this.#socket.on('close', () => this.#close('connection lost'));
   }
 
-  get hasRoom() {
+  get hasCapacity() {
     return this.ready && this.calls.size < this.maxStreams;
   }
 
@@ -147,7 +147,7 @@ class Connection {
 
   /** Assumes a full stream window, because the server has consumed the previous message. */
   #message(id, message, flags) {
-    const body = GRPC_HEAD_BYTES + message.length;
+    const body = GRPC_PREFIX_BYTES + message.length;
     if (
       body > Math.min(this.#window, this.#streamWindow, this.#frameSize) ||
       this.#bodies.size > 0
@@ -156,7 +156,7 @@ class Connection {
       writeGrpc(bytes, 0, message);
       this.#sendBody(id, bytes, flags);
     } else {
-      this.#reserve(HEAD_BYTES + body);
+      this.#reserve(FRAME_HEADER_BYTES + body);
       this.#head(body, Frame.DATA, flags, id);
       this.#at = writeGrpc(this.#out, this.#at, message);
       this.#window -= body;
@@ -178,7 +178,7 @@ class Connection {
     call.text = '';
     this.calls.set(id, call);
     const block = this.#encoder.block(path);
-    this.#reserve(HEAD_BYTES + block.length);
+    this.#reserve(FRAME_HEADER_BYTES + block.length);
     this.#head(block.length, Frame.HEADERS, Flag.END_HEADERS, id);
     this.#at += block.copy(this.#out, this.#at);
     if (id >= STREAM_ID_MAX) this.#drain('stream ids used up');
@@ -231,7 +231,7 @@ class Connection {
       this.#append(windowUpdate(0, this.#read));
       this.#read = 0;
     }
-    this.#events.turn();
+    this.#events.endBatch();
     this.flush();
     if (this.#draining !== null && this.calls.size === 0) this.#close(this.#draining);
   }
@@ -274,7 +274,7 @@ class Connection {
         this.#goAway(bytes, lo, hi);
         return;
       case Frame.PUSH_PROMISE:
-        throw new Error('a push that was not allowed');
+        throw new Error('unexpected PUSH_PROMISE frame');
       default:
     }
   }
@@ -291,17 +291,17 @@ class Connection {
     if (call.sink !== null) call.sink.take(bytes, from, to);
     if (call.capture !== null) call.capture.push(Buffer.from(bytes.subarray(from, to)));
     if ((flags & Flag.END_STREAM) !== 0) this.#finish(call, 'no trailers', '');
-    else if (call.holder !== null && this.#isWhole(call, bytes, from, to)) {
+    else if (call.holder !== null && this.#isComplete(call, bytes, from, to)) {
       this.calls.delete(id);
       this.#events.done(call, '0', '');
     }
   }
 
   /** Reports whether `bytes[from, to)` completes the response of a held call. */
-  #isWhole(call, bytes, from, to) {
+  #isComplete(call, bytes, from, to) {
     if (call.bytes === to - from) {
-      if (call.bytes < GRPC_HEAD_BYTES) throw new Error('the head of an answer was cut in two');
-      call.wanted = GRPC_HEAD_BYTES + bytes.readUInt32BE(from + 1);
+      if (call.bytes < GRPC_PREFIX_BYTES) throw new Error('gRPC prefix split across frames');
+      call.wanted = GRPC_PREFIX_BYTES + bytes.readUInt32BE(from + 1);
     }
     return call.bytes >= call.wanted;
   }
@@ -321,9 +321,9 @@ class Connection {
 
   #continuation(flags, id, bytes, lo, hi) {
     const block = this.#block;
-    if (block === null || block.id !== id) throw new Error('a continuation of nothing');
+    if (block === null || block.id !== id) throw new Error('unexpected CONTINUATION frame');
     block.bytes = Buffer.concat([block.bytes, bytes.subarray(lo, hi)]);
-    if (block.bytes.length > HEADER_BLOCK_MAX) throw new Error('a header block without end');
+    if (block.bytes.length > HEADER_BLOCK_MAX) throw new Error('header block too large');
     if ((flags & Flag.END_HEADERS) === 0) return;
     this.#block = null;
     this.#fields(block.flags, id, block.bytes, 0, block.bytes.length);
@@ -385,7 +385,7 @@ class Connection {
         const left = body.bytes.length - body.at;
         const n = Math.min(left, this.#frameSize, body.window, this.#window);
         if (n <= 0) break;
-        this.#reserve(HEAD_BYTES + n);
+        this.#reserve(FRAME_HEADER_BYTES + n);
         this.#head(n, Frame.DATA, n === left ? body.flags : 0, id);
         this.#at += body.bytes.copy(this.#out, this.#at, body.at, body.at + n);
         body.at += n;
@@ -421,7 +421,7 @@ class Connection {
     this.ready = false;
     this.#socket.destroy();
     for (const call of [...this.calls.values()]) this.#finish(call, 'connection lost', why);
-    this.#events.turn();
+    this.#events.endBatch();
     this.#events.closed(why);
   }
 
@@ -438,7 +438,7 @@ class Connection {
   }
 
   #head(length, type, flags, id) {
-    this.#at = writeHead(this.#out, this.#at, length, type, flags, id);
+    this.#at = writeFrameHeader(this.#out, this.#at, length, type, flags, id);
   }
 }
 
@@ -449,7 +449,7 @@ function writeGrpc(out, at, message) {
   out[at + 2] = n >>> 16;
   out[at + 3] = n >>> 8;
   out[at + 4] = n;
-  return at + GRPC_HEAD_BYTES + message.copy(out, at + GRPC_HEAD_BYTES);
+  return at + GRPC_PREFIX_BYTES + message.copy(out, at + GRPC_PREFIX_BYTES);
 }
 
 module.exports = { Connection, newCall };

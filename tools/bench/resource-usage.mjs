@@ -51,7 +51,7 @@ export function pressureText(before, after) {
   if (before === null || after === null) return '';
   const idle = (after.idle - before.idle) / (after.all - before.all);
   const waited = (after.waited - before.waited) / ((after.atMs - before.atMs) / 1_000);
-  return `idle ${percent(idle)}, something waited for a CPU ${percent(waited)} of the time`;
+  return `idle ${percent(idle)}, CPU pressure ${percent(waited)}`;
 }
 
 /** Parses the histogram of each second's worst event-loop delay from `/metrics`. Empty for etcd. */
