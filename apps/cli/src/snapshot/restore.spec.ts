@@ -1,21 +1,15 @@
-/**
- * Restores the snapshots in `../shared/data/etcd-snapshots`, which lies beside a checkout; where it is absent
- * these tests say so and do nothing. `apps/e2e/src/etcd-files.spec.ts` does the same with an etcd's own.
- */
+/** Restores snapshots that were saved by etcd, and compares the results with etcd's HashKV. */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import type { NewMemberReport } from '@conclave/migration';
 import { ProgressBar } from './progress-bar.js';
 import { restoreSnapshot } from './restore.js';
 import { snapshotStatus } from './status.js';
 
-const SAMPLES = join(__dirname, '../../../../../shared/data/etcd-snapshots');
-const names = fs.existsSync(SAMPLES)
-  ? fs.readdirSync(SAMPLES).flatMap((name) => /^(.*)\.db$/.exec(name)?.[1] ?? [])
-  : [];
-const sampled = names.length > 0 ? test : test.skip;
-if (names.length === 0) console.warn(`skipped: ${SAMPLES} is not there`);
+const SAMPLES = join(__dirname, '../../../../libs/ops/migration/testdata/etcd-snapshots');
+const names = ['etcd-3.4.23', 'etcd-3.8.0-alpha'];
 
 const root = fs.mkdtempSync(join(tmpdir(), 'restore-'));
 const at = (name: string): string => join(root, name);
@@ -32,7 +26,14 @@ function restore(file: string, more: object = {}): Promise<NewMemberReport> {
 
 afterEach(() => fs.rmSync(at('restored'), { recursive: true, force: true }));
 
-const sample = (name: string): Buffer => fs.readFileSync(join(SAMPLES, `${name}.db`));
+const sample = (name: string): Buffer =>
+  gunzipSync(fs.readFileSync(join(SAMPLES, `${name}.db.gz`)));
+
+function sampleFile(name: string): string {
+  const file = at(`${name}.db`);
+  fs.writeFileSync(file, sample(name));
+  return file;
+}
 
 async function refusal(bytes: Uint8Array, more: object = {}): Promise<string> {
   fs.writeFileSync(at('file'), bytes);
@@ -44,13 +45,13 @@ async function refusal(bytes: Uint8Array, more: object = {}): Promise<string> {
   return text;
 }
 
-sampled('each snapshot has the HashKV that its etcd told', async () => {
+test('each snapshot has the HashKV that its etcd told', async () => {
   for (const name of names) {
     const told = fs.readFileSync(join(SAMPLES, `${name}.hashkv.json`), 'utf8');
     const [{ HashKV }] = JSON.parse(told) as [
       { HashKV: { hash: number; compact_revision: number; header: { revision: number } } },
     ];
-    const report = await restore(join(SAMPLES, `${name}.db`));
+    const report = await restore(sampleFile(name));
     expect([name, report]).toMatchObject([
       name,
       {
@@ -63,23 +64,20 @@ sampled('each snapshot has the HashKV that its etcd told', async () => {
   }
 });
 
-sampled(
-  'a copy of member/snap/db has no SHA-256 behind it, and is taken when that is said',
-  async () => {
-    const copy = sample(names[0] as string).subarray(0, -32);
-    expect(await refusal(copy)).toContain('pass --skip-hash-check');
-    fs.writeFileSync(at('copy'), copy);
-    expect(await restore(at('copy'), { skipHashCheck: true })).toMatchObject({ revision: 50 });
-  },
-);
+test('a copy of member/snap/db has no SHA-256 behind it, and is taken when that is said', async () => {
+  const copy = sample(names[0] as string).subarray(0, -32);
+  expect(await refusal(copy)).toContain('pass --skip-hash-check');
+  fs.writeFileSync(at('copy'), copy);
+  expect(await restore(at('copy'), { skipHashCheck: true })).toMatchObject({ revision: 50 });
+});
 
-sampled('a later revision is told when it is asked for, with all before compacted', async () => {
-  const file = join(SAMPLES, `${names[0]}.db`);
+test('a later revision is told when it is asked for, with all before compacted', async () => {
+  const file = sampleFile(names[0] as string);
   const bumped = { revision: 1_050, compactRevision: 1_050 };
   expect(await restore(file, { bumpRevision: 1_000 })).toMatchObject(bumped);
 });
 
-sampled('a snapshot that is cut or damaged anywhere is refused, and leaves nothing', async () => {
+test('a snapshot that is cut or damaged anywhere is refused, and leaves nothing', async () => {
   const whole = sample(names[0] as string);
   for (let i = 0; i < 12; i++) {
     const place = Math.floor((whole.length * (i + 0.5)) / 12);
