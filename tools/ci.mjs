@@ -76,8 +76,8 @@ function installPackages() {
 
 /** PATH with systems that use an etcd, from conda-forge. Without micromamba they are left out. */
 function withForeigners() {
-  const folder = path.join(os.tmpdir(), 'conclave-foreigners');
-  const packages = ['kubernetes-server=1.32.3', 'kubernetes-client=1.34.3'];
+  const folder = path.join(os.tmpdir(), 'conclave-e2e-tools');
+  const packages = ['kubernetes-server=1.34.3', 'kubernetes-client=1.34.3'];
   packages.push('traefik=3.7.1', 'coredns=1.8.4');
   const args = ['create', '-y', '-q', '-p', folder, '-c', 'conda-forge', ...packages];
   const made = spawnSync('micromamba', args, { stdio: 'ignore', timeout: INSTALL_MS });

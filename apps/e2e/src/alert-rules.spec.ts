@@ -4,10 +4,10 @@
  */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 
 const OBSERVE = join(__dirname, '../../../deploy/observe');
-const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
-const withPromtool = hasPromtool ? test : test.skip;
+const withPromtool = testWithPrograms('promtool');
 
 function promtool(...args: string[]): void {
   const { status, stdout, stderr } = spawnSync('promtool', args, { encoding: 'utf8' });

@@ -4,14 +4,14 @@ import { type Server, createServer } from 'node:http';
 import { type AddressInfo, createServer as listenFor } from 'node:net';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
-import { hasBrowser } from './testing/browser.js';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from './testing/console-page.js';
 import { freePorts } from './testing/ports.js';
 import { TestProcess, until } from './testing/process.js';
 import { SecureCluster, isReady } from './testing/secure-cluster.js';
 
 jest.setTimeout(600_000);
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 
 let cluster: SecureCluster;
 let page: ConsolePage | null = null;

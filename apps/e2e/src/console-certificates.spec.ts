@@ -1,12 +1,12 @@
 /** What the console tells of certificates, through a gateway that has one, too. */
-import { hasBrowser } from './testing/browser.js';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from './testing/console-page.js';
 import { freePorts } from './testing/ports.js';
 import { until } from './testing/process.js';
 import { SecureCluster, isReady } from './testing/secure-cluster.js';
 
 jest.setTimeout(300_000);
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 
 /** One that asks clients for no certificate: a browser has none. */
 async function openGateway(cluster: SecureCluster): Promise<string> {

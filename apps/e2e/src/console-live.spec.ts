@@ -1,12 +1,12 @@
 /** The console's page Live: changes, locks and leases, as they are while one looks. */
 import { Client, prefix, put } from '@conclave/sdk';
-import { hasBrowser } from './testing/browser.js';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { TestCluster } from './testing/cluster.js';
 import { ConsolePage } from './testing/console-page.js';
 import { TestProcess, until } from './testing/process.js';
 
 jest.setTimeout(300_000);
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 
 let cluster: TestCluster;
 let client: Client;

@@ -2,12 +2,13 @@
  * What the console costs before it can be used: bytes by count, and the time on a slow link and processor, which is
  * printed and not judged.
  */
-import { Browser, hasBrowser } from './testing/browser.js';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { Browser } from './testing/browser.js';
 import { TestCluster } from './testing/cluster.js';
 import { until } from './testing/process.js';
 
 jest.setTimeout(300_000);
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 
 const FIRST_LOAD_BYTES_MAX = 300_000;
 const KBIT = 1_000 / 8;

@@ -1,13 +1,13 @@
 /** The console's page Members against a real cluster: who joins, leads and goes, and what is saved. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { hasBrowser } from './testing/browser.js';
+import { hasProgram, testWithPrograms } from '@conclave/testkit/prerequisites';
 import { TestCluster } from './testing/cluster.js';
 import { ConsolePage } from './testing/console-page.js';
 import { TestProcess, bundle, runApp, until } from './testing/process.js';
 
 jest.setTimeout(300_000);
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 /** Links count as healthy after five seconds, and a machine under test is slow. */
 const CHANGE_MS = 60_000;
 
@@ -16,7 +16,7 @@ let page: ConsolePage;
 const started: TestProcess[] = [];
 
 beforeAll(async () => {
-  if (!hasBrowser()) return;
+  if (!hasProgram('chromium')) return;
   cluster = await TestCluster.start({
     members: 3,
     before: ({ members, directory }) => {

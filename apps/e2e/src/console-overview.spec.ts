@@ -9,13 +9,13 @@ import {
   InsightService,
   MaintenanceService,
 } from '@conclave/wire';
-import { hasBrowser } from './testing/browser.js';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { type MemberSlot, TestCluster } from './testing/cluster.js';
 import { ConsolePage } from './testing/console-page.js';
 import { until } from './testing/process.js';
 
 jest.setTimeout(300_000);
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 
 let cluster: TestCluster;
 let client: Client;

@@ -3,12 +3,12 @@
  * from using it, and nothing has to be scrolled sideways. With `CONCLAVE_PICTURES=FOLDER` it leaves a picture of each.
  */
 import { Client } from '@conclave/sdk';
-import { hasBrowser } from './testing/browser.js';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { TestCluster, etcdctl } from './testing/cluster.js';
 import { ConsolePage } from './testing/console-page.js';
 
 jest.setTimeout(600_000);
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 
 /** Where, what says that it is there, and the name of its picture. */
 const PLACES = [

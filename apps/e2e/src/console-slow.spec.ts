@@ -3,14 +3,14 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { encodeUtf8, toByteString } from '@conclave/base';
 import { Client, prefix } from '@conclave/sdk';
 import { InsightService, type SlowCall } from '@conclave/wire';
-import { hasBrowser } from './testing/browser.js';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { type MemberSlot, TestCluster } from './testing/cluster.js';
 import { ConsolePage } from './testing/console-page.js';
 import { until } from './testing/process.js';
 import { RawClient } from './testing/raw-client.js';
 
 jest.setTimeout(300_000);
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 const HELD_MS = 700;
 /** The leader shall not give up on followers that it does not hear for so long. */
 const FLAGS = ['--heartbeat-interval', '100', '--election-timeout', '4000'];

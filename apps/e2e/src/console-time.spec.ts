@@ -1,12 +1,12 @@
 /** The console's history: who changed a key, what, and back to what it was. */
-import { hasBrowser } from './testing/browser.js';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from './testing/console-page.js';
 import { freePorts } from './testing/ports.js';
 import { until } from './testing/process.js';
 import { SecureCluster, type SecureMember, isReady } from './testing/secure-cluster.js';
 
 jest.setTimeout(300_000);
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 
 let cluster: SecureCluster;
 let member: SecureMember;

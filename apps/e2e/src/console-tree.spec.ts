@@ -1,12 +1,12 @@
 /** The tree of keys, in a browser: 100,000 keys, odd names, an old revision, and changes while one looks. */
 import { Client } from '@conclave/sdk';
+import { hasProgram, testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from './testing/console-page.js';
-import { hasBrowser } from './testing/browser.js';
 import { TestCluster } from './testing/cluster.js';
 import { until } from './testing/process.js';
 
 jest.setTimeout(600_000);
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 const KEYS = 100_000;
 const ODD = ['<b>bold', '<img src=x onerror=alert(1)>', 'line\nend', 'ключ', '{{x}}'];
 
@@ -14,7 +14,7 @@ let cluster: TestCluster;
 let client: Client;
 
 beforeAll(async () => {
-  if (!hasBrowser()) return;
+  if (!hasProgram('chromium')) return;
   cluster = await TestCluster.start({ members: 1 });
   client = new Client({ endpoints: [url()] });
   const many = Array.from({ length: KEYS }, (_, i) => `many/k${String(i).padStart(6, '0')}`);

@@ -1,11 +1,11 @@
 /** The page Access: from a cluster that asks nobody to one with users, and back. */
-import { hasBrowser } from './testing/browser.js';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { TestCluster } from './testing/cluster.js';
 import { ConsolePage } from './testing/console-page.js';
 import { until } from './testing/process.js';
 
 jest.setTimeout(300_000);
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 
 let cluster: TestCluster;
 

@@ -3,14 +3,14 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, prefix } from '@conclave/sdk';
-import { hasBrowser } from './testing/browser.js';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { Authority } from './testing/certificates.js';
 import { TestCluster } from './testing/cluster.js';
 import { ConsolePage } from './testing/console-page.js';
 import { until } from './testing/process.js';
 
 jest.setTimeout(300_000);
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 
 const folder = mkdtempSync(join(tmpdir(), 'conclave-values-'));
 let cluster: TestCluster;

@@ -1,11 +1,11 @@
 /** The frame of the console: how it is served, and who may look. */
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from './testing/console-page.js';
-import { hasBrowser } from './testing/browser.js';
 import { TestCluster } from './testing/cluster.js';
 import { httpGet } from './testing/process.js';
 
 jest.setTimeout(300_000);
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 
 let cluster: TestCluster;
 

@@ -1,10 +1,11 @@
 /** The page of the discovery service in a real browser: it makes a token and shows a cluster of stock etcds forming. */
-import { Browser, hasBrowser } from './testing/browser.js';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { Browser } from './testing/browser.js';
 import { DiscoveryWorld, http } from './testing/discovery.js';
 import { freePorts } from './testing/ports.js';
 import { healthy, until } from './testing/process.js';
 
-const withBrowser = hasBrowser() ? it : it.skip;
+const withBrowser = testWithPrograms('chromium');
 const MARKUP = '<img><script>document.title + 1</script>';
 
 describe('the page of the discovery service', () => {

@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { Client, type ClientError } from '@conclave/sdk';
 import { ClusterService, InsightService, type ReportResponse } from '@conclave/wire';
+import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { type MemberSlot, TestCluster } from './testing/cluster.js';
 
 jest.setTimeout(120_000);
@@ -80,10 +81,8 @@ test('a member that was killed is named at once', async () => {
 });
 
 const RELEASE = 'e6a71f5';
-/** A shallow clone does not have it. */
-const hasRelease = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: __dirname }).status === 0;
 
-(hasRelease ? test : test.skip)(
+testWithCommits(RELEASE)(
   'in the middle of an upgrade the members of the first release are told from those that are down',
   async () => {
     const script = join(__dirname, '../../../tools/release-build.mjs');

@@ -1,18 +1,15 @@
 /**
- * Kubernetes itself on Conclave: two API servers, one at the members and one at a gateway, its controllers, and
- * `kubectl`. Without kube-apiserver in PATH there is nothing to see (`tools/ci.mjs` installs it).
+ * Runs a Kubernetes control plane on Conclave: one API server connected to the members, one connected to
+ * a gateway, the controller manager and `kubectl`.
  */
-import { spawnSync } from 'node:child_process';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ApiServer } from './testing/control-plane.js';
 import { until } from './testing/process.js';
 import { SecureCluster, type SecureMember } from './testing/secure-cluster.js';
 
 jest.setTimeout(600_000);
 
-const isThere = ['kube-apiserver', 'kube-controller-manager', 'kubectl'].every((file) => {
-  return spawnSync('which', [file]).status === 0;
-});
-const withKubernetes = isThere ? test : test.skip;
+const withKubernetes = testWithPrograms('kube-apiserver', 'kube-controller-manager', 'kubectl');
 const REPLICAS = 30;
 /** Some of what the control plane does waits for its leases. */
 const SETTLE_MS = 90_000;
@@ -21,7 +18,7 @@ let cluster: SecureCluster;
 const servers: ApiServer[] = [];
 
 beforeAll(async () => {
-  if (!isThere) return;
+  if (withKubernetes === test.skip) return;
   cluster = await SecureCluster.start(['--client-cert-auth']);
   const members = cluster.members.map(({ clientUrl }) => clientUrl);
   // One after the other: the first writes what every Kubernetes begins with.

@@ -1,11 +1,11 @@
 /**
  * Runs the commands of docs/guides/operators/kubernetes.md against one member and a real kube-apiserver, with only the
- * addresses replaced. Skipped if kube-apiserver is not in PATH (`tools/ci.mjs` installs it).
+ * addresses replaced.
  */
-import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { placeFlags } from './testing/cluster.js';
 import { ApiServer, type Workspace } from './testing/control-plane.js';
 import { freePorts } from './testing/ports.js';
@@ -15,10 +15,7 @@ import { isReady } from './testing/secure-cluster.js';
 jest.setTimeout(300_000);
 
 const GUIDE = readFileSync(join(__dirname, '../../../docs/guides/operators/kubernetes.md'), 'utf8');
-const isInstalled = ['kube-apiserver', 'kubectl'].every(
-  (file) => spawnSync('which', [file]).status === 0,
-);
-const withKubernetes = isInstalled ? test : test.skip;
+const withKubernetes = testWithPrograms('kube-apiserver', 'kubectl');
 
 let workspace: Workspace;
 let clientUrl: string;

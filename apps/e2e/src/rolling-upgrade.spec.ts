@@ -2,9 +2,9 @@
  * Upgrades a cluster from each release under load. Members and gateways restart in mixed order, so each
  * communicates with both older and newer peers. One gateway is never upgraded.
  */
-import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { type GatewaySlot, type MemberSlot, TestCluster } from './testing/cluster.js';
 import { featuresOf } from './testing/features.js';
 import {
@@ -19,11 +19,6 @@ import { RELEASES, type Release, run, until } from './testing/process.js';
 import { RawClient } from './testing/raw-client.js';
 
 jest.setTimeout(240_000);
-
-/** A shallow clone lacks the released commits. */
-const hasHistory = RELEASES.every(
-  (release) => spawnSync('git', ['cat-file', '-e', release], { cwd: __dirname }).status === 0,
-);
 
 let cluster: TestCluster;
 
@@ -49,7 +44,7 @@ async function upgrade(slot: MemberSlot | GatewaySlot): Promise<void> {
   await cluster.ready();
 }
 
-(hasHistory ? test : test.skip).each(RELEASES)(
+testWithCommits(...RELEASES).each(RELEASES)(
   'an upgrade from %s loses no write, applies none twice and leaves no gap in a watch',
   async (release) => {
     cluster = await startRelease(release);

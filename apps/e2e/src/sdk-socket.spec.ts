@@ -8,14 +8,15 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Browser, hasBrowser } from './testing/browser.js';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { Browser } from './testing/browser.js';
 import { TestCluster } from './testing/cluster.js';
 import { until } from './testing/process.js';
 
 jest.setTimeout(300_000);
 
 const ROOT = join(__dirname, '../../..');
-const withBrowser = hasBrowser() ? test : test.skip;
+const withBrowser = testWithPrograms('chromium');
 
 /** What is used of the package; the same program runs here and in the page. */
 interface Sdk {

@@ -1,13 +1,10 @@
-/**
- * Traefik and CoreDNS, as they come, take routes and names from Conclave by a gateway. Where one is not in PATH its test
- * is left out (`tools/ci.mjs` installs both).
- */
-import { spawnSync } from 'node:child_process';
+/** Unmodified Traefik and CoreDNS read their routes and names from Conclave through a gateway. */
 import { Resolver } from 'node:dns/promises';
 import { writeFileSync } from 'node:fs';
 import { type Server, createServer, get } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { TestCluster } from './testing/cluster.js';
 import { freePorts } from './testing/ports.js';
 import { TestProcess, until } from './testing/process.js';
@@ -15,8 +12,6 @@ import { TestProcess, until } from './testing/process.js';
 jest.setTimeout(180_000);
 
 const SETTLE_MS = 60_000;
-const testWith = (program: string): jest.It =>
-  spawnSync('which', [program]).status === 0 ? test : test.skip;
 
 let cluster: TestCluster;
 const started: TestProcess[] = [];
@@ -68,30 +63,33 @@ function asked(port: number, host: string): Promise<string> {
   });
 }
 
-testWith('traefik')('Traefik routes as the keys say, and follows their changes', async () => {
-  const [port = 0] = await freePorts(1);
-  const server = 'traefik/http/services/shop/loadbalancer/servers/0/url';
-  await put({
-    'traefik/http/routers/shop/rule': 'Host(`shop.example`)',
-    'traefik/http/routers/shop/service': 'shop',
-    [server]: await serve('blue'),
-  });
-  const flags = [
-    `--entrypoints.web.address=127.0.0.1:${port}`,
-    `--providers.etcd.endpoints=${cluster.endpoints}`,
-    ...['--global.checknewversion=false', '--global.sendanonymoususage=false'],
-  ];
-  started.push(new TestProcess('traefik', flags));
-  const answers = (name: string) => async (): Promise<boolean> =>
-    (await asked(port, 'shop.example')) === name;
-  await until('it routes', answers('blue'), SETTLE_MS);
-  await withoutLeader(async () => {
-    await put({ [server]: await serve('green') });
-    await until('it follows', answers('green'), SETTLE_MS);
-  });
-});
+testWithPrograms('traefik')(
+  'Traefik routes as the keys say, and follows their changes',
+  async () => {
+    const [port = 0] = await freePorts(1);
+    const server = 'traefik/http/services/shop/loadbalancer/servers/0/url';
+    await put({
+      'traefik/http/routers/shop/rule': 'Host(`shop.example`)',
+      'traefik/http/routers/shop/service': 'shop',
+      [server]: await serve('blue'),
+    });
+    const flags = [
+      `--entrypoints.web.address=127.0.0.1:${port}`,
+      `--providers.etcd.endpoints=${cluster.endpoints}`,
+      ...['--global.checknewversion=false', '--global.sendanonymoususage=false'],
+    ];
+    started.push(new TestProcess('traefik', flags));
+    const answers = (name: string) => async (): Promise<boolean> =>
+      (await asked(port, 'shop.example')) === name;
+    await until('it routes', answers('blue'), SETTLE_MS);
+    await withoutLeader(async () => {
+      await put({ [server]: await serve('green') });
+      await until('it follows', answers('green'), SETTLE_MS);
+    });
+  },
+);
 
-testWith('coredns')('CoreDNS answers the names that the keys hold', async () => {
+testWithPrograms('coredns')('CoreDNS answers the names that the keys hold', async () => {
   const [port] = await freePorts(1);
   const file = join(cluster.directory, 'Corefile');
   const endpoint = `http://${cluster.endpoints}`;

@@ -2,7 +2,7 @@
  * A real browser (Debian's `chromium`), driven by its own protocol over a pipe: one page, scripts evaluated in it,
  * and all that it complained of.
  */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,10 +42,6 @@ interface Answer {
 interface Evaluated {
   readonly result: { readonly value: unknown };
   readonly exceptionDetails?: { readonly text: string };
-}
-
-export function hasBrowser(): boolean {
-  return spawnSync('chromium', ['--version']).status === 0;
 }
 
 export class Browser {

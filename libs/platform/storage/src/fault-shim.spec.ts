@@ -7,6 +7,7 @@ import * as path from 'node:path';
 import { buildSync } from 'esbuild';
 import { Random, encodeUtf8 } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
+import { hasPrerequisite } from '@conclave/testkit/prerequisites';
 import { RocksEngine } from './rocks-engine.js';
 import { checkEntries, close, makeLog, openAt } from './testing/log-driver.js';
 import { outcome, temporaryDirectory } from './testing/temporary.js';
@@ -22,9 +23,8 @@ const build = spawnSync(
   { encoding: 'utf8' },
 );
 const library = build.stdout.trim();
-const missing = build.status === 3 ? build.stderr.trim() : null;
-if (missing !== null) process.stdout.write(`fault-shim.spec.ts is skipped: ${missing}\n`);
-const under = missing === null ? describe : describe.skip;
+// The build exits with code 3 on a machine that cannot compile the shim.
+const under = hasPrerequisite('gcc on Linux', build.status !== 3) ? describe : describe.skip;
 
 let child = '';
 
