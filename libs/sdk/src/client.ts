@@ -1,5 +1,5 @@
 import type { Channel, Metadata } from '@conclave/base';
-import { AuthService, type MethodDescriptor } from '@conclave/wire';
+import { AuthService, type MethodDescriptor, WatchCreateRequest } from '@conclave/wire';
 import { Auth } from './admin/auth.js';
 import { Cluster } from './admin/cluster.js';
 import { Maintenance } from './admin/maintenance.js';
@@ -20,6 +20,7 @@ import { warnAboutUnknownOptions } from './option-names.js';
 import type { Basis } from './recipes/basis.js';
 import { Recipes } from './recipes/recipes.js';
 import { SpareLeases } from './recipes/spare-leases.js';
+import { RawWatch, type RawWatchOptions } from './watch/raw-watch.js';
 import { WatchHub } from './watch/watch-hub.js';
 import { Watch, type WatchOptions } from './watch/watch.js';
 
@@ -189,6 +190,16 @@ export class Client extends Recipes {
     options: RequestOptions = {},
   ): AsyncGenerator<R, void, undefined> {
     return streamResponses(this.#caller, method, method.request.create(message), options);
+  }
+
+  /**
+   * Calls the Watch RPC and yields its responses. Keys are sent unchanged, without the prefix of a
+   * namespace. Like `watch()`, it resumes after the last delivered revision if its endpoint becomes
+   * unavailable. Until a server has accepted the watch, `maxAttemptsPerEndpoint` limits the retries.
+   */
+  requestWatch(request: Partial<WatchCreateRequest>, options: RawWatchOptions = {}): RawWatch {
+    const maxAttempts = this.#caller.settings.maxAttemptsPerEndpoint * this.endpoints.length;
+    return new RawWatch(this.#hub, WatchCreateRequest.create(request), options, maxAttempts);
   }
 
   /** The URLs of all endpoints. */

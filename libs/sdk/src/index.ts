@@ -45,9 +45,10 @@ export {
   when,
 } from './transaction.js';
 export type { WatchBatch, WatchEvent } from './watch/delivery.js';
+export type { RawWatch, RawWatchOptions } from './watch/raw-watch.js';
 export type { Watch, WatchOptions } from './watch/watch.js';
 export type { Lease } from './lease/lease.js';
-export type { LeaseInfo, LeaseOptions, Leases } from './lease/leases.js';
+export type { KeepAliveOptions, LeaseInfo, LeaseOptions, Leases } from './lease/leases.js';
 export {
   AuthService,
   ClusterService,

@@ -42,6 +42,8 @@ export interface AskTraits {
   readonly isAnonymous?: boolean;
   /** Overrides whether the method table considers the request safe to repeat. */
   readonly isRepeatable?: boolean;
+  /** Overrides the client's setting. */
+  readonly maxAttemptsPerEndpoint?: number;
 }
 
 const NO_OPTIONS: RequestOptions & AskTraits = Object.freeze({});

@@ -111,7 +111,7 @@ class ResponseBuffer implements ClientCallEvents, Abortable {
     this.isUnsent = origin === 'unsent';
     const isFailure = status !== Status.OK;
     this.#end ??= {
-      failure: isFailure ? errorOfStatus(status, message, { endpoint: this.#url }) : null,
+      failure: isFailure ? errorOfStatus(status, message, { endpoint: this.#url, origin }) : null,
     };
     this.#wake?.();
   }

@@ -48,6 +48,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
   readonly #isWrite: boolean;
   readonly #isRepeatable: boolean;
   readonly #isPinned: boolean;
+  readonly #maxRounds: number;
   readonly #resolve: (response: R) => void;
   readonly #reject: (reason: unknown) => void;
 
@@ -94,6 +95,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
     this.#isAnonymous = traits.isAnonymous ?? false;
     this.#isWrite = !isRepeatable(method);
     this.#isRepeatable = traits.isRepeatable ?? !this.#isWrite;
+    this.#maxRounds = traits.maxAttemptsPerEndpoint ?? caller.settings.maxAttemptsPerEndpoint;
     this.#resolve = resolve;
     this.#reject = reject;
     const { channels } = caller;
@@ -245,7 +247,7 @@ export class SingleRequest<Q, R> implements ClientCallEvents, Abortable {
 
   #waitForRound(error: ClientError): void {
     this.#rounds++;
-    if (this.#rounds >= this.#caller.settings.maxAttemptsPerEndpoint) return this.#fail(error);
+    if (this.#rounds >= this.#maxRounds) return this.#fail(error);
     const ms = backoffMs(this.#rounds);
     if (performance.now() + ms >= this.#deadline) return this.#fail(this.#timeout(error));
     this.#endWithClient();

@@ -1,4 +1,4 @@
-import { Client, prefix } from '../index.js';
+import { Client, LeaseService, prefix } from '../index.js';
 import { GatedChannel } from '../testing/gated-channel.js';
 import { MemoryMember } from '../testing/memory-member.js';
 import { ScriptedEndpoints } from '../testing/scripted-channel.js';
@@ -99,4 +99,17 @@ test('a clock that was set forward leaves a renewal its time', async () => {
 
 test('a ttl that is none is refused', async () => {
   await expect(client.lease({ ttl: 0 })).rejects.toMatchObject({ code: 'invalid-argument' });
+});
+
+test('keepAlive renews an existing lease and reports each renewal', async () => {
+  const { ID } = await client.request(LeaseService.leaseGrant, { TTL: 2 });
+  const renewed: bigint[] = [];
+  const lease = await client.leases.keepAlive(ID, {
+    onRenewal(response) {
+      if (renewed.push(response.ID) === 2) void client.leases.revoke(ID);
+    },
+  });
+  expect(await lease.lost).toMatchObject({ code: 'lost' });
+  expect(renewed).toEqual([ID, ID]);
+  await expect(client.leases.keepAlive(ID)).rejects.toMatchObject({ code: 'not-found' });
 });

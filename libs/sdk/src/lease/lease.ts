@@ -1,5 +1,5 @@
 import { hexId, timerMs } from '@conclave/base';
-import { LeaseService } from '@conclave/wire';
+import { type LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
 import { type Caller, closedError } from '../calls/caller.js';
 import { backoffMs } from '../calls/single-request.js';
 import { ClientError } from '../client-error.js';
@@ -8,6 +8,8 @@ import { Stopwatch } from './stopwatch.js';
 
 /** The number of renewals per TTL. */
 const RENEWALS_PER_TTL = 3;
+
+type RenewalListener = (response: LeaseKeepAliveResponse) => void;
 
 /**
  * A lease that the client renews three times per TTL. The client measures the TTL from before it sends
@@ -23,6 +25,7 @@ export class Lease {
    */
   readonly lost: Promise<ClientError>;
   readonly #caller: Caller;
+  readonly #onRenewal: RenewalListener | undefined;
   readonly #control = new AbortController();
   readonly #close = (): void => this.#end(closedError());
   #resolveLost: (error: ClientError) => void = () => undefined;
@@ -35,8 +38,15 @@ export class Lease {
   #failures = 0;
 
   /** @internal */
-  constructor(caller: Caller, id: bigint, ttl: number, since: Stopwatch) {
+  constructor(
+    caller: Caller,
+    id: bigint,
+    ttl: number,
+    since: Stopwatch,
+    onRenewal?: RenewalListener,
+  ) {
     this.#caller = caller;
+    this.#onRenewal = onRenewal;
     this.id = id;
     this.ttl = ttl;
     this.#since = since;
@@ -96,25 +106,27 @@ export class Lease {
 
   async #renew(): Promise<void> {
     const since = new Stopwatch();
+    let response: LeaseKeepAliveResponse;
     try {
-      const response = await this.#caller.ask(
+      response = await this.#caller.ask(
         LeaseService.leaseKeepAlive,
         { ID: this.id },
         // A clock jump can shrink `remainingMs` while the server still has the lease.
         { timeoutMs: Math.max(this.remainingMs, this.#renewalIntervalMs), signal: this.signal },
       );
-      if (this.signal.aborted) return;
-      if (response.TTL <= 0) return this.#lose('it has expired or was revoked');
-      this.#since = since;
-      this.#lastError = null;
-      this.#failures = 0;
-      this.#watchExpiry();
-      this.#scheduleRenewal(this.#renewalIntervalMs - since.ms);
     } catch (error) {
       if (this.signal.aborted) return;
       this.#lastError = error;
-      this.#scheduleRenewal(backoffMs(++this.#failures));
+      return this.#scheduleRenewal(backoffMs(++this.#failures));
     }
+    if (this.signal.aborted) return;
+    if (response.TTL <= 0) return this.#lose('it has expired or was revoked');
+    this.#since = since;
+    this.#lastError = null;
+    this.#failures = 0;
+    this.#watchExpiry();
+    this.#scheduleRenewal(this.#renewalIntervalMs - since.ms);
+    this.#onRenewal?.(response);
   }
 
   #watchExpiry(): void {

@@ -1,5 +1,7 @@
-import { LeaseService } from '@conclave/wire';
+import { Status } from '@conclave/base';
+import { EtcdError, type LeaseKeepAliveResponse, LeaseService } from '@conclave/wire';
 import type { Caller, RequestOptions } from '../calls/caller.js';
+import { errorOfStatus } from '../client-error.js';
 import type { KeySpace } from '../key-space.js';
 import { REQUEST_OPTIONS, warnAboutUnknownOptions } from '../option-names.js';
 import { Lease, revokeLease, wholeSeconds } from './lease.js';
@@ -11,6 +13,12 @@ export interface LeaseOptions extends RequestOptions {
   readonly ttl: number;
   /** The lease id. By default, the server chooses one. */
   readonly id?: bigint;
+}
+
+/** Options for `leases.keepAlive()`. The request options apply to the first renewal. */
+export interface KeepAliveOptions extends RequestOptions {
+  /** Called with the response to each successful renewal, including the first. It must not throw. */
+  readonly onRenewal?: (response: LeaseKeepAliveResponse) => void;
 }
 
 /** The result of `leases.info()`. */
@@ -45,6 +53,21 @@ export class Leases {
     const traits = id === 0n ? { isRepeatable: true } : {};
     const response = await this.#caller.ask(LeaseService.leaseGrant, request, options, traits);
     return new Lease(this.#caller, response.ID, response.TTL, since);
+  }
+
+  /**
+   * Renews an existing lease, and keeps it alive like one from `grant()`. Rejects with code `not-found`
+   * if the lease does not exist.
+   */
+  async keepAlive(id: bigint, options: KeepAliveOptions = {}): Promise<Lease> {
+    warnAboutUnknownOptions('keepAlive()', options, ['onRenewal', ...REQUEST_OPTIONS]);
+    const since = new Stopwatch();
+    const response = await this.#caller.ask(LeaseService.leaseKeepAlive, { ID: id }, options, {
+      maxAttemptsPerEndpoint: Infinity,
+    });
+    if (response.TTL <= 0) throw errorOfStatus(Status.NOT_FOUND, EtcdError.LEASE_NOT_FOUND);
+    options.onRenewal?.(response);
+    return new Lease(this.#caller, id, response.TTL, since, options.onRenewal);
   }
 
   /** Returns a lease's remaining TTL and keys, or null if it does not exist. */

@@ -26,9 +26,13 @@ export interface WatchBatch {
 
 type Taken<T> = IteratorResult<T, undefined>;
 
+interface EventList {
+  readonly events: readonly unknown[];
+}
+
 interface Reader {
   readonly wantsBatch: boolean;
-  resolve(taken: Taken<WatchEvent & WatchBatch>): void;
+  resolve(taken: Taken<never>): void;
   reject(reason: unknown): void;
 }
 
@@ -41,8 +45,8 @@ export interface DeliveryEvents {
 
 const DONE = Object.freeze({ done: true, value: undefined });
 
-export class Delivery {
-  readonly #buffered = new Fifo<{ readonly batch: WatchBatch; readonly bytes: number }>();
+export class Delivery<Batch extends EventList = WatchBatch> {
+  readonly #buffered = new Fifo<{ readonly batch: Batch; readonly bytes: number }>();
   readonly #readers = new Fifo<Reader>();
   readonly #events: DeliveryEvents;
   #bytes = 0;
@@ -59,12 +63,17 @@ export class Delivery {
     return this.#bytes;
   }
 
-  push(batch: WatchBatch, bytes: number): void {
+  push(batch: Batch, bytes: number): void {
     if (this.#end !== null) return;
     this.#buffered.push({ batch, bytes });
     this.#bytes += bytes;
     this.#settle();
     this.#events.moved();
+  }
+
+  /** Ends the watch after the buffered events. */
+  end(): void {
+    this.#finish({ reason: null, isFailure: false });
   }
 
   /** Ends the watch with an error, which follows the buffered events. */
@@ -87,15 +96,15 @@ export class Delivery {
     this.#events.ended(end.reason);
   }
 
-  event(): Promise<Taken<WatchEvent>> {
+  event(): Promise<Taken<Batch['events'][number]>> {
     return this.#read(false);
   }
 
-  batch(): Promise<Taken<WatchBatch>> {
+  batch(): Promise<Taken<Batch>> {
     return this.#read(true);
   }
 
-  #read(wantsBatch: boolean): Promise<Taken<WatchEvent & WatchBatch>> {
+  #read(wantsBatch: boolean): Promise<Taken<never>> {
     return new Promise((resolve, reject) => {
       this.#readers.push({ wantsBatch, resolve, reject });
       this.#settle();
@@ -109,21 +118,21 @@ export class Delivery {
       if (value === undefined && this.#end === null) return;
       this.#readers.shift();
       if (value !== undefined) {
-        reader.resolve({ done: false, value: value as WatchEvent & WatchBatch });
+        reader.resolve({ done: false, value: value as never });
       } else this.#reportEnd(reader);
     }
   }
 
-  #takeBatch(): WatchBatch | undefined {
+  #takeBatch(): Batch | undefined {
     const first = this.#buffered.peek();
     if (first === undefined) return undefined;
-    const { revision, events } = first.batch;
+    const { batch } = first;
     const taken = this.#takenOfFirst;
     this.#drop();
-    return taken === 0 ? first.batch : { revision, events: events.slice(taken) };
+    return taken === 0 ? batch : { ...batch, events: batch.events.slice(taken) };
   }
 
-  #takeEvent(): WatchEvent | undefined {
+  #takeEvent(): unknown {
     for (let first = this.#buffered.peek(); first !== undefined; first = this.#buffered.peek()) {
       const { events } = first.batch;
       const event = events[this.#takenOfFirst++];

@@ -57,7 +57,7 @@ export class WatchHub implements WatchStreamEvents {
 
   /** Starts or resumes a watcher on a stream. */
   place(watcher: Watcher): void {
-    // `resume` places it once its consumer has caught up.
+    // `#resume` places it once its consumer has caught up.
     if (watcher.isFull) return;
     if (this.#caller.isClosed) return watcher.delivery.fail(closedError());
     this.#watchers.add(watcher);
@@ -76,16 +76,24 @@ export class WatchHub implements WatchStreamEvents {
     this.#leave(watcher);
   }
 
-  /** Called when the watcher's buffer is full. */
-  pause(watcher: Watcher): void {
+  requestProgress(watcher: Watcher): void {
+    this.#streams.get(watcher)?.requestProgress(watcher);
+  }
+
+  /** Pauses a watcher that has buffered more than `maxBytes`, and resumes it at half of that. */
+  limitBuffer(watcher: Watcher, bytes: number, maxBytes: number): void {
+    if (bytes > maxBytes) this.#pause(watcher);
+    else if (bytes <= maxBytes / 2) this.#resume(watcher);
+  }
+
+  #pause(watcher: Watcher): void {
     if (watcher.isFull) return;
     watcher.isFull = true;
     if (watcher.hasOwnStream) this.#streams.get(watcher)?.pause();
     else this.#leave(watcher);
   }
 
-  /** Called when the watcher's buffer has space again. */
-  resume(watcher: Watcher): void {
+  #resume(watcher: Watcher): void {
     if (!watcher.isFull) return;
     watcher.isFull = false;
     const stream = this.#streams.get(watcher);
@@ -117,16 +125,16 @@ export class WatchHub implements WatchStreamEvents {
     const [, name = '', text = ''] = REFUSAL.exec(response.cancelReason) ?? [];
     const status = REFUSED_STATUS[name] ?? Status.INVALID_ARGUMENT;
     const { endpoint } = stream;
-    if (response.compactRevision > 0) {
-      const { compactRevision } = response;
+    const { compactRevision } = response;
+    if (this.#hasOldToken(stream, watcher, status, text)) this.place(watcher);
+    else if (watcher.canceled(response)) this.remove(watcher);
+    else if (compactRevision > 0) {
       const message = `the watch's revision has been compacted; the oldest available revision is ${compactRevision}`;
       watcher.delivery.fail(new ClientError('compacted', message, { compactRevision, endpoint }));
     } else if (text === '') {
       // A cancellation without a reason is not caused by the request, so retry.
       this.#retryLater([watcher]);
-    } else if (!this.#hasOldToken(stream, watcher, status, text)) {
-      watcher.delivery.fail(errorOfStatus(status, text, { endpoint }));
-    } else this.place(watcher);
+    } else watcher.delivery.fail(errorOfStatus(status, text, { endpoint }));
     if (stream.isEmpty) this.#drop(stream);
   }
 
@@ -143,7 +151,10 @@ export class WatchHub implements WatchStreamEvents {
     for (const watcher of watchers) {
       this.#streams.delete(watcher);
       const isFinal = FINAL.includes(status) || isTokenRefused(status, message);
-      if (!isFinal || this.#hasOldToken(stream, watcher, status, message)) again.push(watcher);
+      const resumes = isFinal
+        ? this.#hasOldToken(stream, watcher, status, message)
+        : watcher.shouldResume(status);
+      if (resumes) again.push(watcher);
       else watcher.delivery.fail(failure);
     }
     if (again.length > 0) this.#caller.lastFailure = failure;

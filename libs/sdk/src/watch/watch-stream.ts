@@ -47,6 +47,9 @@ interface Subscription {
 /** Makes a member end the stream when it has no leader, instead of keeping it open without events. */
 const REQUIRE_LEADER: Metadata = new Map([['hasleader', 'true']]);
 
+/** The watch id in the response to a progress request, which covers the whole stream. */
+const ALL_WATCHERS = -1;
+
 export class WatchStream implements ClientCallEvents {
   readonly #caller: Caller;
   readonly #events: WatchStreamEvents;
@@ -60,6 +63,8 @@ export class WatchStream implements ClientCallEvents {
   readonly #idsToCancel = new Fifo<number>();
   /** Whether the server uses requested ids; null until it has accepted a watcher. */
   #usesRequestedIds: boolean | null = null;
+  /** Progress requests that have not been sent. */
+  #progressRequests = 0;
   #call: ClientCall | null = null;
   #isFull = false;
   #isOver = false;
@@ -127,6 +132,13 @@ export class WatchStream implements ClientCallEvents {
     const id = this.#forget(watcher);
     if (id === null) return;
     this.#idsToCancel.push(id);
+    this.#flush();
+  }
+
+  /** Requests a progress notification for a watcher that has this stream to itself. */
+  requestProgress(watcher: Watcher): void {
+    this.#watchersById.set(ALL_WATCHERS, watcher);
+    this.#progressRequests++;
     this.#flush();
   }
 
@@ -240,9 +252,15 @@ export class WatchStream implements ClientCallEvents {
     }
     if (this.#creating.length > 0 && this.#usesRequestedIds !== true) return null;
     const [subscription] = this.#unsent;
-    if (subscription === undefined) return null;
+    if (subscription === undefined) return this.#nextProgressRequest();
     this.#unsent.delete(subscription);
     this.#creating.push(subscription);
     return subscription.watcher.request(subscription.requestedId);
+  }
+
+  #nextProgressRequest(): Uint8Array | null {
+    if (this.#progressRequests === 0) return null;
+    this.#progressRequests--;
+    return WatchRequest.encode({ requestUnion: { $case: 'progressRequest', progressRequest: {} } });
   }
 }

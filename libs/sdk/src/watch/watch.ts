@@ -5,8 +5,8 @@ import { dispose } from '../disposal.js';
 import type { Key, KeyRange, KeySpace } from '../key-space.js';
 import { warnAboutUnknownOptions, warnOnce } from '../option-names.js';
 import { Delivery, type DeliveryEvents, type WatchBatch, type WatchEvent } from './delivery.js';
+import { EventWatcher } from './event-watcher.js';
 import type { WatchHub } from './watch-hub.js';
-import { Watcher } from './watcher.js';
 
 /** Options for `client.watch()`. */
 export interface WatchOptions {
@@ -37,7 +37,7 @@ export interface WatchOptions {
   readonly metadata?: Metadata | undefined;
 }
 
-const BUFFER_BYTES = 1024 * 1024;
+export const BUFFER_BYTES = 1024 * 1024;
 const WATCH_OPTIONS = [
   'revision',
   'previous',
@@ -54,7 +54,7 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
   /** Resolves when a server has established the watch, with the first revision that it covers. */
   readonly started: Promise<number>;
   readonly #hub: WatchHub;
-  readonly #watcher: Watcher;
+  readonly #watcher: EventWatcher;
   readonly #delivery = new Delivery(this);
   readonly #signal: AbortSignal | undefined;
   readonly #bufferBytes: number;
@@ -104,7 +104,7 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
     });
     // The loop reports the same error, so awaiting `started` is optional.
     this.started.catch(nothing);
-    this.#watcher = new Watcher(settings, space, revision, this.#delivery, begin);
+    this.#watcher = new EventWatcher(settings, space, revision, this.#delivery, begin);
     this.#timer =
       timeoutMs === Infinity
         ? null
@@ -137,9 +137,7 @@ export class Watch implements AsyncIterable<WatchEvent>, DeliveryEvents, Abortab
 
   /** @internal */
   moved(): void {
-    const { bytes } = this.#delivery;
-    if (bytes > this.#bufferBytes) this.#hub.pause(this.#watcher);
-    else if (bytes <= this.#bufferBytes / 2) this.#hub.resume(this.#watcher);
+    this.#hub.limitBuffer(this.#watcher, this.#delivery.bytes, this.#bufferBytes);
   }
 
   /** @internal */

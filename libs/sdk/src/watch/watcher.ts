@@ -1,36 +1,12 @@
-/**
- * The position of one watch, and the conversion of responses into events.
- *
- * A revision is delivered whole or not at all. A watcher that changes streams, even in the middle of a
- * fragmented revision, restarts at `#next`, so no event is lost or duplicated.
- */
-import type { Metadata } from '@conclave/base';
-import {
-  type Event,
-  EventType,
-  FilterType,
-  type KeyValue,
-  type WatchCreateRequest,
-  WatchRequest,
-  type WatchResponse,
-} from '@conclave/wire';
-import type { KeyRange, KeySpace } from '../key-space.js';
-import type { Delivery, WatchEvent } from './delivery.js';
+/** The position of one watch, and the state that the hub needs to move it between streams. */
+import type { Metadata, StatusCode } from '@conclave/base';
+import { type WatchCreateRequest, WatchRequest, type WatchResponse } from '@conclave/wire';
+import type { Delivery } from './delivery.js';
 
-export interface WatcherSettings {
-  readonly range: KeyRange;
-  readonly previous: boolean;
-  readonly only: 'put' | 'delete' | null;
-  readonly progress: boolean;
+export abstract class Watcher {
+  abstract readonly delivery: Pick<Delivery, 'fail' | 'stop'>;
   /** Metadata applies to a whole stream, so a watcher that has any cannot share one. */
   readonly metadata: Metadata;
-}
-
-/** The approximate memory of an event, excluding its keys and values. */
-const EVENT_BYTES = 200;
-
-export class Watcher {
-  readonly delivery: Delivery;
   /** True if it has a dedicated stream, which is paused while its consumer is slow. */
   hasOwnStream: boolean;
   /** True while its buffer is full. Set by the hub. */
@@ -39,114 +15,41 @@ export class Watcher {
   hasNewToken = false;
   /** True once any server has accepted it. */
   hasBegun = false;
-  readonly #settings: WatcherSettings;
-  readonly #space: KeySpace;
-  readonly #began: (first: number) => void;
   /** The first revision not yet delivered; 0 means the next change. */
-  #next: number;
-  #delivered = 0;
-  /** The events of a revision that has arrived only in part. */
-  #part: Event[] = [];
+  protected next: number;
 
-  /** `began` is called once, with the first revision that the watch covers. */
-  constructor(
-    settings: WatcherSettings,
-    space: KeySpace,
-    next: number,
-    delivery: Delivery,
-    began: (first: number) => void,
-  ) {
-    this.#settings = settings;
-    this.hasOwnStream = settings.metadata.size > 0;
-    this.#space = space;
-    this.#next = next;
-    this.delivery = delivery;
-    this.#began = began;
-  }
-
-  get metadata(): Metadata {
-    return this.#settings.metadata;
+  constructor(metadata: Metadata, next: number) {
+    this.metadata = metadata;
+    this.hasOwnStream = metadata.size > 0;
+    this.next = next;
   }
 
   /** The create request that starts or resumes this watcher. */
   request(watchId: number): Uint8Array {
-    this.#part = [];
-    const { range, previous, only } = this.#settings;
-    const createRequest: WatchCreateRequest = {
-      key: range.key,
-      rangeEnd: range.end,
-      startRevision: this.#next,
-      progressNotify: true,
-      filters: only === null ? [] : [only === 'put' ? FilterType.NODELETE : FilterType.NOPUT],
-      prevKv: previous,
-      watchId,
-      fragment: true,
-    };
+    const createRequest = { ...this.restart(watchId), startRevision: this.next };
     return WatchRequest.encode({ requestUnion: { $case: 'createRequest', createRequest } });
   }
 
   /** Called when a server accepts the watcher, with that server's current revision. */
   created(revision: number): void {
     this.hasNewToken = false;
-    if (this.#next === 0) this.#next = revision + 1;
-    if (this.hasBegun) return;
     this.hasBegun = true;
-    this.#began(this.#next);
+    if (this.next === 0) this.next = revision + 1;
   }
 
-  take(response: WatchResponse): void {
-    if (response.events.length === 0 && this.#part.length === 0) {
-      if (!response.fragment) this.#takeProgress(response.header?.revision ?? 0);
-      return;
-    }
-    for (const event of response.events) {
-      // Only a faulty server sends an event without a key.
-      if (event.kv === null) continue;
-      const last = this.#part.at(-1);
-      if (last !== undefined && revisionOf(last) !== revisionOf(event)) this.#deliver();
-      this.#part.push(event);
-    }
-    if (!response.fragment) this.#deliver();
+  /** Called when a server cancels the watcher. Returns true if the watcher reports that itself. */
+  canceled(_response: WatchResponse): boolean {
+    return false;
   }
 
-  /** Advances an idle watch, so that resuming it does not depend on old history. */
-  #takeProgress(revision: number): void {
-    if (revision < this.#next) return;
-    this.#next = revision + 1;
-    if (this.#settings.progress) this.delivery.push({ revision, events: [] }, EVENT_BYTES);
+  /** Called when its stream fails with a status that the hub would retry. Returns false to give up. */
+  shouldResume(_status: StatusCode): boolean {
+    return true;
   }
 
-  #deliver(): void {
-    const events = this.#part;
-    this.#part = [];
-    const revision = events[0] === undefined ? 0 : revisionOf(events[0]);
-    if (revision <= this.#delivered) return;
-    this.#delivered = revision;
-    this.#next = Math.max(this.#next, revision + 1);
-    let bytes = 0;
-    for (const { kv, prevKv } of events) bytes += EVENT_BYTES + sizeOf(kv) + sizeOf(prevKv);
-    this.delivery.push({ revision, events: events.map((event) => this.#read(event)) }, bytes);
-  }
+  /** Receives a response with events, or a progress notification. */
+  abstract take(response: WatchResponse): void;
 
-  #read(event: Event): WatchEvent {
-    return {
-      type: event.type === EventType.DELETE ? 'delete' : 'put',
-      entry: this.#space.entryOf(rowOf(event)),
-      previous: this.#space.entryOrNull(event.prevKv),
-      revision: revisionOf(event),
-    };
-  }
-}
-
-/** `take` has already dropped events without a key. */
-function rowOf(event: Event): KeyValue {
-  return event.kv as KeyValue;
-}
-
-function revisionOf(event: Event): number {
-  return rowOf(event).modRevision;
-}
-
-function sizeOf(row: KeyValue | null): number {
-  return row === null ? 0 : row.key.length + row.value.length;
+  /** Discards the fragments of an incomplete response, and returns the fields of a create request. */
+  protected abstract restart(watchId: number): Omit<WatchCreateRequest, 'startRevision'>;
 }

@@ -2,7 +2,7 @@ import { EMPTY_METADATA } from '@conclave/base';
 import { WatchRequest, WatchResponse } from '@conclave/wire';
 import { KeySpace } from '../key-space.js';
 import { Delivery } from './delivery.js';
-import { Watcher } from './watcher.js';
+import { EventWatcher } from './event-watcher.js';
 
 test('a watch that was told of progress goes on right behind it, and not before', () => {
   const space = new KeySpace();
@@ -14,7 +14,7 @@ test('a watch that was told of progress goes on right behind it, and not before'
     metadata: EMPTY_METADATA,
   };
   const delivery = new Delivery({ moved() {}, ended() {} });
-  const watcher = new Watcher(settings, space, 0, delivery, () => {});
+  const watcher = new EventWatcher(settings, space, 0, delivery, () => {});
   const startRevision = (): number => {
     const { requestUnion } = WatchRequest.decode(watcher.request(1));
     if (requestUnion?.$case !== 'createRequest') throw new Error('it creates no watch');

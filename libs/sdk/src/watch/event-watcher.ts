@@ -1,0 +1,136 @@
+/**
+ * Converts the responses of a watch into events.
+ *
+ * A revision is delivered whole or not at all. A watcher that changes streams, even in the middle of a
+ * fragmented revision, restarts at `next`, so no event is lost or duplicated.
+ */
+import type { Metadata } from '@conclave/base';
+import {
+  type Event,
+  EventType,
+  FilterType,
+  type KeyValue,
+  type WatchCreateRequest,
+  type WatchResponse,
+} from '@conclave/wire';
+import type { KeyRange, KeySpace } from '../key-space.js';
+import type { Delivery, WatchEvent } from './delivery.js';
+import { Watcher } from './watcher.js';
+
+export interface WatcherSettings {
+  readonly range: KeyRange;
+  readonly previous: boolean;
+  readonly only: 'put' | 'delete' | null;
+  readonly progress: boolean;
+  readonly metadata: Metadata;
+}
+
+/** The approximate memory of an event, excluding its keys and values. */
+const EVENT_BYTES = 200;
+
+export class EventWatcher extends Watcher {
+  readonly delivery: Delivery;
+  readonly #settings: WatcherSettings;
+  readonly #space: KeySpace;
+  readonly #began: (first: number) => void;
+  #delivered = 0;
+  /** The events of a revision that has arrived only in part. */
+  #part: Event[] = [];
+
+  /** `began` is called once, with the first revision that the watch covers. */
+  constructor(
+    settings: WatcherSettings,
+    space: KeySpace,
+    next: number,
+    delivery: Delivery,
+    began: (first: number) => void,
+  ) {
+    super(settings.metadata, next);
+    this.#settings = settings;
+    this.#space = space;
+    this.delivery = delivery;
+    this.#began = began;
+  }
+
+  protected restart(watchId: number): Omit<WatchCreateRequest, 'startRevision'> {
+    this.#part = [];
+    const { range, previous, only } = this.#settings;
+    return {
+      key: range.key,
+      rangeEnd: range.end,
+      progressNotify: true,
+      filters: only === null ? [] : [only === 'put' ? FilterType.NODELETE : FilterType.NOPUT],
+      prevKv: previous,
+      watchId,
+      fragment: true,
+    };
+  }
+
+  override created(revision: number): void {
+    const isFirst = !this.hasBegun;
+    super.created(revision);
+    if (isFirst) this.#began(this.next);
+  }
+
+  take(response: WatchResponse): void {
+    if (response.events.length === 0 && this.#part.length === 0) {
+      if (!response.fragment) this.#takeProgress(response.header?.revision ?? 0);
+      return;
+    }
+    for (const event of response.events) {
+      // Only a faulty server sends an event without a key.
+      if (event.kv === null) continue;
+      const last = this.#part.at(-1);
+      if (last !== undefined && revisionOf(last) !== revisionOf(event)) this.#deliver();
+      this.#part.push(event);
+    }
+    if (!response.fragment) this.#deliver();
+  }
+
+  /** Advances an idle watch, so that resuming it does not depend on old history. */
+  #takeProgress(revision: number): void {
+    if (revision < this.next) return;
+    this.next = revision + 1;
+    if (this.#settings.progress) this.delivery.push({ revision, events: [] }, EVENT_BYTES);
+  }
+
+  #deliver(): void {
+    const events = this.#part;
+    this.#part = [];
+    const revision = events[0] === undefined ? 0 : revisionOf(events[0]);
+    if (revision <= this.#delivered) return;
+    this.#delivered = revision;
+    this.next = Math.max(this.next, revision + 1);
+    const batch = { revision, events: events.map((event) => this.#read(event)) };
+    this.delivery.push(batch, eventBytes(events));
+  }
+
+  #read(event: Event): WatchEvent {
+    return {
+      type: event.type === EventType.DELETE ? 'delete' : 'put',
+      entry: this.#space.entryOf(rowOf(event)),
+      previous: this.#space.entryOrNull(event.prevKv),
+      revision: revisionOf(event),
+    };
+  }
+}
+
+/** `take` has already dropped events without a key. */
+function rowOf(event: Event): KeyValue {
+  return event.kv as KeyValue;
+}
+
+function revisionOf(event: Event): number {
+  return rowOf(event).modRevision;
+}
+
+/** Returns the approximate memory that events take. */
+export function eventBytes(events: readonly Event[]): number {
+  let bytes = 0;
+  for (const { kv, prevKv } of events) bytes += EVENT_BYTES + sizeOf(kv) + sizeOf(prevKv);
+  return bytes;
+}
+
+function sizeOf(row: KeyValue | null): number {
+  return row === null ? 0 : row.key.length + row.value.length;
+}
