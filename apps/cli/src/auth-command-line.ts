@@ -3,7 +3,7 @@ import { encodeUtf8, fromByteString, toByteString } from '@conclave/base';
 import { prefixEnd } from '@conclave/mvcc';
 import { PermissionType } from '@conclave/wire';
 import { TypedFault } from './command-fault.js';
-import type { VerbFlags } from './verb-flags.js';
+import type { Flags } from './verb-flags.js';
 
 /** Where a new password comes from: this command, two questions, a line of input; or there is none. */
 export type NewPassword =
@@ -40,13 +40,13 @@ export type AuthVerb =
   | { readonly verb: 'user list' | 'role list' | 'auth enable' | 'auth disable' | 'auth status' };
 
 /** Told by the first two words. Throws a `TypedFault`. */
-export function readAccess(flags: VerbFlags): AuthVerb {
+export function readAccess(flags: Flags): AuthVerb {
   const verb = readVerb(flags);
   if (typeof verb === 'string') throw new TypedFault(verb);
   return verb;
 }
 
-function readVerb(flags: VerbFlags): AuthVerb | string {
+function readVerb(flags: Flags): AuthVerb | string {
   const [noun, verb, ...words] = flags.words;
   const command = `${noun} ${verb ?? ''}`.trimEnd();
   switch (command) {
@@ -68,7 +68,7 @@ function readVerb(flags: VerbFlags): AuthVerb | string {
       }
       if (command === 'user add') return readNewUser(name, flags);
       if (command === 'user passwd') return { verb: command, name, password: typed(flags) };
-      if (command === 'user get') return { verb: command, name, detail: isOn(flags, 'detail') };
+      if (command === 'user get') return { verb: command, name, detail: flags.bool('detail') };
       return { verb: command, name };
     }
     case 'user grant-role':
@@ -96,18 +96,14 @@ function readVerb(flags: VerbFlags): AuthVerb | string {
   }
 }
 
-function isOn(flags: VerbFlags, name: string): boolean {
-  return flags.switches.has(name);
+function typed(flags: Flags): NewPassword {
+  return { from: flags.bool('interactive') ? 'questions' : 'input' };
 }
 
-function typed(flags: VerbFlags): NewPassword {
-  return { from: flags.switchedOff.has('interactive') ? 'input' : 'questions' };
-}
-
-function readNewUser(given: string, flags: VerbFlags): AuthVerb | string {
+function readNewUser(given: string, flags: Flags): AuthVerb | string {
   const verb = 'user add';
-  if (isOn(flags, 'no-password')) return { verb, name: given, password: { from: 'nowhere' } };
-  const said = flags.values.get('new-user-password') ?? '';
+  if (flags.bool('no-password')) return { verb, name: given, password: { from: 'nowhere' } };
+  const said = flags.text('new-user-password');
   if (said !== '') return { verb, name: given, password: { from: 'line', text: said } };
   const colon = given.indexOf(':');
   if (colon < 0) return { verb, name: given, password: typed(flags) };
@@ -122,7 +118,7 @@ const PERMISSIONS: Readonly<Record<string, PermissionType>> = {
   READWRITE: PermissionType.READWRITE,
 };
 
-function readGrant(words: readonly string[], flags: VerbFlags): AuthVerb | string {
+function readGrant(words: readonly string[], flags: Flags): AuthVerb | string {
   const [role, type, key, end] = words;
   if (role === undefined || type === undefined || key === undefined) {
     return 'role grant command requires role name, permission type, and key [endkey] as its argument';
@@ -134,7 +130,7 @@ function readGrant(words: readonly string[], flags: VerbFlags): AuthVerb | strin
   return { verb: 'role grant-permission', role, permType, keys };
 }
 
-function readRevocation(words: readonly string[], flags: VerbFlags): AuthVerb | string {
+function readRevocation(words: readonly string[], flags: Flags): AuthVerb | string {
   const [role, key, end] = words;
   if (role === undefined || key === undefined) {
     return 'role revoke-permission command requires role name and key [endkey] as its argument';
@@ -149,13 +145,9 @@ function readRevocation(words: readonly string[], flags: VerbFlags): AuthVerb | 
 const ZERO = Uint8Array.of(0);
 
 /** An empty key stands for the first one, and with a flag for all keys. */
-function readKeys(
-  given: string,
-  end: string | undefined,
-  flags: VerbFlags,
-): PermittedKeys | string {
-  const isPrefix = isOn(flags, 'prefix');
-  const isOpen = isOn(flags, 'from-key');
+function readKeys(given: string, end: string | undefined, flags: Flags): PermittedKeys | string {
+  const isPrefix = flags.bool('prefix');
+  const isOpen = flags.bool('from-key');
   if (isPrefix && isOpen && (end === undefined || given === '')) {
     return '--from-key and --prefix flags are mutually exclusive';
   }

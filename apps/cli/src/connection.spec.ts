@@ -1,9 +1,9 @@
-import { readFlags } from '@conclave/process';
 import { readConnection } from './connection.js';
-import { CONNECTION, specOf } from './flag-table.js';
+import { CONNECTION } from './flag-table.js';
+import { readFlags } from './verb-flags.js';
 
 const connection = (args: readonly string[], environment = {}) => {
-  const flags = readFlags(args, specOf(CONNECTION));
+  const flags = readFlags(args, CONNECTION);
   if (typeof flags === 'string') throw new Error(flags);
   return readConnection(flags, environment);
 };

@@ -5,12 +5,10 @@
  */
 import { NO_TLS_FILES } from '@conclave/base';
 import { Tls } from '@conclave/sockets';
-import { type Flags, parseBool, parseWaitMs } from '@conclave/process';
+import { FlagReader, parseBool, parseWaitMs } from '@conclave/process';
+import { CONNECTION, type ConnectionFlagName, type KnownFlag } from './flag-table.js';
 import { parseGoInt } from './go-int.js';
 import type { HintContext } from './hints/failure-log.js';
-
-/** What was said of flags, and of nothing else. */
-export type Said = Pick<Flags, 'values' | 'switches' | 'switchedOff'>;
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -38,31 +36,53 @@ export interface Connection extends HintContext {
 
 const ENDPOINTS_MAX = 100;
 
-/** What was said of a flag, or the variable in its place; undefined: nothing. */
-export function settingOf(flags: Said, environment: Environment, name: string): string | undefined {
-  const said = flags.values.get(name);
-  if (said !== undefined) return said;
-  if (flags.switches.has(name)) return 'true';
-  if (flags.switchedOff.has(name)) return 'false';
+/** Returns the value of a connection flag, or else of its environment variable, or else its default. */
+export function settingOf(
+  flags: FlagReader<KnownFlag>,
+  environment: Environment,
+  name: ConnectionFlagName,
+): string {
   const variable = name.toUpperCase().replaceAll('-', '_');
-  return environment[`CONCLAVECTL_${variable}`] || environment[`ETCDCTL_${variable}`] || undefined;
+  const inherited = environment[`CONCLAVECTL_${variable}`] || environment[`ETCDCTL_${variable}`];
+  return flags.given(name) ?? (inherited || flags.text(name));
+}
+
+/**
+ * Returns the connection flags for a second cluster. A flag such as `--${prefix}cert` becomes
+ * `--cert`. If `inherits` is true, a flag without the prefix applies unless it is overridden.
+ */
+export function prefixedFlags(
+  flags: FlagReader<KnownFlag>,
+  prefix: string,
+  endpoints: string,
+  inherits: boolean,
+): FlagReader<KnownFlag> {
+  const settings = new Map<string, string>();
+  for (const { name } of CONNECTION) {
+    const own = flags.given((prefix + name) as KnownFlag['name']);
+    const value = own ?? (inherits ? flags.given(name) : undefined);
+    if (value !== undefined) settings.set(name, value);
+  }
+  return new FlagReader<KnownFlag>(CONNECTION, settings.set('endpoints', endpoints));
 }
 
 /** As they are written in `--endpoints`. */
-export function endpointNames(list = '127.0.0.1:2379'): readonly string[] {
+export function endpointNames(list: string): readonly string[] {
   const names = list.split(',').map((text) => text.trim().replace(/\/$/, ''));
   return names.filter((text) => text !== '');
 }
 
 /** A text is what is wrong. */
-export function readConnection(flags: Said, environment: Environment): Connection | string {
-  const of = (name: string, otherwise: string): string =>
-    settingOf(flags, environment, name) ?? otherwise;
-  const badDuration = (name: string): string =>
-    `--${name} must be a duration such as 5s, got ${of(name, '')}`;
+export function readConnection(
+  flags: FlagReader<KnownFlag>,
+  environment: Environment,
+): Connection | string {
+  const of = (name: ConnectionFlagName): string => settingOf(flags, environment, name);
+  const badDuration = (name: ConnectionFlagName): string =>
+    `--${name} must be a duration such as 5s, got ${of(name)}`;
   const tls = readTls(of);
   if (typeof tls === 'string') return tls;
-  const endpoints = endpointNames(settingOf(flags, environment, 'endpoints')).map((text) =>
+  const endpoints = endpointNames(of('endpoints')).map((text) =>
     text.includes('://') ? text : `${tls === null ? 'http' : 'https'}://${text}`,
   );
   if (endpoints.length === 0) return '--endpoints must list at least one endpoint';
@@ -72,18 +92,18 @@ export function readConnection(flags: Said, environment: Environment): Connectio
     if (!/^https?:\/\/[^/?#\s]+$/.test(url) || !URL.canParse(url))
       return `--endpoints: ${url} is not a valid host:port or http(s) URL`;
   }
-  const commandTimeoutMs = parseWaitMs(of('command-timeout', '5s'));
+  const commandTimeoutMs = parseWaitMs(of('command-timeout'));
   if (commandTimeoutMs === null) return badDuration('command-timeout');
-  const dialTimeoutMs = parseWaitMs(of('dial-timeout', '2s'));
+  const dialTimeoutMs = parseWaitMs(of('dial-timeout'));
   if (dialTimeoutMs === null) return badDuration('dial-timeout');
-  const answerBytesMax = parseGoInt(of('max-recv-bytes', '0'), 0);
+  const answerBytesMax = parseGoInt(of('max-recv-bytes'), 0);
   if (typeof answerBytesMax === 'string') return `--max-recv-bytes: ${answerBytesMax}`;
-  const token = of('auth-jwt-token', '');
-  const login = token === '' ? loginOf(of('user', ''), of('password', '')) : null;
+  const token = of('auth-jwt-token');
+  const login = token === '' ? loginOf(of('user'), of('password')) : null;
   return {
     ...{ endpoints, commandTimeoutMs, dialTimeoutMs, tls, login },
     ...(token === '' ? {} : { token }),
-    ...(of('cert', '') === '' ? {} : { hasClientCertificate: true }),
+    ...(of('cert') === '' ? {} : { hasClientCertificate: true }),
     ...(answerBytesMax <= 0n ? {} : { answerBytesMax: Number(answerBytesMax) }),
   };
 }
@@ -101,14 +121,14 @@ function loginOf(user: string, password: string): Login | null {
 }
 
 /** Null: plain text, unless an endpoint says https. */
-function readTls(of: (name: string, otherwise: string) => string): Tls | string | null {
-  const anyServer = parseBool(of('insecure-skip-tls-verify', 'false'));
-  const isPlain = parseBool(of('insecure-transport', 'true'));
-  const badBoolean = (name: string): string =>
-    `--${name} must be true or false, got ${of(name, '')}`;
+function readTls(of: (name: ConnectionFlagName) => string): Tls | string | null {
+  const anyServer = parseBool(of('insecure-skip-tls-verify'));
+  const isPlain = parseBool(of('insecure-transport'));
+  const badBoolean = (name: ConnectionFlagName): string =>
+    `--${name} must be true or false, got ${of(name)}`;
   if (anyServer === null) return badBoolean('insecure-skip-tls-verify');
   if (isPlain === null) return badBoolean('insecure-transport');
-  const [certFile, keyFile, trustedCaFile] = [of('cert', ''), of('key', ''), of('cacert', '')];
+  const [certFile, keyFile, trustedCaFile] = [of('cert'), of('key'), of('cacert')];
   if ((certFile === '') !== (keyFile === '')) {
     return `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`;
   }

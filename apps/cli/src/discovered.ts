@@ -19,7 +19,7 @@ export interface SrvRecord {
 export type ResolveSrv = (name: string) => Promise<readonly SrvRecord[]>;
 
 const RECORDS_MAX = 64;
-const NAMES = ['discovery-srv', 'discovery-srv-name', 'insecure-discovery'];
+const NAMES = ['discovery-srv', 'discovery-srv-name', 'insecure-discovery'] as const;
 
 const byDns: ResolveSrv = async (name) => {
   const { Resolver } = await import('node:dns/promises');
@@ -43,9 +43,8 @@ export async function withDiscovered(
   err: Output,
   resolve = byDns,
 ): Promise<readonly string[]> {
-  const of = (name: string): string =>
-    settingOf(flagsOf(args), environment, name) ?? (name === 'insecure-discovery' ? 'true' : '');
-  const [domain = '', serviceName = '', isPlain] = NAMES.map(of);
+  const flags = flagsOf(args);
+  const [domain, serviceName, isPlain] = NAMES.map((name) => settingOf(flags, environment, name));
   if (domain === '') return args;
   const suffix = serviceName === '' ? '' : `-${serviceName}`;
   const found: string[] = [];
@@ -77,7 +76,7 @@ export async function withDiscovered(
  * Of the flags of a connection those that tell where to look; what else is there does not matter.
  */
 function flagsOf(args: readonly string[]): ReturnType<typeof readVerbFlags> {
-  const own = CONNECTION.filter(({ name }) => NAMES.includes(name));
+  const own = CONNECTION.filter(({ name }) => NAMES.some((known) => known === name));
   const end = args.indexOf('--');
   const said = (end < 0 ? args : args.slice(0, end)).flatMap((arg, at, all) => {
     const name = /^--?([a-z][a-z-]*)/.exec(arg)?.[1] ?? '';

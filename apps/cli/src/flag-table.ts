@@ -1,31 +1,51 @@
 /**
- * Every flag of `conclavectl`, by who takes it: the command lines, their help and the manual read
- * these.
+ * The flags of every `conclavectl` subcommand. Parsing, defaults, help, completion and the man page
+ * all come from these tables. Every start loads this file, so it must import only types.
  */
-import type { FlagSpec } from '@conclave/process';
+import type { Flag } from '@conclave/process';
 
-export interface CliFlag {
-  readonly name: string;
-  /** What its value is called; '' for a switch, which has none. */
+export interface CliFlag extends Flag {
+  /** The placeholder for the value in help texts, or '' for a boolean flag. */
   readonly value: string;
-  /** '' for none. */
-  readonly fallback: string;
-  readonly help: string;
-  /** One letter that stands for it. */
+  /** The one-letter shorthand. */
   readonly short?: string;
 }
 
-type Row = readonly [name: string, value: string, fallback: string, help: string, short?: string];
+/** The placeholder determines the type of a flag. All other placeholders mean a string. */
+const TYPES = { '': 'bool', N: 'int', DURATION: 'duration' } as const;
 
-function flagsOf(rows: readonly Row[]): readonly CliFlag[] {
+type Row = readonly [
+  name: string,
+  value: string,
+  /** `computed` describes a default that the subcommand works out itself. */
+  fallback: string | { readonly computed: string },
+  help: string,
+  short?: string,
+];
+
+type RowFlag<R extends Row> = R extends unknown
+  ? CliFlag & Flag<R[0], R[1] extends keyof typeof TYPES ? (typeof TYPES)[R[1]] : 'string'>
+  : never;
+
+function flagsOf<const R extends Row>(rows: readonly R[]): readonly RowFlag<R>[] {
   return rows.map(([name, value, fallback, help, short]) => {
-    return { name, value, fallback, help, ...(short === undefined ? {} : { short }) };
+    const flag: CliFlag = {
+      name,
+      value,
+      help,
+      type: TYPES[value as keyof typeof TYPES] ?? 'string',
+      ...(typeof fallback === 'string'
+        ? { fallback }
+        : { fallback: fallback.computed, computesDefault: true }),
+      ...(short === undefined ? {} : { short }),
+    };
+    return flag as RowFlag<R>;
   });
 }
 
 /**
- * Of every command that asks a cluster; each is also read from `CONCLAVECTL_<FLAG>` and
- * `ETCDCTL_<FLAG>`.
+ * Flags of every subcommand that connects to a cluster. Each can also be set with
+ * `CONCLAVECTL_<FLAG>` or `ETCDCTL_<FLAG>`.
  */
 export const CONNECTION = flagsOf([
   ['endpoints', 'LIST', '127.0.0.1:2379', 'comma-separated list of endpoints'],
@@ -60,7 +80,7 @@ export const MEMBER = flagsOf([
   ['consistency', 'l|s', 'l', 'linearizable (l) or serializable (s) read'],
 ]);
 
-/** Of verbs that ask each endpoint for itself. */
+/** For subcommands that query each endpoint separately. */
 export const ENDPOINTS = flagsOf([
   ['cluster', '', '', 'use all endpoints from the cluster member list'],
 ]);
@@ -75,19 +95,18 @@ export const DEFRAG = [
   ...flagsOf([['data-dir', 'DIR', '', 'data directory of a stopped etcd member']]),
 ];
 
-/** Etcdutl's `migrate`. */
+/** For `etcdutl migrate`. */
 export const MIGRATE_STORAGE = flagsOf([
   ['data-dir', 'DIR', '', 'data directory of a stopped etcd member'],
   ['target-version', 'X.Y', '', 'etcd version to migrate the storage to; 3.5 or later'],
   ['force', '', '', 'downgrade the storage even if the WAL has newer entries'],
 ]);
 
-/** Of commands that print what is in a file. */
+/** For subcommands that inspect a file. */
 export const WRITE_OUT = flagsOf([
   ['write-out', 'FORMAT', 'simple', 'output format: simple, json, fields or table', 'w'],
 ]);
 
-/** Of a file. */
 export const FILE_HASH = flagsOf([
   ['rev', 'N', '0', 'highest revision to hash; 0 means the latest'],
 ]);
@@ -150,7 +169,7 @@ export const TXN = flagsOf([
 export const WATCH = flagsOf([
   ['interactive', '', '', 'read watch and progress commands from standard input', 'i'],
   ['prefix', '', '', 'select all keys with the prefix KEY'],
-  ['glob', '', 'true if KEY contains *', GLOB],
+  ['glob', '', { computed: 'true if KEY contains *' }, GLOB],
   ['rev', 'N', '0', 'revision to start from; 0 means new events only'],
   ['prev-kv', '', '', 'also print the previous key-value pair'],
   ['progress-notify', '', '', 'receive periodic progress notifications when there are no events'],
@@ -170,7 +189,12 @@ export const ELECT = flagsOf([
 
 export const MIRROR = flagsOf([
   ['prefix', 'PREFIX', '', 'mirror only keys with this prefix'],
-  ['dest-prefix', 'PREFIX', 'same as --prefix', 'prefix that replaces --prefix at the destination'],
+  [
+    'dest-prefix',
+    'PREFIX',
+    { computed: 'same as --prefix' },
+    'prefix that replaces --prefix at the destination',
+  ],
   ['no-dest-prefix', '', '', 'remove --prefix from the keys at the destination'],
   ['rev', 'N', '0', 'revision to start from; 0 copies existing keys first'],
   ['max-txn-ops', 'N', '128', 'maximum number of operations per transaction'],
@@ -182,8 +206,7 @@ export const MIRROR = flagsOf([
   ['dest-password', 'PASSWORD', '', 'password; if set, --dest-user must be only the user name'],
 ]);
 
-/** Of both checks; the prefix differs. */
-const checkFlags = (prefix: string): readonly CliFlag[] =>
+const checkFlags = (prefix: string) =>
   flagsOf([
     ['load', 'SIZE', 's', 'workload size: s, m, l or xl'],
     ['prefix', 'PREFIX', prefix, 'prefix for the test keys; must be unused'],
@@ -194,11 +217,16 @@ const checkFlags = (prefix: string): readonly CliFlag[] =>
 export const CHECK_PERF = checkFlags('/etcdctl-check-perf/');
 export const CHECK_DATASCALE = checkFlags('/etcdctl-check-datascale/');
 
-/** Of every command that makes a member of a new cluster around a state. */
+/** For subcommands that create the data directory of a member of a new cluster. */
 const NEW_MEMBER = flagsOf([
-  ['data-dir', 'DIR', 'NAME.etcd', 'directory to create; must be empty if it exists'],
+  ['data-dir', 'DIR', { computed: 'NAME.etcd' }, 'directory to create; must be empty if it exists'],
   ['name', 'NAME', 'default', 'name of this member'],
-  ['initial-cluster', 'LIST', 'NAME=http://localhost:2380', 'all members, as name=URL pairs'],
+  [
+    'initial-cluster',
+    'LIST',
+    { computed: 'NAME=http://localhost:2380' },
+    'all members, as name=URL pairs',
+  ],
   ['initial-cluster-token', 'TOKEN', 'etcd-cluster', 'token used to derive cluster and member IDs'],
   ['initial-advertise-peer-urls', 'URLS', 'http://localhost:2380', 'peer URLs of this member'],
   ['bump-revision', 'N', '0', 'increase the revision by N; requires --mark-compacted'],
@@ -225,8 +253,8 @@ export const MIGRATE_FILES = [
 
 export const LOG_DUMP = flagsOf([
   ['data-dir', 'DIR', '', 'data directory of the member'],
-  ['from', 'N', 'oldest entry', 'first index to print'],
-  ['to', 'N', 'latest entry', 'last index to print, inclusive'],
+  ['from', 'N', { computed: 'oldest entry' }, 'first index to print'],
+  ['to', 'N', { computed: 'latest entry' }, 'last index to print, inclusive'],
   ['decode', '', '', 'print the request type and ID instead of base64'],
   ['all', '', '', 'include entries that a later leader overwrote'],
 ]);
@@ -237,7 +265,7 @@ export const MIGRATE_LIVE = flagsOf([
   ['stop-writes', '', '', 'with migrate switch, raise NOSPACE on the source to stop puts'],
   ['source-lost', '', '', 'with migrate switch, enable writes without contacting the source'],
   ['start-over', '', '', 'discard the data of an earlier migration and copy again'],
-  ['temp-dir', 'DIR', '$TMPDIR', 'directory for a temporary snapshot of the source'],
+  ['temp-dir', 'DIR', { computed: '$TMPDIR' }, 'directory for a temporary snapshot of the source'],
 ]);
 
 export const CERTS = flagsOf([
@@ -260,7 +288,7 @@ export const DOCTOR = flagsOf([
 
 export const TOP = flagsOf([['interval', 'DURATION', '2s', 'refresh interval']]);
 
-export const EXPORT = flagsOf([PREFIX, ['rev', 'N', 'latest', 'revision to export']]);
+export const EXPORT = flagsOf([PREFIX, ['rev', 'N', { computed: 'latest' }, 'revision to export']]);
 
 export const IMPORT = flagsOf([
   ['prefix', 'PREFIX', '', 'import only keys with this prefix'],
@@ -271,19 +299,18 @@ export const IMPORT = flagsOf([
   ['max-txn-ops', 'N', '128', "the cluster's limit on operations per transaction"],
 ]);
 
-/** What a command line of these flags takes. */
-export function specOf(flags: readonly CliFlag[]): FlagSpec {
-  const short = flags.flatMap((flag) =>
-    flag.short === undefined ? [] : [[flag.short, flag.name]],
-  );
-  return {
-    values: flags.filter((flag) => flag.value !== '').map((flag) => flag.name),
-    switches: flags.filter((flag) => flag.value === '').map((flag) => flag.name),
-    short: Object.fromEntries(short) as Readonly<Record<string, string>>,
-  };
-}
+type Exports = typeof import('./flag-table.js');
 
-/** One line a flag, for the help. */
+/** The union of all flags above. It gives the parsed command line its typed names. */
+export type KnownFlag = Extract<Exports[keyof Exports], readonly CliFlag[]>[number];
+
+export type ConnectionFlagName = (typeof CONNECTION)[number]['name'];
+
+export const CONNECTION_SWITCHES: readonly string[] = CONNECTION.filter(
+  ({ type }) => type === 'bool',
+).map(({ name }) => name);
+
+/** Formats flags for the help text, one per line. */
 export function linesOf(flags: readonly CliFlag[]): string {
   const heads = flags.map(({ name, value, short }) => {
     return `${short === undefined ? '' : `-${short}, `}--${name}${value === '' ? '' : ` ${value}`}`;

@@ -1,9 +1,9 @@
 /** `conclavectl log dump`: reads the command line and does it. */
-import { type Flags, readFlags } from '@conclave/process';
 import type { Run } from './commands/command.js';
 import { EXIT_USAGE } from './commands/usage-fault.js';
-import { LOG_DUMP, specOf } from './flag-table.js';
+import { LOG_DUMP } from './flag-table.js';
 import { type LogDumpOptions, logDump } from './log-dump.js';
+import { type Flags, readFlags } from './verb-flags.js';
 
 const EXIT_TROUBLE = 1;
 
@@ -25,22 +25,22 @@ export const logDumpCommand: Run = async ({ args, out, err }) => {
 
 /** A text is wrong usage. */
 export function readLogDump(args: readonly string[]): LogDumpOptions | string {
-  const flags = readFlags(args, specOf(LOG_DUMP));
+  const flags = readFlags(args, LOG_DUMP);
   if (typeof flags === 'string') return flags;
   if (flags.words.length > 0) return `unexpected argument: ${flags.words[0]}`;
-  const dataDir = flags.values.get('data-dir');
+  const dataDir = flags.given('data-dir');
   if (dataDir === undefined || dataDir === '') return '--data-dir is required';
   const from = readIndex(flags, 'from', 0);
   const to = readIndex(flags, 'to', Number.MAX_SAFE_INTEGER);
-  if (from === null) return `--from must be a log index, got ${flags.values.get('from')}`;
-  if (to === null) return `--to must be a log index, got ${flags.values.get('to')}`;
+  if (from === null) return `--from must be a log index, got ${flags.given('from')}`;
+  if (to === null) return `--to must be a log index, got ${flags.given('to')}`;
   if (from > to) return `--from ${from} is greater than --to ${to}`;
-  const [decode, all] = [flags.switches.has('decode'), flags.switches.has('all')];
+  const [decode, all] = [flags.bool('decode'), flags.bool('all')];
   return { dataDir, from, to, decode, all };
 }
 
-function readIndex(flags: Flags, name: string, initial: number): number | null {
-  const text = flags.values.get(name);
+function readIndex(flags: Flags, name: 'from' | 'to', initial: number): number | null {
+  const text = flags.given(name);
   if (text === undefined) return initial;
   const index = /^\d{1,16}$/.test(text) ? Number(text) : NaN;
   return Number.isSafeInteger(index) ? index : null;

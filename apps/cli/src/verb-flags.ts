@@ -1,109 +1,109 @@
 /**
- * Flags and words of a verb that etcdctl has, with its words for what is wrong. What flag has which
- * kind of value is told by the table of flags: `N` is a whole number, `DURATION` a duration.
+ * The two flag syntaxes of `conclavectl`. Subcommands that etcdctl also has report errors exactly as
+ * pflag does, because scripts match on them. The other subcommands have shorter messages, and
+ * validate their own values.
  */
-import { argumentsOf, nearest, parseBool, parseDurationMs } from '@conclave/process';
+import {
+  CommandLine,
+  type FlagName,
+  type FlagSyntax,
+  nearest,
+  parseArguments,
+  parseBool,
+  parseDurationMs,
+} from '@conclave/process';
 import { ExitFault } from './command-fault.js';
-import { type CliFlag, specOf } from './flag-table.js';
+import type { CliFlag, KnownFlag } from './flag-table.js';
 import { parseGoInt } from './go-int.js';
 
-/** Of the command line itself; other faults are of what it asks for, and end with other codes. */
+/** etcdctl's exit code for a command line that cannot be parsed. */
 const EXIT_FLAGS = 1;
 
-export interface VerbFlags {
-  readonly values: ReadonlyMap<string, string>;
-  readonly switches: ReadonlySet<string>;
-  readonly switchedOff: ReadonlySet<string>;
-  readonly words: readonly string[];
-}
+export type Flags = CommandLine<KnownFlag>;
 
-function flagsFault(text: string): ExitFault {
-  return new ExitFault(text, EXIT_FLAGS);
-}
-
-/** Throws an `ExitFault`. */
-export function readVerbFlags(args: readonly string[], table: readonly CliFlag[]): VerbFlags {
-  const { short = {} } = specOf(table);
-  const values = new Map<string, string>();
-  const switches = new Set<string>();
-  const switchedOff = new Set<string>();
-  const words: string[] = [];
-  const flagOf = (name: string): CliFlag | undefined => {
-    const full = short[name] ?? name;
-    return table.find((flag) => flag.name === full);
-  };
-  const set = (flag: CliFlag, value: string): void => {
-    const fault = valueFault(flag, value);
-    if (fault !== null) throw flagsFault(fault);
-    if (flag.value !== '') values.set(flag.name, value);
-    else {
-      const isOn = parseBool(value) === true;
-      (isOn ? switches : switchedOff).add(flag.name);
-      (isOn ? switchedOff : switches).delete(flag.name);
-    }
-  };
-  const given = argumentsOf(args, (name) => {
-    const flag = flagOf(name);
-    return flag === undefined ? null : flag.value === '' ? 'nothing' : 'value';
+/** Parses the arguments of a subcommand that etcdctl also has. Throws an `ExitFault`. */
+export function readVerbFlags(args: readonly string[], table: readonly CliFlag[]): Flags {
+  const flags = parse(args, table, {
+    attachedValues: true,
+    check: (flag, value) => {
+      const reason = pflagValueError(flag, value);
+      if (reason === null) return accept(flag, value);
+      const names = flag.short === undefined ? `--${flag.name}` : `-${flag.short}, --${flag.name}`;
+      const text = `invalid argument ${JSON.stringify(value)} for "${names}" flag: ${reason}`;
+      return { ok: false, reason: text };
+    },
+    unknown: (name, arg) => {
+      if (!arg.startsWith('--')) return `unknown shorthand flag: '${arg[1]}' in ${redact(arg)}`;
+      const meant = nearest(
+        name,
+        table.map((flag) => flag.name),
+      );
+      // The hint has its own line because scripts compare the first line.
+      const hint = meant === null ? '' : `\nHint: did you mean --${meant}?`;
+      return `unknown flag: ${redact(arg)}${hint}`;
+    },
+    missingValue: (_flag, name) =>
+      `flag needs an argument: ${name.length === 1 ? `'${name}' in -${name}` : `--${name}`}`,
   });
-  for (const argument of given) {
-    if (argument.type === 'word') {
-      words.push(argument.text);
-      continue;
-    }
-    const { type, name } = argument;
-    if (type === 'valueless') throw flagsFault(`flag needs an argument: ${dashed(name)}`);
-    if (type === 'flag') set(flagOf(name) as CliFlag, argument.value ?? 'true');
-    else {
-      // `-wjson`: a letter and its value.
-      const flag = /^-[^-]/.test(argument.text) ? flagOf(name.slice(0, 1)) : undefined;
-      if (flag === undefined || flag.value === '') {
-        const names = table.map((one) => one.name);
-        const isLong = argument.text.startsWith('--');
-        const meant = isLong ? nearest(name, names) : null;
-        // On a line of its own: scripts compare the first.
-        const hint = meant === null ? '' : `\nHint: did you mean --${meant}?`;
-        throw flagsFault(unknownText(argument.text) + hint);
-      }
-      set(flag, argument.text.slice(2));
-    }
-  }
-  return { values, switches, switchedOff, words };
+  if (typeof flags === 'string') throw new ExitFault(flags, EXIT_FLAGS);
+  return flags;
 }
 
-function dashed(name: string): string {
-  return name.length === 1 ? `'${name}' in -${name}` : `--${name}`;
+/** Parses the arguments of any other subcommand. Returns an error message if they are invalid. */
+export function readFlags(args: readonly string[], table: readonly CliFlag[]): Flags | string {
+  return parse(args, table, {
+    check: (flag, value) =>
+      flag.type === 'bool' && parseBool(value) === null
+        ? { ok: false, reason: `--${flag.name} must be true or false, got ${value}` }
+        : accept(flag, value),
+    unknown: (name, arg) => {
+      if (!/^[a-z]/.test(name)) return `unexpected ${redact(arg)}`;
+      // If two names are equally close, prefer the flag that takes a value.
+      const names = [...table.filter(({ type }) => type !== 'bool'), ...table].map((f) => f.name);
+      const meant = name.length > 1 ? nearest(name, names) : null;
+      return `unknown flag ${redact(arg)}${meant === null ? '' : `, did you mean --${meant}?`}`;
+    },
+    missingValue: (flag) => `--${flag.name} needs a value`,
+  });
 }
 
-/** Without what may be a password: `--pasword=x`, or `-px` as elsewhere. */
-function unknownText(text: string): string {
-  if (text.startsWith('--')) return `unknown flag: ${text.replace(/=.*$/s, '')}`;
-  return `unknown shorthand flag: '${text.slice(1, 2)}' in ${text.slice(0, 2)}`;
+function parse(
+  args: readonly string[],
+  table: readonly CliFlag[],
+  syntax: Omit<FlagSyntax<CliFlag>, 'find'>,
+): Flags | string {
+  const find = (name: string) => table.find((flag) => flag.name === name || flag.short === name);
+  const parsed = parseArguments(args, { ...syntax, find });
+  return parsed.error ?? new CommandLine(table as readonly KnownFlag[], parsed);
 }
 
-function valueFault(flag: CliFlag, value: string): string | null {
-  const of = flag.short === undefined ? `--${flag.name}` : `-${flag.short}, --${flag.name}`;
-  const fault = (why: string): string =>
-    `invalid argument ${JSON.stringify(value)} for "${of}" flag: ${why}`;
-  if (flag.value === '') {
-    if (parseBool(value) !== null) return null;
-    return fault(`strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`);
+function accept(flag: CliFlag, value: string): { ok: true; value: string } {
+  return { ok: true, value: flag.type === 'bool' ? String(parseBool(value)) : value };
+}
+
+/** Removes the value, which may be a password, from `--pasword=x` or `-px`. */
+function redact(arg: string): string {
+  return arg.startsWith('--') ? arg.replace(/=.*$/s, '') : arg.slice(0, 2);
+}
+
+function pflagValueError({ type }: CliFlag, value: string): string | null {
+  if (type === 'bool' && parseBool(value) === null) {
+    return `strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`;
   }
-  if (flag.value === 'N') {
-    const number = parseGoInt(value, 0);
-    return typeof number === 'string' ? fault(number) : null;
+  if (type === 'duration' && parseDurationMs(value) === null) {
+    return `time: invalid duration ${JSON.stringify(value)}`;
   }
-  if (flag.value !== 'DURATION' || parseDurationMs(value) !== null) return null;
-  return fault(`time: invalid duration ${JSON.stringify(value)}`);
+  const number = type === 'int' ? parseGoInt(value, 0) : null;
+  return typeof number === 'string' ? number : null;
 }
 
 /**
- * A revision, a limit and the like: what is beyond 2^53 is no number of a store, and stays beyond
- * all.
+ * Returns an integer flag in Go's syntax, clamped to the safe integer range. No revision or limit
+ * reaches 2^53, so a clamped value still compares correctly.
  */
-export function numberOf(flags: VerbFlags, name: string): number {
-  const value = parseGoInt(flags.values.get(name) ?? '0', 0);
+export function numberOf(flags: Flags, name: FlagName<KnownFlag, 'int'>): number {
+  const value = parseGoInt(flags.text(name), 0);
   if (typeof value === 'string') return 0;
-  const most = BigInt(Number.MAX_SAFE_INTEGER);
-  return Number(value > most ? most : value < -most ? -most : value);
+  const max = BigInt(Number.MAX_SAFE_INTEGER);
+  return Number(value > max ? max : value < -max ? -max : value);
 }

@@ -12,11 +12,11 @@ import { Endpoints } from './endpoints.js';
 import { CONNECTION, type CliFlag } from './flag-table.js';
 import type { Output } from './output.js';
 import { Printer, formFault, isForm } from './print/printer.js';
-import { type VerbFlags, readVerbFlags } from './verb-flags.js';
+import { type Flags, readVerbFlags } from './verb-flags.js';
 import { wordBytes } from './word-bytes.js';
 
 export interface Line {
-  readonly flags: VerbFlags;
+  readonly flags: Flags;
   /** As bytes, for keys need not be text. */
   readonly words: readonly Uint8Array[];
 }
@@ -59,15 +59,15 @@ export function runVerb<T>(verb: Verb<T>, words: number): Run {
   };
 }
 
-function placeOf(flags: VerbFlags, call: Call, answer: Verb<unknown>['answer']): Place {
+function placeOf(flags: Flags, call: Call, answer: Verb<unknown>['answer']): Place {
   const { out, err, environment } = call;
   const connection = readConnection(flags, environment);
   if (typeof connection === 'string') throw new TypedFault(connection);
-  const form = settingOf(flags, environment, 'write-out') ?? 'simple';
+  const form = settingOf(flags, environment, 'write-out');
   if (!isForm(form)) throw new ExitFault('unsupported output format', EXIT_FORMAT);
   const fault = answer === null ? null : formFault(form, answer);
   if (fault !== null) throw new ExitFault(fault, EXIT_FORMAT);
-  const hex = parseBool(settingOf(flags, environment, 'hex') ?? 'false') === true;
+  const hex = parseBool(settingOf(flags, environment, 'hex')) === true;
   const printer = new Printer(form, hex, out);
   return { endpoints: new Endpoints(connection), connection, printer, out, err };
 }

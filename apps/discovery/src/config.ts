@@ -72,39 +72,39 @@ export function loadConfig(
 }
 
 function build(read: FlagReader, warnings: readonly string[]): ConfigResult {
-  const { text, list, urls, number, durationMs } = read;
   const faults: string[] = [];
   const told = { faults, warnings: [...warnings] };
   const config: DiscoveryConfig = Object.freeze({
-    listenClientUrls: list('listen-client-urls'),
-    listenMetricsUrls: list('listen-metrics-urls'),
-    advertiseUrl: text('advertise-url') === '' ? null : text('advertise-url').replace(/\/+$/, ''),
-    dataDir: text('data-dir'),
-    backend: urls('backend'),
-    backendPrefix: text('backend-prefix').replace(/\/+$/, ''),
-    backendUser: text('backend-user'),
+    listenClientUrls: read.list('listen-client-urls'),
+    listenMetricsUrls: read.list('listen-metrics-urls'),
+    advertiseUrl:
+      read.text('advertise-url') === '' ? null : read.text('advertise-url').replace(/\/+$/, ''),
+    dataDir: read.text('data-dir'),
+    backend: read.urls('backend'),
+    backendPrefix: read.text('backend-prefix').replace(/\/+$/, ''),
+    backendUser: read.text('backend-user'),
     backendFiles: {
-      caFile: text('backend-cacert'),
-      certFile: text('backend-cert'),
-      keyFile: text('backend-key'),
+      caFile: read.text('backend-cacert'),
+      certFile: read.text('backend-cert'),
+      keyFile: read.text('backend-key'),
     },
-    tokenTtlMs: durationMs('token-ttl'),
+    tokenTtlMs: read.durationMs('token-ttl'),
     initialTokens: new Map(
-      list('initial-tokens').map((pair) => {
+      read.list('initial-tokens').map((pair) => {
         const [token = '', size = ''] = pair.split('=');
         return [token, /^\d{1,4}$/.test(size) ? Number(size) : 0];
       }),
     ),
-    tokensMax: number('max-tokens'),
-    membersMax: number('max-members'),
-    valueBytesMax: number('max-value-bytes'),
-    bodyBytesMax: number('max-body-bytes'),
-    registryBytesMax: number('max-registry-bytes'),
-    waitingMax: number('max-waiting'),
-    waitMs: durationMs('wait-timeout'),
-    requestsPerSecond: number('request-rate'),
-    tokensPerMinute: number('token-rate'),
-    shutdownGraceMs: durationMs('shutdown-grace'),
+    tokensMax: read.number('max-tokens'),
+    membersMax: read.number('max-members'),
+    valueBytesMax: read.number('max-value-bytes'),
+    bodyBytesMax: read.number('max-body-bytes'),
+    registryBytesMax: read.number('max-registry-bytes'),
+    waitingMax: read.number('max-waiting'),
+    waitMs: read.durationMs('wait-timeout'),
+    requestsPerSecond: read.number('request-rate'),
+    tokensPerMinute: read.number('token-rate'),
+    shutdownGraceMs: read.durationMs('shutdown-grace'),
     clientTls: readClientTls(read, told),
     ...readLogConfig(read, faults),
   });

@@ -82,40 +82,40 @@ export function loadConfig(
 }
 
 function build(read: FlagReader, warnings: readonly string[]): ConfigResult {
-  const { text, list, urls, number, bool, durationMs } = read;
   const discovery: DiscoveryFlags = Object.freeze({
-    url: text('discovery'),
-    proxy: text('discovery-proxy'),
-    token: text('discovery-token'),
-    endpoints: urls('discovery-endpoints'),
-    user: text('discovery-user'),
-    caFile: text('discovery-cacert'),
-    certFile: text('discovery-cert'),
-    keyFile: text('discovery-key'),
+    url: read.text('discovery'),
+    proxy: read.text('discovery-proxy'),
+    token: read.text('discovery-token'),
+    endpoints: read.urls('discovery-endpoints'),
+    user: read.text('discovery-user'),
+    caFile: read.text('discovery-cacert'),
+    certFile: read.text('discovery-cert'),
+    keyFile: read.text('discovery-key'),
   });
   const byDiscovery = asksDiscovery(discovery);
-  const isAnyServer = bool('insecure-skip-tls-verify');
+  const isAnyServer = read.bool('insecure-skip-tls-verify');
   const faults: string[] = [];
   const told = { faults, warnings: [...warnings] };
   const config: GatewayConfig = Object.freeze({
-    name: text('name'),
-    endpoints: byDiscovery && text('endpoints') === DEFAULT_ENDPOINTS ? [] : urls('endpoints'),
+    name: read.text('name'),
+    endpoints:
+      byDiscovery && read.text('endpoints') === DEFAULT_ENDPOINTS ? [] : read.urls('endpoints'),
     discovery,
-    listenClientUrls: list('listen-client-urls'),
-    listenMetricsUrls: list('listen-metrics-urls'),
-    cors: list('cors'),
-    hostWhitelist: list('host-whitelist'),
-    jsonGateway: bool('enable-grpc-gateway'),
-    v2: bool('enable-v2'),
-    console: bool('console'),
-    requestBytesMax: number('max-request-bytes'),
-    concurrentStreamsMax: number('max-concurrent-streams'),
-    keepaliveMinTimeMs: durationMs('grpc-keepalive-min-time'),
-    keepaliveIntervalMs: durationMs('grpc-keepalive-interval'),
-    keepaliveTimeoutMs: durationMs('grpc-keepalive-timeout'),
-    electionTimeoutMs: number('election-timeout'),
-    shutdownGraceMs: durationMs('shutdown-grace'),
-    extensiveMetrics: text('metrics') === 'extensive',
+    listenClientUrls: read.list('listen-client-urls'),
+    listenMetricsUrls: read.list('listen-metrics-urls'),
+    cors: read.list('cors'),
+    hostWhitelist: read.list('host-whitelist'),
+    jsonGateway: read.bool('enable-grpc-gateway'),
+    v2: read.bool('enable-v2'),
+    console: read.bool('console'),
+    requestBytesMax: read.number('max-request-bytes'),
+    concurrentStreamsMax: read.number('max-concurrent-streams'),
+    keepaliveMinTimeMs: read.durationMs('grpc-keepalive-min-time'),
+    keepaliveIntervalMs: read.durationMs('grpc-keepalive-interval'),
+    keepaliveTimeoutMs: read.durationMs('grpc-keepalive-timeout'),
+    electionTimeoutMs: read.number('election-timeout'),
+    shutdownGraceMs: read.durationMs('shutdown-grace'),
+    extensiveMetrics: read.text('metrics') === 'extensive',
     clientTls: readClientTls(read, told),
     peerTls: readTlsFiles(read, 'peer-', faults, isAnyServer ? NO_CERTIFICATE : null),
     peerTlsAnyServer: isAnyServer,

@@ -46,14 +46,14 @@ export function readDiff(
   if (typeof line === 'string') return usageFault(line);
   const range = readRange(line.flags);
   if (typeof range === 'string') return usageFault(range);
-  const [first, second, ...more] = line.flags.every.get('rev') ?? [];
+  const [first, second, ...more] = line.flags.all('rev');
   if (first === undefined) return usageFault('diff requires --rev, the revision to compare from');
   if (more.length > 0) return usageFault('--rev can be given at most twice');
   const from = readRevision(first);
   if (typeof from === 'string') return usageFault(from);
   const to = second === undefined ? 0 : readRevision(second);
   if (typeof to === 'string') return usageFault(to);
-  return { type: 'diff', line, range, from, to, keysOnly: line.flags.switches.has('keys-only') };
+  return { type: 'diff', line, range, from, to, keysOnly: line.flags.bool('keys-only') };
 }
 
 export async function runDiff(

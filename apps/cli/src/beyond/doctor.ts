@@ -39,7 +39,7 @@ export function readDoctor(
   if (typeof line === 'string') return usageFault(line, EXIT_UNKNOWN);
   const [word] = line.flags.words;
   if (word !== undefined) return usageFault(`unexpected argument ${word}`, EXIT_UNKNOWN);
-  return { type: 'doctor', line, hashes: line.flags.switches.has('hash') };
+  return { type: 'doctor', line, hashes: line.flags.bool('hash') };
 }
 
 /** The exit code. */

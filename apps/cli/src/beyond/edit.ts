@@ -40,7 +40,7 @@ export function readEdit(
   const [word = '', more] = line.flags.words;
   if (word === '' || more !== undefined)
     return usageFault('edit requires exactly one KEY argument');
-  return { type: 'edit', line, key: encodeUtf8(word), hex: line.flags.switches.has('hex') };
+  return { type: 'edit', line, key: encodeUtf8(word), hex: line.flags.bool('hex') };
 }
 
 export interface EditPlace {

@@ -35,7 +35,7 @@ export function readExport(
   if (typeof line === 'string') return usageFault(line);
   const range = readRange(line.flags);
   if (typeof range === 'string') return usageFault(range);
-  const rev = line.flags.values.get('rev');
+  const rev = line.flags.given('rev');
   const revision = rev === undefined ? 0 : readRevision(rev);
   if (typeof revision === 'string') return usageFault(revision);
   return { type: 'export', line, range, revision };

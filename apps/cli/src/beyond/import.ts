@@ -38,7 +38,6 @@ export interface ImportCommand {
   readonly txnOps: number;
 }
 
-const TXN_OPS = 128;
 const TXN_OPS_MAX = 100_000;
 /** Transactions that are under way at once. */
 const TOGETHER = 4;
@@ -49,28 +48,28 @@ export function readImport(
 ): ImportCommand | CommandFault {
   const line = readOwnLine(args, environment, IMPORT);
   if (typeof line === 'string') return usageFault(line);
-  const { values, switches, words } = line.flags;
-  const [path, more] = words;
+  const { flags } = line;
+  const [path, more] = flags.words;
   if (path === undefined)
     return usageFault('import requires a FILE argument, or - for standard input');
   if (more !== undefined) return usageFault(`unexpected argument: ${more}`);
-  const ops = values.get('max-txn-ops') ?? String(TXN_OPS);
+  const ops = flags.text('max-txn-ops');
   const txnOps = /^\d{1,6}$/.test(ops) ? Number(ops) : 0;
   if (txnOps < 2 || txnOps > TXN_OPS_MAX) {
     return usageFault(`--max-txn-ops must be an integer from 2 to ${TXN_OPS_MAX}, got ${ops}`);
   }
-  const destination = values.get('dest-prefix');
-  const deletesOthers = switches.has('delete-others');
+  const destination = flags.given('dest-prefix');
+  const deletesOthers = flags.bool('delete-others');
   if (deletesOthers && path === '-') {
     return usageFault('--delete-others requires a FILE; it cannot be used with standard input');
   }
   return {
     ...{ type: 'import', line, path: path === '-' ? null : path, deletesOthers, txnOps },
     renaming: {
-      prefix: encodeUtf8(values.get('prefix') ?? ''),
+      prefix: encodeUtf8(flags.text('prefix')),
       destination: destination === undefined ? null : encodeUtf8(destination),
     },
-    rules: { onlyAbsent: switches.has('only-absent'), dryRun: switches.has('dry-run') },
+    rules: { onlyAbsent: flags.bool('only-absent'), dryRun: flags.bool('dry-run') },
   };
 }
 

@@ -1,11 +1,11 @@
 /** What commands that etcdctl does not have read of a line alike: the cluster, keys, the form of output. */
 import { EMPTY_BYTES, encodeUtf8 } from '@conclave/base';
-import { type Flags, readFlags } from '@conclave/process';
 import { endOfPrefix } from '../auth-command-line.js';
 import type { CommandFault } from '../command-fault.js';
 import { EXIT_USAGE } from '../commands/usage-fault.js';
 import { type Connection, type Environment, readConnection, settingOf } from '../connection.js';
-import { CONNECTION, type CliFlag, specOf } from '../flag-table.js';
+import { CONNECTION, type CliFlag } from '../flag-table.js';
+import { type Flags, readFlags } from '../verb-flags.js';
 
 export interface OwnLine {
   readonly flags: Flags;
@@ -33,11 +33,11 @@ export function readOwnLine(
   environment: Environment,
   own: readonly CliFlag[],
 ): OwnLine | string {
-  const flags = readFlags(args.slice(1), specOf([...CONNECTION, ...own]));
+  const flags = readFlags(args.slice(1), [...CONNECTION, ...own]);
   if (typeof flags === 'string') return flags;
   const connection = readConnection(flags, environment);
   if (typeof connection === 'string') return connection;
-  const format = settingOf(flags, environment, 'write-out') ?? 'simple';
+  const format = settingOf(flags, environment, 'write-out');
   if (format !== 'simple' && format !== 'json') {
     return `--write-out must be simple or json for this command, got ${format}`;
   }
@@ -45,13 +45,13 @@ export function readOwnLine(
 }
 
 /** `KEY`, `KEY --prefix`, or nothing: all keys. */
-export function readRange({ words, switches }: Flags): KeyRange | string {
-  const [word, more] = words;
+export function readRange(flags: Flags): KeyRange | string {
+  const [word, more] = flags.words;
   if (more !== undefined) return `unexpected argument: ${more}`;
-  if (word === undefined || (word === '' && switches.has('prefix'))) return ALL_KEYS;
+  if (word === undefined || (word === '' && flags.bool('prefix'))) return ALL_KEYS;
   if (word === '') return 'KEY must not be empty';
   const key = encodeUtf8(word);
-  return { key, rangeEnd: switches.has('prefix') ? endOfPrefix(key) : EMPTY_BYTES };
+  return { key, rangeEnd: flags.bool('prefix') ? endOfPrefix(key) : EMPTY_BYTES };
 }
 
 /** A revision: a number above 0. */

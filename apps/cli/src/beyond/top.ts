@@ -41,7 +41,7 @@ export function readTop(
   if (typeof line === 'string') return usageFault(line);
   const [word] = line.flags.words;
   if (word !== undefined) return usageFault(`unexpected argument: ${word}`);
-  const interval = line.flags.values.get('interval') ?? '2s';
+  const interval = line.flags.text('interval');
   const intervalMs = parseWaitMs(interval);
   if (intervalMs === null || intervalMs < INTERVAL_MS_MIN) {
     return usageFault(`--interval must be a duration of at least 500ms, got ${interval}`);

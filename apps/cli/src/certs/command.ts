@@ -1,8 +1,7 @@
 /** `conclavectl certs init|renew|revoke`: reads the command line, does it, and tells the flags that use the files. */
 import { resolve } from 'node:path';
-import { type Flags, readFlags } from '@conclave/process';
 import { countText } from '../count-text.js';
-import { CERTS, specOf } from '../flag-table.js';
+import { CERTS } from '../flag-table.js';
 import type { Output } from '../output.js';
 import {
   CertificateFault,
@@ -21,6 +20,7 @@ import {
   renewRevocations,
   revokeCertificates,
 } from './revocations.js';
+import { type Flags, readFlags } from '../verb-flags.js';
 
 const EXIT_TROUBLE = 1;
 const EXIT_USAGE = 2;
@@ -66,7 +66,7 @@ type CertsCommand =
 
 /** A text is what is wrong. */
 export function readCerts(args: readonly string[]): CertsCommand | string {
-  const flags = readFlags(args, specOf(CERTS));
+  const flags = readFlags(args, CERTS);
   if (typeof flags === 'string') return flags;
   const [verb, directory, ...rest] = flags.words;
   if (verb !== 'init' && verb !== 'renew' && verb !== 'revoke') {
@@ -77,12 +77,12 @@ export function readCerts(args: readonly string[]): CertsCommand | string {
   if (typeof days === 'string') return days;
   if (verb === 'revoke') return readRevoke(resolve(directory), rest, days, flags);
   if (rest.length > 0) return `unexpected argument: ${rest[0]}`;
-  const listOf = (name: string): string[] | null => {
-    const parts = flags.values.get(name)?.split(',') ?? null;
+  const listOf = (name: 'hosts' | 'users'): string[] | null => {
+    const parts = flags.given(name)?.split(',') ?? null;
     return parts?.map((part) => part.trim()).filter((part) => part !== '') ?? null;
   };
   const hosts = listOf('hosts');
-  const users = listOf('users') ?? (verb === 'init' ? ['root'] : []);
+  const users = listOf('users') ?? (verb === 'init' ? [flags.text('users')] : []);
   if (hosts === null ? verb === 'init' : hosts.length === 0) {
     return '--hosts must list the hosts of the members and gateways, such as a.example.org,10.0.0.1';
   }
@@ -104,13 +104,13 @@ function readRevoke(
   flags: Flags,
 ): CertsCommand | string {
   if (names.length === 0) return 'certs revoke requires a user name or a certificate file';
-  const other = ['hosts', 'users'].find((name) => flags.values.has(name));
+  const other = (['hosts', 'users'] as const).find((name) => flags.isSet(name));
   if (other !== undefined) return `certs revoke does not accept --${other}`;
   return { verb: 'revoke', options: { directory, names, days } };
 }
 
 function readDays(flags: Flags): number | string {
-  const days = flags.values.get('days') ?? '365';
+  const days = flags.text('days');
   if (/^[1-9]\d{0,3}$/.test(days) && Number(days) <= DAYS_MAX) return Number(days);
   return `--days must be an integer from 1 to ${DAYS_MAX}, got ${days}`;
 }

@@ -34,23 +34,22 @@ interface CheckAsked {
   readonly defragments: boolean;
 }
 
-function readCheck(prefix: string): (line: Line) => CheckAsked {
-  return ({ flags }) => {
-    const load = flags.values.get('load') ?? 's';
-    const model = ALIASES[load];
-    if (model === undefined) throw new ExitFault(`unknown load option ${load}`, EXIT_FORMAT);
-    return {
-      ...{ model, prefix: flags.values.get('prefix') ?? prefix },
-      compacts: flags.switches.has('auto-compact'),
-      defragments: flags.switches.has('auto-defrag'),
-    };
+function readCheck({ flags }: Line): CheckAsked {
+  const load = flags.text('load');
+  const model = ALIASES[load];
+  if (model === undefined) throw new ExitFault(`unknown load option ${load}`, EXIT_FORMAT);
+  return {
+    model,
+    prefix: flags.text('prefix'),
+    compacts: flags.bool('auto-compact'),
+    defragments: flags.bool('auto-defrag'),
   };
 }
 
 export const perfVerb: Verb<CheckAsked> = {
   flags: CHECK_PERF,
   answer: null,
-  read: readCheck('/etcdctl-check-perf/'),
+  read: readCheck,
   run: async (asked, place) => {
     const { model, prefix } = asked;
     await wantEmpty(prefix, "'etcdctl del --prefix %s'", place);
@@ -99,7 +98,7 @@ function judge(result: LoadResult, rate: number, { out }: Place): number {
 export const datascaleVerb: Verb<CheckAsked> = {
   flags: CHECK_DATASCALE,
   answer: null,
-  read: readCheck('/etcdctl-check-datascale/'),
+  read: readCheck,
   run: async (asked, place) => {
     const { model, prefix } = asked;
     const { out, connection } = place;

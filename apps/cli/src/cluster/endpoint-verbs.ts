@@ -145,7 +145,7 @@ export const defragVerb: Verb<DefragAsked> = {
   flags: DEFRAG,
   answer: null,
   read: (line, call) => {
-    const dataDir = line.flags.values.get('data-dir') || null;
+    const dataDir = line.flags.given('data-dir') || null;
     if (dataDir === null && call.program === 'etcdutl') {
       throw new ExitFault('required flag(s) "data-dir" not set', EXIT_TROUBLE);
     }

@@ -18,7 +18,7 @@ export interface NamedEndpoint {
 
 export function readEndpoints({ flags }: Line, { environment }: Call): EndpointsAsked {
   const names = endpointNames(settingOf(flags, environment, 'endpoints'));
-  return { names, ofCluster: flags.switches.has('cluster') };
+  return { names, ofCluster: flags.bool('cluster') };
 }
 
 export async function endpointsOf(

@@ -63,7 +63,7 @@ export const compactionVerb: Verb<{ readonly revision: number; readonly physical
     }
     const revision = parseGoInt(decodeUtf8(word), 10);
     if (typeof revision === 'string') throw new ExitFault(revision, EXIT_TROUBLE);
-    return { revision: Number(revision), physical: flags.switches.has('physical') };
+    return { revision: Number(revision), physical: flags.bool('physical') };
   },
   // In every form the same words.
   run: async (request, { endpoints, out }) => {

@@ -16,7 +16,7 @@ export const memberListVerb: Verb<{ readonly linearizable: boolean }> = {
   flags: MEMBER,
   answer: MemberListResponse,
   read: ({ flags }) => {
-    const consistency = flags.values.get('consistency') ?? 'l';
+    const consistency = flags.text('consistency');
     if (consistency === 'l' || consistency === 's') return { linearizable: consistency === 'l' };
     const text = `unknown consistency flag ${JSON.stringify(consistency)}`;
     throw new ExitFault(text, EXIT_FORMAT);
@@ -27,13 +27,16 @@ export const memberListVerb: Verb<{ readonly linearizable: boolean }> = {
 };
 
 function peerURLsOf({ flags }: Line): readonly string[] {
-  const urls = (flags.values.get('peer-urls') ?? '').split(',').filter((url) => url !== '');
+  const urls = flags
+    .text('peer-urls')
+    .split(',')
+    .filter((url) => url !== '');
   if (urls.length === 0) throw new TypedFault('member peer urls not provided');
   return urls;
 }
 
 function waitMsOf({ flags }: Line): number {
-  const text = flags.values.get('wait-timeout') ?? '10m';
+  const text = flags.text('wait-timeout');
   const waitMs = parseWaitMs(text);
   if (waitMs === null)
     throw new TypedFault(`--wait-timeout must be a duration such as 10m, got ${text}`);
@@ -60,7 +63,7 @@ export const memberAddVerb: Verb<AddAsked> = {
       const hints = urls.map((url) => `, did you mean --peer-urls=${url}`);
       throw new TypedFault(`too many arguments${hints.join('')}`);
     }
-    const learner = line.flags.switches.has('learner');
+    const learner = line.flags.bool('learner');
     const plain = program === 'etcdctl';
     return { name, peerURLs: peerURLsOf(line), learner, waitMs: waitMsOf(line), plain };
   },
@@ -128,9 +131,9 @@ export const memberReplaceVerb: Verb<ReplaceAsked> = {
   answer: null,
   read: (line) => ({
     id: idOf(line),
-    name: line.flags.values.get('name') ?? '',
+    name: line.flags.text('name'),
     peerURLs: peerURLsOf(line),
-    force: line.flags.switches.has('force'),
+    force: line.flags.bool('force'),
     waitMs: waitMsOf(line),
   }),
   run: (asked, { endpoints, out, err, printer }: Place) => {

@@ -1,5 +1,5 @@
 /** From a line to the command that it calls, or to its help. */
-import { CONNECTION, specOf } from '../flag-table.js';
+import { CONNECTION_SWITCHES } from '../flag-table.js';
 import { printHint } from '../hints/print-hint.js';
 import { type Call, type Command, programOf } from './command.js';
 import { COMMANDS } from './command-table.js';
@@ -14,7 +14,7 @@ export async function dispatch(call: Call): Promise<number> {
   const { args, program, err } = call;
   const other = program === 'conclavectl' ? programOf(args[0]) : null;
   if (other !== null) return dispatch({ ...call, program: other, args: args.slice(1) });
-  const found = findCommand(args, COMMANDS, specOf(CONNECTION).switches);
+  const found = findCommand(args, COMMANDS, CONNECTION_SWITCHES);
   const isAsked = (flags: readonly string[]): boolean => {
     const end = args.indexOf('--');
     return (end < 0 ? args : args.slice(0, end)).some((arg) => flags.includes(arg));

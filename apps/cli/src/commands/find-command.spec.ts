@@ -1,11 +1,11 @@
-import { CONNECTION, specOf } from '../flag-table.js';
+import { CONNECTION_SWITCHES } from '../flag-table.js';
 import { COMMANDS } from './command-table.js';
 import { findCommand } from './find-command.js';
 
 /** The line as the command gets it, or what it is instead. */
 function called(line: string): string {
   const args = line.split(' ').filter((word) => word !== '');
-  const found = findCommand(args, COMMANDS, specOf(CONNECTION).switches);
+  const found = findCommand(args, COMMANDS, CONNECTION_SWITCHES);
   if (found.type === 'command') return found.args.join(' ');
   if (found.type === 'family') return `family ${found.path}`;
   return `unknown ${found.path}${found.meant === null ? '' : `, meant ${found.meant}`}`;

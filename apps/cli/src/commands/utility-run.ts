@@ -1,13 +1,14 @@
 /** `help`, `options` and `version`. */
-import { CONCLAVE_VERSION, ETCD_VERSION, readFlags } from '@conclave/process';
+import { CONCLAVE_VERSION, ETCD_VERSION } from '@conclave/process';
 import { coloursFor } from '../colour.js';
 import { SCRIPTS, completionScript } from '../completion/scripts.js';
-import { CONNECTION, specOf } from '../flag-table.js';
+import { CONNECTION, CONNECTION_SWITCHES } from '../flag-table.js';
 import type { Call, Program, Run } from './command.js';
 import { COMMANDS } from './command-table.js';
 import { findCommand } from './find-command.js';
 import { Help } from './help.js';
 import { EXIT_USAGE, unknownCommand } from './usage-fault.js';
+import { readFlags } from '../verb-flags.js';
 
 /** As etcdctl says it: without the patch. */
 const API_VERSION = ETCD_VERSION.replace(/\.\d+$/, '');
@@ -25,7 +26,7 @@ export function helpFor(program: Program): Help {
 /** Flags change nothing here, but those of a connection may have a value behind them. */
 function wordsBehind({ args }: Call): readonly string[] {
   const rest = args.slice(1);
-  const flags = readFlags(rest, specOf(CONNECTION));
+  const flags = readFlags(rest, CONNECTION);
   return typeof flags === 'string' ? rest.filter((arg) => !arg.startsWith('-')) : flags.words;
 }
 
@@ -34,7 +35,7 @@ export const runHelp: Run = async (call) => {
   const words = wordsBehind(call);
   const help = helpFor(call.program);
   if (words.length === 0) return print(call, help.all());
-  const found = findCommand(words, COMMANDS, specOf(CONNECTION).switches);
+  const found = findCommand(words, COMMANDS, CONNECTION_SWITCHES);
   switch (found.type) {
     case 'command':
       return print(call, help.one(found.command));

@@ -1,12 +1,12 @@
 /** Keys, members and the like, as the cluster of the line knows them; quick, quiet, or not at all. */
 import { decodeUtf8, encodeUtf8, fromByteString, hexId, toByteString } from '@conclave/base';
 import { prefixEnd } from '@conclave/mvcc';
-import { readFlags } from '@conclave/process';
 import { AuthService, ClusterService, KvService } from '@conclave/wire';
 import { type Environment, readConnection } from '../connection.js';
 import { Endpoints } from '../endpoints.js';
-import { CONNECTION, specOf } from '../flag-table.js';
+import { CONNECTION } from '../flag-table.js';
 import type { Candidate } from './complete.js';
+import { readFlags } from '../verb-flags.js';
 
 /** Who has to wait longer types it. */
 const TIMEOUT_MS = 400;
@@ -39,18 +39,16 @@ function connectionOf(
   words: readonly string[],
   environment: Environment,
 ): (ReturnType<typeof readConnection> & object) | null {
-  const known = specOf(CONNECTION);
   const taken: string[] = [];
   for (let at = 0; at < words.length; at++) {
     const word = words[at] as string;
     const [, name = '', , value] = /^--?([^=]+)(=([\s\S]*))?$/.exec(word) ?? [];
-    if (known.switches.includes(name)) taken.push(word);
-    else if (known.values.includes(name)) {
-      taken.push(word);
-      if (value === undefined) taken.push(words[++at] ?? '');
-    }
+    const flag = CONNECTION.find((known) => known.name === name);
+    if (flag === undefined) continue;
+    taken.push(word);
+    if (flag.type !== 'bool' && value === undefined) taken.push(words[++at] ?? '');
   }
-  const flags = readFlags(taken, known);
+  const flags = readFlags(taken, CONNECTION);
   if (typeof flags === 'string') return null;
   const connection = readConnection(flags, environment);
   if (typeof connection === 'string' || connection.login?.password === null) return null;

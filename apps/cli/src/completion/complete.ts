@@ -23,7 +23,13 @@ const VALUES: Readonly<Record<string, WordKind>> = {
 };
 
 const NOTHING: Wanted = { type: 'these', candidates: [] };
-const HELP: CliFlag = { name: 'help', value: '', fallback: '', help: 'show help for this command' };
+const HELP: CliFlag = {
+  name: 'help',
+  type: 'bool',
+  value: '',
+  fallback: '',
+  help: 'show help for this command',
+};
 
 /** `words`: of the line, without the program; the last one is being typed, and may be empty. */
 export function wantedAt(words: readonly string[], commands: readonly Command[]): Wanted {

@@ -24,7 +24,7 @@ export const runFileHash: Run = (call) =>
       const count = flags.words.length;
       throw new ExitFault(`accepts 1 arg(s), received ${count}`, EXIT_TROUBLE);
     }
-    const form = flags.values.get('write-out') ?? 'simple';
+    const form = flags.text('write-out');
     if (!isForm(form)) throw new ExitFault('unsupported output format', EXIT_FORMAT);
     if (form === 'protobuf') {
       throw new ExitFault('protobuf not supported as output format', EXIT_FORMAT);
@@ -78,14 +78,14 @@ function hashLines(found: FileHash, form: Form): readonly string[] {
 /** `migrate` with `--target-version`: the storage of an etcd made that of another release. */
 export const runStorageMigration: Run = (call) =>
   askCluster({ type: 'migrate' }, call, async () => {
-    const { values, switches } = readVerbFlags(call.args.slice(1), MIGRATE_STORAGE);
-    const missing = ['data-dir', 'target-version'].filter((name) => !values.has(name));
+    const flags = readVerbFlags(call.args.slice(1), MIGRATE_STORAGE);
+    const missing = (['data-dir', 'target-version'] as const).filter((name) => !flags.isSet(name));
     if (missing.length > 0) {
       const names = missing.map((name) => JSON.stringify(name)).join(', ');
       throw new ExitFault(`required flag(s) ${names} not set`, EXIT_TROUBLE);
     }
-    const dataDir = values.get('data-dir') as string;
+    const dataDir = flags.text('data-dir');
     if (dataDir === '') throw new TypedFault('--data-dir must not be empty');
-    const minor = readTarget(values.get('target-version') as string);
-    await migrateStorage({ dataDir, minor, force: switches.has('force') }, call.err);
+    const minor = readTarget(flags.text('target-version'));
+    await migrateStorage({ dataDir, minor, force: flags.bool('force') }, call.err);
   });

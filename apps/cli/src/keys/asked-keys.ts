@@ -20,8 +20,8 @@ const ZERO = Uint8Array.of(0);
 /** Of `get` and `del`. Throws a `TypedFault`. */
 export function readKeys({ flags, words }: Line): AskedKeys {
   const [key = EMPTY_BYTES, end] = words;
-  const isPrefix = flags.switches.has('prefix');
-  const isOpen = flags.switches.has('from-key');
+  const isPrefix = flags.bool('prefix');
+  const isOpen = flags.bool('from-key');
   if (isPrefix && isOpen) {
     throw new TypedFault('`--prefix` and `--from-key` cannot be set at the same time, choose one');
   }
@@ -30,7 +30,7 @@ export function readKeys({ flags, words }: Line): AskedKeys {
       'too many arguments, only accept one argument when `--prefix` or `--from-key` is set',
     );
   }
-  if (flags.switches.has('glob')) {
+  if (flags.bool('glob')) {
     if (isPrefix || isOpen || end !== undefined) {
       throw new TypedFault('--glob cannot be combined with --prefix, --from-key or a range end');
     }

@@ -40,9 +40,9 @@ export function readDel(line: Line): DelAsked {
     );
   }
   const { key, rangeEnd } = readKeys(line);
-  const isMeant = end === undefined || flags.switches.has('range');
+  const isMeant = end === undefined || flags.bool('range');
   return {
-    request: DeleteRangeRequest.create({ key, rangeEnd, prevKv: flags.switches.has('prev-kv') }),
+    request: DeleteRangeRequest.create({ key, rangeEnd, prevKv: flags.bool('prev-kv') }),
     warning: isMeant
       ? null
       : `Warning: Keys between ${goQuote(first)} and ${goQuote(end)} will be deleted. Please interrupt the ` +

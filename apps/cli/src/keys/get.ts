@@ -40,13 +40,12 @@ export const getVerb: Verb<GetAsked> = {
   flags: GET,
   answer: RangeResponse,
   read: (line) => {
-    const { switches } = line.flags;
     const keys = readKeys(line);
     return {
       keys,
       request: readRange(line, keys),
-      valuesOnly: switches.has('print-value-only'),
-      streams: switches.has('stream'),
+      valuesOnly: line.flags.bool('print-value-only'),
+      streams: line.flags.bool('stream'),
     };
   },
   run: async (asked, place) => {
@@ -74,27 +73,26 @@ export function readRange(line: Line, keys: AskedKeys): RangeRequest {
       'get command needs one argument as key and an optional argument as range_end',
     );
   }
-  const of = (name: string): string => flags.values.get(name) ?? '';
-  const [keysOnly, countOnly] = ['keys-only', 'count-only'].map((name) => flags.switches.has(name));
-  if (keysOnly === true && countOnly === true) {
+  const [keysOnly, countOnly] = [flags.bool('keys-only'), flags.bool('count-only')];
+  if (keysOnly && countOnly) {
     throw new TypedFault(
       '`--keys-only` and `--count-only` cannot be set at the same time, choose one',
     );
   }
-  const consistency = flags.values.get('consistency') ?? 'l';
+  const consistency = flags.text('consistency');
   if (!['l', 's'].includes(consistency)) {
     throw valueFault(`unknown consistency flag ${JSON.stringify(consistency)}`);
   }
-  const sortOrder = ORDERS[of('order').toUpperCase()];
-  if (sortOrder === undefined) throw valueFault(`bad sort order ${of('order')}`);
-  const sortTarget = TARGETS[of('sort-by').toUpperCase()];
-  if (sortTarget === undefined) throw valueFault(`bad sort target ${of('sort-by')}`);
+  const sortOrder = ORDERS[flags.text('order').toUpperCase()];
+  if (sortOrder === undefined) throw valueFault(`bad sort order ${flags.text('order')}`);
+  const sortTarget = TARGETS[flags.text('sort-by').toUpperCase()];
+  if (sortTarget === undefined) throw valueFault(`bad sort target ${flags.text('sort-by')}`);
   // Keys come in their order by themselves; a member asked to sort them would read all for a limit
   // of one.
   const isSorted = sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND;
   return RangeRequest.create({
-    ...{ key: keys.key, rangeEnd: keys.rangeEnd, keysOnly: keysOnly === true },
-    ...{ countOnly: countOnly === true, serializable: consistency === 's' },
+    ...{ key: keys.key, rangeEnd: keys.rangeEnd, keysOnly },
+    ...{ countOnly, serializable: consistency === 's' },
     ...{ limit: numberOf(flags, 'limit'), revision: Math.max(0, numberOf(flags, 'rev')) },
     ...{ sortOrder: isSorted ? SortOrder.NONE : sortOrder, sortTarget },
     ...bounds(line, 'create'),
@@ -103,7 +101,7 @@ export function readRange(line: Line, keys: AskedKeys): RangeRequest {
 }
 
 function bounds({ flags }: Line, of: 'create' | 'mod'): Partial<RangeRequest> {
-  const [min, max] = [`min-${of}-rev`, `max-${of}-rev`].map((name) =>
+  const [min, max] = ([`min-${of}-rev`, `max-${of}-rev`] as const).map((name) =>
     Math.max(0, numberOf(flags, name)),
   ) as [number, number];
   if (max > 0 && min > max) {

@@ -32,13 +32,13 @@ export const putVerb: Verb<PutRequest> = {
 export function readPut({ flags, words }: Line, input: () => Uint8Array): PutRequest {
   const [key, given] = words;
   if (key === undefined) throw new TypedFault(USAGE);
-  const [ignoreValue, ignoreLease, prevKv] = ['ignore-value', 'ignore-lease', 'prev-kv'].map(
-    (name) => flags.switches.has(name),
-  ) as [boolean, boolean, boolean];
+  const ignoreValue = flags.bool('ignore-value');
+  const ignoreLease = flags.bool('ignore-lease');
+  const prevKv = flags.bool('prev-kv');
   if (ignoreValue && given !== undefined) {
     throw new TypedFault("put command needs only 1 argument when 'ignore-value' is set");
   }
-  const lease = parseGoInt(flags.values.get('lease') ?? '0', 16);
+  const lease = parseGoInt(flags.text('lease'), 16);
   if (typeof lease === 'string') {
     throw new TypedFault(`bad lease ID (${lease}), expecting ID in Hex`);
   }

@@ -8,7 +8,7 @@ import { TypedFault } from '../command-fault.js';
 import { DEL, GET, PUT, TXN } from '../flag-table.js';
 import { InputLines } from '../standard-input.js';
 import type { Line, Verb } from '../verb.js';
-import { type VerbFlags, readVerbFlags } from '../verb-flags.js';
+import { type Flags, readVerbFlags } from '../verb-flags.js';
 import { readKeys } from './asked-keys.js';
 import { readCompare } from './compare-text.js';
 import { readDel } from './del.js';
@@ -44,7 +44,7 @@ export const txnVerb: Verb<boolean> = {
   answer: TxnResponse,
   read: ({ flags, words }) => {
     if (words.length > 0) throw new TypedFault('txn command does not accept argument');
-    return flags.switches.has('interactive');
+    return flags.bool('interactive');
   },
   run: async (isInteractive, { endpoints, printer, out }) => {
     const input = new InputLines(LINE_BYTES_MAX);
@@ -79,7 +79,7 @@ export function readOperation(line: string): RequestOp {
   const named = Object.entries(OPERATIONS).find(([name]) => name.startsWith(words[0] as string));
   if (named === undefined) throw inputFault(`invalid txn request: ${shown(line)}`);
   const [, [table, read]] = named;
-  let flags: VerbFlags;
+  let flags: Flags;
   try {
     flags = readVerbFlags(words.slice(1), table);
   } catch {

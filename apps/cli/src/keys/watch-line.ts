@@ -43,19 +43,19 @@ export function readWatch(
   }
   const [key, end, ...more] = preset.length > 0 ? preset : words;
   if (key === undefined || more.length > 0) throw new TypedFault(COUNT);
-  const isPrefix = flags.switches.has('prefix');
+  const isPrefix = flags.bool('prefix');
   if (end !== undefined && isPrefix) {
     throw new KeysFault('`range_end` and `--prefix` are mutually exclusive');
   }
-  const isName = flags.switchedOff.has('glob') || end !== undefined || isPrefix;
-  const isPattern = flags.switches.has('glob') || (hasPatterns && !isName && key.includes(STAR));
+  const isName = flags.given('glob') === 'false' || end !== undefined || isPrefix;
+  const isPattern = flags.bool('glob') || (hasPatterns && !isName && key.includes(STAR));
   return {
     keys: isPattern
       ? patternOf(key, end, isPrefix)
       : namedKeys(key, end, isPrefix ? 'prefix' : 'one'),
     revision: Math.max(0, numberOf(flags, 'rev')),
-    prevKv: flags.switches.has('prev-kv'),
-    progressNotify: flags.switches.has('progress-notify'),
+    prevKv: flags.bool('prev-kv'),
+    progressNotify: flags.bool('progress-notify'),
   };
 }
 

@@ -33,7 +33,7 @@ export const watchVerb: Verb<WatchVerb> = {
     const at = args.indexOf('--');
     const command = at < 0 ? null : args.slice(at + 1);
     const rest = { preset, hasPatterns, command: command ?? [] };
-    if (flags.switches.has('interactive')) return { asked: null, ...rest };
+    if (flags.bool('interactive')) return { asked: null, ...rest };
     const own = words.slice(0, words.length - rest.command.length);
     return { asked: readWatch({ flags, words: own, command }, preset, hasPatterns), ...rest };
   },

@@ -57,7 +57,7 @@ export const timeToLiveVerb: Verb<{ readonly ID: bigint; readonly keys: boolean 
   answer: LeaseTimeToLiveResponse,
   read: (line) => ({
     ID: leaseOf(line, 'lease timetolive command needs lease ID as argument'),
-    keys: line.flags.switches.has('keys'),
+    keys: line.flags.bool('keys'),
   }),
   run: async (request, { endpoints, printer }) => {
     const asked = endpoints.ask(LeaseService.leaseTimeToLive, request);
@@ -81,7 +81,7 @@ export const keepAliveVerb: Verb<{ readonly id: bigint; readonly isOnce: boolean
   answer: LeaseKeepAliveResponse,
   read: (line) => ({
     id: leaseOf(line, 'lease keep-alive command needs lease ID as argument'),
-    isOnce: line.flags.switches.has('once'),
+    isOnce: line.flags.bool('once'),
   }),
   run: async ({ id, isOnce }, { endpoints, printer, out }) => {
     const renewals = new KeepAlive(endpoints, id);

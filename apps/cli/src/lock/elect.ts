@@ -32,7 +32,7 @@ export const electVerb: Verb<ElectAsked> = {
         'elect takes one election name argument and an optional proposal argument',
       );
     }
-    const isListening = flags.switches.has('listen');
+    const isListening = flags.bool('listen');
     if (proposal === null && !isListening) {
       throw new TypedFault('no proposal argument but -l not set');
     }

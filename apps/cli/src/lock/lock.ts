@@ -26,7 +26,7 @@ export const lockVerb: Verb<LockAsked> = {
     if (name === undefined) {
       throw new TypedFault('lock takes a lock name argument and an optional command to execute');
     }
-    const ttl = flags.values.has('ttl') ? numberOf(flags, 'ttl') : 10;
+    const ttl = numberOf(flags, 'ttl');
     return {
       name,
       ttlSeconds: ttl > 0 ? ttl : TTL_SECONDS,

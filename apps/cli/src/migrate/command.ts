@@ -1,11 +1,11 @@
 /** `conclavectl migrate`: out of the files of an etcd, or live (`live.ts`). */
 import { EtcdDirectoryState, makeMember, parseRelease } from '@conclave/migration';
-import { readFlags } from '@conclave/process';
-import { MIGRATE_FILES, specOf } from '../flag-table.js';
+import { MIGRATE_FILES } from '../flag-table.js';
 import type { Output } from '../output.js';
 import { bar, troubleText } from '../snapshot/command.js';
 import { madeLines, readNewMember } from '../snapshot/new-member-flags.js';
 import { migrateLive, readLiveMigration } from './live.js';
+import { readFlags } from '../verb-flags.js';
 
 const EXIT_TROUBLE = 1;
 const EXIT_USAGE = 2;
@@ -49,16 +49,16 @@ async function migrateFiles(
   args: readonly string[],
   { out, err }: Outputs,
 ): Promise<string | null> {
-  const flags = readFlags(args, specOf(MIGRATE_FILES));
+  const flags = readFlags(args, MIGRATE_FILES);
   if (typeof flags === 'string') return flags;
   if (flags.words.length > 0) return `unexpected argument "${flags.words[0]}"`;
-  const dataDir = flags.values.get('from-data-dir') ?? '';
+  const dataDir = flags.text('from-data-dir');
   if (dataDir === '') return 'migrate requires --from-data-dir DIR, or --from LIST and --to LIST';
   const member = readNewMember(flags);
   if (typeof member === 'string') return member;
   const progress = bar('migrating', err);
-  const walDir = flags.values.get('wal-dir') ?? null;
-  const version = flags.values.get('etcd-version');
+  const walDir = flags.given('wal-dir') ?? null;
+  const version = flags.given('etcd-version');
   const release = version === undefined ? null : parseRelease(version);
   if (version !== undefined && release === null) {
     return `--etcd-version must be a full version such as 3.5.21, got "${version}"`;

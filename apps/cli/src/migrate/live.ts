@@ -1,8 +1,7 @@
 /** `conclavectl migrate --from LIST --to LIST`: reads the command line and does it. */
-import { type Flags, readFlags } from '@conclave/process';
-import { type Connection, type Environment, readConnection } from '../connection.js';
+import { type Connection, type Environment, prefixedFlags, readConnection } from '../connection.js';
 import { Endpoints } from '../endpoints.js';
-import { CONNECTION, type CliFlag, MIGRATE_LIVE, specOf } from '../flag-table.js';
+import { CONNECTION, type CliFlag, MIGRATE_LIVE } from '../flag-table.js';
 import type { Output } from '../output.js';
 import { troubleText } from '../snapshot/command.js';
 import { type MigrationOptions, migrate } from './migration.js';
@@ -10,6 +9,7 @@ import { abortMigration, interruptedText, recoveryText } from './recovery.js';
 import { Report } from './report.js';
 import { Side } from './side.js';
 import { openAlone } from './switch.js';
+import { type Flags, readFlags } from '../verb-flags.js';
 
 /** From a signal to the end. */
 const END_MS = 3_000;
@@ -19,13 +19,13 @@ const SIDE_FLAGS: readonly CliFlag[] = CONNECTION.filter(
   ({ name }) => !/^(endpoints|write-out|hex|debug|keepalive-|max-request-)|discovery/.test(name),
 );
 
-const SPEC = specOf([
+const SPEC = [
   ...MIGRATE_LIVE,
   ...SIDE_FLAGS,
   ...['from-', 'to-'].flatMap((side) =>
     SIDE_FLAGS.map((flag) => ({ ...flag, name: side + flag.name })),
   ),
-]);
+];
 
 export interface LiveMigration extends Omit<MigrationOptions, 'signal'> {
   /** `migrate abort`. */
@@ -47,16 +47,13 @@ export function readLiveMigration(
   if (more.length > 0 || (word !== undefined && !switches && !aborts)) {
     return `unexpected argument "${more[0] ?? word}"`;
   }
-  if (aborts && (flags.values.has('from') || !flags.values.has('to'))) {
+  if (aborts && (flags.isSet('from') || !flags.isSet('to'))) {
     return 'migrate abort requires --to LIST and does not accept --from';
   }
-  const [stopsWrites, isLost] = [
-    flags.switches.has('stop-writes'),
-    flags.switches.has('source-lost'),
-  ];
+  const [stopsWrites, isLost] = [flags.bool('stop-writes'), flags.bool('source-lost')];
   if (stopsWrites && !switches) return '--stop-writes can only be used with migrate switch';
   if (isLost && !switches) return '--source-lost can only be used with migrate switch';
-  if (isLost && flags.values.has('from')) return '--source-lost cannot be used with --from';
+  if (isLost && flags.isSet('from')) return '--source-lost cannot be used with --from';
   const from = isLost || aborts ? null : sideOf(flags, 'from', environment);
   if (typeof from === 'string') return from;
   const to = sideOf(flags, 'to', environment);
@@ -72,27 +69,17 @@ export function readLiveMigration(
     aborts,
     switches,
     stopsWrites,
-    startsOver: flags.switches.has('start-over'),
-    tempDir: flags.values.get('temp-dir') ?? null,
+    startsOver: flags.bool('start-over'),
+    tempDir: flags.given('temp-dir') ?? null,
   };
 }
 
 function sideOf(flags: Flags, side: 'from' | 'to', environment: Environment): Connection | string {
-  const endpoints = flags.values.get(side);
+  const endpoints = flags.given(side);
   if (endpoints === undefined || endpoints === '') {
     return 'migrate requires --from LIST and --to LIST, or --from-data-dir DIR';
   }
-  const values = new Map(flags.values).set('endpoints', endpoints);
-  const switches = new Set(flags.switches);
-  const switchedOff = new Set(flags.switchedOff);
-  for (const { name } of SIDE_FLAGS) {
-    const own = `${side}-${name}`;
-    const value = flags.values.get(own);
-    if (value !== undefined) values.set(name, value);
-    if (flags.switches.has(own)) switches.add(name);
-    if (flags.switchedOff.has(own)) switchedOff.add(name);
-  }
-  const connection = readConnection({ ...flags, values, switches, switchedOff }, environment);
+  const connection = readConnection(prefixedFlags(flags, `${side}-`, endpoints, true), environment);
   return typeof connection === 'string'
     ? connection.replace('--endpoints', `--${side}`)
     : connection;

@@ -1,17 +1,16 @@
 /** `make-mirror`: reads what is to be mirrored where, and tells how far it is. */
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { ExitFault, TypedFault } from '../command-fault.js';
-import { type Connection, readConnection } from '../connection.js';
+import { type Connection, prefixedFlags, readConnection } from '../connection.js';
 import { Endpoints } from '../endpoints.js';
 import { MIRROR } from '../flag-table.js';
 import { Side } from '../migrate/side.js';
 import { askSecret } from '../secret-input.js';
 import type { Place, Verb } from '../verb.js';
-import { type VerbFlags, numberOf } from '../verb-flags.js';
+import { type Flags, numberOf } from '../verb-flags.js';
 import { Mirror, type MirrorOptions } from './mirror.js';
 
 const REPORT_MS = 30_000;
-const TXN_OPS_MAX = 128;
 
 interface MirrorAsked {
   readonly to: Connection;
@@ -26,18 +25,15 @@ export const mirrorVerb: Verb<MirrorAsked> = {
     if (destination === undefined || more.length > 0) {
       throw new TypedFault('make-mirror takes one destination argument');
     }
-    const of = (name: string): Uint8Array => encodeUtf8(flags.values.get(name) ?? '');
-    const isBare = flags.switches.has('no-dest-prefix');
-    const prefix = of('prefix');
-    const destPrefix = of('dest-prefix');
+    const isBare = flags.bool('no-dest-prefix');
+    const prefix = encodeUtf8(flags.text('prefix'));
+    const destPrefix = encodeUtf8(flags.text('dest-prefix'));
     if (isBare && destPrefix.length > 0) {
       throw new TypedFault(
         '`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one',
       );
     }
-    const txnOpsMax = flags.values.has('max-txn-ops')
-      ? numberOf(flags, 'max-txn-ops')
-      : TXN_OPS_MAX;
+    const txnOpsMax = numberOf(flags, 'max-txn-ops');
     if (txnOpsMax < 1) throw new TypedFault(`--max-txn-ops must be at least 1, got ${txnOpsMax}`);
     const options = {
       ...{ prefix, revision: numberOf(flags, 'rev'), txnOpsMax },
@@ -49,16 +45,8 @@ export const mirrorVerb: Verb<MirrorAsked> = {
 };
 
 /** The flags of a connection, as `--dest-cert` and so on. */
-function destinationOf(endpoints: string, flags: VerbFlags): Connection {
-  const values = new Map([['endpoints', endpoints]]);
-  for (const name of ['cert', 'key', 'cacert', 'user', 'password']) {
-    const value = flags.values.get(`dest-${name}`);
-    if (value !== undefined) values.set(name, value);
-  }
-  const own = (names: ReadonlySet<string>): ReadonlySet<string> =>
-    new Set(names.has('dest-insecure-transport') ? ['insecure-transport'] : []);
-  const [switches, switchedOff] = [own(flags.switches), own(flags.switchedOff)];
-  const read = readConnection({ values, switches, switchedOff }, {});
+function destinationOf(endpoints: string, flags: Flags): Connection {
+  const read = readConnection(prefixedFlags(flags, 'dest-', endpoints, false), {});
   if (typeof read === 'string') throw new TypedFault(read);
   const { login } = read;
   if (login === null || login.password !== null) return read;

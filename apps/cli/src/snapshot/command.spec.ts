@@ -2,27 +2,16 @@ import { mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { bytesText } from '@conclave/base';
-import { readFlags } from '@conclave/process';
 import { Output } from '../output.js';
 import { restoreOptions, snapshotCommand, troubleText } from './command.js';
+import { RESTORE } from '../flag-table.js';
+import { readFlags } from '../verb-flags.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-snapshot-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-const SPEC = {
-  values: [
-    'data-dir',
-    'name',
-    'initial-cluster',
-    'initial-cluster-token',
-    'initial-advertise-peer-urls',
-    'bump-revision',
-  ],
-  switches: ['skip-hash-check', 'mark-compacted'],
-};
-
 function read(...args: string[]): ReturnType<typeof restoreOptions> {
-  const flags = readFlags(args, SPEC);
+  const flags = readFlags(args, RESTORE);
   if (typeof flags === 'string') throw new Error(flags);
   return restoreOptions(flags);
 }

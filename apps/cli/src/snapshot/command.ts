@@ -3,22 +3,22 @@
  * of etcdctl and etcdutl.
  */
 import { resolve } from 'node:path';
-import { type Flags, readFlags } from '@conclave/process';
 import { readConnection, settingOf } from '../connection.js';
 import { Endpoints } from '../endpoints.js';
-import { CONNECTION, RESTORE, specOf } from '../flag-table.js';
+import { CONNECTION, RESTORE } from '../flag-table.js';
 import { Output } from '../output.js';
 import { madeLines, readNewMember } from './new-member-flags.js';
 import { ProgressBar } from './progress-bar.js';
 import { type RestoreOptions, restoreSnapshot } from './restore.js';
 import { saveSnapshot } from './save.js';
 import { STATUS_FORMATS, type StatusFormat, snapshotStatus } from './status.js';
+import { type Flags, readFlags } from '../verb-flags.js';
 
 const EXIT_TROUBLE = 1;
 const EXIT_USAGE = 2;
 
 /** Scripts give the flags of a connection to every command, also where nobody is asked. */
-const RESTORE_SPEC = specOf([...RESTORE, ...CONNECTION]);
+const RESTORE_SPEC = [...RESTORE, ...CONNECTION];
 
 interface Outputs {
   readonly out: Output;
@@ -73,7 +73,7 @@ async function run(
 }
 
 async function save(args: readonly string[], { out, err }: Outputs): Promise<string | null> {
-  const flags = readFlags(args, specOf(CONNECTION));
+  const flags = readFlags(args, CONNECTION);
   if (typeof flags === 'string') return flags;
   const file = oneFile(flags);
   if (file === null) return 'snapshot save requires exactly one FILE argument';
@@ -95,11 +95,11 @@ async function save(args: readonly string[], { out, err }: Outputs): Promise<str
 }
 
 async function status(args: readonly string[], { out, err }: Outputs): Promise<string | null> {
-  const flags = readFlags(args, specOf(CONNECTION));
+  const flags = readFlags(args, CONNECTION);
   if (typeof flags === 'string') return flags;
   const file = oneFile(flags);
   if (file === null) return 'snapshot status requires exactly one FILE argument';
-  const format = settingOf(flags, process.env, 'write-out') ?? 'simple';
+  const format = settingOf(flags, process.env, 'write-out');
   if (!STATUS_FORMATS.includes(format))
     return `--write-out must be one of ${STATUS_FORMATS.join(', ')}, got "${format}"`;
   const progress = bar('reading', err);
@@ -128,9 +128,9 @@ export function restoreOptions(flags: Flags): RestoreOptions | string {
   if (file === null) return 'snapshot restore requires exactly one FILE argument';
   const member = readNewMember(flags);
   if (typeof member === 'string') return member;
-  const walDir = flags.values.get('wal-dir') ?? '';
+  const walDir = flags.text('wal-dir');
   const place = walDir === '' ? {} : { walDir: resolve(walDir) };
-  return { ...member, ...place, file, skipHashCheck: flags.switches.has('skip-hash-check') };
+  return { ...member, ...place, file, skipHashCheck: flags.bool('skip-hash-check') };
 }
 
 function oneFile(flags: Flags): string | null {

@@ -1,16 +1,15 @@
 /** The flags of every command that makes a member of a new cluster, and what it says at its end. */
 import * as path from 'node:path';
 import type { NewMember, NewMemberReport } from '@conclave/migration';
-import type { Flags } from '@conclave/process';
+import type { Flags } from '../verb-flags.js';
 
 /** A text is what is wrong. */
 export function readNewMember(flags: Flags): NewMember | string {
-  const of = (name: string, otherwise: string): string => flags.values.get(name) ?? otherwise;
-  const name = of('name', 'default');
-  const advertised = of('initial-advertise-peer-urls', 'http://localhost:2380')
-    .split(',')
-    .map(bareUrl);
-  const initialCluster = readCluster(of('initial-cluster', `${name}=http://localhost:2380`));
+  const name = flags.text('name');
+  const advertised = flags.text('initial-advertise-peer-urls').split(',').map(bareUrl);
+  const initialCluster = readCluster(
+    flags.given('initial-cluster') ?? `${name}=http://localhost:2380`,
+  );
   if (typeof initialCluster === 'string') return initialCluster;
   const self = initialCluster.find((member) => member.name === name);
   if (self === undefined) return `couldn't find local name "${name}" in the initial cluster`;
@@ -21,18 +20,18 @@ export function readNewMember(flags: Flags): NewMember | string {
       `but --initial-advertise-peer-urls is ${advertised.join()}; they must match`
     );
   }
-  const bump = of('bump-revision', '0');
+  const bump = flags.text('bump-revision');
   const bumpRevision = /^\d{1,15}$/.test(bump) ? Number(bump) : NaN;
   if (!Number.isSafeInteger(bumpRevision))
     return `--bump-revision must be a non-negative integer, got "${bump}"`;
-  if (bumpRevision > 0 !== flags.switches.has('mark-compacted')) {
+  if (bumpRevision > 0 !== flags.bool('mark-compacted')) {
     return '--mark-compacted and --bump-revision N must be used together';
   }
   return {
-    dataDir: path.normalize(of('data-dir', `${name}.etcd`)),
+    dataDir: path.normalize(flags.given('data-dir') ?? `${name}.etcd`),
     name,
     initialCluster,
-    token: of('initial-cluster-token', 'etcd-cluster'),
+    token: flags.text('initial-cluster-token'),
     bumpRevision,
   };
 }

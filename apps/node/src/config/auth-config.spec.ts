@@ -4,7 +4,10 @@ import { FLAGS } from './flag-table.js';
 
 function auth(settings: Record<string, string>): AuthConfig & { warnings: readonly string[] } {
   const told = { faults: [] as string[], warnings: [] as string[] };
-  const read = readAuthConfig(new FlagReader(new Map(Object.entries(settings)), FLAGS), told);
+  const read = readAuthConfig(
+    new FlagReader([...FLAGS.values()], new Map(Object.entries(settings))),
+    told,
+  );
   if (told.faults.length > 0) throw new Error(told.faults.join('; '));
   return { ...read, warnings: told.warnings };
 }

@@ -122,7 +122,7 @@ export function validate(
   const warnings: string[] = [];
   /** Of flags that count at birth only. */
   const founding: string[] = [];
-  const read = new FlagReader(settings, FLAGS);
+  const read = new FlagReader([...FLAGS.values()], settings);
   checkSupport(settings, faults, warnings);
   const name = read.text('name');
   const advertisePeerURLs = read.urls('initial-advertise-peer-urls');

@@ -1,45 +1,6 @@
-/**
- * The words of a command line in Go's flag syntax: `-f v`, `--f v`, `-f=v`, `--f=v`, `-b` for a boolean;
- * the last one wins. A table of flags says what they mean.
- */
+/** The command line of a server, with the error messages of Go's flag package. */
+import { lastValues, parseArguments } from './command-line.js';
 import { type Flag, checkValue } from './flag-values.js';
-
-/** One thing that a command line says. */
-export type Argument =
-  | { readonly type: 'word'; readonly text: string }
-  /** `value` null: it is a boolean, and stands alone. */
-  | { readonly type: 'flag'; readonly name: string; readonly value: string | null }
-  /** `text`: as it was written. */
-  | { readonly type: 'unknown'; readonly name: string; readonly text: string }
-  /** The line ends where its value should be. */
-  | { readonly type: 'valueless'; readonly name: string };
-
-/** Whether a flag wants a value, or would take a boolean; null: there is no such flag. */
-type Wants = (name: string) => 'value' | 'nothing' | 'boolean' | null;
-
-/** In their order; all that is behind `--` are words. */
-export function* argumentsOf(args: readonly string[], wants: Wants): Generator<Argument> {
-  for (let i = 0; i < args.length; i++) {
-    const arg = args[i] as string;
-    if (arg === '--') {
-      for (const text of args.slice(i + 1)) yield { type: 'word', text };
-      return;
-    }
-    if (!arg.startsWith('-') || arg === '-') {
-      yield { type: 'word', text: arg };
-      continue;
-    }
-    const [, name = '', , inline] = /^--?([^=]*)(=([\s\S]*))?$/.exec(arg) ?? [];
-    const wanted = wants(name);
-    const isAlone =
-      wanted === 'nothing' || (wanted === 'boolean' && !/^(true|false)$/.test(args[i + 1] ?? ''));
-    if (wanted === null) yield { type: 'unknown', name, text: arg };
-    else if (inline !== undefined) yield { type: 'flag', name, value: inline };
-    else if (isAlone) yield { type: 'flag', name, value: null };
-    else if (++i < args.length) yield { type: 'flag', name, value: args[i] as string };
-    else yield { type: 'valueless', name };
-  }
-}
 
 /** Exit code 2: a flag nobody knows or understands; 1: values that do not go together. */
 export interface FlagFault {
@@ -71,37 +32,37 @@ export function flagFault(text: string, exitCode: 1 | 2 = 2): FlagFault {
   return { type: 'fault', text, exitCode };
 }
 
-/** The command line of a program that runs: flags alone; the first that is wrong ends it. */
+const ACTIONS: readonly Flag[] = ['version', 'help', 'h'].map((name) => {
+  return { name, type: 'bool', fallback: 'false', help: '' };
+});
+
+/** Parses flags up to the first error, positional argument, `--help` or `--version`. */
 export function readArguments(args: readonly string[], table: ArgumentTable): ArgumentsRead {
-  const settings = new Map<string, string>();
-  const wants: Wants = (name) => {
-    if (['version', 'help', 'h'].includes(name)) return 'nothing';
-    const flag = table.find(name);
-    if (flag === undefined) return null;
-    if (flag.type !== 'bool') return 'value';
-    return table.takesBooleanWords ? 'boolean' : 'nothing';
-  };
-  for (const argument of argumentsOf(args, wants)) {
-    if (argument.type === 'word') {
-      const text = `'${argument.text}' is not a valid flag. See '${table.program} --help'.`;
-      return flagFault(text, 1);
-    }
-    const { type, name } = argument;
-    if (type === 'unknown') {
+  const parsed = parseArguments(args, {
+    find: (name) => ACTIONS.find((flag) => flag.name === name) ?? table.find(name),
+    check: (flag, value, name) => {
+      if (ACTIONS.includes(flag)) return { ok: true, value };
+      const checked = checkValue(flag, value);
+      return checked.ok
+        ? checked
+        : { ok: false, reason: invalidValue(flag, name, value, checked.reason) };
+    },
+    unknown: (name) => {
       const meant = table.meant(name);
       const hint = meant === null ? '' : ` (did you mean ${meant}?)`;
-      return flagFault(`flag provided but not defined: -${name}${hint}`);
-    }
-    if (type === 'valueless') return flagFault(`flag needs an argument: -${name}`);
-    if (name === 'version') return { type: 'show', what: name };
-    const flag = table.find(name);
-    if (flag === undefined) return { type: 'show', what: 'help' };
-    const value = argument.value ?? 'true';
-    const checked = checkValue(flag, value);
-    if (!checked.ok) return flagFault(invalidValue(flag, name, value, checked.reason));
-    settings.set(flag.name, checked.value);
-  }
-  return { type: 'read', settings };
+      return `flag provided but not defined: -${name}${hint}`;
+    },
+    missingValue: (_flag, name) => `flag needs an argument: -${name}`,
+    separateBooleans: table.takesBooleanWords,
+    stopsAtWord: true,
+  });
+  const settings = lastValues(parsed);
+  const action = [...settings.keys()].find((name) => ACTIONS.some((flag) => flag.name === name));
+  if (action !== undefined) return { type: 'show', what: action === 'version' ? action : 'help' };
+  if (parsed.error !== null) return flagFault(parsed.error);
+  const [word] = parsed.words;
+  if (word === undefined) return { type: 'read', settings };
+  return flagFault(`'${word}' is not a valid flag. See '${table.program} --help'.`, 1);
 }
 
 /** `given`: the name as it was written. */

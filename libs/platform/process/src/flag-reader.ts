@@ -1,42 +1,71 @@
-import type { Flag } from './flag-values.js';
-import { parseBool, parseDurationMs } from './flag-values.js';
+import { type Flag, type FlagType, parseBool, parseDurationMs } from './flag-values.js';
 
-/** What was set, by flag name; what was not is absent, and has its default. */
+/** The values that the user set, by flag name. */
 export type Settings = ReadonlyMap<string, string>;
 
-/** Settings by the name of their flag, each as what it means. Asking for an unknown flag is a mistake. */
-export class FlagReader {
-  readonly #settings: Settings;
-  readonly #flags: ReadonlyMap<string, Flag>;
+/** The names of the flags in the union `F` that have one of the types `T`. */
+export type FlagName<F extends Flag, T extends FlagType> = F extends unknown
+  ? F['type'] & T extends never
+    ? never
+    : F['name']
+  : never;
 
-  constructor(settings: Settings, flags: ReadonlyMap<string, Flag>) {
-    this.#settings = settings;
+/**
+ * Typed access to the flags `F`. A flag that is not set has the default from its table. A misspelled
+ * name, or an accessor that does not match the flag's type, fails to compile.
+ *
+ * Code that is shared between programs may read a flag that this program does not define. Such a
+ * flag is empty, false or zero.
+ */
+export class FlagReader<F extends Flag = Flag> {
+  readonly #flags: readonly Flag[];
+  readonly #settings: Settings;
+
+  constructor(flags: readonly F[], settings: Settings) {
     this.#flags = flags;
+    this.#settings = settings;
   }
 
-  /** Whether this program has such a flag. */
-  readonly has = (name: string): boolean => this.#flags.has(name);
+  isSet(name: F['name']): boolean {
+    return this.#settings.has(name);
+  }
 
-  readonly text = (name: string): string => {
-    return this.#settings.get(name) ?? (this.#flags.get(name) as Flag).fallback;
-  };
+  /** Returns the value that the user set, ignoring the default. */
+  given(name: F['name']): string | undefined {
+    return this.#settings.get(name);
+  }
 
-  readonly number = (name: string): number => Number(this.text(name));
+  /** Returns the unparsed value of a flag of any type. */
+  text(name: F['name']): string {
+    const given = this.#settings.get(name);
+    if (given !== undefined) return given;
+    const flag = this.#flags.find((candidate) => candidate.name === name);
+    if (flag === undefined || flag.computesDefault === true) return '';
+    return flag.type === 'bool' && flag.fallback === '' ? 'false' : flag.fallback;
+  }
 
-  readonly bool = (name: string): boolean => parseBool(this.text(name)) === true;
+  number(name: FlagName<F, 'int' | 'uint' | 'float'>): number {
+    return Number(this.text(name));
+  }
 
-  readonly durationMs = (name: string): number => parseDurationMs(this.text(name)) ?? 0;
+  bool(name: FlagName<F, 'bool'>): boolean {
+    return parseBool(this.text(name)) === true;
+  }
 
-  /** Parts between commas, without blanks around them; empty parts are left out. */
-  readonly list = (name: string): string[] => {
-    const parts = this.text(name).split(',');
-    return parts.map((part) => part.trim()).filter((part) => part !== '');
-  };
+  durationMs(name: FlagName<F, 'duration'>): number {
+    return parseDurationMs(this.text(name)) ?? 0;
+  }
 
-  /** As `list`; `http` where no scheme is given, and no slash at the end. */
-  readonly urls = (name: string): string[] => {
+  /** Splits at commas, trims each item and drops empty items. */
+  list(name: FlagName<F, 'list' | 'urls'>): string[] {
+    const items = this.text(name).split(',');
+    return items.map((item) => item.trim()).filter((item) => item !== '');
+  }
+
+  /** Like `list`, but adds `http://` if there is no scheme and removes a trailing slash. */
+  urls(name: FlagName<F, 'list' | 'urls'>): string[] {
     return this.list(name).map((url) => {
       return (url.includes('://') ? url : `http://${url}`).replace(/\/$/, '');
     });
-  };
+  }
 }

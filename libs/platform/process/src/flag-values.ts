@@ -15,11 +15,13 @@ export type FlagType =
   | 'enum'
   | 'float';
 
-export interface Flag {
-  readonly name: string;
-  readonly type: FlagType;
-  /** As written on the command line. */
+export interface Flag<Name extends string = string, Type extends FlagType = FlagType> {
+  readonly name: Name;
+  readonly type: Type;
+  /** The default value, as it would be written on the command line. */
   readonly fallback: string;
+  /** The program computes the default, and `fallback` only describes it for the help text. */
+  readonly computesDefault?: boolean;
   readonly help: string;
   /** For `enum`. */
   readonly values?: readonly string[];

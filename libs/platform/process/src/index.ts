@@ -1,15 +1,8 @@
 /** What every program does with its process. Start at README.md. */
-export {
-  type Argument,
-  type ArgumentsRead,
-  type FlagFault,
-  argumentsOf,
-  flagFault,
-  readArguments,
-} from './arguments.js';
-export { type Flags, type FlagSpec, readFlags } from './command-flags.js';
+export { type ArgumentsRead, type FlagFault, flagFault, readArguments } from './arguments.js';
+export { CommandLine, type FlagSyntax, parseArguments } from './command-line.js';
 export { type DialFiles, readDialSecrets } from './dial-secrets.js';
-export { FlagReader, type Settings } from './flag-reader.js';
+export { type FlagName, FlagReader, type Settings } from './flag-reader.js';
 export {
   type Flag,
   type FlagType,

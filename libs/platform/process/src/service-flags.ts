@@ -85,5 +85,5 @@ function readServiceFlags(
     if (flag.type !== 'duration' || parseWaitMs(value) !== null) continue;
     return flagFault(invalidValue(flag, name, value, 'the duration must not be negative'));
   }
-  return { type: 'read', read: new FlagReader(settings, flags), warnings };
+  return { type: 'read', read: new FlagReader(service.flags, settings), warnings };
 }

@@ -17,10 +17,7 @@ const TLS = [...CLIENT_TLS_FLAGS, ...LINK_TLS_FLAGS, ...PEER_TLS_FLAGS, ...CIPHE
 const ALL = [...LISTENERS, ...TLS];
 
 function reader(settings: Record<string, string>, flags = ALL): FlagReader {
-  return new FlagReader(
-    new Map(Object.entries(settings)),
-    new Map(flags.map((flag) => [flag.name, flag])),
-  );
+  return new FlagReader(flags, new Map(Object.entries(settings)));
 }
 
 function faultsOf(settings: Record<string, string>): string[] {

@@ -114,7 +114,7 @@ export function readClientTls(
 ): TlsFiles | null {
   checkCiphers(read, told);
   const files = readTlsFiles(read, '', told.faults, own);
-  const http = read.has('listen-client-http-urls') ? read.urls('listen-client-http-urls') : [];
+  const http = read.urls('listen-client-http-urls');
   const metrics = read.urls('listen-metrics-urls').filter(isSecure);
   if (files?.clientCertAuth === true && files.trustedCaFile === '') {
     const judges = 'client certificates are verified against the default CAs of Node.js';
@@ -134,8 +134,8 @@ export function readTlsFiles(
   faults: string[],
   own: Pair | null = null,
 ): TlsFiles | null {
-  const text = (name: string): string => (read.has(name) ? read.text(name) : '');
-  const list = (name: string): string[] => (read.has(name) ? read.list(name) : []);
+  const text = (name: string): string => read.text(name);
+  const list = (name: string): string[] => read.list(name);
   const given = { certFile: text(`${prefix}cert-file`), keyFile: text(`${prefix}key-file`) };
   const files: TlsFiles = Object.freeze({
     ...(given.certFile === '' && given.keyFile === '' ? (own ?? given) : given),
