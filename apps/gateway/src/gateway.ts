@@ -11,7 +11,6 @@ import { CONSOLE_FOLDER, ClientEdge } from '@conclave/client-endpoints';
 import { Feed } from '@conclave/feed';
 import type { GrpcLimits } from '@conclave/grpc';
 import { type Beat, DEFAULT_LINK_OPTIONS, gatewayDial, startBeat } from '@conclave/peer-links';
-import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { ClusterView } from './cluster-view.js';
 import type { GatewayConfig } from './config.js';
@@ -53,8 +52,7 @@ export class Gateway {
     const ports = { clock, scheduler, random: chance(), probe: telemetry };
     const { clientTls, peerTls, peerTlsAnyServer: anyServer } = config;
     const tls = peerTls ? new Tls(peerTls, { probe: telemetry, anyServer }) : null;
-    const self = { name: config.name, feature: FEATURE_SUPPORTED };
-    const dial = gatewayDial(DEFAULT_LINK_OPTIONS, { ...ports, tls }, self);
+    const dial = gatewayDial(DEFAULT_LINK_OPTIONS, { ...ports, tls }, config.name);
     const ready = (): void => this.#ready();
     const core = new GatewayCore(options, { ...ports, dial, ready }, config.endpoints);
     this.#core = core;

@@ -11,7 +11,7 @@ import {
 } from '@conclave/base';
 import type { Dialling } from '@conclave/router';
 import { judgeHello } from '@conclave/member';
-import { DATED_MEMBERS_FEATURE, type MembersFrame } from '@conclave/wire';
+import type { MembersFrame } from '@conclave/wire';
 import type { CallOpener } from '@conclave/call-mux';
 import { gatewayDial } from './gateway-dial.js';
 import { LinkHost } from './link-host.js';
@@ -136,7 +136,6 @@ interface Linked {
 async function linked(
   options: LinkOptions = TEST_OPTIONS,
   handler: Handler | null = null,
-  feature = DATED_MEMBERS_FEATURE,
 ): Promise<Linked> {
   const member = new Member(1n, options, handler);
   cleanups.push(() => member.close());
@@ -145,7 +144,7 @@ async function linked(
   const channels: CallOpener[] = [];
   const frames: MembersFrame[] = [];
   const told: string[] = [];
-  const dialling = gatewayDial(options, testPorts(), { name: 'g', feature })(url, {
+  const dialling = gatewayDial(options, testPorts(), 'g')(url, {
     clusterId: () => 0n,
     met: () => ({
       up: (channel) => {
@@ -307,12 +306,6 @@ test('the member tells who leads at once, at a change, and as a heartbeat', asyn
   member.host.changed();
   await until(() => frames.some((f) => f.leaderId === 0n && f.members.length === 1));
   await until(() => frames.some((f) => f.members.length === 0));
-});
-
-test('a gateway of an older build is not told of when a list is', async () => {
-  const { frames } = await linked(TEST_OPTIONS, null, DATED_MEMBERS_FEATURE - 1);
-  await until(() => frames.length > 0);
-  expect(frames[0]).toMatchObject({ appliedIndex: 0, members: [{ id: 1n }] });
 });
 
 test('a gateway dials again when a link ends, until it is told to stop', async () => {

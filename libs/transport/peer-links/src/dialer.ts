@@ -21,6 +21,12 @@ import {
 } from './frame-socket.js';
 import { readHelloAnswer } from './handshake.js';
 import { dialTarget } from './link-url.js';
+import {
+  LINK_VERSION_HEADER,
+  LINK_VERSION_MAX,
+  legacyVersion,
+  negotiatedVersion,
+} from './link-version.js';
 import { LogOnce } from './log-once.js';
 import type { LinkOptions } from './options.js';
 
@@ -143,7 +149,8 @@ export class Dialer {
     }
     // Until the WebSocket is open, which takes this limit away.
     socket.setTimeout(this.#options.handshakeMs);
-    const options = { ...this.#clientOptions(), createConnection: () => socket };
+    const headers = { [LINK_VERSION_HEADER]: String(LINK_VERSION_MAX) };
+    const options = { ...this.#clientOptions(), headers, createConnection: () => socket };
     const ws = new WebSocket(target.url, options);
     this.#dialling = ws;
     const fail = (error: Error): void => {
@@ -158,10 +165,12 @@ export class Dialer {
         fail(new Error(refusalText(response.statusCode ?? 0, words)));
       });
     });
+    let version: number | null = null;
+    ws.once('upgrade', (response) => (version = negotiatedVersion(response.headers)));
     ws.once('open', () => {
       if (this.#dialling !== ws) return ws.terminate();
       ws.off('error', fail);
-      this.#greet(ws, url);
+      this.#greet(ws, url, version);
     });
   }
 
@@ -171,7 +180,7 @@ export class Dialer {
   }
 
   /** The WebSocket is open: say who we are and wait for the answer. */
-  #greet(ws: WebSocket, url: string): void {
+  #greet(ws: WebSocket, url: string, version: number | null): void {
     const { pingMs, livenessMs, closeMs, handshakeMs } = this.#options;
     const { clock, startBeat } = this.#ports;
     const timeout = setTimeout(() => socket.destroy('handshake timed out'), handshakeMs);
@@ -182,7 +191,7 @@ export class Dialer {
       {
         message: (bytes) => {
           clearTimeout(timeout);
-          this.#answered(socket, bytes, url);
+          this.#answered(socket, bytes, url, version);
         },
         drained() {},
         closed: (reason) => {
@@ -196,7 +205,7 @@ export class Dialer {
     socket.send(encodeLinkFrames([this.#target.hello()]));
   }
 
-  #answered(socket: FrameSocket, bytes: Uint8Array, url: string): void {
+  #answered(socket: FrameSocket, bytes: Uint8Array, url: string, version: number | null): void {
     const answer = readHelloAnswer(bytes);
     this.#dialling = null;
     if (answer.type === 'refusal') {
@@ -211,6 +220,7 @@ export class Dialer {
       this.#events.refused(answer.code, answer.text);
       return this.#wait(this.#backoff.next());
     }
+    socket.linkVersion = version ?? legacyVersion(answer.feature);
     const owner = this.#events.up(socket, answer);
     if (typeof owner === 'string') {
       socket.close(owner);

@@ -13,6 +13,7 @@ import type { Clock, ProbeSeries } from '@conclave/base';
 import type { FrameSocketEvents, MessageSocket, SocketEnd } from '@conclave/call-mux';
 import { type ClientOptions, WebSocket } from 'ws';
 import { startBeat } from './beat.js';
+import { LinkVersion } from './link-version.js';
 
 export type { FrameSocketEvents, SocketEnd };
 
@@ -72,6 +73,8 @@ export class FrameSocket implements MessageSocket {
   onRoundTrip: ((ms: number) => void) | null = null;
   /** Counts the bytes that are sent. */
   sentBytes: ProbeSeries | null = null;
+  /** The negotiated protocol version. It is set when the handshake of a link completes. */
+  linkVersion: number = LinkVersion.BASE;
 
   /** `ws` is open. */
   constructor(ws: WebSocket, liveness: Liveness, events: FrameSocketEvents) {

@@ -1,17 +1,19 @@
 /** How a gateway reaches its members: calls over a WebSocket, dialled again after its end. */
 import type { Dial } from '@conclave/router';
-import { type Hello, WHOLE_CALLS_FEATURE } from '@conclave/wire';
+import type { Hello } from '@conclave/wire';
 import { CallOpener } from '@conclave/call-mux';
 import { Dialer, type LinkPorts } from './dialer.js';
+import { LEGACY_UNARY_FEATURE, LinkVersion } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 
 /** `name`: for the members' logs. */
 export function gatewayDial(
   options: LinkOptions,
   ports: LinkPorts,
-  { name, feature }: { readonly name: string; readonly feature: number },
+  name: string,
 ): Dial {
   const { payloadBytesMax } = options;
+  const feature = LEGACY_UNARY_FEATURE;
   const ids = { from: 0n, to: 0n, incarnation: 0n, session: 0n };
   return (url, owner) => {
     const hello = (): Hello => {
@@ -24,7 +26,7 @@ export function gatewayDial(
         const link = owner.met(answer);
         if (typeof link === 'string') return link;
         const opener = new CallOpener(socket, options, link, LINK_CALLS_PORTS);
-        if (answer.feature >= WHOLE_CALLS_FEATURE) opener.allowUnary();
+        if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) opener.allowUnary();
         link.up(opener);
         return opener;
       },

@@ -4,16 +4,12 @@
  * that is cut off or stopped is noticed by its silence.
  */
 import { type CallHandler, type ProbeSeries, hexId, peerAt, seriesOf } from '@conclave/base';
-import {
-  DATED_MEMBERS_FEATURE,
-  type Hello,
-  type MembersFrame,
-  WHOLE_CALLS_FEATURE,
-} from '@conclave/wire';
+import type { Hello, MembersFrame } from '@conclave/wire';
 import { type Beat, startBeat } from './beat.js';
 import { CallAnswerer } from '@conclave/call-mux';
 import type { LinkPorts } from './dialer.js';
 import type { FrameSocket, FrameSocketEvents } from './frame-socket.js';
+import { LinkVersion } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 
 export interface LinkHostPorts extends LinkPorts {
@@ -25,8 +21,7 @@ export interface LinkHostPorts extends LinkPorts {
 export class LinkHost {
   readonly #options: LinkOptions;
   readonly #ports: LinkHostPorts;
-  /** Whether it understands of when a list is. */
-  readonly #links = new Map<CallAnswerer, boolean>();
+  readonly #links = new Set<CallAnswerer>();
   readonly #toGateways: ProbeSeries;
   /** Null while nobody is linked. */
   #beat: Beat | null = null;
@@ -52,13 +47,11 @@ export class LinkHost {
       () => this.#left(link),
       LINK_CALLS_PORTS,
     );
-    if (hello.feature >= WHOLE_CALLS_FEATURE) link.allowUnary();
-    const dated = hello.feature >= DATED_MEMBERS_FEATURE;
-    this.#links.set(link, dated);
+    if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) link.allowUnary();
+    this.#links.add(link);
     const { clock } = this.#ports;
     this.#beat ??= startBeat(clock, this.#options.reportMs, () => this.#heartbeat());
-    const frame = this.#ports.members();
-    link.pushMembers(dated ? frame : undated(frame));
+    link.pushMembers(this.#ports.members());
     return link;
   }
 
@@ -81,17 +74,11 @@ export class LinkHost {
   }
 
   #tell(frame: MembersFrame): void {
-    const older = undated(frame);
-    for (const [link, dated] of this.#links) link.pushMembers(dated ? frame : older);
+    for (const link of this.#links) link.pushMembers(frame);
   }
 
   close(reason: string): void {
     this.#beat?.stop();
-    for (const link of [...this.#links.keys()]) link.close(reason);
+    for (const link of [...this.#links]) link.close(reason);
   }
-}
-
-/** As builds before `DATED_MEMBERS_FEATURE` know it. */
-function undated(frame: MembersFrame): MembersFrame {
-  return { ...frame, appliedTerm: 0, appliedIndex: 0 };
 }

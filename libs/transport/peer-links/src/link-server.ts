@@ -23,6 +23,7 @@ import {
   SOCKET_LIMITS,
 } from './frame-socket.js';
 import { readHello, refusal } from './handshake.js';
+import { LINK_VERSION_HEADER, legacyVersion, negotiatedVersion } from './link-version.js';
 import { LogOnce } from './log-once.js';
 import type { LinkOptions } from './options.js';
 
@@ -61,6 +62,8 @@ export class LinkServer {
     const common = { ...SOCKET_LIMITS, noServer: true, clientTracking: false };
     this.#raft = new WebSocketServer({ ...common, maxPayload: options.raftPayloadBytesMax });
     this.#plain = new WebSocketServer({ ...common, maxPayload: options.payloadBytesMax });
+    this.#raft.on('headers', addVersionHeader);
+    this.#plain.on('headers', addVersionHeader);
     this.#logOnce = new LogOnce(ports.probe);
   }
 
@@ -85,11 +88,14 @@ export class LinkServer {
       this.#connections--;
     });
     const peer = `${request.socket.remoteAddress ?? 'local'}:${request.socket.remotePort ?? 0}`;
-    server.handleUpgrade(request, socket, head, (ws) => this.#greet(ws, path as LinkPath, peer));
+    const version = negotiatedVersion(request.headers);
+    server.handleUpgrade(request, socket, head, (ws) => {
+      this.#greet(ws, path as LinkPath, peer, version);
+    });
     return true;
   }
 
-  #greet(ws: WebSocket, path: LinkPath, peer: string): void {
+  #greet(ws: WebSocket, path: LinkPath, peer: string, version: number | null): void {
     const { pingMs, livenessMs, closeMs, handshakeMs } = this.#options;
     const { clock, startBeat } = this.#ports;
     const timeout = setTimeout(() => socket.destroy('handshake timed out'), handshakeMs);
@@ -105,7 +111,10 @@ export class LinkServer {
             return socket.destroy('received a frame before the handshake completed', 'violation');
           heard = true;
           clearTimeout(timeout);
-          this.#hello(socket, bytes, path, peer);
+          const hello = readHello(bytes);
+          if (!('type' in hello)) return this.#refuse(socket, hello, path, peer);
+          socket.linkVersion = version ?? legacyVersion(hello.feature);
+          this.#hello(socket, hello, path, peer);
         },
         drained() {},
         closed: (why, end) => {
@@ -117,9 +126,7 @@ export class LinkServer {
     this.#sockets.add(socket);
   }
 
-  #hello(socket: FrameSocket, bytes: Uint8Array, path: LinkPath, peer: string): void {
-    const hello = readHello(bytes);
-    if (!('type' in hello)) return this.#refuse(socket, hello, path, peer);
+  #hello(socket: FrameSocket, hello: Hello, path: LinkPath, peer: string): void {
     this.#ports.admit(hello, path, (reason) => {
       if (socket.isClosed) return;
       if (this.#closed) {
@@ -180,6 +187,11 @@ export class LinkServer {
     this.#raft.close();
     this.#plain.close();
   }
+}
+
+function addVersionHeader(headers: string[], request: IncomingMessage): void {
+  const version = negotiatedVersion(request.headers);
+  if (version !== null) headers.push(`${LINK_VERSION_HEADER}: ${version}`);
 }
 
 function reject(socket: Duplex, status: string): true {

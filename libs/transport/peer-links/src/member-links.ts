@@ -3,9 +3,10 @@
  * live, promotion). Dialled when first asked for and kept then.
  */
 import { type Channel, hexId } from '@conclave/base';
-import { WHOLE_CALLS_FEATURE, memberHello } from '@conclave/wire';
+import { memberHello } from '@conclave/wire';
 import { CallOpener } from '@conclave/call-mux';
 import { Dialer } from './dialer.js';
+import { LinkVersion } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 import type { PeerLinksPorts } from './peer-links.js';
 
@@ -72,7 +73,7 @@ export class MemberLinks {
             },
           };
           entry.channel = new CallOpener(socket, this.#options, owner, LINK_CALLS_PORTS);
-          if (answer.feature >= WHOLE_CALLS_FEATURE) entry.channel.allowUnary();
+          if (socket.linkVersion >= LinkVersion.UNARY_FRAMES) entry.channel.allowUnary();
           return entry.channel;
         },
         refused() {},

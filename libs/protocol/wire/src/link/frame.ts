@@ -38,7 +38,7 @@ export interface Hello {
   readonly incarnation: bigint;
   /** The session of this process, by which a write that is sent again happens once; 0n: none. */
   readonly session: bigint;
-  /** The highest feature number this process knows. */
+  /** The highest feature number that the member supports. A gateway always sends 6. */
   readonly feature: number;
   /** For logs. */
   readonly name: string;
@@ -219,15 +219,6 @@ export interface LinkMember {
   readonly linkUrls: readonly string[];
   readonly learner: boolean;
 }
-
-/**
- * The feature number from which on a process understands a `members` frame that says of when it is. One
- * of an older build, by its hello, is sent the frame without.
- */
-export const DATED_MEMBERS_FEATURE = 2;
-
-/** Builds that support this feature number know Calls of one frame (`CallFrames.UNARY`) on links, too. */
-export const WHOLE_CALLS_FEATURE = 6;
 
 /** What a member tells those linked to it, at the start and at every change. */
 export interface MembersFrame {

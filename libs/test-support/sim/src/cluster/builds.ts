@@ -1,31 +1,26 @@
 /**
- * Which build each process is of: drawn anew at every start, so that members and gateways are upgraded and
- * set back while the cluster runs.
+ * Assigns a build to each process. The build is drawn again at every start, so members and gateways are
+ * upgraded and downgraded while the cluster runs. Builds differ only in their link protocol version.
  */
 import type { Random } from '@conclave/base';
-import { FEATURE_SUPPORTED } from '@conclave/statemachine';
-import { WHOLE_CALLS_FEATURE } from '@conclave/wire';
 import type { Host } from './host.js';
-
-/** What builds say of themselves in their hello. */
-const FEATURES = [WHOLE_CALLS_FEATURE - 1, FEATURE_SUPPORTED];
 
 export class Builds {
   readonly #random: Random;
   readonly #isMixed: boolean;
-  readonly #features = new Map<string, number>();
+  readonly #hasUnaryFrames = new Map<string, boolean>();
 
-  /** Not mixed: all are of the newest. */
+  /** Unless `isMixed` is set, every process runs the newest build. */
   constructor(random: Random, isMixed: boolean) {
     this.#random = random;
     this.#isMixed = isMixed;
   }
 
-  featureOf({ name, life }: Host): number {
-    if (!this.#isMixed) return FEATURE_SUPPORTED;
+  hasUnaryFrames({ name, life }: Host): boolean {
+    if (!this.#isMixed) return true;
     const process = `${name} ${life}`;
-    const feature = this.#features.get(process) ?? this.#random.pick(FEATURES);
-    this.#features.set(process, feature);
-    return feature;
+    const isNewest = this.#hasUnaryFrames.get(process) ?? this.#random.pick([false, true]);
+    this.#hasUnaryFrames.set(process, isNewest);
+    return isNewest;
   }
 }

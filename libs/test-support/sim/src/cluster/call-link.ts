@@ -13,7 +13,6 @@ import {
   type FrameSocketEvents,
   type MessageSocket,
 } from '@conclave/call-mux';
-import { WHOLE_CALLS_FEATURE } from '@conclave/wire';
 import type { Coverage } from '../coverage.js';
 import { Connection, type ConnectionPorts } from './connection.js';
 import type { Host } from './host.js';
@@ -23,8 +22,8 @@ export interface LinkWorld {
   readonly links: ConnectionPorts;
   readonly linkOptions: CallsOptions;
   readonly coverage: Coverage;
-  /** What the process on this machine says in its hello: its build. */
-  featureOf(host: Host): number;
+  /** Whether the link protocol version of the process on this host includes unary frames. */
+  hasUnaryFrames(host: Host): boolean;
 }
 
 /** As production has them, but for the bytes of one Call; with little of these all else is small, too. */
@@ -71,8 +70,7 @@ export class CallLink {
     near.meet(far, this.opener);
     far.meet(near, this.answerer);
     this.#openerEnd = near;
-    const feature = Math.min(world.featureOf(opener), world.featureOf(server));
-    const knowsWhole = feature >= WHOLE_CALLS_FEATURE;
+    const knowsWhole = [opener, server].map((host) => world.hasUnaryFrames(host)).every(Boolean);
     world.coverage.count(`link with${knowsWhole ? '' : 'out'} whole calls`);
     if (!knowsWhole) return;
     this.opener.allowUnary();

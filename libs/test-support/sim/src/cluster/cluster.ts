@@ -115,7 +115,7 @@ export class Cluster {
       links: this.#links,
       linkOptions: linkOptions(scenario.linkCreditBytes),
       coverage: this.coverage,
-      featureOf: (host) => builds.featureOf(host),
+      hasUnaryFrames: (host) => builds.hasUnaryFrames(host),
     };
     this.oracle = new Oracle(timeline, this.trace, () => this.stamp());
     this.#hostPorts = {

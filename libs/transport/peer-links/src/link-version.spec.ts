@@ -1,0 +1,82 @@
+import type { AddressInfo } from 'node:net';
+import { type Hello, encodeLinkFrames, memberHello } from '@conclave/wire';
+import { WebSocket, WebSocketServer } from 'ws';
+import { Dialer } from './dialer.js';
+import { LinkServer } from './link-server.js';
+import { LINK_VERSION_HEADER } from './link-version.js';
+import { Loopback, TEST_OPTIONS, identity, testPorts, until } from './testing/loopback.js';
+
+const IGNORED = { message() {}, drained() {}, closed() {} };
+
+/** `header` and `feature` are what the other end sends. */
+const CASES = [
+  { other: 'release e6a71f5', header: undefined, feature: 2, version: 1 },
+  { other: 'release 8a0dfd4', header: undefined, feature: 6, version: 2 },
+  { other: 'version 1 with a high feature number', header: '1', feature: 7, version: 1 },
+  { other: 'version 2 with a low feature number', header: '2', feature: 1, version: 2 },
+  { other: 'a future version', header: '9', feature: 7, version: 2 },
+  { other: 'an invalid header', header: 'x', feature: 2, version: 1 },
+];
+
+const cleanups: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
+});
+
+test.each(CASES)('a listener uses version $version with $other', async (expected) => {
+  const { header, feature, version } = expected;
+  const versions: number[] = [];
+  const server = new LinkServer(TEST_OPTIONS, {
+    ...testPorts(),
+    identity: () => identity(1n),
+    admit: (_hello, _path, done) => done(null),
+    accepted(socket) {
+      versions.push(socket.linkVersion);
+      return IGNORED;
+    },
+  });
+  const loopback = new Loopback(() => server);
+  cleanups.push(
+    () => loopback.close(),
+    () => server.close('test finished'),
+  );
+  await loopback.listen();
+  const headers = header === undefined ? {} : { [LINK_VERSION_HEADER]: header };
+  const ws = new WebSocket(`ws://127.0.0.1:${loopback.port}/link`, { headers });
+  let responded: unknown;
+  ws.on('error', () => {});
+  ws.on('upgrade', (response) => (responded = response.headers[LINK_VERSION_HEADER]));
+  ws.on('open', () => ws.send(encodeLinkFrames([memberHello({ ...identity(2n), feature }, 1n)])));
+  await until(() => versions.length > 0);
+  expect(versions).toEqual([version]);
+  expect(responded).toBe(Number(header) > 0 ? String(version) : undefined);
+});
+
+test.each(CASES)('a dialer uses version $version with $other', async (expected) => {
+  const { header, feature, version } = expected;
+  const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
+  cleanups.push(() => server.close());
+  let offered: unknown;
+  server.on('headers', (headers, request) => {
+    offered = request.headers[LINK_VERSION_HEADER];
+    if (header !== undefined) headers.push(`${LINK_VERSION_HEADER}: ${header}`);
+  });
+  const answer = encodeLinkFrames([{ type: 'hello-answer', ...identity(1n), feature }]);
+  server.on('connection', (ws) => ws.once('message', () => ws.send(answer)));
+  await new Promise((resolve) => server.once('listening', resolve));
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const hello = (): Hello => memberHello(identity(2n), 1n);
+  const target = { label: 'm1', path: '/link', payloadBytesMax: 1_000, hello };
+  const versions: number[] = [];
+  const dialer = new Dialer(TEST_OPTIONS, testPorts(), target, [url], {
+    up(socket) {
+      versions.push(socket.linkVersion);
+      return IGNORED;
+    },
+    refused() {},
+    failed() {},
+  });
+  cleanups.push(() => dialer.close('test finished'));
+  await until(() => versions.length > 0);
+  expect([offered, versions]).toEqual(['2', [version]]);
+});

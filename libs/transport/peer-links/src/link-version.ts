@@ -1,0 +1,37 @@
+/**
+ * The protocol version of a link, which determines the frames that its two ends may send.
+ *
+ * The version is negotiated in the WebSocket upgrade, because released builds ignore an unknown HTTP
+ * header but reject a `hello` frame with an additional field. The dialer sends its highest version, and
+ * the listener responds with the version that both ends use.
+ */
+import type { IncomingHttpHeaders } from 'node:http';
+
+export const LinkVersion = {
+  /** Every call uses `open`, `data`, `half-close` and `end` frames. */
+  BASE: 1,
+  /** Adds the `head`, `unary` and `answer` frames, which carry a small unary call in one frame. */
+  UNARY_FRAMES: 2,
+} as const;
+
+export const LINK_VERSION_MAX = LinkVersion.UNARY_FRAMES;
+
+export const LINK_VERSION_HEADER = 'conclave-link-version';
+
+/**
+ * Builds that predate the header enable unary frames if the other end announces at least this feature
+ * number. A gateway applies no log entries, so it always announces exactly this number.
+ */
+export const LEGACY_UNARY_FEATURE = 6;
+
+/** Returns the highest version that both ends support, or null if the header is missing or invalid. */
+export function negotiatedVersion(headers: IncomingHttpHeaders): number | null {
+  const version = Number(headers[LINK_VERSION_HEADER]);
+  const isValid = Number.isInteger(version) && version >= LinkVersion.BASE;
+  return isValid ? Math.min(version, LINK_VERSION_MAX) : null;
+}
+
+/** Returns the version of a build that sends no header, given the feature number in its handshake. */
+export function legacyVersion(feature: number): number {
+  return feature >= LEGACY_UNARY_FEATURE ? LinkVersion.UNARY_FRAMES : LinkVersion.BASE;
+}
