@@ -15,6 +15,8 @@ export {
   ImportUsers,
   ImportVersion,
   LeaseExpire,
+  ReadableKeys,
+  ReaderCredentials,
   SessionClose,
   SessionCloseRequest,
   SessionCloseResponse,

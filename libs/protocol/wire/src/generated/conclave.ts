@@ -3,7 +3,7 @@ import { EMPTY_BYTES } from '@conclave/base';
 import { allocate } from '../protobuf/allocate.js';
 import type { Codec } from '../protobuf/codec.js';
 import { type FieldNames, Reader } from '../protobuf/reader.js';
-import { Sizes, checkEnd, sizeBigint, sizeBytes, sizeInt32, sizeNumber, sizePackedBigint, sizeString, sizeUint32, writeBigint, writeBytes, writeInt32, writeNumber, writePackedBigint, writeString, writeUint32 } from '../protobuf/writer.js';
+import { Sizes, checkEnd, sizeBigint, sizeBytes, sizeInt32, sizeNumber, sizePackedBigint, sizePackedUint32, sizeString, sizeUint32, writeBigint, writeBytes, writeInt32, writeNumber, writePackedBigint, writePackedUint32, writeString, writeUint32 } from '../protobuf/writer.js';
 import {
   mergeResponseHeader,
   newResponseHeader,
@@ -51,22 +51,30 @@ export type ImportStep = number;
 /** `conclave.ChangesSinceRequest` */
 export interface ChangesSinceRequest {
   revision: number;
+  readers: ReaderCredentials[];
 }
 
 const ChangesSinceRequestFields: FieldNames = new Map([
   [1, 'Revision'],
+  [2, 'Readers'],
 ]);
 
 export function newChangesSinceRequest(): ChangesSinceRequest {
   return {
     revision: 0,
+    readers: [],
   };
 }
 
-export function sizeChangesSinceRequest(m: ChangesSinceRequest): number {
+export function sizeChangesSinceRequest(m: ChangesSinceRequest, sizes: Sizes): number {
   let n = 0;
   if (m.revision !== 0) {
     n += 1 + sizeNumber(m.revision);
+  }
+  for (let i = 0, readers = m.readers; i < readers.length; i++) {
+    const size = sizeReaderCredentials(readers[i] as ReaderCredentials);
+    sizes.add(size);
+    n += 1 + sizeUint32(size) + size;
   }
   return n;
 }
@@ -75,10 +83,16 @@ export function writeChangesSinceRequest(
   m: ChangesSinceRequest,
   out: Uint8Array,
   at: number,
+  sizes: Sizes,
 ): number {
   if (m.revision !== 0) {
     out[at++] = 8;
     at = writeNumber(m.revision, out, at);
+  }
+  for (let i = 0, readers = m.readers; i < readers.length; i++) {
+    out[at++] = 18;
+    at = writeUint32(sizes.next(), out, at);
+    at = writeReaderCredentials(readers[i] as ReaderCredentials, out, at);
   }
   return at;
 }
@@ -89,6 +103,14 @@ export function mergeChangesSinceRequest(r: Reader, m: ChangesSinceRequest): voi
     switch (tag) {
       case 8: {
         m.revision = r.int64Number();
+        break;
+      }
+      case 18: {
+        const v = newReaderCredentials();
+        const outer = r.enter();
+        mergeReaderCredentials(r, v);
+        r.leave(outer);
+        m.readers.push(v);
         break;
       }
       default:
@@ -104,16 +126,19 @@ export const ChangesSinceRequest: Codec<ChangesSinceRequest> = {
     return fields === undefined ? m : Object.assign(m, fields);
   },
   sizeOf(m) {
-    return sizeChangesSinceRequest(m);
+    return sizeChangesSinceRequest(m, new Sizes());
   },
   write(m, out, at) {
-    return writeChangesSinceRequest(m, out, at);
+    const sizes = new Sizes();
+    sizeChangesSinceRequest(m, sizes);
+    return writeChangesSinceRequest(m, out, at, sizes);
   },
   encode(m) {
-    const size = sizeChangesSinceRequest(m);
+    const sizes = new Sizes();
+    const size = sizeChangesSinceRequest(m, sizes);
     if (size === 0) return EMPTY_BYTES;
     const out = allocate(size);
-    checkEnd(writeChangesSinceRequest(m, out, 0), size);
+    checkEnd(writeChangesSinceRequest(m, out, 0, sizes), size);
     return out;
   },
   decode(bytes, lo = 0, hi = bytes.length) {
@@ -124,12 +149,105 @@ export const ChangesSinceRequest: Codec<ChangesSinceRequest> = {
   },
 };
 
+/** `conclave.ReaderCredentials` */
+export interface ReaderCredentials {
+  metadata: string[];
+  authVersion: number;
+}
+
+const ReaderCredentialsFields: FieldNames = new Map([
+  [1, 'Metadata'],
+  [2, 'AuthVersion'],
+]);
+
+export function newReaderCredentials(): ReaderCredentials {
+  return {
+    metadata: [],
+    authVersion: 0,
+  };
+}
+
+export function sizeReaderCredentials(m: ReaderCredentials): number {
+  let n = 0;
+  for (let i = 0, metadata = m.metadata; i < metadata.length; i++) {
+    n += 1 + sizeString(metadata[i] as string);
+  }
+  if (m.authVersion !== 0) {
+    n += 1 + sizeNumber(m.authVersion);
+  }
+  return n;
+}
+
+export function writeReaderCredentials(
+  m: ReaderCredentials,
+  out: Uint8Array,
+  at: number,
+): number {
+  for (let i = 0, metadata = m.metadata; i < metadata.length; i++) {
+    out[at++] = 10;
+    at = writeString(metadata[i] as string, out, at);
+  }
+  if (m.authVersion !== 0) {
+    out[at++] = 16;
+    at = writeNumber(m.authVersion, out, at);
+  }
+  return at;
+}
+
+export function mergeReaderCredentials(r: Reader, m: ReaderCredentials): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.metadata.push(r.string());
+        break;
+      }
+      case 16: {
+        m.authVersion = r.uint64Number();
+        break;
+      }
+      default:
+        r.other(tag, 'ReaderCredentials', ReaderCredentialsFields);
+    }
+  }
+}
+
+export const ReaderCredentials: Codec<ReaderCredentials> = {
+  typeName: 'conclave.ReaderCredentials',
+  create(fields) {
+    const m = newReaderCredentials();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeReaderCredentials(m);
+  },
+  write(m, out, at) {
+    return writeReaderCredentials(m, out, at);
+  },
+  encode(m) {
+    const size = sizeReaderCredentials(m);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeReaderCredentials(m, out, 0), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newReaderCredentials();
+    mergeReaderCredentials(r, m);
+    return m;
+  },
+};
+
 /** `conclave.ChangesSinceResponse` */
 export interface ChangesSinceResponse {
   header: ResponseHeader | null;
   isOpen: boolean;
   isComplete: boolean;
   keys: Uint8Array;
+  authVersion: number;
+  accepted: Uint8Array;
+  readable: ReadableKeys[];
 }
 
 const ChangesSinceResponseFields: FieldNames = new Map([
@@ -137,6 +255,9 @@ const ChangesSinceResponseFields: FieldNames = new Map([
   [2, 'IsOpen'],
   [3, 'IsComplete'],
   [4, 'Keys'],
+  [5, 'AuthVersion'],
+  [6, 'Accepted'],
+  [7, 'Readable'],
 ]);
 
 export function newChangesSinceResponse(): ChangesSinceResponse {
@@ -145,6 +266,9 @@ export function newChangesSinceResponse(): ChangesSinceResponse {
     isOpen: false,
     isComplete: false,
     keys: EMPTY_BYTES,
+    authVersion: 0,
+    accepted: EMPTY_BYTES,
+    readable: [],
   };
 }
 
@@ -163,6 +287,17 @@ export function sizeChangesSinceResponse(m: ChangesSinceResponse, sizes: Sizes):
   }
   if (m.keys.length !== 0) {
     n += 1 + sizeBytes(m.keys);
+  }
+  if (m.authVersion !== 0) {
+    n += 1 + sizeNumber(m.authVersion);
+  }
+  if (m.accepted.length !== 0) {
+    n += 1 + sizeBytes(m.accepted);
+  }
+  for (let i = 0, readable = m.readable; i < readable.length; i++) {
+    const size = sizeReadableKeys(readable[i] as ReadableKeys);
+    sizes.add(size);
+    n += 1 + sizeUint32(size) + size;
   }
   return n;
 }
@@ -190,6 +325,19 @@ export function writeChangesSinceResponse(
     out[at++] = 34;
     at = writeBytes(m.keys, out, at);
   }
+  if (m.authVersion !== 0) {
+    out[at++] = 40;
+    at = writeNumber(m.authVersion, out, at);
+  }
+  if (m.accepted.length !== 0) {
+    out[at++] = 50;
+    at = writeBytes(m.accepted, out, at);
+  }
+  for (let i = 0, readable = m.readable; i < readable.length; i++) {
+    out[at++] = 58;
+    at = writeUint32(sizes.next(), out, at);
+    at = writeReadableKeys(readable[i] as ReadableKeys, out, at);
+  }
   return at;
 }
 
@@ -214,6 +362,22 @@ export function mergeChangesSinceResponse(r: Reader, m: ChangesSinceResponse): v
       }
       case 34: {
         m.keys = r.view();
+        break;
+      }
+      case 40: {
+        m.authVersion = r.uint64Number();
+        break;
+      }
+      case 50: {
+        m.accepted = r.view();
+        break;
+      }
+      case 58: {
+        const v = newReadableKeys();
+        const outer = r.enter();
+        mergeReadableKeys(r, v);
+        r.leave(outer);
+        m.readable.push(v);
         break;
       }
       default:
@@ -248,6 +412,103 @@ export const ChangesSinceResponse: Codec<ChangesSinceResponse> = {
     const r = new Reader(bytes, lo, hi);
     const m = newChangesSinceResponse();
     mergeChangesSinceResponse(r, m);
+    return m;
+  },
+};
+
+/** `conclave.ReadableKeys` */
+export interface ReadableKeys {
+  readers: number[];
+  bounds: Uint8Array[];
+}
+
+const ReadableKeysFields: FieldNames = new Map([
+  [1, 'Readers'],
+  [2, 'Bounds'],
+]);
+
+export function newReadableKeys(): ReadableKeys {
+  return {
+    readers: [],
+    bounds: [],
+  };
+}
+
+export function sizeReadableKeys(m: ReadableKeys): number {
+  let n = 0;
+  if (m.readers.length !== 0) {
+    const size = sizePackedUint32(m.readers);
+    n += 1 + sizeUint32(size) + size;
+  }
+  for (let i = 0, bounds = m.bounds; i < bounds.length; i++) {
+    n += 1 + sizeBytes(bounds[i] as Uint8Array);
+  }
+  return n;
+}
+
+export function writeReadableKeys(
+  m: ReadableKeys,
+  out: Uint8Array,
+  at: number,
+): number {
+  if (m.readers.length !== 0) {
+    out[at++] = 10;
+    at = writePackedUint32(m.readers, out, at);
+  }
+  for (let i = 0, bounds = m.bounds; i < bounds.length; i++) {
+    out[at++] = 18;
+    at = writeBytes(bounds[i] as Uint8Array, out, at);
+  }
+  return at;
+}
+
+export function mergeReadableKeys(r: Reader, m: ReadableKeys): void {
+  while (r.pos < r.end) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.readers.push(r.uint32());
+        break;
+      }
+      case 10: {
+        const outer = r.enter();
+        while (r.pos < r.end) m.readers.push(r.uint32());
+        r.leave(outer);
+        break;
+      }
+      case 18: {
+        m.bounds.push(r.view());
+        break;
+      }
+      default:
+        r.other(tag, 'ReadableKeys', ReadableKeysFields);
+    }
+  }
+}
+
+export const ReadableKeys: Codec<ReadableKeys> = {
+  typeName: 'conclave.ReadableKeys',
+  create(fields) {
+    const m = newReadableKeys();
+    return fields === undefined ? m : Object.assign(m, fields);
+  },
+  sizeOf(m) {
+    return sizeReadableKeys(m);
+  },
+  write(m, out, at) {
+    return writeReadableKeys(m, out, at);
+  },
+  encode(m) {
+    const size = sizeReadableKeys(m);
+    if (size === 0) return EMPTY_BYTES;
+    const out = allocate(size);
+    checkEnd(writeReadableKeys(m, out, 0), size);
+    return out;
+  },
+  decode(bytes, lo = 0, hi = bytes.length) {
+    const r = new Reader(bytes, lo, hi);
+    const m = newReadableKeys();
+    mergeReadableKeys(r, m);
     return m;
   },
 };
