@@ -2,7 +2,7 @@
  * A gateway without its sockets: the router, and the links that it routes over. The gateway app puts a
  * client edge before it and dials by WebSocket; the simulator dials in a world of its own.
  */
-import { type Dial, LinkPool } from './link-pool.js';
+import { type Dial, LinkPool } from './members/link-pool.js';
 import type { RouterOptions, RouterPorts } from './options.js';
 import { Router } from './router.js';
 

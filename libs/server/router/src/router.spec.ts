@@ -8,7 +8,7 @@ import {
   type MemberCall,
   type MemberService,
   SeededClock,
-} from './testing/sim.js';
+} from './testing/fake-cluster.js';
 
 const PUT = '/etcdserverpb.KV/Put';
 const RANGE = '/etcdserverpb.KV/Range';

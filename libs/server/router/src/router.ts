@@ -25,22 +25,22 @@ import {
   type UnaryHandler,
 } from '@conclave/base';
 import { MethodRules } from '@conclave/wire';
-import { type RouterCore, forwardedMetadata, wantsLeader } from './core.js';
-import { KeepAliveCall } from './keepalive-call.js';
-import { KeptGets } from './kept-gets.js';
-import { type MemberLink, type MemberReport, MemberTable } from './member-table.js';
-import { methodRule } from './methods.js';
+import { type RouterCore, forwardedMetadata, wantsLeader } from './context.js';
+import { KeepAliveCall } from './calls/keepalive-call.js';
+import { KeptGets } from './cache/read-cache.js';
+import { type MemberLink, type MemberReport, MemberTable } from './members/member-table.js';
+import { methodRule } from './calls/methods.js';
 import type { RouterOptions, RouterPorts } from './options.js';
-import { ReadTurns } from './read-turns.js';
-import { RoutedHead } from './routed-head.js';
-import { Seen, leaderLostMs } from './seen.js';
-import { type Session, SessionPool } from './session.js';
-import { SharedMetadata } from './shared-metadata.js';
-import { SingleCall } from './single-call.js';
+import { ReadTurns } from './members/read-balancer.js';
+import { RoutedHead } from './calls/unary-handler.js';
+import { Seen, leaderLostMs } from './members/revision-floor.js';
+import { type Session, SessionPool } from './calls/session.js';
+import { SharedMetadata } from './calls/shared-metadata.js';
+import { SingleCall } from './calls/retrying-call.js';
 import { Texts } from './texts.js';
 import { Timers } from './timers.js';
-import { WatchCall } from './watch-call.js';
-import { WatchShares } from './watch-shares.js';
+import { WatchCall } from './watch/watch-call.js';
+import { WatchShares } from './watch/watch-shares.js';
 
 export class Router implements CallHandler {
   readonly #options: RouterOptions;

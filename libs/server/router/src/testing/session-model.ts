@@ -13,7 +13,7 @@ import {
   type StatusCode,
   assert,
 } from '@conclave/base';
-import type { FakeMember, MemberCall, MemberService, SeededClock } from './sim.js';
+import type { FakeMember, MemberCall, MemberService, SeededClock } from './fake-cluster.js';
 
 interface SessionState {
   mark: number;

@@ -8,7 +8,7 @@ import {
   RangeRequest,
   RangeResponse,
 } from '@conclave/wire';
-import type { FakeMember, MemberCall, MemberService } from './sim.js';
+import type { FakeMember, MemberCall, MemberService } from './fake-cluster.js';
 
 interface Stored {
   readonly value: string;

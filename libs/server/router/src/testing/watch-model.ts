@@ -14,7 +14,7 @@ import {
   WatchResponse,
   type WatchCreateRequest,
 } from '@conclave/wire';
-import type { FakeMember, MemberCall, MemberService, SeededClock } from './sim.js';
+import type { FakeMember, MemberCall, MemberService, SeededClock } from './fake-cluster.js';
 
 const WATCH = '/etcdserverpb.Watch/Watch';
 const RANGE = '/etcdserverpb.KV/Range';

@@ -1,0 +1,418 @@
+/** Gets that a gateway answers with what it was answered before: what was written is never missed. */
+import {
+  type UnaryServerCall,
+  type UnaryResponder,
+  EMPTY_BYTES,
+  type Metadata,
+  type StatusCode,
+  decodeUtf8,
+  encodeUtf8,
+  peerAt,
+} from '@conclave/base';
+import { seedOf } from '@conclave/testkit';
+import { KvService, RangeRequest, RangeResponse } from '@conclave/wire';
+import type { RouterOptions } from '../options.js';
+import { FakeCluster, type FakeMember, SeededClock } from '../testing/fake-cluster.js';
+import { type HeldAnswer, StoreModel } from '../testing/store-model.js';
+
+interface Answer {
+  readonly value: string;
+  readonly modRevision: number;
+  readonly revision: number;
+}
+
+class Client implements UnaryResponder {
+  readonly answers = new Map<number, Answer>();
+  readonly failures: string[] = [];
+  onAnswer: (ticket: number, answer: Answer) => void = () => {};
+
+  onResponse({ callId: ticket }: UnaryServerCall, message: Uint8Array): void {
+    const { header, kvs } = RangeResponse.decode(message);
+    const { value, modRevision } = kvs[0] ?? { value: EMPTY_BYTES, modRevision: 0 };
+    const answer = { value: decodeUtf8(value), modRevision, revision: header?.revision ?? 0 };
+    this.answers.set(ticket, answer);
+    this.onAnswer(ticket, answer);
+  }
+
+  onError(_call: UnaryServerCall, code: StatusCode, text: string): void {
+    this.failures.push(`${code} ${text}`);
+  }
+}
+
+class Stage {
+  readonly clock: SeededClock;
+  readonly store = new StoreModel();
+  readonly client = new Client();
+  readonly cluster: FakeCluster;
+  #tickets = 0;
+
+  constructor(seed = 1, options: Partial<RouterOptions> = {}) {
+    this.clock = new SeededClock(seed);
+    const all = { readsBeforeKept: 0, keptBytesMax: 100_000, ...options };
+    this.cluster = new FakeCluster(this.clock, 3, this.store, all);
+    for (const member of this.cluster.members) {
+      member.delayMaxMs = 1;
+      member.wholeChance = 1;
+    }
+    this.cluster.upAll();
+    this.clock.run(100);
+  }
+
+  ask(key: string, timeoutMs: number | null = null, metadata: Metadata = new Map()): number {
+    const method = KvService.range.path;
+    const head = { method, metadata, timeoutMs: null, peer: peerAt('') };
+    const request = RangeRequest.encode(RangeRequest.create({ key: encodeUtf8(key) }));
+    const ticket = ++this.#tickets;
+    this.cluster.router.unary(head)?.handle(this.client, ticket, request, timeoutMs, null);
+    return ticket;
+  }
+
+  valueOf(ticket: number): string | undefined {
+    return this.client.answers.get(ticket)?.value;
+  }
+
+  get(key: string): string | undefined {
+    const ticket = this.ask(key);
+    this.clock.run(10);
+    return this.valueOf(ticket);
+  }
+
+  /** These are kept from now on. */
+  warm(...keys: string[]): void {
+    // The first question is preceded by getting to know its leader.
+    for (let i = 0; i < 3; i++) for (const key of keys) this.get(key);
+    expect(this.sent(() => this.get(keys[0] as string))).toEqual([0, 1]);
+  }
+
+  /** What members answer meanwhile, and do not send. */
+  held(run: () => void): readonly HeldAnswer[] {
+    const held: HeldAnswer[] = [];
+    this.store.held = held;
+    run();
+    this.clock.run(5);
+    this.store.held = null;
+    return held;
+  }
+
+  /** Gets and questions that members got meanwhile. */
+  sent(run: () => void): [gets: number, questions: number] {
+    const { gets, questions } = this.store;
+    run();
+    return [this.store.gets - gets, this.store.questions - questions];
+  }
+}
+
+test('gets of one turn cost the members one question, if nothing changed', () => {
+  const at = new Stage();
+  const keys = Array.from({ length: 20 }, (_, i) => `k${i}`);
+  for (const key of keys) at.store.put(key, `${key}!`);
+  at.warm(...keys);
+  let tickets: number[] = [];
+  const sent = at.sent(() => {
+    tickets = keys.map((key) => at.ask(key));
+    at.clock.run(10);
+  });
+  expect(sent).toEqual([0, 1]);
+  expect(tickets.map((ticket) => at.valueOf(ticket))).toEqual(keys.map((key) => `${key}!`));
+  expect(at.cluster.router.openCalls).toBe(0);
+});
+
+test('the first of a turn are asked of a member, as many as are cheaper so', () => {
+  const at = new Stage(1, { readsBeforeKept: 2 });
+  at.store.put('a', '1');
+  const turn = (count: number): void => {
+    for (let i = 0; i < count; i++) at.ask('a');
+    at.clock.run(10);
+  };
+  for (let i = 0; i < 3; i++) turn(3);
+  expect([1, 2, 3, 9, 9, 1, 1].map((count) => at.sent(() => turn(count)))).toEqual([
+    [1, 0],
+    [2, 0],
+    [2, 1],
+    [2, 1],
+    // Where there are many, the next turn is taken to be like the last.
+    [0, 1],
+    [0, 1],
+    [1, 0],
+  ]);
+});
+
+test('a key that was changed, made or deleted is asked for again, and only that', () => {
+  const at = new Stage();
+  at.store.put('a', '1');
+  at.store.put('b', '1');
+  at.warm('a', 'b', 'c');
+  at.store.put('a', '2');
+  at.store.put('c', '1');
+  expect([at.get('a'), at.get('b'), at.get('c')]).toEqual(['2', '1', '1']);
+  at.store.put('d', '1');
+  const sent = at.sent(() => expect([at.get('a'), at.get('b')]).toEqual(['2', '1']));
+  expect(sent).toEqual([0, 2]);
+});
+
+test('however many keys have changed, the others are still kept', () => {
+  const at = new Stage(1, { keptBytesMax: 16 * 1024 * 1024 });
+  at.store.put('a', '1');
+  at.warm('a');
+  // More than fits into one frame of a link.
+  for (let i = 0; i < 17_000; i++) at.store.put(`b${i}`, '');
+  expect(at.sent(() => expect(at.get('a')).toBe('1'))).toEqual([0, 1]);
+});
+
+test('a get is not answered by a question that had left before it came', () => {
+  const at = new Stage();
+  at.store.put('a', 'old');
+  at.warm('a');
+  const tickets: number[] = [];
+  const held = at.held(() => {
+    tickets.push(at.ask('a'));
+    at.clock.run(5);
+    at.store.put('a', 'new');
+    tickets.push(at.ask('a'));
+  });
+  at.store.release(...held);
+  at.clock.run(20);
+  expect(tickets.map((ticket) => at.valueOf(ticket))).toEqual(['old', 'new']);
+});
+
+test('an answer that comes behind a question which told of a change is not kept', () => {
+  const at = new Stage();
+  at.store.put('b', '1');
+  at.warm('b');
+  const [get, question] = at.held(() => {
+    at.ask('a');
+    at.clock.run(5);
+    at.store.put('a', 'new');
+    at.ask('b');
+  });
+  expect([get?.isQuestion, question?.isQuestion]).toEqual([false, true]);
+  at.store.release(question);
+  at.clock.run(5);
+  at.store.release(get);
+  at.clock.run(5);
+  expect(at.get('a')).toBe('new');
+});
+
+test('an answer that overtakes a question is kept, and forgotten if the key changed behind it', () => {
+  const at = new Stage();
+  at.store.put('b', '1');
+  at.warm('b');
+  const held = at.held(() => {
+    at.ask('b');
+    at.ask('a');
+  });
+  at.store.release(held.find(({ isQuestion }) => !isQuestion));
+  at.clock.run(5);
+  at.store.put('a', 'new');
+  at.store.release(held.find(({ isQuestion }) => isQuestion));
+  at.clock.run(5);
+  expect(at.get('a')).toBe('new');
+});
+
+test('no answer is newer than its header says, when questions overtake one another', () => {
+  const at = new Stage();
+  at.store.put('a', '1');
+  at.store.put('b', '1');
+  at.warm('a', 'b');
+  let slow = 0;
+  const held = at.held(() => {
+    slow = at.ask('a');
+  });
+  at.store.put('a', '2');
+  // A later question tells of it, and the new answer is kept.
+  expect([at.get('b'), at.get('a'), at.get('a')]).toEqual(['1', '2', '2']);
+  at.store.release(...held);
+  at.clock.run(10);
+  const { modRevision = 0, revision = 0 } = at.client.answers.get(slow) ?? {};
+  expect(modRevision).toBeGreaterThan(0);
+  expect(modRevision).toBeLessThanOrEqual(revision);
+});
+
+test('where not all that changed is known, everything is asked for again', () => {
+  const at = new Stage();
+  at.store.put('a', '1');
+  at.warm('a');
+  at.store.put('a', '2');
+  at.store.changes = [];
+  at.store.floor = at.store.revision;
+  expect(at.get('a')).toBe('2');
+  at.get('a');
+  expect(at.sent(() => at.get('a'))).toEqual([0, 1]);
+});
+
+test('an answer from before everything was forgotten is not kept', () => {
+  const at = new Stage();
+  at.store.put('a', 'of the first');
+  at.store.put('b', '1');
+  at.warm('b');
+  const held = at.held(() => at.ask('a'));
+  // A copy of another store, which comes to the same revision.
+  at.store.keys.set('a', { value: 'of the second', modRevision: 2 });
+  at.store.floor = Number.POSITIVE_INFINITY;
+  expect(at.get('b')).toBe('1');
+  at.store.floor = at.store.revision;
+  at.store.release(...held);
+  at.clock.run(5);
+  expect([at.get('a'), at.get('a')]).toEqual(['of the second', 'of the second']);
+});
+
+test('where there are users nothing is kept, from the next get on', () => {
+  const at = new Stage();
+  at.store.put('a', '1');
+  at.warm('a');
+  at.store.isOpen = false;
+  const sent = at.sent(() => {
+    for (let i = 0; i < 10; i++) at.get('a');
+  });
+  expect(sent).toEqual([10, 1]);
+});
+
+test('members of a release without such questions get one over each link', () => {
+  const at = new Stage();
+  at.store.put('a', '1');
+  at.store.knowsQuestions = false;
+  const sent = at.sent(() => {
+    for (let i = 0; i < 500; i++) expect(at.get('a')).toBe('1');
+  });
+  expect(sent).toEqual([500, 1]);
+});
+
+test('a get waits for no member that is gone or silent, and loses no time by it', () => {
+  for (const loss of ['cut', 'silent']) {
+    const at = new Stage();
+    at.store.put('a', '1');
+    at.warm('a');
+    const { leader } = at.cluster;
+    const [patient, hasty] = [at.ask('a'), at.ask('a', 500)];
+    if (loss === 'cut') at.cluster.cut(leader);
+    else leader.isSilent = true;
+    at.cluster.elect(at.cluster.members[1] as FakeMember);
+    at.clock.run(450);
+    expect([loss, at.valueOf(patient), at.valueOf(hasty)]).toEqual([loss, '1', '1']);
+    expect(at.cluster.router.openCalls).toBe(0);
+  }
+});
+
+test('another store that takes the place of the first is not mistaken for it', () => {
+  for (const revision of [2, 3, 50]) {
+    const at = new Stage();
+    at.store.put('a', 'of the first');
+    at.store.put('b', 'of the first');
+    at.warm('a');
+    for (const member of at.cluster.members) at.cluster.cut(member);
+    at.store.keys = new Map([['a', { value: 'of the second', modRevision: 2 }]]);
+    at.store.changes = [];
+    at.store.revision = revision;
+    at.cluster.upAll();
+    at.clock.run(100);
+    expect([revision, at.get('a'), at.get('a')]).toEqual([
+      revision,
+      'of the second',
+      'of the second',
+    ]);
+  }
+});
+
+test('what a crowd asks for is kept on, though it changes now and then', () => {
+  const at = new Stage();
+  at.store.put('a', '0');
+  at.warm('a');
+  const crowd = (): void => {
+    for (let i = 0; i < 500; i++) at.ask('a');
+    at.clock.run(10);
+  };
+  for (let i = 0; i < 3; i++) {
+    for (let n = 0; n < 5; n++) crowd();
+    expect(at.sent(crowd)).toEqual([0, 1]);
+    at.store.put('a', String(i));
+  }
+});
+
+test('while all that is asked for changes, few questions are asked', () => {
+  const at = new Stage();
+  const sent = at.sent(() => {
+    for (let i = 0; i < 1_000; i++) {
+      at.store.put('a', String(i));
+      expect(at.get('a')).toBe(String(i));
+    }
+  });
+  expect(sent[0]).toBe(1_000);
+  expect(sent[1]).toBeLessThan(400);
+});
+
+test('what asks for more than a key, or with metadata that counts, is asked of a member', () => {
+  const at = new Stage();
+  at.store.put('a', '1');
+  at.warm('a');
+  const glob = new Map([['key-glob', 'b*']]);
+  const globbed = at.sent(() => {
+    at.ask('a', null, glob);
+    at.clock.run(10);
+  });
+  expect(globbed).toEqual([1, 0]);
+  const head = { method: KvService.range.path, timeoutMs: null, peer: peerAt('') };
+  const handler = at.cluster.router.unary({ ...head, metadata: new Map() });
+  const key = encodeUtf8('a');
+  for (const more of [{ revision: 2 }, { rangeEnd: encodeUtf8('b') }, { keysOnly: true }]) {
+    const request = RangeRequest.encode(RangeRequest.create({ key, ...more }));
+    const sent = at.sent(() => {
+      handler?.handle(at.client, 1_000, request, null, null);
+      at.clock.run(10);
+    });
+    expect([more, sent]).toEqual([more, [1, 0]]);
+  }
+});
+
+test('who goes away while it waits is not answered, and nothing is left of it', () => {
+  const at = new Stage();
+  at.store.put('a', '1');
+  at.warm('a');
+  const head = { method: KvService.range.path, metadata: new Map(), timeoutMs: null };
+  const request = RangeRequest.encode(RangeRequest.create({ key: encodeUtf8('a') }));
+  const handler = at.cluster.router.unary({ ...head, peer: peerAt('') });
+  const call = handler?.handle(at.client, 1_000, request, null, null);
+  call?.cancel();
+  expect(at.cluster.router.openCalls).toBe(0);
+  at.clock.run(20);
+  expect(at.client.answers.has(1_000)).toBe(false);
+  expect(at.cluster.router.openCalls).toBe(0);
+});
+
+const SEED = seedOf(process.env);
+
+test(`with links of any speed every get sees what was written before it (SEED=${SEED})`, () => {
+  for (let seed = SEED; seed < SEED + 20; seed++) {
+    const at = new Stage(seed, { readsAtLeader: seed % 2 === 0 ? 3 : 256 });
+    const { clock, client, cluster, store } = at;
+    const { random } = clock;
+    for (const member of cluster.members) member.delayMaxMs = 20;
+    const history = new Map<string, { value: string; revision: number }[]>();
+    const least = new Map<number, { key: string; revision: number }>();
+    const faults: string[] = [];
+    client.onAnswer = (ticket, { value, revision }) => {
+      const { key, revision: from } = least.get(ticket) as { key: string; revision: number };
+      const then = (history.get(key) ?? []).findLast((one) => one.revision <= revision);
+      if (revision < from) faults.push(`${key} at ${revision}, asked at ${from}`);
+      if (value !== (then?.value ?? '')) faults.push(`${key} was not ${value} at ${revision}`);
+    };
+    const until = clock.nowMs + 3_000;
+    const step = (): void => {
+      const key = `k${random.below(8)}`;
+      if (random.chance(0.1)) {
+        store.put(key, `${store.revision}`);
+        const all = history.get(key) ?? [];
+        all.push({ value: `${store.revision - 1}`, revision: store.revision });
+        history.set(key, all);
+      } else least.set(at.ask(key), { key, revision: store.revision });
+      if (random.chance(0.005)) cluster.elect(random.pick(cluster.members));
+      if (random.chance(0.005)) store.floor = store.revision;
+      if (clock.nowMs < until) clock.after(random.below(3), step);
+    };
+    step();
+    clock.run(12_000);
+    expect([seed, faults]).toEqual([seed, []]);
+    expect([seed, client.answers.size]).toEqual([seed, least.size]);
+    expect([seed, store.gets < least.size]).toEqual([seed, true]);
+    expect(cluster.router.openCalls).toBe(0);
+  }
+});

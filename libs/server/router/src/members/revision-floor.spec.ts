@@ -1,0 +1,215 @@
+// What a client has seen it goes on seeing, whichever member answers next.
+import { SESSION_OPEN_METHOD, Status } from '@conclave/base';
+import {
+  PutResponse,
+  RangeRequest,
+  RangeResponse,
+  RangeStreamResponse,
+  ResponseHeader,
+} from '@conclave/wire';
+import { OPEN_READ } from '../calls/methods.js';
+import {
+  type ClientSide,
+  FakeCluster,
+  type FakeMember,
+  type MemberCall,
+  type MemberService,
+  SeededClock,
+} from '../testing/fake-cluster.js';
+
+const PUT = '/etcdserverpb.KV/Put';
+const RANGE = '/etcdserverpb.KV/Range';
+const RANGE_STREAM = '/etcdserverpb.KV/RangeStream';
+const SERIALIZABLE = RangeRequest.encode(RangeRequest.create({ serializable: true }));
+
+/** Members whose store is a revision, each at its own. */
+class Lagging implements MemberService {
+  /** Of the newest write. */
+  revision = 10;
+  /** Of those that lag. */
+  readonly applied = new Map<bigint, number>();
+  /** Whoever reads keys needs a name, and a router has none for its own questions. */
+  isSecured = false;
+  /** Reads by the member they came to, in order. */
+  readonly reads: bigint[] = [];
+
+  open(member: FakeMember, call: MemberCall): void {
+    call.onMessage = (request) => this.#request(member, call, request);
+  }
+
+  #request(member: FakeMember, call: MemberCall, request: Uint8Array): void {
+    if (call.method === SESSION_OPEN_METHOD) return this.#reply(call, new Uint8Array(0));
+    if (call.method === PUT) {
+      if (!member.hasQuorum) return;
+      this.applied.delete(member.id);
+      const header = ResponseHeader.create({ revision: ++this.revision });
+      return this.#reply(call, PutResponse.encode(PutResponse.create({ header })));
+    }
+    const isOpen = call.method === OPEN_READ;
+    const { serializable, revision, countOnly } = RangeRequest.decode(request);
+    if (countOnly && this.isSecured && !isOpen) {
+      return call.end(Status.INVALID_ARGUMENT, 'etcdserver: user name is empty');
+    }
+    if (!countOnly && !isOpen) this.reads.push(member.id);
+    if (!serializable) {
+      if (!member.hasQuorum) return;
+      this.applied.delete(member.id);
+    }
+    const here = this.applied.get(member.id) ?? this.revision;
+    if (revision > here) {
+      const text = 'etcdserver: mvcc: required revision is a future revision';
+      return call.end(Status.OUT_OF_RANGE, text);
+    }
+    const answer = RangeResponse.create({ header: ResponseHeader.create({ revision: here }) });
+    if (call.method !== RANGE_STREAM) return this.#reply(call, RangeResponse.encode(answer));
+    call.send(streamed(RangeResponse.create()));
+    this.#reply(call, streamed(answer));
+  }
+
+  #reply(call: MemberCall, bytes: Uint8Array): void {
+    call.send(bytes);
+    call.end(Status.OK, '');
+  }
+}
+
+function streamed(rangeResponse: RangeResponse): Uint8Array {
+  return RangeStreamResponse.encode({ rangeResponse, readRevision: 0 });
+}
+
+interface Stage {
+  readonly clock: SeededClock;
+  readonly store: Lagging;
+  readonly cluster: FakeCluster;
+}
+
+/** Three members; a write was answered, and all but the first lag by one. */
+function written(): Stage {
+  const clock = new SeededClock(1);
+  const store = new Lagging();
+  const cluster = new FakeCluster(clock, 3, store).upAll();
+  clock.run(100);
+  const put = cluster.call(PUT).request(new Uint8Array(0));
+  clock.run(100);
+  expect(put.end?.code).toBe(Status.OK);
+  for (const id of [2n, 3n]) store.applied.set(id, store.revision - 1);
+  return { clock, store, cluster };
+}
+
+function revisionOf(call: ClientSide): number | undefined {
+  expect(call.end?.code).toBe(Status.OK);
+  return RangeResponse.decode(call.messages[0] as Uint8Array).header?.revision;
+}
+
+function withoutLeader({ cluster }: Stage): void {
+  for (const m of cluster.members) m.hasQuorum = false;
+  for (const m of cluster.members) cluster.report(m);
+}
+
+test('a serializable read is not older than a write that was answered before', () => {
+  const { clock, store, cluster } = written();
+  const reads = Array.from({ length: 9 }, () => cluster.call(RANGE).request(SERIALIZABLE));
+  clock.run(200);
+  expect(reads.map(revisionOf)).toEqual(Array.from({ length: 9 }, () => 11));
+  expect(new Set(store.reads)).toEqual(new Set([1n, 2n, 3n]));
+});
+
+test('a serializable read of a revision goes to a member that has it', () => {
+  const { clock, store, cluster } = written();
+  const at = (revision: number): Uint8Array =>
+    RangeRequest.encode(RangeRequest.create({ serializable: true, revision }));
+  // Another gateway has answered the last write.
+  store.revision = 15;
+  for (const m of cluster.members) store.applied.set(m.id, 11);
+  const reads = Array.from({ length: 9 }, () => cluster.call(RANGE).request(at(15)));
+  const future = cluster.call(RANGE).request(at(16));
+  clock.run(500);
+  for (const read of reads) expect(revisionOf(read)).toBe(15);
+  expect(future.end).toMatchObject({
+    code: Status.OUT_OF_RANGE,
+    text: 'etcdserver: mvcc: required revision is a future revision',
+  });
+});
+
+test.each([
+  ['no users', false],
+  ['users', true],
+])('when those that had it are gone the leader says who has, with %s', (_, isSecured) => {
+  const { clock, cluster, store } = written();
+  store.isSecured = isSecured;
+  cluster.elect(cluster.members[1] as FakeMember);
+  cluster.cut(cluster.members[0] as FakeMember);
+  const reads = Array.from({ length: 5 }, () => cluster.call(RANGE).request(SERIALIZABLE));
+  clock.run(200);
+  expect(reads.map(revisionOf)).toEqual([11, 11, 11, 11, 11]);
+});
+
+test('the answers of a stream come from a member that has what was seen', () => {
+  const { clock, store, cluster } = written();
+  for (let i = 0; i < 5; i++) cluster.call(RANGE_STREAM).request(SERIALIZABLE);
+  clock.run(200);
+  expect(store.reads).toEqual([1n, 1n, 1n, 1n, 1n]);
+});
+
+describe('without a leader', () => {
+  test('a member that has what was seen answers serializable reads', () => {
+    const stage = written();
+    withoutLeader(stage);
+    stage.clock.run(5_000);
+    const reads = Array.from({ length: 5 }, () => stage.cluster.call(RANGE).request(SERIALIZABLE));
+    stage.clock.run(200);
+    expect(reads.map(revisionOf)).toEqual([11, 11, 11, 11, 11]);
+  });
+
+  test('it is found when its link is a new one', () => {
+    const stage = written();
+    const first = stage.cluster.members[0] as FakeMember;
+    stage.cluster.cut(first);
+    stage.cluster.up(first);
+    withoutLeader(stage);
+    const reads = Array.from({ length: 5 }, () => stage.cluster.call(RANGE).request(SERIALIZABLE));
+    stage.clock.run(300);
+    expect(reads.map(revisionOf)).toEqual([11, 11, 11, 11, 11]);
+  });
+
+  test('nobody has it: told at once when there was no leader for long', () => {
+    const stage = written();
+    stage.cluster.cut(stage.cluster.members[0] as FakeMember);
+    withoutLeader(stage);
+    const early = stage.cluster.call(RANGE).request(SERIALIZABLE);
+    stage.clock.run(2_500);
+    expect(early.end).toBeNull();
+    stage.clock.run(1_000);
+    const late = stage.cluster.call(RANGE).request(SERIALIZABLE);
+    stage.clock.run(200);
+    for (const { end } of [early, late]) {
+      expect(end).toMatchObject({ code: Status.UNAVAILABLE, text: 'etcdserver: no leader' });
+    }
+    expect(stage.cluster.router.openCalls).toBe(0);
+  });
+});
+
+test.each(['all at once', 'one by one'])(
+  'a store that went back, its members replaced %s, is read on, and its watches begin anew',
+  (how) => {
+    const { clock, store, cluster } = written();
+    const watch = cluster.call('/etcdserverpb.Watch/Watch');
+    store.revision = 5;
+    store.applied.clear();
+    if (how === 'all at once') for (const m of cluster.members) cluster.cut(m);
+    for (const m of cluster.members) {
+      cluster.cut(m);
+      cluster.up(m);
+    }
+    const reads = Array.from({ length: 9 }, () => cluster.call(RANGE).request(SERIALIZABLE));
+    clock.run(300);
+    expect(reads.map(revisionOf)).toEqual(Array.from({ length: 9 }, () => 5));
+    expect(watch.end?.code).toBe(Status.UNAVAILABLE);
+    const put = cluster.call(PUT).request(new Uint8Array(0));
+    clock.run(100);
+    expect(put.end?.code).toBe(Status.OK);
+    for (const id of [2n, 3n]) store.applied.set(id, store.revision - 1);
+    const again = Array.from({ length: 9 }, () => cluster.call(RANGE).request(SERIALIZABLE));
+    clock.run(200);
+    expect(again.map(revisionOf)).toEqual(Array.from({ length: 9 }, () => 6));
+  },
+);

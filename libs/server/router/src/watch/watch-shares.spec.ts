@@ -1,0 +1,362 @@
+import { seedOf } from '@conclave/testkit';
+import { WatchCreateRequest, WatchRequest } from '@conclave/wire';
+import type { RouterOptions } from '../options.js';
+import {
+  type ClientSide,
+  FakeCluster,
+  type FakeMember,
+  SeededClock,
+} from '../testing/fake-cluster.js';
+import { WatchModel, WatchObserver, expected } from '../testing/watch-model.js';
+
+const WATCH = '/etcdserverpb.Watch/Watch';
+
+class Client {
+  readonly side: ClientSide;
+  readonly observer = new WatchObserver();
+  /** What was asked for, by watch id. */
+  readonly wishes = new Map<number, Partial<WatchCreateRequest>>();
+
+  constructor(cluster: FakeCluster, metadata: ReadonlyMap<string, string> = new Map()) {
+    this.side = cluster.call(WATCH, { metadata });
+    this.side.onMessage = (bytes) => this.observer.take(bytes);
+  }
+
+  watch(fields: Partial<WatchCreateRequest> = {}): this {
+    this.wishes.set(this.wishes.size, fields);
+    const createRequest = WatchCreateRequest.create(fields);
+    this.#send({ $case: 'createRequest', createRequest });
+    return this;
+  }
+
+  cancel(watchId: number): void {
+    this.#send({ $case: 'cancelRequest', cancelRequest: { watchId } });
+  }
+
+  askProgress(): void {
+    this.#send({ $case: 'progressRequest', progressRequest: {} });
+  }
+
+  #send(requestUnion: WatchRequest['requestUnion']): void {
+    this.side.events.message(WatchRequest.encode({ requestUnion }));
+  }
+
+  /** Reads again what it left unread. */
+  read(): void {
+    this.side.isFull = false;
+    this.side.events.drained();
+  }
+
+  seen(id = 0): readonly string[] {
+    return this.observer.seen.get(id) as string[];
+  }
+}
+
+function stage(options: Partial<RouterOptions> = {}, seed = 1) {
+  const clock = new SeededClock(seed);
+  const model = new WatchModel(clock);
+  const cluster = new FakeCluster(clock, 3, model, options).upAll();
+  const clients = (count: number, metadata?: ReadonlyMap<string, string>): Client[] =>
+    Array.from({ length: count }, () => new Client(cluster, metadata));
+  return { clock, model, cluster, clients };
+}
+
+/** Cuts the links of all members that have a watch stream, one after the other. */
+function cutAll(cluster: FakeCluster, clock: SeededClock): void {
+  for (const member of cluster.members) {
+    cluster.cut(member);
+    clock.run(200);
+    cluster.up(member);
+  }
+}
+
+test('a hundred watchers of one range cost the members one watch, also over a move', () => {
+  const { clock, model, cluster, clients } = stage();
+  const all = clients(20);
+  for (const client of all) for (let i = 0; i < 5; i++) client.watch();
+  clock.run(200);
+  model.commit(2);
+  clock.run(200);
+  expect(model.watchers).toBe(1);
+  cutAll(cluster, clock);
+  model.commit(1);
+  clock.run(300);
+  expect(model.watchers).toBe(1);
+  for (const client of all) {
+    for (let id = 0; id < 5; id++) expect(client.seen(id)).toEqual(expected(model, 2));
+  }
+  for (const client of all) client.side.events.cancelled();
+  clock.run(100);
+  expect([model.watchers, cluster.router.openCalls]).toEqual([0, 0]);
+});
+
+test('callers with other credentials, or another pattern, share nothing', () => {
+  const { clock, model, clients } = stage();
+  for (const metadata of [{ token: 'a' }, { token: 'b' }, { 'key-glob': 'a*' }]) {
+    for (const client of clients(3, new Map(Object.entries(metadata)))) client.watch();
+  }
+  clock.run(100);
+  model.commit(1);
+  clock.run(100);
+  expect(model.watchers).toBe(3);
+});
+
+test('each client gets the view that it asked for', () => {
+  const { clock, model, clients } = stage({ fragmentBytesMax: 40 });
+  const wishes = [
+    { prevKv: true },
+    {},
+    { filters: [0] },
+    { filters: [1], prevKv: true },
+    { fragment: true },
+    { filters: [0, 1] },
+  ];
+  const all = clients(wishes.length);
+  for (const [i, client] of all.entries()) {
+    client.watch(wishes[i]);
+    clock.run(100);
+  }
+  for (let i = 0; i < 5; i++) {
+    model.commit(6);
+    clock.run(100);
+  }
+  expect(model.watchers).toBe(1);
+  for (const [i, client] of all.entries()) {
+    const events = expected(model, 2, model.revision, wishes[i]);
+    expect(client.seen()).toEqual(events);
+    expect(client.observer.previous.get(0) ?? 0).toBe(
+      wishes[i]?.prevKv === true ? events.length : 0,
+    );
+  }
+  const pieces = (client: Client | undefined): number => client?.side.messages.length ?? 0;
+  expect(pieces(all[4])).toBeGreaterThan(pieces(all[1]));
+});
+
+test('a client that does not read holds up nobody, and misses nothing', () => {
+  const { clock, model, clients } = stage({ sharedBytesMax: 4_096 });
+  const [slow, ...others] = clients(4) as [Client, ...Client[]];
+  for (const client of [slow, ...others]) client.watch();
+  clock.run(100);
+  model.commit(1);
+  clock.run(100);
+  slow.side.isFull = true;
+  for (let i = 0; i < 100; i++) {
+    model.commit(1);
+    clock.run(20);
+  }
+  clock.run(100);
+  for (const client of others) expect(client.seen()).toEqual(expected(model, 2));
+  expect(slow.seen().length).toBeLessThan(5);
+  expect(model.watchers).toBe(1);
+  slow.read();
+  clock.run(2_000);
+  expect(slow.seen()).toEqual(expected(model, 2));
+  model.commit(1);
+  clock.run(200);
+  expect([slow.seen(), model.watchers]).toEqual([expected(model, 2), 1]);
+});
+
+test('what was compacted while nothing happened is no loss for a client that reads late', () => {
+  const { clock, model, clients } = stage({ sharedBytesMax: 4_096 });
+  const all = clients(4) as [Client, ...Client[]];
+  for (const client of all) client.watch();
+  clock.run(100);
+  model.commit(1);
+  clock.run(100);
+  const [slow] = all;
+  slow.side.isFull = true;
+  model.commit(1);
+  for (let i = 0; i < 20; i++) model.commit(0);
+  clock.run(1_000);
+  model.compacted = model.revision;
+  for (let i = 0; i < 100; i++) {
+    model.commit(1);
+    clock.run(20);
+  }
+  slow.read();
+  clock.run(2_000);
+  expect(slow.observer.canceled.size).toBe(0);
+  expect(slow.seen()).toEqual(expected(model, 2));
+});
+
+test('a range whose shared watch began too early is shared again, and counts for progress', () => {
+  const { clock, model, clients } = stage();
+  for (let i = 0; i < 6; i++) model.commit(1);
+  model.compacted = 5;
+  const all = clients(2);
+  for (const client of all) client.watch({ startRevision: 5 });
+  clock.run(300);
+  for (const client of all) client.watch({ key: Uint8Array.of(7) });
+  clock.run(300);
+  model.commit(1);
+  clock.run(300);
+  expect(model.watchers).toBe(2);
+  for (const client of all) client.askProgress();
+  clock.run(2_000);
+  expect(all.map(({ observer }) => observer.progress)).toEqual([[8], [8]]);
+});
+
+test('all who lose the right to a shared watch are told why, in the words of the member', () => {
+  const { clock, model, clients } = stage();
+  const all = clients(3);
+  for (const client of all) client.watch();
+  clock.run(100);
+  model.commit(1);
+  clock.run(100);
+  const reason = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied';
+  model.refusal = reason;
+  model.revoke();
+  // Another answer is not asked for.
+  model.refusal = '';
+  clock.run(200);
+  for (const { observer } of all) {
+    expect(observer.canceled.get(0)).toMatchObject({ cancelReason: reason, created: false });
+  }
+});
+
+test('progress is told of shared watchers and of those that are not', () => {
+  const { clock, model, clients } = stage();
+  const [one, other] = clients(2) as [Client, Client];
+  one.watch();
+  other.watch();
+  clock.run(100);
+  model.commit(2);
+  clock.run(100);
+  one.watch({ key: Uint8Array.of(7), startRevision: 2 });
+  clock.run(200);
+  one.askProgress();
+  other.askProgress();
+  clock.run(1_500);
+  expect([one.observer.progress, other.observer.progress]).toEqual([[2], [2]]);
+});
+
+test('progress is told of a shared watch that has had nothing yet', () => {
+  const { clock, model, clients } = stage();
+  model.isStrict = true;
+  model.commit(1);
+  const [client] = clients(1) as [Client];
+  client.watch().watch().askProgress();
+  clock.run(1_500);
+  expect(client.observer.progress).toEqual([2]);
+});
+
+test('progress that was asked for before a shared watch began does not speak for it', () => {
+  for (let seed = 1; seed <= 40; seed++) {
+    const { clock, model, clients } = stage({}, seed);
+    const all = clients(2) as [Client, Client];
+    for (const client of all) client.watch();
+    clock.run(100);
+    for (let i = 0; i < 20; i++) model.commit(2);
+    clock.run(100);
+    all[0].askProgress();
+    for (const client of all) client.watch({ key: Uint8Array.of(7), startRevision: 2 });
+    clock.run(2_000);
+    for (const client of all) judge(client, model);
+  }
+});
+
+test('ranges whose names look alike are not mixed up', () => {
+  const { clock, model, clients } = stage();
+  const [key, end] = [Uint8Array.of(1), Uint8Array.of(43)];
+  for (const wish of [{ key, prevKv: true }, { key, rangeEnd: end }, { key }]) {
+    for (const client of clients(2)) client.watch(wish);
+    clock.run(100);
+  }
+  model.commit(1);
+  clock.run(100);
+  expect(model.watchers).toBe(2);
+});
+
+test('an id whose watcher is shared is in use', () => {
+  const { clock, model, clients } = stage();
+  const all = clients(2);
+  for (const client of all) client.watch({ watchId: 5 });
+  clock.run(100);
+  const [client] = all as [Client];
+  client.watch({ watchId: 5 });
+  clock.run(100);
+  const text = 'mvcc: duplicate watch ID provided on the WatchStream';
+  expect(client.observer.refused).toEqual([text]);
+  client.cancel(5);
+  model.commit(1);
+  clock.run(100);
+  expect(client.observer.canceled.get(5)).toMatchObject({ cancelReason: '' });
+  client.observer.seen.delete(5);
+  client.watch({ watchId: 5 });
+  clock.run(100);
+  model.commit(1);
+  clock.run(100);
+  expect(client.seen(5)).toEqual(['3.0']);
+});
+
+/** Clients that come, read slowly and go, while links break and members lag. */
+function manyClients(seed: number): void {
+  const limits = { sharedBytesMax: 6_000, fragmentBytesMax: 40 };
+  const { clock, model, cluster, clients } = stage(limits, seed);
+  const { random } = clock;
+  const all = clients(4);
+  for (let round = 0; round < 80; round++) {
+    for (let n = random.below(3); n > 0; n--) model.commit(random.below(6));
+    const client = random.pick(all);
+    if (random.chance(0.3) && client.wishes.size < 5) {
+      const startRevision = random.chance(0.4) ? 1 + random.below(model.revision + 3) : 0;
+      const filters = random.chance(0.3) ? [random.below(2)] : [];
+      client.watch({
+        startRevision,
+        filters,
+        fragment: random.chance(0.5),
+        prevKv: random.chance(0.3),
+        progressNotify: random.chance(0.3),
+      });
+    }
+    if (random.chance(0.1)) client.askProgress();
+    if (random.chance(0.1)) client.side.isFull = true;
+    else if (client.side.isFull && random.chance(0.5)) client.read();
+    const member = random.pick(cluster.members) as FakeMember;
+    if (random.chance(0.2)) cluster.cut(member);
+    else cluster.up(member);
+    if (random.chance(0.4)) model.applied.set(member.id, model.appliedAt(member) + random.below(3));
+    clock.run(random.below(80));
+  }
+  model.applied.clear();
+  cluster.upAll();
+  for (const client of all) client.read();
+  clock.run(5_000);
+  for (const client of all) judge(client, model);
+  for (const client of all) client.side.events.cancelled();
+  clock.run(1_000);
+  expect([model.watchers, cluster.router.openCalls]).toEqual([0, 0]);
+}
+
+function judge({ side, wishes, observer }: Client, model: WatchModel): void {
+  expect(side.end).toBeNull();
+  const starts = new Map<number, number>();
+  for (const [id, wish] of wishes) {
+    const seen = observer.seen.get(id) as string[];
+    const first = Number((seen[0] ?? `${model.revision + 1}`).split('.')[0]);
+    const from = (wish.startRevision ?? 0) > 0 ? (wish.startRevision as number) : first;
+    starts.set(id, from);
+    expect({ id, seen }).toEqual({ id, seen: expected(model, from, model.revision, wish) });
+    const previous = wish.prevKv === true ? seen.length : 0;
+    expect(observer.previous.get(id) ?? 0).toBe(previous);
+  }
+  for (const report of observer.reports) {
+    for (const [id, count] of report.seen) {
+      if (report.id !== -1 && report.id !== id) continue;
+      const before = expected(model, starts.get(id) as number, report.revision, wishes.get(id));
+      expect({ id, report, count }).toEqual({ id, report, count: Math.max(count, before.length) });
+    }
+  }
+}
+
+test('every watcher gets its events once and in order, whoever shares them', () => {
+  const given = process.env['SEED'];
+  const first = seedOf(process.env);
+  for (let seed = first; seed < first + (given === undefined ? 60 : 1); seed++) {
+    try {
+      manyClients(seed);
+    } catch (error) {
+      throw new Error(`SEED=${seed}: ${(error as Error).message}`, { cause: error });
+    }
+  }
+});
