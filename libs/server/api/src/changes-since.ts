@@ -75,7 +75,8 @@ function authorize(
 
 function readerMetadata({ metadata: pairs }: ReaderCredentials): Metadata {
   const metadata = new Map<string, string>();
-  for (let i = 1; i < pairs.length; i += 2) metadata.set(pairs[i - 1] as string, pairs[i] as string);
+  for (let i = 1; i < pairs.length; i += 2)
+    metadata.set(pairs[i - 1] as string, pairs[i] as string);
   return metadata;
 }
 

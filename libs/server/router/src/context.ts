@@ -11,7 +11,7 @@ import {
   type StatusCode,
 } from '@conclave/base';
 import type { LinkEntry, MemberTable } from './members/member-table.js';
-import type { KeptGets } from './cache/read-cache.js';
+import type { ReadCache } from './cache/read-cache.js';
 import type { Chance, RouterOptions } from './options.js';
 import type { ReadTurns } from './members/read-balancer.js';
 import type { Seen } from './members/revision-floor.js';
@@ -31,6 +31,11 @@ export interface LongStream {
   abort(code: StatusCode, message: string): void;
 }
 
+export interface CallRejection {
+  readonly code: StatusCode;
+  readonly text: string;
+}
+
 export interface RouterCore {
   readonly options: RouterOptions;
   readonly random: Chance;
@@ -38,13 +43,15 @@ export interface RouterCore {
   readonly table: MemberTable;
   readonly seen: Seen;
   readonly reads: ReadTurns;
-  readonly kept: KeptGets;
+  readonly cache: ReadCache;
   readonly timers: Timers;
   readonly sessions: SessionPool;
   /** Calls that no member can take now; told of every change. */
   readonly waiting: Set<LinkWaiter>;
   readonly streams: Set<LongStream>;
   now(): number;
+  /** Counts a new call from a client and returns null, or returns the reason to reject it. */
+  admit(requiresLeader: boolean): CallRejection | null;
   /** The call ended; each call says so once. */
   closed(): void;
 }

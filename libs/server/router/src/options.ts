@@ -38,6 +38,8 @@ export interface RouterOptions {
   readonly readsBeforeKept: number;
   /** Of answers to gets that are kept. */
   readonly keptBytesMax: number;
+  /** The memory for the permissions of clients that use the read cache. */
+  readonly permissionBytesMax: number;
   readonly callsMax: number;
   /** Sessions of this router; each has a window of `SESSION_WINDOW` sequences. */
   readonly sessionsMax: number;
@@ -69,6 +71,7 @@ export const DEFAULT_ROUTER_OPTIONS: RouterOptions = Object.freeze({
   readsAtLeader: 256,
   readsBeforeKept: 1,
   keptBytesMax: 64 * 1024 * 1024,
+  permissionBytesMax: 16 * 1024 * 1024,
   callsMax: 100_000,
   sessionsMax: 16,
   writesWaitingMax: 16_384,

@@ -121,7 +121,7 @@ describe('routing', () => {
     const cluster = new FakeCluster(clock, 1, new Script(), { callsMax: 2 }).upAll();
     cluster.call(RANGE).request(new Uint8Array(0));
     cluster.call(RANGE).request(new Uint8Array(0));
-    expect(cluster.call(RANGE).end).toMatchObject({
+    expect(cluster.call(RANGE).request(new Uint8Array(0)).end).toMatchObject({
       code: Status.RESOURCE_EXHAUSTED,
       text: 'etcdserver: too many requests',
     });
@@ -437,7 +437,7 @@ describe('hasleader', () => {
     for (const m of cluster.members) m.hasQuorum = false;
     for (const m of cluster.members) cluster.report(m);
     const start = clock.nowMs;
-    const unary = cluster.call(RANGE, { metadata });
+    const unary = cluster.call(RANGE, { metadata }).request(new Uint8Array(0));
     expect(unary.end).toMatchObject({ code: Status.UNAVAILABLE, text: 'etcdserver: no leader' });
     clock.run(2_900);
     expect(stream.end).toBeNull();

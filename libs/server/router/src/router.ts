@@ -13,8 +13,7 @@ import {
   type CallHandler,
   type RequestHeaders,
   EMPTY_BYTES,
-  EMPTY_METADATA,
-  peerAt,
+  collectUnary,
   rejectCall,
   type ServerCall,
   type ServerCallEvents,
@@ -22,21 +21,25 @@ import {
   SESSION_OPEN_METHOD,
   SessionMetadata,
   Status,
+  TraceMetadata,
   type UnaryHandler,
+  type UnaryResponder,
 } from '@conclave/base';
-import { MethodRules } from '@conclave/wire';
-import { type RouterCore, forwardedMetadata, wantsLeader } from './context.js';
+import { type MethodRule, MethodRules } from '@conclave/wire';
+import { type CallRejection, type RouterCore, forwardedMetadata, wantsLeader } from './context.js';
 import { KeepAliveCall } from './calls/keepalive-call.js';
-import { KeptGets } from './cache/read-cache.js';
+import { ReadCache } from './cache/read-cache.js';
 import { type MemberLink, type MemberReport, MemberTable } from './members/member-table.js';
 import { methodRule } from './calls/methods.js';
 import type { RouterOptions, RouterPorts } from './options.js';
 import { ReadTurns } from './members/read-balancer.js';
-import { RoutedHead } from './calls/unary-handler.js';
+import { RouterUnaryHandler } from './calls/unary-handler.js';
 import { Seen, leaderLostMs } from './members/revision-floor.js';
 import { type Session, SessionPool } from './calls/session.js';
 import { SharedMetadata } from './calls/shared-metadata.js';
-import { SingleCall } from './calls/retrying-call.js';
+import type { CallRoute } from './calls/retrying-call.js';
+import { RoutedServerStream } from './calls/server-stream.js';
+import { RoutedUnaryCall } from './calls/unary-call.js';
 import { Texts } from './texts.js';
 import { Timers } from './timers.js';
 import { WatchCall } from './watch/watch-call.js';
@@ -48,7 +51,7 @@ export class Router implements CallHandler {
   #openCalls = 0;
   #lastTickMs: number;
   /** Sessions being opened or closed. */
-  readonly #ownCalls = new Set<SingleCall>();
+  readonly #ownCalls = new Set<RoutedUnaryCall>();
   readonly #shares: WatchShares;
   readonly #metadata = new SharedMetadata();
 
@@ -69,7 +72,7 @@ export class Router implements CallHandler {
       table,
       seen,
       reads,
-      kept: new KeptGets(options, { table, seen, reads }, ports),
+      cache: new ReadCache(options, { table, seen, reads }, ports),
       sessions: new SessionPool(options.sessionsMax, options.writesWaitingMax, {
         random,
         open: (session, done) => this.#openSession(session, done),
@@ -81,6 +84,7 @@ export class Router implements CallHandler {
       waiting: new Set(),
       streams: new Set(),
       now: () => clock.monotonicMs(),
+      admit: (requiresLeader) => this.#admit(requiresLeader),
       closed: () => {
         this.#openCalls--;
       },
@@ -102,38 +106,48 @@ export class Router implements CallHandler {
   }
 
   open(call: ServerCall): ServerCallEvents {
-    const { method, metadata, peer } = call.headers;
-    const rule = methodRule(method);
-    if (rule === undefined) return rejectCall(call, Status.UNIMPLEMENTED, unknownMethod(method));
-    if (this.#openCalls >= this.#options.callsMax) {
-      return rejectCall(call, Status.RESOURCE_EXHAUSTED, Texts.TOO_MANY_REQUESTS);
+    const { headers } = call;
+    const unary = this.unary(headers);
+    if (unary !== null) return collectUnary(unary, call);
+    const rule = methodRule(headers.method);
+    if (rule === undefined) {
+      return rejectCall(call, Status.UNIMPLEMENTED, unknownMethod(headers.method));
     }
-    const leaderWanted = wantsLeader(metadata);
-    if (leaderWanted && !this.hasLeader) {
-      return rejectCall(call, Status.UNAVAILABLE, Texts.NO_LEADER);
+    const leaderWanted = wantsLeader(headers.metadata);
+    const rejection = this.#admit(leaderWanted);
+    if (rejection !== null) return rejectCall(call, rejection.code, rejection.text);
+    if (rule.shape === 'server-stream') {
+      return new RoutedServerStream(this.#core, this.#route(headers, rule), call);
     }
-    this.#openCalls++;
-    const forwarded = forwardedMetadata(metadata);
-    if (rule.shape === 'watch') {
-      return new WatchCall(this.#core, call, forwarded, leaderWanted, this.#shares);
-    }
-    if (rule.shape === 'keepalive') {
-      return new KeepAliveCall(this.#core, call, forwarded, leaderWanted);
-    }
-    const address = rule.kind === 'write' ? peer.address : '';
-    return new SingleCall(this.#core, call, rule, forwarded, address);
+    const forwarded = forwardedMetadata(headers.metadata);
+    return rule.shape === 'watch'
+      ? new WatchCall(this.#core, call, forwarded, leaderWanted, this.#shares)
+      : new KeepAliveCall(this.#core, call, forwarded, leaderWanted);
   }
 
-  unary(head: RequestHeaders): UnaryHandler | null {
-    const rule = methodRule(head.method);
-    if (rule?.shape !== 'unary' || head.trace !== undefined) return null;
-    const leaderWanted = wantsLeader(head.metadata);
-    return new RoutedHead(this.#core, head, rule, this.#metadata, () => {
-      if (this.#openCalls >= this.#options.callsMax) return false;
-      if (leaderWanted && !this.hasLeader) return false;
-      this.#openCalls++;
-      return true;
-    });
+  unary(headers: RequestHeaders): UnaryHandler | null {
+    const rule = methodRule(headers.method);
+    if (rule?.shape !== 'unary') return null;
+    const route = this.#route(headers, rule);
+    return new RouterUnaryHandler(this.#core, route, wantsLeader(headers.metadata));
+  }
+
+  #route({ method, metadata, peer, trace }: RequestHeaders, rule: MethodRule): CallRoute {
+    const forwarded = forwardedMetadata(metadata);
+    // Trace context differs for every call, so it would only evict useful entries.
+    const shared = forwarded.has(TraceMetadata.PARENT) ? forwarded : this.#metadata.of(forwarded);
+    const address = rule.kind === 'write' ? peer.address : '';
+    return { method, rule, metadata: shared, address, trace };
+  }
+
+  #admit(requiresLeader: boolean): CallRejection | null {
+    if (this.#openCalls >= this.#options.callsMax) {
+      return { code: Status.RESOURCE_EXHAUSTED, text: Texts.TOO_MANY_REQUESTS };
+    }
+    if (requiresLeader && !this.hasLeader)
+      return { code: Status.UNAVAILABLE, text: Texts.NO_LEADER };
+    this.#openCalls++;
+    return null;
   }
 
   /** A connection to a member stands; its calls may begin. */
@@ -183,7 +197,7 @@ export class Router implements CallHandler {
     this.#core.table.tick(now, gap > 4 * this.#options.tickMs ? gap : 0);
     this.#core.timers.advance(now);
     this.#core.seen.tick(now);
-    this.#core.kept.tick(now);
+    this.#core.cache.tick(now);
     if (this.#core.table.hasGood()) {
       this.#core.sessions.prepare();
       for (const user of this.#core.table.suspectUsers(now)) user.reconsider();
@@ -234,21 +248,26 @@ export class Router implements CallHandler {
   }
 
   #ownCall(method: string, session: Session, done: (ok: boolean) => void): void {
-    const up: ServerCall = {
-      headers: { method, metadata: EMPTY_METADATA, timeoutMs: null, peer: peerAt('router') },
-      send: () => true,
-      end: (code) => {
-        this.#ownCalls.delete(call);
-        done(code === Status.OK);
-      },
-      pauseInput() {},
-      resumeInput() {},
+    const ended = (isOk: boolean): void => {
+      this.#ownCalls.delete(call);
+      done(isOk);
+    };
+    const responder: UnaryResponder = {
+      onResponse: () => ended(true),
+      onError: (_call, code) => ended(code === Status.OK),
     };
     const metadata = new Map([[SessionMetadata.SESSION, session.name]]);
+    const route = {
+      method,
+      rule: MethodRules.WRITE_AGAIN,
+      metadata,
+      address: '',
+      trace: undefined,
+    };
     this.#openCalls++;
-    const call = new SingleCall(this.#core, up, MethodRules.WRITE_AGAIN, metadata, '');
+    const call = new RoutedUnaryCall(this.#core, route, responder, 0, 0);
     this.#ownCalls.add(call);
-    call.start(EMPTY_BYTES);
+    call.start(EMPTY_BYTES, null);
   }
 }
 

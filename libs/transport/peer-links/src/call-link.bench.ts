@@ -71,7 +71,11 @@ async function measure(channel: Channel): Promise<void> {
 
 http.listen(0, '127.0.0.1', () => {
   const url = `http://127.0.0.1:${(http.address() as AddressInfo).port}`;
-  gatewayDial(DEFAULT_LINK_OPTIONS, ports, 'g')(url, {
+  gatewayDial(
+    DEFAULT_LINK_OPTIONS,
+    ports,
+    'g',
+  )(url, {
     clusterId: () => 0n,
     met: () => ({ up: (channel) => void measure(channel), members() {}, closed() {} }),
     refused() {},

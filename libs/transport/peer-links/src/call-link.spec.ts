@@ -144,7 +144,11 @@ async function linked(
   const channels: CallOpener[] = [];
   const frames: MembersFrame[] = [];
   const told: string[] = [];
-  const dialling = gatewayDial(options, testPorts(), 'g')(url, {
+  const dialling = gatewayDial(
+    options,
+    testPorts(),
+    'g',
+  )(url, {
     clusterId: () => 0n,
     met: () => ({
       up: (channel) => {

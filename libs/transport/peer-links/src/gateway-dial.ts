@@ -7,11 +7,7 @@ import { LEGACY_UNARY_FEATURE, LinkVersion } from './link-version.js';
 import { LINK_CALLS_PORTS, type LinkOptions } from './options.js';
 
 /** `name`: for the members' logs. */
-export function gatewayDial(
-  options: LinkOptions,
-  ports: LinkPorts,
-  name: string,
-): Dial {
+export function gatewayDial(options: LinkOptions, ports: LinkPorts, name: string): Dial {
   const { payloadBytesMax } = options;
   const feature = LEGACY_UNARY_FEATURE;
   const ids = { from: 0n, to: 0n, incarnation: 0n, session: 0n };

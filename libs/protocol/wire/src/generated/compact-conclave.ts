@@ -18,7 +18,7 @@ export type ImportStep = number;
 export const ChangesSinceRequest: Compact = /* @__PURE__ */ compact('revision:n1 readers:m*2', () => [ReaderCredentials]);
 export const ReaderCredentials: Compact = /* @__PURE__ */ compact('metadata:s*1 authVersion:N2');
 export const ChangesSinceResponse: Compact = /* @__PURE__ */ compact('header:m1 isOpen:o2 isComplete:o3 keys:b4 authVersion:N5 accepted:b6 readable:m*7', () => [ResponseHeader, ReadableKeys]);
-export const ReadableKeys: Compact = /* @__PURE__ */ compact('readers:u*1 bounds:b*2');
+export const ReadableKeys: Compact = /* @__PURE__ */ compact('readers:i*1 bounds:b*2');
 export const TokenRenewRequest: Compact = /* @__PURE__ */ compact('tokens:s*1');
 export const TokenRenewResponse: Compact = /* @__PURE__ */ compact('');
 export const TokenFetchRequest: Compact = /* @__PURE__ */ compact('tokens:s*1 appliedIndex:N2');

@@ -3,7 +3,7 @@ import { EMPTY_BYTES } from '@conclave/base';
 import { allocate } from '../protobuf/allocate.js';
 import type { Codec } from '../protobuf/codec.js';
 import { type FieldNames, Reader } from '../protobuf/reader.js';
-import { Sizes, checkEnd, sizeBigint, sizeBytes, sizeInt32, sizeNumber, sizePackedBigint, sizePackedUint32, sizeString, sizeUint32, writeBigint, writeBytes, writeInt32, writeNumber, writePackedBigint, writePackedUint32, writeString, writeUint32 } from '../protobuf/writer.js';
+import { Sizes, checkEnd, sizeBigint, sizeBytes, sizeInt32, sizeNumber, sizePackedBigint, sizePackedInt32, sizeString, sizeUint32, writeBigint, writeBytes, writeInt32, writeNumber, writePackedBigint, writePackedInt32, writeString, writeUint32 } from '../protobuf/writer.js';
 import {
   mergeResponseHeader,
   newResponseHeader,
@@ -437,7 +437,7 @@ export function newReadableKeys(): ReadableKeys {
 export function sizeReadableKeys(m: ReadableKeys): number {
   let n = 0;
   if (m.readers.length !== 0) {
-    const size = sizePackedUint32(m.readers);
+    const size = sizePackedInt32(m.readers);
     n += 1 + sizeUint32(size) + size;
   }
   for (let i = 0, bounds = m.bounds; i < bounds.length; i++) {
@@ -453,7 +453,7 @@ export function writeReadableKeys(
 ): number {
   if (m.readers.length !== 0) {
     out[at++] = 10;
-    at = writePackedUint32(m.readers, out, at);
+    at = writePackedInt32(m.readers, out, at);
   }
   for (let i = 0, bounds = m.bounds; i < bounds.length; i++) {
     out[at++] = 18;
@@ -467,12 +467,12 @@ export function mergeReadableKeys(r: Reader, m: ReadableKeys): void {
     const tag = r.tag();
     switch (tag) {
       case 8: {
-        m.readers.push(r.uint32());
+        m.readers.push(r.int32());
         break;
       }
       case 10: {
         const outer = r.enter();
-        while (r.pos < r.end) m.readers.push(r.uint32());
+        while (r.pos < r.end) m.readers.push(r.int32());
         r.leave(outer);
         break;
       }

@@ -2,6 +2,7 @@
 import {
   type UnaryServerCall,
   type UnaryResponder,
+  CallerMetadata,
   EMPTY_BYTES,
   type Metadata,
   type StatusCode,
@@ -256,15 +257,155 @@ test('an answer from before everything was forgotten is not kept', () => {
   expect([at.get('a'), at.get('a')]).toEqual(['of the second', 'of the second']);
 });
 
-test('where there are users nothing is kept, from the next get on', () => {
+describe('with authentication enabled', () => {
+  const token = (value: string): Metadata => new Map([['token', value]]);
+  const [ANN, BOB] = [token('ann'), token('bob')];
+
+  /** Caches `a` and `b`, enables authentication, and lets ann read `a` and bob read `b`. */
+  function secured(options: Partial<RouterOptions> = {}): Stage {
+    const at = new Stage(1, options);
+    at.store.put('a', '1');
+    at.store.put('b', '2');
+    at.warm('a', 'b');
+    at.store.isOpen = false;
+    at.store.readableKeys.set('token=ann', ['a']).set('token=bob', ['b']);
+    // The first validation finds that authentication is enabled. The get must not be a hit.
+    expect(read(at, ['a', new Map()])).toEqual({ values: [undefined], forwarded: 1 });
+    return at;
+  }
+
+  /** Issues the gets in one event-loop iteration. A get that fails has an undefined value. */
+  function read(at: Stage, ...gets: [key: string, metadata: Metadata][]) {
+    const before = at.store.gets;
+    const ids = gets.map(([key, metadata]) => at.ask(key, null, metadata));
+    at.clock.run(10);
+    expect(at.cluster.router.openCalls).toBe(0);
+    return { values: ids.map((id) => at.valueOf(id)), forwarded: at.store.gets - before };
+  }
+
+  test('checks each client once per batch and receives its permissions once', () => {
+    const at = secured();
+    for (let batch = 1; batch <= 3; batch++) {
+      const sent = at.sent(() => {
+        for (let i = 0; i < 50; i++) at.ask(i % 2 ? 'a' : 'b', null, token(i % 2 ? 'ann' : 'bob'));
+        at.clock.run(10);
+      });
+      const { readersChecked, permissionsSent } = at.store;
+      expect([sent, readersChecked, permissionsSent]).toEqual([[0, 1], 2 * batch, 2]);
+    }
+    expect(at.client.failures).toHaveLength(1);
+  });
+
+  test("does not serve one user's entry to a client without permission", () => {
+    const at = secured();
+    // The same string as a certificate name is a different credential.
+    const certificate = new Map([[CallerMetadata.COMMON_NAME, 'ann']]);
+    expect(
+      read(at, ['a', ANN], ['a', BOB], ['b', BOB], ['a', certificate], ['a', new Map()]),
+    ).toEqual({ values: ['1', undefined, '2', undefined, undefined], forwarded: 3 });
+    at.store.readableKeys.set(`${CallerMetadata.COMMON_NAME}=ann`, ['a']);
+    expect(read(at, ['a', certificate])).toEqual({ values: ['1'], forwarded: 0 });
+  });
+
+  test('applies a changed permission to the next get', () => {
+    const at = secured();
+    expect(read(at, ['a', ANN], ['b', ANN])).toEqual({ values: ['1', undefined], forwarded: 1 });
+    at.store.readableKeys.set('token=ann', ['b']);
+    at.store.authVersion++;
+    expect(read(at, ['a', ANN], ['b', ANN])).toEqual({ values: [undefined, '2'], forwarded: 1 });
+  });
+
+  test('rejects a token that expired, although the auth version is unchanged', () => {
+    const at = secured();
+    expect(read(at, ['a', ANN])).toEqual({ values: ['1'], forwarded: 0 });
+    at.store.readableKeys.delete('token=ann');
+    expect(read(at, ['a', ANN])).toEqual({ values: [undefined], forwarded: 1 });
+  });
+
+  test('does not authorize a get by a validation that was sent before it arrived', () => {
+    const at = secured();
+    const ids: number[] = [];
+    const held = at.held(() => {
+      ids.push(at.ask('a', null, ANN));
+      at.clock.run(5);
+      at.store.readableKeys.delete('token=ann');
+      ids.push(at.ask('a', null, ANN));
+    });
+    at.store.release(...held);
+    at.clock.run(20);
+    expect(ids.map((id) => at.valueOf(id))).toEqual(['1', undefined]);
+  });
+
+  test('discards permissions when the leader changes, because its auth versions are unrelated', () => {
+    const at = secured();
+    read(at, ['a', ANN]);
+    at.store.readableKeys.set('token=ann', []).set('token=bob', ['a']);
+    at.cluster.elect(at.cluster.members[1] as FakeMember);
+    for (let i = 0; i < 3; i++) read(at, ['a', BOB]);
+    expect(read(at, ['a', BOB], ['a', ANN])).toEqual({ values: ['1', undefined], forwarded: 1 });
+  });
+
+  test('serves every client again once authentication is disabled', () => {
+    const at = secured();
+    at.store.isOpen = true;
+    expect(read(at, ['a', BOB], ['b', new Map()])).toEqual({ values: ['1', '2'], forwarded: 0 });
+  });
+
+  test('stays active while a client with an invalid token floods it', () => {
+    const at = secured();
+    for (let i = 0; i < 500; i++) at.ask('a', null, token('expired'));
+    at.clock.run(10);
+    expect(read(at, ['a', ANN])).toEqual({ values: ['1'], forwarded: 0 });
+  });
+
+  test('splits a batch whose credentials exceed one frame, and bypasses oversized credentials', () => {
+    const at = secured();
+    const names = Array.from({ length: 100 }, (_, i) => String(i).padEnd(1_000, 'x'));
+    names.push('x'.repeat(60_000));
+    for (const name of names) at.store.readableKeys.set(`token=${name}`, ['a']);
+    const sent = at.sent(() => {
+      const { values } = read(at, ...names.map((name): [string, Metadata] => ['a', token(name)]));
+      expect(values).toEqual(names.map(() => '1'));
+    });
+    expect(sent).toEqual([1, 3]);
+  });
+
+  test('evicts the oldest permissions at the memory limit, and fetches them again', () => {
+    // The limit holds the permissions of one client.
+    const at = secured({ permissionBytesMax: 600 });
+    const counts = [ANN, ANN, BOB, ANN].map((metadata) => {
+      expect(read(at, [metadata === ANN ? 'a' : 'b', metadata]).forwarded).toBe(0);
+      return at.store.permissionsSent;
+    });
+    expect(counts).toEqual([1, 1, 2, 3]);
+  });
+
+  test('is bypassed if the leader is of a release that does not authorize readers', () => {
+    const at = secured();
+    at.store.authorizesReaders = false;
+    const sent = at.sent(() => {
+      for (let i = 0; i < 10; i++) expect(read(at, ['a', ANN]).values).toEqual(['1']);
+    });
+    expect(sent).toEqual([10, 1]);
+  });
+});
+
+test('serves gets that arrive as opened calls, with their own metadata and deadlines', () => {
   const at = new Stage();
   at.store.put('a', '1');
   at.warm('a');
-  at.store.isOpen = false;
+  const request = RangeRequest.encode(RangeRequest.create({ key: encodeUtf8('a') }));
   const sent = at.sent(() => {
-    for (let i = 0; i < 10; i++) at.get('a');
+    const calls = [1, 2, 3].map((i) => {
+      const metadata = new Map(Object.entries({ 'x-request-id': `${i}`, traceparent: `${i}` }));
+      const options = { metadata, timeoutMs: 5_000 + i };
+      return at.cluster.call(KvService.range.path, options).request(request);
+    });
+    at.clock.run(10);
+    const counts = calls.map(({ messages }) => messages.map((m) => RangeResponse.decode(m).count));
+    expect(counts).toEqual([[1], [1], [1]]);
   });
-  expect(sent).toEqual([10, 1]);
+  expect(sent).toEqual([0, 1]);
 });
 
 test('members of a release without such questions get one over each link', () => {

@@ -17,18 +17,14 @@ import {
   type EndOrigin,
   LongMessage,
   type Metadata,
-  RESUMABLE,
   SEQUENCE_BELOW_MARK,
   SESSION_UNKNOWN,
-  type ServerCall,
-  type ServerCallEvents,
   Status,
   type StatusCode,
   TraceMetadata,
   type TraceSpan,
   type WriteSequence,
   hexId,
-  sendLong,
 } from '@conclave/base';
 import type { MethodRule } from '@conclave/wire';
 import { answerRevision } from '../protobuf/response-revision.js';
@@ -36,7 +32,6 @@ import { Attempt, type AttemptOwner } from './attempt.js';
 import { type LinkWaiter, type RouterCore, isBetter, retryDelayMs } from '../context.js';
 import type { LinkEntry, LinkUser } from '../members/member-table.js';
 import { classify, wantsLeaseId, withLeaseId } from './methods.js';
-import { RangePlace } from './range-stream-cursor.js';
 import type { SeenWaiter } from '../members/revision-floor.js';
 import type { SessionSlot, SessionWaiter } from './session.js';
 import { Texts } from '../texts.js';
@@ -51,18 +46,26 @@ const BEFORE_THE_LOG: ReadonlySet<StatusCode | string> = new Set<StatusCode | st
   Texts.NOT_FOR_LEARNER,
 ]);
 
+/** What all calls with the same request headers share. */
+export interface CallRoute {
+  readonly method: string;
+  readonly rule: MethodRule;
+  /** The part of the client's metadata that is forwarded to members. */
+  readonly metadata: Metadata;
+  /** The client's address for a write, and otherwise empty. */
+  readonly address: string;
+  readonly trace: TraceSpan | undefined;
+}
+
 type Phase = 'request' | 'session' | 'link' | 'newest' | 'delay' | 'running' | 'done';
 
-export class SingleCall
-  implements ServerCallEvents, AttemptOwner, LinkUser, LinkWaiter, SeenWaiter, SessionWaiter, Timer
+export abstract class RetryingCall
+  implements AttemptOwner, LinkUser, LinkWaiter, SeenWaiter, SessionWaiter, Timer
 {
   /** For `Timers`: this object is the timer of the deadline. */
   bucket = -1;
-  readonly #core: RouterCore;
-  readonly #up: ServerCall;
-  readonly #metadata: Metadata;
-  /** Of the client, where members want to know it; else ''. */
-  readonly #address: string;
+  protected readonly core: RouterCore;
+  readonly #route: CallRoute;
   #rule: MethodRule;
   #request: Uint8Array | null = null;
   #phase: Phase = 'request';
@@ -72,10 +75,8 @@ export class SingleCall
   #slot: SessionSlot | null = null;
   #delay: Timer | null = null;
   #tries = 0;
-  /** Messages passed on to the client. */
-  #passed = 0;
-  /** Of a RangeStream. */
-  #place: RangePlace | null = null;
+  /** The client has received a response message. */
+  protected hasResponded = false;
   /** What clients had seen when this call came; an answer from before it is not for them. */
   #seen = 0;
   /** Members that were behind it, one after the other. */
@@ -91,68 +92,65 @@ export class SingleCall
   #lastCode: StatusCode = Status.OK;
   #lastMessage = '';
 
-  constructor(
-    core: RouterCore,
-    up: ServerCall,
-    rule: MethodRule,
-    metadata: Metadata,
-    address: string,
-  ) {
-    this.#core = core;
-    this.#up = up;
-    this.#rule = rule;
-    this.#metadata = metadata;
-    this.#address = address;
+  /** The call must have been counted in `openCalls`. */
+  constructor(core: RouterCore, route: CallRoute) {
+    this.core = core;
+    this.#route = route;
+    this.#rule = route.rule;
   }
 
-  message(bytes: Uint8Array): void {
-    if (this.#phase !== 'request') return;
-    this.start(bytes);
+  /** Passes a member's response message to the client. */
+  protected abstract deliver(attempt: Attempt, response: Uint8Array | LongMessage): void;
+
+  /** Passes the final status to the client. Runs once, unless the call is cancelled. */
+  protected abstract end(code: StatusCode, text: string): void;
+
+  /** Whether another member can continue after the messages that the client has received. */
+  protected get canResume(): boolean {
+    return false;
   }
 
-  /** Begins with `request`, for who has it whole; so many milliseconds of its time are over. */
-  start(request: Uint8Array, waitedMs = 0): void {
-    const { method, timeoutMs } = this.#up.headers;
-    const { requestTimeoutMs, requestTimeoutMaxMs } = this.#core.options;
+  /** Returns the request for the next attempt. */
+  protected nextRequest(original: Uint8Array): Uint8Array {
+    return original;
+  }
+
+  get isFinished(): boolean {
+    return this.#phase === 'done';
+  }
+
+  /** `waitedMs` is the part of the client's timeout that has already elapsed. */
+  start(request: Uint8Array, timeoutMs: number | null, waitedMs = 0): void {
+    const { method } = this.#route;
+    const { requestTimeoutMs, requestTimeoutMaxMs } = this.core.options;
     this.#rule = classify(method, this.#rule, request);
     this.#request = request;
-    this.#seen = this.#core.seen.revision;
-    if (method === '/etcdserverpb.KV/RangeStream') this.#place = new RangePlace(request);
+    this.#seen = this.core.seen.revision;
     if (method === '/etcdserverpb.Lease/LeaseGrant' && wantsLeaseId(request)) {
       this.#request = withLeaseId(request, this.#leaseId());
     }
-    const now = this.#core.now();
+    const now = this.core.now();
     this.#clientDeadlineMs = timeoutMs === null ? null : now + timeoutMs - waitedMs;
     this.#patienceMs = Math.min(timeoutMs ?? requestTimeoutMs, requestTimeoutMaxMs) - waitedMs;
-    this.#core.timers.set(this, now + this.#patienceMs);
+    this.core.timers.set(this, now + this.#patienceMs);
     if (this.#rule.repeat === 'session') this.#takeSlot();
     else this.retry();
   }
 
   #leaseId(): bigint {
-    const id = this.#core.random.uint64() & 0x7fff_ffff_ffff_ffffn;
+    const id = this.core.random.uint64() & 0x7fff_ffff_ffff_ffffn;
     return id === 0n ? 1n : id;
   }
 
-  halfClosed(): void {
-    if (this.#phase === 'request') {
-      this.#finish(Status.INTERNAL, 'the request stream ended without a message');
-    }
-  }
-
-  cancelled(): void {
+  cancel(): void {
     this.#detach(true);
     this.#close();
   }
 
-  drained(): void {
-    this.#attempt?.resumeInput();
-  }
-
   #takeSlot(): void {
     this.#phase = 'session';
-    const slot = this.#core.sessions.acquire(this);
-    if (slot === 'full') this.#finish(Status.RESOURCE_EXHAUSTED, Texts.TOO_MANY_REQUESTS);
+    const slot = this.core.sessions.acquire(this);
+    if (slot === 'full') this.finish(Status.RESOURCE_EXHAUSTED, Texts.TOO_MANY_REQUESTS);
     else if (slot !== 'wait') this.sessionReady(slot);
   }
 
@@ -169,8 +167,8 @@ export class SingleCall
     if (this.#rule.target === 'seen' && this.#rule.shape !== 'unary' && this.#seen > 0) {
       return this.#askKnowing();
     }
-    const { reads, table, waiting } = this.#core;
-    const now = this.#core.now();
+    const { reads, table, waiting } = this.core;
+    const now = this.core.now();
     // What is tried again goes to the leader.
     const turn = this.#rule.target === 'voter' && this.#tries === 0 ? reads.join(now) : null;
     const avoid = this.#attempt?.entry.linkId ?? -1;
@@ -186,9 +184,9 @@ export class SingleCall
 
   /** Asks a member that has what clients have seen. */
   #askKnowing(): void {
-    const { seen, table } = this.#core;
-    const now = this.#core.now();
-    this.#core.waiting.delete(this);
+    const { seen, table } = this.core;
+    const now = this.core.now();
+    this.core.waiting.delete(this);
     const entry = this.#behind > 1 ? null : table.pickKnowing(this.#floor, now);
     if (entry !== null) return this.#run(entry);
     this.#phase = 'newest';
@@ -197,7 +195,7 @@ export class SingleCall
 
   /** `#seen`, unless the store has gone back since. */
   get #floor(): number {
-    return Math.min(this.#seen, this.#core.seen.revision);
+    return Math.min(this.#seen, this.core.seen.revision);
   }
 
   /** Told `future revision` by one that had all of it, only a leader can say whether there is such a one. */
@@ -207,19 +205,19 @@ export class SingleCall
 
   newest(entry: LinkEntry | null): void {
     if (this.#phase !== 'newest') return;
-    if (entry === null) this.#finish(Status.UNAVAILABLE, Texts.NO_LEADER);
+    if (entry === null) this.finish(Status.UNAVAILABLE, Texts.NO_LEADER);
     else this.#run(entry, entry.users, true);
   }
 
   #run(entry: LinkEntry, users = entry.users, isNewest = false): void {
     this.#tries++;
     this.#isNewest = isNewest;
-    const trace = this.#up.headers.trace;
+    const trace = this.#route.trace;
     const span = trace === undefined ? null : this.#beginSpan(trace, entry);
-    const method = this.#up.headers.method;
+    const method = this.#route.method;
     const place = this.#writePlace();
     const metadata = this.#metadataOf(span, place);
-    const request = this.#place?.next() ?? (this.#request as Uint8Array);
+    const request = this.nextRequest(this.#request as Uint8Array);
     const asked = { method, metadata, place, timeoutMs: this.#timeLeft(), request };
     const attempt = new Attempt(this, entry, span, asked);
     this.#attempt = attempt;
@@ -232,16 +230,16 @@ export class SingleCall
   #writePlace(): WriteSequence | null {
     const slot = this.#slot;
     if (slot === null) return null;
-    return { sequence: slot.sequence, lowest: slot.session.lowest, address: this.#address };
+    return { sequence: slot.sequence, lowest: slot.session.lowest, address: this.#route.address };
   }
 
   #metadataOf(span: TraceSpan | null, place: WriteSequence | null): Metadata {
-    let metadata = this.#slot?.session.named(this.#metadata) ?? this.#metadata;
-    if (place === null && this.#address !== '') {
-      metadata = new Map(metadata).set(CallerMetadata.ADDRESS, this.#address);
+    const route = this.#route;
+    let metadata = this.#slot?.session.named(route.metadata) ?? route.metadata;
+    if (place === null && route.address !== '') {
+      metadata = new Map(metadata).set(CallerMetadata.ADDRESS, route.address);
     }
     if (span !== null) metadata = new Map(metadata).set(TraceMetadata.PARENT, span.traceparent);
-    if (this.#place !== null) metadata = new Map(metadata).set(RESUMABLE, '');
     return metadata;
   }
 
@@ -254,27 +252,21 @@ export class SingleCall
 
   #timeLeft(): number | null {
     if (this.#clientDeadlineMs === null) return null;
-    return Math.max(1, Math.ceil(this.#clientDeadlineMs - this.#core.now()));
+    return Math.max(1, Math.ceil(this.#clientDeadlineMs - this.core.now()));
   }
 
   /** An answer of the current attempt. A unary call is complete with it. */
   answered(attempt: Attempt, message: Uint8Array | LongMessage): void {
     const isLong = message instanceof LongMessage;
-    const revision = answerRevision(this.#up.headers.method, isLong ? message.head : message);
-    if (revision > 0 && revision < this.#floor && this.#passed === 0) {
+    const revision = answerRevision(this.#route.method, isLong ? message.head : message);
+    if (revision > 0 && revision < this.#floor && !this.hasResponded) {
       const { target } = this.#rule;
-      if (target === 'leader' || target === 'voter') this.#core.seen.doubt();
+      if (target === 'leader' || target === 'voter') this.core.seen.doubt();
       else if (target === 'seen' && !this.#isNewest) return this.#isBehind(attempt);
     }
-    const told = this.#place?.passed(isLong ? message.join() : message) ?? message;
-    this.#core.seen.saw(attempt.entry, Math.max(revision, this.#place?.revision ?? 0));
-    const writable = told instanceof LongMessage ? sendLong(this.#up, told) : this.#up.send(told);
-    this.#passed++;
-    if (this.#rule.shape === 'unary') this.#finish(Status.OK, '');
-    else {
-      if (this.#passed === 1) this.#core.timers.clear(this);
-      if (!writable) this.#attempt?.pauseInput();
-    }
+    this.core.seen.saw(attempt.entry, revision);
+    this.deliver(attempt, message);
+    this.hasResponded = true;
   }
 
   /** The member of `attempt` lags: another one is asked. */
@@ -292,18 +284,17 @@ export class SingleCall
     }
     attempt.span?.end(code === Status.OK ? '' : message);
     this.#detach(false);
-    if (this.#place?.isComplete === true) return this.#finish(Status.OK, '');
     if (origin !== 'unsent' && this.#mayHaveHappened(code, origin)) this.#outcomeUnknown = true;
     if (this.#sessionLost(code, message)) return;
     if (this.#mayRepeat(code, message, origin)) {
       this.#lastCode = origin === 'handler' ? code : Status.UNAVAILABLE;
       this.#lastMessage = origin === 'handler' ? message : Texts.CONNECTION_LOST;
-      this.#core.probe.count('conclave_router_retries_total', 1);
+      this.core.probe.count('conclave_router_retries_total', 1);
       this.#wait();
       return;
     }
     if (origin === 'handler') this.#answer(code, message);
-    else this.#finish(Status.UNAVAILABLE, Texts.CONNECTION_LOST);
+    else this.finish(Status.UNAVAILABLE, Texts.CONNECTION_LOST);
   }
 
   /**
@@ -315,8 +306,8 @@ export class SingleCall
       this.#outcomeUnknown &&
       this.#slot !== null &&
       (BEFORE_THE_LOG.has(code) || BEFORE_THE_LOG.has(message));
-    if (isUnsettled) this.#finish(Status.UNAVAILABLE, Texts.TIMED_OUT);
-    else this.#finish(code, message);
+    if (isUnsettled) this.finish(Status.UNAVAILABLE, Texts.TIMED_OUT);
+    else this.finish(code, message);
   }
 
   #mayHaveHappened(code: StatusCode, origin: EndOrigin): boolean {
@@ -328,18 +319,18 @@ export class SingleCall
     if (this.#slot === null || code !== Status.FAILED_PRECONDITION) return false;
     const unknown = message === SESSION_UNKNOWN;
     if (!unknown && message !== SEQUENCE_BELOW_MARK) return false;
-    if (unknown) this.#core.sessions.invalidate(this.#slot.session);
+    if (unknown) this.core.sessions.invalidate(this.#slot.session);
     this.#dropSlot();
     if (unknown && !this.#outcomeUnknown) {
       // This and every earlier try was refused, so the write may go under a new session.
       this.#takeSlot();
-    } else this.#finish(Status.UNAVAILABLE, Texts.TIMED_OUT);
+    } else this.finish(Status.UNAVAILABLE, Texts.TIMED_OUT);
     return true;
   }
 
   /** The client has part of the answer, and nobody else can go on with it. */
   get #isBound(): boolean {
-    return this.#passed > 0 && this.#place?.canGoOn !== true;
+    return this.hasResponded && !this.canResume;
   }
 
   #mayRepeat(code: StatusCode, message: string, origin: EndOrigin): boolean {
@@ -352,7 +343,7 @@ export class SingleCall
 
   /** The first repetition goes at once, to another member if there is one; later ones wait. */
   #wait(): void {
-    if (this.bucket < 0) this.#core.timers.set(this, this.#core.now() + this.#patienceMs);
+    if (this.bucket < 0) this.core.timers.set(this, this.core.now() + this.#patienceMs);
     if (this.#tries === 1) {
       this.#phase = 'link';
       this.retry();
@@ -360,20 +351,20 @@ export class SingleCall
     }
     this.#phase = 'delay';
     this.#delay ??= { bucket: -1, fire: () => this.#phase === 'delay' && this.retry() };
-    const delay = retryDelayMs(this.#core, this.#tries - 1);
-    this.#core.timers.set(this.#delay, this.#core.now() + delay);
+    const delay = retryDelayMs(this.core, this.#tries - 1);
+    this.core.timers.set(this.#delay, this.core.now() + delay);
   }
 
   /** The member of the current attempt lost its leader or fell silent. */
   reconsider(): void {
     if (this.#phase !== 'running' || this.#isBound || this.#rule.repeat === 'unsent') return;
     const attempt = this.#attempt as Attempt;
-    const { table } = this.#core;
-    const other = table.pick(this.#rule.target, attempt.entry.linkId, this.#core.now());
-    if (!isBetter(this.#core, other, attempt.entry)) return;
+    const { table } = this.core;
+    const other = table.pick(this.#rule.target, attempt.entry.linkId, this.core.now());
+    if (!isBetter(this.core, other, attempt.entry)) return;
     this.#detach(true);
     this.#outcomeUnknown = true;
-    this.#core.probe.count('conclave_router_retries_total', 1);
+    this.core.probe.count('conclave_router_retries_total', 1);
     this.#run(other as LinkEntry);
   }
 
@@ -394,9 +385,9 @@ export class SingleCall
     this.#detach(true);
     if (this.#lastCode !== Status.OK && this.#lastMessage !== '') {
       this.#answer(this.#lastCode, this.#lastMessage);
-    } else if (this.#core.table.linkCount === 0) {
-      this.#finish(Status.UNAVAILABLE, Texts.CONNECTION_LOST);
-    } else this.#finish(Status.UNAVAILABLE, Texts.TIMED_OUT);
+    } else if (this.core.table.linkCount === 0) {
+      this.finish(Status.UNAVAILABLE, Texts.CONNECTION_LOST);
+    } else this.finish(Status.UNAVAILABLE, Texts.TIMED_OUT);
   }
 
   /** Leaves the current attempt, which stays known as the member to avoid. */
@@ -413,27 +404,27 @@ export class SingleCall
     if (this.#slot === null) return;
     const slot = this.#slot;
     this.#slot = null;
-    this.#core.sessions.release(slot);
+    this.core.sessions.release(slot);
   }
 
-  #finish(code: StatusCode, message: string): void {
+  protected finish(code: StatusCode, message: string): void {
     if (this.#phase === 'done') return;
     this.#detach(code !== Status.OK);
     this.#close();
-    this.#up.end(code, message);
+    this.end(code, message);
   }
 
   #close(): void {
     if (this.#phase === 'done') return;
     this.#phase = 'done';
-    this.#core.timers.clear(this);
-    if (this.#delay !== null) this.#core.timers.clear(this.#delay);
-    this.#core.waiting.delete(this);
-    this.#core.seen.stopWaiting(this);
-    this.#core.sessions.stopWaiting(this);
+    this.core.timers.clear(this);
+    if (this.#delay !== null) this.core.timers.clear(this.#delay);
+    this.core.waiting.delete(this);
+    this.core.seen.stopWaiting(this);
+    this.core.sessions.stopWaiting(this);
     this.#dropSlot();
     this.#request = null;
     this.#attempt = null;
-    this.#core.closed();
+    this.core.closed();
   }
 }

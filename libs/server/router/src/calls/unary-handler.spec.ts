@@ -49,10 +49,13 @@ test('a cancelled call is not answered, and one beyond the number of calls is to
   const { clock, cluster, answers, ask } = setUp(1, 2);
   const first = ask(1);
   ask(2);
-  expect(ask(3)).toBe(null);
+  expect(ask(3)?.isFinished).toBe(true);
   first?.cancel();
   clock.run(1_000);
-  expect(answers.ends).toEqual([[2, 'answered']]);
+  expect(answers.ends).toEqual([
+    [3, '8 etcdserver: too many requests'],
+    [2, 'answered'],
+  ]);
   expect(cluster.router.openCalls).toBe(0);
   const refused = cluster.router.unary({
     method: '/etcdserverpb.Watch/Watch',

@@ -7,6 +7,8 @@ import {
   KvService,
   RangeRequest,
   RangeResponse,
+  type ReadableKeys,
+  type ReaderCredentials,
 } from '@conclave/wire';
 import type { FakeMember, MemberCall, MemberService } from './fake-cluster.js';
 
@@ -25,6 +27,13 @@ export class StoreModel implements MemberService {
   revision = 1;
   isOpen = true;
   knowsQuestions = true;
+  /** False for release 8a0dfd4, which ignores the readers in a validation request. */
+  authorizesReaders = true;
+  authVersion = 1;
+  /** The keys that each valid credential, written as `name=value`, may read. */
+  readonly readableKeys = new Map<string, string[]>();
+  readersChecked = 0;
+  permissionsSent = 0;
   /** Changes up to this revision are not known any more. */
   floor = 1;
   keys = new Map<string, Stored>();
@@ -49,7 +58,9 @@ export class StoreModel implements MemberService {
     call.onMessage = (request) => {
       const isQuestion = call.method === ChangesService.since.path;
       const answer = isQuestion ? this.#since(request) : this.#get(call.method, request);
+      const isDenied = call.method === KvService.range.path && !this.#allows(call, request);
       const leave = (): void => {
+        if (isDenied) return call.end(Status.PERMISSION_DENIED, 'denied');
         if (answer === null) return call.end(Status.UNIMPLEMENTED, 'unknown service');
         call.send(answer);
         call.end(Status.OK, '');
@@ -57,6 +68,12 @@ export class StoreModel implements MemberService {
       if (this.held === null || call.method.startsWith('/conclave.Session')) leave();
       else this.held.push({ isQuestion, leave });
     };
+  }
+
+  #allows({ metadata }: MemberCall, request: Uint8Array): boolean {
+    const key = decodeUtf8(RangeRequest.decode(request).key);
+    const keys = this.readableKeys.get([...metadata].flat().join('='));
+    return this.isOpen || keys?.includes(key) === true;
   }
 
   get #header() {
@@ -77,14 +94,34 @@ export class StoreModel implements MemberService {
   #since(request: Uint8Array): Uint8Array | null {
     this.questions++;
     if (!this.knowsQuestions) return null;
-    const { revision } = ChangesSinceRequest.decode(request);
+    const { revision, readers } = ChangesSinceRequest.decode(request);
     const changed = this.changes.filter((change) => change.revision > revision);
     const keys = new Int32Array(changed.map(({ key }) => keyHash(encodeUtf8(key))));
-    return ChangesSinceResponse.encode({
-      header: this.#header,
-      isOpen: this.isOpen,
-      isComplete: this.isOpen && revision >= this.floor,
-      keys: new Uint8Array(keys.buffer),
-    });
+    return ChangesSinceResponse.encode(
+      ChangesSinceResponse.create({
+        header: this.#header,
+        isOpen: this.isOpen,
+        isComplete: (this.isOpen || this.authorizesReaders) && revision >= this.floor,
+        keys: new Uint8Array(keys.buffer),
+        ...(this.isOpen || !this.authorizesReaders ? {} : this.#authorize(readers)),
+      }),
+    );
+  }
+
+  #authorize(readers: readonly ReaderCredentials[]): Partial<ChangesSinceResponse> {
+    const { authVersion } = this;
+    const accepted = new Uint8Array(readers.length);
+    const readable: ReadableKeys[] = [];
+    for (const [index, reader] of readers.entries()) {
+      const keys = this.readableKeys.get(reader.metadata.join('='));
+      if (keys === undefined) continue;
+      accepted[index] = 1;
+      if (reader.authVersion === authVersion) continue;
+      const bounds = keys.toSorted().flatMap((key) => [encodeUtf8(key), encodeUtf8(`${key}\0`)]);
+      readable.push({ readers: [index], bounds });
+    }
+    this.readersChecked += readers.length;
+    this.permissionsSent += readable.length;
+    return { authVersion, accepted, readable };
   }
 }

@@ -1,0 +1,92 @@
+/**
+ * A call with one request and a stream of responses. It is retried until the client has received a
+ * response. After that, only a RangeStream can continue on another member.
+ */
+import {
+  type EndOrigin,
+  LongMessage,
+  RESUMABLE,
+  type ServerCall,
+  type ServerCallEvents,
+  Status,
+  type StatusCode,
+  sendLong,
+} from '@conclave/base';
+import { KvService } from '@conclave/wire';
+import type { RouterCore } from '../context.js';
+import type { Attempt } from './attempt.js';
+import { RangePlace } from './range-stream-cursor.js';
+import { type CallRoute, RetryingCall } from './retrying-call.js';
+
+export class RoutedServerStream extends RetryingCall implements ServerCallEvents {
+  readonly #client: ServerCall;
+  #isStarted = false;
+  /** Set for a RangeStream. */
+  #cursor: RangePlace | null = null;
+  /** The attempt that was paused because the client is out of flow-control credit. */
+  #paused: Attempt | null = null;
+
+  constructor(core: RouterCore, route: CallRoute, client: ServerCall) {
+    const isRange = route.method === KvService.rangeStream.path;
+    const metadata = isRange ? new Map(route.metadata).set(RESUMABLE, '') : route.metadata;
+    super(core, { ...route, metadata });
+    this.#client = client;
+  }
+
+  message(request: Uint8Array): void {
+    if (this.#isStarted || this.isFinished) return;
+    this.#isStarted = true;
+    const { method, timeoutMs } = this.#client.headers;
+    if (method === KvService.rangeStream.path) this.#cursor = new RangePlace(request);
+    this.start(request, timeoutMs);
+  }
+
+  halfClosed(): void {
+    if (!this.#isStarted)
+      this.finish(Status.INTERNAL, 'the request stream ended without a message');
+  }
+
+  cancelled(): void {
+    this.cancel();
+  }
+
+  drained(): void {
+    const attempt = this.#paused;
+    this.#paused = null;
+    if (attempt?.owner === this) attempt.resumeInput();
+  }
+
+  override attemptEnded(attempt: Attempt, code: StatusCode, text: string, origin: EndOrigin): void {
+    // Once the client has the last message, a lost link is not an error.
+    if (this.#cursor?.isComplete === true) super.attemptEnded(attempt, Status.OK, '', 'handler');
+    else super.attemptEnded(attempt, code, text, origin);
+  }
+
+  protected override get canResume(): boolean {
+    return this.#cursor?.canGoOn === true;
+  }
+
+  protected override nextRequest(original: Uint8Array): Uint8Array {
+    return this.#cursor?.next() ?? original;
+  }
+
+  protected deliver(attempt: Attempt, response: Uint8Array | LongMessage): void {
+    let message = response;
+    if (this.#cursor !== null) {
+      message = this.#cursor.passed(message instanceof LongMessage ? message.join() : message);
+      this.core.seen.saw(attempt.entry, this.#cursor.revision);
+    }
+    // The timeout applies only while the call waits for a first response or for another member.
+    if (!this.hasResponded) this.core.timers.clear(this);
+    const client = this.#client;
+    const hasCredit =
+      message instanceof LongMessage ? sendLong(client, message) : client.send(message);
+    if (hasCredit || attempt.owner !== this) return;
+    this.#paused = attempt;
+    attempt.pauseInput();
+  }
+
+  protected end(code: StatusCode, text: string): void {
+    this.#client.end(code, text);
+  }
+}
