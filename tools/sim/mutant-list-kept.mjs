@@ -1,8 +1,10 @@
-// Planted bugs in what gateways keep of answers to gets. The same form as in mutant-list.mjs; run at level 2.
+// Mutants of the gateway's read cache, in the format of mutant-list.mjs. They run at level 2.
 
 import { patch } from './mutant-list-wiring.mjs';
 
-/** Many clients on few keys, at members and at a gateway whose answers take all kinds of time. */
+const CACHE = 'libs/server/router/src/cache';
+
+/** Many clients use few keys, at members and at a gateway whose responses have widely varying latency. */
 const draw = {
   kinds: [],
   durationMsMax: 8_000,
@@ -17,19 +19,52 @@ const draw = {
   },
 };
 
+/** Permissions change while clients read through the gateway. The other load is light. */
+const drawWithAuth = {
+  kinds: [],
+  durationMsMax: 20_000,
+  override: {
+    ...draw.override,
+    ...{ changesRights: true, mixesBuilds: false, movesLeader: false, workers: 1 },
+    work: { ...draw.override.work, thinkMs: 100 },
+    network: { ...draw.override.network, meanMs: 1 },
+  },
+};
+
 export const KEPT = [
   {
     id: '104',
-    what: 'a gateway goes on with what it kept of a key that was changed',
+    what: 'a gateway does not evict a key that has changed',
     limit: 60,
     draw,
-    patches: [patch('libs/server/router/src/kept-gets.ts', 'this.#answers.forget(', 'Math.abs(')],
+    patches: [patch(`${CACHE}/read-cache.ts`, 'this.#entries.forget(', 'Math.abs(')],
   },
   {
     id: '105',
-    what: 'a get takes the word of a question that had left before the get came',
+    what: 'a get joins a validation that was sent before the get arrived',
     limit: 400,
     draw,
-    patches: [patch('libs/server/router/src/kept-gets.ts', '!newest.isSent && ', '')],
+    patches: [patch(`${CACHE}/validation.ts`, 'if (this.isSent) return false;', '')],
+  },
+  {
+    id: '106',
+    what: 'a gateway uses a stale permission, because the auth version does not change',
+    limit: 40,
+    draw: drawWithAuth,
+    patches: [patch('libs/server/api/src/changes-since.ts', 'auth.version + 1', '1')],
+  },
+  {
+    id: '107',
+    what: 'a gateway serves any cached key to any authenticated client',
+    limit: 40,
+    draw: drawWithAuth,
+    patches: [patch(`${CACHE}/permissions.ts`, 'return lo % 2 === 1;', 'return true;')],
+  },
+  {
+    id: '108',
+    what: 'a gateway uses the stored permissions of a client that the leader did not accept',
+    limit: 100,
+    draw: drawWithAuth,
+    patches: [patch(`${CACHE}/batch-readers.ts`, 'accepted[index] !== 1 || !isCurrent', 'false')],
   },
 ];

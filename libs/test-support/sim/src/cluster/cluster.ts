@@ -13,7 +13,7 @@ import type { Connection, ConnectionPorts } from './connection.js';
 import { canDecide, idsOf } from './conf-history.js';
 import { Coverage } from '../coverage.js';
 import { type Endpoint, SimGateway } from './gateway.js';
-import { GUEST, Guest, Warden } from './guest.js';
+import { GUEST, Guest, Warden, readGuestKeys } from './guest.js';
 import { Filler } from './filler.js';
 import type { Host, HostPorts } from './host.js';
 import { Acknowledged } from './judges/acknowledged.js';
@@ -246,6 +246,7 @@ export class Cluster {
           readsAtLeader: scenario.readsAtLeader,
           fragmentBytesMax: scenario.member.fragmentBytesMax,
           ...this.#linkWorld,
+          isAuthEnabled: () => this.oracle.isAuthEnabled,
           clusterId: CLUSTER_ID,
           at: (url) => this.at(url),
           endpoints: () => (this.knownMembers() ?? this.#lastKnown).flatMap((m) => m.peerURLs),
@@ -309,6 +310,10 @@ export class Cluster {
     if (scenario.changesRights === true) {
       new Warden(this.newClient('warden', accepts), () => {
         new Guest(this.newClient(GUEST, accepts, GUEST), this.sights);
+        if (scenario.gateways === 0) return;
+        const isGateway = (endpoint: Endpoint): boolean => endpoint instanceof SimGateway;
+        readGuestKeys(this.newClient(`${GUEST}-reader`, isGateway, GUEST));
+        readGuestKeys(this.newClient('root-reader', isGateway));
       });
     }
     const operator = {

@@ -14,7 +14,6 @@ import { GatewayCore, gatewayOptions } from '@conclave/router';
 import { type DialWorld, SimDial } from './gateway-dial.js';
 import { Host, type HostPorts } from './host.js';
 import type { SimMember } from './member.js';
-import { openWhole } from './whole-way.js';
 
 export interface GatewayWorld extends DialWorld {
   readonly hostPorts: HostPorts;
@@ -25,6 +24,8 @@ export interface GatewayWorld extends DialWorld {
   readonly readsAtLeader: number | undefined;
   /** As members have it. */
   readonly fragmentBytesMax: number;
+  /** According to the last entry that any member applied. For coverage only. */
+  isAuthEnabled(): boolean;
   /** Peer URLs that a gateway started now is told of on its command line. */
   endpoints(): readonly string[];
 }
@@ -51,7 +52,7 @@ export class SimGateway implements Endpoint {
     this.handler = {
       open: (call) => {
         const router = this.#core?.router;
-        if (router !== undefined) return openWhole(router, call);
+        if (router !== undefined) return router.open(call);
         return rejectCall(call, Status.UNAVAILABLE, 'connection refused');
       },
     };
@@ -109,6 +110,7 @@ export class SimGateway implements Endpoint {
         }
         if (name === 'conclave_router_gets_kept_total' && amount > 0) {
           coverage.count('get of what a gateway kept');
+          if (this.#world.isAuthEnabled()) coverage.count('cached get with authentication');
         }
       },
     };

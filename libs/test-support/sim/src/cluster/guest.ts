@@ -10,6 +10,7 @@ import {
   AuthRoleGrantPermissionRequest,
   AuthRoleRevokePermissionRequest,
   AuthUserAddRequest,
+  AuthUserDeleteRequest,
   AuthUserGrantRoleRequest,
   DeleteRangeRequest,
   Permission,
@@ -36,6 +37,11 @@ const addUser = (name: string): Step => [
   ...(['add user', Method.USER_ADD] as const),
   AuthUserAddRequest.encode(AuthUserAddRequest.create({ name, options })),
 ];
+const GRANT_GUEST_ROLE: Step = [
+  'grant role',
+  Method.USER_GRANT,
+  AuthUserGrantRoleRequest.encode({ user: GUEST, role: GUEST }),
+];
 const SETUP: readonly Step[] = [
   addUser('root'),
   addUser(GUEST),
@@ -45,7 +51,12 @@ const SETUP: readonly Step[] = [
     Method.USER_GRANT,
     AuthUserGrantRoleRequest.encode({ user: 'root', role: 'root' }),
   ],
-  ['grant role', Method.USER_GRANT, AuthUserGrantRoleRequest.encode({ user: GUEST, role: GUEST })],
+  GRANT_GUEST_ROLE,
+];
+const DELETE_GUEST: Step = [
+  'delete user',
+  Method.USER_DELETE,
+  AuthUserDeleteRequest.encode({ name: GUEST }),
 ];
 const ENABLE: Step = ['enable auth', Method.AUTH_ENABLE, AuthEnableRequest.encode({})];
 const DISABLE: Step = ['disable auth', Method.AUTH_DISABLE, AuthDisableRequest.encode({})];
@@ -69,7 +80,8 @@ export class Warden {
   }
 
   #again(): void {
-    this.#ask(this.#draw(), () => this.#again());
+    if (!this.#client.random.chance(0.05)) return this.#ask(this.#draw(), () => this.#again());
+    this.#ask(DELETE_GUEST, () => this.#setUp([addUser(GUEST), GRANT_GUEST_ROLE], () => {}));
   }
 
   #draw(): Step {
@@ -99,6 +111,24 @@ export class Warden {
       });
     });
   }
+}
+
+/**
+ * Reads the guest's keys in a tight loop, so that gateways serve them from their caches while permissions
+ * change. One reader runs as the guest. Another runs as root, and caches keys that the guest may not read.
+ */
+export function readGuestKeys(client: SimClient): void {
+  const { host, random, world } = client;
+  host.after(1 + random.below(40), () => {
+    if (world.isEnding) return;
+    client.connect(() => {
+      const request = RangeRequest.encode(getRequest(random.pick(GUEST_KEYS)));
+      client.unary('reader get', Method.RANGE, request, 5_000, (outcome) => {
+        if (outcome.type === 'unknown') client.disconnect();
+        readGuestKeys(client);
+      });
+    });
+  });
 }
 
 export class Guest {

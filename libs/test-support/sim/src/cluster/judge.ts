@@ -35,7 +35,7 @@ function judgeAll(cluster: Cluster, atHead: boolean): void {
   const { operations, oracle, scenario, watchRecords, leaseRecords } = cluster;
   const { commits, compactions, leaseEnds } = oracle;
   const history = { operations, commits, compactions };
-  const ofGuest = operations.filter((op) => op.client === GUEST);
+  const ofGuest = operations.filter((op) => op.client.startsWith(GUEST));
   const tell = (findings: readonly Finding[]): void => {
     for (const { rule, text } of findings) {
       cluster.trace.note('sim', `finding ${rule}: ${text}`);

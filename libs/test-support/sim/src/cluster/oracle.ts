@@ -66,6 +66,10 @@ export class Oracle implements ApplyObserver {
     this.#stamp = stamp;
   }
 
+  get isAuthEnabled(): boolean {
+    return this.#authState.endsWith('true');
+  }
+
   get appliedIndex(): number {
     return this.#entries.length - 1;
   }

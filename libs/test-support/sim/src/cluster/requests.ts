@@ -36,6 +36,7 @@ export const Method = {
   AUTH_ENABLE: '/etcdserverpb.Auth/AuthEnable',
   AUTH_DISABLE: '/etcdserverpb.Auth/AuthDisable',
   USER_ADD: '/etcdserverpb.Auth/UserAdd',
+  USER_DELETE: '/etcdserverpb.Auth/UserDelete',
   USER_GRANT: '/etcdserverpb.Auth/UserGrantRole',
   ROLE_ADD: '/etcdserverpb.Auth/RoleAdd',
   ROLE_GRANT: '/etcdserverpb.Auth/RoleGrantPermission',
