@@ -1,11 +1,11 @@
-/** What a backup and its restore must know of the rows of this room. */
+/** Access to the store's metadata rows for backup and restore. */
 import { type EngineReader, type EngineRow, type Revision, assertLt } from '@conclave/base';
 import { decodeNumber, encodeNumber, metaRow } from './rows.js';
 
 /**
- * The row that makes a restored store begin at `revision`, with all before it compacted: a client that
- * watched or cached a later state than the restored one is told so, and never shown a revision twice.
- * The compaction itself is done by the member that starts on it.
+ * Returns the row that makes a restored store start at `revision` with all earlier revisions
+ * compacted. A client that watched or cached a later state then gets a compaction error and never
+ * sees a revision twice. The member that starts on the restored data runs the compaction.
  */
 export function bumpedRevisionRow(revision: Revision): EngineRow {
   assertLt(0, revision, 'a bumped revision');
@@ -13,8 +13,8 @@ export function bumpedRevisionRow(revision: Revision): EngineRow {
 }
 
 /**
- * The revisions of the last compaction that was decided and of the last that was finished; -1: none,
- * NaN: unreadable.
+ * Reads the revisions of the last scheduled and the last finished compaction. Each is -1 if there
+ * is none, and NaN if its row is invalid.
  */
 export function readCompactions(
   reader: EngineReader,

@@ -12,7 +12,7 @@ function hashesOf(bytes: Uint8Array | null): number[] | null {
   return Array.from({ length: bytes.length / 4 }, (_, i) => view.getInt32(4 * i, true)).sort();
 }
 
-test(`all changes behind a revision are told, or that not all are known (SEED=${seed})`, () => {
+test(`returns all changes after a revision, or null if some were evicted (SEED=${seed})`, () => {
   const random = new Random(seed);
   const changed = new ChangedKeys();
   expect(changed.since(1)).toBeNull();
@@ -39,7 +39,7 @@ test(`all changes behind a revision are told, or that not all are known (SEED=${
   expect(changed.since(5)).toBeNull();
 });
 
-test('a store tells of puts and deletions, and begins anew with what it has read', () => {
+test('the store reports puts and deletes, and starts over after a reload', () => {
   const at = new StoreHarness();
   const [a, b] = [encodeUtf8('a'), encodeUtf8('b')];
   const since = (revision: number) => hashesOf(at.store.changedSince(revision));
@@ -58,7 +58,7 @@ test('a store tells of puts and deletions, and begins anew with what it has read
   expect([since(3), since(4)]).toEqual([null, []]);
 });
 
-test('a key that was asked for tells its newest value after each change', () => {
+test('a cached get returns the latest value after each change', () => {
   const at = new StoreHarness();
   const key = encodeUtf8('a');
   const get = (): string[] => {

@@ -1,8 +1,8 @@
 /**
- * Which keys changed lately: gateways keep answers to gets, and ask which of them still hold. Of a key its
- * `keyHash` is enough, so a change costs two numbers in arrays that are there already.
+ * A ring buffer of recently changed keys, which gateways use to validate their cached reads. Only
+ * the `keyHash` and the revision are stored, so recording a change does not allocate.
  *
- * Invariant: all changes behind revision `#from` are here, in order.
+ * Invariant: the buffer holds every change after revision `#from`, in order.
  */
 import type { Revision } from '@conclave/base';
 
@@ -16,7 +16,7 @@ export class ChangedKeys {
   #size = 0;
   #from: Revision = Number.POSITIVE_INFINITY;
 
-  /** The store is one whose changes up to `revision` nobody here has seen; Infinity: there is none. */
+  /** Discards all changes and starts recording after `revision`. Infinity means not loaded. */
   begin(revision: Revision): void {
     this.#from = revision;
     this.#size = 0;
@@ -31,7 +31,10 @@ export class ChangedKeys {
     this.#next = (at + 1) % CHANGES_MAX;
   }
 
-  /** Four bytes for each change behind `revision`, the lowest first; null: not all are known. */
+  /**
+   * Returns the 4-byte little-endian key hash of each change after `revision`, or null if some of
+   * those changes are no longer in the buffer.
+   */
   since(revision: Revision): Uint8Array | null {
     if (revision < this.#from) return null;
     let count = 0;
@@ -44,7 +47,7 @@ export class ChangedKeys {
     return bytes;
   }
 
-  /** Where the newest but `count` is. */
+  /** Returns the position of the entry `count` steps before the newest. */
   #at(count: number): number {
     return (this.#next - 1 - count + CHANGES_MAX) % CHANGES_MAX;
   }

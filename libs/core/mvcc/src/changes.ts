@@ -1,12 +1,12 @@
-/** What became of keys from one revision to another, by the index in memory alone. */
+/** Queries for key changes between revisions. They use only the in-memory key index. */
 import type { ByteString, Revision } from '@conclave/base';
 import type { KeyRange, Store, Version } from './types.js';
 
 type Walked = Pick<Store, 'walk' | 'compactRevision'>;
 
 /**
- * What a key became at its newest revisions up to `max`, the newest first, at most `limit` of them, as
- * far as they are not compacted. Tombstones tell when it was deleted.
+ * Returns up to `limit` uncompacted versions of a key at or before revision `max`, newest first.
+ * Deletions appear as tombstones.
  */
 export function changesOf(
   store: Walked,
@@ -24,30 +24,30 @@ export function changesOf(
 
 export interface KeyChange {
   readonly key: ByteString;
-  /** Null: it was not there. */
+  /** Null if the key did not exist. */
   readonly before: Version | null;
-  /** Null: it is not there any more. */
+  /** Null if the key was deleted. */
   readonly after: Version | null;
 }
 
 export interface Comparison {
   readonly before: Revision;
   readonly after: Revision;
-  /** Changes to be found at most. */
+  /** Maximum number of changes to return. */
   readonly limit: number;
-  /** Keys to be looked at, so that nobody else waits long. */
+  /** Maximum number of keys to examine. Bounds the time spent in one call. */
   readonly keysMax: number;
 }
 
 export interface Compared {
   readonly changes: readonly KeyChange[];
-  /** Where to go on; null: that was all. */
+  /** The key to continue from, or null at the end of the range. */
   readonly next: ByteString | null;
-  /** Keys that were looked at. */
+  /** Number of keys examined. */
   readonly keys: number;
 }
 
-/** Keys of `range` that are not the same at both revisions. */
+/** Returns the keys in `range` that differ between the two revisions. */
 export function changesBetween(
   store: Walked,
   range: KeyRange,

@@ -2,7 +2,7 @@ import { encodeUtf8 } from '@conclave/base';
 import { compactionMark } from './compaction-mark.js';
 import { encodeNumber, indexRow, metaRow, versionRow } from './rows.js';
 
-test('the rows of a compaction are told from all others', () => {
+test('recognizes only the operations that belong to a compaction', () => {
   const put = (key: Uint8Array) => ({ type: 'put', key, value: encodeNumber(5) }) as const;
   expect(compactionMark(put(metaRow('scheduled')))).toBe('scheduled');
   expect(compactionMark(put(metaRow('finished')))).toBe('finished');

@@ -2,8 +2,8 @@ import type { EngineOp } from '@conclave/base';
 import { metaRow, rowIsVersion } from './rows.js';
 
 /**
- * What an operation of a batch does for a compaction: says that one is to be done, drops a version, or says
- * that it is done. Null: nothing. For tests that stop a member at these steps.
+ * Returns the compaction step that an engine operation performs, or null if it is unrelated to
+ * compaction. Crash tests use it to stop a member at each step.
  */
 export function compactionMark(op: EngineOp): 'scheduled' | 'dropped' | 'finished' | null {
   if (op.type === 'delete-range') return null;

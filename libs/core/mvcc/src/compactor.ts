@@ -1,15 +1,17 @@
 /**
- * Physical compaction: makes the engine and the index forget what a logical compaction put out of
- * reach. One slice a call, one compaction at a time, in order.
+ * Physical compaction: removes compacted versions from the engine and the key index. Compactions
+ * run one at a time, in order, and each call to `step` does a bounded amount of work.
  *
- * A compaction at C walks all keys in order. Of each key it drops what `KeyHistory.droppedBy(C)` says,
- * and writes the versions <= C that stay into 'k' rows of C. At the end one batch makes those rows
- * count: it removes the 'k' rows of the compaction before, all 'i' rows up to C, and records C as
- * finished. A crash before that leaves C scheduled and not finished; the start then reads the older
- * rows, which name versions that are gone but that nobody can ask for, and the walk begins again.
+ * A compaction at revision C walks all keys in order. For each key it drops the versions counted by
+ * `KeyHistory.droppedBy(C)` and packs the remaining versions <= C into the 'k' rows of C. A final
+ * batch commits those rows: it deletes the previous compaction's 'k' rows and all 'i' rows up to C,
+ * and records C as finished.
  *
- * With `hashesKept`, each compaction first hashes the store as HashKV at C would have with the
- * compacted revision before, as etcd from 3.5.5 on: members compare these later.
+ * A crash before that batch leaves C scheduled but unfinished. The next start loads the older rows
+ * and repeats the walk. Those rows may list deleted versions, but no read can request them.
+ *
+ * If `retainedHashes` is not 0, each compaction first computes HashKV at C with the previous
+ * compact revision, as etcd does since 3.5.5. Members compare these hashes to detect corruption.
  */
 import { type Revision, assert } from '@conclave/base';
 import { HashRead } from './hash-read.js';
@@ -17,22 +19,22 @@ import type { KeyHistory } from './key-history.js';
 import { VersionPacker, encodeNumber, indexRow, keysRow, metaRow, versionRow } from './rows.js';
 import type { State } from './state.js';
 
-/** Compactions that wait behind one another; beyond, older ones are skipped for the newest. */
+/** Maximum number of queued compactions. At the limit, the oldest waiting one is skipped. */
 const JOBS_MAX = 16;
 
 export interface CompactionHash {
   readonly revision: Revision;
   readonly hash: number;
-  /** The compacted revision before that compaction. */
+  /** The compact revision before this compaction. */
   readonly compactRevision: Revision;
 }
 
 interface Job {
   readonly revision: Revision;
-  /** Null: not known any more, so no hash is made. */
+  /** The previous compact revision. If it is unknown (null), no hash is computed. */
   readonly before: Revision | null;
   phase: 'hash' | 'hashing' | 'walk' | 'walking';
-  /** Where the walk goes on. */
+  /** The key at which the walk continues. */
   from: string;
   seq: number;
 }
@@ -49,20 +51,20 @@ export class Compactor {
   #hashes: CompactionHash[] = [];
   #waiters: Waiter[] = [];
   #written: Revision = -1;
-  /** Versions, of all compactions so far. */
+  /** Total number of versions dropped. */
   dropped = 0;
 
   constructor(state: State) {
     this.#state = state;
   }
 
-  /** Queues the physical work of a logical compaction. `before`: the compacted revision before it. */
+  /** Queues the physical compaction at `revision`. `before` is the previous compact revision. */
   schedule(revision: Revision, before: Revision | null): void {
     this.#jobs.push({ revision, before, phase: 'hash', from: '', seq: 0 });
     if (this.#jobs.length > JOBS_MAX) this.#jobs.splice(1, 1);
   }
 
-  /** One slice; false: there is none. True may also mean: wait for a read or a hash. */
+  /** Does one step. Returns true while work remains, even if it is blocked by a read or a hash. */
   step(): boolean {
     const job = this.#jobs[0];
     if (job === undefined) return false;
@@ -71,7 +73,7 @@ export class Compactor {
     return this.#jobs.length > 0;
   }
 
-  /** The hash made at the compaction at exactly `revision`. */
+  /** Returns the hash computed by the compaction at exactly `revision`. */
   hashOf(revision: Revision): CompactionHash | null {
     return this.#hashes.find((hash) => hash.revision === revision) ?? null;
   }
@@ -85,7 +87,7 @@ export class Compactor {
     else this.#waiters.push({ revision, done });
   }
 
-  /** After a load; resumes what was scheduled and not finished. Waiters stay. */
+  /** Resumes an unfinished compaction after a load. Waiters are retained. */
   reset(scheduled: Revision, finished: Revision): void {
     this.#jobs = [];
     this.#hashes = [];
@@ -155,7 +157,7 @@ export class Compactor {
     this.dropped += n;
   }
 
-  /** Packs the versions that a finished compaction's 'k' rows must name. */
+  /** Packs the surviving versions <= `revision` for the compaction's 'k' rows. */
   #keep(history: KeyHistory, revision: Revision): void {
     for (let i = 0; i < history.length && history.mainAt(i) <= revision; i++) {
       this.#packer.add(

@@ -1,8 +1,8 @@
 /**
- * Compares of a transaction, evaluated at one revision.
+ * Evaluates a transaction's compares at one revision.
  *
- * A compare over a range must hold for every key in it. A key that is not there, and so an empty
- * range, compares as 0 for version, revisions and lease; VALUE is then false whatever the operator.
+ * A compare over a range must hold for every key in the range. For a missing key or an empty range,
+ * the version, revisions and lease compare as 0, and a VALUE compare is always false.
  */
 import { EMPTY_BYTES, type Revision, compareBytes } from '@conclave/base';
 import { type Compare, CompareResult, CompareTarget } from '@conclave/wire';
@@ -11,10 +11,10 @@ import type { KeyIndex } from './key-index.js';
 import { keyRangeOf } from './key-range.js';
 import { recordValue } from './record.js';
 
-/** Answers the record of a version, which must be in memory. */
+/** Returns the record of a version. The record must be in memory. */
 export type RecordOf = (main: Revision, sub: number) => Uint8Array;
 
-/** Calls `visit` for each history alive at `revision` that the compare names, until it says false. */
+/** Visits each key of the compare that exists at `revision`, until `visit` returns false. */
 export function eachCompared(
   index: KeyIndex,
   compare: Compare,
@@ -34,7 +34,6 @@ export function eachCompared(
   }
 }
 
-/** Whether the compare needs records. */
 export function comparesValue(compare: Compare): boolean {
   return compare.target === CompareTarget.VALUE;
 }
@@ -56,7 +55,7 @@ export function holds(
   return !comparesValue(compare) && satisfies(compare.result, orderOfMissing(compare));
 }
 
-/** Negative, 0 or positive as the key's own value is below, equal to or above the one asked. */
+/** Returns the sign of (stored value - compared value). A null `history` is a missing key. */
 function orderOf(compare: Compare, history: KeyHistory, at: number, recordOf: RecordOf): number {
   const union = compare.targetUnion;
   switch (compare.target) {

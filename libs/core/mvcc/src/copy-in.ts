@@ -1,9 +1,10 @@
 /**
- * The versions of another store, taken in as they were stored there, before the copy is whole.
+ * Copies the stored versions of another store into this one, for a live migration.
  *
- * They come in order of revision, in pieces that may end inside a revision; those that a compaction took are
- * missing. They go into the index, and as rows to the engine; nobody reads them before `KvStore.openCopy`.
- * The meta row `copying` says how far the copy came, so a start goes on with it.
+ * Versions arrive in revision order, in batches that may end in the middle of a revision. Compacted
+ * versions are absent. Each version is added to the key index and the engine, but cannot be read
+ * until `KvStore.openCopy`. The `copying` metadata row records progress, so a copy survives a
+ * restart.
  */
 import { EMPTY_BYTES, type Revision, assertDefined, toByteString } from '@conclave/base';
 import type { ImportVersion } from '@conclave/wire';
@@ -19,11 +20,10 @@ import {
 } from './rows.js';
 import type { State } from './state.js';
 
-/** Where a copy stands. */
 export interface CopyPlace {
-  /** Of the store whose place it takes: a copy that ends below it is refused. */
+  /** The revision of the store being replaced. A copy that ends below it is rejected. */
   readonly floor: Revision;
-  /** The last version taken in. */
+  /** The last version copied. */
   readonly main: Revision;
   readonly sub: number;
 }
@@ -46,7 +46,10 @@ export class CopyIn {
     return { floor: this.#floor, main: this.#main, sub: this.#sub };
   }
 
-  /** Versions that came before are skipped. False: one does not fit what is here; those before it stay. */
+  /**
+   * Adds versions, skipping those already copied. Returns false at the first version that is
+   * inconsistent with the store. The versions before it are retained.
+   */
   add(versions: readonly ImportVersion[], acceptsBumpMarker: boolean): boolean {
     let isFitting = true;
     for (const version of versions) {
@@ -102,7 +105,7 @@ export function encodePlace({ floor, main, sub }: CopyPlace): Uint8Array {
   return out;
 }
 
-/** Null: nobody here wrote it. */
+/** Returns null if the bytes are invalid. */
 export function decodePlace(bytes: Uint8Array): CopyPlace | null {
   const numberAt = (at: number): number => decodeNumber(bytes.subarray(at, at + 8));
   const place = { floor: numberAt(0), main: numberAt(8), sub: numberAt(16) };

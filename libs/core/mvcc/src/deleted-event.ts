@@ -1,6 +1,6 @@
 /**
- * A deletion as an event. One request may delete hundreds of thousands of keys that nobody watches, so
- * what a watcher would be sent is encoded when it is asked for, once.
+ * A delete event that encodes its KeyValue on first use. One request may delete hundreds of
+ * thousands of keys that have no watchers.
  */
 import type { ByteString, Revision } from '@conclave/base';
 import { encodeDeleted } from './record.js';
@@ -13,7 +13,7 @@ export class DeletedEvent implements MvccEvent {
   readonly sub: number;
   readonly create = 0;
   readonly previous: Version | null;
-  /** The stored record of the tombstone; not copied. */
+  /** The tombstone's stored record. It is shared, not copied. */
   readonly #record: Uint8Array;
   #kv: Uint8Array | null = null;
 

@@ -3,7 +3,7 @@ import { DeleteRangeRequest, PutRequest } from '@conclave/wire';
 import { type HashFold, KvStore, VERSION_KIND, readCompactions } from './index.js';
 import { StoreHarness } from './testing/store-harness.js';
 
-/** A moment of the store as a backup takes it: engine snapshot, revision, hash of the rows to come. */
+/** Tests hashing as a backup uses it: the rows come from an engine snapshot. */
 const SEED = Number(process.env['SEED'] ?? 31);
 
 interface Moment {
@@ -32,7 +32,7 @@ function versions(at: StoreHarness, snapshot: EngineSnapshot): EngineRow[] {
   return rows.filter(({ key }) => key[0] === VERSION_KIND);
 }
 
-/** HashKV as a store says it that is loaded from the snapshot and nothing else. */
+/** Returns the HashKV of a new store loaded from the snapshot. */
 function hashOf(at: StoreHarness, snapshot: EngineSnapshot): readonly [number, number, number] {
   const store = new KvStore({}, { engine: snapshot, scheduler: at.tasks });
   at.ask<string | null>((done) => store.load(done));
@@ -43,7 +43,7 @@ function hashOf(at: StoreHarness, snapshot: EngineSnapshot): readonly [number, n
   return [result.hash, result.revision, result.compactRevision];
 }
 
-test(`the hash of rows that someone else reads is HashKV of that moment (SEED=${SEED})`, () => {
+test(`the hash of a snapshot's rows equals HashKV at that revision (SEED=${SEED})`, () => {
   const random = new Random(SEED);
   const at = new StoreHarness({ rangeSliceRows: 5, compactionBatchRows: 4 });
   const key = (): Uint8Array => encodeUtf8(`k${random.below(12)}`);
@@ -72,7 +72,7 @@ test(`the hash of rows that someone else reads is HashKV of that moment (SEED=${
     const { snapshot, revision, fold } = take(at);
     const compacted = at.ask<number>((done) => readCompactions(snapshot, (_, n) => done(n)));
     expect(compacted).toBe(fold.floor);
-    // The store goes on meanwhile; what the hash needs must stay.
+    // Later writes and compactions must not remove versions that the hash needs.
     writeSome();
     compactSome();
     at.flush();

@@ -1,14 +1,13 @@
 /**
- * HashKV, bit for bit etcd's: CRC-32C over the bytes `key` and, in order of revision, the
- * row key and value of every stored version that counts at revision R with compacted revision C:
+ * Computes HashKV exactly as etcd does: CRC-32C over the bytes `key`, followed by the row key and
+ * value of each included version in revision order. At revision R with compact revision C:
  *
- * - C < main <= R: all count, tombstones too;
- * - main <= C: only if it is its key's value at R, the newest version <= R and no tombstone. If no
- *   key at all is alive at R, this does not look at R: what the compaction at C left counts, which is
- *   the newest version <= C of each key, if no tombstone.
+ * - If C < main <= R, the version is included, even if it is a tombstone.
+ * - If main <= C, the version is included only if it is its key's live value at R. If no key at all
+ *   is live at R, it is included if it is its key's live value at C.
  *
- * So physical compaction may lag behind without changing the hash. `HashFold` is given the rows in order by
- * whoever reads them; `HashRead` reads them itself.
+ * The hash therefore does not depend on the progress of physical compaction. `KvHasher` hashes rows
+ * that its caller supplies, and `HashRead` reads the rows from the store.
  */
 import { type Revision, crc32c, encodeUtf8, toByteString } from '@conclave/base';
 import type { Read } from './reads.js';
@@ -17,17 +16,17 @@ import { RevisionScan, type StoredRow } from './revision-scan.js';
 import { rowIsTombstone, rowMain, rowSub } from './rows.js';
 import type { State } from './state.js';
 
-/** What HashKV answers at a negative revision, and the beginning of all others. */
+/** The initial hash value, which is also the result for a negative revision. */
 const SEED = crc32c(encodeUtf8('key'));
 
 const WALK_FACTOR = 16;
 
 export class HashFold implements Read {
-  /** The compacted revision it is made with: the next compaction waits. */
+  /** The compact revision used for the hash. Later compactions wait until `end`. */
   readonly floor: Revision;
   readonly #state: State;
   readonly #revision: Revision;
-  /** Called when the state was replaced: what was added is void. */
+  /** Called if a snapshot replaces the state, which invalidates the hash. */
   readonly #replaced: () => void;
   #hash = SEED;
   #anyAlive = false;
@@ -44,18 +43,18 @@ export class HashFold implements Read {
     this.#replaced = replaced;
   }
 
-  /** Holds compaction back from now to `end`. */
+  /** Blocks physical compaction until `end`. */
   hold(): void {
     this.#state.reads.add(this);
   }
 
-  /** Once, while it holds; rows may be added once `ready` is called. */
+  /** Call once, after `hold`. Rows may be added after `ready` is called. */
   begin(ready: () => void): void {
     if (this.floor < 0) ready();
     else this.#findAlive('', ready);
   }
 
-  /** Stored versions up to the revision, in order of revision. */
+  /** Adds stored versions up to the hashed revision. They must be in revision order. */
   add(rows: readonly StoredRow[]): void {
     let hash = this.#hash;
     for (const row of rows) {
@@ -66,7 +65,7 @@ export class HashFold implements Read {
     this.#hash = hash;
   }
 
-  /** Lets compaction go on; the hash of all that was added. */
+  /** Unblocks compaction and returns the hash. */
   end(): number {
     this.#state.reads.remove(this);
     return this.#hash;
@@ -92,7 +91,7 @@ export class HashFold implements Read {
     });
   }
 
-  /** Whether a version at or below the compacted revision counts. */
+  /** Reports whether a version at or below the compact revision is included. */
   #counts(row: StoredRow): boolean {
     if (rowIsTombstone(row.key)) return false;
     const history = this.#state.index.get(toByteString(recordKey(row.value)));
@@ -109,7 +108,7 @@ export class HashRead {
   readonly #fold: HashFold;
   readonly #done: (hash: number | null) => void;
 
-  /** `done(null)`: the state was replaced meanwhile. */
+  /** `done` receives null if a snapshot replaces the state during the read. */
   constructor(
     state: State,
     revision: Revision,

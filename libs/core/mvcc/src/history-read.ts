@@ -1,5 +1,6 @@
 /**
- * Events of past revisions, for watchers that catch up: whole revisions, in order, of many ranges.
+ * Reads past events in a set of key ranges for unsynced watchers. The result contains only complete
+ * revisions, in order.
  */
 import { type ByteString, type Revision, toByteString } from '@conclave/base';
 import { RangeSet } from './key-range.js';
@@ -10,7 +11,7 @@ import { rowIsTombstone, rowMain, rowSub } from './rows.js';
 import type { State } from './state.js';
 import type { HistoryEvent, HistoryQuery, HistoryResult, Version } from './types.js';
 
-/** Behind it a read ends with the last whole revision: with large values `limit` is many. */
+/** Above this size, a read ends at the last complete revision, even if `limit` allows more. */
 const BYTES_MAX = 4 * 1024 * 1024;
 
 type Filled = { -readonly [K in keyof HistoryEvent]: HistoryEvent[K] };
@@ -43,7 +44,7 @@ export class HistoryRead implements Read {
     this.#events = [];
     this.#bytes = 0;
     this.#compactRevision = compactRevision;
-    // The value before the first revision is read at the revision below it.
+    // The previous values of the first revision's events are read at `lo - 1`.
     this.floor = Math.max(lo - 1, compactRevision);
     if (lo > revision) {
       this.#done({ ok: true, events: this.#events, next: lo });
@@ -73,7 +74,10 @@ export class HistoryRead implements Read {
     if (this.#bytes > BYTES_MAX) this.#cutShort();
   }
 
-  /** The last revision may not be complete yet; it is the next read's. One alone is read to its end. */
+  /**
+   * Leaves the last revision, which may be incomplete, for the next read. If it is the only
+   * revision, it is read to its end.
+   */
   #cutShort(): void {
     const last = (this.#events[this.#events.length - 1] as Filled).main;
     const whole = this.#events.findIndex((event) => event.main === last);
@@ -83,7 +87,7 @@ export class HistoryRead implements Read {
     this.#previous(0, last);
   }
 
-  /** Null: the row waits for the compaction that dropped its version. */
+  /** Returns null if compaction has dropped the version but not yet deleted its row. */
   #event(row: StoredRow, key: ByteString): Filled | null {
     const history = this.#state.index.get(key);
     const main = rowMain(row.key);
@@ -106,7 +110,7 @@ export class HistoryRead implements Read {
     };
   }
 
-  /** Fills in the records before, a slice a turn, and answers. */
+  /** Fetches the previous values, one slice per event-loop iteration, and then completes. */
   #previous(from: number, next: Revision): void {
     const { records, scheduler, options, reads } = this.#state;
     const to = Math.min(this.#events.length, from + options.rangeSliceRows);

@@ -32,7 +32,7 @@ test.each([
   expect(tell(others).filter(([, isMatch]) => isMatch)).toEqual([]);
 });
 
-/** Doozer's own way: a regular expression, here over characters. */
+/** Translates a pattern to a regular expression, as Doozer does. */
 function asExpression(pattern: string): RegExp {
   const parts = pattern.match(/\*\*|\\?./gsu) ?? [];
   const source = parts.map((part) => {
@@ -44,14 +44,14 @@ function asExpression(pattern: string): RegExp {
   return new RegExp(`^${source.join('')}$`, 'su');
 }
 
-test('any pattern says of any key what the regular expression says', () => {
+test('matches the same keys as the equivalent regular expression', () => {
   const seed = seedOf(process.env);
   const random = new Random(seed);
   const draw = (from: readonly string[], most: number): string =>
     Array.from({ length: random.below(most) }, () => random.pick(from)).join('');
   let found = 0;
   for (let round = 0; round < 5_000; round++) {
-    // Places of the pattern in one word, around its border, and in the next ones.
+    // Covers states in the first word, at a word boundary and in later words.
     const start = random.chance(0.5) ? '' : 'x'.repeat(random.below(70));
     const begin = start === '' ? draw(['a', '/', 'ü'], 3) : '?';
     const pattern = `${begin}${start}${draw(['a', 'b', '/', 'ü', '€', '*', '**', '?', '\\*'], 8)}`;
@@ -65,14 +65,14 @@ test('any pattern says of any key what the regular expression says', () => {
   expect(found).toBeGreaterThan(100);
 });
 
-test('bytes that are no UTF-8 belong to the character before them, and a pattern may name them', () => {
+test('a stray continuation byte belongs to the preceding character and can be matched literally', () => {
   const parsed = KeyGlob.parse('a?b') as KeyGlob;
   const found = ['a\xffb', 'a\xff\x80\x80b', 'a\x80b', 'a\xff\xffb'].map((k) => parsed.matches(k));
   expect(found).toEqual([true, true, false, false]);
   expect((KeyGlob.parse('a*\x80') as KeyGlob).matches('a\xff\x80')).toBe(true);
 });
 
-test('what would take a regular expression for ever takes one pass', () => {
+test('matches in one pass a pattern that would make a regular expression backtrack', () => {
   const pattern = `${'**a*a'.repeat(50)}b`;
   const key = 'a'.repeat(GLOB_KEY_BYTES_MAX);
   expect(matches(pattern, key)).toBe(false);
@@ -81,7 +81,7 @@ test('what would take a regular expression for ever takes one pass', () => {
   expect(matches('a*', `${key}a`)).toBe(false);
 });
 
-test('a pattern that means nothing, or too much, is told what is wrong with it', () => {
+test('rejects empty, malformed and oversized patterns', () => {
   expect(KeyGlob.parse('')).toBe('the pattern is empty');
   expect(KeyGlob.parse('a\\')).toBe('the pattern ends with an unescaped \\');
   expect(KeyGlob.parse('a'.repeat(1_025))).toBe('the pattern is longer than 1024 bytes');
@@ -89,7 +89,7 @@ test('a pattern that means nothing, or too much, is told what is wrong with it',
   expect(KeyGlob.parse(`${'a'.repeat(700)}*${'a'.repeat(255)}`)).toBeInstanceOf(KeyGlob);
 });
 
-test('what stands before the first wildcard bounds the keys', () => {
+test('the literal prefix bounds the range of matching keys', () => {
   expect(glob('app/*/x').range).toEqual({ key: 'app/', end: 'app0' });
   expect(glob('app\\*').range).toEqual({ key: 'app*', end: 'app*\0' });
   expect(glob('**').range).toEqual({ key: '', end: null });

@@ -1,27 +1,26 @@
 /**
- * A pattern for keys, in Doozer's notation:
+ * A glob pattern for keys, in Doozer's syntax:
  *
- *     ?    one character of a path segment
- *     *    any characters of a segment, none too
- *     **   any characters of any segments, none too
- *     \x   x itself, whatever it is
+ *     ?    one character within a path segment
+ *     *    zero or more characters within a segment
+ *     **   zero or more characters in any segments
+ *     \x   the literal character x
  *
- * All else is itself. A segment is what stands between slashes. Keys are bytes: a character is a
- * byte that begins one in UTF-8, with all that go on with it (0x80 to 0xbf). A stray one of
- * these, as binary keys have them, belongs to the character before it.
+ * Any other character matches itself. Segments are separated by slashes. Keys are bytes, and a
+ * character is a byte followed by any UTF-8 continuation bytes (0x80 to 0xbf). In a binary key, a
+ * stray continuation byte belongs to the preceding character.
  *
- * The pattern is run as a set of places in it, one bit each, all moved on by each byte of the
- * key. So the time is that of one pass over the key, whatever the pattern, and nothing is ever
- * tried again.
+ * The pattern runs as a bit-parallel NFA with one bit per state, so a match takes one pass over the
+ * key and never backtracks.
  */
 import type { ByteString } from '@conclave/base';
 import { prefixEnd } from './key-range.js';
 import type { KeyRange } from './types.js';
 
 const BYTES_MAX = 1_024;
-/** Characters of a pattern from its first wildcard on, these not counted: places fit into 8 words. */
+/** Maximum characters from the first wildcard on, excluding `*`. The states fit in 8 words. */
 const STEPS_MAX = 255;
-/** No pattern with a wildcard matches a longer key: a match must not take long. */
+/** Longer keys never match a pattern with wildcards. This bounds the time of a match. */
 export const GLOB_KEY_BYTES_MAX = 4_096;
 
 const SLASH = 0x2f;
@@ -29,28 +28,28 @@ const ASTERISK = 0x2a;
 const QUESTION = 0x3f;
 const BACKSLASH = 0x5c;
 
-/** What one byte of a key does to the places, word by word. */
+/** The NFA transitions for one input byte, as bit sets of states. */
 interface Moves {
-  /** Places that it takes one step further. */
+  /** States that advance to the next state. */
   readonly onward: Int32Array;
-  /** Places that it leaves where they are, for a wildcard there takes it. */
+  /** States that remain active because their wildcard consumes the byte. */
   readonly staying: Int32Array;
 }
 
-/** A step: a byte, or one character. */
+/** The input that advances a state: a specific byte, or any character. */
 type Step = number | 'character';
-/** What a place takes without a step. */
+/** The input that a state consumes without advancing. */
 type Loop = 'none' | 'rest of a character' | 'segment' | 'everything';
 
 export class KeyGlob {
-  /** What every matching key begins with. */
+  /** The literal prefix of every matching key. */
   readonly prefix: ByteString;
   readonly #steps: readonly Step[];
   readonly #loops: readonly Loop[];
-  /** By byte; bytes that the pattern does not tell apart share theirs. Made at the first match. */
+  /** Indexed by byte, and built on the first match. Equivalent bytes share an entry. */
   #moves: readonly Moves[] | null = null;
   readonly #places: Int32Array;
-  /** The last key asked about: all watchers of a stream ask in a row. */
+  /** Caches the last match, because a stream's watchers test the same key consecutively. */
   #key: ByteString | null = null;
   #isMatch = false;
 
@@ -61,7 +60,7 @@ export class KeyGlob {
     this.#places = new Int32Array((steps.length >>> 5) + 1);
   }
 
-  /** A text says what is wrong with the pattern. */
+  /** Returns an error message if the pattern is invalid. */
   static parse(pattern: ByteString): KeyGlob | string {
     if (pattern.length === 0) return 'the pattern is empty';
     if (pattern.length > BYTES_MAX) return `the pattern is longer than ${BYTES_MAX} bytes`;
@@ -100,18 +99,18 @@ export class KeyGlob {
     return new KeyGlob(prefix, steps, loops);
   }
 
-  /** Without a wildcard: one key matches, `prefix`. */
+  /** True if the pattern has no wildcards and therefore matches only `prefix`. */
   get isLiteral(): boolean {
     return this.#steps.length === 0 && this.#loops[0] === 'none';
   }
 
-  /** All keys that can match are in it. */
+  /** A range that contains every matching key. */
   get range(): KeyRange {
     const { prefix } = this;
     return { key: prefix, end: this.isLiteral ? `${prefix}\0` : prefixEnd(prefix) };
   }
 
-  /** The part of `range` in which keys can match; null: none. */
+  /** Returns the part of the range that can contain matches, or null if there is none. */
   within({ key, end }: KeyRange): KeyRange | null {
     const own = this.range;
     const lo = own.key > key ? own.key : key;
@@ -154,7 +153,7 @@ export class KeyGlob {
 
 function allMoves(steps: readonly Step[], loops: readonly Loop[]): readonly Moves[] {
   const named = new Set<Step>(steps).add(SLASH);
-  /** Of bytes that the pattern does not name, by whether they go on with a character. */
+  /** Transitions for bytes that are not in the pattern, keyed by `isContinuation`. */
   const others = new Map<boolean, Moves>();
   return Array.from({ length: 256 }, (_, byte) => {
     if (named.has(byte)) return movesOf(byte, steps, loops);
@@ -176,7 +175,6 @@ function movesOf(byte: number, steps: readonly Step[], loops: readonly Loop[]): 
   return { onward, staying };
 }
 
-/** Whether the byte goes on with a character of UTF-8. */
 function isRest(byte: number): boolean {
   return (byte & 0xc0) === 0x80;
 }

@@ -3,7 +3,7 @@ import { seedOf } from '@conclave/testkit';
 import { KeyHistory } from './key-history.js';
 import type { Version } from './types.js';
 
-/** The worked example of key-history.ts. */
+/** The example from key-history.ts. */
 function example(): KeyHistory {
   const history = new KeyHistory('k');
   history.put(2, 0, 0n);
@@ -24,11 +24,11 @@ const text = (h: KeyHistory): string =>
   }).join(' ');
 
 describe('KeyHistory', () => {
-  it('counts versions inside a generation and begins again behind a tombstone', () => {
+  it('increments versions within a generation and restarts after a tombstone', () => {
     expect(text(example())).toBe('2.0:2/1 3.0:2/2 4.0:0/0t 6.0:6/15 7.0:6/2');
   });
 
-  it('a read sees the newest entry at or below its revision, nothing if that is a tombstone', () => {
+  it('a read sees the newest entry at or below its revision, unless it is a tombstone', () => {
     const seen = [1, 2, 3, 4, 5, 6, 7, 8].map((revision) => example().aliveAt(revision));
     expect(seen).toEqual([-1, 0, 1, -1, -1, 3, 4, 4]);
   });
@@ -39,7 +39,7 @@ describe('KeyHistory', () => {
     [4, '4.0:0/0t 6.0:6/15 7.0:6/2'],
     [5, '6.0:6/15 7.0:6/2'],
     [7, '7.0:6/2'],
-  ])('compaction at %i leaves what the worked example says', (revision, expected) => {
+  ])('compaction at %i matches the documented example', (revision, expected) => {
     const history = example();
     history.cut(history.droppedBy(revision));
     expect(text(history)).toBe(expected);
@@ -51,12 +51,15 @@ describe('KeyHistory', () => {
     [9, 9, 3, [7, 6, 4, 3]],
     [9, 9, 5, [7, 6]],
     [1, 9, -1, []],
-  ])('changes up to %i, %i at most, compacted at %i', (max, limit, compacted, revisions) => {
-    const changes = example().changes(max, limit, compacted);
-    expect(changes.map(({ main }) => main)).toEqual(revisions);
-  });
+  ])(
+    'lists changes up to revision %i with limit %i and compact revision %i',
+    (max, limit, compacted, revisions) => {
+      const changes = example().changes(max, limit, compacted);
+      expect(changes.map(({ main }) => main)).toEqual(revisions);
+    },
+  );
 
-  it('a key that was deleted and put again in one transaction has changed once', () => {
+  it('a delete and a put in one transaction count as one change', () => {
     const history = new KeyHistory('k');
     history.put(2, 0, 0n);
     history.tombstone(3, 0);
@@ -68,7 +71,7 @@ describe('KeyHistory', () => {
     ]);
   });
 
-  it('keeps all that was written at the compacted revision', () => {
+  it('retains every entry written at the compact revision', () => {
     const history = new KeyHistory('k');
     history.put(2, 0, 0n);
     history.put(3, 1, 0n);
@@ -82,13 +85,13 @@ describe('KeyHistory', () => {
     ['of the same revision and sub', 7, 0, 3, false],
     ['that skips a version', 8, 0, 4, false],
     ['that begins a generation inside one', 8, 0, 1, false],
-  ])('refuses to restore a version %s', (_what, main, sub, version, tombstone) => {
+  ])('rejects a restored version %s', (_what, main, sub, version, tombstone) => {
     const history = example();
     expect(history.restore(main, sub, 6, version, 0n, tombstone)).toBe(false);
     expect(text(history)).toBe(text(example()));
   });
 
-  it('refuses to restore a tombstone behind a tombstone', () => {
+  it('rejects two consecutive restored tombstones', () => {
     const history = new KeyHistory('k');
     expect(history.restore(4, 0, 0, 0, 0n, true)).toBe(true);
     expect(history.restore(5, 0, 0, 0, 0n, true)).toBe(false);
@@ -97,7 +100,7 @@ describe('KeyHistory', () => {
     expect(text(history)).toBe('4.0:0/0t 5.0:5/1');
   });
 
-  it('equals itself restored from its versions, however it was cut (random)', () => {
+  it('can be restored from its versions after any compaction', () => {
     const seed = seedOf(process.env);
     const random = new Random(seed);
     for (let round = 0; round < 300; round++) {

@@ -1,8 +1,8 @@
 /**
- * All versions of one key that are still known: everything but the values.
+ * The uncompacted versions of one key, without their values. This is etcd's `keyIndex`.
  *
- * The life of a key is cut into generations. A generation begins with the put that creates the key
- * and ends with the tombstone of its deletion; the next put begins a new one. Worked example:
+ * The versions are divided into generations. A generation starts with the put that creates the key
+ * and ends with a tombstone:
  *
  *     put k      -> 2.0   generation 1: create 2, version 1
  *     put k      -> 3.0                 create 2, version 2
@@ -10,33 +10,31 @@
  *     put k      -> 6.0   generation 2: create 6, version 1
  *     put k      -> 7.0                 create 6, version 2
  *
- * A read at revision r takes the newest entry with main <= r; a tombstone means: not there. So
- * r = 3 finds 3.0, r = 4 and 5 nothing, r = 6 finds 6.0.
+ * A read at revision r uses the newest entry with main <= r. If that is a tombstone, the key does
+ * not exist. Here r = 3 finds 3.0, r = 4 and r = 5 find nothing, and r = 6 finds 6.0.
  *
- * Compaction at C drops what no read at a revision >= C can see, and keeps what was written at C
- * itself, so that a watch may still begin there:
+ * Compaction at C drops the entries that no read at a revision >= C can see. It retains everything
+ * written at C, so that a watch can start there:
  *
- *     compact(2) keeps everything
- *     compact(3) drops 2.0;           3.0 is the value at 3 (still create 2, version 2)
- *     compact(4) drops 2.0 3.0;       the tombstone 4.0 stays until the next compaction
- *     compact(5) drops 2.0 3.0 4.0;   a tombstone below C says nothing that "no entry" does not say
+ *     compact(2) drops nothing
+ *     compact(3) drops 2.0            3.0 is the value at 3 (still create 2, version 2)
+ *     compact(4) drops 2.0 3.0        the tombstone 4.0 remains until the next compaction
+ *     compact(5) drops 2.0 3.0 4.0    a tombstone below C is equivalent to no entry
  *     compact(7) drops all but 7.0    (create 6, version 2)
  *
- * Layout: the newest entry lies in the object itself, for most keys have no other; `#older` holds two
- * numbers for each entry before it, ascending: main and 2 * sub + (tombstone ? 1 : 0). Version and create
- * revision are not stored: inside a generation versions count up by one, so only the oldest entry's are
- * kept (compaction may have cut its generation), and where later generations begin. Leases are kept only
- * if some entry has one.
+ * Most keys have one entry, so the newest is stored inline. `#older` holds two numbers for each
+ * earlier entry: main, and 2 * sub + (tombstone ? 1 : 0). Versions increase by one within a
+ * generation, so the version and create revision are stored only for the oldest entry, whose
+ * generation may be partly compacted. `#leases` is allocated only if an entry has a lease.
  *
- * Invariants: entries ascend by (main, sub); a tombstone is never first in a generation that was not
- * cut; `#starts` lists the entries right behind tombstones, ascending.
+ * Invariants: entries ascend by (main, sub). A generation starts with a tombstone only after a
+ * compaction. `#starts` lists the entries that directly follow tombstones, in ascending order.
  */
 import { type ByteString, type Revision, assert, assertLe } from '@conclave/base';
 import type { Version } from './types.js';
 
-/** One packed value per revision pair: (sub, tombstone). */
 const pack = (sub: number, tombstone: boolean): number => sub * 2 + (tombstone ? 1 : 0);
-/** In place of a packed value: there is no entry. */
+/** The packed value of an empty history. */
 const NONE = -1;
 
 /**
@@ -65,7 +63,7 @@ export class KeyHistory {
     return this.#newest === NONE ? 0 : 1;
   }
 
-  /** The newest entry is no tombstone. */
+  /** True if the newest entry is not a tombstone. */
   get alive(): boolean {
     return this.#newest !== NONE && this.#newest % 2 === 0;
   }
@@ -87,21 +85,21 @@ export class KeyHistory {
     return this.#leases === null ? 0n : (this.#leases[i] as bigint);
   }
 
-  /** 0 for a tombstone. */
+  /** Returns 0 for a tombstone. */
   createAt(i: number): Revision {
     if (this.tombstoneAt(i)) return 0;
     const start = this.#startOf(i);
     return start === 0 ? this.#firstCreate : this.mainAt(start);
   }
 
-  /** 0 for a tombstone. */
+  /** Returns 0 for a tombstone. */
   versionAt(i: number): number {
     if (this.tombstoneAt(i)) return 0;
     const start = this.#startOf(i);
     return (start === 0 ? this.#firstVersion : 1) + (i - start);
   }
 
-  /** Entry `i` as a value of its own, which later changes of the history do not touch. */
+  /** Returns an immutable copy of entry `i`. */
   version(i: number): Version {
     return {
       main: this.mainAt(i),
@@ -113,7 +111,7 @@ export class KeyHistory {
     };
   }
 
-  /** The newest entry, tombstones too, with main <= revision; -1: none. */
+  /** Returns the newest entry with main <= revision, which may be a tombstone, or -1. */
   find(revision: Revision): number {
     const last = this.length - 1;
     if (last < 0 || this.#newestMain <= revision) return last;
@@ -130,8 +128,8 @@ export class KeyHistory {
   }
 
   /**
-   * What the key became at its newest revisions up to `max`, the newest first; at most `limit` of
-   * them, without what a compaction at `compacted` drops.
+   * Returns the key's final version in each of up to `limit` revisions <= `max`, newest first.
+   * Omits versions that a compaction at `compacted` drops.
    */
   changes(max: Revision, limit: number, compacted: Revision): readonly Version[] {
     const out: Version[] = [];
@@ -143,20 +141,20 @@ export class KeyHistory {
     return out;
   }
 
-  /** The entry a read at `revision` sees; -1: the key is not there. */
+  /** Returns the entry visible at `revision`, or -1 if the key does not exist at that revision. */
   aliveAt(revision: Revision): number {
     const i = this.find(revision);
     return i < 0 || this.tombstoneAt(i) ? -1 : i;
   }
 
-  /** The entry written at exactly (main, sub); -1: none, or compacted. */
+  /** Returns the entry written at (main, sub), or -1 if there is none or it was compacted. */
   exact(main: Revision, sub: number): number {
     let i = this.find(main);
     while (i >= 0 && this.mainAt(i) === main && this.subAt(i) > sub) i--;
     return i >= 0 && this.mainAt(i) === main && this.subAt(i) === sub ? i : -1;
   }
 
-  /** Appends a put; `lease` 0n for none. */
+  /** Appends a put. `lease` is 0n if the key has no lease. */
   put(main: Revision, sub: number, lease: bigint): void {
     const n = this.length;
     if (n === 0) {
@@ -168,15 +166,15 @@ export class KeyHistory {
     this.#append(main, sub, false, lease);
   }
 
-  /** Appends a tombstone. The key must be there. */
+  /** Appends a tombstone. The key must exist. */
   tombstone(main: Revision, sub: number): void {
     assert(this.length > 0 && !this.tombstoneAt(this.length - 1), 'tombstone: the key is there');
     this.#append(main, sub, true, 0n);
   }
 
   /**
-   * Appends an entry as it was stored, while the index is rebuilt; `create` and `version` 0 for a
-   * tombstone. False: it cannot come behind the entries here, and nothing was appended.
+   * Appends a stored entry while the index is being rebuilt. `create` and `version` are 0 for a
+   * tombstone. Returns false, without appending, if the entry cannot follow the existing ones.
    */
   restore(
     main: Revision,
@@ -205,7 +203,7 @@ export class KeyHistory {
     return true;
   }
 
-  /** How many of the oldest entries a compaction at `revision` drops. */
+  /** Returns how many of the oldest entries a compaction at `revision` drops. */
   droppedBy(revision: Revision): number {
     const last = this.find(revision);
     if (last < 0) return 0;
@@ -215,7 +213,7 @@ export class KeyHistory {
     return first;
   }
 
-  /** Forgets the `n` oldest entries. */
+  /** Removes the `n` oldest entries. */
   cut(n: number): void {
     assertLe(n, this.length, 'cut: no more than there is');
     if (n === 0) return;
@@ -278,7 +276,7 @@ export class KeyHistory {
     }
   }
 
-  /** The first entry of the generation that entry `i` belongs to. */
+  /** Returns the first entry of the generation that contains entry `i`. */
   #startOf(i: number): number {
     const starts = this.#starts;
     if (starts === null) return 0;

@@ -37,11 +37,11 @@ describe('KeyIndex', () => {
     for (const key of keys) expect(index.get(key)?.key).toBe(key);
   });
 
-  it(`restored in any order it answers as ever, however far the map is (SEED=${seed})`, () => {
+  it(`finds keys restored in any order while the map is incomplete (SEED=${seed})`, () => {
     const random = new Random(seed);
     const index = new KeyIndex();
     const keys = new Set<string>();
-    // Ascending but for some that come late or again, as keys of a log do.
+    // Mostly ascending, with some late and repeated keys, as in a log.
     for (let i = 0; i < 3_000; i++) {
       const key = random.chance(0.8) ? `k${10_000 + i}` : `k${10_000 + random.below(3_000)}`;
       const before = index.size;
@@ -70,7 +70,7 @@ describe('KeyIndex', () => {
     expect(seen).toEqual([...keys].sort());
   });
 
-  it('a walk ends where its visitor says so', () => {
+  it('a walk stops when the visitor returns false', () => {
     const index = new KeyIndex();
     for (const key of ['a', 'b', 'c']) index.obtain(key);
     const seen: string[] = [];

@@ -1,25 +1,25 @@
 /**
- * The ordered map from keys to their histories, in memory.
+ * The key index: an in-memory ordered map from keys to their histories.
  *
- * Two structures over the same `KeyHistory` objects: a hash map answers a single key in one step,
- * and a list of sorted leaves answers ranges. A leaf holds at most `LEAF_MAX` histories; a full one
- * is split in half. Splitting moves the pointers behind it: at most keys / (LEAF_MAX / 2) of them,
- * once in LEAF_MAX / 2 insertions, so up to tens of millions of keys it costs less than a microsecond.
+ * Two structures share the same `KeyHistory` objects. A hash map serves single keys, and a list of
+ * sorted leaves serves ranges. A leaf splits when it exceeds `LEAF_MAX` histories. A split shifts
+ * at most keys / (LEAF_MAX / 2) pointers once per LEAF_MAX / 2 insertions, which amortizes to less
+ * than a microsecond for tens of millions of keys.
  *
- * A start fills the leaves alone, which is enough to serve; the map costs more than all the rest of the load.
- * A key that is not in it is looked for in the leaves, which takes twice the time, and put into it; every
- * `SEARCHES` such searches bring one leaf more. So the map is whole after a number of requests that is a
- * quarter of the number of keys, and costs nothing where nobody asks.
+ * Startup fills only the leaves, because building the map would cost more than the rest of the
+ * load. A lookup that misses the map searches the leaves, which takes twice as long, and adds the
+ * key to the map. Every `SEARCHES_PER_LEAF` such searches map one more leaf, so the map is complete
+ * after about keys / 4 lookups.
  *
- * Invariants: leaves are never empty and ascend; `#lowest[i]` is the first key of leaf i; what the map holds
- * is in the leaves, and once nothing is unmapped the two hold the same histories.
+ * Invariants: leaves are non-empty and in ascending order. `#lowest[i]` is the first key of leaf i.
+ * Every history in the map is in a leaf, and the reverse holds once `#unmapped` is null.
  */
 import { type ByteString, assert } from '@conclave/base';
 import { KeyHistory } from './key-history.js';
 import { KeyMap } from './key-map.js';
 
 const LEAF_MAX = 128;
-/** Of a full last leaf, when it is split by a key that is not the last. */
+/** The histories that remain in the last leaf when a key that is not its last splits it. */
 const LAST_KEPT = LEAF_MAX - (LEAF_MAX >> 2);
 const SEARCHES = 32;
 
@@ -28,11 +28,11 @@ export class KeyIndex {
   #leaves: KeyHistory[][] = [];
   #lowest: ByteString[] = [];
   #size = 0;
-  /** Keys from here on may be missing in the map; null: all are there. */
+  /** Keys from this one on may be missing from the map. Null if the map is complete. */
   #unmapped: ByteString | null = null;
   #searches = 0;
 
-  /** Keys with a history, deleted ones included until compaction forgets them. */
+  /** The number of keys, including deleted keys that have not been compacted. */
   get size(): number {
     return this.#size;
   }
@@ -46,12 +46,12 @@ export class KeyIndex {
     return found;
   }
 
-  /** The map holds all keys. */
+  /** True if the map contains every key. */
   get isMapped(): boolean {
     return this.#unmapped === null;
   }
 
-  /** The history of `key`, a new empty one if there is none. */
+  /** Returns the history of `key`, creating an empty one if necessary. */
   obtain(key: ByteString): KeyHistory {
     const known = this.get(key);
     if (known !== undefined) return known;
@@ -62,8 +62,8 @@ export class KeyIndex {
   }
 
   /**
-   * As `obtain`, while the index is rebuilt: cheapest for keys that ascend, or nearly so. What it adds comes
-   * into the map later.
+   * Like `getOrCreate`, but for rebuilding the index. It is fastest for keys in nearly ascending
+   * order, and adds new keys only to the leaves.
    */
   restore(key: ByteString): KeyHistory {
     const end = this.#leaves.length - 1;
@@ -73,7 +73,7 @@ export class KeyIndex {
     }
     let at = end;
     const isLate = key < (this.#lowest[end] as ByteString);
-    // Keys that are written at once by many arrive in a row that is a little out of order.
+    // Sequential keys from concurrent writers arrive slightly out of order.
     if (isLate && end > 0 && (this.#lowest[end - 1] as ByteString) <= key) at = end - 1;
     else if (isLate) {
       const mapped = this.#map.get(key);
@@ -84,7 +84,7 @@ export class KeyIndex {
     const i = lowerBound(leaf, key);
     const known = leaf[i];
     if (known?.key !== key) return this.#restoreAt(at, i, key);
-    // It comes again, and may come many times.
+    // A key that has been written twice is likely to appear many more times.
     if (isLate) this.#map.set(key, known);
     return known;
   }
@@ -107,9 +107,9 @@ export class KeyIndex {
   }
 
   /**
-   * Visits at most `max` histories of `[from, end)` in key order, until `visit` answers false.
-   * Answers the key to go on from; null: the range is done, or `visit` ended it. The index must not
-   * change during the walk, but may between one and the next.
+   * Visits up to `max` histories of `[from, end)` in key order, until `visit` returns false.
+   * Returns the key to continue from, or null if the range is exhausted or `visit` stopped the
+   * walk. The index must not change during a call, but may change between calls.
    */
   walk(
     from: ByteString,
@@ -141,7 +141,7 @@ export class KeyIndex {
     this.#unmapped = null;
   }
 
-  /** Brings the next keys into the map. */
+  /** Adds the next `LEAF_MAX` keys to the map. */
   #mapMore(): void {
     if (this.#unmapped === null) return;
     this.#unmapped = this.walk(this.#unmapped, null, LEAF_MAX, (history) => {
@@ -157,7 +157,7 @@ export class KeyIndex {
     return found !== undefined && found.key === key ? found : undefined;
   }
 
-  /** Not into the map. */
+  /** Inserts a new history into a leaf without adding it to the map. */
   #restoreAt(at: number, i: number, key: ByteString): KeyHistory {
     this.#unmapped = '';
     const history = new KeyHistory(key);
@@ -169,7 +169,7 @@ export class KeyIndex {
     const { key } = history;
     const end = this.#leaves.length - 1;
     const last = this.#leaves[end];
-    // Keys that ascend, as many do when they are first written, need no search.
+    // New keys often arrive in ascending order, which needs no search.
     if (last === undefined || (last[last.length - 1] as KeyHistory).key < key) {
       this.#insertAt(end, last?.length ?? 0, history);
       return;
@@ -178,7 +178,7 @@ export class KeyIndex {
     this.#insertAt(at, lowerBound(this.#leaves[at] as KeyHistory[], key), history);
   }
 
-  /** Puts `history` into leaf `at` at place `i`; the first leaf of all is made here. */
+  /** Inserts `history` at position `i` of leaf `at`, or creates the first leaf. */
   #insertAt(at: number, i: number, history: KeyHistory): void {
     this.#size++;
     const leaf = this.#leaves[at];
@@ -194,7 +194,7 @@ export class KeyIndex {
     if (leaf.length > LEAF_MAX) this.#split(at, leaf, isAppended);
   }
 
-  /** Keys that come in ascending order leave full leaves behind, nearly ascending ones nearly so. */
+  /** Splits unevenly for ascending keys, so that they leave full or nearly full leaves. */
   #split(at: number, leaf: KeyHistory[], isAppended: boolean): void {
     const isLast = at === this.#leaves.length - 1;
     const upper = leaf.splice(isAppended ? LEAF_MAX : isLast ? LAST_KEPT : LEAF_MAX >> 1);
@@ -202,7 +202,7 @@ export class KeyIndex {
     this.#lowest.splice(at + 1, 0, (upper[0] as KeyHistory).key);
   }
 
-  /** The leaf that holds, or would hold, `key`. */
+  /** Returns the leaf in which `key` belongs. */
   #leafOf(key: ByteString): number {
     let lo = 0;
     let hi = this.#lowest.length;
@@ -215,7 +215,7 @@ export class KeyIndex {
   }
 }
 
-/** The first place in `leaf` whose key is >= `key`. */
+/** Returns the first position in `leaf` whose key is >= `key`. */
 function lowerBound(leaf: readonly KeyHistory[], key: ByteString): number {
   let lo = 0;
   let hi = leaf.length;

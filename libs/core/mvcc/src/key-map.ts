@@ -1,14 +1,14 @@
 /**
- * A hash map from keys to their histories, in parts.
+ * A sharded hash map from keys to their histories.
  *
- * A JavaScript Map grows by moving all it holds: with half a million keys that took 150 ms in one go, and
- * above 2^24 entries it throws. Each part here grows alone. Which part a key lies in follows from its last
- * characters, where keys differ most; keys that all end alike cost speed and nothing else.
+ * A JavaScript Map rehashes all entries when it grows, which blocked for 150 ms at half a million
+ * keys, and it throws above 2^24 entries. Shards grow independently. A key's shard depends on its
+ * length and last characters, where keys differ most. Keys with a common suffix are only slower.
  */
 import type { ByteString } from '@conclave/base';
 import type { KeyHistory } from './key-history.js';
 
-/** A power of two. */
+/** Must be a power of two. */
 const PARTS = 256;
 const ENDING = 4;
 
@@ -23,7 +23,6 @@ export class KeyMap {
     this.#part(key).set(key, history);
   }
 
-  /** False: it was not there. */
   delete(key: ByteString): boolean {
     return this.#part(key).delete(key);
   }

@@ -1,14 +1,14 @@
 /**
- * Ranges of keys as etcd asks for them, and sets of ranges.
+ * Key ranges and sets of ranges.
  *
- * A range is half-open, `[key, end)`; `end === null` means to the end of the key space. A request
- * names it with two byte arrays: an empty `rangeEnd` selects exactly `key`, the single
- * byte 0 selects everything from `key` on, and an end at or below the key selects nothing.
+ * A range is half-open, `[key, end)`, and a null `end` means the end of the key space. In a
+ * request, an empty `rangeEnd` selects only `key`, a single zero byte selects all keys from `key`
+ * on, and an end at or below the key selects nothing.
  */
 import { type ByteString, toByteString } from '@conclave/base';
 import type { KeyRange } from './types.js';
 
-/** The range that a request's `key` and `rangeEnd` select; null: no key at all. */
+/** Returns the range that a request's `key` and `rangeEnd` select, or null if it is empty. */
 export function keyRangeOf(key: Uint8Array, rangeEnd: Uint8Array): KeyRange | null {
   const lo = toByteString(key);
   if (rangeEnd.length === 0) return { key: lo, end: lo + '\0' };
@@ -17,7 +17,6 @@ export function keyRangeOf(key: Uint8Array, rangeEnd: Uint8Array): KeyRange | nu
   return end <= lo ? null : { key: lo, end };
 }
 
-/** The end of the range of all keys that begin with `prefix`; null: to the end. */
 export function prefixEnd(prefix: ByteString): ByteString | null {
   for (let i = prefix.length - 1; i >= 0; i--) {
     const c = prefix.charCodeAt(i);
@@ -26,15 +25,14 @@ export function prefixEnd(prefix: ByteString): ByteString | null {
   return null;
 }
 
-/** Whether `key` lies in `range`. */
 export function inRange(range: KeyRange, key: ByteString): boolean {
   return key >= range.key && (range.end === null || key < range.end);
 }
 
 /**
- * Many ranges, asked one key at a time: sorted and merged once, then one binary search a question.
+ * A union of ranges. They are sorted and merged once, so a lookup is one binary search.
  *
- * Invariant: `#starts` ascends, and each range ends before the next one starts.
+ * Invariant: `#starts` is ascending, and each range ends before the next one starts.
  */
 export class RangeSet {
   readonly #starts: ByteString[] = [];
@@ -52,16 +50,16 @@ export class RangeSet {
     return end === null || key < end;
   }
 
-  /** Whether every key of `range`, which is not empty, is in the set, be it by several ranges together. */
+  /** Reports whether the set contains every key of `range`, which must not be empty. */
   covers(range: KeyRange): boolean {
     const at = this.#before(range.key);
     if (at < 0) return false;
-    // Ranges that touch were merged, so that one of them holds all or the set does not.
+    // Adjacent ranges were merged, so a single range must contain all of it.
     const end = this.#ends[at] as ByteString | null;
     return end === null || (range.end !== null && range.end <= end);
   }
 
-  /** What of `range` is in the set, in order. */
+  /** Returns the intersection of `range` with the set, in key order. */
   within(range: KeyRange): KeyRange[] {
     const parts: KeyRange[] = [];
     for (let i = Math.max(0, this.#before(range.key)); i < this.#starts.length; i++) {
@@ -76,7 +74,6 @@ export class RangeSet {
     return parts;
   }
 
-  /** The last range that starts at `key` or before; -1: none. */
   #before(key: ByteString): number {
     let lo = 0;
     let hi = this.#starts.length;

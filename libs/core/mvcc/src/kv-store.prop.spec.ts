@@ -1,6 +1,6 @@
 /**
- * The store against the naive one: random requests with reads left under way while writes,
- * batches, compaction, restarts and crashes go on.
+ * Compares the store with a reference model under random requests. Reads stay in flight across
+ * writes, batches, compactions, restarts and crashes.
  */
 import { Random, toByteString, toHex } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
@@ -14,7 +14,7 @@ const SEED = seedOf(process.env);
 const ROUNDS = Number(process.env['ROUNDS'] ?? 15);
 const STEPS = 200;
 
-/** What the API refuses: the same key put twice, or put and deleted, in a transaction. */
+/** Reports whether a transaction puts the same key twice, which the API rejects. */
 function putsAKeyTwice(txn: TxnRequest): boolean {
   const seen = new Set<string>();
   let twice = false;
@@ -38,15 +38,15 @@ class Run {
   readonly requests: RandomRequests;
   readonly ours: StoreHarness;
   naive = new NaiveStore();
-  /** The state of the last batch taken, of the last one finished, and of the last flush. */
+  /** The model's state at the last finished batch, and at the last flush. */
   #taken = new NaiveStore();
   #durable = new NaiveStore();
   #writing = false;
-  /** Checks of reads under way. */
+  /** The number of operations in flight. */
   open = 0;
   #hashes: { revision: number; hash: number; before: number }[] = [];
   #epoch = 0;
-  /** How many turns and slices of compaction a step gets, less one. */
+  /** Exclusive upper bounds on the tasks and the compaction steps that run per step. */
   readonly #turns: number;
   readonly #steps: number;
 
@@ -97,7 +97,7 @@ class Run {
       .reverse();
   }
 
-  /** The naive answer, as text. */
+  /** Returns the model's response as text. */
   #expected(answer: () => Uint8Array | void): string {
     try {
       const body = answer() ?? new Uint8Array(0);
@@ -150,7 +150,7 @@ class Run {
     else if (!putsAKeyTwice(request)) this.#write({ type: 'txn', request });
   }
 
-  /** Leaves a read under way; its answer must be the one of now. */
+  /** Starts a read and checks its eventual response against the current state. */
   #later(expected: string, start: (done: (answer: string) => void) => void): void {
     const epoch = this.#epoch;
     this.open++;
@@ -252,7 +252,7 @@ class Run {
     return `${next} ${texts.join(' ')}`;
   }
 
-  /** Starts a batch, if none is under way. */
+  /** Starts a batch unless one is in flight. */
   batch(): void {
     if (this.#writing) return;
     this.#writing = true;
@@ -286,7 +286,7 @@ class Run {
     throw new Error('no end of compaction');
   }
 
-  /** Everything that waited was answered, and only what is needed is stored. */
+  /** Checks that every operation completed and that no compacted version is still stored. */
   settle(): void {
     this.flush();
     this.batch();
@@ -305,7 +305,7 @@ class Run {
     this.#crash();
   }
 
-  /** Back to the last flush. */
+  /** Reverts to the last flush. */
   #crash(): void {
     this.#epoch++;
     this.open = 0;
@@ -333,7 +333,7 @@ class Run {
   }
 }
 
-/** `main.sub` of a version row in hex. */
+/** Converts a hex version row key to `main.sub`. */
 function numbers(hex: string): string {
   return `${parseInt(hex.slice(0, 16), 16)}.${parseInt(hex.slice(18, 34), 16)}`;
 }
@@ -346,7 +346,7 @@ function eventText(
 }
 
 describe('KvStore', () => {
-  it('equals the naive store under reads, writes, compaction, restarts and crashes', () => {
+  it('matches the model under reads, writes, compactions, restarts and crashes', () => {
     for (let round = 0; round < ROUNDS; round++) {
       const seed = SEED + round;
       try {

@@ -70,18 +70,18 @@ const rowsOf = (namespace: string): number =>
   at.engine.dump().filter((r) => r.key[0] === namespace.charCodeAt(0)).length;
 
 describe('writes', () => {
-  it('a new store stands at revision 1 and the first write makes 2', () => {
+  it('a new store is at revision 1, and the first write creates revision 2', () => {
     expect([at.store.revision, at.store.compactRevision, at.store.keyCount]).toEqual([1, -1, 0]);
     put('a', '1');
     expect([at.store.revision, at.store.keyCount]).toEqual([2, 1]);
   });
 
-  it('a deletion of nothing does not move the revision', () => {
+  it('a delete that matches no key does not change the revision', () => {
     del('a');
     expect(at.store.revision).toBe(1);
   });
 
-  it('a put after a deletion begins a new generation', () => {
+  it('a put after a delete starts a new generation', () => {
     put('a', '1');
     put('a', '2');
     del('a');
@@ -91,7 +91,7 @@ describe('writes', () => {
     expect(get({ revision: 4 })).toEqual([]);
   });
 
-  it('a put without a lease takes the key from its lease, and says so', () => {
+  it('a put without a lease detaches the key and reports the move', () => {
     at.leases.add(7n);
     put('a', '1', { lease: 7n });
     const request = PutRequest.create({ key: bytes('a') });
@@ -99,12 +99,12 @@ describe('writes', () => {
     expect(result.ok && result.leaseMoves).toEqual([{ key: 'a', from: 7n, to: 0n }]);
   });
 
-  it('an unknown lease comes before a missing key', () => {
+  it('reports a missing lease before a missing key', () => {
     const request = PutRequest.create({ key: bytes('a'), lease: 9n, ignoreValue: true });
     expect(at.write({ type: 'put', request })).toEqual({ ok: false, code: 'lease-not-found' });
   });
 
-  it('delete-keys deletes in the order of keys, in one revision', () => {
+  it('delete-keys deletes in key order within one revision', () => {
     for (const key of ['b', 'a', 'c']) put(key, '');
     const result = at.write({ type: 'delete-keys', keys: ['c', 'gone', 'a'] });
     expect(result.ok && result.events.map((e) => `${e.key}@${e.main}.${e.sub}`)).toEqual([
@@ -113,7 +113,7 @@ describe('writes', () => {
     ]);
   });
 
-  it('an event names the version before its revision, as watch does', () => {
+  it("an event's previous version is the one before its revision", () => {
     put('a', '1');
     const result = txn([
       opPut({ key: bytes('a') }),
@@ -122,7 +122,7 @@ describe('writes', () => {
     expect(result.ok && result.events.map((e) => e.previous?.main)).toEqual([2, 2]);
   });
 
-  it('a put that wants the value of a key its transaction deleted is refused as a whole', () => {
+  it('rejects a transaction with an ignore_value put of a key that it deleted', () => {
     put('a', '1');
     const key = bytes('a');
     const result = txn([
@@ -133,7 +133,7 @@ describe('writes', () => {
     expect([at.store.revision, get()]).toEqual([2, ['a=1@2/2/1']]);
   });
 
-  it('what etcd refuses such a transaction for is told first: a lease, a range', () => {
+  it('reports lease and revision errors before an ignore_lease put of a deleted key', () => {
     for (const value of ['1', '2', '3']) put('a', value);
     at.store.compact(3);
     const key = bytes('a');
@@ -150,7 +150,7 @@ describe('writes', () => {
   });
 });
 
-test('of several faults in a transaction the first is told, whatever op it is in (as etcd 3.6)', () => {
+test('reports the first error in a transaction in operation order, as etcd 3.6 does', () => {
   for (const value of ['1', '2', '3']) put('a', value);
   at.store.compact(3);
   const old = opRange({ key: bytes('a'), revision: 2 });
@@ -171,7 +171,7 @@ test('of several faults in a transaction the first is told, whatever op it is in
   ]);
 });
 
-test('a read of history ends after some megabytes, between revisions, and goes on from there', () => {
+test('a history read stops at a revision boundary after a few megabytes and can be continued', () => {
   const value = 'x'.repeat(1_000_000);
   for (let i = 0; i < 9; i++) put('a', i < 4 ? 'small' : value);
   ok(
@@ -199,7 +199,7 @@ test('a read of history ends after some megabytes, between revisions, and goes o
 });
 
 describe('prefetch', () => {
-  it('finds the rows of a range whose limit moves on past keys the transaction deletes', () => {
+  it('prefetches the rows of a limited range beyond keys that the transaction deletes', () => {
     for (const key of ['a', 'b', 'c', 'd']) put(key, key);
     at.flush();
     const success = [
@@ -213,7 +213,7 @@ describe('prefetch', () => {
     ]);
   });
 
-  it('finds the rows where a limit cuts before the sort', () => {
+  it('prefetches the rows of a range whose limit applies before the sort', () => {
     for (const key of ['d', 'c', 'b', 'a', 'z']) put(key, key);
     at.flush();
     const request = TxnRequest.create({
@@ -240,7 +240,7 @@ describe('prefetch', () => {
 });
 
 describe('reads', () => {
-  it('a large range takes turns and stays at its revision', () => {
+  it('a large range yields between slices and reads a single revision', () => {
     for (let i = 0; i < 100; i++) put(row(i), 'old');
     at.flush();
     let result: RangeResult | null = null;
@@ -257,7 +257,7 @@ describe('reads', () => {
     expect((result as unknown as { revision: number }).revision).toBe(101);
   });
 
-  it('a large body in pieces is the body, and leaves its turns to others', () => {
+  it('a chunked response yields between slices and equals the contiguous response', () => {
     for (let i = 0; i < 100; i++)
       put(row(i), 'x'.repeat(i % 3 === 2 ? 20_000 : 10 + (i % 2) * 3_000));
     at.flush();
@@ -272,7 +272,7 @@ describe('reads', () => {
     expect(at.range(request)).toMatchObject({ body: long?.join() });
   });
 
-  it('physical compaction waits for a range below it, and new ranges there are refused', () => {
+  it('physical compaction waits for an older range, and new ranges at that revision fail', () => {
     for (let i = 0; i < 40; i++) put(row(i), 'old');
     for (let i = 0; i < 40; i++) put(row(i), 'new');
     at.flush();
@@ -290,7 +290,7 @@ describe('reads', () => {
     expect(rowsOf('v')).toBe(40);
   });
 
-  it('misses of one turn are read together', () => {
+  it('batches the cache misses of one event-loop iteration', () => {
     for (let i = 0; i < 50; i++) put(row(i), 'x');
     at.flush();
     const engine = at.engine;
@@ -303,14 +303,14 @@ describe('reads', () => {
     expect([answers.length, get.mock.calls.length]).toEqual([50, 1]);
   });
 
-  it('rows that sort equal keep the order of their keys, descending too', () => {
+  it('ties remain in key order, even in a descending sort', () => {
     for (const key of ['a', 'b', 'c', 'd']) put(key, 'same');
     put('c', 'same');
     expect(get({ sortOrder: 2, sortTarget: 1 }).map((r) => r[0])).toEqual(['c', 'a', 'b', 'd']);
     expect(get({ sortOrder: 2, sortTarget: 4 }).map((r) => r[0])).toEqual(['a', 'b', 'c', 'd']);
   });
 
-  it('an unknown sort order or target is refused', () => {
+  it('rejects an unknown sort order or target', () => {
     for (const bad of [{ sortOrder: 3 }, { sortTarget: 5 }, { sortOrder: -1 }]) {
       const request = RangeRequest.create({ ...all, ...(bad as Partial<RangeRequest>) });
       const refused = { ok: false, code: 'invalid-sort-option' };
@@ -319,7 +319,7 @@ describe('reads', () => {
     }
   });
 
-  it('record answers a version until the revision before the next change is compacted', () => {
+  it('record returns a version until its last visible revision is compacted', () => {
     put('a', '1');
     put('a', '2');
     put('a', '3');
@@ -335,7 +335,7 @@ describe('reads', () => {
 });
 
 describe('compaction', () => {
-  it('the compacted revision itself stays readable and cannot be compacted again', () => {
+  it('the compact revision remains readable and cannot be compacted again', () => {
     put('a', '1');
     put('a', '2');
     expect(at.store.compact(2)).toEqual({ ok: true });
@@ -344,13 +344,13 @@ describe('compaction', () => {
     expect(at.store.compact(4)).toEqual({ ok: false, code: 'future-revision' });
   });
 
-  it('0 compacts a store that never was, once; -1 is compacted', () => {
+  it('accepts revision 0 once on an uncompacted store and rejects -1', () => {
     expect(at.store.compact(-1)).toEqual({ ok: false, code: 'compacted' });
     expect(at.store.compact(0)).toEqual({ ok: true });
     expect(at.store.compact(0)).toEqual({ ok: false, code: 'compacted' });
   });
 
-  it('a tombstone at the compacted revision stays for watches until the next compaction', () => {
+  it('retains a tombstone at the compact revision for watches until the next compaction', () => {
     put('a', '1');
     del('a');
     at.store.compact(3);
@@ -367,7 +367,7 @@ describe('compaction', () => {
     expect(rowsOf('v')).toBe(1);
   });
 
-  it('the revision of a store that lost all its keys does not go back over a restart', () => {
+  it('the revision survives a restart after all keys are deleted and compacted', () => {
     put('a', '1');
     del('a');
     put('b', '1');
@@ -380,7 +380,7 @@ describe('compaction', () => {
     expect(get()).toEqual(['c=1@6/6/1']);
   });
 
-  it('tells when the physical part is in a finished batch, not before', () => {
+  it('whenCompacted fires only after the final batch is written', () => {
     for (let i = 0; i < 30; i++) put('a', String(i));
     at.store.compact(31);
     let told = false;
@@ -394,7 +394,7 @@ describe('compaction', () => {
     expect(again).toBe(true);
   });
 
-  it('an interrupted compaction resumes at the start', () => {
+  it('an interrupted compaction resumes after a restart', () => {
     for (let i = 0; i < 60; i++) put(row(i % 20), String(i));
     at.store.compact(61);
     for (let i = 0; i < 3; i++) {
@@ -410,7 +410,7 @@ describe('compaction', () => {
     expect(get()).toHaveLength(20);
   });
 
-  it('remembers the hashes of the last compactions with the revision before each', () => {
+  it('retains the hashes of recent compactions with their previous compact revisions', () => {
     const few = new StoreHarness({ hashesKept: 2 });
     at = few;
     for (let i = 0; i < 9; i++) put('a', String(i));
@@ -452,7 +452,7 @@ describe('load', () => {
     expect(Math.max(...rest)).toBeLessThanOrEqual(6);
   });
 
-  it('a snapshot takes the place of all state, and reads under way begin again on it', () => {
+  it('a snapshot replaces all state and restarts reads in flight', () => {
     put('a', 'old');
     put('b', 'the last one written stays in the cache');
     at.flush();
@@ -479,7 +479,7 @@ describe('load', () => {
     expect(rows(result as unknown as RangeResult)).toEqual(['a=new@2/3/2']);
   });
 
-  it('refuses rows of another format, and rows without one', () => {
+  it('rejects rows with an unknown or missing format', () => {
     const load = (key: string, value: Uint8Array): string | null => {
       const tasks = new TaskQueue();
       const engine = new MemoryEngine(tasks);
@@ -498,7 +498,7 @@ describe('load', () => {
     expect(load('i\0\0\0\0\0\0\0\x02', new Uint8Array([1, 0, 2]))).toMatch('index row');
   });
 
-  it('a row that must be there and is not ends the process', () => {
+  it('a missing record is fatal', () => {
     put('a', '1');
     at.flush();
     const value = at.engine.dump().find((r) => r.key[0] === 0x76);

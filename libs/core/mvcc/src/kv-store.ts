@@ -1,14 +1,14 @@
 /**
- * The multi-version store: every revision of every key since the last compaction.
+ * The multi-version store. It holds every revision of every key since the last compaction.
  *
- * What is where: all but the values in the index in memory; records (encoded KeyValues) in the engine,
- * with the unfinished batches and a bounded cache in memory. Writes come one at a time from the
- * state machine, run without I/O (`prefetch` first) and are seen at once; their rows leave with the
- * next `takeOps`. Reads come at any time, in slices, each at one revision.
+ * The in-memory key index holds everything except values. Records (encoded KeyValues) are in the
+ * engine, in unfinished batches and in bounded caches. The state machine applies writes one at a
+ * time. After `prefetch`, a write needs no I/O and is visible immediately, and the next `takeOps`
+ * returns its rows. Reads can start at any time. Each runs in slices at a single revision.
  *
- * Invariants: revision grows by one with each write that changes something, and never goes back;
- * compactRevision <= revision; nothing here depends on a clock, on chance or on the cache, so equal
- * writes lead to equal stores, answers and hashes on every member.
+ * Invariants: each write that changes something increments the revision, which never decreases.
+ * compactRevision <= revision. Nothing depends on a clock, randomness or cache contents, so the
+ * same writes produce the same state, responses and hashes on every member.
  */
 import {
   type ByteString,
@@ -73,7 +73,7 @@ export interface KvPorts {
   readonly engine: EngineReader;
   readonly scheduler: Scheduler;
   readonly probe?: Probe;
-  /** The engine failed or lacks a row: the process must stop. Default: throws. */
+  /** Called if the engine fails or a row is missing. It must stop the process. Default: throws. */
   readonly failed?: (message: string) => void;
 }
 
@@ -81,7 +81,7 @@ export class KvStore implements Store {
   readonly #state: State;
   readonly #compactor: Compactor;
   #loaded = false;
-  /** A copy of another store that is not whole yet; the store is not loaded meanwhile. */
+  /** The copy in progress, if any. The store counts as not loaded during a copy. */
   #copy: CopyIn | null = null;
 
   constructor(options: Partial<KvOptions>, ports: KvPorts) {
@@ -124,7 +124,6 @@ export class KvStore implements Store {
     return this.#state.compactRevision;
   }
 
-  /** Keys alive at the current revision. */
   get keyCount(): number {
     return this.#state.keyCount;
   }
@@ -137,19 +136,18 @@ export class KvStore implements Store {
     return this.#state.records.overlay.bytes;
   }
 
-  /** Must change at the same entry on every member: an answer may be kept in the state. */
+  /** Must change at the same log entry on every member, because sessions store responses. */
   set answersAs37(is37: boolean) {
     this.#state.answersAs37 = is37;
   }
 
-  /** Hashes made at the last compactions of this member, oldest first. */
   get compactionHashes(): readonly CompactionHash[] {
     return this.#compactor.hashes;
   }
 
   /**
-   * Reads the index from the engine's rows; needed once before anything else, also on an empty
-   * engine. `failure` names rows that cannot be ours. Reads that waited begin again.
+   * Rebuilds the key index from the engine and restarts waiting reads. It must be called before any
+   * other method, even for an empty engine. `failure` describes invalid rows.
    */
   load(done: (failure: string | null) => void): void {
     assert(!this.#loaded, 'load: once, and again after reset');
@@ -167,8 +165,8 @@ export class KvStore implements Store {
   }
 
   /**
-   * Forgets all state, as a snapshot takes its place. Reads under way begin again after `load`. The
-   * revisions stand until then, so that nobody is told a lower one meanwhile.
+   * Discards all state before a snapshot is installed. Reads in flight restart after `load`. The
+   * revisions are unchanged until then, so that no client sees them decrease.
    */
   reset(): void {
     const state = this.#state;
@@ -181,24 +179,24 @@ export class KvStore implements Store {
     this.#copy = null;
   }
 
-  /** Between `beginCopy` and `openCopy`: reads wait, and there is nothing to write to. */
+  /** True between `beginCopy` and `openCopy`, when reads wait and writes are not allowed. */
   get isCopying(): boolean {
     return this.#copy !== null;
   }
 
   /**
-   * True: all that was written is in the engine, which `beginCopy` and `openCopy` need. False: `ready` is
-   * called when it is time to ask again.
+   * Returns true if all writes are in the engine, as `beginCopy` and `openCopy` require. Otherwise
+   * calls `ready` when the caller should check again.
    */
   settled(ready: () => void): boolean {
     const { records, scheduler } = this.#state;
     if (records.overlay.isSettled) return true;
-    // A turn later: others who wait for this moment must find the store as it was written.
+    // Yield first, so that the batch's other waiters see the store as it was written.
     records.overlay.whenWritten(() => scheduler.yieldTo(ready));
     return false;
   }
 
-  /** Forgets all keys, in the engine too: those of another store take their place. */
+  /** Deletes all keys, in the engine too, to replace them with those of another store. */
   beginCopy(): void {
     const state = this.#state;
     assert(state.records.overlay.isSettled, 'beginCopy: settled');
@@ -212,12 +210,15 @@ export class KvStore implements Store {
     this.#copyFrom(place);
   }
 
-  /** Takes in the next versions; false: one does not fit what is here. */
+  /** Copies the next versions. Returns false if one is inconsistent with the store. */
   copy(versions: readonly ImportVersion[], acceptsBumpMarker: boolean): boolean {
     return assertDefined(this.#copy, 'copy: after beginCopy').add(versions, acceptsBumpMarker);
   }
 
-  /** The copy is whole; its source was compacted at `compactRevision`, or -1. False: it ends too early. */
+  /**
+   * Completes the copy. `compactRevision` is that of the source, or -1. Returns false if the copy
+   * ends below the revision of the store that it replaces.
+   */
   openCopy(compactRevision: Revision): boolean {
     const { records } = this.#state;
     const { floor, main } = assertDefined(this.#copy, 'openCopy: after beginCopy').place;
@@ -232,19 +233,19 @@ export class KvStore implements Store {
     return true;
   }
 
-  /** Writes revisions of another store behind those that are here. */
+  /** Applies the next revisions of the source store. */
   replay(versions: readonly ImportVersion[], leaseExists: (id: bigint) => boolean): Replayed {
     assert(this.#loaded, 'replay: after load');
     return replay(this.#state, versions, leaseExists);
   }
 
-  /** The engine that the next `load` reads. Only after `reset`, or before the first load. */
+  /** Sets the engine for the next `load`. Call it after `reset` or before the first load. */
   attach(engine: EngineReader): void {
     assert(!this.#loaded, 'attach: after reset');
     this.#state.records.engine = engine;
   }
 
-  /** Visits every key alive that is attached to a lease, for the lease room after a load. */
+  /** Visits every live key that is attached to a lease, to restore the lessor after a load. */
   leasedKeys(visit: (key: ByteString, lease: bigint) => void): void {
     this.#state.index.walk('', null, Number.MAX_SAFE_INTEGER, (history) => {
       const at = history.aliveAt(this.#state.revision);
@@ -253,7 +254,7 @@ export class KvStore implements Store {
     });
   }
 
-  /** Keys by the first `depth` parts of their path; in slices, beside everything else. */
+  /** Counts keys by their first `depth` path segments. Runs in slices in the background. */
   survey(depth: number, done: (sizes: PrefixSizes) => void): void {
     const range = this.range.bind(this);
     new PrefixSurvey(this.#state, depth, range, done).start();
@@ -383,22 +384,22 @@ export class KvStore implements Store {
     }
   }
 
-  /** Versions up to this revision, and no others, are in the engine's finished batches. */
+  /** The engine's finished batches contain exactly the versions up to this revision. */
   get writtenRevision(): Revision {
     return this.#state.records.overlay.engineMain;
   }
 
   /**
-   * `done` once all that was written by now is in the engine, inside `opsDone`: so before a further
-   * batch, and a snapshot of the engine taken there holds exactly what `writtenRevision` says.
+   * Calls `done` when all writes so far are in the engine. It runs inside `opsDone`, before the
+   * next batch starts, so an engine snapshot taken there is exactly at `writtenRevision`.
    */
   whenWritten(done: () => void): void {
     this.#state.records.overlay.whenWritten(done);
   }
 
   /**
-   * HashKV of the present compacted revision at `revision`, from rows that someone else reads anyway. It
-   * holds compaction back until its `end`. `replaced`: a snapshot was installed meanwhile.
+   * Returns a hasher that computes HashKV at `revision` from rows that the caller reads. It blocks
+   * compaction until its `end`. `replaced` is called if a snapshot is installed first.
    */
   hashFold(revision: Revision, replaced: () => void): HashFold {
     const fold = new HashFold(this.#state, revision, this.#state.compactRevision, replaced);

@@ -1,7 +1,7 @@
 /**
- * Rebuilds the index from packed rows: meta, then the 'k' rows of the last finished compaction, then
- * all 'i' rows. Values are never read. Versions in 'i' rows that the compaction already accounted
- * for are skipped.
+ * Rebuilds the key index without reading any values. It reads the metadata rows, the 'k' rows of
+ * the last finished compaction, and then all 'i' rows. Versions in 'i' rows that the compaction
+ * already covers are skipped.
  */
 import type { EngineRow, Revision } from '@conclave/base';
 import { type CopyPlace, decodePlace } from './copy-in.js';
@@ -19,20 +19,20 @@ import {
 import type { State } from './state.js';
 
 /**
- * Of one read, which is one turn. A batch under load makes a packed row of some thousand versions, a quiet
- * store one of a few: the number of rows follows the bytes that came.
+ * Target size of one scan, which is processed in one event-loop iteration. A packed row holds from
+ * a few to thousands of versions, so the row limit adapts to the bytes received.
  */
 const READ_BYTES = 512 * 1024;
 const ROWS_FIRST = 8;
 const ROWS_MAX = 1_000;
 
 export interface Loaded {
-  /** No row of this room at all. */
+  /** True if the engine has no rows of this package. */
   readonly empty: boolean;
   readonly revision: Revision;
   readonly scheduled: Revision;
   readonly finished: Revision;
-  /** A copy of another store that is not whole yet stands here; null: none is under way. */
+  /** The position of an unfinished copy, or null. */
   readonly copying: CopyPlace | null;
 }
 
@@ -90,7 +90,7 @@ export class Loader {
     this.#rows(indexRow(0), indexRow(Number.MAX_SAFE_INTEGER), () => this.#finish());
   }
 
-  /** Reads ahead: while rows are unpacked, the next ones are on their way. */
+  /** Starts the next scan before unpacking the rows of the current one. */
   #rows(from: Uint8Array, hi: Uint8Array, then: () => void, limit = ROWS_FIRST): void {
     this.#state.records.engine.scan(from, hi, limit, (failure, rows) => {
       if (this.#state.records.epoch !== this.#epoch || this.#wrong !== null) return;
@@ -107,7 +107,7 @@ export class Loader {
     });
   }
 
-  /** What was read ahead finds that it is over. */
+  /** Fails the load and makes any scan in flight ignore its result. */
   #stop(message: string): void {
     this.#wrong = message;
     this.#fail(message);

@@ -1,26 +1,25 @@
 /**
- * The body of a Range with many bytes, in pieces: it is never put together in one array, and grows slice by
- * slice.
+ * Builds a large Range response incrementally, as a list of chunks.
  *
- * Rows are written one after another into chunks; only a large record is a piece by itself. A record that
- * was merely referred to would hold the segment of a cache, or an array of the engine's, until a slow
- * reader has it; many arrays that live so long cost the garbage collector more than the copies.
+ * Records are copied into chunks, and only a large record becomes a chunk of its own. Referencing
+ * small records would retain cache segments or engine buffers until a slow client has read them,
+ * which costs more in garbage collection than the copies do.
  */
 import { LongMessage } from '@conclave/base';
 import { RANGE_KVS, writeRangeEnd } from './response.js';
 import { writeVarint } from './varint.js';
 
 const CHUNK_BYTES = 64 * 1024;
-/** To copy so much costs less than to keep it apart. */
+/** Records up to this size are cheaper to copy than to reference. */
 const COPY_BYTES_MAX = 16 * 1024;
-/** Of a row without its record, and of what stands behind all rows. */
+/** Upper bound on a record's tag and length, and on the trailing `more` and `count` fields. */
 const HEAD_BYTES_MAX = 16;
 
 export class LongBody {
   readonly #pieces: Uint8Array[] = [];
   #bytes = 0;
   #chunk = new Uint8Array(CHUNK_BYTES);
-  /** `#chunk[#from, #at)` is written and in no piece yet. */
+  /** `#chunk[#from, #at)` has been written but is not yet in `#chunks`. */
   #from = 0;
   #at = 0;
 

@@ -1,12 +1,12 @@
 /**
- * Nanoseconds of CPU per operation of the hot paths, collecting garbage included, and memory per
- * key. CPU and not wall time, so that other work on the machine matters less. Run:
+ * Measures CPU time per operation, including garbage collection, and memory per key. CPU time is
+ * less sensitive to other load than wall time. To run it:
  *
  *     npx esbuild libs/core/mvcc/src/mvcc.bench.ts --bundle --platform=node \
  *       --conditions=@conclave/source --log-level=error | node --expose-gc
  *
- * Keys of 30 bytes, values of 256; batches of 100 writes to an engine that takes no time. Best of
- * five where an operation can be repeated.
+ * Keys are 30 bytes and values are 256 bytes. Writes go to a no-op engine in batches of 100.
+ * Repeatable operations report the best of five runs.
  */
 import { type EngineOp, type EngineReader, toByteString } from '@conclave/base';
 import { TaskQueue } from '@conclave/testkit';
@@ -16,7 +16,7 @@ import { KeyIndex } from './key-index.js';
 
 const KEYS = Number(process.env['KEYS'] ?? 200_000);
 
-/** Keeps packed rows for the load, and nothing else. */
+/** An engine that stores only the rows needed to load the index. */
 class NoEngine implements EngineReader {
   readonly packed: { key: Uint8Array; value: Uint8Array }[] = [];
 
@@ -71,7 +71,7 @@ function open(cacheBytesMax: number): KvStore {
 const noLease = (): boolean => false;
 let sink = 0;
 
-/** Nanoseconds of one of `times` calls. */
+/** Returns the mean nanoseconds per call. */
 function time(times: number, run: (i: number) => void): number {
   const start = process.cpuUsage();
   for (let i = 0; i < times; i++) run(i);

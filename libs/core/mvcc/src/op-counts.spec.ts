@@ -9,7 +9,7 @@ import {
 } from '@conclave/wire';
 import { KvStore } from './kv-store.js';
 
-test('each put, deletion and range is counted once, and a write of several as a transaction too', () => {
+test('counts each put, delete and range once, and a multi-operation write as a transaction', () => {
   const counted: Record<string, number> = {};
   const count = (name: string, by = 1): void => void (counted[name] = (counted[name] ?? 0) + by);
   const scheduler = new TaskQueue();

@@ -1,10 +1,9 @@
 import type { Probe } from '@conclave/base';
 
 /**
- * What was asked of the store since the last `flush`, under etcd's names: each put, deletion and
- * range counts,
- * inside a transaction as well as alone, and a write of more than one counts as a transaction too. Plain
- * numbers, for the hot path; told with each batch.
+ * Operation counters since the last `flush`, reported with each batch under etcd's metric names.
+ * Every put, delete and range counts, including those in transactions. A write with more than one
+ * operation also counts as a transaction.
  */
 export class OpCounts {
   puts = 0;
@@ -13,11 +12,10 @@ export class OpCounts {
   txns = 0;
   /** Versions that compaction removed. */
   compacted = 0;
-  /** Of all records put so far, not only since the last `flush`. */
+  /** Total bytes put. `flush` does not reset it. */
   putBytes = 0;
   #toldBytes = 0;
 
-  /** Of the kinds that make a write a transaction. */
   get ops(): number {
     return this.puts + this.deletes + this.ranges;
   }

@@ -1,7 +1,6 @@
 /**
- * Walks over all keys below a prefix once, in slices beside other work, and makes their `Outline`.
- *
- * A level of few keys is done before `restart` returns.
+ * Builds an `Outline` in one sliced walk over the keys under a prefix. For a small number of keys,
+ * it completes before `restart` returns.
  */
 import type { ByteString, Revision } from '@conclave/base';
 import type { KeyHistory } from './key-history.js';
@@ -19,7 +18,7 @@ import type { Read } from './reads.js';
 import type { State } from './state.js';
 import type { KeyRange, MvccErrorCode } from './types.js';
 
-/** Some 0.2 ms. */
+/** About 0.2 ms of work. */
 const KEYS_A_SLICE = 2_048;
 
 export type OutlineResult =
@@ -27,7 +26,7 @@ export type OutlineResult =
   | { readonly ok: false; readonly code: MvccErrorCode };
 
 export interface OutlineEvents {
-  /** After each slice but the last: the rows found so far, which stay as they are. */
+  /** Called after each slice except the last. The rows found so far are final. */
   grown(outline: Outline): void;
   done(result: OutlineResult): void;
 }
@@ -45,16 +44,16 @@ export class OutlineBuild implements Read {
   #folders = new Map<ByteString, TreeRow>();
   #rowCount = 0;
   #keyCount = 0;
-  /** Histories so far, and how many there were at the last mark and at the folder's first key. */
+  /** Histories visited: in total, at the last mark, and at the current folder's first key. */
   #visits = 0;
   #markVisits = 0;
   #folderVisits = 0;
-  /** The folder of the last key; null: it was a row of its own. */
+  /** The folder of the last key, or null if that key was not in a folder. */
   #folder: ByteString | null = null;
   #folderKeys = 0;
   #folderMain: Revision = 0;
 
-  /** `asked` 0: the revision of the moment when it begins. */
+  /** A `requested` revision of 0 means the current revision when the build starts. */
   constructor(state: State, level: TreeLevel, asked: Revision, events: OutlineEvents) {
     this.#state = state;
     this.#level = level;
@@ -100,7 +99,7 @@ export class OutlineBuild implements Read {
       const { key, end } = parts[i] as KeyRange;
       const before = this.#visits;
       const next = index.walk(at > key ? at : key, end, left, visit);
-      // One more for the search, so that many empty parts end, too.
+      // Count the search as one visit, so that many empty parts also end the slice.
       left -= this.#visits - before + 1;
       if (next === null && (left > 0 || i + 1 === parts.length)) continue;
       const [goOnPart, goOnFrom] = next === null ? [i + 1, ''] : [i, next];
@@ -108,7 +107,7 @@ export class OutlineBuild implements Read {
         const isOn = !this.#isCancelled && this.#epoch === this.#state.records.epoch;
         if (isOn) this.#slice(goOnPart, goOnFrom);
       });
-      // An open folder is no whole row yet.
+      // The current folder's row is still incomplete.
       this.#events.grown(this.#outline(this.#rowCount - (this.#folder === null ? 0 : 1)));
       return;
     }

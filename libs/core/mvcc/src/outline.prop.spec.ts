@@ -1,6 +1,6 @@
 /**
- * Windows of outlines against a tree made in the plainest way: all keys of a revision, filtered, grouped and
- * cut. Keys lie in rows of many, in folders small and large, and between long stretches of deleted ones.
+ * Compares outline windows with a model that filters, groups and slices all keys of a revision. The
+ * data includes long runs of keys, small and large folders, and long runs of deleted keys.
  */
 import { type ByteString, Random, fromByteString } from '@conclave/base';
 import { MemoryEngine, TaskQueue, seedOf } from '@conclave/testkit';
@@ -64,7 +64,7 @@ class Written {
   outline(level: TreeLevel, revision: number): Outline {
     let found: OutlineResult | null = null;
     const grown = (outline: Outline): void => {
-      // What was found early is what is found in the end.
+      // Rows reported early must equal the final rows.
       if (outline.rowCount > 0) early.push(outline.window(outline.rowCount - 1, 1));
       counts.push(outline.rowCount);
     };
@@ -129,7 +129,7 @@ function someParts(random: Random, range: KeyRange): readonly KeyRange[] {
   return new RangeSet(drawn).within(range);
 }
 
-test(`windows by number and by name are those of the plain tree (SEED=${SEED})`, () => {
+test(`lookups by offset and by name match the model (SEED=${SEED})`, () => {
   const random = new Random(SEED);
   for (let round = 0; round < ROUNDS; round++) {
     const written = new Written();

@@ -1,15 +1,15 @@
 /**
- * One level of the tree that keys make, at one revision: the keys below a prefix, those that are alike up to
- * the next delimiter taken together as a folder. Answers any window of its rows without walking to it.
+ * One level of the key tree at one revision: the keys under a prefix, where keys that are equal up
+ * to the next delimiter form a folder. Any window of rows can be read without scanning from the
+ * start.
  *
- * It holds no rows, but what finds them again in the index (`OutlineBuild` gathers it in one walk):
+ * An outline does not store rows. It stores what is needed to find them in the key index:
  *
- *     marks     every 64th row by name and number; sooner where rows lie far apart
- *     folders   what was counted in those of 64 keys and more; the others are counted again
+ * - Marks: the first key and row number of every 64th row, or more often if rows are far apart.
+ * - Folders: the totals of large folders. Small folders are counted again on each read.
  *
- * So a window costs a bounded walk beside its rows, and an outline of a million keys some 300 kB.
- *
- * It stands as long as its revision can be read (`isGood`): what is written later changes nothing of it.
+ * A window therefore costs its rows plus a bounded walk, and an outline of a million keys takes
+ * about 300 kB. Later writes do not affect an outline. It is usable while `isValid` is true.
  */
 import { type ByteString, type Revision, assert, assertDefined } from '@conclave/base';
 import type { KeyGlob } from './key-glob.js';
@@ -18,40 +18,40 @@ import { prefixEnd } from './key-range.js';
 import type { State } from './state.js';
 import type { KeyRange } from './types.js';
 
-/** Rows between two marks, and histories walked over for them. */
+/** The rows, or the visited histories, after which a new mark is added. */
 export const MARK_ROWS = 64;
 export const MARK_VISITS = 256;
-/** A folder with more histories than this is not counted again. */
+/** The totals of a folder with more histories than this are stored. */
 export const FOLDER_VISITS = 64;
-/** Keys that came into the index since: they lie between the marks, and make each window slower. */
+/** New keys lie between the marks and slow down each window, so too many force a rebuild. */
 const NEW_KEYS_MAX = 100_000;
 
-/** Which keys an outline is of. */
+/** Selects the keys of an outline. */
 export interface TreeLevel {
   readonly prefix: ByteString;
-  /** Empty: there are no folders. */
+  /** If empty, keys are not grouped into folders. */
   readonly delimiter: ByteString;
-  /** Other keys are as if they were not there; null: all are. */
+  /** If set, keys that do not match are ignored. */
   readonly glob: KeyGlob | null;
-  /** The part of the keys below the prefix to look at: in order, and apart from each other. */
+  /** The ranges under the prefix to include. They must be sorted and disjoint. */
   readonly parts: readonly KeyRange[];
 }
 
 export interface TreeRow {
-  /** Of a folder: up to its delimiter, included. */
+  /** The key, or the folder's prefix including the delimiter. */
   readonly name: ByteString;
-  /** Keys in a folder; 0: a key. */
+  /** The number of keys in a folder, or 0 for a key. */
   readonly keys: number;
-  /** Of a folder: the newest of its keys. */
+  /** The mod revision. For a folder, the highest of its keys. */
   readonly main: Revision;
-  /** Of a folder: 0. */
+  /** 0 for a folder. */
   readonly create: Revision;
   readonly version: number;
 }
 
-/** What a build has gathered. */
+/** The result of an `OutlineBuild`. */
 export interface Gathered {
-  /** The first keys of some rows, ascending, and the numbers of these rows. */
+  /** The first keys of the marked rows in ascending order. `numbers` has their row numbers. */
   readonly marks: readonly ByteString[];
   readonly numbers: readonly number[];
   readonly folders: ReadonlyMap<ByteString, TreeRow>;
@@ -63,7 +63,7 @@ export class Outline {
   readonly level: TreeLevel;
   readonly revision: Revision;
   readonly rowCount: number;
-  /** All keys, those in folders too. */
+  /** The number of keys, including those in folders. */
   readonly keyCount: number;
   readonly #state: State;
   readonly #gathered: Gathered;
@@ -81,7 +81,7 @@ export class Outline {
     this.#indexSize = state.index.size;
   }
 
-  /** False: another one has to be built, or its revision was compacted. */
+  /** False if the outline must be rebuilt or its revision was compacted. */
   get isGood(): boolean {
     const { records, index, compactRevision } = this.#state;
     if (records.epoch !== this.#epoch || this.revision < compactRevision) return false;
@@ -89,8 +89,8 @@ export class Outline {
   }
 
   /**
-   * Rows from number `offset` on, at most `limit`. Of an outline that `isGood`, or that its build hands over
-   * in this very turn: a compaction waits for the build as for a Range.
+   * Returns up to `limit` rows starting at `offset`. The outline must be valid, or must have been
+   * delivered by its build in this event-loop iteration, because a build blocks compaction.
    */
   window(offset: number, limit: number): TreeRow[] {
     assert(this.#epoch === this.#state.records.epoch, 'window: of the state that there is');
@@ -108,7 +108,7 @@ export class Outline {
     return rows;
   }
 
-  /** The number of the first row that is not before `name`. */
+  /** Returns the number of the first row whose name is >= `name`. */
   numberOf(name: ByteString): number {
     const { marks } = this.#gathered;
     const mark = lastWhere(marks.length, (i) => this.#nameAt(marks[i] as ByteString) <= name);
@@ -126,12 +126,12 @@ export class Outline {
     return folderOf(this.level, key) ?? key;
   }
 
-  /** The number of the first row behind those of a mark. */
+  /** Returns the number of the first row after the rows of `mark`. */
   #endOf(mark: number): number {
     return this.#gathered.numbers[mark + 1] ?? this.rowCount;
   }
 
-  /** The rows of one mark. What lies between the last of them and the next mark may be long. */
+  /** Visits the rows of one mark. It stops at the last, because the next mark may be far away. */
   #eachRow(mark: number, visit: (row: TreeRow, number: number) => boolean): void {
     const { marks, numbers } = this.#gathered;
     const end = this.#endOf(mark);
@@ -143,7 +143,7 @@ export class Outline {
     }
   }
 
-  /** The row of the first key that is seen at `from` or behind it, of which there is one. */
+  /** Returns the row of the first visible key >= `from`. Such a key must exist. */
   #rowFrom(from: ByteString): TreeRow {
     let row = null as TreeRow | null;
     let first = from;
@@ -168,7 +168,7 @@ export class Outline {
     return { name, keys, main, create: 0, version: 0 };
   }
 
-  /** Visits the keys of `[from, end)` that are seen, with the entry that is, until `visit` answers false. */
+  /** Visits each visible key in `[from, end)` with its entry, until `visit` returns false. */
   #each(
     from: ByteString,
     end: ByteString | null,
@@ -191,7 +191,7 @@ export class Outline {
   }
 }
 
-/** The folder that holds the key, with the delimiter; null: it is a row of its own. */
+/** Returns the key's folder including the delimiter, or null if it is not in a folder. */
 export function folderOf({ prefix, delimiter }: TreeLevel, key: ByteString): ByteString | null {
   if (delimiter === '') return null;
   const at = key.indexOf(delimiter, prefix.length);
@@ -203,7 +203,7 @@ function keyRow(history: KeyHistory, at: number): TreeRow {
   return { name: history.key, keys: 0, main, create, version: history.versionAt(at) };
 }
 
-/** Where the next row begins at the earliest; null: nowhere. */
+/** Returns the lowest key that can start the next row, or null if there is none. */
 function behind({ name, keys }: TreeRow): ByteString | null {
   return keys === 0 ? `${name}\0` : prefixEnd(name);
 }
@@ -212,7 +212,10 @@ function isBefore({ end }: KeyRange, key: ByteString): boolean {
   return end !== null && end <= key;
 }
 
-/** The last of `count` places where `holds`, which is true up to some place and false from there on; -1: none. */
+/**
+ * Returns the last index below `count` for which `holds` is true, or -1. `holds` must be true for a
+ * prefix of the indexes.
+ */
 function lastWhere(count: number, holds: (i: number) => boolean): number {
   let lo = 0;
   let hi = count;

@@ -1,26 +1,24 @@
 /**
- * What was written and is not yet in a finished batch: the next batch's rows, the one in flight,
- * and the versions of both, which are read from here until the engine has them.
+ * Buffers writes until they are in the engine. It holds the pending batch and the batch in flight,
+ * and serves reads of their versions.
  *
- * A batch holds, in this order: value rows, one index row for all versions in it, then the rows of
- * compaction and meta; deletes of a compaction therefore come behind the puts they may meet.
+ * A batch contains version rows, then one index row for those versions, then compaction and
+ * metadata rows. A compaction's deletes therefore follow any puts of the same rows.
  *
- * Invariants: all versions with main <= `engineMain` are in the engine, all later ones are here;
- * revisions here have no gap; at most one batch is in flight.
+ * Invariants: versions with main <= `engineMain` are in the engine, and all later ones are here.
+ * The buffered revisions are consecutive. At most one batch is in flight.
  */
 import { type ByteString, type EngineOp, type Revision, assert, assertEq } from '@conclave/base';
 import { type EnginePut, VersionPacker, indexRow, rowIsTombstone, versionRow } from './rows.js';
 import { Slab } from './slab.js';
 import type { WrittenRecords } from './written-records.js';
 
-/** What a row costs in memory besides its bytes. */
+/** Estimated memory per row in addition to its bytes. */
 const ROW_OVERHEAD_BYTES = 200;
 
 /**
- * The value rows of one batch, in order of (main, sub).
- *
- * Invariant: `starts[i]` is where revision `first + i` begins in `rows`, and its end is where the next
- * one begins.
+ * The version rows of one batch, ordered by (main, sub). `starts[i]` is the position in `rows` at
+ * which revision `first + i` starts.
  */
 class Versions {
   readonly first: Revision;
@@ -31,7 +29,7 @@ class Versions {
     this.first = first;
   }
 
-  /** The last revision here; first - 1: none. */
+  /** The last revision, or `first - 1` if the batch is empty. */
   get last(): Revision {
     return this.first + this.starts.length - 1;
   }
@@ -79,13 +77,13 @@ export class Overlay {
     return this.#pendingBytes + this.#flightBytes;
   }
 
-  /** Everything added so far is in the engine, and nothing is on its way. */
+  /** True if nothing is pending or in flight. */
   get isSettled(): boolean {
     const isEmpty = this.#pending.rows.length === 0 && this.#others.length === 0;
     return isEmpty && !this.#inFlight && this.#pendingDones.length === 0;
   }
 
-  /** Rows of a revision in order of sub. */
+  /** Returns the rows of a revision, ordered by sub revision. */
   rows(main: Revision): readonly EnginePut[] {
     return this.#versions(main).slice(main);
   }
@@ -95,7 +93,7 @@ export class Overlay {
     return this.#versions(main).row(main, sub)?.value ?? null;
   }
 
-  /** Adds a version; subs of a revision come in order from 0. `version` and `create` 0: tombstone. */
+  /** Adds a version. Sub revisions count up from 0. A tombstone has `version` and `create` 0. */
   add(
     key: ByteString,
     main: Revision,
@@ -121,14 +119,14 @@ export class Overlay {
     this.#pendingBytes += record.length + key.length + ROW_OVERHEAD_BYTES;
   }
 
-  /** Adds a row of compaction or meta to the next batch. */
+  /** Adds a compaction or metadata row to the next batch. */
   addRow(op: EngineOp): void {
     this.#others.push(op);
     const value = op.type === 'put' ? op.value.length : 0;
     this.#pendingBytes += value + ROW_OVERHEAD_BYTES;
   }
 
-  /** `done` runs once everything added so far is in the engine. */
+  /** Calls `done` when everything added so far is in the engine. */
   whenWritten(done: () => void): void {
     this.#pendingDones.push(done);
   }
@@ -152,7 +150,7 @@ export class Overlay {
     return ops;
   }
 
-  /** The batch in flight is in the engine; `kept` is given each record that leaves memory. */
+  /** Completes the batch in flight and moves its records to `cache`. */
   finished(kept: WrittenRecords): void {
     assert(this.#inFlight, 'a batch is in flight');
     const { first, last, rows, starts } = this.#flight;

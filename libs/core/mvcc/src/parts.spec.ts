@@ -13,7 +13,7 @@ const bytes = encodeUtf8;
 const seed = seedOf(process.env);
 
 describe('key ranges', () => {
-  it('mean what etcd means by `key` and `range_end`', () => {
+  it('interpret `key` and `range_end` as etcd does', () => {
     expect(keyRangeOf(bytes('k'), bytes(''))).toEqual({ key: 'k', end: 'k\0' });
     expect(keyRangeOf(bytes('k'), bytes('m'))).toEqual({ key: 'k', end: 'm' });
     expect(keyRangeOf(bytes('k'), bytes('k'))).toBeNull();
@@ -21,11 +21,11 @@ describe('key ranges', () => {
     expect(keyRangeOf(bytes('k'), bytes('\0'))).toEqual({ key: 'k', end: null });
   });
 
-  it('a prefix ends behind its last key', () => {
+  it('a prefix range ends after its last key', () => {
     expect(['a', 'a\xff', '\xff\xff', ''].map(prefixEnd)).toEqual(['b', 'b', null, null]);
   });
 
-  it(`a set of ranges has the keys of each (SEED=${seed})`, () => {
+  it(`a RangeSet is the union of its ranges (SEED=${seed})`, () => {
     const random = new Random(seed);
     const key = (): string => String.fromCharCode(97 + random.below(26));
     for (let round = 0; round < 200; round++) {
@@ -70,7 +70,7 @@ describe('records', () => {
     }
   });
 
-  it('of a deletion hold the key, and its event the revision too', () => {
+  it('a tombstone holds only the key, and its event adds the revision', () => {
     const tombstone = encodeTombstone('k');
     expect(KeyValue.decode(tombstone)).toEqual(KeyValue.create({ key: bytes('k') }));
     const event = KeyValue.create({ key: bytes('k'), modRevision: 300 });
@@ -82,7 +82,7 @@ describe('records', () => {
 });
 
 describe('rows', () => {
-  it('sort by revision, the tombstone mark last', () => {
+  it('sort by revision, with the tombstone marker last', () => {
     const keys = [
       versionRow(2, 0, false),
       versionRow(2, 1, true),
@@ -95,7 +95,7 @@ describe('rows', () => {
     expect(keys.map((key) => [rowMain(key), rowSub(key)]).at(-1)).toEqual([2 ** 53 - 1, 0]);
   });
 
-  it('of the index unpack to what was packed, and a cut row is an error, not a crash', () => {
+  it('index rows round-trip, and a truncated row returns an error', () => {
     const packer = new VersionPacker();
     const packed: [string, Version][] = [
       ['a', { main: 2, sub: 0, create: 2, version: 1, lease: -7n, tombstone: false }],
@@ -122,7 +122,7 @@ describe('rows', () => {
 });
 
 describe('RecordCache', () => {
-  it('stays within its bound and keeps what is asked for again', () => {
+  it('stays within its size limit', () => {
     const cache = new RecordCache(10_000);
     const record = new Uint8Array(40);
     for (let main = 1; main < 1_000; main++) {
@@ -135,7 +135,7 @@ describe('RecordCache', () => {
     expect(held).toBeGreaterThan(10);
   });
 
-  it('a record that was used last is still there', () => {
+  it('retains recently used records', () => {
     const cache = new RecordCache(10_000);
     cache.put(1, 0, new Uint8Array(1));
     for (let main = 2; main < 20; main++) {
@@ -147,7 +147,7 @@ describe('RecordCache', () => {
 });
 
 describe('sortSliced', () => {
-  it('sorts many rows stably, in turns', () => {
+  it('sorts many rows stably over several tasks', () => {
     const random = new Random(seed);
     const tasks = new TaskQueue();
     const rows = Array.from({ length: 50_000 }, (_, at) => ({ by: random.below(100), at }));
@@ -164,7 +164,7 @@ describe('sortSliced', () => {
     expect(sorted).toEqual(expected);
   });
 
-  it('few rows are sorted at once', () => {
+  it('sorts a few rows synchronously', () => {
     let sorted: number[] | null = null;
     sortSliced(
       [3, 1, 2],

@@ -10,7 +10,7 @@ const ANSWER: RequestOp = {
   },
 };
 
-/** The store holds `a` as of revision 2, and its record in the engine alone. */
+/** Prefetches on a store in which `a` was written at revision 2 and is not cached. */
 function isReady(request: TxnRequest): boolean {
   const at = new StoreHarness({ cacheBytesMax: 0 });
   for (const name of ['a', 'the last one written stays in memory']) {
@@ -32,14 +32,14 @@ const isOfRevision = (modRevision: number): Partial<Compare> => ({
 test.each([
   ['holds', 2, true],
   ['fails', 1, false],
-])('a transaction whose compare %s needs only what it reads on that way', (_, revision, ready) => {
+])('a transaction whose compare %s prefetches only for the chosen branch', (_, revision, ready) => {
   const one = answersElse(isOfRevision(revision));
   expect(isReady(one)).toBe(ready);
   const request: RequestOp['request'] = { $case: 'requestTxn', requestTxn: one };
   expect(isReady(TxnRequest.create({ success: [{ request }] }))).toBe(ready);
 });
 
-test('a transaction that compares a value reads it first', () => {
+test('a transaction that compares a value prefetches it', () => {
   const value: Partial<Compare> = {
     target: CompareTarget.VALUE,
     targetUnion: { $case: 'value', value: key },

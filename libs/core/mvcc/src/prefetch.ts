@@ -1,10 +1,10 @@
 /**
- * Which records a write may need, found in the index alone.
+ * Determines from the key index which records a write may need, and loads them into memory.
  *
- * The state is the one that the write will see, so the index tells already which way a transaction
- * goes. Unless it compares values: then both branches count, as does every nested one. A range with a
- * limit collects on past keys that the transaction may itself change: whatever it does, the rows it
- * then reads are among those collected.
+ * The write will see the same state, so the index already determines which branch a transaction
+ * takes. If the transaction compares values, both branches and all nested transactions are
+ * included. A limited range continues past keys that the transaction may change, so the result is a
+ * superset of the rows that it will read.
  */
 import { type ByteString, assertDefined, toByteString } from '@conclave/base';
 import {
@@ -23,7 +23,7 @@ import type { State } from './state.js';
 import { type Path, takePath } from './txn-path.js';
 import type { KeyRange, WriteRequest } from './types.js';
 
-/** Places may repeat. Allocates nothing for a write that reads nothing. */
+/** The result may contain duplicates. Does not allocate for a write that reads nothing. */
 export function placesOf(state: State, request: WriteRequest): readonly Place[] {
   switch (request.type) {
     case 'put':
@@ -71,7 +71,7 @@ function eachOp(txn: TxnRequest, visit: (op: NonNullable<RequestOp['request']>) 
   }
 }
 
-/** Records that the compares of this transaction, and of those nested in it, read. */
+/** Returns the records that the value compares of `txn` and its nested transactions read. */
 export function comparePlaces(state: State, txn: TxnRequest): Place[] {
   const places: Place[] = [];
   const add = (one: TxnRequest): void => {
@@ -90,7 +90,7 @@ export function comparePlaces(state: State, txn: TxnRequest): Place[] {
   return places;
 }
 
-/** The same for the ops that will be applied. */
+/** Calls `visit` for every operation on the path, including nested ones. */
 function eachTaken(path: Path, visit: (op: NonNullable<RequestOp['request']>) => void): void {
   let nested = 0;
   for (const { request } of path.ops) {
@@ -126,11 +126,11 @@ function txnPlaces(state: State, txn: TxnRequest): Place[] {
   return places;
 }
 
-/** A compare that reads a record has a place. */
+/** Used only if no compare needs a record. */
 const noRecord: RecordOf = () =>
   assertDefined<Uint8Array>(null, 'a compare without a place reads no record');
 
-/** Tells of a key whether some op of the transaction may change it. */
+/** Returns a predicate for the keys that the transaction may change. */
 function touchedBy(txn: TxnRequest): (key: ByteString) => boolean {
   const ranges: KeyRange[] = [];
   eachOp(txn, (op) => {
@@ -166,7 +166,7 @@ function rangePlaces(
   });
   const rows = selection.rows;
   if (!plan.natural && !byValue) rows.sort(rowOrder(plan));
-  // Where the limit cuts before the sort, any of the collected rows may come out first.
+  // If the limit applies before the sort, any collected row may end up first.
   const cutFirst = !plan.natural && plan.collectMax !== Number.POSITIVE_INFINITY;
   let left = plan.limit === 0 || byValue || cutFirst ? Number.POSITIVE_INFINITY : plan.limit;
   for (const row of rows) {

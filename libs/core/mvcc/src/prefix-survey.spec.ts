@@ -36,7 +36,7 @@ test.each([
   expect(prefixOf(key, depth)).toBe(prefix);
 });
 
-test('keys, versions and bytes are summed by prefix, most keys first; deleted keys are none', () => {
+test('sums live keys, versions and bytes by prefix, largest first', () => {
   const opened = store();
   const { kv } = opened;
   for (let i = 0; i < 300; i++) put(kv, `/a/x/${i}`, 100);
@@ -57,7 +57,7 @@ test('keys, versions and bytes are summed by prefix, most keys first; deleted ke
   expect(b).toBeLessThan(10 * 5_100);
 });
 
-test('a walk over many keys gives way to others, and an empty store has no prefix', () => {
+test('yields during a large survey, and reports no prefixes for an empty store', () => {
   expect(survey(store(), 2)).toMatchObject({ keys: 0, prefixes: [] });
   const opened = store();
   for (let i = 0; i < 9_000; i++) put(opened.kv, `p${i % 3}/${i}`);
@@ -68,7 +68,7 @@ test('a walk over many keys gives way to others, and an empty store has no prefi
   expect(done).toBe(true);
 });
 
-test('prefixes beyond the bound are summed up as others', () => {
+test('sums prefixes beyond the limit in `other`', () => {
   const opened = store();
   for (let i = 0; i < 10_050; i++) put(opened.kv, `${String(i).padStart(6, '0')}/k`);
   const sizes = survey(opened, 1);

@@ -1,12 +1,12 @@
 /**
- * How many keys and versions lie under which prefix, for the operator who looks for what fills the store.
+ * Counts keys and versions by prefix, so that an operator can see what fills the store.
  *
- * One walk over the index, in slices of `KEYS_A_SLICE`, each in a turn of its own; keys that come and go
- * meanwhile are counted or not. The index knows no sizes of values: those of a few keys a prefix are read
- * (the 1st, 2nd, 4th, 8th, ... of each), and the rest is estimated from their mean.
+ * The survey walks the key index in slices, so keys that are created or deleted during the walk may
+ * or may not be counted. The index has no value sizes. They are estimated from the mean of a few
+ * samples per prefix: its 1st, 2nd, 4th, 8th key and so on.
  *
- * Bounds: `PREFIXES_MAX` prefixes are told apart, what comes on top is summed up as `other`; values are
- * read for `SAMPLED_PREFIXES_MAX` of them, those with the most keys.
+ * Up to `PREFIXES_MAX` prefixes are reported, and the rest are summed in `other`. Only the
+ * `SAMPLED_PREFIXES_MAX` prefixes with the most keys are sampled.
  */
 import { type ByteString, fromByteString } from '@conclave/base';
 import { RangeRequest } from '@conclave/wire';
@@ -21,18 +21,18 @@ const SLASH = '/';
 export interface PrefixSize {
   readonly prefix: ByteString;
   readonly keys: number;
-  /** Versions not compacted yet, tombstones included. */
+  /** Uncompacted versions, including tombstones. */
   readonly versions: number;
-  /** Keys and newest values in bytes, estimated from samples; null: not sampled. */
+  /** Estimated size of the keys and their current values, or null if not sampled. */
   readonly bytesEstimate: number | null;
 }
 
 export interface PrefixSizes {
   readonly keys: number;
   readonly versions: number;
-  /** Most keys first. */
+  /** Sorted by key count, descending. */
   readonly prefixes: readonly PrefixSize[];
-  /** Of all prefixes that were not told apart. */
+  /** Totals for the prefixes beyond `PREFIXES_MAX`. */
   readonly other: { readonly keys: number; readonly versions: number };
 }
 
@@ -44,7 +44,7 @@ interface Tally {
   sampledBytes: number;
 }
 
-/** The first `depth` parts of a path, with the slash behind them; a slash in front is no part. */
+/** Returns the first `depth` path segments with a trailing slash. A leading slash is not one. */
 export function prefixOf(key: ByteString, depth: number): ByteString {
   let end = key.startsWith(SLASH) ? 1 : 0;
   for (let i = 0; i < depth; i++) {
@@ -109,7 +109,7 @@ export class PrefixSurvey {
     }
     tally.keys += keys;
     tally.versions += versions;
-    // The 1st, 2nd, 4th, 8th, ...: some 20 of a million.
+    // Sampling at powers of two takes about 20 of a million keys.
     if (isAlive && (tally.keys & (tally.keys - 1)) === 0) tally.samples.push(key);
   }
 

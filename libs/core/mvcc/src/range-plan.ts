@@ -1,14 +1,17 @@
 /**
- * What a RangeRequest asks for, and which rows that selects. Pure decisions over the index:
- * no record is touched here, so sync reads (in a transaction) and sliced reads share it.
+ * Plans a RangeRequest and selects its rows from the key index. No records are read here, so
+ * synchronous reads in transactions and sliced reads share this code.
  *
- * etcd's order of work decides what clients see, and is kept:
- *   1. all keys of the range alive at the revision are counted;
- *   2. the limit cuts here, at limit + 1, only if no filter is set and the order is NONE: with
- *      another sort target than KEY this picks the rows before they are sorted;
- *   3. filters; 4. sort, ascending where the order is NONE and the target not KEY;
- *   5. the limit cuts, and `more` tells whether it cut anything.
- * Rows that compare equal keep the order of their keys, also in descending order.
+ * Clients can observe etcd's order of evaluation, so it is preserved:
+ *
+ * 1. Count all keys in the range that exist at the revision.
+ * 2. If there is no filter and the sort order is NONE, truncate to limit + 1 rows. With a sort
+ *    target other than KEY, this selects the rows before they are sorted.
+ * 3. Apply the filters.
+ * 4. Sort. The order NONE means ascending.
+ * 5. Truncate to the limit, and set `more` if rows were removed.
+ *
+ * Ties remain in key order, even in a descending sort.
  */
 import { type ByteString, type Revision, compareBytes, fromByteString } from '@conclave/base';
 import { type RangeRequest, SortOrder, SortTarget } from '@conclave/wire';
@@ -20,25 +23,25 @@ import type { State } from './state.js';
 import type { KeyRange } from './types.js';
 
 export interface RangePlan {
-  /** Null: an empty range. */
+  /** Null if the range is empty. */
   readonly range: KeyRange | null;
-  /** Exactly one key. */
+  /** True if the request selects a single key. */
   readonly point: boolean;
-  /** 0: none. */
+  /** 0 means no limit. */
   readonly limit: number;
-  /** Rows to collect before all else is only counted; Infinity: all. */
+  /** The number of rows to collect, or Infinity. Further keys are only counted. */
   readonly collectMax: number;
-  /** The order of the walk is the order of the answer. */
+  /** True if the response is in ascending key order and needs no sort. */
   readonly natural: boolean;
   readonly target: SortTarget;
   readonly descending: boolean;
   readonly filtered: boolean;
-  /** Other keys are as if they were not there. */
+  /** If set, keys that do not match are ignored. */
   readonly glob: KeyGlob | null;
   readonly request: RangeRequest;
 }
 
-/** One key as it is now, and all of it. */
+/** Reports whether the request reads one key at the current revision with no other options. */
 export function isPlainGet(request: RangeRequest): boolean {
   if (request.rangeEnd.length > 0 || request.revision > 0) return false;
   if (request.keysOnly || request.countOnly || isFiltered(request)) return false;
@@ -54,7 +57,7 @@ function isFiltered(request: RangeRequest): boolean {
   );
 }
 
-/** Null: an unknown sort order or target. */
+/** Returns null if the sort order or target is invalid. */
 export function planRange(request: RangeRequest, glob: KeyGlob | null = null): RangePlan | null {
   const { sortOrder, sortTarget } = request;
   if (sortOrder < SortOrder.NONE || sortOrder > SortOrder.DESCEND) return null;
@@ -80,7 +83,7 @@ export function planRange(request: RangeRequest, glob: KeyGlob | null = null): R
   };
 }
 
-/** One selected version. `record` is filled in when it is known. */
+/** A selected version. `record` is null until it has been fetched. */
 export interface Row {
   readonly key: ByteString;
   readonly main: Revision;
@@ -93,12 +96,12 @@ export interface Row {
   value: Uint8Array | null;
 }
 
-/** Rows of a KEY DESCEND selection that are kept beyond what its limit needs. */
+/** Extra rows that a descending selection by key accumulates before it is trimmed. */
 const SLACK = 1024;
 
-/** Collects what a plan selects at one revision, fed with histories in key order. */
+/** Collects the rows that a plan selects at one revision. Visit histories in key order. */
 export class Selection {
-  /** Keys alive in the range. */
+  /** The number of live keys in the range. */
   count = 0;
   rows: Row[] = [];
   readonly #plan: RangePlan;
@@ -107,8 +110,8 @@ export class Selection {
   #collected = 0;
 
   /**
-   * `touched`: keys that the same transaction may change before the range runs. They are collected
-   * but do not count to the limit, so whatever it changes, the rows it needs are among these.
+   * `touched` selects keys that the same transaction may change before the range runs. They are
+   * collected but do not count toward the limit.
    */
   constructor(
     plan: RangePlan,
@@ -120,7 +123,7 @@ export class Selection {
     this.#touched = touched;
   }
 
-  /** Rows collected so far, rows taken out included, touched ones not. */
+  /** The number of rows collected, including those already taken and excluding touched keys. */
   get collected(): number {
     return this.#collected;
   }
@@ -152,14 +155,14 @@ export class Selection {
     this.#trim();
   }
 
-  /** The rows so far, which leave the selection. */
+  /** Removes and returns the rows collected so far. */
   take(): Row[] {
     const rows = this.rows;
     this.rows = [];
     return rows;
   }
 
-  /** Of a descending read by key with a limit only the last rows matter. */
+  /** A limited, descending read by key needs only the last rows. */
   #trim(): void {
     const plan = this.#plan;
     if (!plan.descending || plan.target !== SortTarget.KEY || plan.limit === 0) return;
@@ -176,7 +179,7 @@ function passes(request: RangeRequest, main: Revision, create: Revision): boolea
   return request.maxCreateRevision === 0 || create <= request.maxCreateRevision;
 }
 
-/** The order of the rows, ties excluded; sorts must be stable. */
+/** Returns the comparator for a plan. It does not break ties, so the sort must be stable. */
 export function rowOrder(plan: RangePlan): (a: Row, b: Row) => number {
   const sign = plan.descending ? -1 : 1;
   switch (plan.target) {
@@ -193,7 +196,7 @@ export function rowOrder(plan: RangePlan): (a: Row, b: Row) => number {
   }
 }
 
-/** The KeyValue of `keys_only`, from the index alone. Sorted by value, it tells its lease in any case. */
+/** Encodes a `keys_only` KeyValue from the index. If sorted by value, it always has the lease. */
 export function keyOnly(state: State, { target }: RangePlan, row: Row): Uint8Array {
   const { key, create, main, version } = row;
   const lease = state.answersAs37 && target !== SortTarget.VALUE ? 0n : row.lease;

@@ -1,10 +1,10 @@
 /**
- * A Range answered in slices: at most `rangeSliceRows` rows a turn, fewer if they are large, all at one
- * revision. A body of many bytes stays in pieces (long-body.ts).
+ * Serves a Range in slices of at most `rangeSliceRows` rows per event-loop iteration, or fewer if
+ * the rows are large. A large response is built in chunks (chunked-body.ts).
  *
- * In key order rows are fetched as the walk finds them; with a sort, all are collected first. The
- * revision is fixed at the beginning; later writes are newer, and physical compaction above
- * it waits for the read (see reads.ts).
+ * In key order, records are fetched during the walk. With a sort, all rows are collected first. The
+ * revision is fixed at the start, and physical compaction above it waits for the read
+ * (active-reads.ts).
  */
 import { EMPTY_BYTES, type Revision, sortSliced } from '@conclave/base';
 import { SortTarget } from '@conclave/wire';
@@ -16,23 +16,23 @@ import { rangeBody } from './response.js';
 import type { State } from './state.js';
 import type { MvccErrorCode, RangeResult } from './types.js';
 
-/** From here on a body is left in pieces, for who takes one so. */
+/** Responses of this size or more are chunked, if the caller accepts that. */
 const LONG_BYTES = 64 * 1024;
 
-/** Rows of one answer that go into the cache of records; the rest is kept apart. */
+/** The rows of one response that may enter the record cache. The rest go to the range cache. */
 const CACHED_ROWS = 10_000;
 
-/** Keys only counted cost less than keys fetched. */
+/** A slice can cover this many times more keys if they are only counted. */
 const COUNT_FACTOR = 16;
 
-/** The revision a range reads at, or why it cannot; `begin` is the current one. */
+/** Resolves a requested revision, where 0 or less means the current one, or returns an error. */
 export function readRevision(state: State, asked: Revision): Revision | MvccErrorCode {
   if (asked > state.revision) return 'future-revision';
   const revision = asked <= 0 ? state.revision : asked;
   return revision < state.compactRevision ? 'compacted' : revision;
 }
 
-/** A single key whose record is in memory, or that is not there. False: not so easy. */
+/** Serves a single key that is missing or in memory. Returns false if a `RangeRead` is needed. */
 export function rangeNow(
   state: State,
   plan: RangePlan,
@@ -71,7 +71,7 @@ export function rangeNow(
 
 export class RangeRead implements Read {
   floor: Revision = 0;
-  /** Set before the beginning: whoever asks takes a body in pieces. */
+  /** Whether the caller accepts a chunked response. Set it before the read starts. */
   takesLong = false;
   readonly #state: State;
   readonly #plan: RangePlan;
@@ -81,16 +81,16 @@ export class RangeRead implements Read {
   #epoch = 0;
   #revision: Revision = 0;
   #selection: Selection;
-  /** The rows of the answer, as long as they are few bytes; then they go into `#long`. */
+  /** The response's records. They move to `#chunked` when they reach `CHUNKED_BYTES_MIN`. */
   #kvs: Uint8Array[] = [];
   #bytes = 0;
   #long: LongBody | null = null;
-  /** Of both. */
+  /** The number of rows added to the response. */
   #emitted = 0;
 
   /**
-   * `fixed`: read at this revision, which the caller holds, whatever the request says.
-   * `headerRevision`: as for `rangeBody`.
+   * `fixed` overrides the request's revision, and the caller must protect it from compaction.
+   * `headerRevision` is passed to `rangeBody`.
    */
   constructor(
     state: State,
@@ -148,7 +148,7 @@ export class RangeRead implements Read {
     this.#walked(next);
   }
 
-  /** The walk ended for now; `next` is where it goes on. */
+  /** Continues after one slice of the walk. `next` is the key at which the walk resumes. */
   #walked(next: string | null): void {
     if (this.#plan.natural) {
       this.#emit(this.#selection.take(), () => {
@@ -160,7 +160,7 @@ export class RangeRead implements Read {
     else this.#sort(this.#selection.rows);
   }
 
-  /** Of one turn; those without their values are all alike. */
+  /** Rows per event-loop iteration. Value sizes do not matter if no values are read. */
   get #sliceRows(): number {
     const { options, records } = this.#state;
     if (this.#plan.request.keysOnly && this.#plan.target !== SortTarget.VALUE) {
@@ -173,7 +173,7 @@ export class RangeRead implements Read {
     return this.#plan.limit === 0 ? Number.POSITIVE_INFINITY : this.#plan.limit;
   }
 
-  /** Reads the values of all rows, to sort by them. */
+  /** Fetches all values for a sort by value. */
   #values(rows: Row[], from: number): void {
     const slice = rows.slice(from, from + this.#sliceRows);
     this.#state.records.fetch(slice, (records) => {
@@ -207,7 +207,7 @@ export class RangeRead implements Read {
     });
   }
 
-  /** Adds rows to the answer, up to the limit. */
+  /** Adds rows to the response, up to the limit. */
   #emit(rows: Row[], then: () => void): void {
     const room = this.#limit - this.#emitted;
     if (rows.length > room) rows.length = room;

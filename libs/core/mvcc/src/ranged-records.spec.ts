@@ -13,7 +13,7 @@ function holding(bytesMax: number): RangedRecords {
   return ranged;
 }
 
-/** Reads revisions [lo, hi) as a range does; answers how many were found. */
+/** Reads revisions [lo, hi) as a range would, and returns the number of hits. */
 function read(ranged: RangedRecords, lo: number, hi: number): number {
   let found = 0;
   for (let main = lo; main < hi; main++) {
@@ -24,14 +24,14 @@ function read(ranged: RangedRecords, lo: number, hi: number): number {
 }
 
 describe('RangedRecords', () => {
-  it(`answers what was added or nothing, within changing room (SEED=${seed})`, () => {
+  it(`returns the added record or null while the size limit changes (SEED=${seed})`, () => {
     const random = new Random(seed);
     const ranged = holding(2 * MIB);
     const model = new Map<string, Uint8Array>();
     let found = 0;
     for (let i = 0; i < 60_000; i++) {
       const main = 1 + random.below(20_000);
-      // Beyond 8191 there is no number for a record.
+      // A sub revision above 8191 has a string ID.
       const sub = random.below(3) === 0 ? random.pick([1, 64, 9_000]) : 0;
       const name = `${main}.${sub}`;
       const record = model.get(name) ?? new Uint8Array(random.below(700)).fill(random.below(256));
@@ -49,7 +49,7 @@ describe('RangedRecords', () => {
     expect(found).toBeGreaterThan(1_000);
   });
 
-  it('keeps most of a range that is larger than the room', () => {
+  it('retains most of a range that is larger than the cache', () => {
     const ranged = holding(4 * MIB);
     const count = 5_000;
     expect(read(ranged, 1, count)).toBe(0);
@@ -57,14 +57,14 @@ describe('RangedRecords', () => {
     expect(ranged.bytes).toBeLessThanOrEqual(4 * MIB);
   });
 
-  it('gives its room to another range that is asked for instead', () => {
+  it('a new range that is read repeatedly takes over the cache', () => {
     const ranged = holding(4 * MIB);
     for (let i = 0; i < 3; i++) read(ranged, 1, 3_000);
     for (let i = 0; i < 3; i++) read(ranged, 10_001, 13_000);
     expect(read(ranged, 10_001, 13_000)).toBe(2_999);
   });
 
-  it('lends nothing that changes: a view stays as it was when its room is given away', () => {
+  it('a returned view is unchanged after its segment is evicted', () => {
     const ranged = holding(MIB / 2);
     const view = ranged.add(7, 0, new Uint8Array(1_000).fill(7));
     expect(view).toEqual(ranged.get(7, 0));
@@ -73,7 +73,7 @@ describe('RangedRecords', () => {
     expect(view).toEqual(new Uint8Array(1_000).fill(7));
   });
 
-  it('hands back a record that is large, or has no room', () => {
+  it('returns the original record if it is too large or the cache has no space', () => {
     const large = new Uint8Array(16 * 1024);
     expect(holding(MIB).add(2, 0, large)).toBe(large);
     const small = new Uint8Array(9);
@@ -87,7 +87,7 @@ describe('RangedRecords', () => {
   });
 });
 
-test('a range of many keys that is asked for again costs the engine nothing, and answers the same', () => {
+test('a repeated large range returns the same response without reading the engine', () => {
   const at = new StoreHarness();
   const count = 12_000;
   for (let i = 0; i < count; i++) {

@@ -1,54 +1,55 @@
 /**
- * Records that large ranges read from the engine, in memory that the other caches leave free: who lists many
- * keys does it again, and a row out of the engine costs many times what its bytes do.
+ * Caches the records that large ranges read, using memory that the other caches leave free. Clients
+ * tend to repeat large lists, and an engine read costs much more than a copy.
  *
- * They are copied into segments in the order they come, and a table tells where each is. A range larger than
- * the room would throw out every segment just before it comes to it. So a segment that was read since it
- * was last looked at stays, and what would take its place is not kept: most of such a range is found. Another
- * range that is asked for instead gets the room at its second reading.
+ * Records are appended to segments and indexed by a table. With LRU eviction, a range larger than
+ * the cache would evict each segment just before reading it. Eviction therefore uses the CLOCK
+ * algorithm: a referenced segment is retained, and the records that would replace it are not
+ * cached. Most of an oversized range then hits, and a different range takes over the cache on its
+ * second read.
  *
- * Invariant: the table has exactly the records of the segments.
+ * Invariant: the table contains exactly the records in the segments.
  */
 import { type Revision, assert } from '@conclave/base';
 import { type RecordId, recordId } from './record-cache.js';
 
 const SEGMENT_BYTES = 256 * 1024;
 const SEGMENTS_MAX = 4_096;
-/** A larger record costs little more than its bytes. */
+/** Larger records are not cached, because the engine's overhead per row is small for them. */
 const RECORD_BYTES_MAX = 16 * 1024;
-/** Before each record: its length. */
+/** The length prefix of each record. */
 const HEAD_BYTES = 2;
-/** What a record costs besides its bytes. */
+/** Estimated memory per record in addition to its bytes. */
 const OVERHEAD_BYTES = 64;
-/** A table that grows moves all that is in it, so there are many small ones. A power of two. */
+/** The table is sharded to keep each rehash short. */
 const TABLES = 64;
 
 interface Segment {
   readonly bytes: Uint8Array;
   readonly ids: RecordId[];
   used: number;
-  /** It was filled or read since it was last looked at. */
+  /** Whether the segment was filled or read since the clock hand last passed it. */
   isWanted: boolean;
 }
 
 export class RangedRecords {
   #bytesMax = 0;
   #count = 0;
-  /** Where a record's head is: its segment's place times `SEGMENT_BYTES`, and the place in there. */
+  /** Maps a record to its segment number * `SEGMENT_BYTES` + its offset in that segment. */
   readonly #places = Array.from({ length: TABLES }, () => new Map<RecordId, number>());
   readonly #segments: Segment[] = [];
-  /** The place of the one that is being filled; -1: none is. */
+  /** The segment being filled, or -1. */
   #last = -1;
-  /** The segment to be looked at next, when there is no room. */
+  /** The clock hand: the next candidate for eviction. */
   #hand = 0;
-  /** Bytes that are not kept because a segment stays. */
+  /** Bytes to skip before the next eviction attempt. */
   #refused = 0;
 
   get bytes(): number {
     return this.#segments.length * SEGMENT_BYTES + this.#count * OVERHEAD_BYTES;
   }
 
-  /** From now on there is so much room; drops what is beyond. */
+  /** Sets the size limit and evicts segments that exceed it. */
   limit(bytes: number): void {
     this.#bytesMax = bytes;
     while (this.#segments.length > 0 && this.bytes > bytes) {
@@ -57,7 +58,7 @@ export class RangedRecords {
     }
   }
 
-  /** A view of the record, not to be kept for long: it holds its whole segment. */
+  /** Returns a view of the record. Do not retain it, because it references the whole segment. */
   get(main: Revision, sub: number): Uint8Array | null {
     if (this.#count === 0) return null;
     const id = recordId(main, sub);
@@ -71,7 +72,7 @@ export class RangedRecords {
     return new Uint8Array(bytes.buffer, at + HEAD_BYTES, length);
   }
 
-  /** Copies a record in, if there is room. Answers what stands for it from now on: as `get`, or the same. */
+  /** Caches a copy of the record and returns a view of it, or returns `record` if not cached. */
   add(main: Revision, sub: number, record: Uint8Array): Uint8Array {
     const { length } = record;
     if (length >= RECORD_BYTES_MAX) return record;
@@ -96,7 +97,7 @@ export class RangedRecords {
     this.#bytesMax = bytesMax;
   }
 
-  /** Sees that `bytes` fit into the last segment; false: they are not to be kept. */
+  /** Ensures that `bytes` fit in the current segment. Returns false if they are not admitted. */
   #hasRoom(bytes: number): boolean {
     const last = this.#segments[this.#last];
     if (last !== undefined && last.used + bytes <= SEGMENT_BYTES) return true;
@@ -121,7 +122,7 @@ export class RangedRecords {
       this.#forget(oldest);
       this.#last = at;
     }
-    // Never the bytes of an old one: answers under way may still read them.
+    // Never reuse an evicted buffer, because responses in flight may still reference it.
     const bytesOf = new Uint8Array(SEGMENT_BYTES);
     segments[this.#last] = { bytes: bytesOf, ids: [], used: 0, isWanted: true };
     return true;
@@ -135,7 +136,6 @@ export class RangedRecords {
     this.#count -= segment.ids.length;
   }
 
-  /** Records of transactions at one revision may share one, those of many revisions do not. */
   #tableOf(id: RecordId): Map<RecordId, number> {
     const number = typeof id === 'number' ? Math.abs(id) : 0;
     return this.#places[number % TABLES] as Map<RecordId, number>;

@@ -1,6 +1,4 @@
-/**
- * A read-only transaction: compares and ranges at one revision, in slices like a Range.
- */
+/** Serves a read-only transaction at a single revision, in slices like a Range. */
 import { type Revision, assert } from '@conclave/base';
 import type { RangeRequest, RequestOp, TxnRequest } from '@conclave/wire';
 import { comparePlaces } from './prefetch.js';
@@ -53,7 +51,7 @@ export class ReadTxn implements Read {
     });
   }
 
-  /** The oldest revision that one of the ranges may read at. */
+  /** Returns the oldest revision that any of the ranges may read. */
   #oldest(): Revision {
     let oldest = this.#revision;
     const look = (ops: readonly RequestOp[]): void => {

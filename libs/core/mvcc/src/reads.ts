@@ -1,16 +1,16 @@
 /**
- * Reads under way that take more than one turn.
+ * Tracks reads that span several event-loop iterations.
  *
- * Each holds the rows it still needs: physical compaction at a revision above a read's `floor` waits
- * for it. New reads below a logical compaction are refused, so the wait ends. When the whole state
- * is replaced (snapshot install), each read begins again on the new state.
+ * Physical compaction at a revision above a read's `floor` waits for that read. New reads below the
+ * compact revision are rejected, so the wait is bounded. When a snapshot replaces the state, every
+ * read restarts on the new state.
  */
 import type { Revision } from '@conclave/base';
 
 export interface Read {
-  /** Versions that a compaction at `floor` keeps stay readable. */
+  /** The oldest revision that must remain readable. */
   readonly floor: Revision;
-  /** Begins again; everything found so far is void, and no earlier callback arrives any more. */
+  /** Starts or restarts the read. Earlier results are discarded and earlier callbacks never run. */
   restart(): void;
 }
 
@@ -25,7 +25,7 @@ export class Reads {
     this.#reads.delete(read);
   }
 
-  /** Whether physical compaction at `revision` takes nothing from any read. */
+  /** Reports whether physical compaction at `revision` is safe for every active read. */
   allow(revision: Revision): boolean {
     for (const read of this.#reads) if (read.floor < revision) return false;
     return true;

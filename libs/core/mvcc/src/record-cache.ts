@@ -1,16 +1,14 @@
 /**
- * Records read from the engine not long ago, within a bound of bytes.
+ * A size-bounded cache of records that were read from the engine.
  *
- * Two maps stand in for a list ordered by last use: a record found in the old one moves to the
- * young one; when the young one holds half the bound, it becomes the old one and the former old one
- * is dropped. So a record that is asked for again within half a turnover stays, and neither a hit nor
- * an eviction moves anything else. What moves is copied: a record may be a piece of a larger array
- * whose other pieces are long out of use.
+ * Two generations of maps approximate LRU. A hit in the old map moves the record to the young map.
+ * When the young map reaches half the limit, it replaces the old map. A promoted record is copied,
+ * because it may be a view that keeps a larger buffer alive.
  */
 import type { Revision } from '@conclave/base';
 import { Slab } from './slab.js';
 
-/** What a record costs besides its bytes: two map entries and the array's head. */
+/** Estimated memory per record in addition to its bytes: two map entries and the array header. */
 const OVERHEAD_BYTES = 160;
 
 export type RecordId = number | string;
@@ -19,8 +17,8 @@ const SUBS = 8192;
 const MAINS = 2 ** 40;
 
 /**
- * One map key for (main, sub): a number, small where it can be, because those are the cheapest; a text
- * only for transactions and revisions beyond all measure.
+ * Returns a map key for (main, sub). Small numbers are the cheapest keys, so a string is used only
+ * for huge transactions or revisions.
  */
 export function recordId(main: Revision, sub: number): RecordId {
   if (sub === 0) return main;
@@ -39,7 +37,7 @@ export class RecordCache {
     this.#bytesMax = bytesMax;
   }
 
-  /** At most: what moved from the old map to the young one counts twice. */
+  /** An upper bound, because promoted records are counted in both maps. */
   get bytes(): number {
     return this.#youngBytes + this.#oldBytes;
   }

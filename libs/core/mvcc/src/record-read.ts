@@ -1,8 +1,8 @@
 /**
- * One record by version, for the previous value of an event that is delivered late.
+ * Reads the record of one version, for the `prev_kv` of a delayed event.
  *
- * The version was its key's value from its own revision to the one before the next change. If all
- * of that is compacted the answer is null, whether or not the row is still there.
+ * A version is visible from its own revision until just before the key's next change. If all of
+ * those revisions are compacted, the result is null, even if the row still exists.
  */
 import type { ByteString, Revision } from '@conclave/base';
 import type { Read } from './reads.js';

@@ -1,8 +1,7 @@
 /**
- * Stored records: one version of a key as an encoded `mvccpb.KeyValue`, byte for byte what
- * etcd stores, sends and hashes. Fields in order, zero fields left out; a tombstone holds the key only.
- *
- * A record is put into an answer as it is, so a read never encodes anything.
+ * A record is one version of a key, encoded as an `mvccpb.KeyValue` with exactly the bytes that
+ * etcd stores, sends and hashes. Fields are in order and zero fields are omitted. A tombstone holds
+ * only the key. Reads copy records into responses without re-encoding them.
  */
 import { type ByteString, EMPTY_BYTES, assert } from '@conclave/base';
 import type { Slab } from './slab.js';
@@ -22,7 +21,7 @@ function copy(out: Uint8Array, at: number, bytes: Uint8Array): number {
   return at + n;
 }
 
-/** The record of a put, cut from `slab`. Create, mod and version are all >= 1. */
+/** Encodes the record of a put, allocated from `slab`. `create`, `mod` and `version` are >= 1. */
 export function encodeRecord(
   slab: Slab,
   key: Uint8Array,
@@ -59,7 +58,6 @@ export function encodeRecord(
   return out;
 }
 
-/** The record of a tombstone: only the key. */
 export function encodeTombstone(key: ByteString): Uint8Array {
   const { length } = key;
   const out = new Uint8Array(1 + varintSize(length) + length);
@@ -69,7 +67,7 @@ export function encodeTombstone(key: ByteString): Uint8Array {
   return out;
 }
 
-/** The KeyValue of a delete event: the tombstone's record and the revision of the deletion. */
+/** Encodes the KeyValue of a delete event: the tombstone plus the revision of the deletion. */
 export function encodeDeleted(tombstone: Uint8Array, mod: number): Uint8Array {
   const out = new Uint8Array(tombstone.length + 1 + varintSize(mod));
   out.set(tombstone, 0);
@@ -78,7 +76,6 @@ export function encodeDeleted(tombstone: Uint8Array, mod: number): Uint8Array {
   return out;
 }
 
-/** What `keys_only` answers for a put: the record without its value, from the index alone. */
 export function encodeKeyOnly(
   slab: Slab,
   key: Uint8Array,
@@ -90,7 +87,7 @@ export function encodeKeyOnly(
   return encodeRecord(slab, key, create, mod, version, EMPTY_BYTES, lease);
 }
 
-/** The length and the place behind a length prefix at `at`. */
+/** Reads the length prefix at `at`, and returns it with the offset that follows it. */
 function lengthAt(record: Uint8Array, at: number): { length: number; at: number } {
   let length = 0;
   let unit = 1;
@@ -103,8 +100,8 @@ function lengthAt(record: Uint8Array, at: number): { length: number; at: number 
 }
 
 /**
- * The key inside a record, as a view. A record may be empty: by such a one an etcd raises the revision of a
- * store that it restores, and it stands for the empty key, which nobody can ask for.
+ * Returns a view of the record's key. An empty record is a revision bump marker, which has the
+ * empty key (see `BUMP_MARKER_KEY`).
  */
 export function recordKey(record: Uint8Array): Uint8Array {
   if (record.length === 0) return EMPTY_BYTES;
@@ -113,7 +110,7 @@ export function recordKey(record: Uint8Array): Uint8Array {
   return record.subarray(head.at, head.at + head.length);
 }
 
-/** The value inside a record, as a view; empty if there is none. */
+/** Returns a view of the record's value, which may be empty. */
 export function recordValue(record: Uint8Array): Uint8Array {
   assert(record[0] === KEY, 'a record begins with its key');
   const head = lengthAt(record, 1);

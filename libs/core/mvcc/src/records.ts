@@ -1,9 +1,10 @@
 /**
- * Finds the record of a version: in the overlay, among those prefetched for the next write, among those
- * written or read not long ago, or else in the engine.
+ * Looks up the record of a version in the overlay, the records prefetched for the next write, the
+ * caches and finally the engine.
  *
- * Misses of one turn are collected and asked for together, at most `GET_KEYS_MAX` a call and
- * `GETS_MAX` calls at a time: one row alone costs several times its share of a hundred.
+ * The misses of one event-loop iteration are batched, because a single-row read costs several times
+ * more per row. Each engine call has at most `GET_KEYS_MAX` keys, and at most `GETS_MAX` calls are
+ * in flight.
  */
 import {
   type DiskFailure,
@@ -20,24 +21,24 @@ import { WrittenRecords } from './written-records.js';
 
 const GET_KEYS_MAX = 1_000;
 const GETS_MAX = 4;
-/** More than most have: a first answer in small slices costs less than one that holds others up. */
+/** Deliberately high, because slices that are too small do less harm than oversized ones. */
 const MEAN_BYTES_AT_FIRST = 4_096;
-/** The newest record's part in the mean. */
+/** The weight of the newest record in the moving average. */
 const MEAN_SHARE = 1 / 64;
-/** What one turn may have to check and hand out. */
+/** Target bytes of records per event-loop iteration. */
 const SLICE_BYTES = 256 * 1024;
 const SLICE_ROWS_MIN = 4;
 
-/** Where a version's record is found. */
+/** Identifies a record by its main and sub revision. */
 export interface Place {
   readonly main: Revision;
   readonly sub: number;
 }
 
-/** One request for records; `left` counts those still missing. */
+/** A pending `fetch`. `left` is the number of records still missing. */
 interface Fetch {
   readonly records: Uint8Array[];
-  /** Of a read of many rows: they are kept apart. */
+  /** Whether the records go to the range cache instead of the record cache. */
   readonly isLarge: boolean;
   left: number;
   readonly done: (records: readonly Uint8Array[]) => void;
@@ -51,14 +52,14 @@ interface Miss {
 
 export interface RecordsPorts {
   readonly scheduler: Scheduler;
-  /** A read failed, or a row that must be there is not: the end of this process. */
+  /** Called if a read fails or a row is missing. It must stop the process. */
   readonly failed: (message: string) => void;
 }
 
 export class Records {
   overlay: Overlay;
   engine: EngineReader;
-  /** Of the records read from the engine lately. */
+  /** Moving average of the sizes of records read from the engine. */
   #meanBytes = MEAN_BYTES_AT_FIRST;
   readonly #written: WrittenRecords;
   readonly #cache: RecordCache;
@@ -81,17 +82,17 @@ export class Records {
     this.#ports = ports;
   }
 
-  /** Counts the states this room has had; a callback of an earlier one is to be dropped. */
+  /** Incremented by `reset`. Callbacks from an earlier epoch must be ignored. */
   get epoch(): number {
     return this.#epoch;
   }
 
-  /** How many records make up one turn's work, as far as anybody can know. */
+  /** The estimated number of records to process per event-loop iteration. */
   get sliceRows(): number {
     return Math.max(SLICE_ROWS_MIN, Math.floor(SLICE_BYTES / this.#meanBytes));
   }
 
-  /** The record if it is in memory, else null. Shared: not to be changed. */
+  /** Returns the record if it is in memory, or null. The caller must not modify it. */
   peek(main: Revision, sub: number): Uint8Array | null {
     const written = this.overlay.record(main, sub);
     if (written !== null) return written;
@@ -104,7 +105,7 @@ export class Records {
     );
   }
 
-  /** The record of a version that was prefetched. */
+  /** Returns a record that must have been prefetched. */
   now(main: Revision, sub: number): Uint8Array {
     const record = this.peek(main, sub);
     assert(record !== null, 'write: every record it needs was prefetched');
@@ -121,8 +122,8 @@ export class Records {
   }
 
   /**
-   * Answers in the order of `places`; before it returns if all are in memory. `isLarge`: who reads so much
-   * is not to drive out of the cache what others ask for again and again.
+   * Calls `done` with the records in the requested order, synchronously if all are in memory. Set
+   * `isLarge` for a large read, so that it does not evict frequently used records.
    */
   fetch(
     places: readonly Place[],
@@ -152,12 +153,12 @@ export class Records {
     this.#share();
   }
 
-  /** What large ranges keep has the room that nobody else needs. */
+  /** Gives the range cache the memory that the other caches do not use. */
   #share(): void {
     this.#ranged.limit(this.#cacheBytesMax - this.#written.bytes - this.#cache.bytes);
   }
 
-  /** Forgets everything; what was asked for is never answered. */
+  /** Discards all state. Pending fetches never complete. */
   reset(overlay: Overlay): void {
     this.#epoch++;
     this.overlay = overlay;
@@ -202,7 +203,7 @@ export class Records {
     this.#meanBytes += (record.length - this.#meanBytes) * MEAN_SHARE;
     const { isLarge, records } = miss.fetch;
     if (!isLarge) this.#cache.put(main, sub, record);
-    // A copy lets the engine's array go at once: of those that grow old, a collection frees all in one turn.
+    // The copy lets the engine's buffer die young. Old buffers are all freed in one long pause.
     records[miss.slot] = isLarge ? this.#ranged.add(main, sub, record) : record;
     miss.fetch.left--;
     if (miss.fetch.left === 0) miss.fetch.done(miss.fetch.records);

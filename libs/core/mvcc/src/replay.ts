@@ -1,7 +1,7 @@
 /**
- * Revisions of another store, written here once more: each as one write of its puts and deletions, which
- * gives them the same numbers. So that they also get the same create revisions and versions, a revision
- * that does not follow on what is here is refused before it has changed anything.
+ * Replays revisions of another store. Each revision becomes one write, so it gets the same revision
+ * number. To keep create revisions and versions equal too, a revision that does not follow from the
+ * current state is rejected before it changes anything.
  */
 import { type ByteString, EMPTY_BYTES, type Revision, toByteString } from '@conclave/base';
 import { type ImportVersion, type KeyValue, PutRequest } from '@conclave/wire';
@@ -10,14 +10,14 @@ import type { LeaseMove, MvccEvent } from './types.js';
 import { WriteTxn } from './write-txn.js';
 
 export interface Replayed {
-  /** Of all revisions, in order. */
+  /** The events of all applied revisions, in order. */
   readonly events: readonly MvccEvent[];
   readonly leaseMoves: readonly LeaseMove[];
-  /** Why the next revision was refused; null: all are here. */
+  /** Why the next revision was rejected, or null if all were applied. */
   readonly code: 'import-order' | 'lease-not-found' | null;
 }
 
-/** Revisions that are here already are skipped. */
+/** Skips revisions that the store already has. */
 export function replay(
   state: State,
   versions: readonly ImportVersion[],
@@ -52,13 +52,13 @@ function mainOf(version: ImportVersion | undefined): Revision {
   return version?.kv?.modRevision ?? 0;
 }
 
-/** What a key is made by the versions before in the same revision; null: deleted. */
+/** A live key's state within the revision being validated. */
 interface Made {
   readonly create: Revision;
   readonly version: number;
 }
 
-/** The versions of the revision after the store's own, from `at` on; null: that is not what comes there. */
+/** Returns the versions of the store's next revision, starting at `at`, or null if invalid. */
 function wholeRevision(
   state: State,
   versions: readonly ImportVersion[],

@@ -1,9 +1,9 @@
 /**
- * Bodies of answers, put together from stored records without decoding them.
+ * Builds response bodies from stored records without decoding them.
  *
- * A body is the response message without its header, which the `api` room writes in front: fields
- * may come in any order, but etcd writes the header first. Inside a transaction the header belongs to
- * the body and carries only a revision. `revision` 0 below means: no header.
+ * A body is the response message without its header, which the `api` package prepends. Inside a
+ * transaction, the header is part of the body and contains only a revision. A `revision` argument
+ * of 0 omits the header.
  */
 import { EMPTY_BYTES, assert } from '@conclave/base';
 import type { Slab } from './slab.js';
@@ -43,7 +43,7 @@ function writeBytes(out: Uint8Array, at: number, tag: number, bytes: Uint8Array)
   return start + bytes.length;
 }
 
-/** RangeResponse: kvs, more, count. Cut from `slab`. */
+/** Encodes a RangeResponse, allocated from `slab`. */
 export function rangeBody(
   slab: Slab,
   revision: number,
@@ -62,7 +62,7 @@ export function rangeBody(
   return out;
 }
 
-/** What stands behind the rows: `more` and `count`. */
+/** Writes the `more` and `count` fields that follow the rows. */
 export function writeRangeEnd(out: Uint8Array, at: number, more: boolean, count: number): number {
   if (more) {
     out[at++] = RANGE_MORE;
@@ -73,7 +73,7 @@ export function writeRangeEnd(out: Uint8Array, at: number, more: boolean, count:
   return writeVarint(out, at, count);
 }
 
-/** PutResponse: prev_kv if there is one. */
+/** Encodes a PutResponse. */
 export function putBody(revision: number, previous: Uint8Array | null): Uint8Array {
   const size = headerSize(revision) + (previous === null ? 0 : bytesSize(previous.length));
   if (size === 0) return EMPTY_BYTES;
@@ -83,7 +83,7 @@ export function putBody(revision: number, previous: Uint8Array | null): Uint8Arr
   return out;
 }
 
-/** DeleteRangeResponse: deleted, prev_kvs. */
+/** Encodes a DeleteRangeResponse. */
 export function deleteBody(
   revision: number,
   deleted: number,
@@ -104,14 +104,14 @@ export function deleteBody(
   return out;
 }
 
-/** One ResponseOp. */
+/** Encodes a ResponseOp. */
 export function responseOp(field: ResponseField, body: Uint8Array): Uint8Array {
   const out = new Uint8Array(bytesSize(body.length));
   writeBytes(out, 0, (field << 3) | 2, body);
   return out;
 }
 
-/** TxnResponse: succeeded, responses. A nested one has a header that is there and empty. */
+/** Encodes a TxnResponse. A nested response has an empty header. */
 export function txnBody(
   nested: boolean,
   succeeded: boolean,

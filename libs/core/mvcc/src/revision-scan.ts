@@ -1,19 +1,19 @@
 /**
- * Stored versions in order of revision, page by page: from the engine what is there, from the overlay
- * what is not yet. One page a turn.
+ * Scans stored versions in revision order, one page per event-loop iteration. It reads from the
+ * engine up to `engineMain`, and from the overlay after that.
  *
- * The caller is registered in `reads`, so that no row in question goes away meanwhile. Batches that
- * finish during the scan only move the border between the two, and each page asks anew where it is.
+ * The caller must be registered in `reads`, so that compaction does not remove the rows. A batch
+ * that finishes during the scan moves the boundary, so each page checks it again.
  */
 import type { Revision } from '@conclave/base';
 import { failureText } from './records.js';
 import { rowAfter, versionRowsFrom } from './rows.js';
 import type { State } from './state.js';
 
-/** Aimed at in one page: values may have a megabyte and more each. */
+/** Target page size. A single value may be larger. */
 const PAGE_BYTES = 1024 * 1024;
 const PAGE_ROWS_FIRST = 16;
-/** More rows a page are no faster (measured), and cost more where large rows follow small ones. */
+/** Larger pages were measured to be no faster, and overshoot when large rows follow small ones. */
 const PAGE_ROWS_MAX = 128;
 
 export interface StoredRow {
@@ -27,13 +27,13 @@ export class RevisionScan {
   readonly #page: (rows: readonly StoredRow[]) => void;
   readonly #end: () => void;
   readonly #epoch: number;
-  /** The revision the next page begins at, and the row, if that is inside it. */
+  /** The revision at which the next page starts. `#from` is the exact row key, if there is one. */
   #next: Revision;
   #from: Uint8Array | null = null;
   #rowsMax: number;
   #stopped = false;
 
-  /** Versions with lo <= main < hi. `page` is called for each page, `end` once, last. */
+  /** Scans versions with lo <= main < hi. Calls `page` for each page and then `end` once. */
   constructor(
     state: State,
     lo: Revision,
@@ -50,7 +50,7 @@ export class RevisionScan {
     this.#rowsMax = Math.min(PAGE_ROWS_FIRST, state.options.rangeSliceRows);
   }
 
-  /** Called from within `page`: no more pages, and no end. */
+  /** Call from `page` to stop the scan. `end` is not called. */
   stop(): void {
     this.#stopped = true;
   }
@@ -93,7 +93,7 @@ export class RevisionScan {
     this.#rowsMax = Math.max(1, Math.min(fitting, most));
   }
 
-  /** A page of whole revisions from memory. */
+  /** Reads a page of complete revisions from the overlay. */
   #copy(): void {
     const { overlay } = this.#state.records;
     const rows: StoredRow[] = [];

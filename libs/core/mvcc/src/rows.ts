@@ -1,19 +1,19 @@
 /**
- * The rows of this room in the engine. The first byte of a key is the namespace:
+ * The format of this package's rows in the engine. The first byte of a key is the namespace:
  *
- *     'v' main(8 BE) '_' sub(8 BE) ['t']   a stored version: the encoded KeyValue; 't': a tombstone
- *     'i' main(8 BE)                       index row: the versions of one batch, `main` its last one
- *     'i' main(8 BE) sub(8 BE)             index row of versions copied from another store, up to this one
- *     'k' revision(8 BE) seq(4 BE)         index rows as a compaction at `revision` left the keys
- *     'c' name                             meta: `format`, `scheduled` and `finished` compaction, `copying`
+ *     'v' main(8 BE) '_' sub(8 BE) ['t']   a version's encoded KeyValue; 't' marks a tombstone
+ *     'i' main(8 BE)                       index row: the versions of one batch, ending at `main`
+ *     'i' main(8 BE) sub(8 BE)             index row: copied versions, ending at this one
+ *     'k' revision(8 BE) seq(4 BE)         index rows written by the compaction at `revision`
+ *     'c' name                             metadata: `format`, `scheduled`, `finished`, `copying`
  *
- * Behind the 'v' a version's key is byte for byte etcd's, which HashKV needs. Versions
- * in 'i' and 'k' rows are packed: they hold all that the index keeps, so a start reads no values. A
- * packed row begins with a format number; then, for each version,
+ * After the 'v', a version's key is identical to etcd's, as HashKV requires. The 'i' and 'k' rows
+ * pack everything that the key index needs, so startup reads no values. A packed row has a format
+ * number, followed by these fields for each version:
  *
  *     flags (1: tombstone, 2: lease)  main  sub  key length  key  [create  version]  [lease, 8 BE]
  *
- * with numbers in base 128, and create and version only if it is no tombstone.
+ * Numbers are varints. A tombstone has no create revision or version.
  */
 import {
   type ByteString,
@@ -35,9 +35,9 @@ const INDEX = 0x69;
 const KEYS = 0x6b;
 const META = 0x63;
 
-/** The first bytes of all keys of this room. */
+/** The namespace bytes that this package uses. */
 export const STORE_KINDS: readonly number[] = [VALUES, INDEX, KEYS, META];
-/** Of stored versions. */
+/** The namespace byte of version rows. */
 export const VERSION_KIND = VALUES;
 
 const UNDERSCORE = 0x5f;
@@ -61,7 +61,7 @@ function readU64(bytes: Uint8Array, at: number): number {
   return n;
 }
 
-/** The row key of a version, cut from `slab` if there is one. */
+/** Returns the row key of a version, allocated from `slab` if one is given. */
 export function versionRow(
   main: Revision,
   sub: number,
@@ -78,7 +78,7 @@ export function versionRow(
   return out;
 }
 
-/** The first possible row key of a revision's versions. */
+/** Returns the lower bound of a revision's version rows. */
 export function versionRowsFrom(main: Revision): Uint8Array {
   const out = new Uint8Array(9);
   out[0] = VALUES;
@@ -86,7 +86,7 @@ export function versionRowsFrom(main: Revision): Uint8Array {
   return out;
 }
 
-/** The first possible row key behind `row`. */
+/** Returns the smallest key after `row`. */
 export function rowAfter(row: Uint8Array): Uint8Array {
   const out = new Uint8Array(row.length + 1);
   out.set(row);
@@ -97,7 +97,7 @@ export function rowIsVersion(row: Uint8Array): boolean {
   return row[0] === VALUES && row.length >= 18;
 }
 
-/** Of a key that another store has made: whether `versionRow` could have. */
+/** Validates the format of a version row key that came from another store. */
 export function rowIsSoundVersion(row: Uint8Array): boolean {
   if (!rowIsVersion(row) || row[9] !== UNDERSCORE) return false;
   return row.length === 18 || (row.length === 19 && row[18] === TOMBSTONE_MARK);
@@ -123,7 +123,7 @@ export function indexRow(main: Revision): Uint8Array {
   return out;
 }
 
-/** Behind the row that `indexRow` names, and before the next: one revision may fill several. */
+/** Sorts between `indexRow(main)` and `indexRow(main + 1)`. A revision may span several rows. */
 export function copiedIndexRow(main: Revision, sub: number): Uint8Array {
   const out = new Uint8Array(17);
   out[0] = INDEX;
@@ -132,7 +132,7 @@ export function copiedIndexRow(main: Revision, sub: number): Uint8Array {
   return out;
 }
 
-/** From the first to behind the last row of this room, in ranges: one for each kind. */
+/** Returns one key range per namespace. Together they cover all rows of this package. */
 export function allRows(): readonly { readonly lo: Uint8Array; readonly hi: Uint8Array }[] {
   return STORE_KINDS.map((kind) => {
     return { lo: new Uint8Array([kind]), hi: new Uint8Array([kind + 1]) };
@@ -154,14 +154,14 @@ export function metaRow(name: 'format' | 'scheduled' | 'finished' | 'copying'): 
   return encodeUtf8('c' + name);
 }
 
-/** A revision as a meta row's value. */
+/** Encodes the value of a metadata row. */
 export function encodeNumber(n: number): Uint8Array {
   const out = new Uint8Array(8);
   writeU64(out, 0, n);
   return out;
 }
 
-/** NaN if it is not a number that `encodeNumber` wrote. */
+/** Returns NaN if the bytes are not a valid `encodeNumber` result. */
 export function decodeNumber(bytes: Uint8Array): number {
   const n = bytes.length === 8 ? readU64(bytes, 0) : Number.NaN;
   return n <= Number.MAX_SAFE_INTEGER ? n : Number.NaN;
@@ -170,7 +170,7 @@ export function decodeNumber(bytes: Uint8Array): number {
 const HAS_TOMBSTONE = 1;
 const HAS_LEASE = 2;
 
-/** Packs versions into one row, in a buffer that grows. */
+/** Packs versions into an index row. */
 export class VersionPacker {
   #bytes = new Uint8Array(256);
   #at = 1;
@@ -216,7 +216,7 @@ export class VersionPacker {
     this.#count++;
   }
 
-  /** The row packed so far, as a new array; the packer is empty again. */
+  /** Returns the packed row as a new array and resets the packer. */
   take(): Uint8Array {
     this.#bytes[0] = FORMAT;
     const row = this.#bytes.slice(0, this.#at);
@@ -239,7 +239,7 @@ export class VersionPacker {
   }
 }
 
-/** Takes a version apart, so that reading many of them makes no object for each. */
+/** Receives a version as separate arguments, to avoid allocating an object for each. */
 export type VersionVisitor = (
   key: ByteString,
   main: Revision,
@@ -250,7 +250,7 @@ export type VersionVisitor = (
   tombstone: boolean,
 ) => void;
 
-/** Calls `visit` for each version of a packed row; null, or what is wrong with the row. */
+/** Calls `visit` for each version in a packed row. Returns an error message, or null. */
 export function unpackVersions(row: Uint8Array, visit: VersionVisitor): string | null {
   if (row[0] !== FORMAT) return `index row: unknown format ${row[0] ?? 'none'}`;
   const reader = new VarintReader(row, 1);

@@ -1,6 +1,4 @@
-/**
- * What the parts of this room share: the index, the records, where the store stands.
- */
+/** The store's options, and the state that its components share. */
 import type { KeptAnswers, Probe, Revision, Scheduler } from '@conclave/base';
 import type { ChangedKeys } from './changed-keys.js';
 import { KeyIndex } from './key-index.js';
@@ -10,13 +8,13 @@ import type { Records } from './records.js';
 import type { Slab } from './slab.js';
 
 export interface KvOptions {
-  /** Bytes of records kept in memory besides those not yet written; default 192 MiB. */
+  /** Total size of the caches, excluding unwritten records. Default: 192 MiB. */
   readonly cacheBytesMax: number;
-  /** Keys and dropped versions per slice of physical compaction; default 1,000. */
+  /** Keys, and dropped versions, per step of physical compaction. Default: 1,000. */
   readonly compactionBatchRows: number;
-  /** Rows a read takes per turn, at most 1,000. */
+  /** Rows that a read processes per event-loop iteration. Default and maximum: 1,000. */
   readonly rangeSliceRows: number;
-  /** Hashes of compactions remembered: 10 as etcd from 3.5.5 on, 0 as before. */
+  /** The number of compaction hashes to retain. Default: 10, as in etcd since 3.5.5. */
   readonly hashesKept: number;
 }
 
@@ -37,7 +35,7 @@ export interface State {
   readonly scheduler: Scheduler;
   readonly probe: Probe;
   readonly failed: (message: string) => void;
-  /** Where answers are cut from, and records. */
+  /** Allocators for response bodies and for records. */
   readonly bodies: Slab;
   readonly recordBytes: Slab;
   readonly counts: OpCounts;
@@ -45,8 +43,8 @@ export interface State {
   compactRevision: Revision;
   keyCount: number;
   /**
-   * Answers are those of etcd 3.7 on: `keys_only` tells no leases, and of a put in a transaction that
-   * lacks both its lease and its key the lease is told, not the key.
+   * Selects the behavior of etcd 3.7 and later: `keys_only` omits leases, and a put in a
+   * transaction reports a missing lease before a missing key.
    */
   answersAs37: boolean;
 }

@@ -6,7 +6,7 @@ import { StoreHarness } from './testing/store-harness.js';
 
 const ALL = RangeRequest.create({ key: encodeUtf8('\0'), rangeEnd: encodeUtf8('\0') });
 
-/** The stored versions of a store as an etcd would have them. */
+/** Returns a store's versions in etcd's format. */
 function versionsOf(at: StoreHarness): { key: Uint8Array; value: Uint8Array }[] {
   const rows = at.engine.dump().filter((row) => row.key[0] === 0x76);
   return rows.map(({ key, value }) => ({ key: key.subarray(1), value }));
@@ -59,7 +59,7 @@ test('a database whose revision was bumped twice loads, and the markers are not 
 
 const seed = seedOf(process.env);
 
-test(`a store made of taken versions answers as the one they are of (SEED=${seed})`, () => {
+test(`a store built from converted versions responds like the original (SEED=${seed})`, () => {
   const random = new Random(seed);
   for (let round = 0; round < 20; round++) {
     const at = new StoreHarness({ cacheBytesMax: 0, hashesKept: 0 });
@@ -85,14 +85,14 @@ test(`a store made of taken versions answers as the one they are of (SEED=${seed
       expect(other.range(request)).toEqual(at.range(request));
       expect(other.hashKv(revision)).toEqual(at.hashKv(revision));
     }
-    // What was taken takes further writes, and starts again.
+    // The converted store accepts writes and survives a restart.
     fill(other, random, 20);
     other.flush();
     other.reopen();
   }
 });
 
-test('leases that keys name and that are not there are told, of keys that are alive', () => {
+test('reports missing leases that live keys refer to', () => {
   const at = new StoreHarness();
   at.leases.add(1n).add(2n).add(3n).add(4n);
   const put = (key: string, lease: bigint): void => {
@@ -111,7 +111,7 @@ test('leases that keys name and that are not there are told, of keys that are al
   expect([...taken.missingLeases]).toEqual([2n]);
 });
 
-test('what is no version, or out of order, is refused', () => {
+test('rejects invalid and out-of-order versions', () => {
   const at = new StoreHarness();
   const put = PutRequest.create({ key: encodeUtf8('a') });
   for (let i = 0; i < 2; i++) at.write({ type: 'put', request: put });
@@ -124,7 +124,7 @@ test('what is no version, or out of order, is refused', () => {
   expect(taken.add(one.key, one.value)).toBe('revision 2 is out of order');
 });
 
-test('the empty version by which an etcd raises the revision of a restored store counts as there', () => {
+test("includes etcd's revision bump marker in the hash", () => {
   const at = new StoreHarness();
   const put = PutRequest.create({ key: encodeUtf8('a') });
   for (let i = 0; i < 3; i++) at.write({ type: 'put', request: put });
@@ -135,7 +135,7 @@ test('the empty version by which an etcd raises the revision of a restored store
   const versions = [...versionsOf(at), { key: raised, value: new Uint8Array(0) }];
   const other = taken(versions, { scheduled: 1_000, finished: -1 });
   expect([other.store.revision, other.store.compactRevision]).toEqual([1_000, 1_000]);
-  // etcd keeps both and sums them up: of `a` the newest version, and the empty one.
+  // etcd retains and hashes both the newest version of `a` and the marker.
   const kept = versions.slice(-2).flatMap(({ key, value }) => [key, value]);
   const hash = crc32c(Buffer.concat([Buffer.from('key'), ...kept]));
   expect(other.hashKv(0)).toMatchObject({ hash });

@@ -1,11 +1,11 @@
 /**
- * The rows of this room out of the versions that an etcd has stored, given in order of revision.
+ * Converts the versions in an etcd database, given in revision order, to this package's rows.
  *
- * The versions stay byte for byte as they are; the packed rows that a start reads are made from them. What a
- * finished compaction left goes into its 'k' rows, all behind it into 'i' rows. One that was under way is
- * scheduled and not finished: the member that starts on the rows goes on with it.
+ * Versions are copied unchanged, and the packed index rows are derived from them. Versions that
+ * survived a finished compaction go into its 'k' rows, and later ones go into 'i' rows. An
+ * unfinished compaction is recorded as scheduled, and the member resumes it at startup.
  *
- * A revision is never cut: its versions are in one packed row, so this holds as much as the largest one.
+ * A revision is never split across packed rows, so memory use grows with the largest revision.
  */
 import {
   type ByteString,
@@ -32,7 +32,7 @@ import {
 
 const PACKED_BYTES = 64 * 1024;
 
-/** Compacted revisions as etcd keeps them; -1: never. */
+/** etcd's scheduled and finished compact revisions. -1 means never compacted. */
 export interface TakenCompactions {
   readonly scheduled: Revision;
   readonly finished: Revision;
@@ -42,7 +42,7 @@ export class TakenVersions {
   readonly #compactions: TakenCompactions;
   readonly #leases: ReadonlySet<bigint>;
   readonly #packedBytes: number;
-  /** Keys, as far as they were read, whose lease is not there. */
+  /** Keys whose latest version so far refers to a missing lease. */
   readonly #stranded = new Map<ByteString, bigint>();
   readonly #packer = new VersionPacker();
   #rows: EngineRow[] = [];
@@ -51,8 +51,8 @@ export class TakenVersions {
   #packedRows = 0;
 
   /**
-   * `leases`: those that are there. `packedBytes`: a packed row ends with the revision in which it grows
-   * beyond this.
+   * `leases` holds the IDs of the existing leases. A packed row ends with the revision in which it
+   * reaches `packedBytes`.
    */
   constructor(
     compactions: TakenCompactions,
@@ -65,17 +65,17 @@ export class TakenVersions {
     this.#compactions = compactions;
   }
 
-  /** Of the last version. */
+  /** The revision of the last version added. */
   get revision(): Revision {
     return this.#main;
   }
 
-  /** Leases that are not there and that keys name all the same. Such keys stay for ever in an etcd. */
+  /** Leases that live keys refer to but that do not exist. In etcd, such keys never expire. */
   get missingLeases(): ReadonlySet<bigint> {
     return new Set(this.#stranded.values());
   }
 
-  /** `key`: the revision as etcd writes it; `record`: its KeyValue. Answers what is wrong with them. */
+  /** Adds a version, given etcd's revision key and KeyValue. Returns an error message, or null. */
   add(key: Uint8Array, record: Uint8Array): string | null {
     const row = new Uint8Array(1 + key.length);
     row[0] = VERSION_KIND;
@@ -99,14 +99,14 @@ export class TakenVersions {
     return null;
   }
 
-  /** The rows made since the last call. */
+  /** Returns the rows produced since the last call. */
   take(): readonly EngineRow[] {
     const rows = this.#rows;
     this.#rows = [];
     return rows;
   }
 
-  /** The last rows, behind all versions. */
+  /** Returns the remaining rows. Call it after the last version. */
   end(): readonly EngineRow[] {
     this.#pack();
     const { scheduled, finished } = this.#compactions;

@@ -1,9 +1,8 @@
 /**
- * Which way a transaction goes, and whether it may.
+ * Chooses and validates the branch that a transaction takes.
  *
- * All compares, those of nested transactions too, see the state before the transaction. Then every
- * put and range on the taken path is checked, in order; if one fails nothing is applied, and the first
- * fault is told.
+ * All compares, including nested ones, see the state before the transaction. Each put and range on
+ * the chosen path is then validated in order. On the first error, nothing is applied.
  */
 import { type ByteString, type Revision, toByteString } from '@conclave/base';
 import type { PutRequest, RangeRequest, RequestOp, TxnRequest } from '@conclave/wire';
@@ -46,7 +45,7 @@ export function takePath(
 
 export type LeaseExists = (id: bigint) => boolean;
 
-/** The store as the transaction begins. */
+/** The store's state at the start of the transaction. */
 export interface Begin {
   readonly index: KeyIndex;
   readonly revision: Revision;
@@ -54,7 +53,7 @@ export interface Begin {
   readonly answersAs37: boolean;
 }
 
-/** Null: the path may be applied. */
+/** Returns the first error, or null if the path can be applied. */
 export function checkPath(
   begin: Begin,
   path: Path,
@@ -65,10 +64,9 @@ export function checkPath(
 }
 
 /**
- * What the path has deleted so far. A put that wants the key's old value or lease must find the key
- * when its turn comes, too: etcd stops in the middle of applying such a transaction (a put with
- * ignore_value behind a deletion of its key) and crashes; here it is refused before it begins, behind
- * all that etcd finds before it crashes.
+ * Tracks the keys that a path has deleted so far. etcd crashes on a put with ignore_value or
+ * ignore_lease after a delete of the same key. Conclave rejects such a transaction before applying
+ * it, but after all the checks that etcd performs.
  */
 class Foreseen {
   readonly #deleted: KeyRange[] = [];
@@ -91,7 +89,7 @@ class Foreseen {
   }
 }
 
-/** False: a put finds nothing any more of what it takes from its key. */
+/** Returns false if a put needs the value or lease of a key that the path has deleted. */
 function foresee(path: Path, foreseen: Foreseen): boolean {
   let nested = 0;
   for (const { request } of path.ops) {
@@ -145,7 +143,7 @@ function checkRange(begin: Begin, request: RangeRequest): MvccErrorCode | null {
   return request.revision < begin.compactRevision ? 'compacted' : null;
 }
 
-/** `ignore_value` and `ignore_lease` take from the key what they do not bring. */
+/** A put with `ignore_value` or `ignore_lease` requires the key to exist. */
 export function needsMissingKey(begin: Begin, put: PutRequest): MvccErrorCode | null {
   if (!put.ignoreValue && !put.ignoreLease) return null;
   const history = begin.index.get(toByteString(put.key));

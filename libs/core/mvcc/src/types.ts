@@ -6,36 +6,33 @@ import type { KeyHistory } from './key-history.js';
 import type { OutlineEvents } from './outline-build.js';
 import type { TreeLevel } from './outline.js';
 
-/**
- * The surface of the multi-version store. Implemented by `KvStore` in this room; used by
- * `statemachine` (apply), `api` (reads) and `watch` (history).
- */
+/** The data types of the store's requests, results and events. */
 
-/** One version of a key, as the index in memory holds it: everything but the value. */
+/** One version of a key as the key index holds it, without the value. */
 export interface Version {
   readonly main: Revision;
   readonly sub: number;
   readonly create: Revision;
-  /** 1 for the first put of a generation; 0 for a tombstone. */
+  /** 1 for the first put of a generation, and 0 for a tombstone. */
   readonly version: number;
-  /** 0n: none. */
+  /** 0n if the key has no lease. */
   readonly lease: bigint;
   readonly tombstone: boolean;
 }
 
-/** One change, in the order it was made. */
+/** A change to one key. */
 export interface MvccEvent {
   readonly type: 'put' | 'delete';
   readonly key: ByteString;
   readonly main: Revision;
   readonly sub: number;
-  /** Put: the stored KeyValue, encoded. Delete: a KeyValue with key and mod_revision, encoded. */
+  /** The encoded KeyValue. For a delete, it contains only the key and mod_revision. */
   readonly kv: Uint8Array;
-  /** Put: create revision == main means the key was created. 0 for a delete. */
+  /** Equals `main` if the put created the key. 0 for a delete. */
   readonly create: Revision;
   /**
-   * The key's version before revision `main` (that is what a watch calls prev_kv), null if there was
-   * none: the event creates the key, also where the same transaction deleted it first.
+   * The key's version before revision `main`, which a watch reports as prev_kv. Null if the event
+   * creates the key, even if the same transaction deleted it first.
    */
   readonly previous: Version | null;
 }
@@ -50,17 +47,17 @@ export type MvccErrorCode =
 export type RangeResult =
   | {
       readonly ok: true;
-      /** Current revision of the store when read (not the one asked for). */
+      /** The store's revision at the time of the read, not the requested revision. */
       readonly revision: Revision;
-      /** A RangeResponse without its header: kvs, more, count. */
+      /** The encoded RangeResponse without its header. */
       readonly body: Uint8Array;
       readonly count: number;
-      /** The body, if it is long and was asked for so; `body` is empty then. */
+      /** The chunked body of a large response, if the caller accepts one. `body` is then empty. */
       readonly long?: LongMessage;
     }
   | { readonly ok: false; readonly code: MvccErrorCode };
 
-/** What changed which lease holds a key; 0n for none. */
+/** A change of the lease that a key is attached to. 0n means no lease. */
 export interface LeaseMove {
   readonly key: ByteString;
   readonly from: bigint;
@@ -74,7 +71,7 @@ export type WriteResult =
       readonly revision: Revision;
       /** The response message without its header. */
       readonly body: Uint8Array;
-      /** In order; empty if nothing was modified. All have `main === revision`. */
+      /** In order, and all with `main === revision`. Empty if nothing was modified. */
       readonly events: readonly MvccEvent[];
       readonly leaseMoves: readonly LeaseMove[];
     }
@@ -84,7 +81,7 @@ export type WriteRequest =
   | { readonly type: 'put'; readonly request: PutRequest }
   | { readonly type: 'delete-range'; readonly request: DeleteRangeRequest }
   | { readonly type: 'txn'; readonly request: TxnRequest }
-  /** Lease revoke or expiry: deletes the keys (sorted here) in one revision. */
+  /** Deletes the keys in key order in one revision, when a lease is revoked or expires. */
   | { readonly type: 'delete-keys'; readonly keys: readonly ByteString[] };
 
 export type HashResult =
@@ -98,7 +95,7 @@ export type HashResult =
   | { readonly ok: false; readonly code: MvccErrorCode };
 
 export interface HistoryEvent extends MvccEvent {
-  /** Null when not asked for, the key was created, or that revision is compacted. Encoded KeyValue. */
+  /** The encoded previous KeyValue. Null if not requested, compacted, or the key was created. */
   readonly prevKv: Uint8Array | null;
 }
 
@@ -114,22 +111,21 @@ export type HistoryResult =
   | { readonly ok: false; readonly code: 'compacted'; readonly compactRevision: Revision };
 
 export interface Store {
-  /** 1 at birth. */
+  /** 1 for a new store. */
   readonly revision: Revision;
   /** -1 if never compacted. */
   readonly compactRevision: Revision;
   readonly keyCount: number;
   /**
-   * The `keyHash` of each key that changed behind `revision`, in four bytes, the lowest first; null: not all
-   * are known any more.
+   * Returns the 4-byte little-endian `keyHash` of each key that changed after `revision`, or null
+   * if some of those changes are no longer recorded.
    */
   changedSince(revision: Revision): Uint8Array | null;
 
   /**
-   * Answers a Range (all options of it) at the present moment; the request was validated.
-   * `done` runs before `range` returns when everything is in memory and small, else in a later turn;
-   * long work is cut into slices. The result is of one revision. With `glob` the store has no keys
-   * but those that match. `takesLong`: a body of many bytes may come in pieces.
+   * Serves a validated Range at a single revision. `done` runs synchronously if the result is small
+   * and in memory. Longer reads run in slices. If `glob` is set, keys that do not match are
+   * ignored. If `acceptsChunks` is set, a large body may be returned in chunks.
    */
   range(
     request: RangeRequest,
@@ -138,57 +134,53 @@ export interface Store {
     takesLong?: boolean,
   ): void;
 
-  /** Of the tree of keys at a revision, 0: the newest. Answers how to stop the walk for it. */
+  /** Builds an outline at `revision`, or at the current one if 0. Returns a cancel function. */
   outline(level: TreeLevel, revision: Revision, events: OutlineEvents): () => void;
 
-  /** A read-only Txn (every op of both branches is a range), like `range`. */
+  /** Serves a transaction that contains only ranges. It runs like `range`. */
   readTxn(request: TxnRequest, done: (result: WriteResult) => void): void;
 
   /**
-   * Sees to it that `write` can run without I/O. True: it can, now. False: `ready` is called once
-   * what is missing was read (call `write` then, with nothing applied in between).
+   * Loads the records that `write` needs. Returns true if they are already in memory. Otherwise
+   * calls `ready` when they are. No other write may be applied in between.
    */
   prefetch(request: WriteRequest, ready: () => void): boolean;
 
-  /** Applies at revision + 1. `leaseExists` answers from the lease room. Deterministic. */
+  /** Applies a write at revision + 1. The result is deterministic. */
   write(request: WriteRequest, leaseExists: (id: bigint) => boolean): WriteResult;
 
-  /** Logical compaction, immediate. Physical work follows in `compactionStep`s. */
+  /** Sets the compact revision immediately. `compactionStep` does the physical work later. */
   compact(
     revision: Revision,
   ): { readonly ok: true } | { readonly ok: false; readonly code: MvccErrorCode };
-  /** One bounded slice of physical compaction (adds rows to the next `takeOps`); false: none left. */
+  /** Does one step of physical compaction for the next `takeOps`. Returns false when done. */
   compactionStep(): boolean;
-  /** Versions that physical compaction dropped so far; it only grows. */
+  /** The total number of versions that physical compaction has dropped. */
   readonly droppedVersions: number;
-  /** Called once the physical part of the compaction at `revision` is in a finished batch. */
+  /** Calls `done` when the physical compaction at `revision` is in a finished batch. */
   whenCompacted(revision: Revision, done: () => void): void;
 
   /**
-   * Rows to write since the last call: value rows, one packed index row, compaction deletes, meta
-   * rows of this room. They stay served from memory until `opsDone` (one batch in flight).
+   * Returns the engine operations since the last call. Their versions are served from memory until
+   * `opsDone`. Only one batch may be in flight.
    */
   takeOps(): readonly EngineOp[];
   opsDone(): void;
-  /** Bytes and entries held only because their batch has not finished. */
+  /** Estimated memory held by unfinished batches. */
   readonly overlayBytes: number;
 
   hashKv(revision: Revision, done: (result: HashResult) => void): void;
-  /** What `hashKv` was at the last compactions, made by each of them: members compare these. */
+  /** The hashes computed by recent compactions, oldest first. Members compare them. */
   readonly compactionHashes: readonly CompactionHash[];
 
   /**
-   * Events with lo <= main, in order, of keys in [key, end) (end null: to the end; '' as end: just
-   * `key`), at most `limit` revisions' worth of rows a call; always whole revisions. `next` is where
-   * to go on; next > revision means: caught up with `revision`. Compacted: lo <= compactRevision
-   * where something is gone (lo === compactRevision is allowed).
+   * Reads the events in `ranges` for up to `limit` complete revisions starting at `lo`, in order.
+   * `next` is the revision to continue from, and exceeds `revision` once the reader has caught up.
+   * Fails with `compacted` if lo < compactRevision.
    */
   history(query: HistoryQuery, done: (result: HistoryResult) => void): void;
 
-  /**
-   * Visits the histories of at most `max` keys from `from` on and before `end`, until `visit` answers false.
-   * Answers the key to go on from; null: that was all, or `visit` ended it.
-   */
+  /** Walks the key index. See `KeyIndex.walk`. */
   walk(
     from: ByteString,
     end: ByteString | null,
@@ -196,11 +188,11 @@ export interface Store {
     visit: (history: KeyHistory) => boolean,
   ): ByteString | null;
 
-  /** The record of a version known from an event's `previous`, for prev_kv. Null: compacted. */
+  /** Reads the record of an event's `previous` version. The result is null if it is compacted. */
   record(version: Version, key: ByteString, done: (kv: Uint8Array | null) => void): void;
 }
 
-/** Half-open; `end === null` to the end. A single key k is [k, k + '\0'). */
+/** The range `[key, end)`. A null `end` is unbounded. A single key k is [k, k + '\0'). */
 export interface KeyRange {
   readonly key: ByteString;
   readonly end: ByteString | null;

@@ -1,8 +1,6 @@
-/**
- * Base-128 numbers as protobuf writes them, for safe integers >= 0 and for 64-bit ids.
- */
+/** Protobuf varints for non-negative safe integers and 64-bit IDs. */
 
-/** Bytes that `writeVarint` writes for `n`, an integer in [0, 2^53). */
+/** Returns the encoded size of `n`, an integer in [0, 2^53). */
 export function varintSize(n: number): number {
   let size = 1;
   while (n >= 128) {
@@ -26,7 +24,7 @@ export function writeVarint(out: Uint8Array, at: number, n: number): number {
   return at;
 }
 
-/** Bytes of a 64-bit id, negative ones as their two's complement. */
+/** Returns the encoded size of a 64-bit ID. Negative IDs use two's complement. */
 export function idSize(id: bigint): number {
   let rest = BigInt.asUintN(64, id);
   let size = 1;
@@ -41,7 +39,7 @@ export function writeId(out: Uint8Array, at: number, id: bigint): number {
   return at;
 }
 
-/** Reads the numbers of one row of our own, in order. */
+/** Reads consecutive varints from a row. */
 export class VarintReader {
   readonly bytes: Uint8Array;
   at: number;
@@ -55,7 +53,7 @@ export class VarintReader {
     return this.at >= this.bytes.length;
   }
 
-  /** An integer in [0, 2^53); NaN if the bytes end inside it or it is larger. */
+  /** Returns an integer in [0, 2^53), or NaN if the varint is truncated or too large. */
   next(): number {
     let n = 0;
     let unit = 1;

@@ -1,9 +1,9 @@
 /**
- * One write: a put, a deletion or a whole transaction, at the revision after the store's own.
+ * Executes one put, delete or transaction at the store's next revision.
  *
- * Everything was checked and prefetched before the first change, so nothing here can fail half way:
- * changes go into the index and the overlay as they are made, and ranges see them. All share
- * one main revision, with subs 0, 1, 2, ... in the order they are made.
+ * The request has been validated and prefetched, so it cannot fail partway. Each change goes
+ * directly into the key index and the overlay, where later ranges see it. All changes share one
+ * main revision and have consecutive sub revisions starting at 0.
  */
 import {
   type ByteString,
@@ -43,12 +43,12 @@ export class WriteTxn {
     this.#main = state.revision + 1;
   }
 
-  /** The revision as seen from inside: moved by the first change. */
+  /** The revision visible inside the transaction. The first change increments it. */
   get revision(): Revision {
     return this.#sub === 0 ? this.#begin : this.#main;
   }
 
-  /** Answers the record before, if the request asks for it and there was one. */
+  /** Returns the previous record if the request sets `prev_kv` and the key existed. */
   put(request: PutRequest): Uint8Array | null {
     this.#state.counts.puts++;
     const key = toByteString(request.key);
@@ -93,7 +93,7 @@ export class WriteTxn {
     return request.prevKv ? previous : null;
   }
 
-  /** Deletes all keys of the range; answers the records before, if asked for. */
+  /** Deletes the keys in the range. Returns their previous records if `prevKv` is set. */
   deleteRange(range: KeyRange | null, point: boolean, prevKv: boolean): DeletedKeys {
     this.#state.counts.deletes++;
     const { index } = this.#state;
@@ -103,7 +103,7 @@ export class WriteTxn {
       const history = index.get(range.key);
       if (history !== undefined) this.#deleteAlive(history, prevKv, previous);
     } else if (range !== null) {
-      // A tombstone more leaves the index as it is, so the walk may go on over it.
+      // Appending a tombstone does not change the index structure, so it is safe during the walk.
       index.walk(range.key, range.end, Number.MAX_SAFE_INTEGER, (history) => {
         this.#deleteAlive(history, prevKv, previous);
         return true;
@@ -118,7 +118,7 @@ export class WriteTxn {
     }
   }
 
-  /** Runs the ops of a checked path; answers the TxnResponse's body. */
+  /** Runs the operations of a validated path and returns the TxnResponse body. */
   run(path: Path, nested: boolean): Uint8Array {
     const responses: Uint8Array[] = [];
     let paths = 0;
@@ -148,7 +148,7 @@ export class WriteTxn {
     return txnBody(nested, path.succeeded, responses);
   }
 
-  /** A range inside the transaction, which sees its changes so far. */
+  /** Serves a range that sees the transaction's changes so far. */
   range(request: RangeRequest): Uint8Array {
     this.#state.counts.ranges++;
     const plan = known(planRange(request));
@@ -215,7 +215,9 @@ export class WriteTxn {
     this.#state.changed.add(hash, this.#main);
   }
 
-  /** What an event calls the version before: the one before this whole revision; none of a creation. */
+  /**
+   * Returns an event's previous version: the one before this main revision, or null on creation.
+   */
   #settled(history: KeyHistory, before: Version | null): Version | null {
     if (before === null || history.mainAt(history.length - 1) < this.#main) return before;
     const at = history.aliveAt(this.#begin);

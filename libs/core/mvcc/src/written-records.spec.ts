@@ -5,7 +5,7 @@ import { WrittenRecords } from './written-records.js';
 const seed = seedOf(process.env);
 
 describe('WrittenRecords', () => {
-  it(`answers what was written last or nothing, whatever gaps there are (SEED=${seed})`, () => {
+  it(`returns the written record or null when revisions have gaps (SEED=${seed})`, () => {
     const random = new Random(seed);
     const written = new WrittenRecords(4_000);
     const model = new Map<string, Uint8Array>();
@@ -25,7 +25,7 @@ describe('WrittenRecords', () => {
     }
   });
 
-  it('stays within its bound, and drops the oldest first', () => {
+  it('stays within its size limit and evicts the oldest records first', () => {
     const written = new WrittenRecords(8_000);
     for (let main = 1; main <= 1_000; main++) written.add(main, 0, new Uint8Array(100));
     let held = 0;
@@ -36,7 +36,7 @@ describe('WrittenRecords', () => {
     expect(written.get(1_000 - held, 0)).toBeNull();
   });
 
-  it('keeps nothing without room, and no record larger than a segment', () => {
+  it('caches nothing at size 0, and no record larger than a segment', () => {
     const none = new WrittenRecords(0);
     none.add(2, 0, new Uint8Array(1));
     expect(none.get(2, 0)).toBeNull();
@@ -47,7 +47,7 @@ describe('WrittenRecords', () => {
     expect(small.get(3, 0)).toHaveLength(100);
   });
 
-  it('holds a copy: what becomes of the array it was given is no matter', () => {
+  it('stores a copy of the record', () => {
     const written = new WrittenRecords(800);
     const record = new Uint8Array([1, 2, 3]);
     written.add(2, 0, record);

@@ -1,26 +1,26 @@
 /**
- * The records written last, within a bound of bytes: what is read is mostly what was just written.
+ * A size-bounded cache of the most recently written records, which are the most likely to be read.
  *
- * A first-in, first-out list of segments, each one array of bytes with numbers that say what is where.
- * So a record costs one copy and three numbers, no object of its own that a garbage collector would have
- * to move twice and then find again; and to forget is to drop a segment. A record read often and written
- * long ago lives in the `RecordCache` instead.
+ * It is a FIFO list of segments, each with one buffer and arrays of positions. A record costs one
+ * copy and three numbers, and no object for the garbage collector to trace. Eviction drops a whole
+ * segment. Older records that are read often live in the `RecordCache` instead.
  *
- * Invariants: records come in order of (main, sub); segments are never empty; nothing is changed in place.
+ * Invariants: records are added in (main, sub) order. Segments are never empty. Stored bytes are
+ * never modified.
  */
 import { type Revision, assert } from '@conclave/base';
 
 const SEGMENT_BYTES_MAX = 256 * 1024;
-/** At least so many segments, so that one that goes takes little with it. */
+/** The minimum number of segments, so that one eviction drops a small share of the cache. */
 const SEGMENTS_MIN = 8;
-/** Three numbers a record. */
+/** Three numbers per record. */
 const PLACE_BYTES = 24;
 
 interface Segment {
   readonly bytes: Uint8Array;
   readonly mains: Revision[];
   readonly subs: number[];
-  /** Where record i ends; it begins where the one before ends. */
+  /** The end offset of each record, which is also the start of the next. */
   readonly ends: number[];
   used: number;
 }
@@ -40,7 +40,7 @@ export class WrittenRecords {
     return this.#bytes;
   }
 
-  /** Copies a record in; one too large for a segment is not kept. */
+  /** Caches a copy of the record, unless it is larger than a segment. */
   add(main: Revision, sub: number, record: Uint8Array): void {
     const { length } = record;
     if (length > this.#segmentBytes) return;
@@ -59,7 +59,7 @@ export class WrittenRecords {
     this.#bytes += PLACE_BYTES;
   }
 
-  /** A view of the record, not to be kept for long: it holds its whole segment. */
+  /** Returns a view of the record. Do not retain it, because it references the whole segment. */
   get(main: Revision, sub: number): Uint8Array | null {
     const segment = this.#segmentOf(main, sub);
     if (segment === null) return null;
@@ -87,7 +87,7 @@ export class WrittenRecords {
     return segment;
   }
 
-  /** The last segment that begins at or before (main, sub). */
+  /** Returns the last segment that starts at or before (main, sub). */
   #segmentOf(main: Revision, sub: number): Segment | null {
     let lo = 0;
     let hi = this.#segments.length;
@@ -100,13 +100,13 @@ export class WrittenRecords {
   }
 }
 
-/** How record `at` sorts to (main, sub). */
+/** Compares the revision of record `at` with (main, sub). */
 function order(segment: Segment, at: number, main: Revision, sub: number): number {
   const byMain = (segment.mains[at] as Revision) - main;
   return byMain !== 0 ? byMain : (segment.subs[at] as number) - sub;
 }
 
-/** -1: it is not there. Looks first where it is if each revision wrote one record. */
+/** Returns the record's position, or -1. The first guess assumes one record per revision. */
 function placeOf(segment: Segment, main: Revision, sub: number): number {
   const { mains } = segment;
   const guess = main - (mains[0] as Revision);

@@ -1,7 +1,6 @@
 /**
- * A second store, written as plainly as the specification reads: one list of all versions ever
- * made, searched from end to end for every question. Slow on purpose, and shares no code with the
- * real one.
+ * A reference model of the store: one list of all versions, scanned for every query. It favors
+ * simplicity over speed and shares no code with the real store.
  */
 import { type ByteString, crc32c, encodeUtf8, fromByteString, toByteString } from '@conclave/base';
 import {
@@ -70,7 +69,7 @@ export class NaiveStore {
     return copy;
   }
 
-  /** Keys alive at `revision`, in key order. */
+  /** Returns the live keys at `revision`, in key order. */
   alive(revision: number): NaiveRow[] {
     const newest = new Map<ByteString, NaiveRow>();
     for (const row of this.rows) if (row.main <= revision) newest.set(row.key, row);
@@ -79,7 +78,7 @@ export class NaiveStore {
       .sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));
   }
 
-  /** Versions that etcd has stored after the compaction, `lenient`: and all of that revision. */
+  /** Returns the versions that etcd retains. `lenient` adds all those at the compact revision. */
   stored(lenient: boolean): NaiveRow[] {
     const c = this.compactRevision;
     const kept = new Set(this.alive(c));
@@ -186,7 +185,7 @@ export class NaiveStore {
     return hash;
   }
 
-  /** The value that a watch calls previous; null: none, or compacted. */
+  /** Returns a watch event's previous value, or null if there is none or it was compacted. */
   before(row: NaiveRow): NaiveRow | null {
     if (row.create === row.main || row.main - 1 < this.compactRevision) return null;
     return this.alive(row.main - 1).find((other) => other.key === row.key) ?? null;
@@ -286,7 +285,7 @@ export class NaiveStore {
     }
   }
 
-  /** `begin`: the revision before the transaction; this store stands at the one behind it. */
+  /** `begin` is the revision before the transaction. This store is already at `begin + 1`. */
   #run(path: NaivePath, begin: number): TxnResponse {
     const changed = (): number => (this.rows.at(-1)?.main === begin + 1 ? begin + 1 : begin);
     const responses = path.ops.map(({ op, nested }): ResponseOp => {

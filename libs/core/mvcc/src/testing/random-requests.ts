@@ -1,8 +1,9 @@
 /**
- * Random requests for tests: few keys, so that they meet; every option; nested transactions.
+ * Generates random requests with every option and with nested transactions. The key set is small,
+ * so that requests overlap.
  *
- * Shapes that the API refuses may be made (two puts of one key in a transaction): the caller sorts
- * them out. Sort options are always known ones.
+ * The caller must filter out requests that the API rejects, such as two puts of one key in a
+ * transaction. Sort options are always valid.
  */
 import { type Random, encodeUtf8, fromByteString } from '@conclave/base';
 import {
@@ -20,12 +21,12 @@ export const KEYS: readonly string[] = [
 
 export class RandomRequests {
   readonly #random: Random;
-  /** Leases a put may name; some need not exist. */
+  /** Lease IDs for puts. They need not exist. */
   leases: readonly bigint[] = [];
-  /** Where the store stands, for revisions to ask for. */
+  /** The store's revisions, which requested revisions are chosen around. */
   revision = 1;
   compactRevision = -1;
-  /** Sort targets other than KEY inside transactions too. */
+  /** Whether ranges in transactions use sort targets other than KEY. */
   anySortInTxn = true;
 
   constructor(random: Random) {
@@ -36,7 +37,7 @@ export class RandomRequests {
     return fromByteString(this.#random.pick(KEYS));
   }
 
-  /** Empty, to the end, or some key, which may be at or below the other end. */
+  /** Returns an empty end, the end of the key space, or a key, which may be below the start. */
   rangeEnd(): Uint8Array {
     const random = this.#random;
     if (random.chance(0.3)) return new Uint8Array(0);
@@ -150,7 +151,7 @@ export class RandomRequests {
     return { $case: 'requestTxn', requestTxn: this.txn(depth + 1) };
   }
 
-  /** A transaction of ranges and compares only. */
+  /** Returns a read-only transaction. */
   readTxn(): TxnRequest {
     const random = this.#random;
     const ops = (): RequestOp[] =>
@@ -167,14 +168,14 @@ export class RandomRequests {
   }
 }
 
-/** Whether every op of both branches is a range: such a transaction is a read. */
+/** Reports whether every operation in both branches is a range. */
 export function isReadTxn(txn: TxnRequest): boolean {
   const ranges = (ops: readonly RequestOp[]): boolean =>
     ops.every((op) => op.request?.$case === 'requestRange');
   return ranges(txn.success) && ranges(txn.failure);
 }
 
-/** Takes ignore_value and ignore_lease away if there is a deletion: etcd itself would crash. */
+/** Clears ignore_value and ignore_lease if the transaction deletes, because etcd would crash. */
 export function withoutIgnore(txn: TxnRequest): TxnRequest {
   const puts: PutRequest[] = [];
   let deletes = false;

@@ -1,7 +1,4 @@
-/**
- * A KvStore on an engine in memory, for tests: asks and waits for the answer, writes batches, and
- * starts the store again from its rows.
- */
+/** Wraps a KvStore on an in-memory engine with synchronous methods for tests. */
 import { type ByteString, assert } from '@conclave/base';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import type { RangeRequest, TxnRequest } from '@conclave/wire';
@@ -21,7 +18,7 @@ export class StoreHarness {
   engine = new MemoryEngine(this.tasks);
   store: KvStore;
   readonly leases = new Set<bigint>();
-  /** Which keys each lease holds, kept from lease moves alone. */
+  /** The keys attached to each lease, derived only from lease moves. */
   readonly attached = new Map<bigint, Set<ByteString>>();
   readonly #options: Partial<KvOptions>;
 
@@ -30,7 +27,7 @@ export class StoreHarness {
     this.store = this.#open();
   }
 
-  /** Runs tasks until `start`'s answer arrives. */
+  /** Runs tasks until `start` delivers its result. */
   ask<T>(start: (done: (result: T) => void) => void): T {
     const answer: { result?: T } = {};
     start((result) => {
@@ -83,7 +80,7 @@ export class StoreHarness {
     return result;
   }
 
-  /** One batch into the engine. */
+  /** Writes one batch to the engine. */
   flush(): void {
     this.ask<null>((done) => {
       this.engine.write(this.store.takeOps(), (failure) => {
@@ -100,7 +97,7 @@ export class StoreHarness {
     this.flush();
   }
 
-  /** A new process on what the engine has: `flush` before, or the last writes are lost. */
+  /** Simulates a restart. Writes since the last `flush` are lost. */
   reopen(): void {
     this.tasks.clear();
     this.store = this.#open();
