@@ -1,4 +1,4 @@
-/** What the log can ask of the auth store: etcd's own requests. */
+/** The changes that a log entry can make to the auth store. They are etcd's requests. */
 import type {
   AuthRoleAddRequest,
   AuthRoleDeleteRequest,
@@ -11,7 +11,7 @@ import type {
   AuthUserRevokeRoleRequest,
 } from '@conclave/wire';
 
-/** Passwords come as the base64 of their hash; one in clear text is never looked at. */
+/** Passwords arrive as base64-encoded hashes. The clear-text field is ignored. */
 export type AuthChange =
   | { readonly type: 'enable' }
   | { readonly type: 'disable' }

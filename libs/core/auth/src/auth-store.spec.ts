@@ -37,7 +37,7 @@ function grantRole(user: string, role: string): AuthChange {
   return { type: 'user-grant-role', request: { user, role } };
 }
 
-/** A store with these changes made, none of which may fail. */
+/** Returns a store with these changes applied. All of them must succeed. */
 function storeOf(...changes: readonly AuthChange[]): AuthStore {
   const store = new AuthStore();
   for (const change of changes) expect(store.change(change)).toBeNull();
@@ -47,18 +47,18 @@ function storeOf(...changes: readonly AuthChange[]): AuthStore {
 const ROOT_USER = [addUser('root'), grantRole('root', 'root')] as const;
 
 describe('AuthStore', () => {
-  test('cannot be enabled without user root in role root', () => {
+  test('cannot be enabled unless the root user has the root role', () => {
     const store = new AuthStore();
     expect(store.change({ type: 'enable' })).toBe('root-user-missing');
     store.change(addUser('root'));
     expect(store.change({ type: 'enable' })).toBe('root-role-missing');
-    // The role needs no object of its own.
+    // The root role does not have to be created.
     expect(store.change(grantRole('root', 'root'))).toBeNull();
     expect(store.change({ type: 'enable' })).toBeNull();
     expect(store.enabled).toBe(true);
   });
 
-  test('while enabled neither root nor its role can be taken away; afterwards they can', () => {
+  test('the root user and role can be removed only while authentication is disabled', () => {
     const store = storeOf(...ROOT_USER, addRole('root'), { type: 'enable' });
     const removals: AuthChange[] = [
       { type: 'user-revoke-role', request: { name: 'root', role: 'root' } },
@@ -70,7 +70,7 @@ describe('AuthStore', () => {
     for (const removal of removals) expect(store.change(removal)).toBeNull();
   });
 
-  test('the revision counts every change and disabling, not enabling or what changes nothing', () => {
+  test('changes and disabling increment the revision, but enabling and no-ops do not', () => {
     const store = storeOf(...ROOT_USER);
     expect(store.revision).toBe(3);
     store.change({ type: 'enable' });
@@ -115,13 +115,13 @@ describe('AuthStore', () => {
       },
       'permission-not-granted',
     ],
-  ] as const)('%j is refused: %s', (change, code) => {
+  ] as const)('rejects %j with %s', (change, code) => {
     const store = storeOf(addUser('ann'), addRole('reader'));
     expect(store.change(change)).toBe(code);
     expect(store.revision).toBe(3);
   });
 
-  test('granting the same range again replaces its type; another end is another permission', () => {
+  test('granting the same range replaces its type, and a different end adds a permission', () => {
     const store = storeOf(
       addRole('r'),
       grant('r', 'b'),
@@ -143,7 +143,7 @@ describe('AuthStore', () => {
     ]);
   });
 
-  test('deleting a role takes it, and its rights, from everybody who had it', () => {
+  test('deleting a role revokes it and its permissions from all users', () => {
     const store = storeOf(addUser('ann'), addRole('r'), grant('r', 'a'), grantRole('ann', 'r'));
     expect(store.rightsOf('ann')?.read.has('a')).toBe(true);
     store.change({ type: 'role-delete', request: { role: 'r' } });
@@ -152,8 +152,8 @@ describe('AuthStore', () => {
     expect(store.takeChanges().users).toContain('ann');
   });
 
-  test('users, roles and the roles of a user are listed in the order of their bytes', () => {
-    // U+FF5E sorts behind U+1F600 in UTF-16, and before it in UTF-8.
+  test('lists users and roles in byte order', () => {
+    // U+FF5E sorts after U+1F600 in UTF-16, but before it in UTF-8.
     const names = ['b', '\u{1f600}', 'a', '\uff5e'];
     const sorted = ['a', 'b', '\uff5e', '\u{1f600}'];
     const store = storeOf(...names.flatMap((name) => [addUser(name), addRole(name)]));
@@ -163,20 +163,20 @@ describe('AuthStore', () => {
     expect(store.user('a')?.roles).toEqual(sorted);
   });
 
-  test('a user without password keeps none, whatever hash comes with it', () => {
+  test('ignores the password hash of a no-password user', () => {
     const store = storeOf(addUser('ann', 'hash', true));
     const request = { name: 'ann', password: '', hashedPassword: encodeBase64(bytes('hash')) };
     store.change({ type: 'user-change-password', request });
     expect(store.user('ann')).toMatchObject({ password: EMPTY_BYTES, noPassword: true });
   });
 
-  test('a password in clear text, or a hash that is no base64, opens nothing', () => {
+  test('ignores a clear-text password and an invalid hash', () => {
     const request = AuthUserAddRequest.create({ name: 'ann', password: 'x', hashedPassword: '?' });
     const store = storeOf({ type: 'user-add', request });
     expect(store.user('ann')?.password).toEqual(EMPTY_BYTES);
   });
 
-  test('a permission of an unknown type is a right to nothing', () => {
+  test('a permission of an unknown type grants nothing', () => {
     const store = storeOf(
       addUser('ann'),
       addRole('r'),
@@ -188,10 +188,10 @@ describe('AuthStore', () => {
   });
 });
 
-describe('who may ask', () => {
+describe('caller checks', () => {
   const enabled = (): AuthStore => storeOf(...ROOT_USER, addUser('ann'), { type: 'enable' });
 
-  test('while authentication is off, everybody', () => {
+  test('accept every caller while authentication is disabled', () => {
     const store = storeOf(...ROOT_USER);
     expect(store.userRefusal({ username: '', revision: 0 })).toBeNull();
     expect(store.adminRefusal({ username: 'nobody', revision: 0 })).toBeNull();
@@ -202,19 +202,16 @@ describe('who may ask', () => {
     ['bob', 'user-not-found', 'user-not-found', 'permission-denied'],
     ['ann', null, 'permission-denied', 'rights'],
     ['root', null, null, 'rights'],
-  ])(
-    'while it is on, user %j: %s, as administrator %s, on keys %s',
-    (username, user, admin, keys) => {
-      const store = enabled();
-      const caller = { username, revision: store.revision };
-      expect(store.userRefusal(caller)).toBe(user);
-      expect(store.adminRefusal(caller)).toBe(admin);
-      const rights = store.keyRights(caller);
-      expect(typeof rights === 'string' ? rights : 'rights').toBe(keys);
-    },
-  );
+  ])('for user %j return %s (user), %s (admin) and %s (keys)', (username, user, admin, keys) => {
+    const store = enabled();
+    const caller = { username, revision: store.revision };
+    expect(store.userRefusal(caller)).toBe(user);
+    expect(store.adminRefusal(caller)).toBe(admin);
+    const rights = store.keyRights(caller);
+    expect(typeof rights === 'string' ? rights : 'rights').toBe(keys);
+  });
 
-  test('a caller known from before the last change asks again for keys, not for administration', () => {
+  test('an old auth revision is rejected for key requests but not for admin requests', () => {
     const store = enabled();
     const caller = { username: 'root', revision: store.revision - 1 };
     expect(store.keyRights(caller)).toBe('old-auth-revision');

@@ -1,13 +1,14 @@
 /**
- * Users, roles, and whether authentication is on: what the log has made of them.
+ * The replicated auth state: users, roles and whether authentication is enabled.
  *
- * Changed at apply only, alike on every member, with etcd's errors in etcd's order. The *revision* counts
- * changes: a request that was judged at an older one is refused, and its client asks again.
+ * It changes only at apply time, and reports etcd's errors in etcd's order. The auth revision
+ * counts changes. A request that was authenticated at an older revision is rejected, and the client
+ * retries. A user's permissions are the union of its roles' permissions, cached until the revision
+ * changes.
  *
- * What a user may do is the union of its roles' permissions, merged once and kept until the revision moves.
- *
- * Invariants: while authentication is on, user root exists and has role root; a user's roles are sorted, and
- * those other than root exist; a role's permissions are sorted by key and differ in key or end.
+ * Invariants: while authentication is enabled, the root user exists and has the root role. A user's
+ * roles are sorted, and all of them except root exist. A role's permissions are sorted by key and
+ * have distinct ranges.
  */
 import { EMPTY_BYTES, assert, compareBytes, equalBytes } from '@conclave/base';
 import { type KeyRange, RangeSet, keyRangeOf } from '@conclave/mvcc';
@@ -26,9 +27,9 @@ import { ALL_RIGHTS, type KeyRights } from './walker.js';
 
 export interface UserRecord {
   readonly name: string;
-  /** The text of its bcrypt hash; empty: nobody can log in with a password. */
+  /** The bcrypt hash. If it is empty, password login is impossible. */
   readonly password: Uint8Array;
-  /** Known by its certificate alone. */
+  /** True if the user can authenticate only with a certificate. */
   readonly noPassword: boolean;
   readonly roles: readonly string[];
 }
@@ -38,7 +39,7 @@ export interface RoleRecord {
   readonly permissions: readonly Permission[];
 }
 
-/** All that an `AuthStore` knows. */
+/** The complete contents of an `AuthStore`. */
 export interface AuthState {
   readonly enabled: boolean;
   readonly revision: number;
@@ -46,14 +47,14 @@ export interface AuthState {
   readonly roles: readonly RoleRecord[];
 }
 
-/** What changed since it was last asked for. */
+/** The changes since the last `takeChanges`. `head` covers `enabled` and the revision. */
 export interface AuthChanges {
   readonly users: ReadonlySet<string>;
   readonly roles: ReadonlySet<string>;
   readonly head: boolean;
 }
 
-/** etcd's auth store begins here. */
+/** The revision of a new auth store, as in etcd. */
 export const FIRST_AUTH_REVISION = 1;
 
 export class AuthStore {
@@ -83,7 +84,7 @@ export class AuthStore {
     return this.#enabled || (this.#isLoading && this.#wasEnabled);
   }
 
-  /** Nothing was ever changed: there is nothing to write. */
+  /** True if the store has never changed, so there is nothing to persist. */
   get isNew(): boolean {
     return this.#revision === FIRST_AUTH_REVISION;
   }
@@ -92,7 +93,7 @@ export class AuthStore {
     return this.#revision;
   }
 
-  /** Grows whenever anybody's rights may have changed; of this run of this member only. */
+  /** A local, unreplicated counter that increases whenever any permission may have changed. */
   get version(): number {
     return this.#version;
   }
@@ -105,17 +106,17 @@ export class AuthStore {
     return this.#roles.get(name) ?? null;
   }
 
-  /** Sorted. */
+  /** Sorted bytewise. */
   get userNames(): string[] {
     return sortedNames(this.#users.keys());
   }
 
-  /** Sorted. */
+  /** Sorted bytewise. */
   get roleNames(): string[] {
     return sortedNames(this.#roles.keys());
   }
 
-  /** What a user may do with keys; null: there is no such user. Kept: ask as often as you like. */
+  /** Returns a user's cached, merged permissions, or null if the user does not exist. */
   rightsOf(username: string): KeyRights | null {
     const kept = this.#rights.get(username);
     if (kept !== undefined) return kept;
@@ -126,28 +127,28 @@ export class AuthStore {
     return rights;
   }
 
-  /** Why the caller may not do what any user may; null: it may. */
+  /** Returns an error unless the caller is an existing user or authentication is disabled. */
   userRefusal({ username }: Caller): AuthErrorCode | null {
     if (!this.#enabled) return null;
     if (username === '') return 'user-empty';
     return this.#users.has(username) ? null : 'user-not-found';
   }
 
-  /** Why the caller may not do what takes role root; null: it may. Its revision is not looked at. */
+  /** Like `checkUser`, but also requires the root role. The caller's revision is not checked. */
   adminRefusal(caller: Caller): AuthErrorCode | null {
     const refusal = this.userRefusal(caller);
     if (refusal !== null || !this.#enabled) return refusal;
     return this.#users.get(caller.username)?.roles.includes(ROOT) ? null : 'permission-denied';
   }
 
-  /** The rights that a request on keys is judged by, or why there are none. Only while `enabled`. */
+  /** Returns the caller's permissions, or an error. Call it only while `enabled` is true. */
   keyRights({ username, revision }: Caller): KeyRights | AuthErrorCode {
     if (username === '') return 'user-empty';
     if (revision < this.#revision) return 'old-auth-revision';
     return this.rightsOf(username) ?? 'permission-denied';
   }
 
-  /** Carries out a committed change; null: done. */
+  /** Applies a committed change. Returns null on success. */
   change(change: AuthChange): AuthErrorCode | null {
     switch (change.type) {
       case 'enable':
@@ -175,7 +176,7 @@ export class AuthStore {
     }
   }
 
-  /** Those of another cluster take the place of all users and roles; refused, nothing has changed. */
+  /** Replaces all users and roles with those of another cluster. On error, nothing changes. */
   replace({ enabled, revision, users, roles }: AuthState): AuthErrorCode | null {
     const known = new Set([ROOT, ...roles.map((role) => role.name)]);
     if (users.some((user) => user.roles.some((role) => !known.has(role)))) return 'role-not-found';
@@ -200,7 +201,7 @@ export class AuthStore {
     return null;
   }
 
-  // ---- rows
+  // ---- persistence
 
   restoreUser(user: UserRecord): void {
     this.#users.set(user.name, user);
@@ -232,7 +233,7 @@ export class AuthStore {
     return changes;
   }
 
-  /** Forgets everything: another state takes its place. */
+  /** Discards all state before a load. */
   reset(): void {
     this.#wasEnabled = this.isEnforced;
     this.#isLoading = true;
@@ -286,7 +287,7 @@ export class AuthStore {
     return this.#putUser({ ...user, password });
   }
 
-  /** Role root needs no role object: its name is enough. */
+  /** The root role can be granted without having been created. */
   #grantRole(name: string, role: string): AuthErrorCode | null {
     const user = this.#users.get(name);
     if (user === undefined) return 'user-not-found';
@@ -327,7 +328,7 @@ export class AuthStore {
     if (!isSelection(perm)) return 'bad-auth-management';
     const role = this.#roles.get(name);
     if (role === undefined) return 'role-not-found';
-    // Copied: bytes of a decoded entry keep all of it in memory.
+    // Copy the keys, because views would keep the whole log entry in memory.
     const granted = { ...perm, key: perm.key.slice(), rangeEnd: perm.rangeEnd.slice() };
     const at = role.permissions.findIndex((held) => isSameRange(held, perm));
     const permissions = [...role.permissions];
@@ -373,9 +374,9 @@ export class AuthStore {
       assert(role !== undefined, 'a role that a user has is there');
       for (const { permType, key, rangeEnd } of role.permissions) {
         const range = keyRangeOf(key, rangeEnd);
-        // What selects no key by itself must not come to mean all of them.
+        // A permission that selects no key must not be interpreted as all keys.
         if (range === null || key.length === 0) continue;
-        // A number that etcd does not know yet is a right to nothing.
+        // An unknown permission type grants nothing.
         const both = permType === PermissionType.READWRITE;
         if (both || permType === PermissionType.READ) read.push(range);
         if (both || permType === PermissionType.WRITE) write.push(range);
@@ -385,7 +386,7 @@ export class AuthStore {
   }
 }
 
-/** What cannot be read is the hash of no password. */
+/** Invalid base64 yields an empty hash, which matches no password. */
 function hashOf(hashedPassword: string): Uint8Array {
   return decodeBase64(hashedPassword) ?? EMPTY_BYTES;
 }

@@ -1,6 +1,6 @@
 import { decodeBase64, decodeBase64Url, encodeBase64, encodeBase64Url } from './base64.js';
 
-test('base64 of every length and byte is what Node makes of it, both ways', () => {
+test('encodes and decodes like Node.js for every length', () => {
   for (let length = 0; length < 260; length++) {
     const bytes = Uint8Array.from({ length }, (_, i) => (i * 7 + length) & 0xff);
     const standard = Buffer.from(bytes).toString('base64');
@@ -12,6 +12,6 @@ test('base64 of every length and byte is what Node makes of it, both ways', () =
   }
 });
 
-test.each(['a', 'abc', 'ab=c', 'ab*=', 'a===', '-_8='])('%j is no base64', (text) => {
+test.each(['a', 'abc', 'ab=c', 'ab*=', 'a===', '-_8='])('rejects %j', (text) => {
   expect(decodeBase64(text)).toBeNull();
 });

@@ -1,4 +1,4 @@
-/** Base64 of passwords' hashes (`+/` with padding) and of the parts of a JWT (`-_` without). */
+/** Standard, padded base64 for password hashes, and unpadded base64url for JWTs. */
 
 const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789';
 const STANDARD = `${DIGITS}+/`;
@@ -13,14 +13,14 @@ export function encodeBase64Url(bytes: Uint8Array): string {
   return encode(bytes, URL_SAFE);
 }
 
-/** Null: that is no such text. */
+/** Returns null if the text is not valid base64. */
 export function decodeBase64(text: string): Uint8Array | null {
   if (text.length % 4 !== 0) return null;
   const padding = text.endsWith('==') ? 2 : text.endsWith('=') ? 1 : 0;
   return decode(text.slice(0, text.length - padding), STANDARD);
 }
 
-/** Null: that is no such text. */
+/** Returns null if the text is not valid base64url. */
 export function decodeBase64Url(text: string): Uint8Array | null {
   return decode(text, URL_SAFE);
 }

@@ -1,4 +1,4 @@
-/** Who may do what: users, roles, tokens, and the one walker of rights. Start at README.md. */
+/** Users, roles, tokens and permission checks. See README.md. */
 export type { AuthChange } from './auth-change.js';
 export {
   type AuthChanges,

@@ -10,7 +10,7 @@ const KEYS: JwtKeys = {
   },
 };
 
-/** A token with any header and claims, signed with the right key. */
+/** Returns a correctly signed token with an arbitrary header and claims. */
 function signed(head: unknown, claims: unknown): string {
   const part = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString('base64url');
   const text = `${part(head)}.${part(claims)}`;
@@ -21,7 +21,7 @@ const HEAD = { alg: 'HS256', typ: 'JWT' };
 const CLAIMS = { username: 'ann', revision: 7, exp: 1_000 };
 
 describe('a JWT', () => {
-  test('is what any other program makes of the same claims', () => {
+  test('uses the standard encoding', () => {
     const token = signJwt(KEYS, CLAIMS) as string;
     const [head = '', body = '', signature = ''] = token.split('.');
     const read = (part: string): unknown => JSON.parse(Buffer.from(part, 'base64url').toString());
@@ -30,13 +30,13 @@ describe('a JWT', () => {
     expect(signature).toBe(own);
   });
 
-  test('gives its claims until it ends', () => {
+  test('is valid until it expires', () => {
     const token = signed(HEAD, CLAIMS);
     expect(readJwt(KEYS, token, 999)).toEqual(CLAIMS);
     expect(readJwt(KEYS, token, 1_000)).toBeNull();
   });
 
-  test('may have no end, or a beginning', () => {
+  test('may omit exp and may set nbf', () => {
     const token = signed(HEAD, { username: 'ann', revision: 7, nbf: 10 });
     expect(readJwt(KEYS, token, 9)).toBeNull();
     expect(readJwt(KEYS, token, 10)).toEqual({ username: 'ann', revision: 7, exp: null });
@@ -53,28 +53,28 @@ describe('a JWT', () => {
     ['with a text for an end', { ...CLAIMS, exp: 'never' }],
     ['with a list of claims', [CLAIMS]],
     ['with nothing', null],
-  ])('well signed, but %s, is none, and does not end the member', (_what, claims) => {
+  ])('is rejected if it is correctly signed %s', (_what, claims) => {
     expect(readJwt(KEYS, signed(HEAD, claims), 0)).toBeNull();
   });
 
-  test('is judged by our algorithm, not by the one it names', () => {
+  test('is verified with the configured algorithm, not the one in its header', () => {
     expect(readJwt(KEYS, signed({ alg: 'none' }, CLAIMS), 0)).toBeNull();
     const [head, body] = signed(HEAD, CLAIMS).split('.');
     expect(readJwt(KEYS, `${head}.${body}.`, 0)).toBeNull();
   });
 
   test.each(['', '.', '..', 'a.b', 'a.b.c.d', 'abcdefghijklmnop.12', `${'a'.repeat(9_000)}.b.c`])(
-    '%.20s is none',
+    'is rejected if it is malformed: %.20s',
     (token) => expect(readJwt(KEYS, token, 0)).toBeNull(),
   );
 
-  test('of another key is none', () => {
+  test('is rejected if it was signed with another key', () => {
     const token = signed(HEAD, CLAIMS);
     const others: JwtKeys = { ...KEYS, verify: () => false };
     expect(readJwt(others, token, 0)).toBeNull();
   });
 
-  test('cannot be made with a public key alone', () => {
+  test('cannot be signed with only a public key', () => {
     expect(signJwt({ ...KEYS, sign: () => null }, CLAIMS)).toBeNull();
   });
 });

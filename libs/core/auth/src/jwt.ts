@@ -1,18 +1,18 @@
 /**
- * Tokens that carry their user, signed (RFC 7519): any member can judge one, also after a restart.
+ * Signs and verifies JSON Web Tokens (RFC 7519). Any member can verify one, even after a restart.
  *
- * The claims are etcd's: `username`, `revision` of the auth store when it was signed, `exp`. Nothing in a
- * token is looked at before its signature holds, under the one algorithm that the operator chose: what
- * its own header asks for counts for nothing. Claims of another shape make it no token, never an exception.
+ * The claims are etcd's: `username`, the auth `revision` at signing, and `exp`. The signature is
+ * verified before anything is parsed, and always with the configured algorithm, never the one named
+ * in the token. Malformed claims make the token invalid and do not throw.
  */
 import { NUMBER_MAX, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { decodeBase64Url, encodeBase64Url } from './base64.js';
 
-/** Keys of the operator; `node:crypto` or a double of it stands behind. */
+/** The configured signing keys, implemented with `node:crypto` in production. */
 export interface JwtKeys {
-  /** As in the header of a token: `RS256` and the like. */
+  /** The JWT algorithm name, such as `RS256`. */
   readonly algorithm: string;
-  /** Null: there is only a public key. */
+  /** Returns null if only a public key is configured. */
   sign(text: Uint8Array): Uint8Array | null;
   verify(text: Uint8Array, signature: Uint8Array): boolean;
 }
@@ -20,14 +20,14 @@ export interface JwtKeys {
 export interface JwtClaims {
   readonly username: string;
   readonly revision: number;
-  /** Seconds since 1970; null: it does not end. */
+  /** Unix time in seconds, or null if the token does not expire. */
   readonly exp: number | null;
 }
 
-/** Longer ones are not looked at. */
+/** Longer tokens are rejected without being verified. */
 const TOKEN_LENGTH_MAX = 8_192;
 
-/** Null: the keys cannot sign. */
+/** Returns null if the keys cannot sign. */
 export function signJwt(keys: JwtKeys, claims: JwtClaims): string | null {
   const head = encodeBase64Url(encodeUtf8(JSON.stringify({ alg: keys.algorithm, typ: 'JWT' })));
   const { exp, revision, username } = claims;
@@ -37,7 +37,7 @@ export function signJwt(keys: JwtKeys, claims: JwtClaims): string | null {
   return signature === null ? null : `${text}.${encodeBase64Url(signature)}`;
 }
 
-/** Null: it is no token of these keys, or has ended, or does not count yet. */
+/** Returns null if the token is invalid, expired or not yet valid. */
 export function readJwt(keys: JwtKeys, token: string, nowSeconds: number): JwtClaims | null {
   if (token.length > TOKEN_LENGTH_MAX) return null;
   const [head, body, signed, ...more] = token.split('.');
@@ -55,7 +55,7 @@ export function readJwt(keys: JwtKeys, token: string, nowSeconds: number): JwtCl
   return isTime(exp) && nowSeconds < exp ? { username, revision, exp } : null;
 }
 
-/** The JSON object in one part of a token; null: there is none. */
+/** Decodes one part of a token. Returns null if it is not a JSON object. */
 function objectIn(part: string): Readonly<Record<string, unknown>> | null {
   const bytes = decodeBase64Url(part);
   if (bytes === null) return null;

@@ -3,7 +3,7 @@ import { Tokens } from './tokens.js';
 const options = { ttlMs: 100, tokensMax: 3 };
 
 describe('Tokens', () => {
-  test('each use gives a token its whole time again; unused it ends', () => {
+  test('each use renews a token, and an unused token expires', () => {
     const tokens = new Tokens(options);
     tokens.add('t', 'ann', 0);
     expect(tokens.use('t', 99)).toBe('ann');
@@ -12,7 +12,7 @@ describe('Tokens', () => {
     expect(tokens.size).toBe(0);
   });
 
-  test('forgetting a user ends all of its tokens and nobody else’s', () => {
+  test("revokes only the given user's tokens", () => {
     const tokens = new Tokens(options);
     tokens.add('t1', 'ann', 0);
     tokens.add('t2', 'bob', 0);
@@ -21,7 +21,7 @@ describe('Tokens', () => {
     expect(['t1', 't2', 't3'].map((token) => tokens.use(token, 1))).toEqual([null, 'bob', null]);
   });
 
-  test('one too many takes the place of the oldest', () => {
+  test('evicts the oldest token at the limit', () => {
     const tokens = new Tokens(options);
     for (const token of ['t1', 't2', 't3', 't4']) tokens.add(token, 'ann', 0);
     expect(tokens.use('t1', 1)).toBeNull();
@@ -29,7 +29,7 @@ describe('Tokens', () => {
     expect(tokens.size).toBe(3);
   });
 
-  test('a token in use is not the one that is evicted', () => {
+  test('does not evict a token that is in use', () => {
     const tokens = new Tokens(options);
     for (const token of ['t1', 't2', 't3']) tokens.add(token, 'ann', 0);
     tokens.use('t1', 20);
@@ -49,7 +49,7 @@ describe('Tokens', () => {
     expect(reported).toEqual([[], ['local'], [], ['local']]);
   });
 
-  test('tokens that have ended do not pile up while others come', () => {
+  test('expired tokens do not accumulate', () => {
     const tokens = new Tokens({ ttlMs: 10, tokensMax: 100_000 });
     for (let i = 0; i < 10_000; i++) tokens.add(`t${i}`, 'ann', i);
     expect(tokens.size).toBeLessThan(2_000);

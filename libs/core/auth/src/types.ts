@@ -1,13 +1,13 @@
-/** Who asks, what can be wrong with it, and the one name that means more than others. */
+/** Callers, requests and error codes. */
 import type { WriteRequest } from '@conclave/mvcc';
 import type { RangeRequest } from '@conclave/wire';
 
-/** Named errors; `api` maps them to etcd's code and text. */
+/** The `api` package maps these to etcd's status codes and messages. */
 export type AuthErrorCode =
   | 'root-user-missing'
   | 'root-role-missing'
   | 'user-exists'
-  /** Also: authentication is on, and nobody says who asks. */
+  /** Also returned for an anonymous caller while authentication is enabled. */
   | 'user-empty'
   | 'user-not-found'
   | 'role-exists'
@@ -22,19 +22,19 @@ export type AuthErrorCode =
   | 'login-failed'
   | 'old-auth-revision';
 
-/** A user and a role. Authentication cannot be switched on unless this user has this role. */
+/** The name of the root user and of the root role. */
 export const ROOT = 'root';
 
-/** Who asks, and the revision of the auth store at which that was found out. */
+/** A user, and the auth revision at which the user was authenticated. */
 export interface Caller {
-  /** '': nobody said. */
+  /** Empty for an anonymous caller. */
   readonly username: string;
   readonly revision: number;
 }
 
 export const NOBODY: Caller = Object.freeze({ username: '', revision: 0 });
 
-/** Everything that names keys: reads as well as writes. */
+/** A request that reads or writes keys. */
 export type KeyRequest =
   | { readonly type: 'range'; readonly request: RangeRequest }
   | Exclude<WriteRequest, { readonly type: 'delete-keys' }>;

@@ -1,7 +1,7 @@
 /**
- * Random rights and random requests, transactions within transactions too, judged by the walker and by an
- * oracle without its cleverness: it lists what a request touches, and asks for each place on the keys where a
- * range begins or ends whether some permission alone holds it.
+ * Compares `allows` with a reference model on random permissions and requests. The model lists the
+ * ranges that a request accesses, and checks at every range boundary that some permission contains
+ * that key.
  */
 import { Random, type ByteString, fromByteString, toByteString } from '@conclave/base';
 import { RangeSet } from '@conclave/mvcc';
@@ -17,11 +17,11 @@ import {
 import type { KeyRequest } from './types.js';
 import { allows } from './walker.js';
 
-/** `[lo, hi)`, in byte strings; null: to the end. */
+/** The range `[lo, hi)`. A null `hi` is unbounded. */
 type Span = readonly [lo: ByteString, hi: ByteString | null];
 
 const POINTS = ['a', 'a\0', 'b', 'ba', 'c', 'd', 'e', 'e\xff', 'f'];
-/** Behind every point above: only ranges without an end hold it. */
+/** Sorts after all `POINTS`, so only unbounded ranges contain it. */
 const FAR = '\xff\xff\xff';
 const LEASES: ReadonlyMap<bigint, readonly ByteString[]> = new Map([
   [1n, []],
@@ -105,7 +105,7 @@ class Draw {
   }
 }
 
-/** Everything that a request reads and writes, whatever branch would be taken. */
+/** Returns the ranges that a request reads and writes in any branch. */
 function touched(asked: KeyRequest): { reads: Span[]; writes: Span[] } {
   const reads: Span[] = [];
   const writes: Span[] = [];
@@ -143,7 +143,7 @@ function holds([lo, hi]: Span, key: ByteString): boolean {
   return lo <= key && (hi === null || key < hi);
 }
 
-/** A gap between permissions begins where one of them ends, or where the request does. */
+/** A gap can start only at the end of a permission or at the start of the requested range. */
 function isCovered(asked: Span, grants: readonly Span[]): boolean {
   const places = [asked[0], FAR, ...grants.flatMap(([lo, hi]) => (hi === null ? [lo] : [lo, hi]))];
   return places
@@ -155,7 +155,7 @@ function setOf(grants: readonly Span[]): RangeSet {
   return new RangeSet(grants.map(([key, end]) => ({ key, end })));
 }
 
-test('the walker allows what every single permission, taken together, allows, and nothing else', () => {
+test('allows exactly the requests that the union of the permissions covers', () => {
   const seed = seedOf(process.env);
   const draw = new Draw(new Random(seed));
   const rounds = 20_000;
@@ -173,6 +173,6 @@ test('the walker allows what every single permission, taken together, allows, an
     }
     if (expected) allowed++;
   }
-  // Both answers were drawn often.
+  // Guards against a run in which nearly everything is denied.
   expect(allowed).toBeGreaterThan(rounds / 20);
 });

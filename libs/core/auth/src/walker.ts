@@ -1,21 +1,20 @@
 /**
- * The one place that says whether rights are enough for a request on keys. Range, Watch, Put, DeleteRange
- * and transactions, at whatever depth, go through here, so that no way to a key is forgotten.
+ * Checks whether a user's permissions allow a request on keys. Range, Put, DeleteRange and
+ * transactions at any depth all go through `allows`.
  *
- * To read a key takes a right to read it, in whatever way it is read: a range, a compare, a previous value.
- * To write or delete it takes a right to write. A lease ties keys together: whoever hangs a key on one, or
- * ends it, has a hand in all keys on it, and must be allowed to write them. What is none of these is denied.
+ * Any read of a key requires read permission, including a compare or a previous value. A put or
+ * delete requires write permission. Attaching a key to a lease, or revoking the lease, affects all
+ * of its keys and requires write permission on each. Anything else is denied.
  *
- * Both branches of a transaction are judged, whichever is taken, so that a refusal tells nothing about
- * what is stored. `ignore_value` and `ignore_lease` show nothing of a key but that it is there, which whoever
- * may write it can find out in other ways.
+ * Both branches of a transaction are checked, so a denial reveals nothing about the stored data.
+ * `ignore_value` and `ignore_lease` reveal only that a key exists, which a writer can learn anyway.
  */
 import { type ByteString, toByteString, unreachable } from '@conclave/base';
 import { RangeSet, keyRangeOf } from '@conclave/mvcc';
 import type { PutRequest, RequestOp, TxnRequest } from '@conclave/wire';
 import type { KeyRequest } from './types.js';
 
-/** The keys that a user may read, and those that it may write. */
+/** The keys that a user may read and write. */
 export interface KeyRights {
   readonly read: RangeSet;
   readonly write: RangeSet;
@@ -24,10 +23,10 @@ export interface KeyRights {
 const EVERY_KEY = new RangeSet([{ key: '', end: null }]);
 export const ALL_RIGHTS: KeyRights = Object.freeze({ read: EVERY_KEY, write: EVERY_KEY });
 
-/** The keys that hang on a lease; none if there is no such lease. */
+/** Returns the keys attached to a lease, or none if the lease does not exist. */
 export type KeysOfLease = (lease: bigint) => Iterable<ByteString>;
 
-/** Recursion is as deep as transactions nest, which whoever takes a request in has bounded. */
+/** Recurses into nested transactions. Request validation limits their depth. */
 export function allows(rights: KeyRights, asked: KeyRequest, keysOf: KeysOfLease): boolean {
   switch (asked.type) {
     case 'range':
@@ -45,7 +44,7 @@ export function allows(rights: KeyRights, asked: KeyRequest, keysOf: KeysOfLease
   }
 }
 
-/** Whether all keys on a lease are in `set`: to end it, to see them, or to hang one more on it. */
+/** Reports whether `set` contains every key that is attached to the lease. */
 export function coversLease(set: RangeSet, lease: bigint, keysOf: KeysOfLease): boolean {
   for (const key of keysOf(lease)) if (!set.has(key)) return false;
   return true;
@@ -60,7 +59,7 @@ function covers(set: RangeSet, { key, rangeEnd }: Selection): boolean {
   if (rangeEnd.length === 0) return set.has(toByteString(key));
   const range = keyRangeOf(key, rangeEnd);
   if (range !== null) return set.covers(range);
-  // It ends before it begins: nothing to be given away, and still no business of a user without the place.
+  // An empty range reveals nothing, but still requires permission between its bounds.
   return set.covers({ key: toByteString(rangeEnd), end: `${toByteString(key)}\0` });
 }
 

@@ -2,10 +2,9 @@ import { Random } from '@conclave/base';
 import { Lessor, MAX_TTL_SECONDS } from './index.js';
 
 /**
- * Random members take turns as primary over one log of grants, checkpoints and resets, as a leader
- * writes them; entries come late, get lost, and stay behind when the leader changes. Whatever happens:
- * no lease ends before its last answered renewal + TTL, and none lives longer without one than its TTL and, for
- * each change of leader, one checkpoint interval, the time entries were on their way, and the extension.
+ * Simulates leader changes over one log of checkpoints and resets, with delayed, lost and reordered
+ * proposals. No lease may expire before its last acknowledged renewal plus its TTL. Each leader
+ * change may extend a lease by at most a checkpoint interval, the proposal delay and the extension.
  */
 
 const OPTIONS = { minTtlSeconds: 1, maxTtlSeconds: MAX_TTL_SECONDS };
@@ -56,7 +55,7 @@ class LeaseCluster {
     }
   }
 
-  /** The new leader has some of the log to apply still, and does so before its own first entry. */
+  /** The new leader applies the rest of the log before its own first entry. */
   lead(member: number): void {
     this.lessor.demote();
     this.leader = member;
@@ -74,7 +73,7 @@ class LeaseCluster {
     this.pending.push({ entry, renews });
   }
 
-  /** Proposals reach the log in any order, late, in whatever term it is then; some resets never do. */
+  /** Appends proposals late and out of order, in the current term. Some resets are lost. */
   deliver(): void {
     const rest: typeof this.pending = [];
     for (const proposal of this.pending) {
@@ -113,7 +112,7 @@ class LeaseCluster {
   }
 }
 
-test('no lease ends early, and none lives on by changes of leader alone', () => {
+test('leader changes never expire a lease early or extend it indefinitely', () => {
   const seed = Number(process.env['SEED'] ?? 20_261_123);
   let ended = 0;
   for (let run = 0; run < 60; run++) {

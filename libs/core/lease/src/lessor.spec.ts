@@ -17,13 +17,13 @@ describe('grant', () => {
     [-5, 2],
     [600, 600],
     [MAX_TTL_SECONDS, MAX_TTL_SECONDS],
-  ])('TTL %d is granted as %d: the minimum replaces what is shorter', (asked, granted) => {
+  ])('grants TTL %d as %d', (asked, granted) => {
     const lessor = new Lessor(OPTIONS);
     expect(lessor.grant(7n, asked, 0)).toEqual({ ok: true, ttl: granted });
     expect(lessor.view(7n, 0)).toMatchObject({ id: 7n, ttl: granted, remaining: granted });
   });
 
-  test('a TTL above the largest is refused before the id is looked at', () => {
+  test('rejects a TTL above the maximum before checking the ID', () => {
     const lessor = new Lessor(OPTIONS);
     lessor.grant(7n, 10, 0);
     const refusal = { ok: false, code: 'lease-ttl-too-large' };
@@ -32,14 +32,14 @@ describe('grant', () => {
     expect(lessor.size).toBe(1);
   });
 
-  test('an id in use is refused and the lease stays as it is', () => {
+  test('rejects a duplicate ID and leaves the lease unchanged', () => {
     const lessor = primary();
     lessor.grant(7n, 10, 0);
     expect(lessor.grant(7n, 99, 5_000)).toEqual({ ok: false, code: 'lease-exists' });
     expect(lessor.view(7n, 5_000)).toMatchObject({ ttl: 10, remaining: 5 });
   });
 
-  test('negative ids are ids like any other; 0 is none', () => {
+  test('accepts negative IDs and rejects ID 0', () => {
     const lessor = new Lessor(OPTIONS);
     expect(lessor.grant(-1n, 10, 0).ok).toBe(true);
     expect(lessor.grant(0n, 10, 0)).toEqual({ ok: false, code: 'lease-not-found' });
@@ -49,7 +49,7 @@ describe('grant', () => {
 });
 
 describe('keys', () => {
-  test('the last put wins: a moved key is held by one lease only', () => {
+  test('a moved key is attached only to its new lease', () => {
     const lessor = new Lessor(OPTIONS);
     lessor.grant(1n, 10, 0);
     lessor.grant(2n, 10, 0);
@@ -61,25 +61,25 @@ describe('keys', () => {
     expect(lessor.view(2n, 0)?.keys).toEqual([]);
   });
 
-  test('revoke answers the keys sorted bytewise and forgets the lease', () => {
+  test('revoke removes the lease and returns its keys in byte order', () => {
     const lessor = new Lessor(OPTIONS);
     lessor.grant(1n, 10, 0);
     for (const key of ['b', 'a\xff', 'a', 'a\x00', '\xffz']) lessor.move(key, 0n, 1n);
     expect(lessor.revoke(1n)).toEqual(['a', 'a\x00', 'a\xff', 'b', '\xffz']);
     expect(lessor.exists(1n)).toBe(false);
     expect(lessor.revoke(1n)).toBeNull();
-    // The store deletes the keys afterwards and reports each as leaving the lease.
+    // The store then deletes the keys and reports each as detached.
     expect(() => lessor.move('a', 1n, 0n)).not.toThrow();
   });
 
-  test('a key that its lease does not hold, and a lease that is not there, are broken invariants', () => {
+  test('move asserts that the key is attached and the target lease exists', () => {
     const lessor = new Lessor(OPTIONS);
     lessor.grant(1n, 10, 0);
     expect(() => lessor.move('k', 1n, 0n)).toThrow('a key leaves the lease');
     expect(() => lessor.move('k', 0n, 9n)).toThrow('a key goes to a lease');
   });
 
-  test('rebuilding restores leases and attachments, and tells of a key without its lease', () => {
+  test('restores leases and attachments, and reports a key whose lease is missing', () => {
     const lessor = new Lessor(OPTIONS);
     lessor.restore(5n, 60);
     expect(lessor.attach('k', 5n)).toBe(true);
@@ -91,8 +91,8 @@ describe('keys', () => {
   });
 });
 
-describe('time, on the primary alone', () => {
-  test('a follower never expires and never renews, and shows the full TTL', () => {
+describe('deadlines', () => {
+  test('a follower does not expire or renew leases, and reports the full TTL', () => {
     const lessor = new Lessor(OPTIONS);
     lessor.grant(1n, 10, 0);
     expect(lessor.expired(1e12, 100, 1_000)).toEqual([]);
@@ -100,7 +100,7 @@ describe('time, on the primary alone', () => {
     expect(lessor.view(1n, 1e12)?.remaining).toBe(10);
   });
 
-  test('a lease ends at its deadline, not before, and a renewal starts the term again', () => {
+  test('a lease expires at its deadline, and a renewal restarts the TTL', () => {
     const lessor = primary();
     lessor.grant(1n, 10, 0);
     expect(lessor.expired(9_999, 100, 1_000)).toEqual([]);
@@ -109,7 +109,7 @@ describe('time, on the primary alone', () => {
     expect(lessor.expired(19_999, 100, 1_000)).toEqual([1n]);
   });
 
-  test('past its deadline a lease cannot be renewed even while the revoke is on its way', () => {
+  test('an expired lease cannot be renewed, even before it is revoked', () => {
     const lessor = primary();
     lessor.grant(1n, 10, 0);
     expect(lessor.renew(1n, 10_000)).toBe('expired');
@@ -118,14 +118,14 @@ describe('time, on the primary alone', () => {
     expect(lessor.renew(1n, 10_000)).toBe('not-found');
   });
 
-  test('remaining seconds are floored and go below zero', () => {
+  test('the remaining TTL is rounded down and can be negative', () => {
     const lessor = primary();
     lessor.grant(1n, 10, 0);
     const seen = [0, 1, 1_000, 9_001, 10_000, 10_001].map((now) => lessor.view(1n, now)?.remaining);
     expect(seen).toEqual([10, 9, 9, 0, 0, -1]);
   });
 
-  test('a lease is reported again only after the retry time, until it is revoked', () => {
+  test('an expired lease is reported once per retry interval until it is revoked', () => {
     const lessor = primary();
     lessor.grant(1n, 10, 0);
     expect(lessor.expired(10_000, 100, 5_000)).toEqual([1n]);
@@ -135,7 +135,7 @@ describe('time, on the primary alone', () => {
     expect(lessor.expired(99_999, 100, 5_000)).toEqual([]);
   });
 
-  test('at most `max` leases a pass, the longest overdue first, ties by id: none starves', () => {
+  test('reports at most `max` leases, longest overdue first and then by ID', () => {
     const lessor = primary();
     for (const [id, ttl] of [
       [9n, 10],
@@ -150,7 +150,7 @@ describe('time, on the primary alone', () => {
     expect(lessor.expired(20_000, 3, 60_000)).toEqual([]);
   });
 
-  test('ids come by deadline on the primary, by id elsewhere', () => {
+  test('lists IDs by deadline on the primary and by ID elsewhere', () => {
     const lessor = primary();
     lessor.grant(1n, 30, 0);
     lessor.grant(2n, 10, 0);
@@ -164,8 +164,8 @@ describe('time, on the primary alone', () => {
   });
 });
 
-describe('change of leader', () => {
-  test('a new primary gives each lease its full TTL and one election timeout more', () => {
+describe('leader change', () => {
+  test('a new primary gives each lease its full TTL plus the extension', () => {
     const lessor = new Lessor(OPTIONS);
     lessor.grant(1n, 10, 0);
     lessor.promote(500_000, 1_000);
@@ -173,7 +173,7 @@ describe('change of leader', () => {
     expect(lessor.expired(511_000, 100, 1_000)).toEqual([1n]);
   });
 
-  test('a renewal ends the extension: from then on the lease lives for its own term', () => {
+  test('a renewal discards the extension', () => {
     const lessor = new Lessor(OPTIONS);
     lessor.grant(1n, 10, 0);
     lessor.promote(0, 5_000);
@@ -182,7 +182,7 @@ describe('change of leader', () => {
     expect(lessor.expired(11_000, 100, 1_000)).toEqual([1n]);
   });
 
-  test('a demoted member, once primary again, forgets what it had reported', () => {
+  test('a member that is promoted again renews leases that it had reported as expired', () => {
     const lessor = primary();
     lessor.grant(1n, 10, 0);
     expect(lessor.expired(10_000, 1, 60_000)).toEqual([1n]);
@@ -193,7 +193,7 @@ describe('change of leader', () => {
     expect(lessor.expired(110_001, 1, 60_000)).toEqual([1n]);
   });
 
-  test('from 1,000 leases on, no second holds more than 750 ends; below, nothing is moved', () => {
+  test('spreads 1,000 or more leases to at most 750 expiries per second', () => {
     for (const [count, lastMs] of [
       [999, 10_000],
       [1_000, 11_000],
@@ -211,7 +211,7 @@ describe('change of leader', () => {
     }
   });
 
-  test('spreading keeps the order of deadlines and never moves one forward', () => {
+  test('spreading limits the expiry rate and never expires a lease early', () => {
     const seed = Number(process.env['SEED'] ?? 20_260_801);
     const random = new Random(seed);
     const lessor = new Lessor(OPTIONS);
@@ -239,14 +239,14 @@ describe('change of leader', () => {
 describe('checkpoints', () => {
   const MINUTE = 60_000;
 
-  /** Leads from time 0 with a checkpoint due every 5 minutes. */
+  /** Returns a primary, promoted at time 0, with a checkpoint interval of 5 minutes. */
   function checkpointing(): Lessor {
     const lessor = new Lessor(OPTIONS);
     lessor.promote(0, 0, 5 * MINUTE);
     return lessor;
   }
 
-  test('are due every interval, for leases that outlive the next one, rounded up', () => {
+  test('are due every interval for leases that outlive it, with the TTL rounded up', () => {
     const lessor = checkpointing();
     lessor.grant(1n, 3_600, 0);
     lessor.grant(2n, 300, 0);
@@ -257,7 +257,7 @@ describe('checkpoints', () => {
     expect(lessor.dueCheckpoints(10 * MINUTE + 1, 10)).toEqual([{ id: 1n, remaining: 3_000 }]);
   });
 
-  test('none are due without an interval, on a follower, or for a lease that went', () => {
+  test('are not due if disabled, on a follower, or for a revoked lease', () => {
     const off = primary();
     off.grant(1n, 3_600, 0);
     expect(off.dueCheckpoints(60 * MINUTE, 10)).toEqual([]);
@@ -270,7 +270,7 @@ describe('checkpoints', () => {
     expect(lessor.dueCheckpoints(60 * MINUTE, 10)).toEqual([]);
   });
 
-  test('at most `max` a time; the rest are due right after', () => {
+  test('are limited to `max` per call', () => {
     const lessor = checkpointing();
     for (let id = 1n; id <= 5n; id++) lessor.grant(id, 3_600, 0);
     expect(lessor.dueCheckpoints(6 * MINUTE, 3).length).toBe(3);
@@ -278,10 +278,10 @@ describe('checkpoints', () => {
     expect(lessor.dueCheckpoints(6 * MINUTE, 3).length).toBe(0);
   });
 
-  test('a look at many leases that have nothing to record goes over several passes', () => {
+  test('bound the scan when many leases need no checkpoint', () => {
     const lessor = new Lessor(OPTIONS);
     for (let id = 1n; id <= 500n; id++) lessor.grant(id, 3_600, 0);
-    // More time than the TTL is left of each: an extension of ten minutes is not used up.
+    // With the 10-minute extension, each lease still has more than its TTL left.
     lessor.promote(0, 10 * MINUTE, 5 * MINUTE);
     const looks = jest.spyOn(DeadlineHeap.prototype, 'peek');
     try {
@@ -293,7 +293,7 @@ describe('checkpoints', () => {
     expect(lessor.dueCheckpoints(11 * MINUTE, 10).length).toBe(10);
   });
 
-  test('a next primary gives what the checkpoint left, and one election timeout more', () => {
+  test('give a lease its remaining TTL plus the extension on a new primary', () => {
     const lessor = new Lessor(OPTIONS);
     lessor.grant(1n, 3_600, 0);
     expect(lessor.checkpoint(1n, 600, 0, 1)).toBe(true);
@@ -304,7 +304,7 @@ describe('checkpoints', () => {
     expect(lessor.expired(1_601_000, 10, 1_000)).toEqual([1n]);
   });
 
-  test('a lease with a checkpoint, or one on its way, is renewed only after a reset', () => {
+  test('block renewal until a reset, whether applied or only proposed', () => {
     const lessor = checkpointing();
     lessor.grant(1n, 3_600, 0, 10);
     expect(lessor.renew(1n, 1_000)).toBe(3_600);
@@ -317,7 +317,7 @@ describe('checkpoints', () => {
     expect(lessor.view(1n, 6 * MINUTE)?.remaining).toBe(3_600);
   });
 
-  test('a checkpoint measured before the reset does not count, wherever it stands', () => {
+  test('are ignored if measured before a reset', () => {
     const lessor = checkpointing();
     lessor.grant(1n, 3_600, 0, 10);
     lessor.checkpoint(1n, 0, 11, 12);
@@ -327,8 +327,8 @@ describe('checkpoints', () => {
   });
 });
 
-describe('against a naive model', () => {
-  test('random grants, renewals, revokes, attachments and changes of leader agree', () => {
+describe('against a reference model', () => {
+  test('matches on random grants, renewals, revokes, attachments and leader changes', () => {
     const seed = Number(process.env['SEED'] ?? 20_260_802);
     const random = new Random(seed);
     const lessor = new Lessor(OPTIONS);
@@ -404,7 +404,7 @@ describe('against a naive model', () => {
     }
   });
 
-  test('100,000 leases: grant, renew all, promote and expire in well under a second each', () => {
+  test('grants, renews, promotes and expires 100,000 leases', () => {
     const lessor = primary();
     const n = 100_000;
     for (let i = 1; i <= n; i++) lessor.grant(BigInt(i), 60, 0);

@@ -9,66 +9,69 @@ import {
 import type { Checkpoint, GrantResult, LeaseView, Leases, Renewal } from './types.js';
 
 /**
- * All leases of one member.
+ * The lessor holds a member's leases and, on the primary, decides when each one expires.
  *
- * Two kinds of state, kept apart. *Replicated*: id, TTL, attached keys, and what was left at the last
- * checkpoint; changed at apply only and the same on every member. *Local to the primary*: when a lease
- * ends, in monotonic milliseconds handed in; it is in no log and no snapshot. A member that becomes primary
- * gives each lease what its checkpoint left it, else a full term, and the time an election may have
- * taken; so a lease is never ended early by a change of leader.
+ * Replicated state changes only at apply time: the ID, TTL, attached keys and the remaining TTL at
+ * the last checkpoint. Deadlines are local to the primary (the Raft leader), use the caller's
+ * monotonic clock, and are never persisted. A new primary gives each lease its checkpointed time or
+ * its full TTL, plus an extension for the election, so a leader change never expires a lease early.
  *
- * A checkpoint must never outlive a renewal that was answered. So a lease with one, or with one that was
- * proposed and may yet turn up in the log, is renewed only after a reset (a checkpoint of 0) was applied.
- * A checkpoint counts only in the term of the leader that measured it, and only if that leader had
- * applied the lease's `freshIndex`: the entry that granted the lease, or its last reset. The primary starts
- * again (`promote`) once the first entry of its own term is applied: only then has it seen every reset
- * of the leaders before it.
+ * A checkpoint must never outlive an acknowledged renewal. A lease with an applied or proposed
+ * checkpoint is therefore renewed only after a reset (a checkpoint of 0) has been applied. A
+ * checkpoint is valid only in the term in which it was measured, and only if the leader had applied
+ * the lease's `freshIndex`. The primary calls `promote` again once the first entry of its term is
+ * applied, because only then has it seen all resets by earlier leaders.
  *
- * The primary reports what has ended (`expired`) and nothing else happens here: the lease goes when the
- * expiry comes back through the log. Callers renew only behind a linearizable read that began after the
- * request: by then the leader's first entry of its own term is applied, so no expiry proposed by an
- * earlier leader can follow a renewal that was answered.
+ * `expired` only reports leases. A lease is revoked when the expiry is applied from the log.
+ * Callers must renew only after a linearizable read that started after the request. The first entry
+ * of the leader's term is applied by then, so an expiry proposed by an earlier leader cannot follow
+ * an acknowledged renewal.
  *
- * Invariants: a lease is in the heap exactly while this member is primary, and due there no later than its
- * deadline until it was reported; a checkpoint is above 0 and at most the TTL, or 0 for none; a key is
- * attached to one lease at most (the store sees to it, `move` is told both sides).
+ * Invariants:
+ * - Leases are in the heap exactly while this member is primary. Until a lease has been reported,
+ *   it is due no later than its deadline.
+ * - A checkpoint is between 1 and the TTL, or 0 for none.
+ * - A key is attached to at most one lease. The store ensures this through `move`.
  */
 
-/** From this many leases on, `promote` spreads the deadlines. etcd's revoke rate a second. */
+/** `promote` spreads deadlines at this many leases or more. It is etcd's revoke rate per second. */
 const SPREAD_LEASES_MIN = 1_000;
-/** Deadlines in any second after a spread: three quarters of the revoke rate. */
+/** Maximum deadlines per second after spreading: three quarters of the revoke rate. */
 const SPREAD_PER_SECOND_MAX = 750;
 
-/** Most leases may have nothing to record, as right after a spread: a look ends without them, too. */
+/** Bounds a scan in which most leases need no checkpoint, as happens after spreading. */
 const LOOKS_PER_CHECKPOINT = 4;
 
 export interface LessorOptions {
-  /** Shorter TTLs, zero and negative ones too, are raised to it: ceil(1.5 election timeouts). */
+  /**
+   * Shorter TTLs, including zero and negative ones, are raised to this: ceil(1.5 * election
+   * timeout).
+   */
   readonly minTtlSeconds: number;
-  /** Longer TTLs are refused; etcd's 9,000,000,000. */
+  /** Longer TTLs are rejected. */
   readonly maxTtlSeconds: number;
 }
 
-/** The longest TTL etcd grants, in seconds. */
+/** etcd's maximum lease TTL. */
 export const MAX_TTL_SECONDS = 9_000_000_000;
 
 class Lease implements HeapItem {
   readonly id: bigint;
   readonly ttl: number;
-  /** On the primary: the moment it ends. */
+  /** When the lease expires. Valid only on the primary. */
   deadlineMs = 0;
-  /** When it is looked at: its deadline, or one before the last renewals; once reported, the next retry. */
+  /** When `expired` next examines the lease: a current or earlier deadline, or the next retry. */
   dueMs = 0;
   slot = -1;
-  /** Replicated: seconds left at the last checkpoint, 0 for none. */
+  /** Replicated. See `LeaseView`. */
   checkpointed = 0;
-  /** On the primary: when its next checkpoint is due; null while it has none to come. */
+  /** The next scheduled checkpoint on the primary, or null if none was ever scheduled. */
   nextCheckpoint: HeapItem | null = null;
-  /** Replicated: see `LeaseView`. */
+  /** Replicated. See `LeaseView`. */
   freshIndex = 0;
-  /** On the primary: a checkpoint was proposed since the last reset, and may turn up in the log. */
+  /** True on the primary if a checkpoint was proposed since the last reset. */
   proposed = false;
-  /** Null until the first key: most of 100,000 leases may hold none. */
+  /** Allocated with the first key, because many leases have none. */
   keys: Set<ByteString> | null = null;
 
   constructor(id: bigint, ttl: number) {
@@ -81,7 +84,7 @@ class Lease implements HeapItem {
   }
 }
 
-/** A look at a lease; `keys` is sorted only if it is asked for, and then of that moment. */
+/** A view of a lease. `keys` is computed on access, from the lease's current keys. */
 class LeaseSight implements LeaseView {
   readonly id: bigint;
   readonly ttl: number;
@@ -111,7 +114,7 @@ export class Lessor implements Leases {
   readonly #leases = new Map<bigint, Lease>();
   readonly #heap = new DeadlineHeap<Lease>();
   readonly #checkpoints = new DeadlineHeap<HeapItem>();
-  /** 0: none are made. */
+  /** The checkpoint interval. 0 disables checkpoints. */
   #checkpointMs = 0;
   #primary = false;
   #enforcedUntilMs = Number.POSITIVE_INFINITY;
@@ -135,7 +138,7 @@ export class Lessor implements Leases {
     return this.#leases.has(id);
   }
 
-  /** On the primary by deadline, elsewhere by id (signed). A new array, O(n log n). */
+  /** Sorted by deadline on the primary, and by signed ID elsewhere. O(n log n). */
   ids(): readonly bigint[] {
     const all = [...this.#leases.values()];
     return all.sort(this.#primary ? compareDeadlines : compareIds).map((lease) => lease.id);
@@ -158,9 +161,9 @@ export class Lessor implements Leases {
     return this.#leases.get(id)?.keys ?? NO_KEYS;
   }
 
-  // ---- at apply
+  // ---- at apply time
 
-  /** Order of the checks as etcd's: id 0, TTL too large, id in use. */
+  /** Checks in etcd's order: ID 0, TTL too large, ID in use. */
   grant(id: bigint, ttl: number, nowMs: number, index = 0): GrantResult {
     if (id === 0n) return { ok: false, code: 'lease-not-found' };
     if (ttl > this.#options.maxTtlSeconds) return { ok: false, code: 'lease-ttl-too-large' };
@@ -186,8 +189,8 @@ export class Lessor implements Leases {
   }
 
   /**
-   * `from` may be gone already: revoke takes the lease away first, then its keys are deleted. `to`
-   * exists: the store asked before it wrote.
+   * `from` may no longer exist, because a revoke removes the lease before its keys are deleted.
+   * `to` must exist, which the store checks before it writes.
    */
   move(key: ByteString, from: bigint, to: bigint): void {
     if (from === to) return;
@@ -200,7 +203,7 @@ export class Lessor implements Leases {
     if (to !== 0n) this.#hold(assertDefined(this.#leases.get(to), 'a key goes to a lease'), key);
   }
 
-  /** What is more than the TTL is the TTL; a time below 0 is nothing to remember. */
+  /** `remaining` is clamped to [0, TTL]. */
   checkpoint(id: bigint, remaining: number, measuredIndex: number, index: number): boolean {
     assertLe(measuredIndex, index, 'a checkpoint is measured before it is applied');
     const lease = this.#leases.get(id);
@@ -209,16 +212,16 @@ export class Lessor implements Leases {
     if (left > 0 && lease.freshIndex > measuredIndex) return false;
     lease.checkpointed = left;
     if (left === 0) {
-      // What was measured before does not count any more, wherever it stands in the log.
+      // Invalidate all earlier measurements, even those that appear later in the log.
       lease.freshIndex = index;
       lease.proposed = false;
     }
     return true;
   }
 
-  // ---- rebuilding after a start or a snapshot
+  // ---- loading after a restart or a snapshot
 
-  /** A lease read back from its row; the TTL was bounded when it was granted. */
+  /** Restores a stored lease. Its TTL was validated when it was granted. */
   restore(id: bigint, ttl: number, checkpointed = 0, freshIndex = 0): void {
     assert(id !== 0n && !this.#leases.has(id), 'a restored lease is new');
     assert(!this.#primary, 'a member restores before it leads');
@@ -228,7 +231,7 @@ export class Lessor implements Leases {
     this.#leases.set(id, lease);
   }
 
-  /** A key read back with its lease. False: there is no such lease. */
+  /** Restores a key's attachment. Returns false if the lease does not exist. */
   attach(key: ByteString, id: bigint): boolean {
     const lease = this.#leases.get(id);
     if (lease === undefined) return false;
@@ -236,7 +239,7 @@ export class Lessor implements Leases {
     return true;
   }
 
-  /** Forgets everything, as before `restore` and `attach` from a snapshot. Not primary afterwards. */
+  /** Discards all leases and demotes this member, before a load. */
   reset(): void {
     this.demote();
     this.#leases.clear();
@@ -290,8 +293,8 @@ export class Lessor implements Leases {
   }
 
   /**
-   * Empty when not primary. O(k log n) for k reported, or renewed since they were looked at last; longest
-   * overdue first, then by id.
+   * Returns the longest overdue leases first, with ties ordered by ID, or none on a follower. O(k
+   * log n), where k counts the leases reported and those renewed since they were last examined.
    */
   expired(nowMs: number, max: number, retryMs: number): readonly bigint[] {
     assertLe(1, retryMs, 'a retry comes later');
@@ -312,7 +315,7 @@ export class Lessor implements Leases {
     return ids;
   }
 
-  /** Empty when not primary, and perhaps when the next look is not. O(k log n) for k = `max`. */
+  /** O(max log n). The scan is bounded, so an empty result does not mean that none are due. */
   dueCheckpoints(nowMs: number, max: number): readonly Checkpoint[] {
     if (!this.#primary) return [];
     const due: Checkpoint[] = [];
@@ -322,7 +325,7 @@ export class Lessor implements Leases {
       this.#checkpoints.remove(item);
       const lease = assertDefined(this.#leases.get(item.id), 'a lease that goes has no checkpoint');
       const remaining = Math.ceil((lease.deadlineMs - nowMs) / 1_000);
-      // Past its deadline it only waits for its end; above the TTL the extension is not used up yet.
+      // Skip a lease that has expired, or whose extension still leaves it a full TTL.
       if (remaining <= 0) continue;
       this.#scheduleCheckpoint(lease, nowMs);
       if (remaining >= lease.ttl) continue;
@@ -337,7 +340,7 @@ export class Lessor implements Leases {
     return lease !== undefined && needsReset(lease);
   }
 
-  /** Only for a lease that outlives the next one: etcd's rule. */
+  /** As in etcd, only a lease that outlives the next interval gets a checkpoint. */
   #scheduleCheckpoint(lease: Lease, nowMs: number): void {
     const isLong = lease.deadlineMs - nowMs > this.#checkpointMs;
     if (this.#checkpointMs > 0 && isLong) {
@@ -346,7 +349,7 @@ export class Lessor implements Leases {
     } else if (lease.nextCheckpoint !== null) this.#checkpoints.remove(lease.nextCheckpoint);
   }
 
-  /** A later deadline is put into the heap when the earlier one comes: most are renewed again before. */
+  /** A later deadline enters the heap lazily, because most leases are renewed again before it. */
   #extend(lease: Lease, deadlineMs: number): void {
     lease.deadlineMs = deadlineMs;
     if (lease.slot < 0 || deadlineMs < lease.dueMs) this.#heap.schedule(lease, deadlineMs);
@@ -363,8 +366,8 @@ function needsReset(lease: Lease): boolean {
 }
 
 /**
- * Moves deadlines back, in their order, until no second holds more than the allowed number: the n-th
- * ends at least one second after the one `SPREAD_PER_SECOND_MAX` before it.
+ * Delays deadlines, preserving their order, so that at most `SPREAD_PER_SECOND_MAX` fall in any one
+ * second.
  */
 function spread(leases: Lease[]): void {
   leases.sort(compareDeadlines);

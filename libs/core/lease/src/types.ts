@@ -1,41 +1,38 @@
 import type { ByteString } from '@conclave/base';
 
-/**
- * Leases. What is replicated (id, TTL, attachments) changes only at apply; when a lease ends is known
- * to the leader alone and is held apart, in monotonic milliseconds handed in.
- */
+/** The lessor's interface. See lessor.ts for the design. */
 export interface LeaseView {
   readonly id: bigint;
-  /** Granted seconds. */
+  /** The granted TTL in seconds. */
   readonly ttl: number;
-  /** Seconds that were left at the last checkpoint; 0: none since the last renewal. Replicated. */
+  /** Seconds remaining at the last checkpoint, or 0 if there was none since the last renewal. */
   readonly checkpointed: number;
-  /** Index of the entry that granted it or took its checkpoint back, if checkpoints were there then. */
+  /** The log index of the grant or the last checkpoint reset. 0 if checkpoints were not in use. */
   readonly freshIndex: number;
-  /** Seconds left, floored, may be negative; full `ttl` when this member is not the primary. */
+  /** Seconds remaining, rounded down and possibly negative. A follower reports the full `ttl`. */
   readonly remaining: number;
   readonly keys: readonly ByteString[];
 }
 
 export type GrantResult =
   | { readonly ok: true; readonly ttl: number }
-  /** 'lease-not-found': id 0, which no client can send (the API picks an id first). */
+  /** 'lease-not-found' is for ID 0, which the API replaces before it proposes a grant. */
   | {
       readonly ok: false;
       readonly code: 'lease-exists' | 'lease-ttl-too-large' | 'lease-not-found';
     };
 
-/** How much of a lease was left when its primary looked. */
+/** The remaining TTL of a lease, as measured by the primary. */
 export interface Checkpoint {
   readonly id: bigint;
-  /** Whole seconds, rounded up, at most the TTL; 0: renewed, nothing is to be remembered. */
+  /** Seconds, rounded up and at most the TTL. 0 resets the checkpoint. */
   readonly remaining: number;
 }
 
 /**
- * What a renewal comes to: the TTL. 'expired': past its deadline, the revoke is on its way.
- * 'checkpointed': there is a checkpoint, or one may be on its way; it must be taken back through the log
- * first, or the next primary could end the lease early.
+ * The TTL if the renewal succeeded, or the reason for its failure. 'expired' means that the lease
+ * is past its deadline but not yet revoked. 'checkpointed' means that an applied or proposed
+ * checkpoint must first be reset through the log, or the next primary could expire the lease early.
  */
 export type Renewal = number | 'not-primary' | 'not-found' | 'expired' | 'checkpointed';
 
@@ -43,42 +40,43 @@ export interface Leases {
   readonly size: number;
   exists(id: bigint): boolean;
   ids(): readonly bigint[];
-  /** The ids, the oldest first as far as this member knows; may be read on while leases come and go. */
+  /** Iterates over IDs in local insertion order. It is safe across grants and revokes. */
   walk(): IterableIterator<bigint>;
   view(id: bigint, nowMs: number): LeaseView | null;
-  /** Its keys in no order, and not to be kept: nothing is copied. None if there is no such lease. */
+  /** Returns a live, unordered view of the lease's keys. Do not retain it. */
   attached(id: bigint): Iterable<ByteString>;
 
-  // ---- at apply, the same on every member
-  /** `index`: of the entry; 0 while checkpoints are not in use. */
+  // ---- at apply time, on every member
+  /** `index` is the entry's log index, or 0 while checkpoints are not in use. */
   grant(id: bigint, ttl: number, nowMs: number, index?: number): GrantResult;
-  /** Its keys, sorted; null if unknown. The keys are deleted by the caller (one revision). */
+  /** Removes a lease. Returns its sorted keys for the caller to delete, or null if not found. */
   revoke(id: bigint): readonly ByteString[] | null;
-  /** `from`/`to` 0n for none. */
+  /** Moves a key between leases. 0n means no lease. */
   move(key: ByteString, from: bigint, to: bigint): void;
   /**
-   * Remembers what was left of a lease when a primary that had applied `measuredIndex` looked; 0 takes that
-   * back, in entry `index`. False: no such lease, or what was measured is older than its `freshIndex`.
+   * Applies the checkpoint in entry `index`, which the primary measured after applying
+   * `measuredIndex`. A `remaining` of 0 resets the checkpoint. Returns false if the lease does not
+   * exist or the measurement predates its `freshIndex`.
    */
   checkpoint(id: bigint, remaining: number, measuredIndex: number, index: number): boolean;
 
-  // ---- on the primary (the raft leader) only
+  // ---- only on the primary (the Raft leader)
   readonly primary: boolean;
   /**
-   * Becomes primary, or starts again as one: every lease gets what its last checkpoint left it, else its
-   * full TTL, plus `extendMs`. `checkpointMs`: how often a lease is due for a checkpoint; 0: never.
+   * Makes this member primary and resets every deadline to the lease's checkpointed time or full
+   * TTL, plus `extendMs`. `checkpointMs` is the checkpoint interval, and 0 disables checkpoints.
    */
   promote(nowMs: number, extendMs: number, checkpointMs?: number): void;
-  /** On the primary: every lease begins anew, as with `promote`. */
+  /** On the primary, resets every deadline as `promote` does, without an extension. */
   restart(nowMs: number): void;
   demote(): void;
   /** A lease with a deadline after `untilMs` can still be renewed and is not reported as expired. */
   enforceDeadlines(untilMs: number): void;
   renew(id: bigint, nowMs: number): Renewal;
-  /** At most `max` leases past their deadline, each reported again only after `retryMs`. */
+  /** Returns up to `max` expired leases. Each is reported again only after `retryMs`. */
   expired(nowMs: number, max: number, retryMs: number): readonly bigint[];
-  /** At most `max` leases whose checkpoint is due; each is due again one interval later. */
+  /** Returns up to `max` checkpoints that are due, and schedules the next for each lease. */
   dueCheckpoints(nowMs: number, max: number): readonly Checkpoint[];
-  /** A checkpoint of it is there or may be on its way: `renew` would say 'checkpointed'. */
+  /** Reports whether the lease has an applied or proposed checkpoint. */
   needsReset(id: bigint): boolean;
 }

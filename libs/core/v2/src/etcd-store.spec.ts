@@ -5,9 +5,9 @@ import { V2Request } from '@conclave/wire';
 import { Listing, V2Fault, V2Store, applyEtcdRequest, readEtcdStore } from './index.js';
 
 const S = 1_000_000_000n;
-/** As etcd 3.4 wrote it: `data` of a file in `member/snap`. */
+/** The `data` of a `member/snap` file written by etcd 3.4. */
 const SAVED = readFileSync(join(__dirname, '../testdata/etcd-3.4-store.json'), 'utf8');
-/** What the same etcd answered to a recursive and sorted GET, and its X-Etcd-Index, later on. */
+/** That etcd's later response to a recursive, sorted GET, and its X-Etcd-Index. */
 const LATER = {
   index: 14,
   answer:
@@ -26,7 +26,7 @@ function read(json = SAVED): V2Store {
   return store;
 }
 
-test('the keys of an etcd with what its log has behind them are what that etcd answered', () => {
+test('a snapshot plus later WAL requests yields the same listing as etcd', () => {
   const store = read();
   expect(store.index).toBe(10);
   const nowNs = 1_797_958_189n * S;
@@ -48,7 +48,7 @@ test('the keys of an etcd with what its log has behind them are what that etcd a
   expect(store.counts).toMatchObject({ setsSuccess: 7, createSuccess: 3, expireCount: 1 });
 });
 
-test('who waited there goes on here from the same index', () => {
+test("a wait can resume from an index in etcd's history", () => {
   const store = read();
   const find = (path: string, since: number): unknown => {
     const found = store.history.find(store.queryOf(V2Request.create({ path, since })));
@@ -62,7 +62,7 @@ test('who waited there goes on here from the same index', () => {
   expect(find('/app/name', 5)).toBeNull();
 });
 
-test('changes of its members count, and change no key', () => {
+test('member changes advance the index without changing keys', () => {
   const store = read();
   const { bytes } = store;
   applyEtcdRequest(store, V2Request.create({ method: 'PUT', path: '/0/version', val: '3.4.0' }));
@@ -70,7 +70,7 @@ test('changes of its members count, and change no key', () => {
 });
 
 test.each(['', 'null', '{}', '{"Root":{"Children":null},"CurrentIndex":1}', SAVED.slice(0, 4_000)])(
-  'what is no store is refused by name: %.20s',
+  'rejects an invalid store: %.20s',
   (json) => {
     expect(readEtcdStore(json)).toMatch(/^not a valid etcd v2 store: /);
   },

@@ -1,9 +1,8 @@
 /**
- * The v2 keys of an etcd, out of its files: the store as it saves it (JSON, the data of each `*.snap`), and
- * the requests that its log has behind that.
+ * Imports etcd's v2 keys from the JSON store in a `*.snap` file and the WAL requests after it.
  *
- * There the keys stand below `/1`. What is below `/0` are its members, which are not taken along; their
- * changes count, so that every index stays what it was.
+ * etcd stores keys under `/1` and members under `/0`. Members are not imported, but their changes
+ * still advance the index, so that all indexes are preserved.
  */
 import { encodeUtf8, jsonText } from '@conclave/base';
 import { V2Counts, type V2Request } from '@conclave/wire';
@@ -47,13 +46,13 @@ interface SavedStore {
   readonly Stats: Readonly<Record<string, number>>;
 }
 
-/** The store with all its keys, indexes and history. A text: why `json` is none. */
+/** Returns the store with its keys, indexes and history, or an error message. */
 export function readEtcdStore(json: string): V2Store | string {
   const store = new V2Store();
   try {
     fill(store, JSON.parse(json) as SavedStore);
   } catch (error) {
-    // Of JSON without the fields of a store; nothing else throws these.
+    // A TypeError here can only come from JSON that lacks the expected fields.
     if (error instanceof SyntaxError || error instanceof TypeError) {
       return `not a valid etcd v2 store: ${error.message}`;
     }
@@ -62,7 +61,7 @@ export function readEtcdStore(json: string): V2Store | string {
   return store;
 }
 
-/** Carries out a request as the log of an etcd has it, SYNC included. */
+/** Applies a request from etcd's WAL, including SYNC. */
 export function applyEtcdRequest(store: V2Store, request: V2Request): void {
   const { method, path, time } = request;
   if (method === 'SYNC') {
@@ -118,7 +117,7 @@ function withoutKeys(path: string): string {
   return path.startsWith(KEYS) ? path.slice(KEYS.length) : path;
 }
 
-/** Go's zero time is long ago, and means that there is no end. */
+/** Go's zero time is outside the int64 range and means no expiry. */
 function expiryOf(text: string): bigint {
   const time = timeOf(text) ?? 0n;
   return time < -INT64_MAX || time > INT64_MAX ? 0n : time;

@@ -1,4 +1,4 @@
-/** Nodes and events as the JSON that etcd answers, field by field in its order. */
+/** Encodes nodes and events as JSON, with the same fields and order as etcd. */
 import { quoteText } from '@conclave/base';
 import type { V2Node } from './node.js';
 import { timeText } from './time-text.js';
@@ -16,23 +16,23 @@ export type Action =
   | 'expire';
 
 export interface NodeFacts {
-  /** Empty for the root, which is not named. */
+  /** Empty for the root. */
   readonly path: string;
   readonly isDir: boolean;
-  /** Null: not told. */
+  /** Omitted from the JSON if null. */
   readonly value: string | null;
   readonly expires: bigint;
   readonly created: number;
   readonly modified: number;
 }
 
-/** What is told of a node by itself: no children. */
+/** Returns a node's own fields, without its children. */
 export function factsOf(node: V2Node, path: string): NodeFacts {
   const { isDir, expires, created, modified } = node;
   return { path, isDir, value: isDir ? null : node.value, expires, created, modified };
 }
 
-/** `nowNs`: what the time to live is counted from; 0: it is not told. */
+/** TTLs are relative to `nowNs`, and are omitted if it is 0. */
 export function eventText(
   action: Action,
   node: NodeFacts,
@@ -47,7 +47,7 @@ export function nodeText(node: NodeFacts, nowNs: bigint): string {
   return nodeHead(node, nowNs) + nodeTail(node);
 }
 
-/** All that stands before the children. Never empty: a node has a path, or it is the root, a directory. */
+/** Encodes the fields before the children. There is always at least `key` or `dir`. */
 export function nodeHead({ path, isDir, value, expires }: NodeFacts, nowNs: bigint): string {
   let text = path === '' ? '' : `"key":${quoteText(path)},`;
   if (value !== null) text += `"value":${quoteText(value)},`;
@@ -60,7 +60,7 @@ export function nodeHead({ path, isDir, value, expires }: NodeFacts, nowNs: bigi
   return `{${text.slice(0, -1)}`;
 }
 
-/** All that stands behind them. */
+/** Encodes the fields after the children. */
 export function nodeTail({ created, modified }: NodeFacts): string {
   let text = '';
   if (modified !== 0) text += `,"modifiedIndex":${modified}`;
@@ -68,7 +68,7 @@ export function nodeTail({ created, modified }: NodeFacts): string {
   return `${text}}`;
 }
 
-/** Rounded up; of what is over by less than a second nothing is told. */
+/** Rounds up. The result is 0 for a node that expired less than a second ago. */
 function secondsLeft(ns: bigint): bigint {
   return ns > 0n ? (ns + NS_PER_S - 1n) / NS_PER_S : ns / NS_PER_S;
 }

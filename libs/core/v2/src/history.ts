@@ -1,29 +1,29 @@
 /**
- * The last changes of the whole store, for waits that begin in the past.
+ * The store's most recent events, for waits that start at a past index.
  *
- * Every index from `start` to `last` is one change. Some have no event: changes of members, which an etcd
- * counted before its keys came here.
+ * Each index from `start` to `last` is one change. Member changes imported from etcd have an index
+ * but no event.
  */
 import type { V2Event } from './types.js';
 import { V2Fault, V2FaultCode } from './types.js';
 
-/** As etcd. */
+/** The same limit as etcd's. */
 const EVENTS_MAX = 1_000;
-/** Values are in memory here: few large ones are kept for a shorter time. */
+/** Events contain values, so large values shorten the history. */
 const BYTES_MAX = 64 * 1024 * 1024;
 
 export interface WaitQuery {
-  /** Empty: the root. */
+  /** Empty for the root. */
   readonly path: string;
   readonly isRecursive: boolean;
-  /** The first index of interest. */
+  /** The first index to match. */
   readonly since: number;
-  /** It goes on with an earlier wait: hidden keys stay hidden, as for who waited all the time. */
+  /** Whether this continues an earlier wait. If so, hidden keys in the history do not match. */
   readonly isResumed: boolean;
 }
 
 export interface HistoryChanges {
-  /** Rows before this index go; 0: none. */
+  /** Rows below this index must be deleted. 0 if there are none. */
   readonly clearedTo: number;
   readonly added: readonly V2Event[];
 }
@@ -33,7 +33,7 @@ export class History {
   #start = 1;
   #last = 0;
   #bytes = 0;
-  /** What rows there are: of events in `[#rowsFrom, #rowsTo]`. */
+  /** The events in `[#rowsFrom, #rowsTo]` have been persisted. */
   #rowsFrom = 1;
   #rowsTo = 0;
 
@@ -41,7 +41,7 @@ export class History {
     return this.#start;
   }
 
-  /** The change with the next index. */
+  /** Appends an event. Its index must be higher than all earlier ones. */
   add(event: V2Event): void {
     this.skipTo(event.index);
     this.#events.set(event.index, event);
@@ -49,13 +49,13 @@ export class History {
     this.#trim();
   }
 
-  /** `last` is the newest index, whatever happened up to it. */
+  /** Advances the last index without adding an event. */
   skipTo(last: number): void {
     this.#last = last;
     this.#trim();
   }
 
-  /** The first event that `query` asks for; null: it is still to come. */
+  /** Returns the first matching event, or null if there is none yet. */
   find(query: WaitQuery): V2Event | V2Fault | null {
     const { since } = query;
     if (since < this.#start) {
@@ -81,12 +81,12 @@ export class History {
     return { clearedTo, added };
   }
 
-  /** In order of their indexes. */
+  /** In index order. */
   get events(): IterableIterator<V2Event> {
     return this.#events.values();
   }
 
-  /** Before any event is given back. */
+  /** Call this before restoring any event. */
   restoreStart(start: number): void {
     this.#start = start;
     this.#last = start - 1;

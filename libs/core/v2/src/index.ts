@@ -1,4 +1,4 @@
-/** etcd's v2 keys: a tree with directories, times to live, an index and a history. Start at README.md. */
+/** The key store of etcd's v2 API. See README.md. */
 export { applyEtcdRequest, readEtcdStore } from './etcd-store.js';
 export type { WaitQuery } from './history.js';
 export { Listing, type ListingOptions } from './listing.js';

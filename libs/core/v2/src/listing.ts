@@ -1,13 +1,14 @@
 /**
- * GET as JSON. What is told is of one moment: who is where is noted first, and written in slices then,
- * since a tree of hundreds of thousands of keys takes longer than others can wait.
+ * Encodes the JSON response to a GET. It first captures the tree's structure, so the response is a
+ * consistent snapshot. It then encodes in slices, so that a large tree does not block the event
+ * loop.
  */
 import { type Scheduler, encodeUtf8, sortSliced } from '@conclave/base';
 import { factsOf, nodeHead, nodeTail } from './event-text.js';
 import type { V2Node } from './node.js';
 import { isHidden } from './path.js';
 
-/** What a turn writes: so many nodes or characters, and the node that passes them; and copies. */
+/** Limits per event-loop iteration: nodes encoded, characters encoded and bytes copied. */
 const SLICE_NODES = 1_024;
 const SLICE_LENGTH = 262_144;
 const SLICE_BYTES = 8 * 1024 * 1024;
@@ -16,11 +17,11 @@ export interface ListingOptions {
   readonly isRecursive: boolean;
   readonly isSorted: boolean;
   readonly nowNs: bigint;
-  /** What is to stand before the event of this length, in the same bytes; absent: nothing. */
+  /** Returns a prefix to place in the same buffer before a response of this length. */
   readonly head?: (length: number) => Uint8Array;
 }
 
-/** A directory as it was. Keys do not change, and need no notes. */
+/** A snapshot of a directory. Keys are immutable and need no snapshot. */
 interface NotedDir {
   readonly name: string;
   readonly node: V2Node;
@@ -34,7 +35,7 @@ interface Level {
   readonly path: string;
   readonly nodes: readonly Noted[];
   at: number;
-  /** What stands behind the last one. */
+  /** The JSON that follows the last child. */
   readonly tail: string;
 }
 
@@ -55,7 +56,7 @@ export class Listing {
     this.#done = done;
   }
 
-  /** Returns what stops it. */
+  /** Returns a function that cancels the listing. */
   start(node: V2Node): () => void {
     const noted = note(node, this.#options.isRecursive ? Number.POSITIVE_INFINITY : 1);
     if (this.#write(noted, node.path)) this.#run();
@@ -87,7 +88,9 @@ export class Listing {
     this.#join(new Uint8Array(this.#length + (head?.length ?? 0)), 0, 0);
   }
 
-  /** False: it goes on by itself, once the children are sorted. */
+  /**
+   * Returns false if the children are being sorted asynchronously. The sort resumes the listing.
+   */
   #write(noted: Noted, path: string): boolean {
     const isKey = !('nodes' in noted);
     const node = isKey ? noted : noted.node;
@@ -123,7 +126,7 @@ export class Listing {
     this.#text = '';
   }
 
-  /** Copies the parts from `next` on to `at`. */
+  /** Copies the parts from `next` on into `out`, starting at offset `at`. */
   #join(out: Uint8Array, next: number, at: number): void {
     if (this.#isOver) return;
     const end = at + SLICE_BYTES;
@@ -137,7 +140,7 @@ export class Listing {
   }
 }
 
-/** With `levels` of what is below it, but for the hidden ones. */
+/** Captures a node and `levels` levels of its descendants, except hidden ones. */
 function note(node: V2Node, levels: number): Noted {
   if (node.children === null) return node;
   const nodes: Noted[] = [];
@@ -149,7 +152,7 @@ function note(node: V2Node, levels: number): Noted {
   return { name: node.name, node, expires: node.expires, nodes };
 }
 
-/** In the order of their bytes, as Go sorts. */
+/** Compares names in UTF-8 byte order, as Go does. */
 function byName({ name: a }: Noted, { name: b }: Noted): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) {
@@ -159,7 +162,7 @@ function byName({ name: a }: Noted, { name: b }: Noted): number {
   return a.length - b.length;
 }
 
-/** Half a pair stands for a character above all that need no pair. */
+/** Ranks surrogates above all other UTF-16 code units. */
 function rank(unit: number): number {
   if (unit < 0xd800) return unit;
   return unit < 0xe000 ? unit + 0x2000 : unit - 0x800;

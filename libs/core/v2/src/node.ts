@@ -1,30 +1,30 @@
 import type { HeapItem } from '@conclave/base';
 
-/** When a node is due; the nodes of one index stand above one another, which makes the id unique. */
+/** A node's expiry. The ID combines its created index and depth, which is unique. */
 export interface Timer extends HeapItem {
   readonly node: V2Node;
 }
 
 /**
- * A key, or a directory if it has children (none of them perhaps).
+ * A key or a directory.
  *
- * A key never changes once it is in the tree: another one takes its place. So who holds it knows how it was.
- * A directory has other children and another end as time goes by.
+ * A key is immutable once it is in the tree, and an update replaces the node, so a reference to a
+ * key is a snapshot. A directory's children and expiry change in place.
  */
 export class V2Node {
   readonly name: string;
-  /** Null: the root, or gone. */
+  /** Null for the root and for a removed node. */
   parent: V2Node | null;
   readonly children: Map<string, V2Node> | null;
-  /** Of a directory: empty. */
+  /** Empty for a directory. */
   readonly value: string;
   readonly created: number;
   readonly modified: number;
-  /** Nanoseconds since 1970; 0: permanent. */
+  /** Unix time in nanoseconds, or 0 if the node does not expire. */
   expires = 0n;
   timer: Timer | null = null;
 
-  /** `value` null: a directory. */
+  /** A null `value` creates a directory. */
   constructor(
     name: string,
     parent: V2Node | null,

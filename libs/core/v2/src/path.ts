@@ -1,6 +1,6 @@
-/** Paths of v2 keys: `/a/b`, and `/` for the root. */
+/** Paths of v2 keys, such as `/a/b`. */
 
-/** The names on the way down to `path`, which Go would clean: no empty ones, no `.` and no `..`. */
+/** Splits a path into segments, resolving empty segments, `.` and `..` like Go's `path.Clean`. */
 export function namesOf(path: string): string[] {
   const names: string[] = [];
   for (const name of path.split('/')) {
@@ -11,14 +11,14 @@ export function namesOf(path: string): string[] {
   return names;
 }
 
-/** The first `count` of them, as a path; the root is empty here, as clients see it. */
+/** Joins the first `count` segments. The root is the empty string, as clients see it. */
 export function joined(names: readonly string[], count = names.length): string {
   let path = '';
   for (let i = 0; i < count; i++) path += `/${names[i]}`;
   return path;
 }
 
-/** Whether listings leave it out. */
+/** Names that start with an underscore are omitted from listings. */
 export function isHidden(name: string): boolean {
   return name.charCodeAt(0) === 0x5f;
 }

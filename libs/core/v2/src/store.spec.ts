@@ -17,7 +17,7 @@ const AT_ONCE: Scheduler = { yieldTo: (task) => task() };
 class Bench {
   readonly store = new V2Store();
 
-  /** The answer as a client sees it; a fault as `code cause`. */
+  /** Returns the parsed response, or `code cause` for an error. */
   ask(method: string, path: string, fields: Partial<V2Request> = {}): unknown {
     const outcome = this.store.change(V2Request.create({ method, path, time: NOW, ...fields }));
     if (outcome === null) return null;
@@ -40,7 +40,7 @@ class Bench {
   }
 }
 
-test('a set key has new indexes, and tells what was there before', () => {
+test('a set assigns new indexes and reports the previous node', () => {
   const bench = new Bench();
   bench.put('/a', '1');
   expect(bench.put('/a', '2')).toEqual({
@@ -50,7 +50,7 @@ test('a set key has new indexes, and tells what was there before', () => {
   });
 });
 
-test('directories on the way are made, and a key on the way is in the way', () => {
+test('creates missing parent directories, and fails if a parent is a key', () => {
   const bench = new Bench();
   bench.put('/a/b/c', '1');
   expect(bench.text('/a')).toBe(
@@ -64,7 +64,7 @@ test('directories on the way are made, and a key on the way is in the way', () =
   expect(bench.store.index).toBe(1);
 });
 
-test('an update keeps the created index; that of a directory has the new one only in its event', () => {
+test("an update preserves the created index, and a directory's modified index", () => {
   const bench = new Bench();
   bench.put('/d', '', { dir: true });
   expect(bench.put('/d', '', { prevExist: true, expiration: NOW + 5n * S })).toMatchObject({
@@ -83,7 +83,7 @@ test('an update keeps the created index; that of a directory has the new one onl
   expect(bench.put('/k', '', { prevExist: false })).toBe('105 /k');
 });
 
-test('compares name what failed, the given one first, and are for keys alone', () => {
+test('a compare reports each mismatch and does not apply to directories', () => {
   const bench = new Bench();
   bench.put('/k', 'x');
   expect(bench.put('/k', 'y', { prevValue: 'z' })).toBe('101 [z != x]');
@@ -99,7 +99,7 @@ test('compares name what failed, the given one first, and are for keys alone', (
   expect(bench.ask('DELETE', '/k', { prevIndex: 2 })).toMatchObject({ action: 'compareAndDelete' });
 });
 
-test('a directory goes if it is meant, and empty or with all that is in it', () => {
+test('deleting a directory requires dir if it is empty, and recursive otherwise', () => {
   const bench = new Bench();
   bench.put('/d/e', '1');
   expect(bench.ask('DELETE', '/d')).toBe('102 /d');
@@ -113,7 +113,7 @@ test('a directory goes if it is meant, and empty or with all that is in it', () 
   expect(bench.store.tree.bytes).toBe(0);
 });
 
-test('the root cannot be written', () => {
+test('the root is read-only', () => {
   const bench = new Bench();
   expect(bench.put('/')).toBe('107 /');
   expect(bench.put('/', '', { prevIndex: 1 })).toBe('107 /');
@@ -124,7 +124,7 @@ test('the root cannot be written', () => {
   expect(bench.ask('PATCH', '/')).toBeNull();
 });
 
-test('hidden names are left out of listings, and can be read', () => {
+test('hidden nodes are omitted from listings but can be read directly', () => {
   const bench = new Bench();
   bench.put('/d/_h/x', '1');
   bench.put('/d/b', '1');
@@ -139,7 +139,7 @@ test('hidden names are left out of listings, and can be read', () => {
   expect(new Bench().text('/')).toBe('{"action":"get","node":{"dir":true}}');
 });
 
-test('names are sorted by their bytes, also where a character takes two units', () => {
+test('sorts names in UTF-8 byte order, including surrogate pairs', () => {
   const bench = new Bench();
   const names = ['a', 'ab', 'b', 'é', '\uff01', '\u{1f511}'];
   for (const name of names.toReversed()) bench.put(`/${name}`);
@@ -147,7 +147,7 @@ test('names are sorted by their bytes, also where a character takes two units', 
   expect(node.nodes.map(({ key }) => key.slice(1))).toEqual(names);
 });
 
-test('a listing is of one moment, however many turns its writing takes', () => {
+test('a listing is a consistent snapshot across event-loop iterations', () => {
   const { store, ...bench } = new Bench();
   expect(bench).toEqual({});
   const put = (path: string, val: string): void => {
@@ -171,8 +171,8 @@ test('a listing is of one moment, however many turns its writing takes', () => {
   expect(() => void JSON.parse(text)).not.toThrow();
 });
 
-describe('time to live', () => {
-  test('what is due goes in the order of its ends, a directory with all below in one event', () => {
+describe('TTL', () => {
+  test('nodes expire in deadline order, and a directory produces one event', () => {
     const { store } = new Bench();
     const put = (path: string, seconds: bigint, dir = false): void => {
       const expiration = NOW + seconds * S;
@@ -195,7 +195,7 @@ describe('time to live', () => {
     expect(store.tree.root.children?.size).toBe(0);
   });
 
-  test('one pass ends so many at most', () => {
+  test('one call expires at most EXPIRED_PER_ENTRY nodes', () => {
     const { store } = new Bench();
     for (let i = 0; i <= EXPIRED_PER_ENTRY; i++) {
       store.change(V2Request.create({ method: 'PUT', path: `/${i}`, expiration: NOW }));
@@ -207,7 +207,7 @@ describe('time to live', () => {
     ]);
   });
 
-  test('is rounded up, and not told within its last moment; one from before 2000 is none', () => {
+  test('is rounded up, omitted at 0, and ignored for an expiration before 2000', () => {
     const bench = new Bench();
     const ttl = (expiration: bigint): unknown => {
       const { node } = bench.put('/k', '', { expiration }) as { node: Record<string, unknown> };
@@ -219,7 +219,7 @@ describe('time to live', () => {
     expect(ttl(-5n)).toEqual([undefined, undefined]);
   });
 
-  test('a refresh keeps the value, and needs a key', () => {
+  test('a refresh preserves the value and requires an existing key', () => {
     const bench = new Bench();
     const refresh = { refresh: true, expiration: NOW + S };
     expect(bench.put('/k', '', refresh)).toBe('100 /k');
@@ -231,7 +231,7 @@ describe('time to live', () => {
   });
 });
 
-test('a path of too many names is refused before it gets into the log', () => {
+test('rejects a path with too many segments', () => {
   const path = '/a'.repeat(257);
   expect(v2RequestFault(V2Request.create({ path }))?.code).toBe(V2FaultCode.INVALID_FORM);
   expect(v2RequestFault(V2Request.create({ path: path.slice(2) }))).toBeNull();

@@ -1,8 +1,8 @@
 /**
- * etcd's v2 keys: what a request does to them, and what is answered.
+ * Applies v2 requests to the key tree and produces their events.
  *
- * Pure and replicated: a change depends on the keys and the request alone, whose `time` stands for the clock.
- * Who waits (`waits`) is known to this run of this member only.
+ * The result depends only on the keys and the request, whose `time` serves as the clock. `waits` is
+ * local to this member and is not replicated.
  */
 import { encodeUtf8 } from '@conclave/base';
 import { V2Counts, type V2Request } from '@conclave/wire';
@@ -14,16 +14,15 @@ import { Tree, type TreeChanges } from './tree.js';
 import { type V2Event, V2Fault, V2FaultCode } from './types.js';
 import { Waits } from './waits.js';
 
-/** Keys and directories that one entry expires at most; what is left is due in the next one. */
+/** The maximum number of nodes that one log entry expires. The rest wait for the next entry. */
 export const EXPIRED_PER_ENTRY = 250;
-/** Directories above one another: each has a row that names all above it. */
+/** Limits path depth, because each directory's row key contains its full path. */
 const DEPTH_MAX = 256;
-/** 2000-01-01. Who asks for an end before it has counted wrong: what is made stays. */
+/** 2000-01-01. An earlier expiration is treated as none. */
 const EARLIEST_NS = 946_684_800_000_000_000n;
-/** Of the name of an in-order key. */
+/** The length of an in-order key's name. */
 const DIGITS = 20;
 
-/** What a change came to. */
 export type V2Outcome =
   | { readonly ok: true; readonly event: V2Event; readonly isCreated: boolean }
   | { readonly ok: false; readonly fault: V2Fault };
@@ -33,7 +32,7 @@ export interface V2Changes {
   readonly history: HistoryChanges;
 }
 
-/** What an event tells, before it is a text. */
+/** An event before it is encoded. */
 interface Change {
   readonly action: Action;
   readonly node: NodeFacts;
@@ -44,7 +43,7 @@ interface Change {
 
 type Counted = 'sets' | 'delete' | 'create' | 'update' | 'compareAndSwap' | 'compareAndDelete';
 
-/** Why this request cannot go into the log; null: it can. */
+/** Validates a request before it is proposed. Returns null if it is valid. */
 export function v2RequestFault({ path }: V2Request): V2Fault | null {
   if (namesOf(path).length <= DEPTH_MAX) return null;
   return new V2Fault(V2FaultCode.INVALID_FORM, `the path has more than ${DEPTH_MAX} segments`);
@@ -58,27 +57,26 @@ export class V2Store {
   #index = 0;
   #isChanged = false;
 
-  /** X-Etcd-Index: of the last change. */
+  /** The index of the last change, reported as X-Etcd-Index. */
   get index(): number {
     return this.#index;
   }
 
-  /** Nothing was ever changed. */
+  /** True if the store has never changed. */
   get isNew(): boolean {
     return this.#index === 0;
   }
 
-  /** What the keys take in memory, roughly. */
+  /** Estimated memory used by the keys. */
   get bytes(): number {
     return this.tree.bytes;
   }
 
-  /** What a GET is about. */
   nodeAt(path: string): V2Node | V2Fault {
     return this.tree.find(namesOf(path));
   }
 
-  /** What a wait asks for, from this moment on if it does not say from when. */
+  /** Returns the query for a wait request. Without `since`, it starts at the next index. */
   queryOf({ path, recursive, since, resumed }: V2Request): WaitQuery {
     return {
       path: joined(namesOf(path)),
@@ -88,12 +86,12 @@ export class V2Store {
     };
   }
 
-  /** Successes and failures of all changes, for /v2/stats/store. */
+  /** Operation counters for /v2/stats/store. */
   get counts(): V2Counts {
     return this.#counts;
   }
 
-  /** Moves on to `index` without an event: etcd counts changes of members, too. */
+  /** Advances to `index` without an event, as etcd does for member changes. */
   skipTo(index: number): void {
     if (index <= this.#index) return;
     this.#isChanged = true;
@@ -102,8 +100,8 @@ export class V2Store {
   }
 
   /**
-   * PUT, POST or DELETE; null: no such method. `time` 0: nobody knows it any more (a log of etcd), and
-   * events tell no time to live.
+   * Applies a PUT, POST or DELETE. Returns null for any other method. If `time` is 0, as in etcd's
+   * WAL, the event omits TTLs.
    */
   change(request: V2Request): V2Outcome | null {
     const { method, prevExist } = request;
@@ -120,7 +118,7 @@ export class V2Store {
     return this.#count('sets', this.#set(request));
   }
 
-  /** Removes what is due at `nowNs`, the earliest first; at most `EXPIRED_PER_ENTRY`. Answers how many. */
+  /** Removes up to `EXPIRED_PER_ENTRY` expired nodes, earliest first, and returns their number. */
   expire(nowNs: bigint): number {
     let count = 0;
     for (; count < EXPIRED_PER_ENTRY; count++) {
@@ -133,7 +131,7 @@ export class V2Store {
     return count;
   }
 
-  /** What changed since the last call; null: nothing. */
+  /** Returns the changes since the last call, or null if there are none. */
   takeChanges(): V2Changes | null {
     if (!this.#isChanged) return null;
     this.#isChanged = false;
@@ -146,7 +144,7 @@ export class V2Store {
     this.history.restoreStart(historyStart);
   }
 
-  /** Once, after everything was given back to it, to `tree` and to `history`. */
+  /** Call once, after the head, `tree` and `history` have been restored. */
   restored(): void {
     this.history.skipTo(this.#index);
     this.history.takeChanges();
@@ -226,7 +224,7 @@ export class V2Store {
       : { ok: false, fault };
   }
 
-  /** Value and end of a node that is there. A directory keeps its index, and its event has the new one. */
+  /** Updates a node's value and expiry. For a directory, only the event gets the new index. */
   #write(
     action: 'update' | 'compareAndSwap',
     node: V2Node,
@@ -311,7 +309,7 @@ function failed(code: number, cause: string): V2Outcome {
   return { ok: false, fault: new V2Fault(code, cause) };
 }
 
-/** Both conditions are to hold, where both are given. */
+/** Checks `prevValue` and `prevIndex`. If both are set, both must match. */
 function compareFault(
   node: V2Node,
   path: string,

@@ -4,7 +4,7 @@ import { timeOf, timeText } from './time-text.js';
 
 const seed = seedOf(process.env);
 
-test(`any time that 64 bits hold is written as the platform does, and read again (SEED=${seed})`, () => {
+test(`formats any 64-bit time like Date and parses it back (SEED=${seed})`, () => {
   const random = new Random(seed);
   for (let i = 0; i < 5_000; i++) {
     const ns = BigInt.asIntN(64, random.uint64());
@@ -15,7 +15,7 @@ test(`any time that 64 bits hold is written as the platform does, and read again
   }
 });
 
-test('other zones are read, and what is no time is not', () => {
+test('parses time zone offsets and rejects invalid times', () => {
   expect(timeOf('2026-01-01T02:00:00.5+02:00')).toBe(1_767_225_600_500_000_000n);
   expect(timeOf('2025-12-31T23:00:00-01:00')).toBe(1_767_225_600_000_000_000n);
   expect(timeOf('yesterday')).toBeNull();

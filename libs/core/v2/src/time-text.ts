@@ -1,6 +1,6 @@
 /**
- * RFC 3339 with up to nine digits behind the second, as Go writes and reads times; here as nanoseconds since
- * 1970. Days are counted in the Gregorian calendar, whose eras of 400 years are alike.
+ * Converts between Unix nanoseconds and RFC 3339 times with up to nine fractional digits, as Go
+ * formats them. Dates are computed from the Gregorian calendar's 400-year cycle.
  */
 const NS_PER_S = 1_000_000_000n;
 const NS_PER_MS = 1_000_000n;
@@ -10,7 +10,7 @@ const DAYS_PER_ERA = 146_097;
 const DAYS_TO_1970 = 719_468;
 const TEXT = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/;
 
-/** In UTC. */
+/** Formats a time in UTC. */
 export function timeText(ns: bigint): string {
   let seconds = Number(ns / NS_PER_S);
   let fraction = Number(ns % NS_PER_S);
@@ -32,14 +32,14 @@ function fractionText(ns: number): string {
   return `.${String(ns).padStart(digits, '0')}`;
 }
 
-/** Null: `text` is no such time. Go's zero time is long before 1970, and negative. */
+/** Returns null if `text` is not a valid time. Go's zero time yields a negative value. */
 export function timeOf(text: string): bigint | null {
   const [, time = '', fraction = '', zone = ''] = TEXT.exec(text) ?? [];
   const ms = Date.parse(time + zone);
   return Number.isNaN(ms) ? null : BigInt(ms) * NS_PER_MS + BigInt(fraction.padEnd(9, '0'));
 }
 
-/** Years begin with March here, so that a leap day is the last one. */
+/** Years start in March here, so that the leap day is the last day of the year. */
 function dateText(daysFrom1970: number): string {
   const days = daysFrom1970 + DAYS_TO_1970;
   const era = Math.floor(days / DAYS_PER_ERA);

@@ -1,9 +1,9 @@
 /**
- * The tree of v2 keys: finding, adding and removing nodes, what is due when, and which rows changed.
+ * The tree of v2 keys, with their expiry timers and the set of changed rows.
  *
- * Invariants: every node below the root is in `children` of its parent; a node has a timer, and it
- * stands in the heap, exactly if it is in the tree and expires. Nothing here costs more than the way
- * down to a node, but for removing a directory, which costs what is in it.
+ * Invariants: every node except the root is in its parent's `children`. A node's timer is in the
+ * heap exactly if the node is in the tree and has an expiry. Operations are O(depth), except that
+ * removing a directory is linear in its descendants.
  */
 import { DeadlineHeap, assert } from '@conclave/base';
 import { type Timer, V2Node } from './node.js';
@@ -11,13 +11,13 @@ import { V2Fault, V2FaultCode } from './types.js';
 import { joined } from './path.js';
 
 const NS_PER_MS = 1_000_000n;
-/** What a node weighs beside its name and value. */
+/** Estimated memory per node in addition to its name and value. */
 const NODE_BYTES = 200;
 
 export interface TreeChanges {
-  /** Directories whose rows go, with all below them, before anything else is written. */
+  /** Removed directories. The rows of their subtrees must be deleted before any are written. */
   readonly cleared: readonly string[];
-  /** Paths whose rows are to be as the tree is now. */
+  /** Paths whose rows must be written or deleted to match the tree. */
   readonly written: ReadonlySet<string>;
 }
 
@@ -28,12 +28,12 @@ export class Tree {
   #written = new Set<string>();
   #bytes = 0;
 
-  /** What all nodes take in memory, roughly. */
+  /** Estimated memory used by all nodes. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** The node at `names`, or etcd's word for what is in the way. */
+  /** Returns the node at `names`, or etcd's error for the first segment that fails. */
   find(names: readonly string[]): V2Node | V2Fault {
     let node = this.root;
     for (let i = 0; i < names.length; i++) {
@@ -45,7 +45,7 @@ export class Tree {
     return node;
   }
 
-  /** The directory above the last of `names`, made with all above it where there is none. */
+  /** Returns the parent directory of `names`, creating missing directories at `index`. */
   parentOf(names: readonly string[], index: number): V2Node | V2Fault {
     let node = this.root;
     for (let i = 0; i < names.length - 1; i++) {
@@ -60,7 +60,7 @@ export class Tree {
     return node;
   }
 
-  /** Adds a node below `parent`, in the place of a key of that name. */
+  /** Adds a node to its parent, replacing any key with the same name. */
   add(node: V2Node, path: string, expires: bigint): void {
     const before = node.parent?.children?.get(node.name);
     if (before !== undefined) this.#forget(before);
@@ -75,7 +75,7 @@ export class Tree {
     this.#written.add(path);
   }
 
-  /** `expires` 0: it stays. Its row is written with `add` or `touch`. */
+  /** Sets the expiry, or clears it if 0. Use `add` or `touch` to mark the row as changed. */
   setExpiry(node: V2Node, expires: bigint): void {
     node.expires = expires;
     if (expires === 0n) return this.#stopTimer(node);
@@ -87,7 +87,7 @@ export class Tree {
     this.#written.add(path);
   }
 
-  /** Takes it out with all below it. */
+  /** Removes a node and its descendants. */
   remove(node: V2Node, path: string): void {
     const { parent } = node;
     assert(parent?.children != null, 'the root stays');
@@ -105,13 +105,13 @@ export class Tree {
     node.parent = null;
   }
 
-  /** What is due first, if it is due at `nowNs`. */
+  /** Returns the node with the earliest expiry if it has expired at `nowNs`. */
   due(nowNs: bigint): V2Node | null {
     const node = this.#timers.peek()?.node;
     return node === undefined || node.expires > nowNs ? null : node;
   }
 
-  /** Every node but the root, with its path; those above come first. */
+  /** Visits every node except the root, parents first. */
   forEach(visit: (node: V2Node, path: string) => void): void {
     const stack: [V2Node, string][] = [[this.root, '']];
     for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
@@ -146,7 +146,7 @@ export class Tree {
     node.timer = null;
   }
 
-  /** One request makes one node, and perhaps directories above it. */
+  /** Unique, because the nodes that one request creates all have different depths. */
   #idOf(node: V2Node): bigint {
     let depth = 0n;
     for (let above = node.parent; above !== null; above = above.parent) depth++;

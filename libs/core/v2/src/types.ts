@@ -1,4 +1,4 @@
-/** Codes of etcd's v2 errors that the store itself gives. */
+/** The etcd v2 error codes that the store returns. */
 export const V2FaultCode = {
   NOT_FOUND: 100,
   COMPARE_FAILED: 101,
@@ -12,7 +12,7 @@ export const V2FaultCode = {
   INDEX_CLEARED: 401,
 } as const;
 
-/** Why something was not done, or cannot be told. */
+/** An etcd v2 error. It is returned, not thrown. */
 export class V2Fault {
   readonly code: number;
   readonly cause: string;
@@ -23,15 +23,14 @@ export class V2Fault {
   }
 }
 
-/** One change, as it stands in the history and goes to who waits for it. */
+/** One change, as stored in the history and delivered to waits. */
 export interface V2Event {
-  /** Of the change; the first one after a wait's own. */
   readonly index: number;
   readonly path: string;
-  /** As clients get it, without a line end. */
+  /** The response body, without a trailing newline. */
   readonly json: Uint8Array;
-  /** Only the time to live was changed: nobody is told. */
+  /** True if only the TTL changed. A refresh does not trigger waits. */
   readonly isRefresh: boolean;
-  /** A directory went, and all below it. */
+  /** True if a directory was removed with its descendants. */
   readonly isDirGone: boolean;
 }

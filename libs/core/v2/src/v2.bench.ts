@@ -2,10 +2,11 @@ import { V2Request } from '@conclave/wire';
 import { Listing, V2Fault, V2Store } from './index.js';
 
 /**
- * A tree of 250,000 keys: what a write costs, and how long one turn takes at most.
+ * Measures write cost and the longest event-loop stall for a tree of 250,000 keys. To run it:
  *
  *     npx esbuild libs/core/v2/src/v2.bench.ts --bundle --platform=node \
- *       --conditions=@conclave/source --outfile=/tmp/v2-bench.js && node --expose-gc /tmp/v2-bench.js
+ *       --conditions=@conclave/source --outfile=/tmp/v2-bench.js && node --expose-gc
+ *       /tmp/v2-bench.js
  */
 const KEYS = 250_000;
 const PER_DIRECTORY = 1_000;
@@ -16,7 +17,7 @@ function show(what: string, ms: number, unit = 'ms'): void {
   console.log(`${what.padEnd(44)} ${ms.toFixed(unit === 'ms' ? 1 : 2).padStart(9)} ${unit}`);
 }
 
-/** Milliseconds of CPU: others may be at work, too. */
+/** Returns CPU milliseconds, which are less sensitive to other load than wall time. */
 function timed(task: () => void): number {
   const from = process.cpuUsage();
   task();
@@ -36,7 +37,7 @@ function fill(store: V2Store, isFlat: boolean): void {
   }
 }
 
-/** Writes a listing turn by turn; answers the longest one. */
+/** Encodes a listing and returns the duration of its longest task. */
 function longestTurn(store: V2Store, isSorted: boolean): number {
   const turns: (() => void)[] = [];
   const root = store.nodeAt('/');

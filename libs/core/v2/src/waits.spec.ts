@@ -10,7 +10,7 @@ class Bench {
     this.store.change(V2Request.create({ method, path, ...fields }));
   }
 
-  /** What a wait is told, now or later. */
+  /** Starts a wait and returns the list that receives its result. */
   wait(path: string, fields: Partial<V2Request> = {}): string[] {
     const told: string[] = [];
     const query = this.store.queryOf(V2Request.create({ path, ...fields }));
@@ -25,7 +25,7 @@ class Bench {
   }
 }
 
-test('a wait is told of its key once; a recursive one of all below it', () => {
+test('a wait fires once for its key, or for any descendant if it is recursive', () => {
   const bench = new Bench();
   const key = bench.wait('/a/b');
   const dir = bench.wait('/a');
@@ -38,7 +38,7 @@ test('a wait is told of its key once; a recursive one of all below it', () => {
   expect(bench.store.waits.size).toBe(1);
 });
 
-test('a directory that goes is told to who waits for what was in it', () => {
+test('deleting a directory notifies waits on nodes that existed in it', () => {
   const bench = new Bench();
   bench.ask('PUT', '/a/b/c');
   const inside = ['/a/b', '/a/b/c'].map((path) => bench.wait(path));
@@ -50,7 +50,7 @@ test('a directory that goes is told to who waits for what was in it', () => {
   expect(bench.wait('/ab', { since: 2 })).toEqual([]);
 });
 
-test('hidden keys are told to who waits for them, and in the history unless a wait goes on', () => {
+test('hidden keys match direct waits, and history lookups that are not resumed', () => {
   const bench = new Bench();
   const above = bench.wait('/d', { recursive: true });
   const at = bench.wait('/d/_h', { recursive: true });
@@ -61,7 +61,7 @@ test('hidden keys are told to who waits for them, and in the history unless a wa
   expect(bench.wait('/d/_h', { recursive: true, since: 1, resumed: true })).toEqual(['1 /d/_h/x']);
 });
 
-test('a refresh wakes nobody, neither now nor from the history', () => {
+test('a refresh matches neither a pending wait nor a history lookup', () => {
   const bench = new Bench();
   bench.ask('PUT', '/k', { val: '1' });
   const waiting = bench.wait('/k');
@@ -69,7 +69,7 @@ test('a refresh wakes nobody, neither now nor from the history', () => {
   expect([waiting, bench.wait('/k', { since: 2 })]).toEqual([[], []]);
 });
 
-test('a wait for a later index lets earlier changes pass', () => {
+test('a wait for a future index ignores earlier changes', () => {
   const bench = new Bench();
   const told = bench.wait('/k', { since: 3 });
   for (let i = 0; i < 4; i++) bench.ask('PUT', '/k');
@@ -85,7 +85,7 @@ test('the history holds the last 1,000 changes of the whole store', () => {
   ]);
 });
 
-test('large values are kept for a shorter time', () => {
+test('large values shorten the history', () => {
   const bench = new Bench();
   const val = 'x'.repeat(20 * 1024 * 1024);
   for (let i = 0; i < 3; i++) bench.ask('PUT', `/${i}`, { val });
@@ -94,7 +94,7 @@ test('large values are kept for a shorter time', () => {
   expect(bench.store.history.start).toBe(2);
 });
 
-test('who waits looks into the history again once another state is there', () => {
+test('waits are woken when the state is replaced', () => {
   const bench = new Bench();
   const told = [bench.wait('/a'), bench.wait('/a/b', { recursive: true })];
   bench.store.reset();

@@ -1,25 +1,26 @@
 /**
- * Who waits for the next change of what. Known to this run of this member; no part of the state.
+ * The pending v2 watches (`?wait=true`) on this member, indexed by path. They are not replicated.
  *
- * A wait is told one event, and then it is over; who wants more comes again with the next index. So a slow
- * reader has no queue: what it missed is in the history, or it is told that it is not.
+ * A wait ends after one event, and the client starts another at the next index. A slow client
+ * therefore needs no queue: it finds missed events in the history, or gets an error if they were
+ * cleared.
  */
 import type { WaitQuery } from './history.js';
 import type { V2Node } from './node.js';
 import { isHidden, namesOf } from './path.js';
 import type { V2Event } from './types.js';
 
-/** Null: the state was replaced, and the history may have what is waited for. */
+/** Receives null if the state was replaced. The caller must then search the history again. */
 export type Told = (event: V2Event | null) => void;
 
 interface Parked {
   readonly query: WaitQuery;
   readonly told: Told;
-  /** Where it stands; null: it is over. */
+  /** The trie node that holds this wait, or null once the wait has ended. */
   place: Place | null;
 }
 
-/** A path that is waited for, or one above such a path. */
+/** A trie node: a watched path or one of its ancestors. */
 interface Place {
   readonly name: string;
   readonly above: Place | null;
@@ -39,7 +40,7 @@ export class Waits {
     return this.#size;
   }
 
-  /** Told of the first event that matches, in a later change. Returns what ends the wait before. */
+  /** Calls `callback` with the next matching event. Returns a function that cancels the wait. */
   park(query: WaitQuery, told: Told): () => void {
     let place = this.#root;
     for (const name of namesOf(query.path)) {
@@ -54,15 +55,15 @@ export class Waits {
   }
 
   /**
-   * `removed`: a directory that went with this event. Who waits for something in it is told, if it was there;
-   * a key that was not there did not change.
+   * Completes the waits that match `event`. `removed` is the directory that the event deleted, if
+   * any. Waits on paths that existed inside it also complete.
    */
   tell(event: V2Event, removed: V2Node | null): void {
     if (this.#size === 0 || event.isRefresh) return;
     const found: Parked[] = [];
     const names = namesOf(event.path);
     let place: Place | undefined = this.#root;
-    // Hidden to all who wait above this depth.
+    // The event is hidden from recursive waits at this depth or closer to the root.
     let hiddenTo = -1;
     for (let i = 0; i < names.length; i++) if (isHidden(names[i] as string)) hiddenTo = i;
     for (let depth = 0; place !== undefined; depth++) {
@@ -81,7 +82,7 @@ export class Waits {
     }
   }
 
-  /** Has everybody look into the history again. */
+  /** Ends every wait with null, so that its caller searches the history again. */
   wakeAll(): void {
     const all: Parked[] = [];
     const stack = [this.#root];

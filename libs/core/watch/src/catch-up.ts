@@ -12,36 +12,35 @@ import { WatcherIndex } from './watcher-index.js';
 import type { Watcher, WatcherState } from './watcher.js';
 
 /**
- * Lagging watchers read history here until they are in sync.
+ * Replays history to unsynced watchers until they are synced.
  *
- * They wait in buckets by how far they are; each turn takes one bucket and answers all its watchers by one
- * bounded read, then the bucket goes to the end. So a watcher that starts a million revisions back and
- * ten thousand that lag by a few do not wait for each other, and live delivery waits for nobody.
+ * Watchers are grouped into buckets by their next revision, and the buckets are served round-robin
+ * with one bounded read each. A watcher that is far behind therefore delays neither watchers that
+ * are nearly synced nor live delivery.
  *
- * The hand-over to live delivery has no gap: what is published while a read runs is kept (`#tail`, bounded)
- * and given out behind the read. If too much came meanwhile, the watchers take another turn.
+ * Events published during a read are buffered in `#tail` and delivered after it, so the switch to
+ * live delivery has no gap. If the buffer overflows, the watchers need another read.
  *
- * Invariants: one read in flight; the watchers of that read are in `#group`, all others that have a turn
- * coming are in one bucket each; parked ones are in neither.
+ * Invariants: at most one read is in flight, and its watchers are in `#group`. Every other unsynced
+ * watcher is either in one bucket or parked on its stream.
  */
 
-/** Revisions that make a bucket. */
 const BUCKET_REVISIONS = 1_000;
-/** Watchers served by one read: bounds a turn. */
+/** Maximum watchers per read. Bounds the work in one event-loop iteration. */
 const GROUP_MAX = 4_096;
-/** Events kept that were published during a read. */
+/** Maximum events buffered during a read. */
 const TAIL_EVENTS_MAX = 10_000;
-/** A slice aims at this many bytes; the number of rows follows from the size of the last ones. */
+/** Target size of a read. The revision limit adapts to the size of the previous result. */
 const SLICE_BYTES_AIM = 2 * 1024 * 1024;
 const FIRST_ROWS = 128;
 
 export interface CatchUpHost {
   readonly published: Revision;
-  /** Events for one watcher, from history. */
+  /** Delivers historical events to a watcher. */
   deliver(watcher: Watcher, revision: Revision, events: EncodedEvent[]): void;
-  /** Everything up to `published` was delivered: it goes live. */
+  /** Called when a watcher has received everything up to `published`. */
   synced(watcher: Watcher): void;
-  /** What it would read next is gone. */
+  /** Called when a watcher's next revision has been compacted. */
   overtaken(watcher: Watcher, compactRevision: Revision): void;
 }
 
@@ -54,12 +53,12 @@ export class CatchUp {
   readonly #store: Store;
   readonly #scheduler: Scheduler;
   readonly #host: CatchUpHost;
-  /** In order of their turns. */
+  /** In round-robin order. */
   readonly #buckets = new Map<number, Set<Watcher>>();
   /** Null while no read is in flight. */
   #group: WatcherIndex | null = null;
   #members: Watcher[] = [];
-  /** Null: too much came. */
+  /** Null if the buffer overflowed or no read is in flight. */
   #tail: EncodedEvent[] | null = null;
   #scheduled = false;
   #epoch = 0;
@@ -74,7 +73,7 @@ export class CatchUp {
     this.#rows = Math.min(FIRST_ROWS, options.historyRowsMax);
   }
 
-  /** A lagging watcher gets a turn. One whose stream is full is parked instead. */
+  /** Queues an unsynced watcher for a read, or parks it if its stream's outbox is full. */
   add(watcher: Watcher): void {
     assert(watcher.state === 'lagging' && watcher.index === null, 'only a lagging watcher reads');
     assert(watcher.bucket === null, 'a watcher has one turn coming');
@@ -93,7 +92,7 @@ export class CatchUp {
     this.#schedule();
   }
 
-  /** Takes a lagging watcher out, wherever it waits. */
+  /** Removes an unsynced watcher from its bucket, its read or the parked set. */
   remove(watcher: Watcher): void {
     watcher.stream.parked.delete(watcher);
     watcher.bucket?.delete(watcher);
@@ -107,19 +106,19 @@ export class CatchUp {
     }
   }
 
-  /** Told of each publication, for the watchers whose read is under way. */
+  /** Buffers published events for the read in flight. */
   record(events: readonly EncodedEvent[]): void {
     if (this.#group === null || this.#tail === null) return;
     if (this.#tail.length + events.length > TAIL_EVENTS_MAX) this.#tail = null;
     else for (const event of events) this.#tail.push(event);
   }
 
-  /** A read is under way, so `record` wants to know. */
+  /** True while a read is in flight, when published events must be passed to `record`. */
   get listening(): boolean {
     return this.#group !== null;
   }
 
-  /** A compaction: tells those at once who would find out at their next read. */
+  /** Cancels the queued watchers whose next revision has been compacted. */
   overtake(compactRevision: Revision): void {
     for (const [number, bucket] of this.#buckets) {
       if (number * BUCKET_REVISIONS >= compactRevision) continue;
@@ -129,7 +128,7 @@ export class CatchUp {
     }
   }
 
-  /** The store was replaced: a read under way answers for the old one, so its watchers begin again. */
+  /** Abandons the read in flight and requeues its watchers, after the store was replaced. */
   restart(): void {
     this.#epoch++;
     for (const watcher of this.#endRead()) this.add(watcher);
@@ -144,7 +143,7 @@ export class CatchUp {
     });
   }
 
-  /** Takes the next bucket that has watchers with room, and reads for them. */
+  /** Starts a read for the next bucket that has watchers whose outbox is not full. */
   #turn(): void {
     for (const [number, bucket] of this.#buckets) {
       this.#buckets.delete(number);
@@ -180,7 +179,7 @@ export class CatchUp {
     this.#group = group;
     this.#members = members;
     this.#tail = [];
-    // While the store loads a snapshot its own number may lag.
+    // The store's revision may be stale while it loads a snapshot.
     const revision = Math.max(this.#store.revision, this.#host.published);
     const epoch = this.#epoch;
     const query = { lo, ranges: mergedRanges(members), limit: this.#rows, prevKv };
@@ -204,7 +203,7 @@ export class CatchUp {
     const group = assertDefined(this.#group, 'a read that ends was in flight');
     for (const event of history) group.collect(EncodedEvent.fromHistory(event, prevKv), null);
     let reached = next;
-    // `#tail` has all that was published since the read began, so behind `asked` it has no gap.
+    // `#tail` has everything published since the read began, so there is no gap after it.
     if (next > asked && this.#tail !== null) {
       for (const event of this.#tail) if (event.revision >= next) group.collect(event, null);
       reached = Math.max(next, this.#host.published + 1);
@@ -213,21 +212,21 @@ export class CatchUp {
     for (const watcher of members) this.#advance(watcher, reached);
   }
 
-  /** Each member once: sending may close streams and make room in others. */
+  /** Rechecks the watcher's state, because sending can close streams or drain outboxes. */
   #advance(watcher: Watcher, reached: Revision): void {
     const events = watcher.batch;
     watcher.batch = null;
     if (watcher.state !== 'lagging') return;
     if (events !== null && watcher.stream.outbox.full) {
-      // What was found is dropped here and read again once there is room.
+      // Drop the events. They are read again when the outbox drains.
       watcher.next = (events[0] as EncodedEvent).revision;
       watcher.stream.parked.add(watcher);
       return;
     }
     watcher.next = Math.max(watcher.next, reached);
-    // Its header names what the watcher has whole with it, not the newest revision there is.
+    // The header has the last revision that the watcher has fully received, not the current one.
     if (events !== null) this.#host.deliver(watcher, reached - 1, events);
-    // Only what is sent can have changed the state, by closing the stream.
+    // Sending may have closed the stream.
     if ((watcher.state as WatcherState) !== 'lagging') return;
     if (watcher.next > this.#host.published) this.#host.synced(watcher);
     else this.add(watcher);
@@ -241,7 +240,7 @@ export class CatchUp {
     }
   }
 
-  /** Answers the watchers of the read that are still lagging, out of any index. */
+  /** Ends the read and returns its remaining watchers, removed from the read's index. */
   #endRead(): Watcher[] {
     const members = this.#members.filter((watcher) => watcher.index === this.#group);
     for (const watcher of members) watcher.index?.remove(watcher);
@@ -251,7 +250,7 @@ export class CatchUp {
     return members;
   }
 
-  /** More rows while they are small, fewer when they are large. */
+  /** Adjusts the next read's limit to the size of these events. */
   #adapt(events: readonly MvccEvent[]): void {
     let bytes = 0;
     for (const event of events) bytes += event.kv.length;
@@ -261,7 +260,7 @@ export class CatchUp {
   }
 }
 
-/** The union of what the watchers want: sorted, not touching. */
+/** Returns the union of the watchers' ranges, sorted and merged. */
 export function mergedRanges(watchers: readonly Pick<Watcher, 'key' | 'end'>[]): KeyRange[] {
   const ranges = watchers.map(({ key, end }) => ({ key, end: end === '' ? `${key}\0` : end }));
   ranges.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0));

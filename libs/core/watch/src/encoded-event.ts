@@ -2,12 +2,11 @@ import { type Revision, assert } from '@conclave/base';
 import type { HistoryEvent, MvccEvent, Store } from '@conclave/mvcc';
 
 /**
- * An event as it stands in a WatchResponse: tag and length of field 11 and an Event message. Encoded
- * once, on first use, and shared by every watcher that gets it; a second form, also made once, has
- * the previous KeyValue for watchers that asked for it.
+ * An event encoded as field 11 of a WatchResponse. It is encoded on first use and shared by all
+ * watchers, in two forms: with and without the previous KeyValue.
  *
- * The previous record may have to be read. Until it is there `withPrevious` is null, and whoever
- * waits is woken by `onReady`. Invariant: `#previous` never changes once it is known.
+ * The previous record may have to be read from the store, and `onReady` reports when it is
+ * available. Invariant: `#previous` never changes once it is known.
  */
 
 /** WatchResponse field 11, length-delimited. */
@@ -18,7 +17,7 @@ const TAG_KV = 0x12;
 const TAG_PREV_KV = 0x1a;
 const TYPE_DELETE = 1;
 
-/** Somebody with events that wait for a previous record. */
+/** Waits for an event's previous record. */
 export interface PreviousWaiter {
   previousReady(): void;
 }
@@ -27,7 +26,7 @@ export class EncodedEvent {
   readonly event: MvccEvent;
   #plain: Uint8Array | null = null;
   #full: Uint8Array | null = null;
-  /** undefined: not known yet. */
+  /** Undefined until it has been read. */
   #previous: Uint8Array | null | undefined;
   #waiters: PreviousWaiter[] = [];
 
@@ -48,13 +47,13 @@ export class EncodedEvent {
     return this.#previous !== undefined;
   }
 
-  /** Shared: must not be changed. */
+  /** The event without prev_kv. The buffer is shared and must not be modified. */
   get plain(): Uint8Array {
     this.#plain ??= encode(this.event, null);
     return this.#plain;
   }
 
-  /** Shared: must not be changed. Only once `previousKnown`. */
+  /** The event with prev_kv. Requires `previousKnown`. The buffer must not be modified. */
   get full(): Uint8Array {
     assert(this.#previous !== undefined, 'a previous record is known before it is sent');
     if (this.#previous === null) return this.plain;
@@ -62,20 +61,22 @@ export class EncodedEvent {
     return this.#full;
   }
 
-  /** Bytes it will take in a response; for an unread previous record about as many as the new one. */
+  /**
+   * Estimates the encoded size. An unread previous record is assumed to be as large as the event.
+   */
   sizeGuess(withPrevious: boolean): number {
     const size = this.plain.length;
     if (!withPrevious || this.#previous === null) return size;
     return this.#previous === undefined ? 2 * size : size + this.#previous.length;
   }
 
-  /** Wakes `waiter` once the previous record is known, which it is not yet. */
+  /** Notifies `waiter` when the previous record has been read. It must not be known yet. */
   onReady(waiter: PreviousWaiter): void {
     assert(this.#previous === undefined, 'nobody waits for what is known');
     this.#waiters.push(waiter);
   }
 
-  /** The record was read (null: compacted meanwhile). */
+  /** Sets the previous record, which is null if it has been compacted. */
   setPrevious(record: Uint8Array | null): void {
     assert(this.#previous === undefined, 'a previous record is set once');
     this.#previous = record;
@@ -86,8 +87,8 @@ export class EncodedEvent {
 }
 
 /**
- * Reads previous records for live events, each once however many watchers want it. After `restart` (the
- * store was replaced) what is under way is asked again and old answers are ignored.
+ * Reads the previous record of each live event once, regardless of the number of watchers. After
+ * the store is replaced, `restart` reissues pending reads and ignores their old results.
  */
 export class PreviousRecords {
   readonly #store: Store;
@@ -144,7 +145,6 @@ function putBytes(tag: number, bytes: Uint8Array, out: Uint8Array, at: number): 
   return start + bytes.length;
 }
 
-/** Bytes of a length as a varint. */
 export function lengthSize(length: number): number {
   return length < 0x80
     ? 1
@@ -157,7 +157,6 @@ export function lengthSize(length: number): number {
           : 5;
 }
 
-/** Writes a length below 2^32 as a varint, returns the end offset. */
 export function putLength(length: number, out: Uint8Array, at: number): number {
   while (length >= 0x80) {
     out[at++] = (length & 0x7f) | 0x80;

@@ -1,7 +1,7 @@
 import { Random } from '@conclave/base';
 import { IntervalTree } from './interval-tree.js';
 
-test('finds exactly the ranges that hold a key, whatever was set and deleted before', () => {
+test('finds exactly the ranges that contain a key after random inserts and deletes', () => {
   const random = new Random(Number(process.env['SEED'] ?? 20_260_811));
   const tree = new IntervalTree<string>();
   const model = new Map<string, { lo: string; hi: string | null }>();
@@ -30,7 +30,7 @@ test('finds exactly the ranges that hold a key, whatever was set and deleted bef
   }
 });
 
-test('stays flat when ranges come in order', () => {
+test('stays balanced when ranges are inserted in order', () => {
   const tree = new IntervalTree<number>();
   for (let i = 0; i < 10_000; i++) tree.set(String(i).padStart(6, '0'), null, i);
   expect(tree.verify()).toBeLessThanOrEqual(20);

@@ -1,21 +1,19 @@
 import type { ByteString } from '@conclave/base';
 
 /**
- * Key ranges to be found by a key inside them: an AVL tree by (lo, hi), each node knowing the highest end
- * below it, so a search skips every subtree that ends before the key. O(log n) to insert and remove, and
- * about O(log n + found) to search.
+ * An interval tree that finds the ranges containing a key. It is an AVL tree ordered by (lo, hi),
+ * where each node records the highest end in its subtree. Insertion and removal are O(log n), and a
+ * search is about O(log n + matches).
  *
- * A range is `[lo, hi)`; `hi === null` goes to the end. Equal ranges share one node: a thousand
- * watchers of one prefix are one range. Balance does not depend on chance, because clients choose
- * the ranges.
+ * A range is `[lo, hi)`, and a null `hi` is unbounded. Equal ranges share one node. Balancing is
+ * deterministic, because clients choose the ranges.
  *
- * Invariants: left < node < right by (lo, hi); heights of two siblings differ by at most one;
- * `highest` is the maximum of `hi` over the subtree.
+ * Invariants: left < node < right by (lo, hi). Sibling heights differ by at most one. `highest` is
+ * the maximum `hi` in the subtree.
  */
 export interface RangeNode<T> {
   readonly lo: ByteString;
   readonly hi: ByteString | null;
-  /** What the owner hangs on the range. */
   value: T;
 }
 
@@ -30,7 +28,7 @@ export class IntervalTree<T> {
   #root: Node<T> | null = null;
   #size = 0;
 
-  /** Distinct ranges. */
+  /** The number of distinct ranges. */
   get size(): number {
     return this.#size;
   }
@@ -45,7 +43,7 @@ export class IntervalTree<T> {
     return null;
   }
 
-  /** Sets the value of a range, which may be new. */
+  /** Inserts a range or replaces its value. */
   set(lo: ByteString, hi: ByteString | null, value: T): void {
     this.#root = this.#insert(this.#root, lo, hi, value);
   }
@@ -54,12 +52,12 @@ export class IntervalTree<T> {
     this.#root = this.#remove(this.#root, lo, hi);
   }
 
-  /** Hands the value of every range that holds `key` to `visit`, in order of (lo, hi). */
+  /** Visits the value of every range that contains `key`, in (lo, hi) order. */
   visit(key: ByteString, visit: (value: T) => void): void {
     search(this.#root, key, visit);
   }
 
-  /** O(n): checks the invariants; answers the height. For tests. */
+  /** Checks the invariants in O(n) and returns the height. For tests. */
   verify(): number {
     return verifyNode(this.#root);
   }
@@ -105,7 +103,7 @@ function search<T>(node: Node<T> | null, key: ByteString, visit: (value: T) => v
   search(node.right, key, visit);
 }
 
-/** `null` is the end of all keys, so it sorts last. */
+/** A null `hi` sorts last. */
 function compareRanges<T>(lo: ByteString, hi: ByteString | null, node: Node<T>): number {
   if (lo !== node.lo) return lo < node.lo ? -1 : 1;
   if (hi === node.hi) return 0;

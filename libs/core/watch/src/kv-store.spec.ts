@@ -5,7 +5,7 @@ import { DeleteRangeRequest, PutRequest } from '@conclave/wire';
 import { WatchRoom } from './index.js';
 import { FakeClient } from './testing/client.js';
 
-/** The room over the real store: what the store calls history, and what watches make of it, agree. */
+/** Creates a dispatcher on a real `KvStore`. */
 function world(seed: number) {
   const turns = new TaskQueue();
   const engine = new MemoryEngine(turns);
@@ -47,7 +47,7 @@ function world(seed: number) {
   return { turns, store, random, room, all, write, flush, compact };
 }
 
-test('watchers over the real store get every event, or are told compacted', () => {
+test('watchers on a real store receive every event or are canceled as compacted', () => {
   const first = Number(process.env['SEED'] ?? 20_260_850);
   let complete = 0;
   for (let seed = first; seed < first + 8; seed++) {

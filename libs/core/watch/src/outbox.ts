@@ -5,27 +5,27 @@ import type { EventsResponse } from './response.js';
 import type { WatchSink } from './types.js';
 
 /**
- * What one stream still has to send, in order: responses leave strictly one behind the other, so the pieces
- * of a fragmented one are never parted, and a progress report stands behind every event queued before.
+ * A stream's queue of outgoing responses. They are sent strictly in order, so fragments are
+ * consecutive and a progress notification follows all events queued before it.
  *
- * It stops where the sink is full, or where the next response waits for a previous record, and goes on from
- * there. Events are put into bytes only when they leave: until then watchers share them.
+ * Sending pauses while the sink is full or the next response needs a previous record. Responses are
+ * assembled only when they are sent, so queued events are shared between watchers.
  *
- * Invariants: `#bytes` is the sum of the sizes of what is queued; nothing is sent after `close`.
+ * Invariants: `#bytes` is the total size of the queued entries. Nothing is sent after `close`.
  */
 
-/** What an entry of the queue costs besides its bytes. */
+/** Estimated memory per entry in addition to its bytes. */
 const ENTRY_BYTES = 64;
 
 /**
- * Entries of a queue, whatever their size. Events and answers to requests stop at half of it; the rest
- * is for what must be told at all events: one `compacted` a watcher.
+ * The hard limit on entries. Events and responses to requests may use half of it. The rest is
+ * reserved for cancellations, at most one per watcher.
  */
 const ENTRIES_MAX = 1 << 20;
 export const WATCHERS_MAX = ENTRIES_MAX / 4;
 
 interface Entry {
-  /** A whole response, or null. */
+  /** An encoded response without events, or null. */
   readonly control: Uint8Array | null;
   readonly events: EventsResponse | null;
   readonly bytes: number;
@@ -40,16 +40,16 @@ export class Outbox implements PreviousWaiter, ManyResponses {
   readonly #options: OutboxOptions;
   readonly #sink: WatchSink;
   readonly #header: (revision: Revision) => Uint8Array;
-  /** Called after each flush that left room. */
+  /** Called after each flush that leaves the queue below its low-water mark. */
   readonly #onRoom: () => void;
   readonly #queue = new BoundedQueue<Entry>(ENTRIES_MAX);
   #bytes = 0;
   #blocked = false;
   #flushing = false;
   #closed = false;
-  /** What it holds of this stream leaves before anything else can. */
+  /** Must be flushed before anything in the queue, to preserve order. */
   readonly #batch: WatchResponseBatch;
-  /** The event whose previous record the queue waits for. */
+  /** The event whose previous record blocks the queue. */
   #awaited: EncodedEvent | null = null;
 
   constructor(
@@ -66,22 +66,22 @@ export class Outbox implements PreviousWaiter, ManyResponses {
     this.#onRoom = onRoom;
   }
 
-  /** Over the bound: events must wait in history instead. */
+  /** True above the limit. Watchers must then read their events from history later. */
   get full(): boolean {
     return this.#bytes > this.#options.bytesMax || this.#queue.length >= ENTRIES_MAX / 2;
   }
 
-  /** Room for more history: half of the bound, so that one drained response does not cause a read. */
+  /** True below half the limit. The hysteresis avoids a history read per drained response. */
   get roomy(): boolean {
     return this.#bytes <= this.#options.bytesMax / 2 && this.#queue.length < ENTRIES_MAX / 4;
   }
 
-  /** False: no more answers to requests. */
+  /** False if the outbox accepts no more responses to requests. */
   get open(): boolean {
     return !this.#closed && this.#queue.length < ENTRIES_MAX / 2;
   }
 
-  /** Bytes queued, about. */
+  /** Estimated bytes queued. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -94,7 +94,7 @@ export class Outbox implements PreviousWaiter, ManyResponses {
     this.#push({ control: response, events: null, bytes: ENTRY_BYTES + response.length });
   }
 
-  /** The caller looked at `full` before. Answers about how many bytes they are. */
+  /** Queues events and returns their estimated size. The caller must check `full` first. */
   sendEvents(events: EventsResponse): number {
     const bytes = events.sizeGuess();
     this.#push({ control: null, events, bytes: ENTRY_BYTES + bytes });
@@ -102,8 +102,9 @@ export class Outbox implements PreviousWaiter, ManyResponses {
   }
 
   /**
-   * The short way for an event that many watchers get, if nothing is in its way: `header` and `event` as they
-   * stand in a response. The owner flushes the batch in the same turn.
+   * The fast path for an event that many watchers receive. `header` and `event` are encoded
+   * response fields. Returns false unless the outbox is idle. The caller must flush the batch in
+   * the same event-loop iteration.
    */
   sendAlike(header: Uint8Array, id: number, event: Uint8Array): boolean {
     if (this.#sink.sendMany === undefined || this.#queue.length > 0) return false;
@@ -142,7 +143,7 @@ export class Outbox implements PreviousWaiter, ManyResponses {
     this.#flush();
   }
 
-  /** Not re-entered: a sink that calls back finds the loop going on by itself. */
+  /** Not reentrant. If the sink calls back, the running loop sends the new entries. */
   #flush(): void {
     if (this.#flushing) return;
     this.#flushing = true;
@@ -179,7 +180,7 @@ export class Outbox implements PreviousWaiter, ManyResponses {
     assert(this.#bytes >= 0, 'no more leaves the queue than came in');
   }
 
-  /** Blocked before the call, so that a `drained` from inside it is not lost. */
+  /** Sets `#blocked` before the call, so that a synchronous `drained` is not lost. */
   #send(response: Uint8Array, events: number): void {
     this.#blocked = true;
     if (this.#sink.send(response, events)) this.#blocked = false;

@@ -2,8 +2,8 @@ import type { MvccEvent } from '@conclave/mvcc';
 import type { WatchHub } from './types.js';
 
 /**
- * Publishes what one log entry changed: nearly always one revision. An entry of an import brings many, and
- * watchers get them one by one.
+ * Publishes the events of one log entry, one revision at a time. Only an import entry contains more
+ * than one revision.
  */
 export function publishEntry(watches: WatchHub, events: readonly MvccEvent[]): void {
   const last = events.at(-1);

@@ -3,22 +3,22 @@ import { WatchResponse } from '@conclave/wire';
 import { type EncodedEvent, lengthSize, putLength } from './encoded-event.js';
 
 /**
- * WatchResponses as bytes, put together from an encoded header, a small head of their own and events
- * that are encoded already. Fields stand in the order of their numbers, as etcd writes them.
+ * Assembles WatchResponses from an encoded header and encoded events. Fields are in field number
+ * order, as in etcd.
  */
 
 /** WatchResponse field 1, length-delimited. */
 const TAG_HEADER = 0x0a;
 
-/** `fragment: true` takes as many. */
+/** The encoded size of `fragment: true`. */
 const FRAGMENT_FIELD_BYTES = 2;
 
-/** "No watcher", or "all watchers of the stream". */
+/** The watch ID of a response that applies to no watcher, or to the whole stream. */
 export const NO_WATCHER = -1;
 
 export type ControlFields = Partial<Omit<WatchResponse, 'header' | 'events'>>;
 
-/** A response without events. `header` is an encoded ResponseHeader. */
+/** Encodes a response without events. `header` is an encoded ResponseHeader. */
 export function controlResponse(header: Uint8Array, fields: ControlFields): Uint8Array {
   const head = WatchResponse.encode(WatchResponse.create(fields));
   const out = new Uint8Array(headerSize(header) + head.length);
@@ -27,20 +27,20 @@ export function controlResponse(header: Uint8Array, fields: ControlFields): Uint
 }
 
 /**
- * What clients outside Go take by default is 4 MiB a message; a client that gets more gives up, comes
- * back and gets the same again. So events of several revisions are cut well below that.
+ * Most gRPC clients other than Go's reject messages above 4 MiB, and would reconnect and fail
+ * again. Responses with several revisions are therefore split well below that size.
  */
 const SEVERAL_REVISIONS_BYTES_MAX = 2 * 1024 * 1024;
 
 /**
- * Events of one watcher as one response, or as several that must go out one behind the other: `take`
- * answers the next one until `done`. Each holds at least one event.
+ * One watcher's events, sent as one or more consecutive responses. `take` returns the next response
+ * until `done` is true. Each has at least one event.
  *
- * With `fragment` it is cut between any two events, and all pieces but the last are marked. Without, it
- * is cut between revisions alone: then each piece is a response of its own, whose header names the last
- * revision that the watcher has whole with it. One revision is never parted without a mark, however large.
+ * With `fragment`, events can be split anywhere, and every response but the last is marked as a
+ * fragment. Without it, events are split only between revisions, and each header has the last
+ * revision that the watcher has fully received.
  *
- * Invariant: `#at` is the first event not yet in a piece taken.
+ * Invariant: `#at` is the first event that has not been taken.
  */
 export class EventsResponse {
   readonly revision: Revision;
@@ -69,7 +69,7 @@ export class EventsResponse {
     return this.#events.length;
   }
 
-  /** Events in the pieces taken. */
+  /** The number of events taken so far. */
   get taken(): number {
     return this.#at;
   }
@@ -78,7 +78,7 @@ export class EventsResponse {
     return this.#at === this.#events.length;
   }
 
-  /** The first event whose previous record is wanted and still being read. */
+  /** Returns the first event whose previous record is needed but has not been read. */
   firstUnready(): EncodedEvent | null {
     if (!this.#withPrevious) return null;
     for (let i = this.#at; i < this.#events.length; i++) {
@@ -95,8 +95,8 @@ export class EventsResponse {
   }
 
   /**
-   * The next piece; every event is ready. `header` encodes the ResponseHeader for a revision. A piece of
-   * several events (without `fragment`: of several revisions) stays below `bytesMax`.
+   * Returns the next response. All events must be ready. `header` encodes the ResponseHeader for a
+   * revision. A response reaches `bytesMax` only if it cannot be split.
    */
   take(header: (revision: Revision) => Uint8Array, bytesMax: number): Uint8Array {
     assert(!this.done, 'a piece is left');
@@ -124,7 +124,7 @@ export class EventsResponse {
     return out;
   }
 
-  /** Where the fragment that starts at `#at` ends. */
+  /** Returns the end of the fragment that starts at `#at`. */
   #cut(header: Uint8Array, bytesMax: number): number {
     const fields = { watchId: this.#watchId, fragment: this.#at > 0 };
     const base = headerSize(header) + WatchResponse.sizeOf(WatchResponse.create(fields));
@@ -141,7 +141,7 @@ export class EventsResponse {
     return last;
   }
 
-  /** Where the response that starts at `#at` ends: behind the last revision that fits, or the first one. */
+  /** Returns the end of the last revision that fits, or of the first revision if none does. */
   #cutBetweenRevisions(header: Uint8Array, bytesMax: number): number {
     const fields = WatchResponse.create({ watchId: this.#watchId });
     let size = headerSize(header) + WatchResponse.sizeOf(fields);
@@ -164,7 +164,7 @@ export class EventsResponse {
   }
 }
 
-/** A ResponseHeader as it stands in a response. */
+/** Wraps an encoded ResponseHeader as field 1 of a response. */
 export function headerField(header: Uint8Array): Uint8Array {
   const out = new Uint8Array(headerSize(header));
   putHeader(header, out);

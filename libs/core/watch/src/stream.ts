@@ -21,35 +21,36 @@ import { keysOf, watchRange } from './watch-range.js';
 import { Watcher } from './watcher.js';
 
 /**
- * One client stream: the protocol of etcd's Watch service. Requests come in, responses go to the outbox
- * in the order in which their causes happened. Where a watcher gets its events from is the room's business.
+ * Implements etcd's Watch protocol for one client stream. It handles requests and queues responses
+ * in the order of their causes. The dispatcher supplies the watchers' events.
  *
- * Invariants: `lagging` and `compacted` count watchers in those states; `parked` are lagging ones that wait
- * for room in the outbox; every id in `#watchers` is taken until the client cancels it.
+ * Invariants: `unsynced` and `compacted` count the watchers in those states. `parked` holds
+ * unsynced watchers that wait for space in the outbox. An ID stays in use until its watcher is
+ * canceled.
  */
 
 const EMPTY_RANGE = 'mvcc: watcher range is empty';
 const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream';
-/** etcd knows no such bound; its text for overload. */
+/** Values of `WatchCreateRequest.FilterType`. */
 
 const FILTER_NO_PUT = 0;
 const FILTER_NO_DELETE = 1;
 
-/** What a stream needs of the room. */
+/** The dispatcher, as seen by a stream. */
 export interface StreamHost {
-  /** Where responses that many watchers get are put together. */
+  /** Batches the responses for an event that many watchers receive. */
   readonly batch: WatchResponseBatch;
-  /** The store's revision, at least the published one. */
+  /** The store's revision. It is never below `published`. */
   readonly revision: Revision;
-  /** Everything up to here was handed to the watchers in sync. */
+  /** The last revision delivered to the synced watchers. */
   readonly published: Revision;
-  /** Places a new watcher, whose `created` was sent; `start` 0: from the next change. */
+  /** Starts a watcher after its `created` response. A `start` of 0 means the next revision. */
   join(watcher: Watcher, start: Revision): void;
-  /** Takes a watcher out of whatever it waits in. */
+  /** Stops delivering to a watcher. */
   leave(watcher: Watcher): void;
-  /** A stream with parked watchers has room. */
+  /** Called when the outbox of a stream with parked watchers has space again. */
   unpark(stream: Stream): void;
-  /** The stream's first watcher with progress_notify came, or its last one went. */
+  /** Called when a stream gains its first progress_notify watcher or loses its last. */
   notifyChanged(stream: Stream): void;
   closed(stream: Stream): void;
   ignored(): void;
@@ -64,20 +65,20 @@ export class Stream implements WatchStream {
   readonly #host: StreamHost;
   readonly #header: (revision: Revision) => Uint8Array;
   readonly #rights: WatchRights;
-  /** Null: every key of its range is a watcher's. */
+  /** If set, watchers receive only events for matching keys. */
   readonly glob: KeyGlob | null;
   readonly #watchers = new Map<number, Watcher>();
   readonly #notified = new Set<Watcher>();
-  /** Watchers that forbid a progress report until the store has reached their floor. */
+  /** Watchers that block progress notifications until the store reaches their floor. */
   readonly #ahead = new Set<Watcher>();
   readonly outbox: Outbox;
   readonly parked = new Set<Watcher>();
   lagging = 0;
   compacted = 0;
-  /** When the next periodic progress is due; null: not set yet. Owned by the room. */
+  /** When the next periodic progress notification is due, or null. Owned by the dispatcher. */
   progressAtMs: number | null = null;
   #nextId = 0;
-  /** Of the last event sent by the short way. */
+  /** Caches the encoded header for `sendBatched`. */
   #headerRevision = 0;
   #headerField: Uint8Array = EMPTY_BYTES;
   #closed = false;
@@ -138,7 +139,7 @@ export class Stream implements WatchStream {
     }
   }
 
-  /** Created and cancelled at once: the answer to a create that comes to nothing. */
+  /** Rejects a create request with a response that is both created and canceled. */
   #refuse(reason: string): void {
     this.#control(this.#host.revision, {
       watchId: NO_WATCHER,
@@ -163,7 +164,7 @@ export class Stream implements WatchStream {
     this.#host.closed(this);
   }
 
-  /** Events of one watcher, whole revisions, later than all it got before. */
+  /** Queues a watcher's next events, which must be complete revisions. */
   sendEvents(watcher: Watcher, revision: Revision, events: readonly EncodedEvent[]): void {
     watcher.idle = false;
     const { id, prevKv, fragment } = watcher;
@@ -173,8 +174,8 @@ export class Stream implements WatchStream {
   }
 
   /**
-   * The same by the short way, for one event that many get; false: it cannot go there. The room
-   * flushes its batch behind the last one.
+   * The fast path of `sendEvents` for a single event that many watchers receive. Returns false if
+   * it does not apply. The dispatcher flushes the batch after the last watcher.
    */
   sendAlike(watcher: Watcher, revision: Revision, encoded: EncodedEvent): boolean {
     if (watcher.prevKv && !encoded.previousKnown) return false;
@@ -191,17 +192,17 @@ export class Stream implements WatchStream {
     return true;
   }
 
-  /** Behind the message that the watcher was created: what the watcher would read next is compacted. */
+  /** Reports that the watcher's next revision has been compacted. */
   sendCompacted(watcher: Watcher, compactRevision: Revision): void {
     this.#control(0, { watchId: watcher.id, canceled: true, compactRevision });
   }
 
-  /** Reports no progress below `watcher.floor`. */
+  /** Suppresses progress notifications below `watcher.floor`. */
   holdProgress(watcher: Watcher): void {
     if (watcher.floor > this.#host.published) this.#ahead.add(watcher);
   }
 
-  /** Ends the watchers that have no right to their range any more; tells the client why. */
+  /** Cancels the watchers that no longer have permission for their range. */
   checkRights(): void {
     for (const watcher of this.#watchers.values()) {
       if (this.#closed) return;
@@ -210,7 +211,7 @@ export class Stream implements WatchStream {
     }
   }
 
-  /** Periodic: each watcher in sync, with nothing since the last time, hears how far it is. */
+  /** Sends a periodic progress notification to each synced watcher that has been idle. */
   tickProgress(): void {
     for (const watcher of this.#notified) {
       if (this.#closed || this.outbox.full) return;
@@ -223,12 +224,12 @@ export class Stream implements WatchStream {
 
   #create(create: WatchCreateRequest): void {
     const range = watchRange(create.key, create.rangeEnd, this.glob);
-    // Rights come first, so that nothing else is told to whoever has none.
+    // Check permissions first, so that other errors reveal nothing to an unauthorized client.
     const refusal = this.#rights.refusal(
       keysOf(range ?? { key: toByteString(create.key), end: '' }),
     );
     if (refusal !== null) return this.#refuse(refusal);
-    // A watcher compacted away keeps its id but wants nothing more; the bound counts it all the same.
+    // Compacted watchers count toward the limit until the client cancels them.
     if (this.#watchers.size >= this.#options.watchersMax)
       return this.#refuse(EtcdError.TOO_MANY_REQUESTS);
     if (create.startRevision < 0) return this.#refuse(EtcdError.COMPACTED);
@@ -254,13 +255,13 @@ export class Stream implements WatchStream {
     if (!this.#closed) this.#host.join(watcher, create.startRevision);
   }
 
-  /** The next free id; the counter never goes back. */
+  /** Returns the next unused ID. The counter never decreases. */
   #takeId(): number {
     while (this.#watchers.has(this.#nextId)) this.#nextId++;
     return this.#nextId++;
   }
 
-  /** An unknown id gets no answer. */
+  /** An unknown ID gets no response. */
   #cancel(id: number): void {
     const watcher = this.#watchers.get(id);
     if (watcher !== undefined) this.#drop(watcher, '');
@@ -280,8 +281,8 @@ export class Stream implements WatchStream {
   }
 
   /**
-   * Answered only when every watcher has every event up to the published revision in this very queue.
-   * Otherwise the client hears nothing and asks again.
+   * Responds to a progress request only if every watcher's events up to the published revision are
+   * already in the outbox. Otherwise there is no response, and the client retries.
    */
   #progress(): void {
     if (this.#watchers.size === 0 || this.lagging > 0 || this.compacted > 0) return;

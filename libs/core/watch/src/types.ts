@@ -3,53 +3,53 @@ import type { KeyGlob, KeyRange, MvccEvent } from '@conclave/mvcc';
 import type { WatchRequest } from '@conclave/wire';
 
 /**
- * Where a watch stream sends: one encoded WatchResponse a call, with `events` events in it. False: stop until
- * `drained`.
+ * Receives a stream's encoded WatchResponses. `events` is the number of events in the response.
+ * Returning false pauses the stream until `drained`.
  */
 export interface WatchSink {
   send(response: Uint8Array, events: number): boolean;
-  /** The same for `count` responses with one event each, as `sendFramed` takes them. Absent: one by one. */
+  /** Sends `count` single-event responses in the format of `sendFramed`. Optional. */
   sendMany?(framed: Uint8Array, count: number): boolean;
 }
 
-/** Who stands behind a stream, as far as it matters which keys it may watch. */
+/** Checks the permissions of a stream's user. */
 export interface WatchRights {
-  /** Why a watcher that is to be created may not watch `range`; null: it may. */
+  /** Checks a new watcher. Returns the reason for a denial, or null. */
   refusal(range: KeyRange): string | null;
-  /** Asked again about each watcher when anybody's rights have changed. */
+  /** Checks an existing watcher after permissions change. Returns a cancel reason, or null. */
   loss(range: KeyRange): string | null;
 }
 
-/** One client stream: many watchers, the whole protocol of etcd's Watch service. */
+/** One client stream of etcd's Watch service. It can have many watchers. */
 export interface WatchStream {
   request(request: WatchRequest): void;
   /**
-   * False: answers are queued beyond the bound because the client does not read them. Pause the call's
-   * input and resume it after a `drained` that finds this true again. Requests that come all the
-   * same are taken up to a hard bound and then ignored.
+   * False if the outbox is full because the client is not reading. Pause the call's input until
+   * this is true again after a `drained`. Further requests are handled up to a hard limit and then
+   * ignored.
    */
   readonly accepting: boolean;
   drained(): void;
-  /** The call is over: nothing is sent any more, all watchers go. */
+  /** Ends the stream and removes all of its watchers. */
   close(): void;
 }
 
 export interface WatchOptions {
-  /** Event-less responses to watchers with progress_notify; default 600,000. */
+  /** The interval of progress notifications for progress_notify watchers. Default: 600,000. */
   readonly progressIntervalMs: number;
-  /** Responses larger than this are fragmented when asked for: max-request-bytes + 512 KiB. */
+  /** The size at which responses are fragmented on request: max-request-bytes + 512 KiB. */
   readonly fragmentBytesMax: number;
   readonly watchersPerStreamMax: number;
-  /** Rows read for catching up per slice. */
+  /** Maximum revisions per history read for unsynced watchers. */
   readonly historyRowsMax: number;
-  /** Bytes queued (about) for one stream before its watchers fall back to reading history. */
+  /** Estimated bytes queued for a stream above which its watchers become unsynced. */
   readonly streamQueueBytesMax: number;
 }
 
 export interface WatchHub {
   /**
-   * `header(revision)` encodes the ResponseHeader (cluster, member, revision, term) of this moment. With
-   * `glob` no watcher of the stream hears of other keys, and its range is no wider than the pattern's.
+   * Opens a stream. `header(revision)` encodes the current ResponseHeader. If `glob` is set,
+   * watchers receive only matching keys, and their ranges are narrowed to the pattern's range.
    */
   open(
     sink: WatchSink,
@@ -58,15 +58,15 @@ export interface WatchHub {
     glob?: KeyGlob | null,
   ): WatchStream;
   /**
-   * After apply, before anything later is published: watchers that have lost their right end at
-   * once.
+   * Cancels watchers that have lost their permission. Call it after applying an auth change and
+   * before publishing any later revision.
    */
   rightsChanged(): void;
-  /** After apply, in order, once for each revision; `events` all have main === revision. */
+  /** Publishes an applied revision. Call it once per revision, in order. */
   publish(revision: Revision, events: readonly MvccEvent[]): void;
-  /** After a logical compaction. */
+  /** Call after the compact revision changes. */
   compacted(revision: Revision): void;
-  /** After a snapshot was installed: every watcher re-syncs from its next revision. */
+  /** Call after a snapshot is installed. Every watcher resyncs from its next revision. */
   restored(): void;
   tick(nowMs: number): void;
   readonly watcherCount: number;

@@ -2,14 +2,14 @@ import { type ByteString, toByteString } from '@conclave/base';
 import type { KeyGlob, KeyRange } from '@conclave/mvcc';
 
 /**
- * The keys a create request asks for, by etcd's rules: no key means the lowest key, no end just the key, an
- * end of one zero byte everything from the key on. Null: empty range.
+ * The range of a create request, by etcd's rules. An empty key means the lowest key, an empty end
+ * selects only the key, and an end of one zero byte selects all keys from the key on.
  *
- * Of a range with more than one key, `glob` leaves the part in which keys can match.
+ * `watchRange` returns null for an empty range, and narrows a multi-key range to `glob`.
  */
 export interface WatchRange {
   readonly key: ByteString;
-  /** Half-open; null to the end of all keys; '' for just `key`. */
+  /** Exclusive. Null means unbounded, and '' selects only `key`. */
   readonly end: ByteString | null;
 }
 
@@ -25,7 +25,7 @@ export function watchRange(
   return glob === null ? { key, end } : glob.within({ key, end });
 }
 
-/** The same range as the store names it. */
+/** Converts a watch range to the store's representation. */
 export function keysOf({ key, end }: WatchRange): KeyRange {
   return { key, end: end === '' ? `${key}\0` : end };
 }

@@ -5,9 +5,9 @@ import { KeyValue, ResponseHeader, WatchCreateRequest } from '@conclave/wire';
 import { WatchRoom } from './watch-room.js';
 
 /**
- * What a publication costs: `node --conditions=@conclave/source` cannot read TypeScript, so bundle first:
+ * Measures the cost of creating watchers and publishing events. To run it:
  *
- *     npx esbuild libs/core/watch/src/watch-room.bench.ts --bundle --platform=node \
+ *     npx esbuild libs/core/watch/src/watch-dispatcher.bench.ts --bundle --platform=node \
  *       --conditions=@conclave/source --outfile=/tmp/watch-bench.js && node /tmp/watch-bench.js
  */
 const OPTIONS = {

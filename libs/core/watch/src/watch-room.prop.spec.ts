@@ -7,16 +7,17 @@ import { FakeClient, line } from './testing/client.js';
 import { FakeStore, inRange } from './testing/fake-store.js';
 
 /**
- * Random writes, compactions, snapshots, stalls, creates and cancels, judged by a naive oracle that knows the
- * whole history: events ordered, unique, whole revisions, complete or told `compacted`; filters and previous
- * values right; progress only behind everything it promises; fragments never parted.
+ * Runs random writes, compactions, snapshots, stalls, creates and cancels, and checks every
+ * response against the full history. Events must be ordered, unique, in complete revisions, and
+ * complete unless compacted. Filters, previous values, progress notifications and fragments are
+ * checked too.
  */
 
-/** One watcher from `created` to its end, as the client saw it. */
+/** A watcher as the client has observed it since its `created` response. */
 interface Life {
   readonly wish: Wish;
   readonly start: number;
-  /** Events of the oracle it should see from `start` on are compared one by one. */
+  /** The events received so far. */
   seen: MvccEvent[];
   ended: 'cancelled' | 'compacted' | null;
 }
@@ -35,9 +36,8 @@ interface Wish {
 class Judge {
   readonly client: FakeClient;
   readonly #store: FakeStore;
-  /** Null: all keys are wanted. */
   readonly #glob: KeyGlob | null;
-  /** Creates not answered yet, in order. */
+  /** Create requests that await a response, in order. */
   readonly asked: Wish[] = [];
   readonly lives = new Map<number, Life>();
   readonly past: Life[] = [];
@@ -66,7 +66,7 @@ class Judge {
     }
   }
 
-  /** Nothing more will come: every watcher still alive has everything. */
+  /** Checks at the end of the run that every live watcher has received all of its events. */
   finish(): void {
     this.check();
     must(this.asked.length === 0 || this.closed, 'every create was answered');
@@ -112,7 +112,7 @@ class Judge {
     this.lives.set(response.watchId, { wish: wish as Wish, start, seen: [], ended: null });
   }
 
-  /** Nothing, or nothing that can match. */
+  /** Reports whether the range is empty or cannot contain a match for the glob. */
   #isEmpty(key: string, rangeEnd: string): boolean {
     const end = rangeEnd === '\0' ? '\xff' : rangeEnd;
     const prefix = this.#glob?.prefix ?? '';
@@ -292,7 +292,7 @@ function run(seed: number): { answers: number; fragments: number; compacted: num
         fragment: random.chance(0.5),
         progressNotify: random.chance(0.5),
         filters: random.chance(0.2) ? [random.below(3)] : [],
-        // -1 is a valid id too, but its answers cannot be told from those for the whole stream.
+        // -1 is valid too, but its responses are indistinguishable from stream-wide ones.
         watchId: random.pick([0, 0, 0, 0, 0, -4, -3, 1, 2, 5, 7]),
       };
       judge.asked.push(wish);
@@ -346,7 +346,7 @@ function run(seed: number): { answers: number; fragments: number; compacted: num
   };
 }
 
-test('any course of events: ordered, unique, whole, complete or compacted, bookmarkable', () => {
+test('watch guarantees hold for random operation sequences', () => {
   const given = process.env['SEED'];
   const first = given === undefined ? 20_260_820 : Number(given);
   const seeds = given === undefined ? Number(process.env['SEEDS'] ?? 150) : 1;
@@ -361,7 +361,7 @@ test('any course of events: ordered, unique, whole, complete or compacted, bookm
       throw new Error(`SEED=${seed}: ${(error as Error).message}`, { cause: error });
     }
   }
-  // The course must have gone through what it is meant to judge.
+  // Verify that the runs exercised each feature.
   if (given === undefined)
     for (const count of Object.values(reached)) expect(count).toBeGreaterThan(50);
 });

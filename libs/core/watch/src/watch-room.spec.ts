@@ -35,7 +35,7 @@ function setup(options: Partial<WatchOptions> = {}) {
 }
 
 describe('create', () => {
-  test('is answered at once, before any event, with the current revision', () => {
+  test('responds immediately with the current revision, before any event', () => {
     const { client, put } = setup();
     put('a', '1');
     client.create('a');
@@ -44,7 +44,7 @@ describe('create', () => {
     expect(client.take()).toEqual(['#0 rev 3 a=2@3']);
   });
 
-  test('ids: as in a transcript of a real etcd', () => {
+  test('assigns IDs as etcd does', () => {
     const { client } = setup();
     for (const watchId of [0, 5, 5, -3, 1, 0]) client.create('a', { watchId });
     client.create('b', { rangeEnd: 'a' });
@@ -67,7 +67,7 @@ describe('create', () => {
     ]);
   });
 
-  test('the automatic counter never goes back, even when an id is free again', () => {
+  test('does not reuse an automatic ID after a cancel', () => {
     const { client } = setup();
     client.create('a');
     client.cancel(0);
@@ -77,7 +77,7 @@ describe('create', () => {
     expect(client.take().map((l) => l.split(' ')[0])).toEqual(['#0', '#0', '#1', '#-1', '#7']);
   });
 
-  test('a negative start revision is refused as compacted (etcd 3.6.6 on)', () => {
+  test('rejects a negative start revision as compacted, as etcd 3.6.6 and later do', () => {
     const { client } = setup();
     client.create('a', { startRevision: -1 });
     expect(client.take()).toEqual([
@@ -85,7 +85,7 @@ describe('create', () => {
     ]);
   });
 
-  test('without the right to the keys is refused with the reason, before anything else is judged', () => {
+  test('checks permissions before any other validation', () => {
     const { room } = setup();
     const asked: unknown[] = [];
     const refusal = (range: object): string => {
@@ -98,7 +98,7 @@ describe('create', () => {
     client.create('b', { rangeEnd: 'a', startRevision: -1 });
     const refused = '#-1 rev 1 created canceled "no right"';
     expect(client.take()).toEqual([refused, refused, refused]);
-    // An end of one zero byte is no key's end but that of all keys (GHSA-xg4h).
+    // An end of one zero byte means all later keys, not a literal end key (GHSA-xg4h).
     expect(asked).toEqual([
       { key: 'a', end: null },
       { key: 'a', end: 'a\0' },
@@ -106,7 +106,7 @@ describe('create', () => {
     ]);
   });
 
-  test('a watcher ends with its right, before anything that is written later; others go on', () => {
+  test('cancels only the watcher that loses its permission, before any later event', () => {
     const { room, put } = setup();
     let lost = '';
     const loss = ({ key }: { key: string }): string | null => (key === lost ? 'no right' : null);
@@ -123,7 +123,7 @@ describe('create', () => {
     expect(room.watcherCount).toBe(1);
   });
 
-  test('more watchers than allowed are refused, and a cancelled one makes room', () => {
+  test('rejects watchers above the limit until one is canceled', () => {
     const { client } = setup({ watchersPerStreamMax: 2 });
     for (let i = 0; i < 3; i++) client.create('a');
     client.cancel(0);
@@ -144,7 +144,7 @@ describe('create', () => {
     ['b', '\0', ['b', 'c']],
     ['a', 'c', ['a', 'b']],
     ['\0', '\0', ['\0', 'a', 'b', 'c']],
-  ])('range %j .. %j sees %j', (key, rangeEnd, seen) => {
+  ])('range %j .. %j receives %j', (key, rangeEnd, seen) => {
     const { client, put } = setup();
     client.create(key, { rangeEnd });
     client.take();
@@ -152,7 +152,7 @@ describe('create', () => {
     expect(client.take().map((l) => l.split(' ')[3]?.split('=')[0])).toEqual(seen);
   });
 
-  test('an empty union is ignored, as is the cancellation of an id that is not there', () => {
+  test('ignores an empty request and a cancel of an unknown ID', () => {
     const { client } = setup();
     client.unknown();
     client.cancel(9);
@@ -161,7 +161,7 @@ describe('create', () => {
 });
 
 describe('start revision', () => {
-  test('history first, with all of it in one response at the current revision, then live', () => {
+  test('in the past delivers history in one response and then live events', () => {
     const { client, turns, put, del, write } = setup();
     put('h1', 'a');
     write({ key: 'h1', value: 'b' }, { key: 'h2', value: 'c' });
@@ -175,7 +175,7 @@ describe('start revision', () => {
     expect(client.take()).toEqual(['#0 rev 5 h2=d(was c)@5']);
   });
 
-  test('in the future: nothing older, and no progress below it', () => {
+  test('in the future suppresses earlier events and progress', () => {
     const { client, put } = setup();
     client.create('a', { startRevision: 4 });
     put('a', '2');
@@ -187,7 +187,7 @@ describe('start revision', () => {
     expect(client.take()).toEqual(['#0 rev 4 a=4@4', '#-1 rev 4']);
   });
 
-  test('just behind the current revision is the future, at it is the past', () => {
+  test('is inclusive at the current revision', () => {
     const { client, turns, put } = setup();
     put('a', '2');
     client.create('a', { startRevision: 3 });
@@ -196,7 +196,7 @@ describe('start revision', () => {
     expect(client.take()).toEqual(['#0 rev 2 created', '#1 rev 2 created', '#1 rev 2 a=2@2']);
   });
 
-  test('below the compacted revision: created, then canceled with header revision 0', () => {
+  test('below the compact revision is created and then canceled with header revision 0', () => {
     const { client, turns, put, compact } = setup();
     for (const value of ['2', '3', '4', '5']) put('a', value);
     compact(4);
@@ -211,7 +211,7 @@ describe('start revision', () => {
     ]);
   });
 
-  test('a watcher compacted away keeps its id and withholds progress until it is cancelled', () => {
+  test('a compacted watcher retains its ID and blocks progress until it is canceled', () => {
     const { client, put, compact } = setup();
     for (const value of ['2', '3', '4']) put('a', value);
     compact(4);
@@ -230,7 +230,7 @@ describe('start revision', () => {
     ]);
   });
 
-  test('applied but not yet published revisions are not events of a watcher that starts now', () => {
+  test('0 skips revisions that are applied but not yet published', () => {
     const { client, store, room } = setup();
     const two = store.write({ key: 'a', value: '2' });
     const three = store.write({ key: 'a', value: '3' });
@@ -250,7 +250,7 @@ describe('start revision', () => {
 });
 
 describe('events', () => {
-  test('all events of one revision come in one response, in the order they were made', () => {
+  test('the events of one revision arrive in order in one response', () => {
     const { client, write } = setup();
     client.create('a', { rangeEnd: 'z' });
     client.create('b');
@@ -264,7 +264,7 @@ describe('events', () => {
     [[1], ['a=1']],
     [[0, 1], []],
     [[9], ['a=1', 'a deleted']],
-  ])('filters %j let %j through, and an empty batch is not sent', (filters, seen) => {
+  ])('filters %j pass %j, and no empty response is sent', (filters, seen) => {
     const { client, turns, put, del } = setup();
     put('a', '1');
     del('a');
@@ -281,7 +281,7 @@ describe('events', () => {
     expect(events).toEqual([...seen, ...seen]);
   });
 
-  test('a cancelled watcher is told so and hears nothing more', () => {
+  test('a canceled watcher receives no further events', () => {
     const { client, room, put } = setup();
     client.create('a');
     client.create('a');
@@ -292,7 +292,7 @@ describe('events', () => {
     expect(room.watcherCount).toBe(1);
   });
 
-  test('previous values that must be read keep the order of the stream', () => {
+  test('reading previous values preserves the order of responses', () => {
     const { client, store, put } = setup();
     put('a', '1');
     client.create('a', { prevKv: true });
@@ -313,7 +313,7 @@ describe('events', () => {
     ]);
   });
 
-  test('one previous record is read once, however many watchers ask', () => {
+  test('a previous record is read once for all watchers', () => {
     const { client, store, turns, put } = setup();
     put('a', '1');
     for (let i = 0; i < 50; i++) client.create('a', { prevKv: true });
@@ -324,7 +324,7 @@ describe('events', () => {
     expect(store.recordReads).toBe(1);
   });
 
-  test('a previous value that is compacted, and that of a create, is left out', () => {
+  test('omits the previous value if it is compacted or the key is new', () => {
     const { client, store, turns, put, compact } = setup();
     put('a', '1');
     client.create('a', { prevKv: true });
@@ -346,7 +346,7 @@ describe('an event for many watchers of one stream', () => {
     return { ...stage, client: new FakeClient(stage.room, undefined, null, true) };
   };
 
-  test('leaves as one piece, each response as it would be by itself', () => {
+  test('is sent as one batch of ordinary responses', () => {
     const { client, put, del } = many();
     const ids = [0, 300, -7, 2 ** 40, 5];
     for (const watchId of ids) client.create('a', { watchId });
@@ -363,7 +363,7 @@ describe('an event for many watchers of one stream', () => {
     expect(client.pieces).toBe(2);
   });
 
-  test('stands behind what was sent before it, and waits where that waits', () => {
+  test('preserves response order under backpressure', () => {
     const { client, put } = many();
     for (let i = 0; i < 3; i++) client.create('a');
     client.take();
@@ -380,8 +380,8 @@ describe('an event for many watchers of one stream', () => {
   });
 });
 
-describe('history in one response', () => {
-  test('is cut between revisions, with what is whole so far in each header', () => {
+describe('a large history response', () => {
+  test('is split between revisions, and each header has the last complete revision', () => {
     const { client, turns, put, write } = setup({ fragmentBytesMax: 1_000 });
     const some = 'x'.repeat(400);
     for (let i = 2; i <= 6; i++) put('a', some);
@@ -405,7 +405,7 @@ describe('history in one response', () => {
     expect(client.responses.some((r) => r.fragment)).toBe(false);
   });
 
-  test('stays below what clients take by default, however large a request may be', () => {
+  test('stays below the default gRPC message limit regardless of the request limit', () => {
     const { client, turns, put } = setup({ fragmentBytesMax: 64 << 20, historyRowsMax: 10_000 });
     const value = 'x'.repeat(100_000);
     for (let i = 0; i < 60; i++) put('a', value);
@@ -420,7 +420,7 @@ describe('fragments', () => {
   const big = 'x'.repeat(400);
   const three: FakeWrite[] = ['a', 'b', 'c'].map((key) => ({ key, value: big }));
 
-  test('a large response is cut where the watcher asked for it, into pieces back to back', () => {
+  test('a large response is sent as consecutive fragments if the watcher requested them', () => {
     const { client, write } = setup({ fragmentBytesMax: 1_000 });
     client.create('a', { rangeEnd: 'z', fragment: true });
     client.create('a', { rangeEnd: 'z' });
@@ -442,7 +442,7 @@ describe('fragments', () => {
     expect(shapes[3]).toEqual([-1, 0, false]);
   });
 
-  test('a single event is never cut, and one that just fits is not marked', () => {
+  test('a single event is never split, and a response that fits is not marked', () => {
     const { client, put, write } = setup({ fragmentBytesMax: 300 });
     client.create('a', { rangeEnd: 'z', fragment: true });
     client.take();
@@ -456,13 +456,13 @@ describe('fragments', () => {
 });
 
 describe('progress on request', () => {
-  test('nothing without watchers', () => {
+  test('is not sent without watchers', () => {
     const { client } = setup();
     client.progress();
     expect(client.take()).toEqual([]);
   });
 
-  test('nothing while one watcher of the stream lags; another stream is not concerned', () => {
+  test('is withheld only on a stream that has an unsynced watcher', () => {
     const { client, room, turns, put } = setup();
     put('a', '2');
     client.create('b');
@@ -478,7 +478,7 @@ describe('progress on request', () => {
     expect(client.take()).toEqual(['#1 rev 2 a=2@2', '#-1 rev 2']);
   });
 
-  test('stands behind every event queued before it', () => {
+  test('follows every event queued before it', () => {
     const { client, put } = setup();
     client.create('a');
     client.credit = 0;
@@ -496,7 +496,7 @@ describe('progress on request', () => {
 });
 
 describe('periodic progress', () => {
-  test('comes to idle watchers that asked for it, with jitter first and then each interval', () => {
+  test('is sent to idle progress_notify watchers every interval, after an initial jitter', () => {
     const { client, room, put } = setup({ progressIntervalMs: 10_000 });
     room.tick(0);
     client.create('a', { progressNotify: true });
@@ -519,7 +519,7 @@ describe('periodic progress', () => {
     expect(client.take()).toEqual([]);
   });
 
-  test('is withheld from a watcher that lags or starts in the future', () => {
+  test('is withheld from a watcher that is unsynced or starts in the future', () => {
     const { client, room, turns, put } = setup({ progressIntervalMs: 1_000 });
     put('a', '2');
     room.tick(0);
@@ -537,7 +537,7 @@ describe('periodic progress', () => {
 });
 
 describe('slow readers', () => {
-  test('fall back to history beyond the bound and lose nothing', () => {
+  test('become unsynced above the queue limit and lose no events', () => {
     const { client, room, turns, put } = setup({ streamQueueBytesMax: 2_000 });
     client.create('a');
     client.take();
@@ -556,7 +556,7 @@ describe('slow readers', () => {
     expect(values).toEqual(Array.from({ length: 500 }, (_, i) => `v${i}`));
   });
 
-  test('hold up nobody else, and are not read for while they do not read', () => {
+  test('do not delay other streams or cause history reads while stalled', () => {
     const { client, room, store, turns, put } = setup({ streamQueueBytesMax: 2_000 });
     const other = new FakeClient(room);
     client.create('a');
@@ -568,7 +568,7 @@ describe('slow readers', () => {
     expect(store.queries.length).toBeLessThan(3);
   });
 
-  test('overtaken by a compaction are told so after what was queued, and never skip', () => {
+  test('receive their queued events before a compaction cancels them', () => {
     const { client, turns, put, compact } = setup({ streamQueueBytesMax: 1_000 });
     client.create('a');
     client.take();
@@ -582,7 +582,7 @@ describe('slow readers', () => {
     lines.slice(0, -1).forEach((l, i) => expect(l).toBe(`#0 rev ${i + 2} a=v${i + 2}@${i + 2}`));
   });
 
-  test('a client that asks without reading is not accepted beyond the bound', () => {
+  test('stop being accepted if they send requests without reading', () => {
     const { client } = setup({ streamQueueBytesMax: 2_000 });
     client.credit = 0;
     let asked = 0;
@@ -597,8 +597,8 @@ describe('slow readers', () => {
   });
 });
 
-describe('catching up', () => {
-  test('many watchers at near revisions share one read', () => {
+describe('unsynced watchers', () => {
+  test('watchers at nearby revisions share one read', () => {
     const { client, store, turns, put } = setup();
     for (let i = 0; i < 20; i++) put(`k${i % 5}`, `v${i}`);
     for (let i = 0; i < 100; i++) client.create(`k${i % 5}`, { startRevision: 2 + (i % 10) });
@@ -608,7 +608,7 @@ describe('catching up', () => {
     expect(client.responses.filter((r) => r.events.length > 0).length).toBe(100);
   });
 
-  test('a watcher far behind does not hold up one that is nearly there', () => {
+  test('a watcher that is far behind does not delay one that is nearly synced', () => {
     const { client, turns, put } = setup({ historyRowsMax: 10 });
     for (let i = 0; i < 5_000; i++) put('a', '1');
     client.create('a', { startRevision: 2 });
@@ -618,7 +618,7 @@ describe('catching up', () => {
     expect(client.responses.filter((r) => r.watchId === 1).flatMap((r) => r.events).length).toBe(3);
   });
 
-  test('what is published while the read runs is handed over without a gap or a repeat', () => {
+  test('events published during a read are delivered without gaps or duplicates', () => {
     const { client, turns, put } = setup();
     put('a', '2');
     client.create('a', { startRevision: 2 });
@@ -635,7 +635,7 @@ describe('catching up', () => {
     expect(client.responses.some((r) => r.watchId === -1 && r.header?.revision === 5)).toBe(true);
   });
 
-  test('too much published during a read costs another turn and loses nothing', () => {
+  test('overflowing the buffer during a read causes another read and loses nothing', () => {
     const { client, room, turns, put } = setup();
     put('a', '2');
     client.create('a', { startRevision: 2 });
@@ -654,7 +654,7 @@ describe('catching up', () => {
     expect(seen.length).toBe(room.published - 99);
   });
 
-  test('cancelling and closing during a read are harmless', () => {
+  test('a watcher can be canceled or its stream closed during a read', () => {
     const { client, room, turns, put } = setup();
     put('a', '2');
     const other = new FakeClient(room);
@@ -677,7 +677,7 @@ describe('catching up', () => {
 });
 
 describe('after a snapshot', () => {
-  test('watchers go on from their next revision: no gap, nothing twice', () => {
+  test('watchers resume from their next revision without gaps or duplicates', () => {
     const { client, room, store, turns, put } = setup();
     put('a', '2');
     client.create('a', { rangeEnd: 'z' });
@@ -701,7 +701,7 @@ describe('after a snapshot', () => {
     ]);
   });
 
-  test('one that brings no new revision leaves those in sync alone', () => {
+  test('watchers stay synced if it contains no new revision', () => {
     const { client, room, store, turns, put } = setup();
     put('a', '2');
     client.create('a');
@@ -719,7 +719,7 @@ describe('after a snapshot', () => {
     expect(client.take()).toEqual(['#0 rev 4 a=4@4']);
   });
 
-  test('previous records asked of the old store are asked again of the new one', () => {
+  test('pending reads of previous records are reissued to the new store', () => {
     const { client, room, store, turns, put } = setup();
     put('a', '2');
     client.create('a', { prevKv: true });
@@ -734,7 +734,7 @@ describe('after a snapshot', () => {
     expect(client.take()).toEqual(['#0 rev 3 a=3(was 2)@3']);
   });
 
-  test('a watcher that the snapshot has compacted away is told so', () => {
+  test('a watcher is canceled if the snapshot compacted its next revision', () => {
     const { client, room, store, turns, put } = setup();
     client.create('a');
     put('a', '2');
@@ -751,7 +751,7 @@ describe('after a snapshot', () => {
 });
 
 describe('scale', () => {
-  test('100,000 watchers on one stream: an event costs what matches', () => {
+  test('delivers 20,000 revisions among 100,000 watchers on one stream', () => {
     const { client, room, put } = setup();
     for (let i = 0; i < 100_000; i++) {
       if (i % 10 === 0) client.create(`r${i}`, { rangeEnd: `r${i}\xff` });

@@ -19,26 +19,29 @@ import { WatcherIndex } from './watcher-index.js';
 import type { Watcher } from './watcher.js';
 
 /**
- * All watchers of one member. What is applied is published here, in order; watchers in sync get it
- * at once, in time proportional to those that match; the others read history until they are in sync.
+ * Delivers events to all watchers on a member. Applied revisions are published here in order.
+ * Synced watchers receive them immediately, in time proportional to the number of matches. Unsynced
+ * watchers read history until they catch up (unsynced-watchers.ts).
  *
- * A watcher never loses an event. One whose stream has no room falls back to history, from the first revision
- * that was not queued, and comes back when there is room; if a compaction overtakes it, it is told so.
+ * A watcher never loses an event. If its stream's outbox is full, it becomes unsynced at the first
+ * revision that was not queued. If that revision is compacted, the watcher is canceled.
  *
- * Invariants: `#published` is the last revision published; every synced watcher was handed each matching
- * event up to it; a publication is one revision, and the next one.
+ * Invariants: revisions are published consecutively, up to `#published`. Every synced watcher has
+ * been given each matching event up to that revision.
  *
- * Make it when the store is loaded, or call `restored` then.
+ * Create the dispatcher after the store has loaded, or call `restored` when it has.
  */
 
-/** Part of the interval by which the first periodic progress of a stream is put off, at random. */
+/**
+ * The maximum random delay of a stream's first progress notification, as a share of the interval.
+ */
 const PROGRESS_JITTER = 0.1;
 
 export interface WatchPorts {
   readonly store: Store;
   readonly scheduler: Scheduler;
   readonly probe: Probe;
-  /** For the jitter of periodic progress alone. */
+  /** Used only for the jitter of progress notifications. */
   readonly random: Random;
 }
 
@@ -49,7 +52,6 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
   readonly #streams = new Set<Stream>();
   /** Streams that have a watcher with progress_notify. */
   readonly #notifying = new Set<Stream>();
-  /** Watchers in sync. */
   readonly #live = new WatcherIndex();
   readonly #catchUp: CatchUp;
   readonly #previous: PreviousRecords;
@@ -83,12 +85,12 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
     return this.#streams.size;
   }
 
-  /** Watchers that read history, or wait for room to do so. */
+  /** The number of unsynced watchers, including parked ones. */
   get laggingCount(): number {
     return this.#laggingCount;
   }
 
-  /** Bytes queued for the stream that has most, about; looks at all streams. */
+  /** The estimated size of the largest outbox. O(streams). */
   get queuedBytes(): number {
     let most = 0;
     for (const { outbox } of this.#streams) most = Math.max(most, outbox.bytes);
@@ -110,7 +112,7 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
     for (const stream of this.#streams) stream.checkRights();
   }
 
-  /** Who watches what, in slices, beside everything else. */
+  /** Reports watchers by key range. Runs in slices in the background. */
   survey(done: (found: WatchersByRange) => void): void {
     surveyWatchers(this.#streams, this.#ports.scheduler, done);
   }
@@ -148,7 +150,7 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
     this.#published = revision;
     this.#previous.restart();
     this.#catchUp.restart();
-    // A snapshot may be ahead in the log and not in revisions: then nobody missed anything.
+    // A snapshot can be ahead in the log without containing new revisions.
     if (missed > revision) return;
     for (const stream of this.#streams) {
       for (const watcher of stream.watchers) {
@@ -173,9 +175,9 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
     probe.gauge('etcd_debugging_mvcc_slow_watcher_total', this.#laggingCount);
   }
 
-  // ---- for streams
+  // ---- StreamHost
 
-  /** While the store loads a snapshot its own number may lag. */
+  /** The store's revision may be stale while it loads a snapshot. */
   get revision(): Revision {
     return Math.max(this.#ports.store.revision, this.#published);
   }
@@ -187,7 +189,7 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
   join(watcher: Watcher, start: Revision): void {
     const { revision } = this;
     this.#watcherCount++;
-    // Applied but not yet published revisions are not for a watcher that starts "now".
+    // A watcher that starts now skips revisions that are applied but not yet published.
     watcher.next = start === 0 ? revision + 1 : start;
     watcher.floor = start === 0 ? revision : start;
     if (watcher.next > this.#published) this.#goLive(watcher);
@@ -236,7 +238,7 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
     );
   }
 
-  // ---- for the catch-up
+  // ---- UnsyncedWatchersHost
 
   deliver(watcher: Watcher, revision: Revision, events: EncodedEvent[]): void {
     if (watcher.prevKv) for (const encoded of events) this.#previous.require(encoded);
@@ -246,7 +248,7 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
 
   synced(watcher: Watcher): void {
     this.#endLag(watcher);
-    // No progress may be reported below what it has seen already.
+    // Progress must not be reported below a revision that the watcher has already seen.
     watcher.floor = Math.max(watcher.floor, watcher.next - 1);
     this.#goLive(watcher);
   }
@@ -256,9 +258,9 @@ export class WatchRoom implements WatchHub, StreamHost, CatchUpHost {
     this.#compact(watcher, compactRevision);
   }
 
-  // ---- states
+  // ---- delivery and state transitions
 
-  /** Watchers of one stream often stand together: an event for all of them leaves as one piece. */
+  /** A stream's watchers are often adjacent, so their responses are sent as one batch. */
   #deliverAll(touched: readonly Watcher[], revision: Revision): void {
     let sent = 0;
     for (const watcher of touched) {

@@ -1,7 +1,7 @@
 /**
- * Which ranges are watched, by how many, and what was sent to them: for the operator who looks for what
- * loads a member. Visits the open watchers in slices, each in a turn of its own. At most `RANGES_MAX`
- * ranges are told apart; watchers of further ones are summed up as `other`.
+ * Reports watcher counts and traffic by key range, so that an operator can see what loads a member.
+ * It visits the watchers in slices. Up to `RANGES_MAX` ranges are reported, and the remaining
+ * watchers are counted in `other`.
  */
 import type { ByteString, Scheduler } from '@conclave/base';
 import type { Stream } from './stream.js';
@@ -12,18 +12,18 @@ const RANGES_MAX = 10_000;
 
 export interface RangeWatchers {
   readonly key: ByteString;
-  /** Half-open; null: to the end of all keys; '': just `key`. */
+  /** Exclusive. Null means unbounded, and '' selects only `key`. */
   readonly end: ByteString | null;
   watchers: number;
-  /** Of these, those that read history or wait for room. */
+  /** The number of unsynced watchers. */
   lagging: number;
-  /** Sent to the watchers open now, since each was created. */
+  /** Totals sent to the currently open watchers since they were created. */
   events: number;
   bytes: number;
 }
 
 export interface WatchersByRange {
-  /** Most bytes first. */
+  /** Sorted by bytes, descending. */
   readonly ranges: readonly RangeWatchers[];
   readonly other: { readonly watchers: number };
 }
@@ -34,7 +34,7 @@ export function surveyWatchers(
   done: (found: WatchersByRange) => void,
 ): void {
   const found = new Found();
-  // Streams that close meanwhile are left out, those that open come last.
+  // The iterator skips streams that close during the survey and includes those that open.
   const open = streams.values();
   let watchers: Iterator<Watcher> | null = null;
   const slice = (): void => {
@@ -53,7 +53,7 @@ export function surveyWatchers(
   slice();
 }
 
-/** By key and then by end: these strings know their hash, which one made of both would not. */
+/** Uses nested maps, because the existing strings have cached hashes and a combined key has not. */
 class Found {
   readonly #ranges: RangeWatchers[] = [];
   readonly #byKey = new Map<ByteString, Map<ByteString | null, RangeWatchers>>();

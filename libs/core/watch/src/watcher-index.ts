@@ -4,17 +4,16 @@ import { IntervalTree } from './interval-tree.js';
 import type { Watcher } from './watcher.js';
 
 /**
- * Watchers to be found by the key of an event: a map for those of one key, an interval tree for ranges.
- * Watchers of the same key or range hang on one linked list through themselves, so 100,000 of
- * them cost nothing but a place in the map.
+ * Finds watchers by an event's key, using a map for single keys and an interval tree for ranges.
+ * Watchers of the same key or range form an intrusive linked list, so they share one entry.
  *
- * Invariant: a watcher is in one index at most, and `watcher.index` says which.
+ * Invariant: a watcher is in at most one index, which `watcher.index` refers to.
  */
 export class WatcherIndex {
   readonly #keys = new Map<ByteString, Watcher>();
   readonly #ranges = new IntervalTree<Watcher>();
   #size = 0;
-  /** For `collect`: the event looked at and where watchers with a first event go. */
+  /** The arguments of the running `collect`. */
   #event: EncodedEvent | null = null;
   #touched: Watcher[] | null = null;
 
@@ -46,8 +45,8 @@ export class WatcherIndex {
   }
 
   /**
-   * Adds `event` to the batch of every watcher that wants it; those that get their first event are
-   * appended to `touched`, if that is asked for. O(matching watchers).
+   * Adds `event` to the batch of every matching watcher. A watcher that gets its first event is
+   * appended to `touched`. O(matching watchers).
    */
   collect(event: EncodedEvent, touched: Watcher[] | null): void {
     this.#event = event;

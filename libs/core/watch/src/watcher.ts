@@ -4,23 +4,22 @@ import type { Stream } from './stream.js';
 import type { WatcherIndex } from './watcher-index.js';
 
 /**
- * One watcher of one stream: what it wants, and how far it is.
+ * A watcher's options and position. Its state is one of:
  *
- * `synced`: in the live index, told of each publication that matches. `lagging`: has to read history
- * from `next` on first; in a turn of the catch-up, or parked while its stream has no room. `compacted`:
- * what it would have to read is gone and it was told so; it keeps its id until the client cancels it.
- * `gone`: cancelled, or its stream closed.
+ * - `synced`: it is in the synced index and receives each matching event as it is published.
+ * - `unsynced`: it must read history from `next` on, or is parked until its outbox has space.
+ * - `compacted`: its next revision was compacted. It retains its ID until the client cancels it.
+ * - `closed`: it was canceled, or its stream was closed.
  *
- * Invariants: every event of revision < `next` that it wants was handed to its stream, in order, once;
- * `index` is the live index exactly while synced.
+ * Invariant: every matching event below `next` has been passed to its stream once, in order.
  */
 export type WatcherState = 'synced' | 'lagging' | 'compacted' | 'gone';
 
-/** What a create request asks for, checked. */
+/** The validated options of a create request. */
 export interface WatcherWish {
   readonly id: number;
   readonly key: ByteString;
-  /** Half-open; null to the end of all keys; '' for just `key`. */
+  /** Exclusive. Null means unbounded, and '' selects only `key`. */
   readonly end: ByteString | null;
   readonly prevKv: boolean;
   readonly fragment: boolean;
@@ -41,23 +40,23 @@ export class Watcher {
   readonly deletes: boolean;
 
   state: WatcherState = 'gone';
-  /** Events of lower revisions are not for it any more, or never were. */
+  /** The lowest revision that the watcher still needs. */
   next: Revision = 0;
-  /** No progress below this revision may be reported: it asked for later, or has seen later. */
+  /** The lowest revision at which progress may be reported to this watcher. */
   floor: Revision = 0;
-  /** Sent so far, for the survey: events, and bytes as queued. */
+  /** The events and queued bytes sent so far, for the survey. */
   events = 0;
   bytes = 0;
-  /** No events since the last periodic progress. */
+  /** True if no event was sent since the last periodic progress check. */
   idle = true;
 
-  /** The index it is in: the live one, or that of a history read. Owned by `WatcherIndex`. */
+  /** The synced index or that of a history read. Owned by `WatcherIndex`, like the links below. */
   index: WatcherIndex | null = null;
   before: Watcher | null = null;
   after: Watcher | null = null;
-  /** The turn of the catch-up it waits in. Owned by `CatchUp`. */
+  /** The bucket in which it waits for a history read. Owned by `UnsyncedWatchers`. */
   bucket: Set<Watcher> | null = null;
-  /** Events found for it in the distribution under way. Owned by `collect`. */
+  /** The events collected for the delivery in progress. Filled by `WatcherIndex.collect`. */
   batch: EncodedEvent[] | null = null;
 
   constructor(stream: Stream, wish: WatcherWish) {

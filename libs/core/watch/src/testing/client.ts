@@ -17,19 +17,19 @@ import type { WatchHub, WatchRights, WatchSink, WatchStream } from '../types.js'
 
 const EVERYTHING: WatchRights = { refusal: () => null, loss: () => null };
 
-/** A client of one stream: what it sends in few words, what it got decoded. */
+/** A test client for one stream. It records the decoded responses. */
 export class FakeClient implements WatchSink {
   readonly responses: WatchResponse[] = [];
-  /** Sends taken before the sink says it is full; null: all. */
+  /** The number of sends before the sink reports that it is full. Null means unlimited. */
   credit: number | null = null;
   readonly stream: WatchStream;
   #bytes = 0;
 
   sendMany?: (framed: Uint8Array, count: number) => boolean;
-  /** Pieces of many responses that it got. */
+  /** The number of `sendMany` calls received. */
   pieces = 0;
 
-  /** `takesMany`: also many responses in one piece. */
+  /** If `takesMany` is set, the client implements `sendMany`. */
   constructor(hub: WatchHub, rights = EVERYTHING, glob: KeyGlob | null = null, takesMany = false) {
     if (takesMany) {
       this.sendMany = (framed, count) => {
@@ -57,7 +57,7 @@ export class FakeClient implements WatchSink {
     return this.credit > 0;
   }
 
-  /** The reader went on; `credit` more may be sent. */
+  /** Resumes reading with the given credit. */
   read(credit: number | null): void {
     this.credit = credit;
     this.stream.drained();
@@ -89,13 +89,13 @@ export class FakeClient implements WatchSink {
     this.stream.request(WatchRequest.create());
   }
 
-  /** What came since the last call, one line each. */
+  /** Returns the responses since the last call, one line each. */
   take(): string[] {
     return this.responses.splice(0).map(line);
   }
 }
 
-/** A response as a line: everything that is not at its default. */
+/** Formats a response's non-default fields as one line. */
 export function line(response: WatchResponse): string {
   const words = [`#${response.watchId}`, `rev ${response.header?.revision ?? '?'}`];
   if (response.created) words.push('created');

@@ -10,12 +10,12 @@ import type { HistoryEvent, KeyRange, MvccEvent, Store, Version } from '@conclav
 import { KeyValue } from '@conclave/wire';
 
 /**
- * A store that remembers every event, for the tests of this room: just what watches need of `Store`, plainly
- * written. With `random`, answers come at once or in a later turn, and reads are cut short.
+ * A simple in-memory fake of the `Store` methods that watches use. With `random`, it responds
+ * either synchronously or later, and truncates some reads.
  */
 export interface FakeWrite {
   readonly key: ByteString;
-  /** Null: delete. */
+  /** Null for a delete. */
   readonly value: string | null;
 }
 
@@ -24,12 +24,12 @@ export type WatchedStore = Pick<Store, 'revision' | 'compactRevision' | 'history
 export class FakeStore implements WatchedStore {
   revision: Revision = 1;
   compactRevision: Revision = -1;
-  /** Every event ever, in order. */
+  /** All events, in order. */
   readonly events: MvccEvent[] = [];
-  /** Calls of `history`, for tests that count reads. */
+  /** The recorded calls of `history`. */
   readonly queries: { readonly lo: Revision; readonly ranges: readonly KeyRange[] }[] = [];
   recordReads = 0;
-  /** Records are answered only when the test says so. */
+  /** If set, record reads complete only on `releaseRecords`. */
   holdRecords = false;
   readonly #held: (() => void)[] = [];
   readonly #scheduler: Scheduler;
@@ -43,12 +43,12 @@ export class FakeStore implements WatchedStore {
     this.#random = random;
   }
 
-  /** This fake as the whole store; what watches never call is missing. */
+  /** Casts the fake to `Store`. Methods that watches do not use are missing. */
   asStore(): Store {
     return this as unknown as Store;
   }
 
-  /** One transaction. Answers its events. */
+  /** Applies one transaction and returns its events. */
   write(...writes: readonly FakeWrite[]): readonly MvccEvent[] {
     const main = ++this.revision;
     const events = writes.map((write, sub) => this.#event(write, main, sub));
@@ -62,7 +62,7 @@ export class FakeStore implements WatchedStore {
     this.compactRevision = revision;
   }
 
-  /** The state of `source`, as a snapshot install leaves it. */
+  /** Copies the state of `source`, as a snapshot install would. */
   replaceBy(source: FakeStore): void {
     this.events.length = 0;
     this.events.push(...source.events);
@@ -105,7 +105,7 @@ export class FakeStore implements WatchedStore {
     else this.#answer(answer);
   };
 
-  /** Answers the records held, in reverse, to be nasty. */
+  /** Completes the held record reads in reverse order, to test ordering. */
   releaseRecords(): void {
     for (const answer of this.#held.splice(0).reverse()) answer();
   }
@@ -143,7 +143,7 @@ export class FakeStore implements WatchedStore {
     return event.previous === null ? null : this.#recordOf(event.previous, event.key);
   }
 
-  /** Gone once a later version of the key is at or below the compact revision. */
+  /** Returns null once a later version of the key is at or below the compact revision. */
   #recordOf(version: Version, key: ByteString): Uint8Array | null {
     const gone = this.events.some(
       (event) =>
