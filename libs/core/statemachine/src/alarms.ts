@@ -1,15 +1,13 @@
 /**
- * Alarms that are raised, each for one member and of one type. An operator puts them down.
- *
- * Any member id and any type number is taken, as etcd does; beyond `ALARMS_MAX` only alarms of members
- * are, so that nobody can fill the memory with alarms of nobody.
+ * The active alarms, each identified by a member ID and a type. As in etcd, any ID and type are
+ * accepted, and an alarm stays active until an operator disarms it.
  */
 import type { EngineOp, EngineRow } from '@conclave/base';
 import { AlarmType } from '@conclave/wire';
 import { alarmKey, keyId } from './rows.js';
 import type { Alarm } from './types.js';
 
-/** Alarms of ids that are no members are refused from here on. */
+/** At this many alarms, new ones are accepted only for actual members. This bounds memory. */
 export const ALARMS_MAX = 1_000;
 
 const NOTHING = new Uint8Array(0);
@@ -31,7 +29,7 @@ export class Alarms {
     return type === AlarmType.NONE ? this.#list : this.#list.filter((a) => a.alarm === type);
   }
 
-  /** The alarm, raised now or before; null: type NONE, or there are too many. */
+  /** Returns the new or existing alarm, or null if the type is NONE or the limit is reached. */
   activate(memberId: bigint, type: number, isMember: boolean): Alarm | null {
     if (type === AlarmType.NONE) return null;
     const present = this.#find(memberId, type);
@@ -43,7 +41,7 @@ export class Alarms {
     return alarm;
   }
 
-  /** The alarm that was put down; null: there was none. */
+  /** Returns the disarmed alarm, or null if it was not active. */
   deactivate(memberId: bigint, type: number): Alarm | null {
     const present = this.#find(memberId, type);
     if (present === undefined) return null;

@@ -1,12 +1,9 @@
 /**
- * One committed request, carried out. Everything here is decided by the state and the entry alone.
+ * Applies one committed request. The result depends only on the state and the entry.
  *
- * First come the alarms, then the rights of who sent it. An alarm never stands in for the rights: what
- * it lets pass is judged by them all the same.
- *
- * While CORRUPT is raised nothing that changes keys or leases is done; while NOSPACE is, nothing that
- * could add to them. A lease that ends, by its owner or by time, takes its keys along in
- * one revision.
+ * Alarms are checked first and permissions second, and a request must pass both. CORRUPT blocks
+ * every change to keys or leases. NOSPACE blocks changes that could add data. When a lease is
+ * revoked or expires, its keys are deleted in one revision.
  */
 import { EMPTY_BYTES, type ByteString, type Probe, assert, unreachable } from '@conclave/base';
 import type { Lessor } from '@conclave/lease';
@@ -56,9 +53,9 @@ export interface ApplierParts {
   readonly importer: Importer;
   readonly v2: V2Store;
   readonly setClusterVersion: (version: string) => void;
-  /** The highest feature number this build can apply under. */
+  /** The highest feature number that this build supports. */
   readonly featureSupported: number;
-  /** The cluster's number: what apply may branch on. */
+  /** The cluster's feature number. */
   readonly feature: () => number;
   readonly raiseFeature: (feature: number) => void;
 }
@@ -72,7 +69,7 @@ export class Applier {
     this.#leaseExists = (id) => parts.leases.exists(id);
   }
 
-  /** What the store must have in memory before `apply` runs; null: nothing. */
+  /** Returns the write whose records must be prefetched before `apply`, or null. */
   reads(command: Command): WriteRequest | null {
     if (this.#parts.importer.bars(command)) return null;
     if (command.type === 'write') return command.write;
@@ -141,8 +138,8 @@ export class Applier {
   }
 
   /**
-   * The number that this entry would raise the cluster to although this build does not support it: the
-   * entry must not be applied here, nor anything behind it. Null: nothing of the kind.
+   * Returns the feature number that this entry would enable if this build does not support it, or
+   * null. In that case, neither this entry nor any later one may be applied.
    */
   unsupportedFeature(command: Command): number | null {
     if (command.type !== 'feature') return null;
@@ -150,7 +147,7 @@ export class Applier {
     return feature > this.#parts.featureSupported && this.#mayRaise(feature) ? feature : null;
   }
 
-  /** The alarm that keeps this request from being carried out. */
+  /** Returns the error of an alarm that blocks this request, or null. */
   #barred(command: Command): ApplyErrorCode | null {
     const { alarms } = this.#parts;
     if (alarms.list.length === 0) return null;
@@ -204,8 +201,8 @@ export class Applier {
   }
 
   /**
-   * The leader's word that leases have ended. It holds only in the term it was given: a leader that was
-   * paused and replaced must not end leases that were renewed elsewhere.
+   * Revokes leases that the leader found expired. The entry is valid only in the term in which it
+   * was proposed, so that a deposed leader cannot expire leases that were renewed elsewhere.
    */
   #expire(request: LeaseExpire, entry: Entry, outcome: Outcome): ApplyResult {
     if (request.term !== entry.term) return this.#ok();
@@ -215,10 +212,7 @@ export class Applier {
     return this.#revoke([...present], outcome);
   }
 
-  /**
-   * What the leader measured of leases, or its word that they were renewed since (0 left). As with an
-   * expiry, only in the term in which it was given.
-   */
+  /** Applies lease checkpoints and resets. Like an expiry, it is valid only in its own term. */
   #checkpoint(request: LeaseCheckpointRequest, entry: Entry): ApplyResult {
     if (!this.#checkpointsInUse()) return this.#fail('unknown-request');
     if (request.term !== entry.term) return this.#ok();
@@ -236,8 +230,8 @@ export class Applier {
   }
 
   /**
-   * Judged by the members' rows, so that all judge alike: one may have joined, or gone back to an older
-   * build, since the leader proposed it.
+   * Rechecks support against the replicated membership, because a member may have joined or been
+   * downgraded since the leader proposed the entry.
    */
   #raiseFeature(feature: number): ApplyResult {
     if (!this.#mayRaise(feature)) return this.#fail('feature-not-supported');
@@ -252,7 +246,7 @@ export class Applier {
     return this.#ok();
   }
 
-  /** Where an etcd stands that was founded with as many members: two changes each, and the version. */
+  /** Starts at the index of a new etcd cluster: two changes per member, and one for the version. */
   #beginV2(): void {
     const { v2, membership } = this.#parts;
     v2.skipTo(2 * membership.members.length + 1);
@@ -264,7 +258,7 @@ export class Applier {
     return body === null ? this.#fail('unknown-request') : this.#ok(body);
   }
 
-  /** One on its way out counts, too: it would stop while others may still need its vote. */
+  /** Leaving members count too, because one would stop while its vote may still be needed. */
   #mayRaise(feature: number): boolean {
     const { members, leaving } = this.#parts.membership;
     return [...members, ...leaving].every((member) => member.feature >= feature);
@@ -284,7 +278,7 @@ export class Applier {
     return this.#ok();
   }
 
-  /** Null: no keys hang on these leases. */
+  /** Returns the deletion of the keys attached to these leases, or null if there are none. */
   #keysOf(ids: readonly bigint[]): WriteRequest | null {
     const keys: ByteString[] = [];
     for (const id of new Set(ids)) {
@@ -311,7 +305,7 @@ export class Applier {
     return this.#ok(AlarmResponse.encode(AlarmResponse.create({ alarms: listed })));
   }
 
-  /** Before every member knows such entries they mean nothing, as to those that do not. */
+  /** Below the feature number, the entry is unknown, as it is to older builds. */
   #changeAuth(command: AuthCommand): ApplyResult {
     if (this.#parts.feature() < Feature.AUTH) return this.#fail('unknown-request');
     return this.#from(this.#parts.auth.change(command));
@@ -367,7 +361,7 @@ export class Applier {
   }
 }
 
-/** `major.minor.patch`, digits only. */
+/** Reports whether `text` has the form `major.minor.patch`. */
 function isVersion(text: string): boolean {
   const parts = text.split('.');
   return parts.length === 3 && parts.every((part) => part !== '' && isDigits(part));

@@ -1,9 +1,9 @@
 /**
- * Authentication at apply: who may have this entry carried out, and entries about users and roles.
+ * Checks permissions at apply time, and applies changes to users, roles and tokens.
  *
- * Every request is judged by the state of this moment, whoever judged it before it was proposed, and whatever
- * alarms are raised. What no client can ask for is a member's own word, and passes. A command is judged by
- * its type in one switch, so that a new one without a place in it does not compile.
+ * Every client request is checked against the current state, even though it was also checked before
+ * it was proposed. Entries that only members propose are always allowed. The switch is exhaustive,
+ * so a new command type does not compile without a rule.
  */
 import {
   type AuthErrorCode,
@@ -34,7 +34,7 @@ export class AuthApplier {
     this.#keysOf = (lease) => parts.leases.attached(lease);
   }
 
-  /** Why the sender of an entry may not have this done; null: it may. Costs nothing while off. */
+  /** Returns an error if the entry's user may not run the command, or null. */
   refusal(command: Command, header: RequestHeader): AuthErrorCode | null {
     const { auth } = this.#parts;
     if (!auth.enabled) return null;
@@ -70,7 +70,7 @@ export class AuthApplier {
     }
   }
 
-  /** Tokens of whoever lost the password, or is gone, end at once. */
+  /** Applies a change. Deleting a user or changing a password revokes that user's tokens. */
   change({ change }: AuthCommand): AuthErrorCode | null {
     const { auth, tokens } = this.#parts;
     const refused = auth.change(change);
@@ -83,8 +83,8 @@ export class AuthApplier {
   }
 
   /**
-   * Makes a token known, behind whose letters stands the index of this entry. The password was checked by
-   * the member that asks, at the revision in the header: if users have changed since, it has to look again.
+   * Registers a simple token, with the entry's index as its suffix. The proposing member checked
+   * the password at the header's auth revision, and must retry if that revision is stale.
    */
   authenticate(
     { name, simpleToken }: InternalAuthenticateRequest,
@@ -107,7 +107,7 @@ export class AuthApplier {
     return allows(rights, asked, this.#keysOf) ? null : 'permission-denied';
   }
 
-  /** Whoever ends a lease deletes all keys on it. */
+  /** Revoking a lease deletes its keys, so it requires write permission on all of them. */
   #leaseRefusal(caller: Caller, lease: bigint): AuthErrorCode | null {
     const rights = this.#parts.auth.keyRights(caller);
     if (typeof rights === 'string') return rights;

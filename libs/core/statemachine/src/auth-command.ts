@@ -1,4 +1,4 @@
-/** Entries about users and roles: etcd's requests, decoded. */
+/** Decodes etcd's requests that change users and roles. */
 import type { AuthChange } from '@conclave/auth';
 import {
   AuthRoleAddRequest,
@@ -13,7 +13,7 @@ import {
   RequestField,
 } from '@conclave/wire';
 
-/** Null: the field is none of them. Throws DecodeError. */
+/** Returns null if the field is not an auth change. Throws DecodeError. */
 export function decodeAuthChange(field: number, body: Uint8Array): AuthChange | null {
   switch (field) {
     case RequestField.AUTH_ENABLE:

@@ -1,13 +1,13 @@
 /**
- * The rows of users, roles and authentication: etcd's own messages. A state in which nothing of the kind was
- * ever changed has none.
+ * Persists the auth store. Users and roles are stored as etcd's messages. A store that has never
+ * changed has no rows.
  */
 import type { AuthStore, RoleRecord, UserRecord } from '@conclave/auth';
 import { type EngineOp, type EngineRow, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { Role, User } from '@conclave/wire';
 import { AUTH_KEY, decodeNumbers, encodeNumbers, roleKey, userKey } from './rows.js';
 
-/** What changed since the last call. */
+/** Appends the changes since the last call to `ops`. */
 export function takeAuthOps(auth: AuthStore, ops: EngineOp[]): void {
   const { users, roles, head } = auth.takeChanges();
   if (head) ops.push({ type: 'put', key: AUTH_KEY, value: encodeHead(auth) });
@@ -25,7 +25,7 @@ export function takeAuthOps(auth: AuthStore, ops: EngineOp[]): void {
   }
 }
 
-/** All rows, by name. None while nothing was ever changed, as before there were any. */
+/** Returns all rows, sorted by name within each kind. */
 export function authRows(auth: AuthStore): EngineRow[] {
   if (auth.isNew) return [];
   const rows: EngineRow[] = [{ key: AUTH_KEY, value: encodeHead(auth) }];
@@ -40,7 +40,7 @@ export function authRows(auth: AuthStore): EngineRow[] {
   return rows;
 }
 
-/** Restores authentication itself; answers what is wrong with the row. */
+/** Restores the enabled flag and the revision. Returns an error message, or null. */
 export function restoreAuth(row: EngineRow, auth: AuthStore): string | null {
   const [enabled, revision] = decodeNumbers(row.value, 2) ?? [];
   if (row.key.length !== 1 || enabled === undefined || revision === undefined) {
@@ -50,7 +50,7 @@ export function restoreAuth(row: EngineRow, auth: AuthStore): string | null {
   return null;
 }
 
-/** Restores one user; answers what is wrong with the row. Throws DecodeError. */
+/** Returns an error message, or null. Throws DecodeError. */
 export function restoreUser(row: EngineRow, auth: AuthStore): string | null {
   const { name, password, roles, options } = User.decode(row.value);
   if (name.length === 0) return 'state: invalid user row';
@@ -59,7 +59,7 @@ export function restoreUser(row: EngineRow, auth: AuthStore): string | null {
   return null;
 }
 
-/** Restores one role; answers what is wrong with the row. Throws DecodeError. */
+/** Returns an error message, or null. Throws DecodeError. */
 export function restoreRole(row: EngineRow, auth: AuthStore): string | null {
   const { name, keyPermission } = Role.decode(row.value);
   if (name.length === 0) return 'state: invalid role row';

@@ -27,7 +27,7 @@ import { LogWriter, Member } from './testing/member.js';
 import { withAuth } from './testing/random-auth.js';
 import type { ApplyResult } from './types.js';
 
-/** A cluster of one that knows user root and ann, who may read and write what begins with `a`. */
+/** A single member with users root and ann. Ann may read and write keys that start with `a`. */
 class Secured {
   readonly member = new Member();
   readonly log = new LogWriter();
@@ -63,7 +63,7 @@ class Secured {
     expect(this.ask('root', field, body)).toBe('ok');
   }
 
-  /** What comes of a request by this user, known as of now. */
+  /** Applies a request as this user at the current auth revision, and returns the result code. */
   ask(username: string, field: number, body: Uint8Array, header: object = {}): string {
     const result = this.result(username, field, body, header);
     return result.ok ? 'ok' : result.code;
@@ -88,8 +88,8 @@ function named(name: string): AuthUserAddRequest {
   return AuthUserAddRequest.create({ name });
 }
 
-describe('rights at apply', () => {
-  test('are those of the user in the header, at the revision of this moment', () => {
+describe('permission checks at apply time', () => {
+  test("use the header's user and the current auth revision", () => {
     const one = new Secured();
     expect(one.put('ann', 'a1')).toBe('ok');
     expect(one.put('ann', 'b1')).toBe('permission-denied');
@@ -100,7 +100,7 @@ describe('rights at apply', () => {
     expect(one.ask('ann', RequestField.PUT, put, stale)).toBe('old-auth-revision');
   });
 
-  test('a transaction within a transaction is judged as well (CVE-2026-33343)', () => {
+  test('cover nested transactions (CVE-2026-33343)', () => {
     const one = new Secured();
     const requestPut = PutRequest.create({ key: encodeUtf8('b') });
     const inner = TxnRequest.create({
@@ -112,7 +112,7 @@ describe('rights at apply', () => {
     expect(one.ask('root', RequestField.TXN, outer)).toBe('ok');
   });
 
-  test('a put in a transaction needs what it needs alone: previous value, lease (CVE-2026-44283)', () => {
+  test('cover prev_kv and the lease of a put in a transaction (CVE-2026-44283)', () => {
     const one = new Secured();
     const perm = Permission.create({ permType: PermissionType.WRITE, key: encodeUtf8('w') });
     const grant = AuthRoleGrantPermissionRequest.encode({ name: 'a', perm });
@@ -130,7 +130,7 @@ describe('rights at apply', () => {
     expect(txn({ lease: 7n })).toBe('permission-denied');
   });
 
-  test('a lease that holds others’ keys takes no more of ours, and is not ours to end', () => {
+  test('deny attaching to or revoking a lease that has keys the user cannot write', () => {
     const one = new Secured();
     const grant = LeaseGrantRequest.encode({ ID: 7n, TTL: 60 });
     expect(one.ask('ann', RequestField.LEASE_GRANT, grant)).toBe('ok');
@@ -142,7 +142,7 @@ describe('rights at apply', () => {
     expect(one.ask('root', RequestField.LEASE_REVOKE, revoke)).toBe('ok');
   });
 
-  test('an alarm does not stand in for them (etcd issue 22386)', () => {
+  test('still run while an alarm is active (etcd issue 22386)', () => {
     const one = new Secured();
     const raise = { action: AlarmAction.ACTIVATE, memberID: 1n, alarm: AlarmType.NOSPACE };
     one.admin(RequestField.ALARM, AlarmRequest.encode(raise));
@@ -172,17 +172,17 @@ describe('rights at apply', () => {
       MemberUpdate.encode({ memberID: 1n, peerUrls: ['x'] }),
     ],
     ['a new user', RequestField.AUTH_USER_ADD, AuthUserAddRequest.encode(named('eve'))],
-  ])('%s takes an administrator', (_what, field, body) => {
+  ])('require the root role for %s', (_what, field, body) => {
     const one = new Secured();
     expect(one.ask('', field, body)).toBe('user-empty');
     expect(one.ask('ann', field, body)).toBe('permission-denied');
-    // An administrator's word counts although users have changed since.
+    // Admin requests are not rejected for a stale auth revision.
     expect(one.ask('root', field, body, { authRevision: 1 })).toBe('ok');
   });
 });
 
-describe('users in the state', () => {
-  test('come back after a start, and make no difference while there are none', () => {
+describe('users and roles', () => {
+  test('survive a restart, and produce no rows while there are none', () => {
     const one = new Secured();
     one.member.write();
     const before = one.member.hash();
@@ -203,7 +203,7 @@ describe('users in the state', () => {
     expect(kinds.filter((kind) => 'Aur'.includes(kind))).toEqual([]);
   });
 
-  test('entries about them mean nothing before every member knows them', () => {
+  test('cannot be changed below the feature number', () => {
     const member = new Member();
     const log = new LogWriter();
     member.apply(log.add(1n));
@@ -222,7 +222,7 @@ describe('a simple token', () => {
     return one.result('', RequestField.AUTHENTICATE, body, header);
   }
 
-  test('ends with the index of its entry, and is known to whoever applies that', () => {
+  test("ends with its entry's index and is valid until its user is deleted", () => {
     const one = new Secured();
     const result = login(one);
     const token = `abcdefghijklmnop.${one.log.index}`;
@@ -234,7 +234,7 @@ describe('a simple token', () => {
     expect(one.member.machine.tokens.use(token, 0)).toBeNull();
   });
 
-  test('is not given for a password that was checked before users changed', () => {
+  test('is not issued if the password was checked at a stale auth revision', () => {
     const one = new Secured();
     const result = login(one, { authRevision: one.revision - 1 });
     expect(result).toMatchObject({ ok: false, code: 'old-auth-revision' });

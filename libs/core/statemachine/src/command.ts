@@ -1,8 +1,8 @@
 /**
- * What an entry asks for: the InternalRaftRequest fields this room applies, decoded.
+ * Decodes the InternalRaftRequest fields that the state machine applies.
  *
- * A field that is not listed is `unknown` and answered so; bytes of a listed field that do not decode
- * throw `DecodeError`, which stops the process: whoever proposed them had decoded them before.
+ * An unrecognized field becomes the `unknown` command. An invalid body throws `DecodeError`, which
+ * stops the process, because the proposer had already decoded it successfully.
  */
 import type { AuthChange } from '@conclave/auth';
 import type { WriteRequest } from '@conclave/mvcc';
@@ -55,7 +55,7 @@ export type Command =
   | { readonly type: 'authenticate'; readonly request: InternalAuthenticateRequest }
   | { readonly type: 'unknown' };
 
-/** What a request is called in `etcd_server_apply_duration_seconds`: etcd's names, and ours in their way. */
+/** Operation labels for `etcd_server_apply_duration_seconds`. They follow etcd's names. */
 const OPERATIONS: ReadonlyMap<number, string> = new Map([
   [RequestField.PUT, 'Put'],
   [RequestField.DELETE_RANGE, 'DeleteRange'],
@@ -153,7 +153,7 @@ function write(request: WriteRequest, puts: boolean): Command {
   return { type: 'write', write: request, puts };
 }
 
-/** Whether a transaction could put anything, in either branch, nested ones included. */
+/** Reports whether either branch, or any nested transaction, contains a put. */
 function putsSomething(txn: TxnRequest): boolean {
   return txn.success.some(putsIn) || txn.failure.some(putsIn);
 }

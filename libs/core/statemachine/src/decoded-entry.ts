@@ -1,7 +1,6 @@
 /**
- * A NORMAL entry, decoded. A committed entry that does not decode was not written by any of us: the
- * process stops before the entry has changed anything. A member that skipped it would differ from the
- * others for ever.
+ * A decoded NORMAL entry. If a committed entry cannot be decoded, the process stops before the
+ * entry changes anything. Skipping it would make this member diverge permanently.
  */
 import { AssertionError } from '@conclave/base';
 import {
@@ -16,7 +15,7 @@ export interface DecodedEntry {
   readonly entry: Entry;
   readonly header: RequestHeader;
   readonly command: Command;
-  /** Its name in metrics. */
+  /** The operation's label in metrics. */
   readonly operation: string;
 }
 
@@ -28,7 +27,7 @@ export function decodeEntryRequest(entry: Entry): DecodedEntry {
   });
 }
 
-/** What `decode` gives; a DecodeError becomes a broken invariant. */
+/** Runs `decode`, and converts a DecodeError to an AssertionError. */
 export function requireDecodable<T>(entry: Entry, decode: () => T): T {
   try {
     return decode();

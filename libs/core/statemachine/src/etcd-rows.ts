@@ -1,9 +1,8 @@
 /**
- * This state as an etcd's database has it: which of its rows are rows of etcd's buckets as they are, and the
- * small buckets that are made of the others.
+ * Maps the state to the buckets of an etcd database, for backups.
  *
- * What etcd has no place for and a restore needs (`OWN_ROWS`) is every row that survives a restore and is not
- * made anew from etcd's buckets, whichever room it belongs to.
+ * Some rows are copied directly (`ETCD_ROWS`), and the small buckets are generated. `OWN_ROWS`
+ * covers the remaining rows that a restore needs, for which etcd has no bucket.
  */
 import {
   type ByteString,
@@ -36,14 +35,14 @@ import {
   scanRows,
 } from './rows.js';
 
-/** Rows whose keys begin with a byte in [lo, hi), in a bucket of the same order. */
+/** The rows whose first key byte is in [lo, hi). */
 export interface RowRange {
   readonly lo: number;
   /** At most 256. */
   readonly hi: number;
 }
 
-/** Behind their first byte the keys of these rows are those of the bucket, and the values are equal. */
+/** Rows that equal those of an etcd bucket, apart from the first byte of the key. */
 export const ETCD_ROWS: readonly (RowRange & { readonly bucket: ByteString })[] = [
   ofKind(EtcdBucket.lease, RowKind.LEASE),
   ofKind(EtcdBucket.authUsers, RowKind.USER),
@@ -51,7 +50,7 @@ export const ETCD_ROWS: readonly (RowRange & { readonly bucket: ByteString })[] 
   ofKind(EtcdBucket.key, VERSION_KIND),
 ];
 
-/** Rows that only a Conclave can take up again. */
+/** Rows that only Conclave can restore. */
 export const OWN_ROWS: readonly RowRange[] = ownRows();
 
 /**
@@ -60,7 +59,7 @@ export const OWN_ROWS: readonly RowRange[] = ownRows();
  */
 const STORAGE_VERSION = '3.5.0';
 
-/** The small buckets: rows by name, in order. */
+/** The sorted rows of each small bucket. */
 export type EtcdTables = ReadonlyMap<ByteString, readonly EngineRow[]>;
 
 export function readEtcdTables(
@@ -88,7 +87,7 @@ export function readEtcdTables(
   });
 }
 
-/** Rows of this room that make small buckets, and how. Throws DecodeError. */
+/** The row kinds that produce small buckets. `rows` may throw DecodeError. */
 const TABLES: readonly {
   readonly kind: number;
   readonly bucket: ByteString;
@@ -157,7 +156,7 @@ function memberRows({ value }: EngineRow): readonly EngineRow[] {
   return [textRow(hexId(member.ID), encodeUtf8(memberText(member)))];
 }
 
-/** Go's names and order; an id is a number of 64 bits, which JSON.stringify cannot write. */
+/** Uses Go's field names and order. JSON.stringify cannot write the 64-bit ID. */
 function memberText({ ID, raftAttributes, memberAttributes }: MembershipMember): string {
   const peerURLs = raftAttributes?.peerUrls ?? [];
   const name = memberAttributes?.name ?? '';

@@ -52,8 +52,8 @@ test('features are numbered from 1 without gaps, up to what this build supports'
   expect(numbers.length).toBe(FEATURE_SUPPORTED);
 });
 
-describe('the number of the cluster', () => {
-  test('is raised only while every member, learners too, has published support for it', () => {
+describe("the cluster's feature number", () => {
+  test('is raised only when every member, including learners, has published support', () => {
     const member = new Member();
     const log = new LogWriter();
     member.apply(log.add(1n));
@@ -65,7 +65,7 @@ describe('the number of the cluster', () => {
     member.apply(log.addLearner(3n));
     expect(code(member.apply(raise(log, 1)))).toBe('feature-not-supported');
     member.apply(publish(log, 3n, 1));
-    // Member 2 has gone back to the older build meanwhile.
+    // Member 2 has been downgraded in the meantime.
     member.apply(publish(log, 2n, 0));
     expect(code(member.apply(raise(log, 1)))).toBe('feature-not-supported');
     expect(member.machine.feature).toBe(0);
@@ -77,7 +77,7 @@ describe('the number of the cluster', () => {
     expect([loaded.feature, loaded.members.map((m) => m.feature)]).toEqual([1, [1, 7, 1]]);
   });
 
-  test('is not raised past one that is on its way out: its vote may still be counted', () => {
+  test('is not raised beyond what a leaving member supports', () => {
     const member = new Member({ featureSupported: 3 });
     const log = new LogWriter();
     for (const id of [1n, 2n]) {
@@ -93,7 +93,7 @@ describe('the number of the cluster', () => {
     expect(code(member.apply(raise(log, 3)))).toBe('ok');
   });
 
-  test('a build below it does not apply the entry that raises it, and says what helps', () => {
+  test('stops an older build before it applies the entry, with an explanation', () => {
     const member = new Member({ featureSupported: 0 });
     const log = new LogWriter();
     member.apply(log.add(1n));
@@ -104,7 +104,7 @@ describe('the number of the cluster', () => {
     expect([member.machine.appliedIndex, member.machine.feature]).toEqual([2, 0]);
   });
 
-  test('an entry that raises nothing, since a member lacks support, stops no older build', () => {
+  test('does not stop an older build if the entry is rejected', () => {
     const member = new Member({ featureSupported: 0 });
     const log = new LogWriter();
     member.apply(log.add(1n));
@@ -113,7 +113,7 @@ describe('the number of the cluster', () => {
     expect(member.failure).toBeNull();
   });
 
-  test('a state above what the build supports does not load', () => {
+  test('prevents an older build from loading the state', () => {
     const settings = { featureSupported: 1 };
     const member = new Member(settings);
     const log = new LogWriter();
@@ -124,7 +124,7 @@ describe('the number of the cluster', () => {
   });
 });
 
-test('answers are those of etcd 3.7 once every member reports it', () => {
+test('responses follow etcd 3.7 once the feature is enabled', () => {
   const member = new Member();
   const log = new LogWriter();
   for (const entry of [log.grant(7n), log.put('a', 'v', 7n), log.put('b', 'w', 7n)]) {
@@ -141,7 +141,7 @@ test('answers are those of etcd 3.7 once every member reports it', () => {
     member.tasks.run();
     return told;
   };
-  /** The same read beside a write, whose answer is kept in the state. */
+  /** The same read in a write transaction, whose response a session may store. */
   const readInTxn = (): bigint[] => {
     const requestRange = RangeRequest.create(all);
     const requestPut = PutRequest.create({ key: encodeUtf8('z') });
@@ -157,7 +157,7 @@ test('answers are those of etcd 3.7 once every member reports it', () => {
       ? response.responseRange.kvs.map((kv) => kv.lease)
       : [];
   };
-  /** Neither the lease is there nor the key. */
+  /** A put for which both the lease and the key are missing. */
   const refused = (): string => {
     const requestPut = PutRequest.create({ key: encodeUtf8('no'), lease: 9n, ignoreValue: true });
     const success = [{ request: { $case: 'requestPut' as const, requestPut } }];
@@ -175,7 +175,7 @@ test('answers are those of etcd 3.7 once every member reports it', () => {
     [0n, 0n],
     [0n, 0n],
   ]);
-  // Sorted by value the records are read anyway, and etcd answers what it has read.
+  // A sort by value reads the full records, so etcd includes the lease.
   expect(read(SortTarget.VALUE)).toEqual([7n, 7n]);
   member.write();
   member.load();
@@ -183,7 +183,7 @@ test('answers are those of etcd 3.7 once every member reports it', () => {
 });
 
 describe('lease checkpoints (feature 1)', () => {
-  test('without the feature they are unknown, and no row shows anything of them', () => {
+  test('are unknown without the feature and leave the state unchanged', () => {
     const [plain, asked] = [new Member(), new Member()];
     for (const member of [plain, asked]) {
       const log = new LogWriter();
@@ -196,7 +196,7 @@ describe('lease checkpoints (feature 1)', () => {
     expect(asked.hash()).toBe(plain.hash());
   });
 
-  test('they outlive a restart, are bounded by the TTL, and a reset takes them back', () => {
+  test('survive a restart, are limited to the TTL, and can be reset', () => {
     const member = new Member();
     const log = new LogWriter();
     member.apply(raise(log, 1));
@@ -223,7 +223,7 @@ describe('lease checkpoints (feature 1)', () => {
     expect(again.view(7n, 0)?.remaining).toBe(600);
   });
 
-  test('one measured in another term, or before a grant or reset, is ignored', () => {
+  test('are ignored if measured in another term or before a grant or reset', () => {
     const member = new Member();
     const log = new LogWriter();
     member.apply(raise(log, 1));
@@ -238,7 +238,7 @@ describe('lease checkpoints (feature 1)', () => {
     member.apply(checkpoint(log, [[7n, 0]]));
     member.apply(checkpoint(log, [[7n, 9]], { index: before }));
     expect(member.machine.leases.view(7n, 0)?.checkpointed).toBe(0);
-    // Revoked and granted again under the same id, with a checkpoint of the old one on its way.
+    // The ID is reused while a checkpoint of the old lease is in flight.
     const old = log.index;
     member.apply(log.revoke(7n));
     member.apply(log.grant(7n, 600));
@@ -246,7 +246,7 @@ describe('lease checkpoints (feature 1)', () => {
     expect(member.machine.leases.view(7n, 0)?.checkpointed).toBe(0);
   });
 
-  test('two members agree in every row, however often one of them restarts', () => {
+  test('produce the same rows on a member that restarts frequently', () => {
     const seed = Number(process.env['SEED'] ?? 20_261_122);
     const random = new Random(seed);
     const [steady, restarted] = [new Member(), new Member()];
@@ -273,7 +273,7 @@ describe('lease checkpoints (feature 1)', () => {
 });
 
 describe('joint removal (feature 2)', () => {
-  /** Two members, at `feature`; the second one leaves. */
+  /** Returns a two-member cluster at `feature` after the second member starts to leave. */
   function left(feature: number): Member {
     const member = new Member();
     const log = new LogWriter();
@@ -283,7 +283,7 @@ describe('joint removal (feature 2)', () => {
     return member;
   }
 
-  test('without the feature the entry does what an older build makes of it: a demotion', () => {
+  test('without the feature, the entry only demotes the member, as on an older build', () => {
     const { members, leaving } = left(Feature.JOINT_REMOVAL - 1).machine;
     expect([members.map((m) => [m.id, m.isLearner]), leaving]).toEqual([
       [
@@ -294,7 +294,7 @@ describe('joint removal (feature 2)', () => {
     ]);
   });
 
-  test('with it the member is on its way out', () => {
+  test('with the feature, the member is marked as leaving', () => {
     const { members, leaving } = left(Feature.JOINT_REMOVAL).machine;
     expect([members.map((m) => m.id), leaving.map((m) => m.id)]).toEqual([[1n], [2n]]);
   });

@@ -1,29 +1,31 @@
 /**
- * The replicated features of a cluster, by number.
+ * The cluster's feature numbers.
  *
- * A build supports the features 1 to `FEATURE_SUPPORTED`, all of them. The cluster has one number, kept
- * in the state and raised by a log entry once every member, learners too, is known through the log to
- * support it; it never falls. Apply may branch on that number alone, never on what a build supports, so
- * builds of different age that share a cluster do the same with every entry. A new feature takes the next
- * number here, and is asked for by `feature >= Feature.X` where an entry is applied.
+ * A build supports features 1 to `FEATURE_SUPPORTED`. The cluster's feature number is replicated
+ * state and never decreases. A log entry raises it once every member, including learners, has
+ * published its support.
+ *
+ * Apply may branch only on the cluster's number, never on what the build supports, so that
+ * different builds produce the same result for every entry. Give a new feature the next number, and
+ * guard it with `feature >= Feature.X`.
  */
 
 export const Feature = {
-  /** `LeaseCheckpoint` entries: how much of a lease's time is left outlives a change of leader. */
+  /** `LeaseCheckpoint` entries, which preserve a lease's remaining TTL across leader changes. */
   LEASE_CHECKPOINT: 1,
   /**
-   * A voter leaves by a joint change that demotes it, and is removed once nobody counts its vote. Without
-   * the feature a voter is removed in one step, and `leaving` of a `MemberChange` means nothing.
+   * A voter is demoted by a joint change, and removed once its vote is no longer counted. Without
+   * this feature, it is removed in one step and `MemberChange.leaving` is ignored.
    */
   JOINT_REMOVAL: 2,
-  /** Entries about users and roles, and requests judged by the rights of who sent them. */
+  /** Users, roles and permission checks. */
   AUTH: 3,
   /**
-   * Every member reports etcd 3.7 or later, and so does the cluster; answers are those of 3.7 where they
-   * differ (`answersAs37` in room `mvcc`).
+   * The cluster reports version 3.7 or later and responds as etcd 3.7 does (`etcd37Responses` in
+   * `mvcc`).
    */
   ETCD_3_7: 4,
-  /** The cluster takes the place of another one, step by step. */
+  /** Live import from another cluster. */
   IMPORT: 5,
   /** etcd's v2 keys. */
   V2: 6,
@@ -31,10 +33,10 @@ export const Feature = {
   IMPORT_BUMP_MARKER: 7,
 } as const;
 
-/** The highest feature number this program can apply under. */
+/** The highest feature number that this build supports. */
 export const FEATURE_SUPPORTED = 7;
 
-/** Why a build that supports less than the cluster needs must not take part, and what helps. */
+/** Returns the error message for a build that is too old for the cluster. */
 export function featureTooLow(needed: number, supported: number): string {
   return (
     `this cluster uses feature number ${needed}, but this build supports up to ${supported}; ` +

@@ -1,6 +1,5 @@
 /**
- * A cluster takes the place of another one. The other one is a real state machine here, too, whose engine and
- * history are read as a migration reads them.
+ * Imports from a real state machine, whose engine and history are read as a migration reads them.
  */
 import { EMPTY_BYTES, type EngineRow, Random, crc32c, encodeUtf8 } from '@conclave/base';
 import { encodeKeyRevision } from '@conclave/bbolt';
@@ -32,7 +31,7 @@ function codeOf({ result }: Applied): string {
   return result.ok ? 'ok' : result.code;
 }
 
-/** Entries of the cluster that is filled, given to two members: one of them starts again now and then. */
+/** The target cluster. Every entry is applied by two members, one of which restarts at times. */
 class Target {
   readonly log = new LogWriter();
   readonly steady = new Member();
@@ -84,7 +83,7 @@ function hashKvOf(member: Member): string {
   return text;
 }
 
-/** What stands in the source's engine, as its snapshot has it. */
+/** Returns the versions in the source's engine, as its snapshot would contain them. */
 function storedVersions(source: Member): ImportVersion[] {
   source.write();
   const found: ImportVersion[] = [];
@@ -109,7 +108,7 @@ function watched({ type, main, sub, kv }: HistoryEvent): ImportVersion {
   return { kv: decoded, sub };
 }
 
-/** What a watch from `lo` on tells. */
+/** Returns the events of a watch that starts at `lo`. */
 function eventsFrom(source: Member, lo: number): ImportVersion[] {
   let found: ImportVersion[] | null = null;
   const query = { lo, ranges: [{ key: '', end: null }], limit: 1_000, prevKv: false };
@@ -144,7 +143,7 @@ function changeAtRandom(source: Member, log: LogWriter, random: Random, n: numbe
 const SEED = Number(process.env['SEED'] ?? 1);
 
 test.each([SEED, SEED + 1, SEED + 2, SEED + 3])(
-  'a copy and what follows are equal to the source, through restarts (SEED=%i)',
+  'the target equals the source after copying and following, across restarts (SEED=%i)',
   (seed) => {
     const random = new Random(seed);
     const source = new Member({ compactionBatchRows: 7 });
@@ -154,7 +153,7 @@ test.each([SEED, SEED + 1, SEED + 2, SEED + 3])(
     const compacted = random.below(2) === 0 ? -1 : source.machine.store.revision - random.below(90);
     if (compacted > 0) {
       source.apply(theirs.compact(compacted));
-      // The snapshot may be taken in the middle of it.
+      // The snapshot may be taken during the compaction.
       for (let i = random.below(8); i > 0; i--) source.machine.store.compactionStep();
     }
     const target = new Target();
@@ -163,7 +162,7 @@ test.each([SEED, SEED + 1, SEED + 2, SEED + 3])(
     for (const versions of cutAtRandom(storedVersions(source), random, 40)) {
       expect(codeOf(target.step({ step: ImportStep.COPY, leases, versions }))).toBe('ok');
       if (random.below(3) === 0) target.restart();
-      // An answer that was lost: the same again.
+      // Retry the step, as after a lost response.
       if (random.below(3) === 0) target.step({ step: ImportStep.COPY, versions });
     }
     target.step({ step: ImportStep.OPEN, compactRevision: compacted });
@@ -173,7 +172,7 @@ test.each([SEED, SEED + 1, SEED + 2, SEED + 3])(
       const from = source.machine.store.revision + 1;
       changeAtRandom(source, theirs, random, 50);
       for (const versions of cutAtRandom(eventsFrom(source, from), random, 12)) {
-        // Whole revisions: what one write changed is not cut.
+        // Extend the batch to the end of its last revision.
         const last = versions.at(-1)?.kv?.modRevision ?? 0;
         const rest = eventsFrom(source, last).filter(({ kv }) => kv?.modRevision === last);
         const whole = versions.filter(({ kv }) => kv?.modRevision !== last).concat(rest);
@@ -189,18 +188,18 @@ test.each([SEED, SEED + 1, SEED + 2, SEED + 3])(
   },
 );
 
-describe('the steps of an import', () => {
+describe('import steps', () => {
   const put = (key: string, main: number, version = 1, create = main): ImportVersion => {
     const kv = { key: encodeUtf8(key), value: encodeUtf8('v'), lease: 0n, version };
     return { kv: { ...kv, createRevision: create, modRevision: main }, sub: 0 };
   };
 
-  test('before every member knows them they mean nothing', () => {
+  test('are unknown below the feature number', () => {
     const target = new Target(Feature.AUTH);
     expect(codeOf(target.step({ step: ImportStep.BEGIN }))).toBe('unknown-request');
   });
 
-  test('a cluster that had a key, a lease or a user is not overwritten', () => {
+  test('do not overwrite a cluster that has been written to', () => {
     const written = new Target();
     written.add(written.log.put('a'));
     written.add(written.log.delete('a'));
@@ -210,7 +209,7 @@ describe('the steps of an import', () => {
     expect(codeOf(leased.step({ step: ImportStep.BEGIN }))).toBe('import-not-empty');
   });
 
-  test('clients write after the switch, and what was refused is not remembered for their session', () => {
+  test('block writes until END, and a session can retry a blocked write', () => {
     const target = new Target();
     target.add(target.log.openSession(9n));
     const asked = { session: 9n, sequence: 1, lowestUnanswered: 1 };
@@ -228,7 +227,7 @@ describe('the steps of an import', () => {
     expect(codeOf(target.step({ step: ImportStep.FOLLOW }))).toBe('import-unknown');
   });
 
-  test('a revision that does not follow on what is here changes nothing', () => {
+  test('reject an inconsistent revision without changing anything', () => {
     const target = new Target();
     target.step({ step: ImportStep.BEGIN });
     target.step({ step: ImportStep.COPY, versions: [put('b', 5)] });
@@ -286,7 +285,7 @@ describe('the steps of an import', () => {
     );
   });
 
-  test('the import that began last goes on, from nothing', () => {
+  test('a new import replaces the previous one and starts empty', () => {
     const target = new Target();
     target.step({ step: ImportStep.BEGIN });
     target.step({ step: ImportStep.COPY, versions: [put('b', 5)], leases: [{ ...LEASE }] });
@@ -295,7 +294,7 @@ describe('the steps of an import', () => {
     expect(codeOf(target.step({ step: ImportStep.COPY }))).toBe('import-unknown');
     const id = 'other';
     expect(target.steady.machine.leases.size).toBe(0);
-    // Who watched the copy before must not be sent back.
+    // The revision must not decrease for clients that watched the previous copy.
     target.step({ id, step: ImportStep.COPY, versions: [put('b', 4)] });
     expect(codeOf(target.step({ id, step: ImportStep.OPEN }))).toBe('import-order');
     target.restart();
@@ -305,7 +304,7 @@ describe('the steps of an import', () => {
     expect(target.restarted.hash()).toBe(target.steady.hash());
   });
 
-  test('users and roles come as they are, and authentication with them', () => {
+  test('copy users, roles and the enabled flag', () => {
     const target = new Target();
     target.step({ step: ImportStep.BEGIN });
     const root = User.create({ name: encodeUtf8('root'), roles: ['root'], password: HASH });
@@ -316,7 +315,7 @@ describe('the steps of an import', () => {
     expect(codeOf(target.step({ step: ImportStep.COPY, users }))).toBe('role-not-found');
     const whole = { ...users, roles: [reader] };
     expect(codeOf(target.step({ step: ImportStep.COPY, users: whole }))).toBe('ok');
-    // From here on only root goes on.
+    // Authentication is now enabled, so later steps require root.
     expect(codeOf(target.step({ step: ImportStep.OPEN }))).toBe('user-empty');
     const entry = target.log.message(
       RequestField.IMPORT,

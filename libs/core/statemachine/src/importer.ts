@@ -1,15 +1,14 @@
 /**
- * An import: this cluster takes the place of another one, and is a copy of it until the switch.
+ * Applies a live import, during which this cluster is a read-only copy of a source cluster.
  *
- *     BEGIN  all that was here is forgotten: allowed before the first write, or in place of an earlier import
- *     COPY   stored versions, leases, users                            nobody reads or writes
- *     OPEN   the copy is whole                                         clients read and watch
- *     FOLLOW whole revisions behind it, leases, users, compactions
- *     END    the switch: clients write, leases run their whole time    it was never there
+ *     BEGIN   discards all data; allowed on an empty cluster, or to replace an earlier import
+ *     COPY    adds stored versions, leases and users; clients can neither read nor write
+ *     OPEN    completes the copy; clients can read and watch
+ *     FOLLOW  applies later revisions, leases, users and compactions
+ *     END     switches over; clients can write, and leases restart with their full TTL
  *
- * Every step names the import, so that of two programs the one that began last goes on. Each can be
- * sent again: what is here already is skipped. While it is on, no lease ends by time and no client
- * changes anything.
+ * Each step carries the import's ID, so the most recent import wins. Steps are idempotent. During
+ * an import, leases do not expire and clients cannot change keys, leases or users.
  */
 import {
   type AuthStore,
@@ -49,7 +48,7 @@ const ID_CHARS_MAX = 100;
 
 export class Importer {
   readonly #parts: ImporterParts;
-  /** Empty: none is under way. */
+  /** Empty if no import is in progress. */
   #id = '';
   #changed = false;
 
@@ -66,7 +65,7 @@ export class Importer {
     return this.#parts.store.isCopying ? 'copying' : 'following';
   }
 
-  /** Whether a command has to wait for the end of the import. */
+  /** Reports whether the import in progress blocks this command. */
   bars(command: Command): boolean {
     if (this.#id === '') return false;
     switch (command.type) {
@@ -83,7 +82,7 @@ export class Importer {
     }
   }
 
-  /** False: `ready` is called when it is time to ask again whether `apply` can run without I/O. */
+  /** Returns true if `apply` can run now. Otherwise calls `ready` when the caller should retry. */
   prefetch(request: ImportRequest, ready: () => void): boolean {
     const { step } = request;
     const isSwitch = step === ImportStep.BEGIN || step === ImportStep.OPEN;
@@ -137,7 +136,7 @@ export class Importer {
     return isNew || this.#id !== '' ? null : 'import-not-empty';
   }
 
-  /** It was sent before. */
+  /** Reports whether this BEGIN or OPEN step is a duplicate. */
   #isDone({ step, id }: ImportRequest): boolean {
     if (step === ImportStep.BEGIN) return id === this.#id;
     return step === ImportStep.OPEN && !this.#parts.store.isCopying;
@@ -187,7 +186,7 @@ export class Importer {
     if (compactRevision > 0) outcome.compacted = compactRevision;
     store.leasedKeys((key, lease) => {
       if (leases.attach(key, lease)) return;
-      // An etcd that lost a lease and not its keys keeps these for good.
+      // In etcd, keys whose lease is missing never expire.
       this.#grant({ ID: lease, TTL: MAX_TTL_SECONDS }, nowMs);
       leases.attach(key, lease);
     });
@@ -200,7 +199,7 @@ export class Importer {
     const { events, leaseMoves, code } = store.replay(versions, (id) => leases.exists(id));
     for (const { key, from, to } of leaseMoves) leases.move(key, from, to);
     outcome.events = events;
-    // What was written before a refusal is told as done: the next step says again what is wrong.
+    // Report partial progress as success. The next step reports the error.
     if (code !== null) return events.length > 0 ? null : code;
     const isNew = compactRevision > Math.max(0, store.compactRevision);
     if (isNew && store.compact(compactRevision).ok) {
@@ -213,20 +212,20 @@ export class Importer {
     const { leases, leaseRows } = this.#parts;
     const ttl = Math.min(TTL, MAX_TTL_SECONDS);
     const known = leases.view(ID, nowMs);
-    // At the source it was revoked and granted again, with the same keys perhaps.
+    // A different TTL means that the source granted the ID again. Preserve its keys.
     const keys = known === null || known.ttl === ttl ? null : leases.revoke(ID);
     if (leases.grant(ID, ttl, nowMs).ok) leaseRows.changed(ID);
     for (const key of keys ?? []) leases.attach(key, ID);
   }
 
-  /** One that still has keys goes when they are deleted. */
+  /** Removes a lease, unless it still has keys. */
   #forget(id: bigint): void {
     const { leases, leaseRows } = this.#parts;
     for (const _ of leases.attached(id)) return;
     if (leases.revoke(id) !== null) leaseRows.changed(id);
   }
 
-  /** Whoever has a role that is not there, or a lock without a key, is refused before anything changes. */
+  /** Fails without changes if a user's role is missing, or if auth is enabled without root. */
   #replaceUsers({ enabled, revision, users, roles }: ImportUsers): ApplyErrorCode | null {
     const { auth, tokens } = this.#parts;
     const newRoles: RoleRecord[] = roles.map(({ name, keyPermission }) => {

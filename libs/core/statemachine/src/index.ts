@@ -1,4 +1,4 @@
-/** Apply: committed entry in; result, events and one write batch out. Start at README.md. */
+/** Applies committed log entries to the replicated state. See README.md. */
 export { type Command, decodeCommand, operationOf } from './command.js';
 export {
   ETCD_ROWS,

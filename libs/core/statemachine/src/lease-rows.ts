@@ -1,4 +1,4 @@
-/** The rows of leases. Deadlines are no part of them: they are the primary's own (see `lease`). */
+/** Persists leases. Deadlines are local to the primary and are not stored. */
 import { type EngineOp, type EngineRow, assertDefined } from '@conclave/base';
 import type { Lessor } from '@conclave/lease';
 import { Lease } from '@conclave/wire';
@@ -7,7 +7,7 @@ import { keyId, leaseKey } from './rows.js';
 export class LeaseRows {
   readonly #dirty = new Set<bigint>();
 
-  /** The lease was granted, checkpointed, or went. */
+  /** Marks a lease that was granted, checkpointed or revoked. */
   changed(id: bigint): void {
     this.#dirty.add(id);
   }
@@ -25,14 +25,14 @@ export class LeaseRows {
     this.#dirty.clear();
   }
 
-  /** All rows, by id. */
+  /** Returns all rows, sorted by ID. */
   rows(leases: Lessor): EngineRow[] {
     const ids = [...leases.ids()].sort((a, b) => (a < b ? -1 : 1));
     return ids.map((id) => ({ key: leaseKey(id), value: encodeLease(leases, id) }));
   }
 }
 
-/** Restores one lease; answers what is wrong with the row. Throws DecodeError. */
+/** Returns an error message, or null. Throws DecodeError. */
 export function restoreLease(row: EngineRow, leases: Lessor): string | null {
   const id = keyId(row.key, 0, 1);
   const lease = Lease.decode(row.value);

@@ -1,6 +1,6 @@
 /**
- * Rebuilds everything in memory from the rows of a state: meta first (are format and feature ours?), then the
- * small rooms, the store's index, and last which keys hang on which lease.
+ * Loads the state from the engine: first the metadata, to check the format and feature number, then
+ * this package's rows, the key index, and finally the keys attached to each lease.
  */
 import type { AuthStore } from '@conclave/auth';
 import type { EngineReader, EngineRow } from '@conclave/base';
@@ -37,7 +37,7 @@ export function loadState(
 ): void {
   readStateMeta(reader, (failure, meta) => {
     if (failure !== null || meta === null) return done(failure, null);
-    // Rows of a later feature may mean what this build cannot know.
+    // This build may not understand the rows of a later feature.
     if (meta.feature > featureSupported) {
       return done(featureTooLow(meta.feature, featureSupported), null);
     }
@@ -47,7 +47,7 @@ export function loadState(
       parts.v2.restored();
       parts.store.load((broken) => {
         if (broken !== null) return done(broken, null);
-        // Of a copy that is not whole they are attached at its end.
+        // During an import's copy, keys are attached when the copy completes.
         done(parts.store.isCopying ? null : attachLeases(parts), meta);
       });
     });
@@ -101,7 +101,7 @@ function restoreRow(kind: number, row: EngineRow, parts: LoadedParts): string | 
       case RowKind.V2_EVENT:
         return restoreV2Event(row, parts.v2);
       default:
-        return null; // Meta rows were read already; an unknown one is of a later feature.
+        return null; // The metadata rows have already been read.
     }
   } catch (error) {
     if (error instanceof DecodeError) return `state: cannot decode row: ${error.message}`;

@@ -1,15 +1,15 @@
 /**
- * Who belongs to the cluster: members, and ids that left and never return.
+ * The cluster's members, and the removed IDs, which are never reused.
  *
- * A change is judged as a whole when its entry is applied, from the state and the entry alone, so that
- * every member judges alike; a refused change alters nothing. The order of checks is etcd's.
+ * A change is validated as a whole at apply time, with etcd's order of checks. A rejected change
+ * has no effect.
  *
- * A voter leaves in two steps, so that nobody who still counts its vote loses it: a joint change demotes
- * it, and once that is left its id is removed. Between the two it is *leaving*: no member for any client,
- * and a peer all the same.
+ * A voter is removed in two steps, so that it stays available while its vote is counted. A joint
+ * change demotes it, and its ID is removed after the joint configuration ends. In between it is
+ * leaving: it is still a Raft peer, but clients do not see it as a member.
  *
- * Invariants: an id is one of member, leaving, removed; no peer URL belongs to two members; once a
- * voter was there, a voter stays.
+ * Invariants: an ID is at most one of member, leaving and removed. Peer URLs are unique among
+ * members. A cluster that has had a voter always has one.
  */
 import { type EngineOp, type EngineRow, assert } from '@conclave/base';
 import {
@@ -36,16 +36,16 @@ export class Membership {
   #leaving = new Map<bigint, MemberRecord>();
   readonly #removed = new Set<bigint>();
   #sorted: readonly MemberRecord[] | null = null;
-  /** Ids whose rows differ from the engine's. */
+  /** IDs whose rows have changed since the last batch. */
   readonly #dirty = new Set<bigint>();
 
-  /** Sorted by id; the same array until something changes. */
+  /** Sorted by ID. The same array is returned until the membership changes. */
   get members(): readonly MemberRecord[] {
     this.#sorted ??= [...this.#members.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
     return this.#sorted;
   }
 
-  /** Those on their way out, sorted by id; a new array. */
+  /** The leaving members, sorted by ID. */
   get leaving(): readonly MemberRecord[] {
     return [...this.#leaving.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   }
@@ -58,7 +58,7 @@ export class Membership {
     return this.#removed.has(id);
   }
 
-  /** Judges and makes a change of the configuration; null: done, else why not. */
+  /** Validates and applies a configuration change. Returns null on success. */
   change(change: ConfChange, context: MemberChange): ApplyErrorCode | null {
     const { transition } = change;
     if (transition === ConfChangeTransition.SOLE) return this.#keepOnly(change.changes[0]?.id);
@@ -85,7 +85,7 @@ export class Membership {
     return null;
   }
 
-  /** Replaces a member's peer URLs; its role stays. */
+  /** Replaces a member's peer URLs without changing its role. */
   updatePeerUrls(id: bigint, peerURLs: readonly string[]): ApplyErrorCode | null {
     const member = this.#members.get(id);
     if (member === undefined) return 'member-not-found';
@@ -95,8 +95,8 @@ export class Membership {
   }
 
   /**
-   * A member tells its name, client URLs, incarnation and what its build supports, which may be less than
-   * before. A second incarnation is refused.
+   * Records a member's name, client URLs, incarnation and supported feature number, which may be
+   * lower than before. A different incarnation is rejected.
    */
   publish(
     id: bigint,
@@ -114,7 +114,7 @@ export class Membership {
     return null;
   }
 
-  /** A member row read back; answers what is wrong with it. Throws DecodeError. */
+  /** Returns an error message, or null. Throws DecodeError. */
   restoreMember(row: EngineRow): string | null {
     const id = keyId(row.key, 0, 1);
     const { member, incarnation, leaving, feature } = MemberRow.decode(row.value);
@@ -140,7 +140,7 @@ export class Membership {
     this.#sorted = null;
   }
 
-  /** Rows that changed since the last call. */
+  /** Appends the changes since the last call to `ops`. */
   takeOps(ops: EngineOp[]): void {
     for (const id of this.#dirty) {
       const member = this.#members.get(id);
@@ -157,7 +157,7 @@ export class Membership {
     this.#dirty.clear();
   }
 
-  /** All rows, in order of kind and id. */
+  /** Returns all rows, sorted by kind and ID. */
   rows(): EngineRow[] {
     const records = [...this.members, ...this.leaving].sort((a, b) => (a.id < b.id ? -1 : 1));
     const members = records.map((m) => ({
@@ -168,7 +168,7 @@ export class Membership {
     return members.concat(removed.map((id) => ({ key: removedKey(id), value: NOTHING })));
   }
 
-  /** The last survivor goes on alone, whatever it was: everybody else is gone for good. */
+  /** Makes `id` the only voter, even if it was a learner, and removes all other members. */
   #keepOnly(id: bigint | undefined): ApplyErrorCode | null {
     const survivor = id === undefined ? undefined : this.#members.get(id);
     if (survivor === undefined) return 'member-not-found';
@@ -236,7 +236,7 @@ function changeRole(
   return null;
 }
 
-/** A voter is demoted on its way out. */
+/** Demotes a voter and marks it as leaving. */
 function leave(draft: Draft, id: bigint): ApplyErrorCode | null {
   const member = draft.members.get(id);
   if (member === undefined) return 'member-not-found';
@@ -285,7 +285,6 @@ function recordOf(member: MembershipMember, isLearner: boolean): MemberRecord {
   };
 }
 
-/** A member's row, as it is written. */
 export function encodeMember(record: MemberRecord, leaving: boolean): Uint8Array {
   return MemberRow.encode({
     member: {

@@ -1,11 +1,10 @@
 /**
- * The rows of this room in a state that was restored from a backup into a new cluster.
+ * Determines which rows survive when a backup is restored into a new cluster.
  *
- * Keys, their history, leases, users, roles and v2 keys are kept (the rows of `mvcc`, `l`, `A`, `u`, `r`,
- * `V`, `n` and `h`).
- * Who was a member, what was removed, alarms of members that are no more, and sessions of processes that
- * spoke to the old cluster are not: a write repeated under such a session is refused, not applied twice.
- * Nor is an import that was under way: what was copied by then is there to be written to.
+ * Keys and their history, leases, users, roles and v2 keys are retained. Members, removed IDs,
+ * alarms and sessions belong to the old cluster and are dropped. A write that is retried in an old
+ * session is therefore rejected, not applied twice. An import in progress is dropped too, and the
+ * data copied so far becomes writable.
  */
 import type { EngineOp, EngineRow, Index, Term } from '@conclave/base';
 import { type ConfState, encodeConfState } from '@conclave/wire';
@@ -21,12 +20,12 @@ const OLD_CLUSTER: ReadonlySet<number> = new Set([
   RowKind.IMPORT,
 ]);
 
-/** Whether a row of the backup belongs to the restored state as it is. */
+/** Reports whether a backup row is copied unchanged into the restored state. */
 export function survivesRestore(row: EngineRow): boolean {
   return !OLD_CLUSTER.has(row.key[0] as number);
 }
 
-/** Removes the rows that do not survive from a state that has some. */
+/** Returns operations that delete the rows that do not survive a restore. */
 export function forgetOldCluster(): readonly EngineOp[] {
   return [...OLD_CLUSTER].map((kind) => ({
     type: 'delete-range',
@@ -36,7 +35,7 @@ export function forgetOldCluster(): readonly EngineOp[] {
 }
 
 export interface RestoredPlace {
-  /** Where the new log begins: all members of the new cluster must say the same. */
+  /** The log position of the restored state. It must be the same on all new members. */
   readonly index: Index;
   readonly term: Term;
   readonly confState: ConfState;
@@ -44,7 +43,7 @@ export interface RestoredPlace {
   readonly members: readonly { readonly id: bigint; readonly peerURLs: readonly string[] }[];
 }
 
-/** The rows that take the place of those that do not survive. */
+/** Returns the metadata and member rows of the new cluster. */
 export function restoredRows(place: RestoredPlace): readonly EngineRow[] {
   const meta: EngineRow[] = [
     { key: MetaKey.FORMAT, value: encodeNumbers(STATE_FORMAT) },

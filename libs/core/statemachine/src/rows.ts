@@ -1,22 +1,23 @@
 /**
- * The engine rows of this room: their keys, and what is read back from a state directory.
+ * The format of this package's rows in the engine.
  *
- *     'M' + name                    meta: format, applied (index, term), conf state, version, feature
- *     'm' + id(8)                   member: conclave.MemberRow
- *     'x' + id(8)                   id that was removed and never returns; empty value
- *     'a' + member(8) + alarm(8)    alarm; empty value
- *     'l' + id(8)                   lease: leasepb.Lease
- *     's' + session(8)              session: conclave.SessionRow
- *     'A'                           authentication: on (1) or off (0), revision; from the first change on
- *     'u' + name                    user: authpb.User
- *     'r' + name                    role: authpb.Role
- *     'I'                           conclave.ImportRow, while an import is under way
- *     'V'                           the v2 keys as a whole: conclave.V2HeadRow; from the first change on
- *     'n' + path                    a v2 key or directory: conclave.V2NodeRow
- *     'h' + index(8)                an event of their history: conclave.V2EventRow
+ *     'M' + name                   metadata: format, applied index and term, conf state,
+ *                                  cluster version, feature number
+ *     'm' + id(8)                  member: conclave.MemberRow
+ *     'x' + id(8)                  removed member ID; empty value
+ *     'a' + member(8) + alarm(8)   alarm; empty value
+ *     'l' + id(8)                  lease: leasepb.Lease
+ *     's' + session(8)             session: conclave.SessionRow
+ *     'A'                          auth enabled (0 or 1) and revision, after the first change
+ *     'u' + name                   user: authpb.User
+ *     'r' + name                   role: authpb.Role
+ *     'I'                          import in progress: conclave.ImportRow
+ *     'V' v2 index and counters: conclave.V2HeadRow, after the first change
+ *     'n' + path                   v2 key or directory: conclave.V2NodeRow
+ *     'h' + index(8)               v2 event: conclave.V2EventRow
  *
- * Numbers are big-endian, so that rows of a kind come in order of id. The format number stands for all
- * of them; the rows of `mvcc` carry their own. A row's checksum is the engine adapter's business.
+ * Numbers are big-endian, so the rows of a kind sort by ID. The `mvcc` package has its own rows and
+ * format version. The engine adds a checksum to each row.
  */
 import {
   type EngineReader,
@@ -28,7 +29,7 @@ import {
 } from '@conclave/base';
 import { type ConfState, DecodeError, type SnapshotMeta, decodeConfState } from '@conclave/wire';
 
-/** Of all rows of this room. A state with another number is refused. */
+/** The format version of these rows. A state with another version is rejected. */
 export const STATE_FORMAT = 1;
 
 const META = 0x4d;
@@ -45,7 +46,7 @@ const V2_HEAD = 0x56;
 const V2_NODE = 0x6e;
 const V2_EVENT = 0x68;
 
-/** Prefixes of the rows of this room, in the order they are loaded. */
+/** The first key byte of each kind of row, in load order. */
 export const ROW_KINDS = [
   META,
   ALARM,
@@ -135,7 +136,7 @@ export function roleKey(name: string): Uint8Array {
   return nameKey(ROLE, name);
 }
 
-/** `kind` and the bytes of a text. */
+/** Returns `kind` followed by the UTF-8 bytes of `name`. */
 export function nameKey(kind: number, name: string): Uint8Array {
   const bytes = encodeUtf8(name);
   const key = new Uint8Array(1 + bytes.length);
@@ -144,13 +145,13 @@ export function nameKey(kind: number, name: string): Uint8Array {
   return key;
 }
 
-/** The n-th id in a row's key; null when the key has another length than `ids` ids make. */
+/** Returns the n-th ID in a row key, or null if the key does not hold exactly `ids` IDs. */
 export function keyId(key: Uint8Array, n: number, ids: number): bigint | null {
   if (key.length !== 1 + 8 * ids) return null;
   return new DataView(key.buffer, key.byteOffset, key.length).getBigUint64(1 + 8 * n);
 }
 
-/** One number as eight bytes; for meta rows. */
+/** Encodes each number as 8 big-endian bytes. */
 export function encodeNumbers(...numbers: readonly number[]): Uint8Array {
   const out = new Uint8Array(8 * numbers.length);
   const view = new DataView(out.buffer);
@@ -158,7 +159,7 @@ export function encodeNumbers(...numbers: readonly number[]): Uint8Array {
   return out;
 }
 
-/** The `count` numbers of a meta row; null when its length or a number is out of range. */
+/** Decodes `count` numbers. Returns null if the length is wrong or a number is too large. */
 export function decodeNumbers(bytes: Uint8Array, count: number): readonly number[] | null {
   if (bytes.length !== 8 * count) return null;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -173,7 +174,7 @@ export function decodeNumbers(bytes: Uint8Array, count: number): readonly number
 
 const SCAN_ROWS = 1_000;
 
-/** Visits all rows of one kind, at most 1,000 a read. `visit` answers what is wrong with a row. */
+/** Visits all rows of one kind. `visit` returns an error message to stop the scan, or null. */
 export function scanRows(
   reader: EngineReader,
   kind: number,
@@ -198,7 +199,7 @@ export function scanRows(
   step(new Uint8Array([kind]));
 }
 
-/** What the meta rows of a state say; null fields were never written. */
+/** The contents of the metadata rows. `format` is null for an empty state. */
 export interface StateMeta {
   readonly format: number | null;
   readonly index: Index;
@@ -216,7 +217,7 @@ export const EMPTY_CONF_STATE: ConfState = Object.freeze({
   autoLeave: false,
 });
 
-/** Reads and checks the meta rows of a state directory or of a snapshot of one. */
+/** Reads and validates the metadata rows of an engine or an engine snapshot. */
 export function readStateMeta(
   reader: EngineReader,
   done: (failure: string | null, meta: StateMeta | null) => void,
@@ -267,8 +268,8 @@ function parseMeta(values: readonly (Uint8Array | null)[]): StateMeta | string {
 }
 
 /**
- * Where a snapshot stands, from its own rows: what `snapshot` streams is told by the rows it streams,
- * never by memory. A state without rows is no snapshot.
+ * Reads a snapshot's log position from its own rows, so that it always matches the streamed data.
+ * Fails for a state with no applied entries.
  */
 export function readSnapshotHead(
   reader: EngineReader,

@@ -4,7 +4,7 @@ import type { ApplyResult } from './types.js';
 
 const done = (revision: number, body = EMPTY_BYTES): ApplyResult => ({ ok: true, revision, body });
 
-/** Feeds sessions as apply does; answers what became of a write. */
+/** Drives `Sessions` as the state machine does. */
 class Feed {
   readonly sessions: Sessions;
   index = 0;
@@ -33,7 +33,7 @@ class Feed {
   }
 }
 
-test('sequences may come in any order at or above the mark, each once', () => {
+test('applies each sequence number at or above the mark once, in any order', () => {
   const feed = new Feed();
   feed.open(1n);
   expect([7, 5, 6].map((s) => feed.write(1n, s, 5))).toEqual(['applied', 'applied', 'applied']);
@@ -41,7 +41,7 @@ test('sequences may come in any order at or above the mark, each once', () => {
   expect(feed.write(1n, 4, 4)).toBe('sequence-too-low');
 });
 
-test('the mark never falls: an old copy with an old mark is refused', () => {
+test('the mark never decreases, so a delayed duplicate is rejected', () => {
   const feed = new Feed();
   feed.open(1n);
   feed.write(1n, 3, 1);
@@ -50,7 +50,7 @@ test('the mark never falls: an old copy with an old mark is refused', () => {
   expect(feed.write(1n, 9, 1)).toBe('answered');
 });
 
-test('a sequence beyond the window pushes the mark along', () => {
+test('a sequence number beyond the window advances the mark', () => {
   const feed = new Feed({ windowMax: 4 });
   feed.open(1n);
   for (const sequence of [1, 2, 3, 4]) feed.write(1n, sequence, 1);
@@ -61,7 +61,7 @@ test('a sequence beyond the window pushes the mark along', () => {
   expect(feed.write(1n, 5, 1)).toBe('sequence-too-low');
 });
 
-test('above the bound the session least recently used by log index goes', () => {
+test('evicts the least recently used session at the limit', () => {
   const feed = new Feed({ sessionsMax: 2 });
   feed.open(1n);
   feed.open(2n);
@@ -71,7 +71,7 @@ test('above the bound the session least recently used by log index goes', () => 
   expect(feed.write(1n, 2, 1)).toBe('applied');
 });
 
-test('the order of use is that of the log after a restart', () => {
+test('the eviction order survives a restart', () => {
   const feed = new Feed({ sessionsMax: 2 });
   feed.open(1n);
   feed.open(2n);
@@ -84,7 +84,7 @@ test('the order of use is that of the log after a restart', () => {
   expect(again.write(1n, 1, 1)).toBe('answered');
 });
 
-test('there is one row for a session and batch, and none when nothing changed', () => {
+test('writes one row per changed session per batch', () => {
   const feed = new Feed();
   feed.open(1n);
   for (let s = 1; s < 50; s++) feed.write(1n, s, s);
@@ -94,7 +94,7 @@ test('there is one row for a session and batch, and none when nothing changed', 
   expect(feed.rows()).toMatchObject([{ type: 'delete' }]);
 });
 
-test('kept bytes are bounded for a session and for all', () => {
+test('limits stored bytes per session and in total', () => {
   const feed = new Feed({ sessionBytesMax: 10, totalBytesMax: 12, answerBytesMax: 8 });
   const body = new Uint8Array(6);
   const bodyOf = (id: bigint, sequence: number): number | null | undefined => {

@@ -1,19 +1,21 @@
 /**
- * Exactly once: what each session's recent writes were answered.
+ * Client sessions, which deduplicate retried writes (Raft thesis, section 6.3).
  *
- * A write carries (session, sequence, lowest unanswered). The lowest unanswered is the session's
- * *mark*: answers below it are forgotten, and a sequence below it is refused for ever, never applied.
- * At or above it a sequence is either unknown (applied now, its answer kept) or known (answered again
- * from here, not applied). So each sequence is applied once at most, in whatever order, and however
- * often, its entries come through the log.
+ * A write carries a session ID, a sequence number and the lowest sequence number that still awaits
+ * a response. The highest such value seen is the session's mark. Responses below the mark are
+ * discarded, and those sequence numbers are rejected permanently. At or above the mark, a new
+ * sequence number is applied and its response is stored, and a duplicate gets the stored response.
+ * Each write is therefore applied at most once, regardless of order and repetition.
  *
- * Worked example: mark 5, kept {5, 7}. Entry (6, lowest 5): new, applied, kept {5, 6, 7}. Entry
- * (7, lowest 7): mark 7, kept {7}, answered from the kept answer. Entry (6, lowest 5) again: refused.
+ * Example, starting with mark 5 and stored responses {5, 7}:
  *
- * Everything here is a function of the log: the order of sessions is that of the index of their last
- * entry, and every bound is a constant of the state, the same on every member.
+ *     (sequence 6, lowest 5)   applied; stored {5, 6, 7}
+ *     (sequence 7, lowest 7)   duplicate; mark 7, stored {7}
+ *     (sequence 6, lowest 5)   rejected
  *
- * Invariants: kept sequences are in [mark, mark + window); `bytes` is the sum of kept bodies.
+ * All of this is deterministic: eviction is by log index, and the limits are the same on every
+ * member. Invariants: stored sequence numbers are in [mark, mark + windowMax). `bytes` is the total
+ * size of the stored bodies.
  */
 import {
   type EngineOp,
@@ -28,17 +30,17 @@ import { SessionAnswer, SessionRow } from '@conclave/wire';
 import { keyId, sessionKey } from './rows.js';
 import type { ApplyErrorCode, ApplyResult } from './types.js';
 
-/** Hard settings: the meaning of apply depends on them, so every member must have the same. */
+/** These limits affect apply results, so they must be the same on every member. */
 export interface SessionLimits {
-  /** Above it the least recently used session goes. */
+  /** Above this number, the least recently used session is evicted. */
   readonly sessionsMax: number;
-  /** Sequences a session may have from its mark on. */
+  /** The number of sequence numbers that a session tracks, starting at its mark. */
   readonly windowMax: number;
-  /** A larger answer is kept by revision only. */
+  /** For a larger response, only the revision is stored. */
   readonly answerBytesMax: number;
-  /** Kept bodies of one session: bounds its row. */
+  /** Total stored bodies per session. Bounds the size of its row. */
   readonly sessionBytesMax: number;
-  /** Kept bodies of all sessions. */
+  /** Total stored bodies of all sessions. */
   readonly totalBytesMax: number;
 }
 
@@ -58,7 +60,7 @@ interface Session {
   readonly answers: NumberMap<SessionAnswer>;
 }
 
-/** `answered`: the result to give without applying; `apply`: it is new, `keep` its result. */
+/** `apply`: the write is new, so apply it and `record` the result. `duplicate`: reuse `result`. */
 export type Admission =
   | { readonly type: 'apply' }
   | { readonly type: 'answered'; readonly result: ApplyResult }
@@ -80,7 +82,7 @@ export class Sessions {
     return this.#sessions.size;
   }
 
-  /** Opens a session; opening an open one is a use of it. */
+  /** Opens a session, or marks an open one as recently used. */
   open(id: bigint, index: Index): void {
     assert(id !== 0n, 'session 0 is none');
     const open = this.#sessions.get(id);
@@ -90,7 +92,7 @@ export class Sessions {
     if (this.#sessions.size > this.#limits.sessionsMax) this.#evict();
   }
 
-  /** Forgets a session; closing an unknown one is fine. */
+  /** Closes a session. An unknown ID is ignored. */
   close(id: bigint): void {
     const session = this.#sessions.get(id);
     if (session === undefined) return;
@@ -99,7 +101,7 @@ export class Sessions {
     this.#dirty.add(id);
   }
 
-  /** Is this write to be applied? Moves the mark. */
+  /** Advances the mark and decides whether the write must be applied. */
   admit(id: bigint, sequence: number, lowest: number, index: Index): Admission {
     const session = this.#sessions.get(id);
     if (session === undefined) return { type: 'refused', code: 'session-unknown' };
@@ -112,10 +114,10 @@ export class Sessions {
     return kept === undefined ? NEW : { type: 'answered', result: resultOf(kept) };
   }
 
-  /** Keeps the result of a write that `admit` let through, at the same index. */
+  /** Stores the result of a write that was admitted at the same index. */
   keep(id: bigint, sequence: number, index: Index, result: ApplyResult): void {
     const session = this.#sessions.get(id);
-    if (session === undefined) return; // It closed itself.
+    if (session === undefined) return; // The entry closed its own session.
     assert(session.lastIndex === index, 'a result is kept where it was admitted');
     assert(sequence >= session.mark && !session.answers.has(sequence), 'a kept sequence is new');
     const body = result.ok ? result.body : null;
@@ -130,7 +132,7 @@ export class Sessions {
     assertLt(session.answers.size, this.#limits.windowMax + 1, 'kept answers are in the window');
   }
 
-  /** A session row read back. Throws DecodeError. */
+  /** Returns an error message, or null. Throws DecodeError. */
   restore(row: EngineRow): string | null {
     const id = keyId(row.key, 0, 1);
     if (id === null || id === 0n) return 'state: invalid session row';
@@ -152,7 +154,7 @@ export class Sessions {
     this.#totalBytes = 0;
   }
 
-  /** One row for each session that changed since the last call. */
+  /** Appends one operation for each session that changed since the last call. */
   takeOps(ops: EngineOp[]): void {
     for (const id of this.#dirty) {
       const key = sessionKey(id);
@@ -163,7 +165,7 @@ export class Sessions {
     this.#dirty.clear();
   }
 
-  /** All rows, by id. */
+  /** Returns all rows, sorted by ID. */
   rows(): EngineRow[] {
     const all = [...this.#sessions.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
     return all.map((session) => ({ key: sessionKey(session.id), value: encodeSession(session) }));
@@ -175,7 +177,7 @@ export class Sessions {
     this.#dirty.add(session.id);
   }
 
-  /** Closes the least recently used. */
+  /** Closes the least recently used session. */
   #evict(): void {
     let oldest: Session | null = null;
     for (const session of this.#sessions.values()) {
@@ -184,7 +186,7 @@ export class Sessions {
     if (oldest !== null) this.close(oldest.id);
   }
 
-  /** Forgets everything below the new mark; O(what is forgotten or kept, the smaller). */
+  /** Discards the responses below the new mark. O(min(distance moved, stored responses)). */
   #raise(session: Session, mark: number): void {
     if (mark - session.mark <= session.answers.size) {
       for (let s = session.mark; s < mark; s++) this.#forget(session, s);
@@ -227,7 +229,7 @@ function resultOf(answer: SessionAnswer): ApplyResult {
   return dropped ? { ok: true, revision, body: null } : { ok: true, revision, body };
 }
 
-/** The bytes in a buffer of their own, so that a kept answer does not pin a larger one. */
+/** Copies a view, so that a stored response does not keep a larger buffer alive. */
 function compact(bytes: Uint8Array): Uint8Array {
   return bytes.byteLength === bytes.buffer.byteLength ? bytes : bytes.slice();
 }

@@ -1,4 +1,4 @@
-/** A checksum over rows: CRC-32C of each row's lengths, key and value, in the given order. */
+/** Returns the CRC-32C of each row's lengths, key and value, in the given order. */
 import { type EngineRow, crc32c } from '@conclave/base';
 
 export function hashRows(rows: readonly EngineRow[]): number {

@@ -1,8 +1,6 @@
 /**
- * Apply is a function of (state, entry): members that differ in cache, clock, moments of their batches
- * and restarts reach the same state, results and events from the same random log.
- *
- * SEED=n replays one run.
+ * Checks that apply is deterministic. Members with different caches, clocks, batching and restarts
+ * must produce the same state, results and events from one random log. SEED=n replays a run.
  */
 import { Random, encodeUtf8 } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
@@ -34,7 +32,7 @@ const LIMITS = {
 class RandomLog {
   readonly log = new LogWriter();
   readonly #random: Random;
-  /** Some logs know users and roles. */
+  /** Entries that enable the auth and v2 features. Only some logs start with them. */
   readonly #first: Entry[];
   #authRevision = 0;
 
@@ -171,6 +169,9 @@ const seeds =
     ? Array.from({ length: RUNS }, (_, i) => seedOf(process.env) + i)
     : [Number(given)];
 
-test.each(seeds)('members with other settings, batches and restarts agree (SEED=%d)', (seed) => {
-  run(seed);
-});
+test.each(seeds)(
+  'members with different settings, batches and restarts agree (SEED=%d)',
+  (seed) => {
+    run(seed);
+  },
+);

@@ -27,7 +27,7 @@ function deletedKeys(applied: Applied): string[] {
 }
 
 describe('applying writes', () => {
-  test('the first put makes revision 2, its result names request and revision', () => {
+  test('the first put creates revision 2 and reports its request ID', () => {
     const member = new Member();
     const log = new LogWriter();
     expect(member.apply(log.empty())).toMatchObject({ requestId: 0n, revision: 1, events: [] });
@@ -42,14 +42,14 @@ describe('applying writes', () => {
     });
   });
 
-  test('an entry out of order is a broken invariant', () => {
+  test('an out-of-order entry fails an assertion', () => {
     const member = new Member();
     const log = new LogWriter();
     log.index = 1;
     expect(() => member.machine.apply(log.put('a'), 0)).toThrow(AssertionError);
   });
 
-  test('a committed entry that does not decode stops the process and changes nothing', () => {
+  test('an undecodable entry fails an assertion without changing the store', () => {
     const member = new Member();
     const log = new LogWriter();
     const broken = log.request(RequestField.PUT, new Uint8Array([0x0a, 0x7f]));
@@ -58,14 +58,14 @@ describe('applying writes', () => {
     expect(member.machine.store.revision).toBe(1);
   });
 
-  test('a request of an unknown field is answered and changes nothing', () => {
+  test('an unknown request returns an error and changes nothing', () => {
     const member = new Member();
     const applied = member.apply(new LogWriter().request(29_999, encodeUtf8('whatever')));
     expect(codeOf(applied)).toBe('unknown-request');
     expect(applied.revision).toBe(1);
   });
 
-  test('a compaction tells its revision, a second one at it fails', () => {
+  test('a compaction reports its revision and cannot be repeated', () => {
     const member = new Member();
     const log = new LogWriter();
     member.apply(log.put('a'));
@@ -76,7 +76,7 @@ describe('applying writes', () => {
 });
 
 describe('leases', () => {
-  test('a revoke deletes all keys of the lease in one revision, sorted', () => {
+  test("a revoke deletes the lease's keys in key order within one revision", () => {
     const member = new Member();
     const log = new LogWriter();
     member.apply(log.grant(7n));
@@ -88,7 +88,7 @@ describe('leases', () => {
     expect(codeOf(member.apply(log.revoke(7n)))).toBe('lease-not-found');
   });
 
-  test('a key put again without lease leaves it, and outlives the revoke', () => {
+  test('a key that is overwritten without a lease survives the revoke', () => {
     const member = new Member();
     const log = new LogWriter();
     member.apply(log.grant(7n));
@@ -99,7 +99,7 @@ describe('leases', () => {
     expect(applied.revision).toBe(3);
   });
 
-  test('grants: existing id, id 0, TTL too large, TTL kept, put to an unknown lease', () => {
+  test('validates lease IDs and TTLs in grants and puts', () => {
     const member = new Member();
     const log = new LogWriter();
     const granted = member.apply(log.grant(5n, 100)).result;
@@ -113,7 +113,7 @@ describe('leases', () => {
     expect(codeOf(member.apply(log.put('a', 'v', 99n)))).toBe('lease-not-found');
   });
 
-  test('an expiry of an earlier term is ignored', () => {
+  test('ignores an expiry from an earlier term', () => {
     const member = new Member();
     const log = new LogWriter();
     member.apply(log.grant(7n));
@@ -128,7 +128,7 @@ describe('leases', () => {
     expect(member.machine.leases.exists(7n)).toBe(false);
   });
 
-  test('leases and what hangs on them are there after a restart', () => {
+  test('leases and their keys survive a restart', () => {
     const member = new Member();
     const log = new LogWriter();
     member.apply(log.grant(-3n, 77));
@@ -189,7 +189,7 @@ describe('alarms', () => {
     return outcome;
   }
 
-  test('NOSPACE bars what adds, and nothing else', () => {
+  test('NOSPACE blocks only requests that add data', () => {
     expect(everything(AlarmType.NOSPACE)).toEqual({
       put: 'no-space',
       txnWithPut: 'no-space',
@@ -202,7 +202,7 @@ describe('alarms', () => {
     });
   });
 
-  test('CORRUPT bars every change of keys and leases', () => {
+  test('CORRUPT blocks every change to keys and leases', () => {
     expect(everything(AlarmType.CORRUPT)).toEqual({
       put: 'corrupt',
       txnWithPut: 'corrupt',
@@ -215,14 +215,14 @@ describe('alarms', () => {
     });
   });
 
-  test('an alarm comes before a missing lease, as at etcd', () => {
+  test('an alarm is reported before a missing lease, as in etcd', () => {
     const member = new Member();
     const log = new LogWriter();
     member.apply(log.alarm(AlarmAction.ACTIVATE, 9n, AlarmType.NOSPACE));
     expect(codeOf(member.apply(log.put('a', 'v', 99n)))).toBe('no-space');
   });
 
-  test('alarms are listed, raised twice, put down once, and outlive a restart', () => {
+  test('alarms can be listed, activated repeatedly and disarmed, and survive a restart', () => {
     const member = new Member();
     const log = new LogWriter();
     const ask = (action: number, id: bigint, type: number): unknown => {
@@ -258,7 +258,7 @@ describe('membership', () => {
     return { member, log, run: (entry) => codeOf(member.apply(entry)) };
   }
 
-  test('each refusal has its name and changes nothing', () => {
+  test('an invalid change returns its error and has no effect', () => {
     const { member, log, run } = cluster();
     expect(run(log.add(1n, 'http://other:1'))).toBe('member-exists');
     expect(run(log.add(2n, 'http://m1:2380'))).toBe('peer-urls-exist');
@@ -269,13 +269,13 @@ describe('membership', () => {
     expect(member.machine.members.map((m) => m.id)).toEqual([1n]);
   });
 
-  test('a refused change tells Raft to do nothing', () => {
+  test('a rejected change is passed to Raft as null', () => {
     const { member, log } = cluster();
     expect(member.apply(log.remove(5n)).confChange).toEqual({ change: null });
     expect(member.apply(log.add(2n)).confChange?.change?.changes).toEqual([{ type: 0, id: 2n }]);
   });
 
-  test('learners are limited by the proposer and promoted once', () => {
+  test("enforces the proposer's learner limit and promotes a learner once", () => {
     const { member, log, run } = cluster();
     expect(run(log.addLearner(2n, 1))).toBe('ok');
     expect(run(log.addLearner(3n, 1))).toBe('too-many-learners');
@@ -284,7 +284,7 @@ describe('membership', () => {
     expect(member.machine.confState.voters).toEqual([1n, 2n]);
   });
 
-  test('a removed id never returns, over restarts', () => {
+  test('a removed ID cannot be reused, even after a restart', () => {
     const { member, log, run } = cluster();
     run(log.add(2n));
     expect(run(log.remove(2n))).toBe('ok');
@@ -295,7 +295,7 @@ describe('membership', () => {
     expect(run(log.remove(2n))).toBe('member-not-found');
   });
 
-  test('a voter on its way out is no member, and removed when its id is, over restarts', () => {
+  test('a leaving voter is not listed as a member and is removed later, across restarts', () => {
     const { member, log, run } = cluster();
     run(log.add(2n));
     run(log.add(3n));
@@ -318,13 +318,13 @@ describe('membership', () => {
     expect(machine.leaving).toEqual([]);
   });
 
-  test('the last voter does not leave', () => {
+  test('the last voter cannot leave', () => {
     const { log, run } = cluster();
     run(log.addLearner(2n));
     expect(run(log.leave(1n))).toBe('not-enough-started');
   });
 
-  test('the last survivor is alone, whatever it was; everybody else is removed for good', () => {
+  test('a forced single-member configuration promotes the survivor and removes all others', () => {
     const { member, log, run } = cluster();
     run(log.add(2n));
     run(log.add(3n));
@@ -341,7 +341,7 @@ describe('membership', () => {
     ]);
   });
 
-  test('an update of peer URLs keeps the role', () => {
+  test('updating peer URLs preserves the role', () => {
     const { member, log } = cluster();
     member.apply(log.addLearner(2n));
     const update = { memberID: 2n, peerUrls: ['http://moved:1'] };
@@ -358,7 +358,7 @@ describe('membership', () => {
     );
   });
 
-  test('a member publishes itself; another incarnation under its id is refused', () => {
+  test("publishes a member's attributes and rejects a different incarnation", () => {
     const { member, log } = cluster();
     const publish = (id: bigint, name: string, incarnation: bigint): string =>
       codeOf(
@@ -388,7 +388,7 @@ describe('membership', () => {
     ]);
   });
 
-  test('nothing is applied before Raft has answered a change of the configuration', () => {
+  test('a configuration change blocks applying and batching until confStateChanged', () => {
     const member = new Member();
     const log = new LogWriter();
     member.machine.apply(log.add(1n), 0);
@@ -398,7 +398,7 @@ describe('membership', () => {
 });
 
 describe('cluster version and features', () => {
-  test('both are kept; a version that is none is refused; a feature never falls', () => {
+  test('are persisted, reject an invalid version, and never lower the feature number', () => {
     const member = new Member();
     const log = new LogWriter();
     const version = (ver: string): string =>
@@ -424,7 +424,7 @@ describe('sessions', () => {
     lowestUnanswered,
   });
 
-  test('the same write is applied once and answered alike, over a restart', () => {
+  test('a duplicate write gets the same response, even after a restart', () => {
     const member = new Member();
     const log = new LogWriter();
     member.apply(log.openSession(5n));
@@ -438,7 +438,7 @@ describe('sessions', () => {
     expect(member.machine.store.revision).toBe(2);
   });
 
-  test('a refusal is answered alike too, though it would pass by now', () => {
+  test('a duplicate of a failed write gets the same error, even if it would now succeed', () => {
     const member = new Member();
     const log = new LogWriter();
     member.apply(log.openSession(5n));
@@ -448,7 +448,7 @@ describe('sessions', () => {
     expect(member.machine.store.revision).toBe(1);
   });
 
-  test('an unknown session and a sequence below the mark are refused, never applied', () => {
+  test('rejects an unknown session and a sequence number below the mark', () => {
     const member = new Member();
     const log = new LogWriter();
     expect(codeOf(member.apply(log.put('a', '1', 0n, under(1, 1))))).toBe('session-unknown');
@@ -459,7 +459,7 @@ describe('sessions', () => {
     expect(member.machine.store.revision).toBe(2);
   });
 
-  test('an answer above the bound is kept by revision only', () => {
+  test('stores only the revision of an oversized response', () => {
     const member = new Member({ sessions: { ...SESSION_LIMITS, answerBytesMax: 4 } });
     const log = new LogWriter();
     member.apply(log.openSession(5n));
@@ -472,12 +472,12 @@ describe('sessions', () => {
   });
 });
 
-/** put a=1 with prev_kv: its answer carries the value before. */
+/** Encodes a put of a=1 with prev_kv. */
 function encodePutPrevKv(): Uint8Array {
   return new Uint8Array([0x0a, 1, 0x61, 0x12, 1, 0x31, 0x20, 1]);
 }
 
-test('a trace in the header of an entry changes neither state nor answers', () => {
+test('a trace context in the header affects neither the state nor the responses', () => {
   const [plain, traced] = [new Member(), new Member()];
   const answers = [plain, traced].map((member, i) => {
     const log = new LogWriter();
@@ -494,7 +494,7 @@ test('a trace in the header of an entry changes neither state nor answers', () =
   expect(plain.hash()).toBe(traced.hash());
 });
 
-test('the state hash does not look at what a member remembers of a compaction', () => {
+test('the state hash ignores locally cached compaction hashes', () => {
   const steady = new Member();
   const restarted = new Member();
   const log = new LogWriter();
@@ -512,8 +512,8 @@ test('the state hash does not look at what a member remembers of a compaction', 
   expect(restarted.hash()).toBe(steady.hash());
 });
 
-describe('states that must not be loaded', () => {
-  test('another format number is refused by name', () => {
+describe('loading', () => {
+  test('rejects an unsupported format version', () => {
     const member = new Member();
     member.apply(new LogWriter().put('a'));
     member.write();
@@ -526,7 +526,7 @@ describe('states that must not be loaded', () => {
     );
   });
 
-  test('rows without a format number are refused', () => {
+  test('rejects rows without a format version', () => {
     const member = new Member();
     member.apply(new LogWriter().grant(1n));
     member.write();

@@ -1,16 +1,17 @@
 /**
- * Apply: a committed entry in; result, events and rows of one batch out.
+ * The replicated state machine. It applies committed entries and collects the changed rows into
+ * engine batches.
  *
- * The machine is a pure function of (state, entry), the same on every member: no clock, no chance, no
- * setting of one member, no size of its disk. `nowMs` reaches only deadlines of leases, which are no
- * part of the state. What a member may refuse by its own judgement (quota, learner limit, size of a
- * request) is refused before it is proposed, or travels in the entry.
+ * Apply is a pure function of the state and the entry. It does not depend on a clock, randomness,
+ * local settings or disk usage. `nowMs` affects only lease deadlines, which are not replicated.
+ * Local limits, such as the quota, the learner limit and the request size, are either enforced
+ * before the proposal or carried in the entry.
  *
- * Order of checks, as etcd's: session, CORRUPT alarm, NOSPACE alarm, rights, store.
+ * Checks run in this order: session, CORRUPT alarm, NOSPACE alarm, permissions, store.
  *
- * Invariants: entries are applied in log order, each once; applied index, term and all that the entry
- * changed leave in the same batch; a configuration that Raft was told to change is answered
- * (`confStateChanged`) before anything else is applied or written.
+ * Invariants: each entry is applied once, in log order. An entry's changes are in the same batch as
+ * its index and term. After a configuration change, `confStateChanged` is called before the next
+ * entry or batch.
  */
 import { AuthStore, Tokens } from '@conclave/auth';
 import {
@@ -66,14 +67,14 @@ import type {
   MemberRecord,
 } from './types.js';
 
-/** Local settings: none changes what an entry does. */
+/** Local settings. They do not affect apply results. */
 export interface StateMachineOptions {
   readonly store: Partial<KvOptions>;
-  /** What this build supports; less than `FEATURE_SUPPORTED` makes an older build of it, for tests. */
+  /** Defaults to `FEATURE_SUPPORTED`. Tests lower it to simulate an older build. */
   readonly featureSupported?: number;
-  /** Tests only: every member must have the same. */
+  /** For tests only. It must be the same on every member. */
   readonly sessions?: SessionLimits;
-  /** How long a simple token lives without use; default 300,000. */
+  /** How long an unused simple token stays valid. Default: 300,000. */
   readonly tokenTtlMs?: number;
 }
 
@@ -81,17 +82,17 @@ export interface StateMachinePorts {
   readonly engine: EngineReader;
   readonly scheduler: Scheduler;
   readonly probe: Probe;
-  /** The engine failed or lacks a row: the process must stop. Default: throws. */
+  /** Called if the engine fails or a row is missing. It must stop the process. Default: throws. */
   readonly failed?: (message: string) => void;
 }
 
-/** etcd's default of --auth-token-ttl. */
+/** etcd's default for --auth-token-ttl. */
 const TOKEN_TTL_MS = 300_000;
 const TOKENS_MAX = 100_000;
 
 /**
- * Refusals that hold for the moment: who was recognised too early, or has to wait for the end of an import,
- * asks again under the same number.
+ * Transient errors that a session does not store, because the client retries them with the same
+ * sequence number.
  */
 const ASKED_AGAIN: ReadonlySet<ApplyErrorCode> = new Set([
   'old-auth-revision',
@@ -102,7 +103,7 @@ const ASKED_AGAIN: ReadonlySet<ApplyErrorCode> = new Set([
 const NO_HEADER = Object.freeze({ ID: 0n, username: '' });
 const NO_EVENTS: readonly MvccEvent[] = Object.freeze([]);
 
-/** What one application did besides its result; filled by the applier. */
+/** The side effects of one entry, filled in by the applier. */
 export interface Outcome {
   events: readonly MvccEvent[];
   compacted: Revision | null;
@@ -129,13 +130,13 @@ export class StateMachine implements Machine {
   #confState: ConfState = EMPTY_CONF_STATE;
   #clusterVersion = '';
   #feature = 0;
-  /** Something but rows of the store changed since the last batch. */
+  /** True if state outside the store has changed since the last batch. */
   #dirty = false;
   #confStateDirty = false;
   #batchInFlight = false;
   #confChangePending = false;
   #loaded = false;
-  /** The entry `prefetch` was last asked about, decoded once for both. */
+  /** The last prefetched entry, cached so that `apply` does not decode it again. */
   #decoded: DecodedEntry | null = null;
 
   constructor(options: StateMachineOptions, ports: StateMachinePorts) {
@@ -143,7 +144,7 @@ export class StateMachine implements Machine {
     this.featureSupported = options.featureSupported ?? FEATURE_SUPPORTED;
     this.#failed = ports.failed ?? failLoudly;
     this.store = new KvStore(options.store, ports);
-    // Every member raises a TTL alike; the shortest that clients see is the proposing member's choice.
+    // This minimum must be the same on every member. The proposer applies the configured one.
     this.leases = new Lessor({ minTtlSeconds: 1, maxTtlSeconds: MAX_TTL_SECONDS });
     const ttlMs = options.tokenTtlMs ?? TOKEN_TTL_MS;
     this.tokens = new Tokens({ ttlMs, tokensMax: TOKENS_MAX });
@@ -223,8 +224,8 @@ export class StateMachine implements Machine {
   }
 
   /**
-   * Reads the state of the engine: once before anything else, and again after `attach`. Values stay on
-   * disk. `done` says what is wrong with the state: then this member must not start.
+   * Loads the state, except values, from the engine. Call it first, and again after `attach`. If
+   * `done` receives a failure, the member must not start.
    */
   load(done: (failure: string | null) => void): void {
     assert(!this.#loaded, 'a state is loaded once');
@@ -250,7 +251,7 @@ export class StateMachine implements Machine {
     });
   }
 
-  /** Forgets everything and goes on with another engine, after a snapshot install; then `load`. */
+  /** Discards all state and switches engines after a snapshot install. Call `load` next. */
   attach(engine: EngineReader): void {
     this.#engine = engine;
     this.store.reset();
@@ -345,10 +346,11 @@ export class StateMachine implements Machine {
   }
 
   /**
-   * A hash over the whole replicated state, in order: rows of this room, and the store's HashKV with
-   * its revisions. Equal on two members that applied the same entries, however their batches fell.
-   * HashKV is asked at 0, the present: at a named revision it may answer what this very member
-   * remembers of a compaction, which is no part of the state.
+   * Hashes the whole replicated state: this package's rows, and the store's HashKV and revisions.
+   * The hash is equal on members that applied the same entries.
+   *
+   * It requests HashKV at revision 0, because at an explicit revision the store may return a hash
+   * cached by a local compaction, which is not replicated state.
    */
   stateHash(done: (hash: string) => void): void {
     const { revision, compactRevision } = this.store;
@@ -369,7 +371,7 @@ export class StateMachine implements Machine {
     return this.#decoded as DecodedEntry;
   }
 
-  /** Applies unless the session says that it was applied, or must not be. */
+  /** Applies the entry unless its session reports a duplicate or rejects it. */
   #applyOnce(decoded: DecodedEntry, entry: Entry, nowMs: number, outcome: Outcome): ApplyResult {
     const { session, sequence, lowestUnanswered } = decoded.header;
     const { revision } = this.store;
@@ -440,7 +442,7 @@ export class StateMachine implements Machine {
     ops.push({ type: 'put', key: MetaKey.FEATURE, value: encodeNumbers(this.#feature) });
   }
 
-  /** Every row of this room as it would be written now, in a fixed order. */
+  /** Returns all of this package's current rows in a fixed order. */
   #allRows(): EngineRow[] {
     const ops: EngineOp[] = [];
     const confStateDirty = this.#confStateDirty;

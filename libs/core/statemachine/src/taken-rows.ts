@@ -1,6 +1,6 @@
 /**
- * Rows of this room out of those that an etcd has stored: leases, users and roles are etcd's own messages
- * there and here, under the same names. What a row says is judged by whoever loads the state.
+ * Converts etcd's lease, user and role buckets to rows. Keys and values are the same in both
+ * formats, apart from the row kind. They are validated when the state is loaded.
  */
 import { type ByteString, type EngineRow, assertDefined } from '@conclave/base';
 import { EtcdBucket } from '@conclave/bbolt';
@@ -9,7 +9,7 @@ import { AUTH_KEY, encodeNumbers } from './rows.js';
 
 const KINDS = new Map(ETCD_ROWS.map(({ bucket, lo }) => [bucket, lo]));
 
-/** Buckets of etcd's database that are taken row by row. Those of keys are the business of `mvcc`. */
+/** The buckets that are converted row by row. The `mvcc` package converts the `key` bucket. */
 export const TAKEN_BUCKETS = [...KINDS.keys()].filter((bucket) => bucket !== EtcdBucket.key);
 
 export function takenRow(bucket: ByteString, { key, value }: EngineRow): EngineRow {
@@ -19,7 +19,7 @@ export function takenRow(bucket: ByteString, { key, value }: EngineRow): EngineR
   return { key: own, value };
 }
 
-/** Whether authentication is on, and how often users and roles have changed. */
+/** Returns the row that holds the auth enabled flag and revision. */
 export function takenAuthRow(enabled: boolean, revision: number): EngineRow {
   return { key: AUTH_KEY, value: encodeNumbers(enabled ? 1 : 0, revision) };
 }

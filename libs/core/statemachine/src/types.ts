@@ -5,7 +5,7 @@ import type { Leases } from '@conclave/lease';
 import type { V2Store } from '@conclave/v2';
 import type { ConfChange, ConfState, Entry, TxnRequest } from '@conclave/wire';
 
-/** Named errors of a committed request; `api` maps them to etcd's code and text. */
+/** The errors of a committed request. The `api` package maps them to etcd's codes and messages. */
 export type ApplyErrorCode =
   | AuthErrorCode
   | 'compacted'
@@ -28,66 +28,66 @@ export type ApplyErrorCode =
   | 'session-unknown'
   | 'sequence-too-low'
   | 'unknown-request'
-  /** This cluster takes the place of another one: clients write after the switch. */
+  /** An import is in progress, so clients cannot write. */
   | 'importing'
   | 'import-not-empty'
-  /** Another import took its place, or it has ended. */
+  /** The import has ended or was replaced by another. */
   | 'import-unknown'
-  /** Not every member is known to support the feature number that was to be raised. */
+  /** Not every member has published support for the feature number. */
   | 'feature-not-supported';
 
 export type ApplyResult =
   | {
       readonly ok: true;
       readonly revision: Revision;
-      /** The response message without header. */
+      /** The response message without its header. */
       readonly body: Uint8Array;
     }
-  /** The answer of an earlier application of the same (session, sequence), too large to be kept. */
+  /** A duplicate write whose original response was too large to store. */
   | { readonly ok: true; readonly revision: Revision; readonly body: null }
   | { readonly ok: false; readonly code: ApplyErrorCode; readonly revision: Revision };
 
 export interface Applied {
   readonly index: Index;
-  /** RequestHeader.ID of the entry; 0n for none (empty entries). */
+  /** The entry's RequestHeader.ID, or 0n for an empty entry. */
   readonly requestId: bigint;
-  /** By whose rights it was judged; '': nobody's, as while authentication is off. */
+  /** The user in the entry's header. Empty if authentication is disabled. */
   readonly username: string;
   readonly result: ApplyResult;
-  /** What the request is called in metrics; '' for an empty entry or a change of members. */
+  /** The label in metrics. Empty for an empty entry or a configuration change. */
   readonly operation: string;
   /** The request, if the entry is a transaction. It borrows the entry's bytes. */
   readonly txn: TxnRequest | null;
-  /** The store's revision after; `events` are those of this entry, of one revision but for an import. */
+  /** The store's revision after the entry. Only an import has `events` of several revisions. */
   readonly revision: Revision;
   readonly events: readonly MvccEvent[];
-  /** Set by a compaction. */
+  /** The new compact revision, if the entry was a compaction. */
   readonly compacted: Revision | null;
-  /** Another store took the place of ours: watchers go on from its history. */
+  /** True if an import replaced the store, so watchers must resync from its history. */
   readonly restored: boolean;
-  /** A CONF_CHANGE entry: what raft must now do; null if the state machine refused it. */
+  /** Set for a CONF_CHANGE entry. `change` is passed to Raft, and is null if it was rejected. */
   readonly confChange: { readonly change: ConfChange | null } | null;
 }
 
-/** `copying`: nothing can be read yet; `following`: nothing can be written yet. */
+/** While `copying`, clients can neither read nor write. While `following`, they can only read. */
 export type ImportPhase = 'none' | 'copying' | 'following';
 
 export interface MemberRecord {
   readonly id: bigint;
   readonly peerURLs: readonly string[];
   readonly isLearner: boolean;
-  /** Empty until the member published itself. */
+  /** Empty until the member has published its attributes. */
   readonly name: string;
   readonly clientURLs: readonly string[];
-  /** 64 random bits made with the data directory; 0n until published. */
+  /** A random ID of the member's data directory, or 0n until published. */
   readonly incarnation: bigint;
-  /** The highest feature number its build supports; 0 until published. */
+  /** The highest feature number that the member's build supports, or 0 until published. */
   readonly feature: number;
 }
 
 export interface Alarm {
   readonly memberId: bigint;
-  /** AlarmType number: 1 NOSPACE, 2 CORRUPT. */
+  /** An AlarmType: 1 for NOSPACE, 2 for CORRUPT. */
   readonly alarm: number;
 }
 
@@ -95,41 +95,42 @@ export interface Alarm {
 export interface Machine {
   readonly store: Store;
   readonly leases: Leases;
-  /** Users and roles, and whether requests are judged by them. */
   readonly auth: AuthStore;
-  /** Known to this run of this member; no part of the state. */
+  /** Local to this member and not replicated. */
   readonly tokens: Tokens;
-  /** etcd's v2 keys, apart from all others. */
+  /** etcd's v2 keys, which are separate from the v3 keys. */
   readonly v2: V2Store;
   readonly appliedIndex: Index;
   readonly appliedTerm: Term;
   readonly confState: ConfState;
-  /** Sorted by id. */
+  /** Sorted by ID. */
   readonly members: readonly MemberRecord[];
   /**
-   * Removed by a client and demoted, but somebody may still count their votes: peers, not members. The
-   * leader removes their ids once the configuration is not joint any more.
+   * Members that were removed and demoted, but are still Raft peers because their votes may be
+   * counted. The leader removes their IDs after the joint configuration ends.
    */
   readonly leaving: readonly MemberRecord[];
   isRemoved(id: bigint): boolean;
   readonly alarms: readonly Alarm[];
-  /** The cluster's feature number; apply may branch on it only. */
+  /** The cluster's feature number. See features.ts. */
   readonly feature: number;
-  /** The highest feature number that this build can apply under. */
+  /** The highest feature number that this build supports. */
   readonly featureSupported: number;
   readonly clusterVersion: string;
   readonly importPhase: ImportPhase;
-  /** Of the import that is under way; else empty. */
+  /** The ID of the import in progress, or empty. */
   readonly importId: string;
 
-  /** True: `apply(entry)` can run now without I/O. False: `ready` is called once it can. */
+  /** Returns true if `apply(entry)` can run without I/O. Otherwise calls `ready` when it can. */
   prefetch(entry: Entry, ready: () => void): boolean;
-  /** In log order, index appliedIndex + 1. `nowMs` only feeds leader-local lease deadlines. */
+  /**
+   * Applies the entry at appliedIndex + 1. `nowMs` affects only local lease and token deadlines.
+   */
   apply(entry: Entry, nowMs: number): Applied;
-  /** Raft's answer to a confChange: the new configuration, kept with the applied index. */
+  /** Records the configuration that Raft computed after a `confChange`. */
   confStateChanged(confState: ConfState): void;
 
-  /** All rows since the last call, applied index included: one atomic batch, one in flight. */
+  /** Returns the changes since the last call as one atomic batch. Only one may be in flight. */
   takeBatch(): { readonly ops: readonly EngineOp[]; readonly appliedIndex: Index };
   batchDone(): void;
   readonly overlayBytes: number;

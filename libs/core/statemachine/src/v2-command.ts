@@ -1,14 +1,14 @@
-/** A request for v2 keys in the log: etcd's methods, and its SYNC, by which a leader lets keys expire. */
+/** Applies v2 requests, including SYNC, which the leader proposes to expire keys. */
 import { EMPTY_BYTES } from '@conclave/base';
 import type { V2Store } from '@conclave/v2';
 import { type V2Request, V2Response } from '@conclave/wire';
 
-/** Whether there could be more afterwards than before. */
+/** Reports whether the request can add keys. */
 export function addsV2Keys({ method }: V2Request): boolean {
   return method === 'PUT' || method === 'POST';
 }
 
-/** The answer, without what the log's place says; null: no method that changes anything. */
+/** Returns the encoded response without its Raft fields, or null for an unsupported method. */
 export function changeV2(store: V2Store, request: V2Request): Uint8Array | null {
   if (request.method === 'SYNC') {
     store.expire(request.time);

@@ -1,18 +1,18 @@
 /**
- * The rows of the v2 keys: one of each key and directory, by its path, the events of the history, and one
- * for all of them together. A state in which no v2 key was ever changed has none.
+ * Persists the v2 store: one row per node, one per history event, and a head row with the index and
+ * counters. A store that has never changed has no rows.
  */
 import { type EngineOp, type EngineRow, compareBytes, decodeUtf8 } from '@conclave/base';
 import { type V2Event, V2Fault, V2Node, type V2Store } from '@conclave/v2';
 import { V2Counts, V2EventRow, V2HeadRow, V2NodeRow } from '@conclave/wire';
 import { RowKind, V2_HEAD_KEY, keyId, nameKey, numberKey } from './rows.js';
 
-/** What changed since the last call. */
+/** Appends the changes since the last call to `ops`. */
 export function takeV2Ops(store: V2Store, ops: EngineOp[]): void {
   const changes = store.takeChanges();
   if (changes === null) return;
   const { tree, history } = changes;
-  // All that lies below '/a' begins with '/a/', and '0' comes next after '/'.
+  // The descendants of '/a' are in ['/a/', '/a0'), because '0' follows '/'.
   for (const path of tree.cleared) {
     const lo = nameKey(RowKind.V2_NODE, `${path}/`);
     ops.push({ type: 'delete-range', lo, hi: nameKey(RowKind.V2_NODE, `${path}0`) });
@@ -30,7 +30,7 @@ export function takeV2Ops(store: V2Store, ops: EngineOp[]): void {
   ops.push({ type: 'put', ...headRow(store) });
 }
 
-/** All rows, in the order of their keys within each kind. */
+/** Returns all rows, sorted by key within each kind. */
 export function v2Rows(store: V2Store): EngineRow[] {
   if (store.isNew) return [];
   const nodes: EngineRow[] = [];
@@ -39,7 +39,7 @@ export function v2Rows(store: V2Store): EngineRow[] {
   return [headRow(store), ...nodes, ...Array.from(store.history.events, eventRow)];
 }
 
-/** Restores what is told of all of them; answers what is wrong with the row. Throws DecodeError. */
+/** Restores the index and counters. Returns an error message, or null. Throws DecodeError. */
 export function restoreV2Head(row: EngineRow, store: V2Store): string | null {
   const { index, historyStart, counts } = V2HeadRow.decode(row.value);
   if (row.key.length !== 1 || historyStart === 0) return 'state: invalid v2 key row';
@@ -47,7 +47,7 @@ export function restoreV2Head(row: EngineRow, store: V2Store): string | null {
   return null;
 }
 
-/** Restores one key or directory, after what is above it. Throws DecodeError. */
+/** Restores a node. Its parent must have been restored. Throws DecodeError. */
 export function restoreV2Node({ key, value }: EngineRow, store: V2Store): string | null {
   const path = decodeUtf8(key, 1);
   const row = V2NodeRow.decode(value);
@@ -64,7 +64,7 @@ export function restoreV2Node({ key, value }: EngineRow, store: V2Store): string
   return null;
 }
 
-/** Restores one event, in the order of their indexes. Throws DecodeError. */
+/** Restores an event. Call it in index order. Throws DecodeError. */
 export function restoreV2Event({ key, value }: EngineRow, store: V2Store): string | null {
   const { path, json, refresh, dirGone } = V2EventRow.decode(value);
   const index = keyId(key, 0, 1);

@@ -1,6 +1,6 @@
 /**
- * v2 keys in the log: what a member answers is what a naive table answers, through batches and restarts; and
- * v3 does not notice.
+ * Compares v2 responses with a reference model across batches and restarts, and checks that the v3
+ * revision is unaffected.
  */
 import { type EngineRow, Random, decodeUtf8 } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
@@ -30,7 +30,7 @@ const seeds = Array.from(
   (_, i) => first + i,
 );
 
-test.each(seeds)('v2 keys are what a naive table holds (SEED=%d)', (seed) => {
+test.each(seeds)('v2 responses match the model (SEED=%d)', (seed) => {
   const random = new Random(seed);
   const member = new Member();
   const log = new LogWriter();
@@ -54,7 +54,7 @@ test.each(seeds)('v2 keys are what a naive table holds (SEED=%d)', (seed) => {
   expect(member.machine.store.revision).toBe(1);
 });
 
-test('before feature 6 a request for v2 keys means nothing, and writes no row', () => {
+test('a v2 request is unknown below feature 6 and writes no v2 row', () => {
   const member = new Member({ featureSupported: 5 });
   const log = new LogWriter();
   member.apply(log.add(1n));

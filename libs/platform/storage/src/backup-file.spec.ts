@@ -10,7 +10,7 @@ const at = (name: string): string => join(directory, name);
 
 beforeAll(() => fs.writeFileSync(at('whole'), backupOf(500)));
 
-/** The bytes of a backup of so many rows, its SHA-256 at the end. */
+/** Returns a backup with this many rows, including its SHA-256. */
 function backupOf(rows: number): Buffer {
   const head = {
     ...{ id: 'abc', clusterId: '7', memberId: '8', index: 5, term: 2, revision: 501 },
@@ -26,7 +26,7 @@ function backupOf(rows: number): Buffer {
   );
 }
 
-test('a whole file is read row by row, in order, and told about', async () => {
+test('reads all rows in order and reports progress', async () => {
   const keys: string[] = [];
   let told = 0;
   const info = await readBackupFile(at('whole'), {
@@ -45,7 +45,7 @@ test('a whole file is read row by row, in order, and told about', async () => {
   expect(info.sha256).toBe(bytes.subarray(bytes.length - 32).toString('hex'));
 });
 
-test('a file cut anywhere, or with any bit turned, is refused', async () => {
+test('rejects a truncated file and a file with a flipped bit', async () => {
   const bytes = fs.readFileSync(at('whole'));
   const refused = async (content: Uint8Array): Promise<string> => {
     fs.writeFileSync(at('bad'), content);
@@ -63,7 +63,7 @@ test('a file cut anywhere, or with any bit turned, is refused', async () => {
   }
 });
 
-test("a snapshot of etcd's is named as what it is", async () => {
+test('identifies an etcd snapshot in its error', async () => {
   const bolt = Buffer.alloc(32_768);
   bolt.writeUInt32LE(0xed0cdaed, 16);
   fs.writeFileSync(at('bolt'), bolt);
@@ -73,7 +73,7 @@ test("a snapshot of etcd's is named as what it is", async () => {
   });
 });
 
-test('the head of a file that is still growing is there once it is whole', async () => {
+test('reads the header of an incomplete file once the header is complete', async () => {
   const bytes = fs.readFileSync(at('whole'));
   fs.writeFileSync(at('part'), bytes.subarray(0, 2_000));
   expect((await readBackupHead(at('part')))?.id).toBe('abc');

@@ -1,8 +1,8 @@
 /**
- * Backup files of format 1 on a disk: read and verified, never trusted. The format is that of `snapshot`.
+ * Reads and verifies backup files in the legacy format 1, which the `snapshot` package defines.
  *
- * A file is refused with a text that says what it is or what is wrong with it, and nothing is done before
- * all of it was read and compared: its SHA-256, the checksum and number of its rows.
+ * Verification covers the SHA-256, the row checksum and the row count. Rows must not be trusted
+ * until the whole file has been read.
  */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -21,33 +21,33 @@ import {
 } from '@conclave/snapshot';
 
 const READ_BYTES = 1024 * 1024;
-/** As between members. */
+/** The same limit as for snapshots between members. */
 const ROW_BYTES_MAX = 64 * 1024 * 1024;
-/** Where a bbolt file has its magic number, and the number as it is on the disk. */
+/** The offset and on-disk bytes of bbolt's magic number. */
 const BOLT_MAGIC_OFFSET = 16;
 const BOLT_MAGIC = Buffer.from('edda0ced', 'hex');
 
 export type BackupFileCode = 'backup-missing' | 'backup-foreign' | 'backup-damaged';
 
 export interface BackupFileOptions {
-  /** Do not compare the SHA-256 at the end, which may then be missing as well. */
+  /** Skips the trailing SHA-256, which may then be missing. */
   readonly skipHashCheck?: boolean;
-  /** Bytes read so far, of all. */
+  /** Reports the bytes read and the total. */
   readonly onProgress?: (bytes: number, of: number) => void;
-  /** Rows as they come, before the end of the file is seen; waited for. */
+  /** Receives rows before the file has been fully verified. Reading waits for the promise. */
   readonly onRows?: (rows: readonly EngineRow[]) => Promise<void>;
 }
 
 export interface BackupFileInfo {
   readonly head: BackupHead;
   readonly end: BackupEnd;
-  /** Of the file. */
+  /** The file size. */
   readonly bytes: number;
-  /** Hex; of the file without its last 32 bytes. */
+  /** The hex SHA-256 of the file without its last 32 bytes. */
   readonly sha256: string;
 }
 
-/** Reads all of a backup and compares. Throws `ConclaveError<BackupFileCode>`. */
+/** Reads and verifies a whole backup. Throws `ConclaveError<BackupFileCode>`. */
 export async function readBackupFile(
   file: string,
   options: BackupFileOptions = {},
@@ -65,7 +65,7 @@ export async function readBackupFile(
   }
 }
 
-/** Of a file of any format, which may still be growing; null: there is none yet, or it is damaged. */
+/** Reads the header of a possibly incomplete backup in any format, or returns null if invalid. */
 export async function readBackupHead(file: string): Promise<BackupHead | null> {
   const handle = await fs.promises.open(file, 'r');
   try {
@@ -136,7 +136,7 @@ class Reading {
     if (fault !== null) throw this.#refusal(fault);
   }
 
-  /** A buffer of its own each time: rows are views into it. */
+  /** Allocates a new buffer for each read, because rows are views into it. */
   async #read(at: number, length: number): Promise<Buffer> {
     const bytes = Buffer.alloc(length);
     let filled = 0;

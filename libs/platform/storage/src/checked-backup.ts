@@ -1,7 +1,4 @@
-/**
- * All of a backup read and compared, of any format: what `snapshot status` tells, and a member that is asked
- * whether one of its own is sound.
- */
+/** Verifies a backup in any format, for `snapshot status` and for a member's own backups. */
 import * as fs from 'node:fs';
 import type { BackupHead, BackupSum } from '@conclave/snapshot';
 import { readBackupFile } from './backup-file.js';
@@ -11,13 +8,13 @@ import { readOwnHead, readOwnRows } from './own-bucket.js';
 export interface CheckedBackup {
   readonly head: BackupHead;
   readonly end: BackupSum;
-  /** Of the file. */
+  /** The file size. */
   readonly bytes: number;
-  /** Hex; of the file without its last 32 bytes. */
+  /** The hex SHA-256 of the file without its last 32 bytes. */
   readonly sha256: string;
 }
 
-/** Throws an Error for the operator if anything in it is not as it was written. */
+/** Throws an operator-facing error if the backup is corrupt or was modified. */
 export async function checkBackup(file: string, onProgress: Progress): Promise<CheckedBackup> {
   if (!EtcdDatabase.is(file)) return readBackupFile(file, { onProgress });
   const database = EtcdDatabase.open(file, () => undefined);
@@ -30,7 +27,7 @@ export async function checkBackup(file: string, onProgress: Progress): Promise<C
   }
 }
 
-/** Null: an etcd made it, or has written to it since; nothing was compared. */
+/** Returns null, without verifying, if etcd created or modified the file. */
 export async function checkDatabase(
   database: EtcdDatabase,
   onProgress: Progress,

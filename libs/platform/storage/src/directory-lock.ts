@@ -1,10 +1,9 @@
 /**
- * One process at a time on a data directory.
+ * An exclusive lock on a data directory.
  *
- * Node has no file locks; RocksDB has. `member/lock` is an empty RocksDB whose LOCK is taken before
- * anything else in the directory is read or written, and is held until the process ends, however it
- * ends. A lock of its own, not that of the state, because states are opened, closed and replaced
- * while the member runs.
+ * Node.js has no file locks, so `member/lock` is an empty RocksDB database whose LOCK file serves
+ * as one. It is taken before anything else is read or written, and the OS releases it when the
+ * process exits. The state's own lock cannot be used, because the state is replaced at runtime.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -22,7 +21,7 @@ export class DirectoryLock {
     this.#database = database;
   }
 
-  /** Takes the lock below `member`; throws `locked`, `read-only`, `missing-library` or `disk`. */
+  /** Locks the `member` directory. Throws `locked`, `read-only`, `missing-library` or `disk`. */
   static async take(member: string): Promise<DirectoryLock> {
     const directory = path.join(member, LOCK_DIRECTORY);
     let database: RocksDatabase;
@@ -32,7 +31,7 @@ export class DirectoryLock {
     } catch (error) {
       throw lockError(error, member, path.join(directory, 'LOCK'));
     }
-    // RocksDB keeps a thousand old info logs otherwise; only the holder of the lock may tidy up.
+    // RocksDB retains up to 1,000 old info logs. Only the lock holder may delete them.
     for (const name of fs.readdirSync(directory)) {
       if (name.startsWith('LOG.old')) fs.rmSync(path.join(directory, name), { force: true });
     }
@@ -63,7 +62,7 @@ function lockError(error: unknown, member: string, file: string): ConclaveError<
   return storageError('disk', `data directory ${path.dirname(member)}: ${text}`, error);
 }
 
-/** Linux tells who holds a lock; elsewhere, and across containers, nobody knows. */
+/** Returns the lock holder's PID. It is available only on Linux, within the same container. */
 function holderOf(file: string): number | null {
   try {
     const { ino } = fs.statSync(file);
@@ -74,7 +73,7 @@ function holderOf(file: string): number | null {
       }
     }
   } catch {
-    // The holder's number is a courtesy.
+    // The PID is optional.
   }
   return null;
 }

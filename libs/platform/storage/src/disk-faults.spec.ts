@@ -1,6 +1,6 @@
 /**
- * Disk faults against the Raft log on real files: damage to every kind of file, errors of every call,
- * a full disk, and power loss. What was acknowledged is there afterwards, or the log is refused.
+ * Injects disk faults under the Raft log on real files: corruption, I/O errors, a full disk and
+ * power loss. Afterwards, the log must either contain every acknowledged entry or fail to open.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -14,7 +14,7 @@ import { flipBit, temporaryDirectory } from './testing/temporary.js';
 
 jest.setTimeout(60_000 + Number(process.env['ROUNDS'] ?? 0) * 1_000);
 
-/** More rounds: ROUNDS=1000. */
+/** Set ROUNDS=1000 for a longer run. */
 const ROUNDS = Number(process.env['ROUNDS'] ?? 8);
 const SEED = seedOf(process.env);
 
@@ -34,7 +34,7 @@ beforeAll(async () => {
   await close(log);
 });
 
-/** A closed log of 150 entries in several segments, cut in the middle. */
+/** Returns a copy of a closed log with 150 entries in several segments, truncated halfway. */
 function written(): string {
   const directory = temporaryDirectory();
   fs.cpSync(fixture, directory, { recursive: true });
@@ -53,7 +53,7 @@ test.each([
   ['a group head', 4096 + 8],
   ['a record', 4096 + 32 + 30],
   ['a sealed area', 4096 + 2000],
-])('a bit flipped in %s is refused', async (_what, offset) => {
+])('rejects a flipped bit in %s', async (_what, offset) => {
   const directory = written();
   const target = firstSegment(directory);
   flipBit(target, offset, 2);
@@ -66,7 +66,7 @@ test.each([
   await close(log);
 });
 
-test('a bit flipped in one slot of the mark is survived, in both it is refused', async () => {
+test('tolerates a flipped bit in one slot of the mark, but not in both', async () => {
   const directory = written();
   flipBit(path.join(directory, 'mark'), 20);
   await close(opened(directory));
@@ -76,7 +76,7 @@ test('a bit flipped in one slot of the mark is survived, in both it is refused',
   expect(openAt(directory)).toMatchObject({ ok: false, code: 'corrupt' });
 });
 
-test.each(['mark', 'first', 'last'])('a deleted file is refused: %s', async (which) => {
+test.each(['mark', 'first', 'last'])('rejects a log with a deleted file: %s', async (which) => {
   const directory = written();
   const used = fs.readdirSync(directory).filter((name) => {
     if (!name.endsWith('.log')) return false;
@@ -89,19 +89,19 @@ test.each(['mark', 'first', 'last'])('a deleted file is refused: %s', async (whi
   if (!result.ok) expect(['missing', 'corrupt', 'shorter-than-mark']).toContain(result.code);
 });
 
-test('a truncated segment is refused', async () => {
+test('rejects a truncated segment', async () => {
   const directory = written();
   fs.truncateSync(firstSegment(directory), 6000);
   expect(openAt(directory)).toMatchObject({ ok: false });
 });
 
-test('an emptied or shortened mark is refused', async () => {
+test('rejects an empty mark', async () => {
   const directory = written();
   fs.truncateSync(path.join(directory, 'mark'), 0);
   expect(openAt(directory)).toMatchObject({ ok: false, code: 'corrupt' });
 });
 
-/** Drives a log under the fault at each of the first calls in turn. */
+/** Runs a log once for each of `points`, injecting the fault after that many calls. */
 async function underFault(fault: Omit<Fault, 'after'>, points: readonly number[]): Promise<void> {
   for (const after of points) {
     const directory = temporaryDirectory();
@@ -133,7 +133,7 @@ const POINTS = [0, 1, 5, 21];
 test.each([
   ['EIO once, with success afterwards', 1],
   ['EIO for good', undefined],
-])('%s, at each call that writes or syncs: nothing is acknowledged after it', async (_n, times) => {
+])('%s in any write or sync call stops all later acknowledgments', async (_n, times) => {
   const limit = times === undefined ? {} : { times };
   await underFault({ calls: ['write', 'writev'], code: 'EIO', ...limit }, POINTS);
   for (const call of ['fsync', 'open', 'unlink', 'close', 'writeSync', 'fsyncSync']) {
@@ -141,12 +141,12 @@ test.each([
   }
 });
 
-test('a full disk with a short write: the acknowledged prefix survives exactly', async () => {
+test('acknowledged entries survive a short write on a full disk', async () => {
   await underFault({ calls: ['write', 'writev'], code: 'ENOSPC', shortBytes: 100 }, POINTS);
   await underFault({ calls: ['write', 'writev'], code: 'ENOSPC', shortBytes: 1, times: 1 }, POINTS);
 });
 
-test('power loss in any write: all that was acknowledged is there, the rest is cut', async () => {
+test('acknowledged entries survive power loss during any write', async () => {
   for (let round = 0; round < ROUNDS; round++) {
     const seed = SEED + round;
     const random = new Random(seed);
@@ -169,7 +169,7 @@ test('power loss in any write: all that was acknowledged is there, the rest is c
   }
 });
 
-test('an entry that grows its segment is found again', async () => {
+test('an entry that is larger than its segment survives a reopen', async () => {
   const directory = temporaryDirectory();
   makeLog(directory);
   const log = opened(directory);

@@ -1,21 +1,21 @@
 /**
- * Trouble with disks and data directories, named: as a `DiskFailure` through a port's callback, as a
- * `ConclaveError<StorageCode>` where a call may throw.
+ * Storage errors. Callbacks receive a `DiskFailure`, and other calls throw a
+ * `ConclaveError<StorageCode>`.
  */
 import { ConclaveError, type DiskFailure } from '@conclave/base';
 
 export type StorageCode =
-  /** Another process has the directory. */
+  /** Another process has locked the directory. */
   | 'locked'
   | 'read-only'
   | 'symlink'
   | 'no-directory'
-  /** Bytes that fail their checksum, or files that do not fit together. */
+  /** A checksum mismatch, or files that are inconsistent with each other. */
   | 'corrupt'
   | 'unknown-format'
   | 'other-member'
   | 'missing'
-  /** Data of another program. */
+  /** Data that belongs to another program or member. */
   | 'foreign'
   /** A shared library that RocksDB needs is not installed. */
   | 'missing-library'
@@ -29,14 +29,14 @@ export function storageError(
   return new ConclaveError<StorageCode>(code, message, {}, cause);
 }
 
-/** The failure that `error`, thrown or passed by node:fs or RocksDB, stands for. */
+/** Converts an error from node:fs or RocksDB to a `DiskFailure`. */
 export function diskFailure(error: unknown, doing: string): DiskFailure {
   const code = (error as { readonly code?: unknown } | null)?.code;
   const text = error instanceof Error ? error.message : String(error);
   return { code: typeof code === 'string' ? code : 'EIO', message: `${doing}: ${text}` };
 }
 
-/** The same, to be thrown. */
+/** Like `diskFailure`, but returns an error to throw. */
 export function diskError(error: unknown, doing: string): ConclaveError {
   if (error instanceof ConclaveError) return error;
   const failure = diskFailure(error, doing);

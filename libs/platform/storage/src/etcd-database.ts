@@ -1,7 +1,6 @@
 /**
- * An etcd's database on the disk, opened to be read: a snapshot, or `member/snap/db` of a member that
- * does not run. Refusals name the file. Its pages are judged where they are read; the SHA-256 that a
- * snapshot ends with by `compareSum`.
+ * Reads an etcd database file: a snapshot, or the `member/snap/db` of a stopped member. Pages are
+ * validated as they are read, and `verifyChecksum` checks a snapshot's trailing SHA-256.
  */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -21,7 +20,7 @@ import {
 
 const read = promisify(fs.read);
 const READ_BYTES = 1024 * 1024;
-/** At a time: a member that compares a backup serves clients in between. */
+/** Bytes hashed per event-loop iteration, so that a member keeps serving while it verifies. */
 const HASH_BYTES = 128 * 1024;
 
 export type Progress = (bytes: number, of: number) => void;
@@ -40,12 +39,12 @@ export class EtcdDatabase {
     this.#bolt = this.#must(BoltFile.open({ length: size, read: (at, n) => this.#readAt(at, n) }));
   }
 
-  /** Whether a file is one by its first bytes: it may be damaged all the same. */
+  /** Reports whether the file has bbolt's magic number. It may still be corrupt. */
   static is(file: string): boolean {
     const bytes = Buffer.alloc(4);
     const fd = fs.openSync(file, 'r');
     try {
-      // The second page has the number, too, if the first is damaged; pages are of several sizes.
+      // Also try the second meta page, at each possible page size, in case the first is corrupt.
       return [0, ...pageSizes()].some((page) => {
         fs.readSync(fd, bytes, 0, bytes.length, page + PAGE_HEAD_BYTES);
         return bytes.readUInt32LE() === META_MAGIC;
@@ -55,7 +54,7 @@ export class EtcdDatabase {
     }
   }
 
-  /** Throws an Error for the operator. `lock`: of a file that an etcd may have in use; throws as well. */
+  /** Throws an operator-facing error. `lock` may lock the file, and throws if etcd is using it. */
   static open(file: string, lock: (file: string, fd: number) => void): EtcdDatabase {
     const fd = fs.openSync(file, 'r');
     try {
@@ -67,7 +66,7 @@ export class EtcdDatabase {
     }
   }
 
-  /** Of the pages in use: what etcd calls its size. */
+  /** The size of the pages in use, which etcd reports as its database size. */
   get bytes(): number {
     return this.#bolt.length;
   }
@@ -77,12 +76,12 @@ export class EtcdDatabase {
     return [...this.#bolt.buckets.keys()];
   }
 
-  /** Whether it is as a Conclave wrote it: see `isAsWritten` of `BoltFile`. */
+  /** See `BoltFile.isAsWritten`. */
   get isAsWritten(): boolean {
     return this.#bolt.isAsWritten;
   }
 
-  /** Whether a SHA-256 follows the pages: it does in a snapshot. */
+  /** True if a SHA-256 follows the pages, as in a snapshot. */
   get hasSum(): boolean {
     return this.#size % SNAPSHOT_BLOCK_BYTES === SNAPSHOT_SHA_BYTES;
   }
@@ -91,7 +90,7 @@ export class EtcdDatabase {
     fs.closeSync(this.#fd);
   }
 
-  /** Compares the SHA-256 behind the pages with theirs, and answers it. */
+  /** Verifies the trailing SHA-256 and returns it. */
   async compareSum(onProgress: Progress): Promise<Buffer> {
     if (!this.hasSum) {
       throw this.refusal(
@@ -116,7 +115,7 @@ export class EtcdDatabase {
     return digest;
   }
 
-  /** The rows of a bucket in order, some at a time; none of one that is not there. */
+  /** Yields a bucket's rows in key order, in batches. A missing bucket is empty. */
   async *rows(
     bucket: string,
     onProgress: Progress = () => undefined,
@@ -132,7 +131,7 @@ export class EtcdDatabase {
     }
   }
 
-  /** The value of one row of a small bucket; null: it is not there. */
+  /** Returns a value by scanning a small bucket, or null if the key is missing. */
   async value(bucket: string, key: string): Promise<Uint8Array | null> {
     for await (const rows of this.rows(bucket)) {
       const row = rows.find((one) => toByteString(one.key) === key);
@@ -141,7 +140,7 @@ export class EtcdDatabase {
     return null;
   }
 
-  /** A number in `meta` or `auth`; 0: it is not there. */
+  /** Returns a number from `meta` or `auth`, or 0 if the key is missing. */
   async number(bucket: string, key: string): Promise<number> {
     const value = await this.value(bucket, key);
     const number = value === null ? 0 : decodeNumber(value);
@@ -149,7 +148,7 @@ export class EtcdDatabase {
     return number;
   }
 
-  /** A compacted revision in `meta`; -1: there was no compaction. */
+  /** Returns a compact revision from `meta`, or -1 if the key is missing. */
   async compacted(key: string): Promise<number> {
     const value = await this.value('meta', key);
     if (value === null) return -1;
@@ -167,7 +166,6 @@ export class EtcdDatabase {
     return result.value;
   }
 
-  /** `#readAt` on a thread: a member that compares serves meanwhile. */
   async #readLater(at: number, length: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafe(length);
     for (let filled = 0; filled < length;) {
@@ -178,7 +176,7 @@ export class EtcdDatabase {
     return bytes;
   }
 
-  /** A buffer of its own each time: rows are views into it. */
+  /** Allocates a new buffer for each read, because rows are views into it. */
   #readAt(at: number, length: number): Buffer {
     const bytes = Buffer.allocUnsafeSlow(length);
     for (let filled = 0; filled < length;) {
@@ -191,7 +189,6 @@ export class EtcdDatabase {
   }
 }
 
-/** Others get their turn. */
 function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

@@ -1,6 +1,6 @@
 /**
- * A process of its own under the LD_PRELOAD shim (tools/faults): errors and power loss below node:fs and below
- * RocksDB. Runs where gcc is; elsewhere disk-faults.spec.ts covers the log by injected functions.
+ * Runs a child process under the LD_PRELOAD shim in tools/faults, which injects errors and power
+ * loss below node:fs and RocksDB. Requires gcc. disk-faults.spec.ts covers the log without it.
  */
 import { spawnSync } from 'node:child_process';
 import * as path from 'node:path';
@@ -14,7 +14,7 @@ import { outcome, temporaryDirectory } from './testing/temporary.js';
 
 const ROOT = path.resolve(__dirname, '../../../..');
 const SEED = seedOf(process.env);
-/** More rounds: ROUNDS=500. */
+/** Set ROUNDS=500 for a longer run. */
 const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
 
 const build = spawnSync(
@@ -42,7 +42,7 @@ function run(what: string, directory: string, count: number, env: Record<string,
   return { last, failure, afterFailure, status, lines };
 }
 
-/** The last entry of the log, all of which is what was written. */
+/** Verifies the log's entries and returns its last index. */
 async function lastOfLog(directory: string, seed: number): Promise<number> {
   const result = openAt(directory);
   if (!result.ok) throw new Error(`SEED=${seed}: ${result.code}: ${result.message}`);
@@ -51,7 +51,7 @@ async function lastOfLog(directory: string, seed: number): Promise<number> {
   return result.log.lastIndex;
 }
 
-/** The last batch of the engine; every batch up to it is whole. */
+/** Returns the engine's last batch number, and verifies that every batch up to it is complete. */
 async function lastOfEngine(directory: string): Promise<number> {
   const engine = await RocksEngine.open(directory);
   const get = (keys: string[]): Promise<(string | null)[]> =>
@@ -95,7 +95,7 @@ under('under the fault shim', () => {
       { FAULT_CALLS: 'write', FAULT_AFTER: '50', FAULT_ERRNO: 'ENOSPC', FAULT_SHORT: '70' },
       'failed ENOSPC',
     ],
-  ])('%s ends the process, and the acknowledged prefix survives', async (_name, env, failure) => {
+  ])('%s stops the process, and acknowledged entries survive', async (_name, env, failure) => {
     const directory = temporaryDirectory();
     makeLog(directory);
     const ended = run('log', directory, 200, env);
@@ -104,7 +104,7 @@ under('under the fault shim', () => {
     expect([ended.last, ended.last + 1]).toContain(found);
   });
 
-  test('the log loses nothing that was acknowledged when the power goes', async () => {
+  test('acknowledged log entries survive power loss', async () => {
     for (let round = 0; round < ROUNDS; round++) {
       const seed = SEED + round;
       const random = new Random(seed);
@@ -123,7 +123,7 @@ under('under the fault shim', () => {
     }
   });
 
-  test('the engine is at a whole batch, not before its last flush, when the power goes', async () => {
+  test('after power loss, the engine has only complete batches, including all flushed ones', async () => {
     for (let round = 0; round < ROUNDS; round++) {
       const seed = SEED + round;
       const random = new Random(seed);

@@ -11,7 +11,7 @@ function read(blobs: FileBlobStore, name: string): string | null {
   return found === null ? null : Buffer.from(found).toString();
 }
 
-test('a blob is replaced, read, listed and removed, also one directory below', async () => {
+test('replaces, reads, lists and removes blobs, including in a subdirectory', async () => {
   const blobs = new FileBlobStore(path.join(temporaryDirectory(), 'snap'));
   expect(read(blobs, 'a')).toBeNull();
   blobs.replaceSync('a', bytes('one'));
@@ -26,7 +26,7 @@ test('a blob is replaced, read, listed and removed, also one directory below', a
 });
 
 test.each(['open', 'write', 'fsync', 'close', 'rename'])(
-  'a replace whose %s fails says so and leaves the old bytes',
+  'a failed %s is reported and leaves the old contents',
   async (call) => {
     const directory = temporaryDirectory();
     new FileBlobStore(directory).replaceSync('a', bytes('old'));
@@ -38,7 +38,7 @@ test.each(['open', 'write', 'fsync', 'close', 'rename'])(
   },
 );
 
-test('names that lead out of the directory are refused', () => {
+test('rejects names that escape the directory', () => {
   const blobs = new FileBlobStore(temporaryDirectory());
   for (const name of ['../a', '/etc/passwd', 'a/../b', '.hidden', 'a/b/c', '', 'a.0.tmp']) {
     expect(() => blobs.readSync(name)).toThrow('a plain name');

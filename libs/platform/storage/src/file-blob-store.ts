@@ -1,6 +1,6 @@
 /**
- * `BlobStore` on a directory: small named files, each replaced by write, fsync, rename, fsync of the
- * directory. Names may have one directory part. Temporary files of a killed process are removed at start.
+ * Implements `BlobStore` as small files in a directory. A file is replaced atomically by write,
+ * fsync, rename and an fsync of the directory. A name may include one subdirectory.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -27,7 +27,7 @@ export class FileBlobStore implements BlobStore {
   readonly #system: FileSystem;
   #number = 0;
 
-  /** Creates the directory if it is not there. */
+  /** Creates the directory if necessary, and removes temporary files left by a crash. */
   constructor(directory: string, system: FileSystem = NODE_FS) {
     this.#directory = directory;
     this.#system = system;

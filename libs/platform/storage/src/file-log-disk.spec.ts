@@ -5,7 +5,7 @@ import { FileLogDisk } from './file-log-disk.js';
 import { faultyFs } from './testing/faulty-fs.js';
 import { outcome, temporaryDirectory } from './testing/temporary.js';
 
-test('a created file is full of zeros, and what is written is read back', async () => {
+test('a new file is zero-filled, and written data can be read back', async () => {
   const directory = temporaryDirectory();
   const disk = new FileLogDisk(directory);
   expect(await outcome((done) => disk.create('a', 600_000, done))).toBe('ok');
@@ -23,7 +23,7 @@ test('a created file is full of zeros, and what is written is read back', async 
   expect(await outcome((done) => disk.close(done))).toBe('ok');
 });
 
-test('files are private and opened so that a write is durable when it returns', async () => {
+test('files have mode 0600 and are opened with O_DSYNC on Linux', async () => {
   const directory = temporaryDirectory();
   const disk = new FileLogDisk(directory);
   await outcome((done) => disk.create('a', 10, done));
@@ -44,7 +44,7 @@ test('files are private and opened so that a write is durable when it returns', 
   await outcome((done) => disk.close(done));
 });
 
-test('close answers once, after what is under way', async () => {
+test('close calls back once, after the operations in flight', async () => {
   const disk = new FileLogDisk(temporaryDirectory());
   const answers: string[] = [];
   await new Promise<void>((closed) => {
@@ -56,7 +56,7 @@ test('close answers once, after what is under way', async () => {
       });
     });
   });
-  // A second answer would come in one of the next turns.
+  // A second callback would run within the next few event-loop iterations.
   for (let turn = 0; turn < 10; turn++) await new Promise((next) => setImmediate(next));
   expect(answers).toEqual(['created', 'closed']);
 });
@@ -83,7 +83,7 @@ test.each([
   ['write', ['write', 'writev'], 0],
   ['short write, then full disk', ['write', 'writev'], 5],
 ])(
-  '%s: the first failure is final, even when the fault is gone',
+  '%s: the first failure is permanent, even if the fault clears',
   async (_name, calls, shortBytes) => {
     const directory = temporaryDirectory();
     new FileLogDisk(directory).createSync('a', 4096);
@@ -99,11 +99,11 @@ test.each([
   },
 );
 
-test('a short write without an error goes on with the rest', async () => {
+test('a short write continues with the remaining bytes', async () => {
   const directory = temporaryDirectory();
   new FileLogDisk(directory).createSync('a', 64);
   const { system } = faultyFs({ calls: ['writev'], code: 'EIO', shortBytes: 4 });
-  // The rest of a short vectored write is one chunk here, hence `write`, which does not fail.
+  // The remainder is a single chunk, so it uses `write`, which has no fault.
   const disk = new FileLogDisk(directory, system);
   const chunks = [new Uint8Array([1, 2, 3]), new Uint8Array([4, 5, 6])];
   expect(await outcome((done) => disk.write('a', 0, chunks, done))).toBe('ok');
@@ -111,13 +111,13 @@ test('a short write without an error goes on with the rest', async () => {
   await outcome((done) => disk.close(done));
 });
 
-test.each(['open', 'write', 'fsync', 'close'])('a failing %s fails the creation', async (call) => {
+test.each(['open', 'write', 'fsync', 'close'])('create fails if %s fails', async (call) => {
   const { system } = faultyFs({ calls: [call], code: 'EIO' });
   const disk = new FileLogDisk(temporaryDirectory(), system);
   expect(await outcome((done) => disk.create('a', 10, done))).toBe('EIO');
 });
 
-test('nothing is written through a symbolic link', () => {
+test('does not write through a symbolic link', () => {
   const directory = temporaryDirectory();
   fs.writeFileSync(path.join(directory, 'target'), 'precious');
   fs.symlinkSync('target', path.join(directory, 'a'));
@@ -126,7 +126,7 @@ test('nothing is written through a symbolic link', () => {
   expect(fs.readFileSync(path.join(directory, 'target'), 'utf8')).toBe('precious');
 });
 
-test('an answer comes in a later turn, also from a disk that has failed', async () => {
+test('calls back asynchronously even after a failure', async () => {
   const { system } = faultyFs({ calls: ['open'], code: 'EIO' });
   const disk = new FileLogDisk(temporaryDirectory(), system);
   await outcome((done) => disk.create('a', 10, done));
@@ -135,7 +135,7 @@ test('an answer comes in a later turn, also from a disk that has failed', async 
   expect(answer).toBeUndefined();
 });
 
-test('a disk that only looks cannot write', async () => {
+test('a read-only disk rejects writes', async () => {
   const directory = temporaryDirectory();
   new FileLogDisk(directory).createSync('a', 10);
   const disk = FileLogDisk.readOnly(directory);

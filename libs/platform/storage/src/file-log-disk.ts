@@ -1,12 +1,13 @@
 /**
- * `LogDisk` on real files.
+ * Writes and syncs the Raft log's files. Implements `LogDisk`.
  *
- * Segments are filled with zeros before use, so a write changes no metadata, and on Linux they are opened
- * with O_DSYNC: the write is the sync, in one hop to a thread. Elsewhere fdatasync follows the write.
- * Filling goes in small durable steps, so that it never puts a large flush in a group's way.
+ * Segments are preallocated with zeros, so an append changes no file metadata. On Linux they are
+ * opened with O_DSYNC, so a single thread-pool call both writes and syncs. Elsewhere, fdatasync
+ * follows each write. Preallocation syncs in small steps, so that it never delays an append with a
+ * large flush.
  *
- * The first failure of any kind is final: every later call answers it. What to do then (stop the
- * process) is the owner's business. Nothing is written through a symbolic link.
+ * The first asynchronous failure is permanent, and every later call returns it. The owner must then
+ * stop the process. Files are never written through a symbolic link.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -33,7 +34,7 @@ export class FileLogDisk implements LogDisk {
   readonly #directory: string;
   readonly #system: FileSystem;
   readonly #fds = new Map<string, number>();
-  /** Files with a write under way. */
+  /** Files with a write in flight. */
   readonly #writing = new Set<string>();
   #zeros: Uint8Array = new Uint8Array(0);
   #failure: DiskFailure | null = null;
@@ -43,14 +44,14 @@ export class FileLogDisk implements LogDisk {
 
   readonly #openFlags: number;
 
-  /** The directory exists. `system` is for tests that inject faults. */
+  /** The directory must exist. Tests pass `system` to inject faults. */
   constructor(directory: string, system: FileSystem = NODE_FS, openFlags = OPEN_FLAGS) {
     this.#directory = directory;
     this.#system = system;
     this.#openFlags = openFlags;
   }
 
-  /** For looking at the log of a member that may be running: every write fails. */
+  /** Opens the log of a member that may be running. Every write fails. */
   static readOnly(directory: string): FileLogDisk {
     return new FileLogDisk(directory, NODE_FS, fs.constants.O_RDONLY);
   }
@@ -91,7 +92,7 @@ export class FileLogDisk implements LogDisk {
   createSync(name: string, bytes: number): void {
     this.#sync(`create ${name}`, () => {
       const target = this.#path(name);
-      // Filled without O_DSYNC and synced once: nobody else uses the disk yet.
+      // Write without O_DSYNC and sync once, because no appends are in progress yet.
       const fd = this.#system.openSync(target, CREATE_FLAGS & ~DSYNC, FILE_MODE);
       try {
         const zeros = new Uint8Array(Math.min(bytes, FILL_STEP_SYNC));
@@ -223,7 +224,7 @@ export class FileLogDisk implements LogDisk {
     });
   }
 
-  /** Waits for what is under way. */
+  /** Waits for operations in flight. */
   close(done: DiskDone): void {
     assert(this.#closing === null, 'disk is closed once');
     this.#closing = done;
@@ -259,7 +260,7 @@ export class FileLogDisk implements LogDisk {
     });
   }
 
-  /** Counts an operation in; the answer ends it. Null when the disk has failed before. */
+  /** Starts an operation and returns its completion callback, or null if the disk has failed. */
   #begin(doing: string, done: DiskDone): ((error: unknown) => void) | null {
     if (this.#failure !== null) {
       setImmediate(() => done(this.#failure));

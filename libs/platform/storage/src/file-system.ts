@@ -1,6 +1,6 @@
 /**
- * The functions of node:fs that touch the log and the small files, handed in so that a test can make
- * each of them fail. Production passes `NODE_FS`.
+ * The node:fs functions used for the log and the small files. They are injected so that tests can
+ * make them fail. Production uses `NODE_FS`.
  */
 import * as fs from 'node:fs';
 
@@ -30,7 +30,7 @@ export type FileSystem = Pick<
 
 export const NODE_FS: FileSystem = fs;
 
-/** Makes names in `directory` durable. Windows has no such call and needs none. */
+/** Makes the directory's entries durable. Windows neither supports nor needs this. */
 export function syncDirectorySync(system: FileSystem, directory: string): void {
   if (process.platform === 'win32') return;
   const fd = system.openSync(directory, 'r');
@@ -61,7 +61,7 @@ export function syncDirectory(
   });
 }
 
-/** Writes all of `bytes` at `offset`; a write that makes no progress is an error. */
+/** Writes all of `bytes` at `offset`. A write that makes no progress is an error. */
 export function writeAllSync(
   system: FileSystem,
   fd: number,
@@ -75,7 +75,9 @@ export function writeAllSync(
   }
 }
 
-/** As `writeAllSync`. A short write goes on with the rest, so that the reason of it shows. */
+/**
+ * The asynchronous `writeAllSync`. Continuing after a short write surfaces the underlying error.
+ */
 export function writeAll(
   system: FileSystem,
   fd: number,
@@ -98,7 +100,7 @@ export function writeAll(
   } else system.writev(fd, chunks as Uint8Array[], offset, after);
 }
 
-/** The chunks without their first `bytes` bytes. */
+/** Returns the chunks without their first `bytes` bytes. */
 function behind(chunks: readonly Uint8Array[], bytes: number): Uint8Array[] {
   const rest: Uint8Array[] = [];
   for (const chunk of chunks) {

@@ -1,9 +1,10 @@
 /**
- * Where a member's log is: in `member/log`, or in a directory of its own (`--wal-dir`), which
- * `member/log-place` then names. So whoever reads the data directory finds the log without the flag.
+ * Locates a member's log. It is in `member/log`, or in the `--wal-dir` directory. The file
+ * `member/log-place` records the latter, so that tools find the log without the flag.
  *
- * An operator may move the files while the member is stopped, and start it with the new place. But a log is
- * never begun anew, nor one of two chosen: the member would forget what it vouched for.
+ * An operator may move the log while the member is stopped. A missing log is never recreated, and
+ * two logs are an error, because the member could otherwise lose its votes and acknowledged
+ * entries.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -20,7 +21,9 @@ export function ownLogPlace(member: string): string {
   return path.join(member, 'log');
 }
 
-/** What `member/log-place` says; `member/log` without one. Throws `corrupt`, `unknown-format` or `disk`. */
+/**
+ * Returns the recorded directory, or `member/log`. Throws `corrupt`, `unknown-format` or `disk`.
+ */
 export function recordedLogPlace(member: string): string {
   const file = path.join(member, LOG_PLACE);
   let bytes: Uint8Array;
@@ -37,7 +40,7 @@ export function encodeLogPlace(place: string): Uint8Array {
   return sealText(FORMAT, { path: encodeURI(place) });
 }
 
-/** The log of a member that was born. `wanted`: what the flag says. Throws `missing` or `foreign`. */
+/** Finds an existing member's log. `wanted` is `--wal-dir`. Throws `missing` or `foreign`. */
 export function findLog(member: string, wanted: string | null): string {
   const recorded = recordedLogPlace(member);
   rejectBrokenLink(wanted ?? recorded);
@@ -73,7 +76,7 @@ export function findLog(member: string, wanted: string | null): string {
   return place;
 }
 
-/** The place of a log that is to be made: it must hold none, but for what an unfinished birth left. */
+/** Checks that a new log's directory has no log, except one left by an unfinished bootstrap. */
 export function checkNewLogPlace(member: string, place: string): void {
   if (!path.relative(canonicalPath(place), canonicalPath(member)).startsWith('..')) {
     throw storageError(
@@ -89,7 +92,7 @@ export function checkNewLogPlace(member: string, place: string): void {
   );
 }
 
-/** Makes the place, or empties it of what an unfinished birth left. */
+/** Creates the log directory, or removes the log files left by an unfinished bootstrap. */
 export function clearLogPlace(place: string): void {
   makeDirectory(place);
   for (const name of fs.readdirSync(place)) {

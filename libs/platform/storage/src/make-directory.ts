@@ -1,16 +1,16 @@
-/** Directories made with their parents, and what a data directory must be before it is written to. */
+/** Creates and validates directories. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { storageError } from './disk-trouble.js';
 
-/** Private to who made it. */
+/** Accessible only by the owner. */
 export const DIRECTORY_MODE = 0o700;
 
 /**
- * Makes a directory and those above it that are missing. Throws the system's error.
+ * Creates a directory and its missing parents. Throws the system's error.
  *
- * Not node's own `recursive`: where a parent is there and takes no directory (ENOENT, as in /proc) that
- * one never returns.
+ * It avoids Node's `recursive` option, which loops forever if an existing parent rejects new
+ * directories with ENOENT, as /proc does.
  */
 export function makeDirectory(directory: string): void {
   if (isDirectory(directory)) return;
@@ -28,8 +28,8 @@ function isDirectory(target: string): boolean {
 }
 
 /**
- * Makes a data directory if need be, and sees that it can be written. Throws ConclaveError<StorageCode> that
- * names it; answers what an operator should know and nothing is refused for.
+ * Creates a data directory if necessary and checks that it is writable. Returns warnings for the
+ * operator. Throws `ConclaveError<StorageCode>`.
  */
 export function makeDataDirectory(directory: string): string[] {
   const warnings: string[] = [];

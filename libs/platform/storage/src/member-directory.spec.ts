@@ -12,7 +12,7 @@ import { flipBit, outcome, temporaryDirectory } from './testing/temporary.js';
 const IDENTITY = { clusterId: 0xcdf818194e3a8c32n, memberId: 0x8e9e05c52164694dn, incarnation: 7n };
 const CURRENT = { stateNumber: 1, firstSegment: 1 };
 
-/** A member that was born and closed. */
+/** Returns the data directory of a bootstrapped, closed member. */
 async function born(): Promise<string> {
   const dataDirectory = path.join(temporaryDirectory(), 'data');
   const directory = await MemberDirectory.open(dataDirectory);
@@ -26,11 +26,11 @@ async function born(): Promise<string> {
 
 const open = (directory: string): Promise<MemberDirectory> => MemberDirectory.open(directory);
 
-test('nobody else may look into a directory that we make (CVE-2020-15113)', async () => {
+test('a new data directory has mode 0700 (CVE-2020-15113)', async () => {
   expect(fs.statSync(await born()).mode & 0o777).toBe(0o700);
 });
 
-test('a directory is born once and knows itself afterwards', async () => {
+test('a directory is bootstrapped once and retains its identity', async () => {
   const dataDirectory = await born();
   const directory = await open(dataDirectory);
   expect(directory.identity).toEqual(IDENTITY);
@@ -40,7 +40,7 @@ test('a directory is born once and knows itself afterwards', async () => {
   await directory.close();
 });
 
-test('a running member can be looked at without its lock', async () => {
+test("a running member's files can be read without the lock", async () => {
   const dataDirectory = await born();
   const directory = await open(dataDirectory);
   expect(readMemberFilesSync(dataDirectory)).toEqual({
@@ -55,7 +55,7 @@ test('a running member can be looked at without its lock', async () => {
 test.each([
   ['/proc/conclave/data', 'cannot be created'],
   ['/dev/null/data', 'is not a directory'],
-])('%s can never be made, and that is said at once', async (directory, why) => {
+])('fails promptly if %s cannot be created', async (directory, why) => {
   const fault = { code: 'no-directory', message: `data directory ${directory} ${why}` };
   await expect(open(directory)).rejects.toMatchObject(fault);
   expect(() => makeDataDirectory(directory)).toThrow(fault.message);
@@ -63,7 +63,7 @@ test.each([
   expect(() => new FileBlobStore(directory)).toThrow(/ENOENT|ENOTDIR/);
 });
 
-test('a birth that did not finish begins again', async () => {
+test('an unfinished bootstrap starts over', async () => {
   const dataDirectory = path.join(temporaryDirectory(), 'data');
   let directory = await open(dataDirectory);
   directory.beginBirthSync();
@@ -76,7 +76,7 @@ test('a birth that did not finish begins again', async () => {
   await directory.close();
 });
 
-test('switching the state is durable, and what is not current is removed at the next start', async () => {
+test('a state switch is durable, and the old state is removed at the next start', async () => {
   const dataDirectory = await born();
   let directory = await open(dataDirectory);
   const engine = await new Promise<{ close: (done: () => void) => void }>((resolve, reject) =>
@@ -95,7 +95,7 @@ test('switching the state is durable, and what is not current is removed at the 
   await directory.close();
 });
 
-test('of the states above the current one only the highest is kept, and named', async () => {
+test('retains and reports only the highest state above the current one', async () => {
   const dataDirectory = await born();
   const member = path.join(dataDirectory, 'member');
   const names = ['state-2', 'state-4', 'state-10', 'state-3', 'state-x', 'state-010'];
@@ -112,7 +112,7 @@ test('of the states above the current one only the highest is kept, and named', 
   await directory.close();
 });
 
-test('states below the current one are never half received', async () => {
+test('a state below the current one is not reported as partially received', async () => {
   const dataDirectory = await born();
   const member = path.join(dataDirectory, 'member');
   let directory = await open(dataDirectory);
@@ -125,7 +125,7 @@ test('states below the current one are never half received', async () => {
   await directory.close();
 });
 
-test('a second process is refused and told who has the directory', async () => {
+test("a locked directory is rejected with the holder's PID", async () => {
   const dataDirectory = await born();
   const directory = await open(dataDirectory);
   const rocks = JSON.stringify(require.resolve('rocksdb-native'));
@@ -147,7 +147,7 @@ test('a second process is refused and told who has the directory', async () => {
   await (await open(dataDirectory)).close();
 });
 
-test('another member is refused by both names', async () => {
+test('a different member is rejected with both identities', async () => {
   const directory = await open(await born());
   expect(() => directory.expect(1n, 2n)).toThrow(
     'belongs to member 8e9e05c52164694d of cluster cdf818194e3a8c32, not to member 2 of cluster 1',
@@ -161,13 +161,13 @@ test.each([
   ['current', 'current', 'missing'],
   ['log', 'log', 'missing'],
   ['state', 'state-1', 'missing'],
-])('a deleted %s is refused', async (_name, file, code) => {
+])('rejects a directory with a deleted %s', async (_name, file, code) => {
   const dataDirectory = await born();
   fs.rmSync(path.join(dataDirectory, 'member', file), { recursive: true });
   await expect(open(dataDirectory)).rejects.toMatchObject({ code });
 });
 
-test.each(['identity', 'current'])('every flipped bit of %s is refused', async (file) => {
+test.each(['identity', 'current'])('detects flipped bits in %s', async (file) => {
   const dataDirectory = await born();
   const target = path.join(dataDirectory, 'member', file);
   const size = fs.statSync(target).size;
@@ -180,7 +180,7 @@ test.each(['identity', 'current'])('every flipped bit of %s is refused', async (
   await expect(open(dataDirectory)).rejects.toMatchObject({ code: 'corrupt' });
 });
 
-test('an unknown format is refused by its number', async () => {
+test('rejects an unsupported format version', async () => {
   const dataDirectory = await born();
   fs.writeFileSync(path.join(dataDirectory, 'member', 'identity'), sealText(2, { clusterId: '1' }));
   await expect(open(dataDirectory)).rejects.toMatchObject({
@@ -189,7 +189,7 @@ test('an unknown format is refused by its number', async () => {
   });
 });
 
-test('an etcd that was started on the data of a member by mistake keeps nobody from them', async () => {
+test('stray etcd files next to a member cause only a warning', async () => {
   const dataDirectory = await born();
   fs.mkdirSync(path.join(dataDirectory, 'member', 'wal'));
   const directory = await open(dataDirectory);
@@ -266,7 +266,7 @@ test('rejects a regular file and an etcd data directory', async () => {
   await expect(open(etcd)).rejects.toMatchObject({ code: 'foreign' });
 });
 
-test('beside a restore that did not finish nobody starts, unless only its last step is missing', async () => {
+test('an unfinished restore prevents startup, unless only its cleanup is missing', async () => {
   const dataDirectory = await born();
   const restoring = path.join(dataDirectory, 'restoring');
   fs.mkdirSync(path.join(restoring, 'member'), { recursive: true });
@@ -283,9 +283,9 @@ test('beside a restore that did not finish nobody starts, unless only its last s
   await expect(open(empty)).rejects.toThrow('did not finish');
 });
 
-describe('a log in a directory of its own', () => {
+describe('a log in a separate directory', () => {
   const SEGMENT = '0000000000000001.log';
-  /** A member that was born with its log in `place`. */
+  /** Bootstraps a member with its log in `logDirectory`. */
   async function bornWith(place: string): Promise<string> {
     const dataDirectory = path.join(temporaryDirectory(), 'data');
     const directory = await MemberDirectory.open(dataDirectory, place);
@@ -313,7 +313,7 @@ describe('a log in a directory of its own', () => {
     expect(readMemberFilesSync(data).logDirectory).toBe(place);
   });
 
-  test('may be where etcd keeps its own', async () => {
+  test("may use etcd's member/wal path", async () => {
     const data = path.join(temporaryDirectory(), 'data');
     const place = path.join(data, 'member', 'wal');
     const directory = await MemberDirectory.open(data, place);
@@ -322,7 +322,7 @@ describe('a log in a directory of its own', () => {
     expect(await logOf(data, place)).toEqual([]);
   });
 
-  test('may be moved while the member is stopped, there and back', async () => {
+  test('may be moved while the member is stopped', async () => {
     const data = await bornWith(path.join(temporaryDirectory(), 'a'));
     const [old, next] = [
       readMemberFilesSync(data).logDirectory,
@@ -343,7 +343,7 @@ describe('a log in a directory of its own', () => {
     expect(readMemberFilesSync(data).logDirectory).toBe(ownOf(data));
   });
 
-  test('of which there are two is neither', async () => {
+  test('is rejected if a second log exists', async () => {
     const place = path.join(temporaryDirectory(), 'wal');
     const data = await bornWith(place);
     fs.cpSync(place, ownOf(data), { recursive: true });
@@ -352,7 +352,7 @@ describe('a log in a directory of its own', () => {
     }
   });
 
-  test('of another member is never taken or emptied', async () => {
+  test('is never used or emptied if it belongs to another member', async () => {
     const place = path.join(temporaryDirectory(), 'wal');
     await bornWith(place);
     const empty = path.join(temporaryDirectory(), 'data');
@@ -361,7 +361,7 @@ describe('a log in a directory of its own', () => {
     await expect(logOf(empty, empty)).rejects.toThrow('contains the data directory');
   });
 
-  test('is emptied of what an unfinished birth left, and of nothing else', async () => {
+  test('loses only its log files when a bootstrap starts over', async () => {
     const place = temporaryDirectory();
     fs.mkdirSync(path.join(place, 'lost+found'));
     const data = path.join(temporaryDirectory(), 'data');
@@ -376,7 +376,7 @@ describe('a log in a directory of its own', () => {
   });
 });
 
-test('a directory open to others is used with a warning', async () => {
+test('warns about a directory that other users can access', async () => {
   const dataDirectory = await born();
   fs.chmodSync(dataDirectory, 0o777);
   const directory = await open(dataDirectory);
@@ -388,7 +388,7 @@ test('a directory open to others is used with a warning', async () => {
 });
 
 const unprivileged = process.getuid?.() !== 0;
-(unprivileged ? test : test.skip)('a read-only directory is refused (not as root)', async () => {
+(unprivileged ? test : test.skip)('rejects a read-only directory (skipped as root)', async () => {
   const dataDirectory = await born();
   fs.chmodSync(path.join(dataDirectory, 'member'), 0o500);
   await expect(open(dataDirectory)).rejects.toMatchObject({ code: 'read-only' });

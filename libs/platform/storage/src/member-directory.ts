@@ -1,20 +1,19 @@
 /**
- * A member's data directory: layout, lock, identity, and the one switch between states.
+ * A member's data directory: its layout, lock and identity, and the switch between states.
  *
- *     <data-dir>/member/lock/       see directory-lock.ts
- *     <data-dir>/member/birth       there while the directory is being made; what is below is void
- *     <data-dir>/member/identity    written last at birth, never again
- *     <data-dir>/member/current     which state-<n> and which first segment count
- *     <data-dir>/member/log/        segments and mark
- *     <data-dir>/member/log-place   where these are instead, if they have a directory of their own
- *     <data-dir>/member/state-<n>/  RocksDB; above the current one at most one, being received
- *     <data-dir>/member/trail       who changed what (room `replica`), with trail.old; may be missing
- *     <data-dir>/member/snap/       snapshots being received or kept
- *     <data-dir>/restoring/         a restore that did not finish; no member starts beside it
+ *     member/lock/       see directory-lock.ts
+ *     member/birth       exists during bootstrap, while the other files are not yet valid
+ *     member/identity    written once, as the last step of bootstrap
+ *     member/current     the current state-<n> and the first log segment
+ *     member/log/        log segments and the mark file
+ *     member/log-place   the path of the log, if it has its own directory
+ *     member/state-<n>/  RocksDB; at most one above the current one, for an incoming snapshot
+ *     member/trail       the audit log, with trail.old; optional
+ *     member/snap/       created at bootstrap; otherwise unused
+ *     restoring/         an unfinished restore, which prevents the member from starting
  *
- * A birth that did not finish begins again. A directory without an identity that is not being born, or
- * with an identity and without the rest, is refused: something was deleted, and a member that forgot
- * its votes must not vote.
+ * An unfinished bootstrap starts over. Otherwise, a directory with data but no identity, or with an
+ * identity but missing data, is rejected, because a member that has lost its votes must not vote.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -58,27 +57,27 @@ import {
 } from './member-files.js';
 import { RocksEngine } from './rocks-engine.js';
 
-/** Whether a member was born in this data directory. Changes nothing. */
+/** Reports whether the directory contains a bootstrapped member. */
 export function holdsMember(directory: string): boolean {
   return fs.existsSync(path.join(directory, 'member', 'identity'));
 }
 
-/** Whether an etcd keeps its data here, and no member was born beside them. Changes nothing. */
+/** Reports whether the directory contains etcd's data and no Conclave member. */
 export function holdsEtcd(directory: string): boolean {
   return !holdsMember(directory) && etcdPlace(path.join(directory, 'member')) !== null;
 }
 
-/** Below a data directory: where a restore makes the member that it then moves into its place. */
+/** The subdirectory in which a restore builds the member before moving it into place. */
 export const RESTORING = 'restoring';
 const STATE = /^state-([1-9]\d{0,14})$/;
 
 export class MemberDirectory implements DataDirectory {
-  /** The path given, absolute. */
+  /** The absolute path of the data directory. */
   readonly path: string;
   readonly #member: string;
   readonly #lock: DirectoryLock;
   readonly #files: FileBlobStore;
-  /** As the flag says; null: it says nothing. */
+  /** The value of `--wal-dir`, or null. */
   readonly #logWanted: string | null;
   #logPlace: string;
   #identity: Identity | null = null;
@@ -86,7 +85,7 @@ export class MemberDirectory implements DataDirectory {
   #halfReceived: number | null = null;
   #disk: FileLogDisk | null = null;
   #snapshots: FileBlobStore | null = null;
-  /** What an operator should know and nothing is refused for. */
+  /** Non-fatal problems to report to the operator. */
   readonly warnings: string[] = [];
 
   private constructor(
@@ -104,8 +103,8 @@ export class MemberDirectory implements DataDirectory {
   }
 
   /**
-   * Locks and reads the directory, making it if need be. `logDirectory`: a place of its own for the log;
-   * null: where it was, and for a new member below the data directory. Throws ConclaveError<StorageCode>.
+   * Creates the directory if necessary, then locks and reads it. If `logDirectory` is null, the log
+   * stays at its recorded or default location. Throws `ConclaveError<StorageCode>`.
    */
   static async open(
     dataDirectory: string,
@@ -131,7 +130,7 @@ export class MemberDirectory implements DataDirectory {
     }
   }
 
-  /** Null before birth. */
+  /** Null before bootstrap. */
   get identity(): Identity | null {
     return this.#identity;
   }
@@ -155,7 +154,7 @@ export class MemberDirectory implements DataDirectory {
     return this.#snapshots;
   }
 
-  /** Throws `other-member` when the directory was made for another member. */
+  /** Throws `other-member` if the directory belongs to a different member or cluster. */
   expect(clusterId: bigint, memberId: bigint): void {
     const found = this.#identity;
     if (found === null) return;
@@ -169,8 +168,8 @@ export class MemberDirectory implements DataDirectory {
   }
 
   /**
-   * First boot, first half: empties what an unfinished birth left. Then the owner makes the first log
-   * (on `logDisk`) and fills `state-1`, and calls `finishBirthSync`.
+   * Starts bootstrap, and removes anything left by an earlier attempt. The caller then creates the
+   * log on `logDisk`, fills `state-1`, and calls `finishBootstrapSync`.
    */
   beginBirthSync(): void {
     assert(this.#identity === null, 'a member is born once');
@@ -189,7 +188,7 @@ export class MemberDirectory implements DataDirectory {
     syncDirectorySync(NODE_FS, path.dirname(this.path));
   }
 
-  /** First boot, second half: from here on the member exists. */
+  /** Completes bootstrap by writing the identity. */
   finishBirthSync(identity: Identity, current: Current): void {
     assert(fs.existsSync(path.join(this.#member, 'birth')), 'a birth was begun');
     this.#files.replaceSync('current', encodeCurrent(current));
@@ -203,7 +202,7 @@ export class MemberDirectory implements DataDirectory {
   openState(
     stateNumber: number,
     done: (failure: DiskFailure | null, engine: Engine | null) => void,
-    /** Told what was cut off, if a loss of power tore the last write to the list of tables. */
+    /** Called with a description if a torn write was truncated from RocksDB's manifest. */
     mended: (what: string) => void = () => {},
   ): void {
     const directory = this.#state(stateNumber);
@@ -225,7 +224,7 @@ export class MemberDirectory implements DataDirectory {
     this.#files.remove(path.basename(this.#state(stateNumber)), done);
   }
 
-  /** Releases the lock; log disk and engines were closed by their owners. */
+  /** Releases the lock. The log disk and the engines must already be closed. */
   async close(): Promise<void> {
     await this.#lock.release();
   }
@@ -274,7 +273,10 @@ export class MemberDirectory implements DataDirectory {
     this.#removeLeftovers(names, this.#current.stateNumber);
   }
 
-  /** States that do not count go, but for the highest above the current: it may be half received. */
+  /**
+   * Removes stale states, except the highest above the current one, which may be a partial
+   * snapshot.
+   */
   #removeLeftovers(names: readonly string[], current: number): void {
     const states = names.flatMap((name) => {
       const number = Number(STATE.exec(name)?.[1] ?? 0);
@@ -293,8 +295,8 @@ export class MemberDirectory implements DataDirectory {
 }
 
 /**
- * A member that started here would be a new one with the ids of the restored one, and empty. Unless the
- * restored member has its place already, and only the directory it was made in is left.
+ * Rejects a directory with an unfinished restore, where a member would start empty with the
+ * restored member's IDs. If only the empty staging directory remains, it is removed.
  */
 function refuseHalfRestored(directory: string): void {
   const restoring = path.join(directory, RESTORING);
@@ -311,8 +313,8 @@ function refuseHalfRestored(directory: string): void {
 }
 
 /**
- * etcd keeps its data below member/ too. Answers warnings: an etcd that was started here by mistake puts its
- * files beside those of a member, and harms nothing.
+ * Rejects a directory that belongs to etcd, which also uses member/. If etcd's files are next to an
+ * existing member's, they are harmless and only cause a warning.
  */
 function judgeForeign(member: string): readonly string[] {
   const place = etcdPlace(member);
@@ -327,7 +329,7 @@ function judgeForeign(member: string): readonly string[] {
   );
 }
 
-/** Null: there is nothing of etcd's. */
+/** Returns the path of an etcd file in the directory, or null. */
 function etcdPlace(member: string): string | null {
   const places = ['wal', path.join('snap', 'db')].map((name) => path.join(member, name));
   const isOurLog = (place: string): boolean => isSamePath(recordedLogPlace(member), place);

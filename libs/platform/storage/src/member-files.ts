@@ -1,8 +1,8 @@
 /**
- * The two small files that say whose directory this is and which state counts.
+ * The files that identify a member and its current state.
  *
- *     member/identity   cluster id, member id, incarnation; written once
- *     member/current    number of the state directory, first segment of the log; replaced by one rename
+ *     member/identity   cluster ID, member ID and incarnation; written once
+ *     member/current    state directory number and first log segment; replaced atomically
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -17,7 +17,7 @@ const CURRENT_FORMAT = 1;
 export interface Identity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  /** Random, drawn at birth; tells a wiped directory from the one that was there before. */
+  /** Chosen randomly at bootstrap. It distinguishes a wiped directory from the original. */
   readonly incarnation: bigint;
 }
 
@@ -64,11 +64,10 @@ export function decodeCurrent(bytes: Uint8Array, file: string): Current {
   return { stateNumber: number('stateNumber'), firstSegment: number('firstSegment') };
 }
 
-/** Both, of a member that runs or not: for tools that only look. Throws as the decoders do, and `missing`. */
+/** Reads both files without taking the lock. Throws `missing`, `corrupt` or `unknown-format`. */
 export function readMemberFilesSync(dataDirectory: string): {
   readonly identity: Identity;
   readonly current: Current;
-  /** Where the log's files are. */
   readonly logDirectory: string;
 } {
   const member = path.join(dataDirectory, 'member');

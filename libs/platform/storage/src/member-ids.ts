@@ -1,13 +1,15 @@
-/** Ids as etcd derives them, so that the same configuration gives the same cluster. */
+/** Derives IDs as etcd does, so that the same configuration produces the same cluster. */
 import { createHash } from 'node:crypto';
 
-/** First 8 bytes (big endian) of SHA-1 over the sorted peer URLs, one behind the other, and the salt:
- *  the cluster token for a member of the initial cluster, the Unix time in seconds for an added one. */
+/**
+ * Returns the first 8 bytes, big-endian, of the SHA-1 of the sorted peer URLs and the salt. The
+ * salt is the cluster token for an initial member, and the Unix time in seconds for an added one.
+ */
 export function memberId(peerURLs: readonly string[], salt: string): bigint {
   return first8(Buffer.from([...peerURLs].sort().join('') + salt));
 }
 
-/** First 8 bytes of SHA-1 over the sorted ids of the initial members, 8 bytes each. */
+/** Returns the first 8 bytes of the SHA-1 of the initial members' sorted 8-byte IDs. */
 export function clusterId(memberIds: readonly bigint[]): bigint {
   const bytes = Buffer.alloc(8 * memberIds.length);
   [...memberIds]

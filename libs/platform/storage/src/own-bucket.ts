@@ -1,6 +1,6 @@
 /**
- * Bucket `conclave`: what a Conclave writes into a snapshot beside etcd's buckets. It counts only in a file that
- * no etcd has written to since: one that went on with the state knows nothing of it.
+ * Reads the `conclave` bucket, which Conclave adds to a snapshot next to etcd's buckets. It is
+ * valid only if etcd has not written to the file since, because etcd does not update it.
  */
 import type { EngineRow } from '@conclave/base';
 import {
@@ -12,14 +12,14 @@ import {
 } from '@conclave/snapshot';
 import type { EtcdDatabase } from './etcd-database.js';
 
-/** Null: a snapshot of etcd. */
+/** Returns the backup's header, or null if etcd created or modified the file. */
 export async function readOwnHead(database: EtcdDatabase): Promise<BackupHead | null> {
   if (!database.isAsWritten) return null;
   for await (const [first] of ownRows(database)) if (first?.kind === 'head') return first.head;
   return null;
 }
 
-/** What its end says, and all rows of the state in it, some at a time. */
+/** Passes the bucket's state rows to `onRows` in batches, and returns its summary record. */
 export async function readOwnRows(
   database: EtcdDatabase,
   onRows: (rows: readonly EngineRow[]) => Promise<void>,

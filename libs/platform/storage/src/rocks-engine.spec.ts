@@ -41,7 +41,7 @@ function get(reader: EngineReader, ...keys: string[]): Promise<string> {
   );
 }
 
-test('rows are read by key and by range, and batches apply in order', async () => {
+test('reads rows by key and by range, and applies batches in order', async () => {
   const engine = await RocksEngine.open(path.join(temporaryDirectory(), 's'));
   expect(await write(engine, put('b', '2'), put('a', '1'), put('c', '3'), put('d', ''))).toBe('ok');
   expect(await get(engine, 'c', 'x', 'a', 'd')).toBe('3 - 1 ');
@@ -55,7 +55,7 @@ test('rows are read by key and by range, and batches apply in order', async () =
   expect(await close(engine)).toBe('ok');
 });
 
-test('a snapshot does not move, and may be released while the engine lives', async () => {
+test('a snapshot is unaffected by later writes and can be released', async () => {
   const engine = await RocksEngine.open(path.join(temporaryDirectory(), 's'));
   await write(engine, put('a', '1'));
   const snapshot = engine.snapshot();
@@ -67,7 +67,7 @@ test('a snapshot does not move, and may be released while the engine lives', asy
   await close(engine);
 });
 
-test('the state is the last finished flush: what RocksDB kept in its own log is gone', async () => {
+test('reopening discards writes after the last flush', async () => {
   const directory = path.join(temporaryDirectory(), 's');
   let engine = await RocksEngine.open(directory);
   await write(engine, put('a', '1'));
@@ -80,7 +80,7 @@ test('the state is the last finished flush: what RocksDB kept in its own log is 
   await close(engine);
 });
 
-describe('a snapshot read in order', () => {
+describe('a sequential scan of a snapshot', () => {
   const keys = Array.from({ length: 2_000 }, (_, i) => `k${`${i}`.padStart(5, '0')}`);
   const rowOf = (key: string): string => `${key}=v${key}`;
 
@@ -90,7 +90,7 @@ describe('a snapshot read in order', () => {
     return engine;
   }
 
-  /** As `snapshot` and `mvcc` read: each scan begins right behind the last row of the one before. */
+  /** Scans as `snapshot` and `mvcc` do: each scan starts just after the previous one's last row. */
   async function readOn(reader: EngineReader, limits: () => number): Promise<string> {
     const rows: string[] = [];
     for (let lo = ''; ;) {
@@ -104,7 +104,7 @@ describe('a snapshot read in order', () => {
     }
   }
 
-  test('gives every row once, whatever the pieces, while the engine goes on', async () => {
+  test('returns every row once for any scan size, despite later writes', async () => {
     const seed = Number(process.env['SEED'] ?? 20_261_124);
     const random = new Random(seed);
     const engine = await filled();
@@ -118,7 +118,7 @@ describe('a snapshot read in order', () => {
     expect(await close(engine)).toBe('ok');
   });
 
-  test('may be read elsewhere in between, and twice at a time', async () => {
+  test('can be interleaved with seeks and with another scan', async () => {
     const engine = await filled();
     const snapshot = engine.snapshot();
     expect(await scan(snapshot, '', null, 2)).toBe('k00000=vk00000 k00001=vk00001');
@@ -131,7 +131,7 @@ describe('a snapshot read in order', () => {
     expect(await close(engine)).toBe('ok');
   });
 
-  test('released while it is read, answers all the same', async () => {
+  test('completes if the snapshot is released during a read', async () => {
     const engine = await filled();
     const snapshot = engine.snapshot();
     await scan(snapshot, '', null, 10);
@@ -142,7 +142,7 @@ describe('a snapshot read in order', () => {
     expect(await close(engine)).toBe('ok');
   });
 
-  test('answers many scans at a time', async () => {
+  test('supports many concurrent scans', async () => {
     const engine = await filled();
     const snapshot = engine.snapshot();
     const all = await Promise.all(keys.slice(0, 40).map((key) => scan(snapshot, key, null, 1)));
@@ -151,7 +151,7 @@ describe('a snapshot read in order', () => {
     expect(await close(engine)).toBe('ok');
   });
 
-  test('may be released, or the engine closed, in the middle', async () => {
+  test('can be abandoned by releasing the snapshot or closing the engine', async () => {
     const engine = await filled();
     const [first, second] = [engine.snapshot(), engine.snapshot()];
     await scan(first, '', null, 100);
@@ -160,7 +160,7 @@ describe('a snapshot read in order', () => {
     expect(await close(engine)).toBe('ok');
   });
 
-  test('holds the loop for no row more than some milliseconds, however large all of them are', async () => {
+  test('yields to the event loop while it reads large rows', async () => {
     const engine = await RocksEngine.open(path.join(temporaryDirectory(), 's'));
     const big = 'x'.repeat(100 * 1024);
     for (let i = 0; i < 250; i += 50) {
@@ -178,14 +178,14 @@ describe('a snapshot read in order', () => {
     const text = await scan(snapshot, '', null, 250);
     reading = false;
     expect(text.length).toBe(250 * (big.length + 6) - 1);
-    // 25 MB in pieces of 1 MiB.
+    // 25 MB in slices of 1 MiB.
     expect(turns).toBeGreaterThan(20);
     snapshot.release();
     await close(engine);
   });
 });
 
-test('many reads at once all answer, a thousand rows a call at most', async () => {
+test('serves many concurrent reads and limits each to 1,000 rows', async () => {
   const engine = await RocksEngine.open(path.join(temporaryDirectory(), 's'));
   const ops = Array.from({ length: 3000 }, (_, i) => put(`k${`${i}`.padStart(5, '0')}`, `${i}`));
   await write(engine, ...ops);
@@ -200,7 +200,7 @@ test('many reads at once all answer, a thousand rows a call at most', async () =
   await close(engine);
 });
 
-test('an engine never tells less than it holds, in tables or not, and exactly where nothing was replaced', async () => {
+test('measure never underestimates, and is exact if no row was replaced', async () => {
   const engine = await RocksEngine.open(path.join(temporaryDirectory(), 's'));
   const held = (): Promise<HeldRows> =>
     new Promise((resolve) => engine.measure((_, rows) => resolve(rows)));
@@ -219,7 +219,7 @@ test('an engine never tells less than it holds, in tables or not, and exactly wh
   await close(engine);
 });
 
-test('of a large batch a part is made ready in a turn, and all of it applies at once', async () => {
+test('a large batch is prepared in slices and applied atomically', async () => {
   const engine = await RocksEngine.open(path.join(temporaryDirectory(), 'state'));
   let seen = 0;
   const count = 40_000;
@@ -243,7 +243,7 @@ test('of a large batch a part is made ready in a turn, and all of it applies at 
   await close(engine);
 });
 
-test('two batches in flight are a broken invariant', async () => {
+test('a second batch in flight fails an assertion', async () => {
   const engine = await RocksEngine.open(path.join(temporaryDirectory(), 's'));
   const first = write(engine, put('a', '1'));
   expect(() => engine.write([], () => {})).toThrow('one batch in flight');
@@ -251,12 +251,12 @@ test('two batches in flight are a broken invariant', async () => {
   await close(engine);
 });
 
-test('a row that is not what was written is an error, never a value, and the error is final', async () => {
+test('a checksum mismatch is a permanent error', async () => {
   const directory = path.join(temporaryDirectory(), 's');
   const engine = await RocksEngine.open(directory);
   await write(engine, put('a', '1'));
   await close(engine);
-  // Written behind the adapter's back: RocksDB's own checksums are fine.
+  // Bypass the engine, so that RocksDB's own checksums are valid.
   const { openRocks } = jest.requireActual<typeof import('./rocksdb.js')>('./rocksdb.js');
   const raw = await openRocks(directory, {});
   const batch = raw.write({ autoDestroy: true });
@@ -272,7 +272,7 @@ test('a row that is not what was written is an error, never a value, and the err
   await close(again);
 });
 
-test('a flipped bit in a table file is an error at open or at read, never another value', async () => {
+test('a flipped bit in a table file causes an error, never a wrong value', async () => {
   const directory = path.join(temporaryDirectory(), 's');
   let engine = await RocksEngine.open(directory);
   const ops = Array.from({ length: 500 }, (_, i) => put(`k${1000 + i}`, `value ${i}`));
@@ -306,7 +306,7 @@ test('a flipped bit in a table file is an error at open or at read, never anothe
   expect(found).toBeGreaterThan(6);
 });
 
-test('a missing or truncated table file is refused', async () => {
+test('rejects a missing or truncated table file', async () => {
   for (const damage of [
     (file: string) => fs.rmSync(file),
     (file: string) => fs.truncateSync(file, 100),
@@ -322,7 +322,7 @@ test('a missing or truncated table file is refused', async () => {
   }
 });
 
-test('an unknown state format is refused by its number', async () => {
+test('rejects an unsupported state format', async () => {
   const directory = path.join(temporaryDirectory(), 's');
   await close(await RocksEngine.open(directory));
   const { sealText } = jest.requireActual<typeof import('./sealed-text.js')>('./sealed-text.js');
@@ -361,13 +361,13 @@ test.each([
   expect(() => loadRocks(load)).toThrow(explanation);
 });
 
-describe('space', () => {
+describe('reclaim', () => {
   const MIB = 1024 * 1024;
   const keys = Array.from({ length: 64 }, (_, i) => `k${`${i}`.padStart(2, '0')}`);
   const value = 'v'.repeat(MIB / 4);
   const reclaim = (engine: Engine): Promise<string> => outcome((done) => engine.reclaim(done));
 
-  /** 16 MiB in tables, of which all but the first row were deleted. */
+  /** Returns an engine with 16 MiB in tables, in which all rows but the first were deleted. */
   async function emptied(directory: string): Promise<RocksEngine> {
     const engine = await RocksEngine.open(directory);
     for (const key of keys) await write(engine, put(key, value));
@@ -382,7 +382,7 @@ describe('space', () => {
     return engine;
   }
 
-  test('of deleted rows is given back when asked for, also after a restart', async () => {
+  test('frees the space of deleted rows, even after a restart', async () => {
     const directory = path.join(temporaryDirectory(), 's');
     await close(await emptied(directory));
     const engine = await RocksEngine.open(directory);
@@ -395,7 +395,7 @@ describe('space', () => {
     await close(engine);
   });
 
-  test('that a snapshot sees is given back once it is released', async () => {
+  test('waits until snapshots are released', async () => {
     const engine = await RocksEngine.open(path.join(temporaryDirectory(), 's'));
     await write(engine, put('a', value));
     await flush(engine);
@@ -414,7 +414,7 @@ describe('space', () => {
     await close(engine);
   });
 
-  test('being given back does not keep the engine from closing', async () => {
+  test('does not prevent the engine from closing', async () => {
     const directory = path.join(temporaryDirectory(), 's');
     const engine = await emptied(directory);
     const snapshot = engine.snapshot();

@@ -1,13 +1,13 @@
 /**
- * `Engine` on RocksDB: the state of a member, which the Raft log can rebuild from the last flush on.
+ * Implements `Engine` on RocksDB. The Raft log rebuilds everything after the last flush.
  *
- * The binding can neither sync nor switch off RocksDB's write-ahead log, and a damaged one opens without
- * an error. So it is never trusted: every `*.log` goes before each open, and the state is exactly what
- * the last finished flush (or a full write buffer, which is also a whole number of batches) left.
+ * The binding can neither sync nor disable RocksDB's write-ahead log, and a corrupt one opens
+ * without an error. Every `*.log` file is therefore deleted before opening. The state is then that
+ * of the last completed flush, explicit or automatic, which always ends at a batch boundary.
  *
- * Each row carries a CRC-32C over key and value, checked at each read. One batch in flight. At most
- * OPERATIONS_MAX operations occupy threads; the rest wait here, writes and flushes before reads. The first
- * failure is final.
+ * Each row has a CRC-32C of its key and value, which is verified on every read. One batch is in
+ * flight at a time. At most `OPERATIONS_MAX` operations use threads, and the rest are queued, with
+ * writes and flushes ahead of reads. The first failure is permanent.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -43,11 +43,11 @@ const FORMAT_FILE = 'CONCLAVE-FORMAT';
 const OPERATIONS_MAX = 5;
 const WAITING_MAX = 65_536;
 const ROWS_MAX = 1_000;
-/** Rows of a batch made ready before the event loop gets its turn. */
+/** Operations of a batch that are prepared per event-loop iteration. */
 const WRITE_SLICE_OPS = 8_192;
 
 const OPTIONS = {
-  // Compression is not built into the binding; one shared block cache of 32 MiB is.
+  // The binding has no compression, and a fixed shared block cache of 32 MiB.
   maxBackgroundJobs: 4,
   avoidFlushDuringShutdown: true,
   tableBlockSize: 8192,
@@ -58,7 +58,7 @@ const OPTIONS = {
 type GetDone = (failure: DiskFailure | null, values: readonly (Uint8Array | null)[]) => void;
 type ScanDone = (failure: DiskFailure | null, rows: readonly EngineRow[]) => void;
 
-/** A snapshot, and the iterator that stands where the last scan of it ended. */
+/** A snapshot's iterator, positioned where its last scan ended. */
 interface HeldCursor {
   cursor: RowCursor | null;
 }
@@ -71,12 +71,12 @@ export class RocksEngine implements Engine {
   #running = 0;
   #writing = false;
   readonly #seal = new RowSeal();
-  /** Of the snapshots that are not released. */
+  /** One entry for each unreleased snapshot. */
   readonly #held = new Set<HeldCursor>();
   #failure: DiskFailure | null = null;
   #closing: DiskDone | null = null;
   readonly #sizes: TableSizes;
-  /** Of `reclaim`, while it waits for the last snapshot to be released. */
+  /** Resumes `reclaim`, which waits until all snapshots are released. */
   #unheld: (() => void) | null = null;
   #reclaiming = false;
 
@@ -87,8 +87,8 @@ export class RocksEngine implements Engine {
   }
 
   /**
-   * Opens or creates the state in `directory`; `mended` is told when the end of a write that a loss of power
-   * tore was cut off. Throws ConclaveError<StorageCode>.
+   * Opens or creates the state in `directory`. `onRepair` is called if a torn write was truncated
+   * from the manifest. Throws `ConclaveError<StorageCode>`.
    */
   static async open(
     directory: string,
@@ -139,7 +139,7 @@ export class RocksEngine implements Engine {
         this.#seal.begin();
         for (let i = 0; i < ops.length; i++) {
           const op = ops[i] as EngineOp;
-          // A request may have changed hundreds of thousands of rows: others have their turn meanwhile.
+          // One request may change hundreds of thousands of rows, so yield periodically.
           if (i % WRITE_SLICE_OPS === WRITE_SLICE_OPS - 1) {
             await new Promise((go) => setImmediate(go));
           }
@@ -191,15 +191,15 @@ export class RocksEngine implements Engine {
   }
 
   /**
-   * RocksDB merges tables by their number and size, so those of a state that nobody writes to any more
-   * stay, however dead they are. This has all merged that hold a deletion, in threads of RocksDB's.
+   * Frees the space of deleted rows by compacting RocksDB's tables in the background. RocksDB
+   * triggers compactions by table count and size, so an idle database would never free it.
    */
   reclaim(done: DiskDone): void {
     assert(this.#closing === null, 'engine is open');
     assert(!this.#reclaiming, 'one reclaim at a time');
     this.#reclaiming = true;
     const reclaim = async (): Promise<void> => {
-      // What a snapshot sees cannot go.
+      // Rows that a snapshot can see cannot be removed.
       if (this.#held.size > 0) await new Promise<void>((unheld) => (this.#unheld = unheld));
       this.#unheld = null;
       if (this.#failure !== null || this.#closing !== null) return;
@@ -237,7 +237,7 @@ export class RocksEngine implements Engine {
     this.#run(this.#reads, 'estimate the data size', measure, (failure) => done(failure, held));
   }
 
-  /** Waits for what is under way; what was not flushed is gone. */
+  /** Waits for operations in flight. Unflushed writes are lost. */
   close(done: DiskDone): void {
     assert(this.#closing === null, 'engine is closed once');
     this.#closing = done;
@@ -259,7 +259,7 @@ export class RocksEngine implements Engine {
     this.#run(this.#reads, 'read rows', get, (failure) => done(failure, failure ? [] : values));
   }
 
-  /** `held`: of the snapshot that is read, if it is one. */
+  /** `held` is the snapshot's cursor, or null for a read of the live database. */
   #scan(
     session: RocksSession,
     held: HeldCursor | null,
@@ -283,7 +283,7 @@ export class RocksEngine implements Engine {
     this.#run(this.#reads, 'scan rows', scan, (failure) => done(failure, failure ? [] : rows));
   }
 
-  /** The iterator that stands at `lo`: whoever reads a snapshot in order goes on with the one there is. */
+  /** Returns a cursor at `lo`. Sequential scans of a snapshot reuse the same one. */
   #goOn(
     session: RocksSession,
     held: HeldCursor,
@@ -292,7 +292,7 @@ export class RocksEngine implements Engine {
     limit: number,
   ): RowCursor {
     const open = held.cursor;
-    // The limit is the caller's guess at what fits into memory, so what is fetched follows it.
+    // The limit reflects the caller's memory budget, so the read-ahead must stay close to it.
     const suits = open !== null && open.capacity <= 2 * limit && limit <= 4 * open.capacity;
     if (suits && open.continues(lo, hi)) return open;
     open?.close(() => undefined);
@@ -309,7 +309,7 @@ export class RocksEngine implements Engine {
     return new RowCursor(session, lo, hi, capacity, once, (key, row) => this.#open(key, row));
   }
 
-  /** The value of a row as stored; throws when it is not what was written. */
+  /** Verifies a stored row's checksum and returns its value. Throws on a mismatch. */
   #open(key: Uint8Array, row: Buffer): Uint8Array {
     const length = row.length - CRC_BYTES;
     const whole = length >= 0 && row.readUInt32LE(length) === crc32c(row, crc32c(key), 0, length);
@@ -333,7 +333,7 @@ export class RocksEngine implements Engine {
     assert(this.#closing === null, 'engine is open');
     const task = (): void => {
       const end = (failure: DiskFailure | null): void => {
-        // Out of the promise, so that an exception of the caller's is an exception.
+        // Leave the promise chain, so that an exception in `done` is not swallowed.
         process.nextTick(() => {
           this.#running--;
           if (failure !== null) this.#fail(failure);
@@ -364,7 +364,7 @@ export class RocksEngine implements Engine {
     const done = this.#closing;
     if (done === null || this.#running > 0) return;
     this.#running = Number.MAX_SAFE_INTEGER;
-    // RocksDB would wait for them.
+    // RocksDB would wait for open iterators.
     for (const { cursor } of this.#held) cursor?.close(() => undefined);
     this.#database.close().then(
       () => process.nextTick(done, this.#failure),
@@ -385,7 +385,7 @@ export class RocksEngine implements Engine {
     if (this.#closing === null) await this.#sizes.measure();
   }
 
-  /** True: all tables are as flushes left them, on the level that overlaps; they are few. */
+  /** Reports whether all tables are on level 0, in which case there are only a few. */
   async #isFlat(): Promise<boolean> {
     const levels = [1, 2, 3, 4, 5, 6].map((level) => `rocksdb.num-files-at-level${level}`);
     const counts = await Promise.all(levels.map((name) => this.#database.getProperty(name)));

@@ -1,6 +1,6 @@
 /**
- * The part of npm `rocksdb-native` (RocksDB 10.5) that this room uses; the package has no types of
- * its own. Loaded on first use, so that a missing shared library is named instead of a stack trace.
+ * Types and loader for `rocksdb-native` (RocksDB 10.5), which ships no types. It is loaded on first
+ * use, so that a missing shared library produces a clear error.
  */
 import { storageError } from './disk-trouble.js';
 
@@ -8,7 +8,7 @@ export interface RocksOptions {
   readonly maxBackgroundJobs?: number;
   readonly avoidFlushDuringShutdown?: boolean;
   readonly createIfMissing?: boolean;
-  /** Bytes of a block of a table file. */
+  /** The block size of table files, in bytes. */
   readonly tableBlockSize?: number;
   readonly writeBufferSize?: number;
   readonly maxWriteBufferNumber?: number;
@@ -37,7 +37,7 @@ export interface RocksFound {
   readonly value: Buffer;
 }
 
-/** A stream: rows flow once `data` is listened to; `close` comes last, also behind an error. */
+/** A stream. Rows flow once `data` has a listener. `close` is always last, even after an error. */
 export interface RocksIterator {
   on(event: 'data', listener: (row: RocksFound) => void): void;
   on(event: 'error', listener: (error: Error) => void): void;
@@ -49,7 +49,7 @@ export interface RocksIterator {
 
 export interface RocksSession {
   read(options?: { readonly capacity?: number; readonly autoDestroy?: boolean }): RocksReadBatch;
-  /** `limit` rows at most (all if there is none), fetched `capacity` at a time. */
+  /** Iterates over up to `limit` rows, or all rows, fetching `capacity` at a time. */
   iterator(
     range: RocksRange,
     options: { readonly limit?: number; readonly capacity: number },
@@ -59,16 +59,16 @@ export interface RocksSession {
 
 export interface RocksDatabase extends RocksSession {
   ready(): Promise<void>;
-  /** A session that does not move. */
+  /** Returns a point-in-time view. */
   snapshot(): RocksSession;
   write(options?: { readonly capacity?: number; readonly autoDestroy?: boolean }): RocksWriteBatch;
   flush(): Promise<void>;
   /**
-   * Merges all tables that lie above others, and drops what was deleted; beside everything else. Tables
-   * of the lowest level that there is stay as they are, unless that is `FORCE_LOWEST`.
+   * Compacts the tables in the background and drops deleted rows. The lowest level is rewritten
+   * only with `FORCE_LOWEST`.
    */
   compactRange(options: { readonly bottommostLevelCompaction?: number }): Promise<void>;
-  /** Asks RocksDB before it returns its promise. */
+  /** Queries RocksDB synchronously, despite returning a promise. */
   getProperty(name: string): Promise<string | undefined>;
 }
 
@@ -76,7 +76,7 @@ export const FORCE_LOWEST = { bottommostLevelCompaction: 2 };
 
 type RocksConstructor = new (directory: string, options?: RocksOptions) => RocksDatabase;
 
-/** Opens the database; rejects as RocksDB does. Throws `missing-library`. */
+/** Opens a database. Rejects with RocksDB's error, or with `missing-library`. */
 export async function openRocks(directory: string, options: RocksOptions): Promise<RocksDatabase> {
   const Constructor = loadRocks(() => require('rocksdb-native') as RocksConstructor);
   const database = new Constructor(directory, options);

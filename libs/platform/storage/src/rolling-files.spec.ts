@@ -13,7 +13,7 @@ function told(directory: string): readonly [string, string] {
 }
 
 describe('RollingFiles', () => {
-  test('holds what was appended, by this process and the one before, and one file before it', async () => {
+  test('appends across restarts and retains one previous file', async () => {
     const directory = temporaryDirectory();
     expect(told(directory)).toEqual(['', '']);
     const first = new RollingFiles(directory, 'trail');
@@ -32,7 +32,7 @@ describe('RollingFiles', () => {
     expect(fs.readdirSync(directory)).toEqual([]);
   });
 
-  test('a file that cannot be written is told, and harms nobody', async () => {
+  test('reports write and read errors', async () => {
     const directory = temporaryDirectory();
     fs.mkdirSync(path.join(directory, 'trail'));
     const file = new RollingFiles(directory, 'trail');

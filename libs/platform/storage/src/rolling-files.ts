@@ -1,4 +1,4 @@
-/** `RollingFile` on two files of one directory: `NAME`, and `NAME.old` before it. */
+/** Implements `RollingFile` with two files: `NAME` and its predecessor `NAME.old`. */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { promisify } from 'node:util';
@@ -6,7 +6,7 @@ import { type DiskDone, EMPTY_BYTES, type RollingFile } from '@conclave/base';
 import { diskError, diskFailure } from './disk-trouble.js';
 
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_WRONLY } = fs.constants;
-/** Windows has no such flag. */
+/** Windows has no O_NOFOLLOW. */
 const FLAGS = O_APPEND | O_CREAT | O_WRONLY | (O_NOFOLLOW ?? 0);
 const open = promisify(fs.open);
 const appendFile = promisify(fs.appendFile);

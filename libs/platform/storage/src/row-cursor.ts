@@ -1,20 +1,21 @@
 /**
- * Rows of one RocksDB iterator, a piece at a time; the iterator stays open from piece to piece. Opening,
- * seeking and closing one costs two hops to a thread and back, as much as reading some hundred rows.
+ * Reads batches of rows from one RocksDB iterator that stays open between batches. Opening and
+ * closing an iterator takes two extra thread-pool calls, which costs as much as several hundred
+ * rows.
  *
- * RocksDB gives rows by number, never by bytes, so `capacity` rows are what memory must hold at a time. While a
- * piece is worked on, the stream fetches the next `capacity` rows.
+ * RocksDB fetches by row count, not by size, so memory must hold `capacity` rows. The stream reads
+ * the next `capacity` rows while the caller processes a batch.
  *
- * Invariants: one `next` at a time; `open` is called once for each row handed out, in order; after an error
- * every `next` answers the same error.
+ * Invariants: one `next` runs at a time. `decode` is called once per returned row, in order. After
+ * an error, every `next` rejects with it.
  */
 import { type EngineRow, assert, equalBytes } from '@conclave/base';
 import type { RocksFound, RocksIterator, RocksSession } from './rocksdb.js';
 
-/** The value of a row as it is stored; throws when it is not what was written. */
+/** Returns the value of a stored row. Throws if the row is corrupt. */
 export type OpenRow = (key: Uint8Array, row: Buffer) => Uint8Array;
 
-/** Rows opened in one turn: some milliseconds of checksums. */
+/** Bytes decoded per event-loop iteration, which takes a few milliseconds. */
 const TURN_BYTES = 1024 * 1024;
 
 interface Waiting {
@@ -34,12 +35,12 @@ export class RowCursor {
   #waiting: Waiting | null = null;
   #ended = false;
   #fault: unknown = null;
-  /** Not empty: it is to be closed. */
+  /** Non-empty once `close` has been called. */
   readonly #onClosed: (() => void)[] = [];
 
   /**
-   * Keys in [lo, hi), to the end if `hi` is null. `once`: there is one `next`, of `capacity` rows, and
-   * nothing is fetched behind them.
+   * Iterates over [lo, hi), where a null `hi` is unbounded. If `once` is set, there is a single
+   * `next` of `capacity` rows, and no read-ahead.
    */
   constructor(
     session: RocksSession,
@@ -53,17 +54,17 @@ export class RowCursor {
     this.#hi = hi;
     this.#open = open;
     const range = hi === null ? { gte: lo } : { gte: lo, lt: hi };
-    // One row more than the limit makes the binding end without a second hop.
+    // A capacity above the limit lets the binding finish without a second thread-pool call.
     const how = once ? { limit: capacity, capacity: capacity + 1 } : { capacity };
     this.#found = session.iterator(range, how);
-    // Events, not `for await`: that makes promises for each row, a third of what a scan costs.
+    // `for await` would create promises for each row, which is a third of a scan's cost.
     this.#found.on('data', (found) => this.#row(found));
     this.#found.on('error', (error) => (this.#fault ??= error));
     this.#found.on('close', () => this.#closed());
     this.#found.pause();
   }
 
-  /** No row is left that was not handed out. */
+  /** True if there are no more rows. */
   get ended(): boolean {
     return this.#ended;
   }
@@ -72,7 +73,7 @@ export class RowCursor {
     return this.#waiting !== null;
   }
 
-  /** Whether the keys in [lo, hi) are exactly the rest of this one. */
+  /** Reports whether [lo, hi) is exactly this cursor's remaining range. */
   continues(lo: Uint8Array, hi: Uint8Array | null): boolean {
     const last = this.#lastKey;
     if (last === null || this.#waiting !== null || this.#fault !== null) return false;
@@ -81,7 +82,7 @@ export class RowCursor {
     return hi === null || this.#hi === null ? hi === this.#hi : equalBytes(hi, this.#hi);
   }
 
-  /** The next `limit` rows; fewer only at the end. */
+  /** Returns the next `limit` rows, or fewer at the end. */
   next(limit: number): Promise<readonly EngineRow[]> {
     assert(this.#waiting === null, 'one piece at a time');
     if (this.#fault !== null) return Promise.reject(this.#fault as Error);
@@ -93,7 +94,7 @@ export class RowCursor {
     });
   }
 
-  /** Once the piece that is being read came. `closed` is called when RocksDB holds nothing for it. */
+  /** Closes the iterator after any read in flight. `closed` is called once RocksDB has freed it. */
   close(closed: () => void): void {
     if (this.#ended) return closed();
     this.#onClosed.push(closed);

@@ -1,7 +1,7 @@
 import { crc32c, encodeUtf8 } from '@conclave/base';
 import { CRC_BYTES, RowSeal } from './row-seal.js';
 
-test('rows of a batch stay what they are, however many, and each ends in its checksum', () => {
+test('the rows of a batch remain intact, and each ends with its checksum', () => {
   const seal = new RowSeal();
   for (let batch = 0; batch < 3; batch++) {
     seal.begin();
@@ -17,7 +17,7 @@ test('rows of a batch stay what they are, however many, and each ends in its che
   }
 });
 
-test('the next batch uses the same memory again', () => {
+test('the next batch reuses the buffer', () => {
   const seal = new RowSeal();
   const first = seal.seal(new Uint8Array(1), new Uint8Array(9));
   seal.begin();

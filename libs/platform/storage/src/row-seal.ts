@@ -1,26 +1,26 @@
 /**
- * Rows as they are stored: the value, then a CRC-32C over key and value.
+ * Encodes stored rows: the value, followed by a CRC-32C of the key and value.
  *
- * Those of a batch are put together in one piece of memory, which the next batch uses again: only one is on
- * its way at a time, and memory of its own for each row costs more than filling it does.
+ * Only one batch is in flight, so all batches reuse one buffer. Allocating memory per row would
+ * cost more than filling it.
  */
 import { crc32c } from '@conclave/base';
 
 export const CRC_BYTES = 4;
-/** Rows beyond it get memory of their own. */
+/** Rows that do not fit are allocated separately. */
 const BATCH_BYTES = 1024 * 1024;
 
 export class RowSeal {
-  /** Null until the first row. */
+  /** Allocated on first use. */
   #memory: Buffer | null = null;
   #used = 0;
 
-  /** The rows of the last batch are written, and their memory is used again. */
+  /** Starts a batch. The previous batch must have been written. */
   begin(): void {
     this.#used = 0;
   }
 
-  /** The row of `key` with `value`; it stays what it is until `begin`. */
+  /** Returns the stored form of a row. It is valid until the next `begin`. */
   seal(key: Uint8Array, value: Uint8Array): Uint8Array {
     const length = value.length;
     const memory = this.#memoryFor(length + CRC_BYTES);
@@ -33,7 +33,7 @@ export class RowSeal {
   }
 
   #memoryFor(bytes: number): Buffer {
-    // Not of a pool: it begins where its buffer does.
+    // Unpooled, so that it starts at offset 0 of its ArrayBuffer.
     this.#memory ??= Buffer.allocUnsafeSlow(BATCH_BYTES);
     return this.#used + bytes <= BATCH_BYTES ? this.#memory : Buffer.allocUnsafe(bytes);
   }

@@ -1,6 +1,6 @@
 /**
- * Small files that a person can read and a flipped bit cannot change: one line of JSON that begins with
- * the format number, and one line with its CRC-32C.
+ * A human-readable, checksummed format for small files: one line of JSON that starts with the
+ * format version, and one line with its CRC-32C.
  *
  *     {"format":1,"clusterId":"cdf818194e3a8c32", ...}
  *     crc32c 1a2b3c4d
@@ -15,7 +15,7 @@ export function sealText(format: number, fields: Fields): Uint8Array {
   return encodeUtf8(`${line}crc32c ${checksum(line)}\n`);
 }
 
-/** The fields; throws `corrupt` or `unknown-format`, naming `what`. */
+/** Returns the fields. Throws `corrupt` or `unknown-format`, with `what` in the message. */
 export function unsealText(bytes: Uint8Array, format: number, what: string): Fields {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
   const end = text.indexOf('\n') + 1;

@@ -2,19 +2,17 @@ import { performance } from 'node:perf_hooks';
 import type { HeldRows } from '@conclave/base';
 import type { RocksDatabase } from './rocksdb.js';
 
-/** RocksDB compacts by itself, too. */
+/** Measurements expire, because RocksDB also compacts in the background. */
 const AGE_MS_MAX = 500;
 
-/** To each row: RocksDB's number and kind behind the key, our checksum behind the value. */
+/** Overhead per stored row: RocksDB's sequence number and type, and our checksum. */
 const ADDED_BYTES = 8 + 4;
 
 /**
- * How large a state is: its tables, and the rows written since they were flushed, which are in no table
- * yet.
+ * Tracks the size of the state: its tables plus the rows written since the last flush.
  *
- * In use is what the newest tables hold. Rows that were deleted or replaced count until a compaction of
- * tables drops them, so this is never less than what lives. (RocksDB's own estimate of live data leaves
- * out whole tables.)
+ * `inUse` is the size of the live tables. Deleted and replaced rows count until RocksDB compacts
+ * them, so it is an upper bound. RocksDB's own estimate of live data omits whole tables.
  */
 export class TableSizes {
   readonly #database: RocksDatabase;
@@ -33,7 +31,7 @@ export class TableSizes {
     this.#written.bytes += bytes;
   }
 
-  /** Waits for `flush`, after which all that was written before it is in tables. */
+  /** Waits for `flush`, and then counts all earlier writes as flushed. */
   async flushed(flush: Promise<void>): Promise<void> {
     const covered = { ...this.#written };
     await flush;
@@ -45,7 +43,7 @@ export class TableSizes {
     return this.#written.bytes - this.#flushed.bytes;
   }
 
-  /** What all tables hold and what is in none yet: see `measure` of `Engine`. */
+  /** Counts the rows in tables and the unflushed rows. See `Engine.measure`. */
   async held(): Promise<HeldRows> {
     const [rows, bytes] = [this.#written.rows - this.#flushed.rows, this.#freshBytes];
     const text = await this.#database.getProperty('rocksdb.aggregated-table-properties');
@@ -72,7 +70,7 @@ export class TableSizes {
     return performance.now() - this.#measuredMs > AGE_MS_MAX;
   }
 
-  /** Cheap enough for each request. */
+  /** Cheap enough to call for each request. */
   get bytes(): { readonly total: number; readonly inUse: number } {
     const { total, inUse } = this.#tables;
     return { total: total + this.#freshBytes, inUse: inUse + this.#freshBytes };

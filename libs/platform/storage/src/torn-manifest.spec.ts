@@ -8,7 +8,7 @@ import { endOfEdits, mendTornManifest } from './torn-manifest.js';
 
 const key = (n: number): Uint8Array => Uint8Array.of(n);
 
-/** A state of three flushes, closed, with one row each. */
+/** Creates a closed state with three flushes of one row each. */
 async function flushed(): Promise<{ directory: string; manifest: string }> {
   const directory = path.join(temporaryDirectory(), 'state');
   const engine = await RocksEngine.open(directory);
@@ -31,11 +31,11 @@ async function rows(directory: string, told: string[]): Promise<number> {
   return found;
 }
 
-test('a write to the list of tables that tore is cut off, and all that was flushed before is there', async () => {
+test('truncates a torn manifest write and preserves all flushed rows', async () => {
   const { directory, manifest } = await flushed();
   const whole = fs.readFileSync(manifest);
   expect(endOfEdits(whole)).toBe(whole.length);
-  // An edit of 100 bytes of which a page arrived in part: header and beginning, then zeros.
+  // A partly written edit of 100 bytes: its header and start, followed by zeros.
   const torn = Buffer.concat([whole.subarray(0, 40), Buffer.alloc(67)]);
   torn.writeUInt16LE(100, 4);
   fs.appendFileSync(manifest, torn);
@@ -44,7 +44,7 @@ test('a write to the list of tables that tore is cut off, and all that was flush
   expect(told).toEqual([`${manifest}: truncated 107 bytes of an incomplete write`]);
 });
 
-test('damage with readable edits behind it is no torn write, and nothing is touched', async () => {
+test('leaves the manifest unchanged if valid edits follow the damage', async () => {
   const { directory, manifest } = await flushed();
   const bytes = fs.readFileSync(manifest);
   const middle = bytes.length >> 1;
@@ -55,7 +55,7 @@ test('damage with readable edits behind it is no torn write, and nothing is touc
   expect(fs.readFileSync(manifest)).toEqual(bytes);
 });
 
-test('a list of which nothing can be read is not cut to nothing', () => {
+test('does not truncate a manifest that has no valid edit', () => {
   expect(endOfEdits(Buffer.alloc(0))).toBeNull();
   expect(endOfEdits(Buffer.alloc(4096))).toBeNull();
   expect(endOfEdits(Buffer.alloc(200_000, 1))).toBeNull();

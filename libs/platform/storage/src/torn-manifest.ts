@@ -1,15 +1,14 @@
 /**
- * RocksDB's list of its tables (`MANIFEST-*`) after a loss of power in its last, unsynced write.
+ * Repairs RocksDB's manifest (`MANIFEST-*`) after power loss during its last, unsynced write.
  *
- * A list that merely ends too early RocksDB takes; one whose last pages were written in part it
- * refuses, though nothing that was ever synced is missing. Then what is behind the last whole edit
- * is cut off here. Only if nothing readable follows: damage in the middle is no torn write. Should
- * it have been a synced edit that decayed, the state is at an earlier flush: then the Raft log does
- * not reach back to it, or a table is missing, and the start is refused for that.
+ * RocksDB accepts a truncated manifest, but rejects one whose last pages were partly written, even
+ * though no synced data is missing. The repair truncates it after the last complete edit, but only
+ * if no valid record follows. If the lost edit had been synced, the state reverts to an earlier
+ * flush, and startup then fails because the Raft log has a gap or a table is missing.
  *
- * Format: blocks of 32 KiB; records of masked CRC-32C (4 bytes), length (2) and type (1: a whole
- * edit; 2 to 4: its first, middle, last part), little-endian, never across blocks
- * (rocksdb/db/log_format.h).
+ * Format (rocksdb/db/log_format.h): 32 KiB blocks of little-endian records that never span blocks.
+ * A record header has a masked CRC-32C (4 bytes), a length (2) and a type (1). Type 1 is a complete
+ * edit, and types 2 to 4 are the first, middle and last fragments.
  */
 import fs from 'node:fs';
 import path from 'node:path';
@@ -23,7 +22,7 @@ const LAST = 4;
 const MASK_DELTA = 0xa282ead8;
 const MANIFEST_BYTES_MAX = 256 * 1024 * 1024;
 
-/** Length of the record at `at`, header included; 0: there is no whole one. */
+/** Returns the length of the record at `at`, including its header, or 0 if it is invalid. */
 function recordAt(bytes: Buffer, at: number): number {
   if (at + HEADER > bytes.length) return 0;
   const length = HEADER + bytes.readUInt16LE(at + 4);
@@ -36,7 +35,7 @@ function recordAt(bytes: Buffer, at: number): number {
   return masked === bytes.readUInt32LE(at) ? length : 0;
 }
 
-/** Where the whole edits end; null if what follows is not one torn write. */
+/** Returns the end of the last complete edit, or null if the damage is not a torn final write. */
 export function endOfEdits(bytes: Buffer): number | null {
   let at = 0;
   let end = 0;
@@ -48,7 +47,7 @@ export function endOfEdits(bytes: Buffer): number | null {
     at += length;
     if (type === FULL || type === LAST) end = at;
   }
-  // A write that tore is the last: anything that can be read behind it says otherwise.
+  // A valid record after the damage means that it was not the final write.
   for (let next = at + 1; next + HEADER <= bytes.length; next++) {
     if (recordAt(bytes, next) > HEADER) return null;
   }
@@ -56,8 +55,8 @@ export function endOfEdits(bytes: Buffer): number | null {
 }
 
 /**
- * Cuts the torn end off the list of tables in `directory`. Answers what it did, for the log; null: nothing,
- * because it is whole, or damaged otherwise.
+ * Truncates a torn final write from the manifest in `directory`. Returns a log message, or null if
+ * the manifest is intact or has other damage.
  */
 export function mendTornManifest(directory: string): string | null {
   let file: string;

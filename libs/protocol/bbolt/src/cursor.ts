@@ -1,8 +1,8 @@
 /**
- * The rows of one bucket in key order, in slices: a walk over its tree that holds one page of each level.
+ * Iterates over a bucket's rows in key order, holding one page per tree level.
  *
- * Invariants: keys ascend strictly, no page below the root is empty, and no way down is longer than
- * DEPTH_MAX. So each leaf is met once, and a walk over any bytes ends.
+ * It checks that keys strictly ascend, that no page below the root is empty, and that the depth is
+ * at most `DEPTH_MAX`. Each leaf is therefore visited once, and iteration ends for any input.
  */
 import { compareBytes } from '@conclave/base';
 import {
@@ -16,28 +16,28 @@ import {
 import type { BoltBucket, BoltBytes, BoltRefusal, BoltResult, BoltRow } from './types.js';
 
 const ROWS_MAX = 1_000;
-/** Of the rows of one slice, but for the last of them. */
+/** A batch ends with the row that reaches this size. */
 const SLICE_BYTES_MAX = 1024 * 1024;
-/** Two keys a page at the least: more pages than there are bytes in the world. */
+/** With at least two keys per page, no real tree is this deep. */
 const DEPTH_MAX = 64;
-/** Of a page with those that belong to it: far above the largest request of any etcd. */
+/** The limit for a page with its overflow pages. It is far above any etcd request size. */
 const PAGE_WITH_OVERFLOW_BYTES_MAX = 1024 * 1024 * 1024;
 
 interface Page {
-  /** 0: the page of a bucket that is stored in its own row. */
+  /** 0 for the page of an inline bucket. */
   readonly id: number;
   readonly leaf: boolean;
   readonly count: number;
   readonly bytes: Uint8Array;
   readonly view: DataView;
-  /** The element that is next. */
+  /** The index of the next element. */
   at: number;
 }
 
 export class BoltCursor {
   readonly #bytes: BoltBytes;
   readonly #meta: Meta;
-  /** Whether the rows are buckets: those of the file's root alone. */
+  /** True for the file's root, whose rows are buckets. */
   readonly #buckets: boolean;
   readonly #path: Page[] = [];
   #begin: BoltBucket | null;
@@ -51,7 +51,7 @@ export class BoltCursor {
     this.#buckets = buckets;
   }
 
-  /** The next rows, at most `rowsMax` and about a MiB; none: that was all. A refusal is final. */
+  /** Returns up to `rowsMax` rows and about 1 MiB, or none at the end. An error is permanent. */
   next(rowsMax: number = ROWS_MAX): BoltResult<readonly BoltRow[]> {
     const rows: BoltRow[] = [];
     let bytes = 0;
@@ -64,7 +64,7 @@ export class BoltCursor {
     return this.#refusal ?? { ok: true, value: rows };
   }
 
-  /** Null: there is none, or what is there is refused. */
+  /** Returns the next row, or null at the end or on an error. */
   #step(): BoltRow | null {
     if (this.#begin !== null) {
       const { rootPage, inline } = this.#begin;
@@ -140,7 +140,7 @@ export class BoltCursor {
   }
 }
 
-/** The rows of a leaf alone, from its first byte on; `bytes` may be longer. */
+/** Decodes the leaf page at the start of `bytes`. */
 export function leafRows(bytes: Uint8Array): BoltResult<readonly BoltRow[]> {
   const nowhere = { length: 0, read: () => bytes };
   const meta = { pageBytes: 0, rootPage: 0, pages: 0, transaction: 0 };

@@ -1,13 +1,13 @@
 /**
- * What etcd keeps in its database file: the buckets, and keys and values that are no protobuf.
+ * The schema of etcd's database: its buckets, and the keys and values that are not protobuf.
  *
- *     key             revision -> KeyValue            lease        id -> Lease
- *     auth            authEnabled, authRevision       authUsers    name -> User
- *     meta            consistent_index, term, ...     authRoles    name -> Role
- *     members, members_removed, cluster: hex id or name -> JSON or text
- *     alarm           AlarmMember -> nothing
+ *     key        revision -> KeyValue             lease      id -> Lease
+ *     auth       authEnabled, authRevision        authUsers  name -> User
+ *     meta       consistent_index, term, ...      authRoles  name -> Role
+ *     alarm      AlarmMember -> empty
+ *     members, members_removed, cluster: hex ID or name -> JSON or text
  *
- * KeyValue, Lease, User, Role and AlarmMember are messages of `wire`.
+ * KeyValue, Lease, User, Role and AlarmMember are defined in the `wire` package.
  */
 import { NUMBER_MAX, type Revision } from '@conclave/base';
 
@@ -24,24 +24,24 @@ export const EtcdBucket = {
   meta: 'meta',
 } as const;
 
-/** A database is a multiple of this long; 32 bytes more are the SHA-256 that a snapshot ends with. */
+/** A database's size is a multiple of this. A snapshot adds a 32-byte SHA-256. */
 export const SNAPSHOT_BLOCK_BYTES = 512;
 export const SNAPSHOT_SHA_BYTES = 32;
 
-/** Main and sub of a revision are numbers of 8 bytes with this between them. */
+/** A revision key is the 8-byte main revision, a separator and the 8-byte sub revision. */
 const REVISION_BYTES = 17;
 const SEPARATOR = 0x5f; // _
 const TOMBSTONE = 0x74; // t
 
-/** Where a version of a key stands. */
+/** The revision of one version of a key. */
 export interface KeyRevision {
   readonly main: Revision;
-  /** Which change of the revision: a transaction makes several. */
+  /** The position of the change within its main revision. */
   readonly sub: number;
   readonly tombstone: boolean;
 }
 
-/** A key of bucket `key`, or a compacted revision in `meta`; null: it is none. */
+/** Decodes a key of the `key` bucket, or a compact revision in `meta`. Returns null if invalid. */
 export function decodeKeyRevision(bytes: Uint8Array): KeyRevision | null {
   const tombstone = bytes.length === REVISION_BYTES + 1 && bytes[REVISION_BYTES] === TOMBSTONE;
   if ((bytes.length !== REVISION_BYTES && !tombstone) || bytes[8] !== SEPARATOR) return null;
@@ -50,7 +50,7 @@ export function decodeKeyRevision(bytes: Uint8Array): KeyRevision | null {
   return main === null || sub === null ? null : { main, sub, tombstone };
 }
 
-/** Eight bytes, big-endian: `consistent_index`, `term`, `authRevision`; null: it is no such number. */
+/** Decodes an 8-byte big-endian number, such as `consistent_index`. Returns null if invalid. */
 export function decodeNumber(bytes: Uint8Array): number | null {
   if (bytes.length !== 8) return null;
   const view = new DataView(bytes.buffer, bytes.byteOffset, 8);
@@ -58,7 +58,7 @@ export function decodeNumber(bytes: Uint8Array): number | null {
   return number <= NUMBER_MAX ? number : null;
 }
 
-/** Main revision `main`, sub 0: as `meta` has compacted revisions. */
+/** Encodes `main` with sub revision 0, as `meta` stores compact revisions. */
 export function encodeKeyRevision(main: Revision): Uint8Array {
   const out = new Uint8Array(REVISION_BYTES);
   new DataView(out.buffer).setBigUint64(0, BigInt(main));

@@ -10,7 +10,7 @@ const ROWS = [
   ['e', '5'],
 ] as const;
 
-/** Bucket `key` with two levels of branches and a row over several pages; `small` inside the root. */
+/** Builds a file with an inline bucket, and a `key` bucket with branches and an overflow row. */
 function sample(pageBytes: number): Buffer {
   const page = (id: number) => ({ id, pageBytes });
   const large = leaf(page(5), ROWS.slice(1, 3));
@@ -54,7 +54,7 @@ function refusal(buffer: Uint8Array): string | null {
   return typeof rows === 'string' ? rows : null;
 }
 
-test.each([4_096, 8_192, 65_536])('pages of %i bytes: all rows in order', (pageBytes) => {
+test.each([4_096, 8_192, 65_536])('reads all rows in order with %i-byte pages', (pageBytes) => {
   const from = opened(sample(pageBytes));
   expect(from.pageBytes).toBe(pageBytes);
   expect([...from.buckets.keys()]).toEqual(['empty', 'key', 'small']);
@@ -65,16 +65,16 @@ test.each([4_096, 8_192, 65_536])('pages of %i bytes: all rows in order', (pageB
   expect(rowsOf(from, 'not there')).toEqual([]);
 });
 
-test('a SHA-256 behind the database is not part of it', () => {
+test('the length excludes a trailing SHA-256', () => {
   const bytes = sample(4_096);
   expect(opened(Buffer.concat([bytes, Buffer.alloc(32, 7)])).length).toBe(bytes.length);
 });
 
-test('the newest meta page counts, unless it is torn', () => {
+test('uses the newest meta page unless it is corrupt', () => {
   for (const pageBytes of [4_096, 16_384]) {
     const bytes = sample(pageBytes);
     const pages = bytes.length / pageBytes;
-    // The newer one, whichever it is, names the root; the older one a page that is none.
+    // Only the newer meta page points to the real root.
     for (const [first, second] of [
       [8, 7],
       [8, 9],
@@ -92,7 +92,7 @@ test('the newest meta page counts, unless it is torn', () => {
   }
 });
 
-describe('refused with a reason', () => {
+describe('rejects', () => {
   const page = (id: number) => ({ id, pageBytes: 4_096 });
   const root = leaf(page(2), [['key', bucket(3)]], 1);
   const cases: [string, Buffer, string][] = [
@@ -139,7 +139,7 @@ describe('refused with a reason', () => {
   });
 });
 
-test('whatever bytes are damaged, reading ends with rows or a refusal', () => {
+test('random corruption yields rows or an error, never an exception', () => {
   const seed = Number(process.env['SEED'] ?? 20_261_222);
   const random = new Random(seed);
   const whole = sample(4_096);
@@ -147,7 +147,7 @@ test('whatever bytes are damaged, reading ends with rows or a refusal', () => {
   for (let round = 0; round < 3_000; round++) {
     const bytes = Buffer.from(whole);
     for (let n = 1 + random.below(4); n > 0; n--) {
-      // Heads and elements stand at the beginning of a page.
+      // Page headers and elements are at the start of a page.
       const at = (2 + random.below(whole.length / 4_096 - 2)) * 4_096 + random.below(80);
       bytes[at] = random.below(256);
     }

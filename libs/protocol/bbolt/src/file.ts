@@ -1,10 +1,8 @@
 /**
- * etcd's database file, read: buckets by name, each in key order, in slices.
+ * Reads the buckets of a bbolt database file.
  *
- * Nothing in the file is believed: every page id, length and offset is checked before it is followed, and
- * what does not fit is a refusal with a text. Keys must ascend over a whole bucket and trees have a bounded
- * depth, so a damaged file with a loop in it comes to an end as well. A page with what belongs to it is the
- * most that is held of a bucket.
+ * The file is untrusted. Every page ID, length and offset is validated before use, and invalid data
+ * produces an error result. See `BoltCursor` for why iteration always terminates.
  */
 import { type ByteString, NUMBER_MAX, assertLe, toByteString } from '@conclave/base';
 import { BoltCursor } from './cursor.js';
@@ -27,7 +25,7 @@ const BUCKETS_MAX = 1_000;
 export class BoltFile {
   readonly #bytes: BoltBytes;
   readonly #meta: Meta;
-  /** In the order of their names. */
+  /** Sorted by name. */
   readonly buckets: ReadonlyMap<ByteString, BoltBucket>;
 
   private constructor(bytes: BoltBytes, meta: Meta, buckets: ReadonlyMap<ByteString, BoltBucket>) {
@@ -49,19 +47,19 @@ export class BoltFile {
     return this.#meta.pageBytes;
   }
 
-  /** Whether it is a file of ours (`pages.ts`) that no etcd has written to since. */
+  /** True if Conclave wrote the file (pages.ts) and etcd has not modified it since. */
   get isAsWritten(): boolean {
-    // The older one counts where the newer meta page is damaged.
+    // The older transaction is used if the newer meta page is corrupt.
     const { transaction } = this.#meta;
     return transaction === WRITTEN_TRANSACTION || transaction === WRITTEN_TRANSACTION - 1;
   }
 
-  /** Of the pages in use: a snapshot of etcd is as long, and its SHA-256 follows. */
+  /** The size of the pages in use. In a snapshot, the SHA-256 follows. */
   get length(): number {
     return this.#meta.pages * this.#meta.pageBytes;
   }
 
-  /** From the first row of a bucket on; one that is not there is empty. */
+  /** Returns a cursor at the start of a bucket. A missing bucket is empty. */
   rows(name: ByteString): BoltCursor {
     return new BoltCursor(this.#bytes, this.#meta, this.buckets.get(name) ?? null, false);
   }
@@ -71,7 +69,7 @@ function findMeta(bytes: BoltBytes): BoltResult<Meta> {
   const metas: Meta[] = [];
   const first = metaAt(bytes, 0);
   if (first !== null) metas.push(first);
-  // Without the first one nobody knows where the second is.
+  // Without the first meta page, the page size is unknown, so try each one.
   const sizes = first === null ? pageSizes() : [first.pageBytes];
   for (const pageBytes of sizes) {
     const meta = metaAt(bytes, pageBytes);
@@ -99,7 +97,7 @@ function metaAt(bytes: BoltBytes, at: number): Meta | null {
   return at + length > bytes.length ? null : decodeMeta(bytes.read(at, length));
 }
 
-/** All that a file's pages may have, in bytes; the second page begins at one of them. */
+/** Returns all supported page sizes in bytes. */
 export function pageSizes(): number[] {
   const sizes: number[] = [];
   for (let size = PAGE_BYTES_MIN; size <= PAGE_BYTES_MAX; size *= 2) sizes.push(size);

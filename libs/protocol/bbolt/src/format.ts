@@ -1,14 +1,14 @@
 /**
- * The layout of etcd's database file (bbolt): constants, the meta pages, and where things stand in a page.
+ * The bbolt file format. All numbers are little-endian.
  *
- *     page     id u64, flags u16, count u16, overflow u32 (pages that follow and belong to it); then by flags
+ *     page     id u64, flags u16, count u16, overflow u32 (extra pages); then one of:
  *     meta     magic u32, version u32, page size u32, flags u32, root page u64, sequence u64,
- *              freelist page u64, first unused page u64, transaction u64, FNV-1a-64 of the 56 bytes before
- *     branch   elements of pos u32, key size u32, page u64; keys
- *     leaf     elements of flags u32, pos u32, key size u32, value size u32; keys and values
- *     bucket   root page u64, sequence u64; root 0: its one leaf page follows in the value itself
+ *              freelist page u64, first unused page u64, transaction u64, FNV-1a-64 of the above
+ *     branch   elements of pos u32, key size u32, page u64; then the keys
+ *     leaf     elements of flags u32, pos u32, key size u32, value size u32; then keys and values
  *
- * Little-endian. `pos` counts from the beginning of its element to the key; the value follows the key.
+ * A bucket's value is its root page u64 and sequence u64. If the root is 0, an inline leaf page
+ * follows. `pos` is the offset from an element to its key, and the value follows the key.
  */
 import { NUMBER_MAX } from '@conclave/base';
 
@@ -17,33 +17,33 @@ export const ELEMENT_BYTES = 16;
 export const BUCKET_HEAD_BYTES = 16;
 export const META_BYTES = 64;
 
-/** Page sizes are powers of two: those of the machines that made the files. */
+/** The page size is a power of two, taken from the machine that created the file. */
 export const PAGE_BYTES_MIN = 4_096;
 export const PAGE_BYTES_MAX = 65_536;
 
 export const PageFlag = { branch: 1, leaf: 2, meta: 4, freelist: 16 } as const;
-/** Of a leaf element whose value is a bucket. */
+/** Marks a leaf element whose value is a bucket. */
 export const BUCKET_FLAG = 1;
 
 export const META_MAGIC = 0xed0cdaed;
 export const META_VERSION = 2;
 
 /**
- * The transaction of a file that was written here: so large that no etcd counts up to it. One that goes
- * on with the file counts from there; one that copies it (defragmentation) begins near 0.
+ * The transaction ID of files that Conclave writes. etcd never reaches it on its own. If etcd
+ * modifies the file, the ID increases, and defragmentation resets it to near 0.
  */
 export const WRITTEN_TRANSACTION = 2 ** 44;
 
-/** What a valid meta page says. */
+/** The contents of a valid meta page. */
 export interface Meta {
   readonly pageBytes: number;
   readonly rootPage: number;
-  /** Pages in use: the first unused id. */
+  /** The number of pages in use, which is also the first unused ID. */
   readonly pages: number;
   readonly transaction: number;
 }
 
-/** Of the page at `at`; null: it is no valid meta page. */
+/** Returns null if the bytes are not a valid meta page. */
 export function decodeMeta(bytes: Uint8Array): Meta | null {
   if (bytes.length < PAGE_HEAD_BYTES + META_BYTES) return null;
   const view = new DataView(bytes.buffer, bytes.byteOffset + PAGE_HEAD_BYTES, META_BYTES);
@@ -60,7 +60,7 @@ export function decodeMeta(bytes: Uint8Array): Meta | null {
   };
 }
 
-/** Above what a number can hold it is no id of any page, and the largest number says that as well. */
+/** Reads a u64, clamped to `NUMBER_MAX`, which is never a valid page ID. */
 export function readNumber(view: DataView, at: number): number {
   const number = view.getUint32(at, true) + view.getUint32(at + 4, true) * 2 ** 32;
   return Math.min(number, NUMBER_MAX);

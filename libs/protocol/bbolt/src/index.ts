@@ -1,6 +1,4 @@
-/**
- * etcd's database file (bbolt), read and written. Start at README.md.
- */
+/** Reads and writes etcd's database file format (bbolt). See README.md. */
 export { BoltCursor, leafRows } from './cursor.js';
 export { BoltFile, pageSizes } from './file.js';
 export {

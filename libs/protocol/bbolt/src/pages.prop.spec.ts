@@ -13,7 +13,7 @@ import {
 } from './index.js';
 import { bytesOf } from './testing/pages.js';
 
-/** Around these a row, or a page of rows, just fits or just does not. */
+/** Value sizes near the point at which a row or a leaf no longer fits in its pages. */
 const EDGES = [0, 1, 4_047, 4_048, 4_049, 4_063, 4_064, 4_065, 8_160, 20_000];
 
 function randomRows(random: Random, count: number): BoltRow[] {
@@ -32,7 +32,7 @@ function randomRows(random: Random, count: number): BoltRow[] {
   );
 }
 
-/** Leaves of `leafBytes` for each bucket, then the branches of all, free pages, and the root. */
+/** Writes each bucket's leaves of `leafBytes`, then all branches, free pages and the root. */
 function write(
   buckets: ReadonlyMap<string, readonly BoltRow[]>,
   leafBytes: number,
@@ -84,7 +84,7 @@ function read(file: BoltFile, name: string, random: Random): BoltRow[] {
   }
 }
 
-test('what was written is read, whatever buckets, sizes and places', () => {
+test('random buckets round-trip for any row and leaf size', () => {
   const seed = Number(process.env['SEED'] ?? 20_261_222);
   const random = new Random(seed);
   let levels = 0;
@@ -123,7 +123,7 @@ test('what was written is read, whatever buckets, sizes and places', () => {
   expect(levels).toBeGreaterThan(0);
 });
 
-test('the key of a row is made from the one that is given', () => {
+test('rewrites keys with a prefix and a skip count', () => {
   const row = { key: Uint8Array.from([1, 2, 3]), value: Uint8Array.from([9]) };
   const form = { prefix: Uint8Array.from([7, 8]), skip: 1 };
   expect([...keyIn(form, row.key)]).toEqual([7, 8, 2, 3]);

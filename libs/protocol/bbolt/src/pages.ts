@@ -1,10 +1,9 @@
 /**
- * Pages of etcd's database file, written. Whoever makes a file gives them their places, in any order: leaves
- * first, the branches above them behind, the root of the file last. Only the two meta pages, at its
- * beginning, must know where that is, and how many pages there are.
+ * Encodes bbolt pages. The caller assigns page IDs, typically leaves first, then branches, then the
+ * root. Only the two meta pages at the start of the file need the root's ID and the page count.
  *
- * A leaf may be as long as its maker likes; etcd splits those that it writes to. The key that leads to a page
- * is the first key on it: etcd finds it again by that.
+ * A leaf may have any size, because etcd splits the leaves that it modifies. A branch element's key
+ * must be the first key of its child, because etcd uses it to find the element.
  */
 import { type ByteString, EMPTY_BYTES, assert, assertLe, fromByteString } from '@conclave/base';
 import {
@@ -21,20 +20,20 @@ import {
 } from './format.js';
 import type { BoltRow } from './types.js';
 
-/** Of the files that are written: what most machines have. */
+/** The page size of written files, which is the most common one. */
 export const PAGE_BYTES = 4_096;
 
 const COUNT_MAX = 0xffff;
-/** No list of free pages is stored: etcd finds them by walking, as it does by itself. */
+/** No freelist is stored. etcd rebuilds it by scanning, as it does for its own files. */
 const NO_FREELIST = 0xffff_ffff_ffff_ffffn;
 
-/** A page and the first key below it. */
+/** A page and the first key in its subtree. */
 export interface PagePlace {
   readonly key: Uint8Array;
   readonly page: number;
 }
 
-/** How the key of a row is made from one that is given: `prefix`, then all but the first `skip` bytes. */
+/** Rewrites a key by replacing its first `skip` bytes with `prefix`. */
 export interface KeyForm {
   readonly prefix: Uint8Array;
   readonly skip: number;
@@ -49,12 +48,12 @@ export function keyIn({ prefix, skip }: KeyForm, key: Uint8Array): Uint8Array {
   return out;
 }
 
-/** What a row takes of a leaf; the leaf itself takes `PAGE_HEAD_BYTES`. */
+/** Returns the bytes that a row takes in a leaf, which also needs `PAGE_HEAD_BYTES`. */
 export function rowBytes({ key, value }: BoltRow, form = AS_GIVEN): number {
   return ELEMENT_BYTES + form.prefix.length + key.length - form.skip + value.length;
 }
 
-/** Pages 0 and 1. `pages` counts them, and all others up to the end of the file. */
+/** Encodes pages 0 and 1. `pages` is the total page count, including these two. */
 export function encodeMetaPages(rootPage: number, pages: number): Uint8Array {
   const out = new Uint8Array(2 * PAGE_BYTES);
   for (const id of [0, 1]) {
@@ -67,7 +66,7 @@ export function encodeMetaPages(rootPage: number, pages: number): Uint8Array {
     view.setBigUint64(16, BigInt(rootPage), true);
     view.setBigUint64(32, NO_FREELIST, true);
     view.setBigUint64(40, BigInt(pages), true);
-    // A transaction writes the page that its number names, modulo two: the newest stands on 0.
+    // A transaction is stored in meta page (ID mod 2), so the newest is on page 0.
     view.setBigUint64(48, BigInt(WRITTEN_TRANSACTION - id), true);
     const summed = new Uint8Array(out.buffer, at + PAGE_HEAD_BYTES, META_BYTES - 8);
     view.setBigUint64(56, fnv1a64(summed), true);
@@ -75,7 +74,7 @@ export function encodeMetaPages(rootPage: number, pages: number): Uint8Array {
   return out;
 }
 
-/** The leaf at `page`: whole pages. Rows in ascending order of keys. */
+/** Encodes the leaf with ID `page`, padded to whole pages. Rows must be sorted by key. */
 export function encodeLeaf(
   page: number,
   rows: readonly BoltRow[],
@@ -97,7 +96,7 @@ export function encodeLeaf(
     view.setUint32(element + 12, value.length, true);
     element += ELEMENT_BYTES;
     out.set(prefix, at);
-    // Keys are short: a loop costs less than a view of each.
+    // Keys are short, so a loop is cheaper than creating a view.
     for (let i = skip, to = at + prefix.length - skip; i < key.length; i++) {
       out[to + i] = key[i] as number;
     }
@@ -109,7 +108,7 @@ export function encodeLeaf(
   return out;
 }
 
-/** The branch pages that join `below` into one tree, from `page` on, and where its root is. */
+/** Encodes the branch pages above `below`, with IDs from `page` on, and returns the root's ID. */
 export function encodeBranches(
   page: number,
   below: readonly PagePlace[],
@@ -131,7 +130,7 @@ export function encodeBranches(
   return { pages, root: (level[0] as PagePlace).page };
 }
 
-/** The root of the file: a bucket is its root page, or null if it is empty. */
+/** Encodes the file's root. Each bucket maps to its root page, or to null if it is empty. */
 export function encodeRoot(
   page: number,
   buckets: ReadonlyMap<ByteString, number | null>,
@@ -156,7 +155,7 @@ function emptyBucket(): Uint8Array {
   return value;
 }
 
-/** As many as fit on a page, and two at the least: a tree has to become narrower. */
+/** Splits a level into pages. Each but the last has at least two children, so the tree narrows. */
 function groups(level: readonly PagePlace[]): PagePlace[][] {
   const all: PagePlace[][] = [];
   let group: PagePlace[] = [];

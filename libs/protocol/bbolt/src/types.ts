@@ -1,28 +1,28 @@
-/** What whoever reads a file hands in, and gets. */
+/** The inputs and results of the reader. */
 
-/** The file. What `read` throws goes to whoever asked. */
+/** Random access to the file. Exceptions from `read` propagate to the caller. */
 export interface BoltBytes {
-  /** Of the file. What is behind the database in it (a snapshot's SHA-256) is not looked at. */
+  /** The file size. Bytes after the database, such as a snapshot's SHA-256, are ignored. */
   readonly length: number;
-  /** `length` bytes from `at` on, within the file; nobody changes them afterwards. */
+  /** Reads a range within the file. The returned bytes must not be modified later. */
   read(at: number, length: number): Uint8Array;
 }
 
 export interface BoltRow {
-  /** Views into what was read: a row that is kept holds its page. */
+  /** The key and value are views, so retaining a row retains its page. */
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }
 
 export interface BoltBucket {
-  /** 0: the bucket is so small that its only page is `inline`. */
+  /** 0 if the bucket is stored inline. */
   readonly rootPage: number;
   readonly inline: Uint8Array | null;
 }
 
 export interface BoltRefusal {
   readonly ok: false;
-  /** For the operator, to go on from "FILE is refused: ". */
+  /** An operator-facing reason, to follow "cannot use FILE: ". */
   readonly text: string;
 }
 

@@ -1,4 +1,4 @@
-/** One member's state machine over an engine in memory, and entries to feed it. */
+/** A state machine on an in-memory engine, and a builder for log entries. */
 import { EMPTY_BYTES, NO_PROBE, assert, encodeUtf8 } from '@conclave/base';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import {
@@ -35,9 +35,9 @@ export class Member {
   readonly engine = new MemoryEngine(this.tasks);
   readonly settings: MemberSettings;
   machine: StateMachine;
-  /** Handed to apply; different members may have different clocks. */
+  /** The time passed to `apply`. */
   nowMs = 0;
-  /** Why it must stop, once it said so. */
+  /** The message passed to the `failed` port, if any. */
   failure: string | null = null;
 
   constructor(settings: MemberSettings = {}) {
@@ -45,7 +45,7 @@ export class Member {
     this.machine = this.load();
   }
 
-  /** A new machine from what the engine holds, as after a restart. */
+  /** Loads a new state machine from the engine, as after a restart. */
   load(): StateMachine {
     const { sessions, featureSupported, ...store } = this.settings;
     const options = {
@@ -81,7 +81,7 @@ export class Member {
     return applied;
   }
 
-  /** One batch, taken and finished. */
+  /** Writes one batch to the engine. */
   write(): void {
     const { ops } = this.machine.takeBatch();
     if (ops.length === 0) return;
@@ -92,7 +92,7 @@ export class Member {
     this.tasks.run();
   }
 
-  /** Physical compaction to its end. */
+  /** Runs physical compaction to completion. */
   compactAll(): void {
     for (let steps = 0; this.machine.store.compactionStep(); steps++) {
       this.tasks.run();
@@ -108,7 +108,7 @@ export class Member {
   }
 }
 
-/** What Raft would answer: members as they are now. */
+/** Returns the configuration that Raft would report for the current members. */
 function confStateAfter(machine: StateMachine, _change: ConfChange): StateMachine['confState'] {
   const ids = (isLearner: boolean): bigint[] =>
     machine.members.filter((m) => m.isLearner === isLearner).map((m) => m.id);
@@ -121,7 +121,7 @@ function confStateAfter(machine: StateMachine, _change: ConfChange): StateMachin
   };
 }
 
-/** Makes the entries of one log. */
+/** Builds consecutive log entries. */
 export class LogWriter {
   index = 0;
   term = 2;
@@ -209,7 +209,7 @@ export class LogWriter {
     return this.confChange([{ type: ConfChangeType.REMOVE, id }]);
   }
 
-  /** Demotes a voter on its way out. */
+  /** Demotes a voter and marks it as leaving. */
   leave(id: bigint): Entry {
     const changes = [{ type: ConfChangeType.ADD_LEARNER, id }];
     return this.confChange(changes, [], 0, { transition: 1, leaving: true });

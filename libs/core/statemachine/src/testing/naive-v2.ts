@@ -1,11 +1,8 @@
-/**
- * etcd's v2 keys once more, slow and plain: a table of paths, searched from end to end. Judges what the real
- * store answers; times to live are left out of its events.
- */
+/** A reference model of etcd's v2 keys: a flat table of paths. Its events omit TTLs. */
 import type { V2Request } from '@conclave/wire';
 
 interface Row {
-  /** Null: a directory. */
+  /** Null for a directory. */
   value: string | null;
   readonly created: number;
   modified: number;

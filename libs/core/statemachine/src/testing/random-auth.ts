@@ -1,4 +1,4 @@
-/** Random entries about few users and roles, and headers that say that one of them asks. */
+/** Generates random auth entries and request headers for a few users and roles. */
 import { EMPTY_BYTES, type Random, encodeUtf8 } from '@conclave/base';
 import {
   AuthRoleAddRequest,
@@ -21,7 +21,7 @@ import type { LogWriter } from './member.js';
 const USERS = ['root', 'ann', 'bob'];
 const ROLES = ['root', 'some', 'all'];
 
-/** A member with this id joins, says that it supports users, roles and v2 keys, and the cluster does from then on. */
+/** Returns entries that add member `id` and enable the auth and v2 features. */
 export function withAuth(log: LogWriter, id: bigint): Entry[] {
   const memberAttributes = { name: 'one', clientUrls: [] };
   const publish = { memberID: id, memberAttributes, feature: Feature.V2 };
@@ -32,7 +32,7 @@ export function withAuth(log: LogWriter, id: bigint): Entry[] {
   ];
 }
 
-/** Who asks, at some revision up to `revision`. */
+/** Returns a random user with an auth revision of at most `revision`. */
 export function randomCaller(random: Random, revision: number): Partial<RequestHeader> {
   const authRevision = random.chance(0.9) ? revision : random.below(revision + 1);
   return { username: random.pick(['', 'root', 'root', ...USERS]), authRevision };

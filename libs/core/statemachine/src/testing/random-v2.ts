@@ -1,4 +1,4 @@
-/** Random requests for few v2 keys, whose times to live end soon. */
+/** Generates random requests for a few v2 keys with short TTLs. */
 import type { Random } from '@conclave/base';
 import { type Entry, RequestField, type RequestHeader, V2Request } from '@conclave/wire';
 import type { LogWriter } from './member.js';
@@ -14,7 +14,7 @@ function randomV2Path(random: Random): string {
   return names.join('') || '/';
 }
 
-/** `second`: of the clock of who proposed it. */
+/** `second` is the proposer's clock. */
 export function randomV2Request(random: Random, index: number, second: number): V2Request {
   const time = BEGIN + BigInt(second) * S;
   const flag = (): boolean => random.chance(0.4);

@@ -1,10 +1,10 @@
 /**
- * The process under the fault shim: `log` or `engine`, and a directory. One line on standard output for each
- * promise made, so that whoever started it can hold it to them.
+ * The child process for the fault shim. Its arguments are `log` or `engine`, a directory and a
+ * count. It prints one line per durability guarantee, which the parent then verifies:
  *
  *     acknowledged 17     entry 17 is durable in the log
  *     flushed 12          batch 12 is durable in the engine
- *     failed EIO          the first failure; then the process ends with status 1
+ *     failed EIO          the first failure, after which it exits with status 1
  */
 import * as fs from 'node:fs';
 import { type EngineOp, encodeUtf8 } from '@conclave/base';

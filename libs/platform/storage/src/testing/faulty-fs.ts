@@ -1,15 +1,12 @@
-/**
- * node:fs with faults: the functions under `FileLogDisk` and `FileBlobStore`, each of which can be made to
- * fail once or for good, or to write less than it was asked to.
- */
+/** Wraps node:fs so that chosen functions fail once or permanently, or make a short write. */
 import { type FileSystem, NODE_FS } from '../file-system.js';
 
 export interface Fault {
-  /** Names of functions, e.g. `writev`, `fsyncSync`. */
+  /** Function names, such as `writev` or `fsyncSync`. */
   readonly calls: readonly string[];
-  /** How many matching calls pass before the first failure. */
+  /** The number of matching calls that succeed before the first failure. */
   readonly after?: number;
-  /** How many fail; for good if left out. */
+  /** The number of calls that fail. Default: all. */
   readonly times?: number;
   readonly code: string;
   /** Writes this many bytes of the failing write first, as a full disk does. */
@@ -22,7 +19,7 @@ function trouble(code: string): Error {
   return Object.assign(new Error(`${code}: planted`), { code });
 }
 
-/** The faulty functions and how many calls failed. */
+/** Returns the wrapped functions and a counter of failed calls. */
 export function faultyFs(fault: Fault): { readonly system: FileSystem; failed: () => number } {
   let seen = 0;
   let failed = 0;
@@ -42,7 +39,7 @@ export function faultyFs(fault: Fault): { readonly system: FileSystem; failed: (
         setImmediate(answer, trouble(fault.code));
         return undefined;
       }
-      // What fits goes to the disk and is reported as a short write; the next call fails.
+      // Report a short write for the bytes that fit. The next call fails.
       failed--;
       seen--;
       return shortWrite(call, args, short, answer);

@@ -1,11 +1,11 @@
-/** Backups of format 1, which nothing makes any more, as the releases that made them wrote them. */
+/** Builds backups in the legacy format 1, as earlier releases wrote them. */
 import { createHash } from 'node:crypto';
 import { type EngineRow, crc32c } from '@conclave/base';
 import type { BackupHead } from '@conclave/snapshot';
 
 const BLOCK_BYTES = 512;
 
-/** With its SHA-256. */
+/** The result includes the trailing SHA-256. */
 export function firstBackup(head: BackupHead, rows: readonly EngineRow[]): Buffer {
   const json = Buffer.from(JSON.stringify(head));
   const sizes = Buffer.alloc(8);

@@ -1,6 +1,4 @@
-/**
- * A Raft log on real files, driven until it fails: what was acknowledged, and what a start finds.
- */
+/** Appends to a Raft log on real files until it fails, and records what was acknowledged. */
 import * as path from 'node:path';
 import { encodeUtf8 } from '@conclave/base';
 import { type DurableLog, type OpenLogResult, createLogSync, openLog } from '@conclave/log';
@@ -45,15 +43,15 @@ export function dataOf(index: number): Uint8Array {
 export interface Driven {
   readonly acknowledged: number;
   readonly asked: number;
-  /** Code of the first failure; null when all was acknowledged. */
+  /** The code of the first failure, or null. */
   readonly failure: string | null;
-  /** Successes reported after the first failure: must be 0. */
+  /** Successes reported after the first failure. Must be 0. */
   readonly late: number;
 }
 
 /**
- * Appends `count` entries, up to four requests at once, ticking in between; cuts half way. Resolves when
- * everything was answered, or when `dead()` says that nobody will answer any more.
+ * Appends `count` entries, with up to four in flight, and truncates the log's start halfway.
+ * Resolves when all appends have completed or `dead()` returns true.
  */
 export function drive(
   log: DurableLog,
@@ -100,7 +98,7 @@ export function drive(
   });
 }
 
-/** Throws unless every entry on disk is what was written. */
+/** Throws unless every entry on disk has the expected data. */
 export function checkEntries(log: DurableLog): void {
   const entries = log.readSync(log.firstIndex, log.lastIndex + 1, 1 << 30);
   if (entries.length !== log.lastIndex + 1 - log.firstIndex) throw new Error('entries are missing');

@@ -1,6 +1,6 @@
 /**
- * node:fs until the power goes: the `after`-th write is torn page by page, and nobody hears of anything
- * any more. The files then hold what a disk would.
+ * Wraps node:fs to simulate power loss. The `after`-th write is torn page by page, and no callback
+ * runs after that.
  */
 import type { Random } from '@conclave/base';
 import { type FileSystem, NODE_FS } from '../file-system.js';
@@ -37,7 +37,7 @@ export function powerLossFs(
   return { system: system as unknown as FileSystem, dead: () => dead };
 }
 
-/** Each page of the write is kept, lost, or torn at a byte; pages are those of the file. */
+/** Each file page in the write is written fully, partly or not at all. */
 function tear(fd: number, bytes: Buffer, position: number, random: Random): void {
   for (let at = 0; at < bytes.length;) {
     const length = Math.min(PAGE - ((position + at) % PAGE), bytes.length - at);

@@ -1,6 +1,4 @@
-/**
- * Directories for tests, and promises over callback ports.
- */
+/** Temporary directories and other test helpers. */
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
@@ -15,7 +13,7 @@ export function outcome(start: (done: DiskDone) => void): Promise<string> {
   return new Promise((resolve) => start((failure) => resolve(failure?.code ?? 'ok')));
 }
 
-/** Flips one bit of a real file. */
+/** Flips the bits of `mask` in one byte of a file. */
 export function flipBit(file: string, offset: number, mask = 1): void {
   const fd = fs.openSync(file, 'r+');
   const byte = Buffer.alloc(1);

@@ -1,4 +1,4 @@
-/** Database files page by page, sound or not: what a test wants to be in one. */
+/** Builds valid and invalid database files page by page. */
 import { fnv1a64 } from '../format.js';
 import type { BoltBytes, BoltFile } from '../index.js';
 
@@ -7,7 +7,7 @@ export type Pair = readonly [key: string, value: string | Uint8Array];
 const BRANCH = 1;
 const LEAF = 2;
 
-/** Where a page stands, and how many bytes a page has. */
+/** A page's ID and the file's page size. */
 export interface PageBuilder {
   readonly id: number;
   readonly pageBytes: number;
@@ -46,7 +46,7 @@ export function branch(
   return whole([...parts, ...below.map(([key]) => Buffer.from(key))], pageBytes);
 }
 
-/** A bucket's value: its root page, or its one page itself. */
+/** Encodes a bucket from its root page ID or its inline page. */
 export function bucket(root: number | Buffer): Uint8Array {
   const value = Buffer.alloc(16);
   if (typeof root !== 'number') return Buffer.concat([value, root]);
@@ -69,7 +69,7 @@ export function meta(pageBytes: number, root: number, pages: number, transaction
   return out;
 }
 
-/** The pages behind two meta pages; the first of them, page 2, is the root. */
+/** Prepends two meta pages. The first of `pages`, page 2, is the root. */
 export function file(pageBytes: number, pages: readonly Buffer[]): Buffer {
   const body = Buffer.concat(pages);
   const count = 2 + body.length / pageBytes;
@@ -86,7 +86,7 @@ export function bytesOf(buffer: Uint8Array): BoltBytes {
   };
 }
 
-/** All rows of a bucket as text, or the refusal. */
+/** Returns a bucket's rows as text, or the error message. */
 export function rowsOf(from: BoltFile, name: string, rowsMax?: number): Pair[] | string {
   const cursor = from.rows(name);
   const out: Pair[] = [];
