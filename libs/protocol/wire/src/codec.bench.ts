@@ -1,10 +1,10 @@
 /**
- * Nanoseconds per operation of the hot messages. Run:
+ * Measures the codecs of the most frequent messages, in nanoseconds per operation:
  *
- *     npx esbuild libs/protocol/wire/src/codec.bench.ts --bundle --platform=node \
- *       --conditions=@conclave/source --log-level=error | node
+ *   npx esbuild libs/protocol/wire/src/codec.bench.ts --bundle --platform=node \
+ *     --conditions=@conclave/source --log-level=error | node
  *
- * put = one of 256 bytes; range and watch = ten of them. Best of five, after warming up on all.
+ * Values have 256 bytes. The result is the best of five rounds after a warm-up.
  */
 import {
   type Codec,
@@ -47,7 +47,7 @@ const watch = WatchResponse.create({
   events: ten.map((one) => ({ type: 0, kv: one, prevKv: null })),
 });
 
-/** Written to, so that no measured call can be thought away. */
+/** Prevents the compiler from eliminating the measured calls. */
 let sink = 0;
 
 function measure(run: () => number): number {

@@ -17,7 +17,7 @@ function entry(fields: Partial<RequestHeader>): Uint8Array {
   return encodeInternalRaftRequest(RequestHeader.create(fields), RequestField.PUT, BODY);
 }
 
-test('the context is found as the decoder finds it, whatever else the header holds', () => {
+test('finds the same trace context as the decoder for any header', () => {
   const seed = Number(process.env['SEED'] ?? 1);
   const random = new Random(seed);
   for (let i = 0; i < 2_000; i++) {
@@ -35,7 +35,7 @@ test('the context is found as the decoder finds it, whatever else the header hol
   }
 });
 
-test('an entry without a header, of another kind, cut short or with another length has none', () => {
+test('returns null for a missing header, truncated data or a context of the wrong length', () => {
   const data = entry({ ID: 7n, trace: CONTEXT });
   expect(traceOfEntry(EMPTY_BYTES)).toBeNull();
   expect(traceOfEntry(BODY)).toBeNull();

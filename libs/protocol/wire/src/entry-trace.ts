@@ -1,28 +1,28 @@
 /**
- * The trace context in a log entry, found without decoding the entry. It is the last field of the
- * request header and of one length (`TRACE_CONTEXT_BYTES`), so it can only end where the header ends:
+ * Finds the trace context of a log entry without decoding the entry. The context is the last field
+ * of the request header and has a fixed length:
  *
- *     field 100, length | ID ... lowestUnanswered | field 1003, 25, context | request
+ *   field 100, length | ID ... lowestUnanswered | field 1003, 25, context | request
  *
- * What apply does never depends on it.
+ * The result of applying an entry never depends on it.
  */
 import { TRACE_CONTEXT_BYTES } from '@conclave/base';
 
-/** The two bytes of the tag of field 100 (header), wire type 2. */
+/** The tag of field 100 (header), wire type 2. */
 const HEADER_TAG_LOW = 0xa2;
 const HEADER_TAG_HIGH = 0x06;
-/** The two bytes of the tag of field 1003 (trace), wire type 2. */
+/** The tag of field 1003 (trace), wire type 2. */
 const TRACE_TAG_LOW = 0xda;
 const TRACE_TAG_HIGH = 0x3e;
-/** Tag and length of the field. */
+/** The size of the trace field's tag and length. */
 const TRACE_HEAD_BYTES = 3;
 
-/** A view of the context in an entry's data, or null. Costs a few byte compares, whatever the size. */
+/** Returns a view of the trace context in an entry's data, or null. Runs in constant time. */
 export function traceOfEntry(data: Uint8Array): Uint8Array | null {
   if (data[0] !== HEADER_TAG_LOW || data[1] !== HEADER_TAG_HIGH) return null;
   let at = 2;
   let length = 0;
-  // A header of more than two length bytes (16 KiB) is none of ours.
+  // A header of 16 KiB or more is treated as untraced.
   const low = data[at++] ?? 0;
   length = low & 0x7f;
   if (low >= 0x80) {

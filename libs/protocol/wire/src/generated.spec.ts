@@ -45,7 +45,7 @@ describe('against protobufjs', () => {
   const random = new Random(seed);
   for (const type of TYPES) {
     const name = type.fullName.slice(1);
-    test(`${name} is read by both as the other wrote it (SEED=${seed})`, () => {
+    test(`${name} round-trips between both codecs (SEED=${seed})`, () => {
       const codec = CODECS.get(name) as Codec<Values>;
       for (let round = 0; round < ROUNDS; round++) {
         const message = randomMessage(type, random, 3);
@@ -57,7 +57,7 @@ describe('against protobufjs', () => {
       }
     });
 
-    test(`${name} is written in place as it is written alone`, () => {
+    test(`${name} encodes the same bytes at an offset`, () => {
       const codec = CODECS.get(name) as Codec<Values>;
       const message = randomMessage(type, random, 3);
       const alone = codec.encode(message);
@@ -69,7 +69,7 @@ describe('against protobufjs', () => {
       expect(codec.decode(out, 5, 5 + size)).toEqual(message);
     });
 
-    test(`${name} has the defaults of an empty input`, () => {
+    test(`${name} decodes empty input to the defaults`, () => {
       const codec = CODECS.get(name) as Codec<Values>;
       expect(codec.create()).toEqual(codec.decode(new Uint8Array(0)));
       expect(codec.encode(codec.create())).toHaveLength(0);
@@ -77,7 +77,7 @@ describe('against protobufjs', () => {
   }
 });
 
-test('every method of the services carries the codecs of its request and response', () => {
+test('every method has the codecs of its request and response types', () => {
   const services = loadReflection();
   for (const method of wire.METHODS) {
     const theirs = services.lookupService(method.service).methods[method.name];
@@ -93,7 +93,7 @@ test('every method of the services carries the codecs of its request and respons
   expect(wire.METHODS_BY_HTTP_PATH.get('/v3/kv/lease/revoke')).toBe(wire.LeaseService.leaseRevoke);
 });
 
-test('the generated code is what the .proto files say', () => {
+test('the generated code is up to date', () => {
   const generator = join(__dirname, '../../../../tools/codegen/main.mjs');
   expect(() => execFileSync(process.execPath, [generator, '--check'])).not.toThrow();
 });

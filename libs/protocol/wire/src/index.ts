@@ -1,7 +1,4 @@
-/**
- * Every byte that leaves a process: etcd's messages and services, Raft's messages, link frames.
- * Start at README.md.
- */
+/** Wire formats: etcd's messages and services, Raft messages and link frames. */
 export { allocate, copyOf } from './protobuf/allocate.js';
 export { Permission, PermissionType, Role, User, UserAddOptions } from './generated/auth.js';
 export {

@@ -21,7 +21,7 @@ const HEADER = RequestHeader.create({
 });
 const PUT = PutRequest.create({ key: Uint8Array.of(1), value: new Uint8Array(3000) });
 
-test('the request rides unchanged, and the whole message reads as protobuf has it', () => {
+test('preserves the request bytes and produces a valid InternalRaftRequest', () => {
   const body = PutRequest.encode(PUT);
   const bytes = encodeInternalRaftRequest(HEADER, RequestField.PUT, body);
   const view = decodeInternalRaftRequest(bytes);
@@ -31,7 +31,7 @@ test('the request rides unchanged, and the whole message reads as protobuf has i
   );
 });
 
-test('a message written by the generated codec is read by the lazy decoder', () => {
+test('decodes a message from the generated codec', () => {
   const request = InternalRaftRequest.create({ header: HEADER, sessionOpen: { session: 5n } });
   const view = decodeInternalRaftRequest(InternalRaftRequest.encode(request));
   expect(view.header).toEqual(HEADER);
@@ -47,7 +47,7 @@ test('every request of InternalRaftRequest has its number in RequestField', () =
   expect(Object.fromEntries(theirs)).toEqual(RequestField);
 });
 
-test('an entry without header or request has defaults; an empty request is a request', () => {
+test('decodes a missing header as defaults and accepts an empty request', () => {
   const none = decodeInternalRaftRequest(new Uint8Array(0));
   expect(none).toEqual({ header: RequestHeader.create(), field: 0, body: new Uint8Array(0) });
   const empty = encodeInternalRaftRequest(HEADER, RequestField.TXN, new Uint8Array(0));
@@ -56,7 +56,7 @@ test('an entry without header or request has defaults; an empty request is a req
   expect(decodeInternalRaftRequest(withId).field).toBe(RequestField.PUT);
 });
 
-test('two requests, a request of another wire type, and cut input are refused', () => {
+test('rejects two requests, a wrong wire type and truncated input', () => {
   const two = InternalRaftRequest.encode(
     InternalRaftRequest.create({ put: PUT, sessionClose: { session: 1n } }),
   );
@@ -67,7 +67,7 @@ test('two requests, a request of another wire type, and cut input are refused', 
   expect(() => decodeInternalRaftRequest(good.subarray(0, good.length - 1))).toThrow(DecodeError);
 });
 
-test('messages cut from one slab do not touch each other', () => {
+test('messages allocated from one slab do not overlap', () => {
   const messages = Array.from({ length: 300 }, (_, i) => new Uint8Array(100).fill(i));
   const encoded = messages.map((key) => PutRequest.encode(PutRequest.create({ key })));
   encoded.forEach((bytes, i) => expect(PutRequest.decode(bytes).key).toEqual(messages[i]));

@@ -12,15 +12,15 @@ import { Reader } from './protobuf/reader.js';
 import { sizeUint32, writeUint32 } from './protobuf/writer.js';
 
 /**
- * `InternalRaftRequest` on the hot path: a log entry's payload is the client's own request bytes
- * behind a header, so nothing is encoded twice and decoding stops at the field that is asked for.
+ * A fast codec for `InternalRaftRequest`. A log entry holds a header and the client's original
+ * request bytes, so the request is never encoded again:
  *
- *     field 100 (header) | field n (request, unchanged bytes)
+ *   field 100 (header) | field n (request, unchanged)
  *
- * Any protobuf decoder of the whole `InternalRaftRequest` reads the same message.
+ * The result is a valid protobuf encoding of `InternalRaftRequest`.
  */
 
-/** Field numbers of the requests within `InternalRaftRequest`. From 20000 on: our own. */
+/** Field numbers in `InternalRaftRequest`. Numbers from 20000 are Conclave's extensions. */
 export const RequestField = {
   V2: 2,
   RANGE: 3,
@@ -69,14 +69,14 @@ const FIELD_MAX = 0x1fff_ffff;
 
 /** `field` is 0 when the entry holds no request. */
 export interface InternalRequestView {
-  /** Never null: proto3's defaults when the entry has none. */
+  /** Has default values if the entry has no header. */
   readonly header: RequestHeader;
   readonly field: number;
-  /** The request's own bytes: a view of the input. */
+  /** The encoded request, as a view of the input. */
   readonly body: Uint8Array;
 }
 
-/** The entry's data: header and request bytes in one new array. */
+/** Returns a log entry's data, with a copy of `body`. */
 export function encodeInternalRaftRequest(
   header: RequestHeader,
   field: number,
@@ -96,8 +96,8 @@ export function encodeInternalRaftRequest(
 }
 
 /**
- * The header, and the one request as bytes. A request given in two pieces (which protobuf would
- * merge) is refused, and so are two requests: nobody writes such an entry. Throws `DecodeError`.
+ * Decodes the header and locates the request. Throws `DecodeError` if there are two request fields,
+ * even of the same type, because no member writes such an entry.
  */
 export function decodeInternalRaftRequest(bytes: Uint8Array): InternalRequestView {
   const r = new Reader(bytes, 0, bytes.length);

@@ -1,7 +1,7 @@
 /**
- * What is said of each RPC: what kind of call it is, where a router may send it and how often, and what right
- * its caller needs. Names alone, no codecs: who reads only this, as a client in a browser does, does not
- * carry the code of all messages. `METHOD_ROWS` joins it with the methods themselves.
+ * Declares how each RPC is routed, retried and authorized. This file imports no codecs, so that
+ * browser bundles can use it without including every message. `METHOD_ROWS` combines it with the
+ * method descriptors.
  */
 import type {
   AuthService,
@@ -22,40 +22,41 @@ import type {
 } from './generated/services.js';
 import type { MethodDescriptor } from './protobuf/codec.js';
 
-/** Which messages go each way. The two with many both ways are resumed each in its own manner. */
+/** The message pattern of an RPC. The two bidirectional streams are resumed differently. */
 export type MethodShape = 'unary' | 'server-stream' | 'watch' | 'keepalive';
 
-/** `stream`: lives until its client ends it, for days perhaps; it is neither timed nor traced. */
+/** A `stream` stays open until the client closes it, and is neither timed nor traced. */
 export type MethodKind = 'read' | 'write' | 'stream';
 
 /**
- * When a call whose answer is missing may be sent again.
- *
- * - `always`: it changes nothing, or doing it twice is doing it once.
- * - `session`: it changes the store through the log; under the same (session, sequence) it does so once.
- * - `unsent`: it changes something that no session guards; only if the first try never left.
+ * When a call that received no response may be retried.
+ * - `always`: the call is read-only or idempotent.
+ * - `session`: the write is deduplicated by its session and sequence number.
+ * - `unsent`: the write is not deduplicated, so it may be retried only if it was never sent.
  */
 export type MethodRepeat = 'always' | 'session' | 'unsent';
 
 /**
- * Who may answer. `leader`: the leader, else a member that knows one. `voter`: a voting member that knows one,
- * the leader if others are no better. `any`: whoever is reachable. `seen`: whoever is reachable and has what
- * clients have seen. `here`: the process that was asked, itself.
+ * Which member may serve the call.
+ * - `leader`: the leader, or else a member that has a leader.
+ * - `voter`: a voting member that has a leader, preferably the leader itself.
+ * - `any`: any reachable member.
+ * - `seen`: any reachable member that has the newest revision returned to clients.
+ * - `here`: the process that received the call.
  */
 export type MethodTarget = 'leader' | 'voter' | 'any' | 'seen' | 'here';
 
 /**
- * What a caller must be allowed while authentication is on.
- *
- * - `open`: nothing; no token is looked at.
- * - `optional`: no credentials are required, but a token that is sent must be valid.
+ * The permission that a caller needs while authentication is enabled.
+ * - `open`: none, and a token is ignored.
+ * - `optional`: none, but a token that is sent must be valid.
  * - `user`: any valid user.
- * - `keys`: a valid user, with rights on every key that the request reads or writes, be it through a lease,
- *   a nested transaction or a previous value.
- * - `admin`: role `root`.
- * - `self-or-admin`: any user about themselves or a role they hold, else `admin`.
- * - `user-or-admin`: any user to look, `admin` to change (Alarm).
- * - `inside`: no client at all. Only members and gateways call it, by links of their own.
+ * - `keys`: a user with permission for every key that the request reads or writes, including
+ *   through a lease, a nested transaction or a previous value.
+ * - `admin`: the `root` role.
+ * - `self-or-admin`: a user for their own account or roles, and otherwise `admin`.
+ * - `user-or-admin`: any user to read, and `admin` to make changes (Alarm).
+ * - `inside`: no client. Only members and gateways may call it, over their links.
  */
 export type MethodRight =
   | 'open'
@@ -67,7 +68,7 @@ export type MethodRight =
   | 'user-or-admin'
   | 'inside';
 
-/** How a call is carried. Few objects, shared by many methods. */
+/** How a call is routed and retried. Methods share the instances in `MethodRules`. */
 export interface MethodRule {
   readonly shape: MethodShape;
   readonly kind: MethodKind;
@@ -84,7 +85,6 @@ function rule(
   return Object.freeze({ shape, kind, repeat, target });
 }
 
-/** The rules there are. */
 export const MethodRules = {
   READ: rule('unary', 'read', 'always', 'leader'),
   READ_KEYS: rule('unary', 'read', 'always', 'voter'),
@@ -123,14 +123,14 @@ const {
 
 export type MethodSaid = readonly [rule: MethodRule, right: MethodRight, onLearner?: 'on learner'];
 
-/** A method too few or too many does not compile. */
+/** Makes a missing or unknown method a compile error. */
 function saidOf<Service>(
   table: Readonly<Record<keyof Service, MethodSaid>>,
 ): Readonly<Record<string, MethodSaid>> {
   return table;
 }
 
-/** By full name of the service. */
+/** Keyed by the full service name. */
 export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, MethodSaid>>>> = {
   'etcdserverpb.KV': saidOf<typeof KvService>({
     range: [READ_KEYS, 'keys', 'on learner'],
@@ -233,7 +233,7 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
   }),
 };
 
-/** A call whose answer is missing may be sent again: doing it twice is doing it once, or nothing. */
+/** Reports whether a call is read-only or idempotent, and can therefore always be retried. */
 export function isRepeatable(method: Pick<MethodDescriptor, 'service' | 'name'>): boolean {
   const { service, name } = method;
   const said = METHOD_TABLE[service]?.[`${name.charAt(0).toLowerCase()}${name.slice(1)}`];

@@ -11,15 +11,15 @@ test('every method of every service has one row', () => {
   expect(METHOD_ROWS_BY_PATH.size).toBe(METHOD_ROWS.length);
 });
 
-test.each(METHOD_ROWS)('$path is carried as its messages go', (row) => {
+test.each(METHOD_ROWS)('the shape of $path matches its streaming flags', (row) => {
   const { shape, kind, repeat } = row.rule;
   const isStream = { unary: '', 'server-stream': 's', watch: 'cs', keepalive: 'cs' }[shape];
   expect(isStream).toBe(`${row.clientStreaming ? 'c' : ''}${row.serverStreaming ? 's' : ''}`);
-  // Who may repeat a write needs a reason, and a read none.
+  // Only writes can be unsafe to retry.
   if (kind !== 'write') expect(repeat).toBe('always');
 });
 
-test.each(METHOD_ROWS)('$path is repeated as its row says, by its name alone', (row) => {
+test.each(METHOD_ROWS)('isRepeatable agrees with the row of $path', (row) => {
   const { service, name } = row;
   expect(isRepeatable({ service, name })).toBe(row.rule.repeat === 'always');
 });
@@ -28,7 +28,7 @@ function paths(choose: (row: MethodRow) => boolean): string[] {
   return METHOD_ROWS.filter(choose).map((row) => row.path);
 }
 
-test('what is open to everybody, and what no client may call, is this and no more', () => {
+test('only the expected methods are public or internal', () => {
   expect(paths((row) => row.right === 'open')).toEqual([
     '/etcdserverpb.Auth/Authenticate',
     '/grpc.health.v1.Health/Check',
@@ -45,7 +45,7 @@ test('what is open to everybody, and what no client may call, is this and no mor
   ]);
 });
 
-test('a write needs more than a name, but for a lease, which holds no key yet', () => {
+test('LeaseGrant is the only write that any user may perform', () => {
   const weak = paths((row) => row.rule.kind === 'write' && row.right === 'user');
   expect(weak).toEqual(['/etcdserverpb.Lease/LeaseGrant']);
 });

@@ -1,10 +1,9 @@
 /**
- * The one table of what a member serves: for each RPC what kind of call it is, where a router may send it
- * and how often, what right its caller needs, and how it is counted.
+ * The table of all RPCs, with their routing rule, required permission and metric labels.
  *
- * Each part of the program reads its column here and has no list of its own, so an RPC is never forgotten
- * by one of them, nor open because nobody thought of it: a method of the generated services without a
- * row does not compile. How a row is answered stands in room `api`.
+ * Other packages read this table instead of keeping their own lists. A method without a row does
+ * not compile, so an RPC cannot be left unprotected by omission. The handlers are in the `api`
+ * package.
  */
 import {
   AuthService,
@@ -32,12 +31,12 @@ import {
 } from './method-table.js';
 
 export interface MethodRow extends MethodDescriptor {
-  /** For any request. What Range, Txn and others are asked may allow more: room `router` looks into it. */
+  /** The rule that holds for any request. The router may relax it after inspecting a request. */
   readonly rule: MethodRule;
   readonly right: MethodRight;
-  /** A learner answers it, too. (Of Range only a serializable one: the request decides.) */
+  /** Whether a learner serves the method. For Range, this applies only to serializable requests. */
   readonly onLearner: boolean;
-  /** Frozen and made once: a series is found by their identity. */
+  /** Frozen and created once, because metric series are looked up by object identity. */
   readonly labels: Readonly<Record<'grpc_method' | 'grpc_service' | 'grpc_type', string>>;
 }
 

@@ -34,7 +34,7 @@ function problem(run: () => unknown): string {
 
 const MINUS_ONE = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01];
 
-describe('tolerated as etcd tolerates it', () => {
+describe('input that etcd accepts', () => {
   test('unknown fields of every wire type are skipped', () => {
     const input = bytes(
       [0x98, 0x06, 0x05],
@@ -46,14 +46,14 @@ describe('tolerated as etcd tolerates it', () => {
     expect(PutRequest.decode(input)).toEqual(PutRequest.create({ key: bytes(0x6b) }));
   });
 
-  test('unknown groups are skipped with all they hold, nested ones too', () => {
+  test('unknown groups are skipped, including nested groups', () => {
     const inner = [0x9b, 0x06, 0x0a, 1, 7, 0x1b, 0x08, 5, 0x1c, 0x9c, 0x06];
     expect(PutRequest.decode(bytes(inner, 0x0a, 1, 0x6b)).key).toEqual(bytes(0x6b));
     const deep = [...Array(50_000).fill(0x7b), ...Array(50_000).fill(0x7c)];
     expect(PutRequest.decode(bytes(deep, 0x0a, 1, 0x6b)).key).toEqual(bytes(0x6b));
   });
 
-  test('the last of a singular field wins, sub-messages are merged, oneofs replaced', () => {
+  test('the last scalar wins, nested messages are merged and oneofs are replaced', () => {
     expect(PutRequest.decode(bytes(0x0a, 1, 1, 0x0a, 1, 2)).key).toEqual(bytes(2));
     const event = Event.decode(bytes([0x12, 3, 0x0a, 1, 9], [0x12, 2, 0x18, 7]));
     expect(event.kv).toEqual(KeyValue.create({ key: bytes(9), modRevision: 7 }));
@@ -64,13 +64,13 @@ describe('tolerated as etcd tolerates it', () => {
     expect(other.request).toEqual({ $case: 'requestRange', requestRange: RangeRequest.create() });
   });
 
-  test('repeated scalars are read packed, apart, and mixed', () => {
+  test('repeated scalars may be packed, unpacked or mixed', () => {
     expect(WatchCreateRequest.decode(bytes(0x28, 1, 0x2a, 2, 0, 1, 0x28, 9)).filters).toEqual([
       1, 0, 1, 9,
     ]);
   });
 
-  test('unknown enum values are kept and written back, negative ones too', () => {
+  test('unknown enum values are preserved, including negative ones', () => {
     const range = RangeRequest.decode(bytes(0x28, 77, [0x30, ...MINUS_ONE]));
     expect([range.sortOrder, range.sortTarget]).toEqual([77, -1]);
     expect(RangeRequest.decode(RangeRequest.encode(range))).toEqual(range);
@@ -83,7 +83,7 @@ describe('tolerated as etcd tolerates it', () => {
     expect(RangeRequest.decode(bytes(0x18, tenth)).limit).toBe(-1);
   });
 
-  test('int64 counters are clamped to the safe integers, ids keep 64 bits', () => {
+  test('counters are clamped to safe integers and IDs keep 64 bits', () => {
     const max = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f];
     const min = [0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x01];
     expect(RangeRequest.decode(bytes(0x20, max)).revision).toBe(Number.MAX_SAFE_INTEGER);
@@ -123,7 +123,7 @@ describe('tolerated as etcd tolerates it', () => {
     }
   });
 
-  test('an answer of etcd 3.4.23 is written back byte for byte', () => {
+  test('a response from etcd 3.4.23 is re-encoded byte for byte', () => {
     const hex =
       '0a1a08b298eaf1948386fccd0110cdd2918bd2b881cf8e011806200212090a016110031803200112090a016210' +
       '041804200112090a016310051805200112090a016410061806200112090a016b1002180220012005';
@@ -138,7 +138,7 @@ describe('tolerated as etcd tolerates it', () => {
     expect(header.username).toBe('a\ufffdb');
   });
 
-  test('decoded bytes are plain views of the input, also of a Buffer', () => {
+  test('decoded bytes are plain views, even if the input is a Buffer', () => {
     const input = Buffer.from([0xee, 0x0a, 2, 1, 2, 0x12, 0]);
     const put = PutRequest.decode(input, 1);
     expect(put.key.constructor).toBe(Uint8Array);
@@ -148,7 +148,7 @@ describe('tolerated as etcd tolerates it', () => {
   });
 });
 
-describe('refused with a DecodeError and the text of etcd', () => {
+describe("input that is rejected with etcd's error message", () => {
   const eof = 'unexpected EOF';
   const cases: [string, Uint8Array, string][] = [
     ['a truncated tag', bytes(0x80), eof],
@@ -180,7 +180,7 @@ describe('refused with a DecodeError and the text of etcd', () => {
     expect(problem(() => PutRequest.decode(input))).toBe(text);
   });
 
-  test('a field that reaches over the end of its own sub-message', () => {
+  test('a field that extends past the end of its nested message', () => {
     const input = bytes(0x12, 2, 0x0a, 1, 0x0a, 0);
     expect(problem(() => Event.decode(input))).toBe(eof);
   });
@@ -191,7 +191,7 @@ describe('refused with a DecodeError and the text of etcd', () => {
   });
 });
 
-/** TxnRequest.success[0].request_txn, `depth` times, around an empty one. */
+/** Encodes an empty transaction nested `depth` times in `success[0]`. */
 function nestedTxn(depth: number): Uint8Array {
   const heads: number[][] = [];
   let size = 0;
@@ -209,8 +209,8 @@ function nestedTxn(depth: number): Uint8Array {
   return bytes(...heads.reverse());
 }
 
-describe('transactions within transactions', () => {
-  test('1,000 deep are read, measured and written again', () => {
+describe('nested transactions', () => {
+  test('round-trips a depth of 1,000', () => {
     const input = nestedTxn(1_000);
     const txn = TxnRequest.decode(input);
     expect(TxnRequest.encode(txn)).toEqual(input);
@@ -218,7 +218,7 @@ describe('transactions within transactions', () => {
     expect(InternalRaftRequest.decode(entry).txn).not.toBeNull();
   });
 
-  test('1,051 deep are refused, and so is any depth beyond', () => {
+  test('rejects a depth of 1,051 or more', () => {
     expect(problem(() => TxnRequest.decode(nestedTxn(1_051)))).toBe(
       'proto: messages nested too deeply',
     );
@@ -228,7 +228,7 @@ describe('transactions within transactions', () => {
   });
 });
 
-test('mutated input of any kind is read or refused with a DecodeError, nothing else', () => {
+test('throws only DecodeError for mutated input', () => {
   const seed = seedOf(process.env);
   const random = new Random(seed);
   const header = ResponseHeader.create({ clusterId: 2n ** 63n, memberId: 5n, revision: 12 });

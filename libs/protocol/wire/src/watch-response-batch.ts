@@ -1,18 +1,18 @@
 /**
- * Responses for many watchers, put together in one place and handed on stream by stream: with very
- * many of them an object for each costs more than its bytes.
+ * Encodes watch responses for many watchers into one buffer per stream. With a large fan-out,
+ * allocating an object per response costs more than copying its bytes.
  */
 import { MESSAGE_HEAD_BYTES, assertLe, putMessageHead } from '@conclave/base';
 import { WatchResponse } from './generated/rpc.js';
 
-/** What is handed on at once; below what a client's stream takes before it is asked to wait. */
+/** The batch size, which is below the amount at which a stream applies backpressure. */
 const PIECE_BYTES = 64 * 1024;
-/** Of the events in a response that may be put here. */
+/** The size limit for the events of a batched response. */
 export const ALIKE_BYTES_MAX = 16 * 1024;
 /** Field 2, a varint. */
 const TAG_WATCH_ID = 0x10;
 
-/** Takes `count` responses at once, as `sendFramed` of `base` does; they are its own. */
+/** Receives `count` gRPC-framed responses and takes ownership of the buffer. */
 export interface ManyResponses {
   sendMany(framed: Uint8Array, count: number): void;
 }
@@ -24,11 +24,11 @@ export class WatchResponseBatch {
   #to: ManyResponses | null = null;
 
   /**
-   * `header` and `events` as they stand in a response, the latter up to `ALIKE_BYTES_MAX`. It
-   * leaves at the latest with `flush`.
+   * Appends a response, which is sent no later than the next `flush`. `header` and `events` are
+   * encoded fields of a WatchResponse.
    */
   add(to: ManyResponses, header: Uint8Array, id: number, events: Uint8Array): void {
-    assertLe(events.length, ALIKE_BYTES_MAX, 'large events go by themselves');
+    assertLe(events.length, ALIKE_BYTES_MAX, 'size of batched events');
     const size = header.length + idSize(id) + events.length;
     if (to !== this.#to || this.#at + MESSAGE_HEAD_BYTES + size > PIECE_BYTES) this.flush();
     this.#to = to;
@@ -44,7 +44,7 @@ export class WatchResponseBatch {
   flush(): void {
     const to = this.#to;
     if (to === null) return;
-    // A copy, for a client that reads slowly must not hold the room of all.
+    // Copy, because the buffer is reused while a slow client may retain the batch.
     const framed = this.#bytes.slice(0, this.#at);
     const count = this.#count;
     this.#to = null;
@@ -54,10 +54,10 @@ export class WatchResponseBatch {
   }
 }
 
-/** Ids below are written without an array for each; others are a client's own fancy. */
+/** Smaller IDs are encoded without allocation. Only client-chosen IDs are larger. */
 const SHORT_ID_MAX = 2 ** 28;
 
-/** Of the field; 0 is left out. */
+/** Returns the size of the ID field, which is omitted for 0. */
 function idSize(id: number): number {
   if (id === 0) return 0;
   if (id < 0 || id >= SHORT_ID_MAX) return longId(id).length;

@@ -2,15 +2,15 @@ import { EMPTY_BYTES, NUMBER_MAX, decodeUtf8 } from '@conclave/base';
 import { failDecode } from '../protobuf/decode-error.js';
 
 /**
- * Reads our own formats (Raft frames, link frames, records), strictly: a number out of range, an
- * end too early and bytes left over are each a `DecodeError`. Nothing is trusted and nothing allocated
- * ahead of the bytes that prove it.
+ * A strict reader for Conclave's own formats (Raft frames, link frames and log records). A value
+ * out of range, truncated input and trailing bytes each throw `DecodeError`. Lengths and counts are
+ * checked against the input before anything is allocated.
  */
 export class ByteReader {
   readonly bytes: Uint8Array;
   pos: number;
   end: number;
-  /** What is being read, for error texts. */
+  /** The name of the format, for error messages. */
   readonly what: string;
 
   /** Reads `bytes[lo, hi)`. */
@@ -30,7 +30,7 @@ export class ByteReader {
     return failDecode(`${this.what}: ${problem}`);
   }
 
-  /** The first byte of every format. */
+  /** Reads and checks the format version, which is the first byte of every format. */
   format(known: number): void {
     const format = this.u8();
     if (format !== known) this.fail(`unsupported format ${format} (expected ${known})`);
@@ -41,7 +41,7 @@ export class ByteReader {
     return this.bytes[this.pos++] as number;
   }
 
-  /** A byte that is below `limit`. */
+  /** Reads a byte that must be less than `limit`. */
   u8Below(limit: number, name: string): number {
     const value = this.u8();
     if (value >= limit) this.fail(`unknown ${name} ${value}`);
@@ -65,14 +65,14 @@ export class ByteReader {
     );
   }
 
-  /** An id: 64 bits, little-endian, unsigned. */
+  /** Unsigned and little-endian. */
   u64(): bigint {
     const low = this.u32();
     const high = this.u32();
     return high === 0 ? BigInt(low) : (BigInt(high) << 32n) | BigInt(low);
   }
 
-  /** A varint in [0, max], `max` being a safe integer; overlong forms are refused. */
+  /** Reads a varint in [0, max] and rejects overlong encodings. `max` must be a safe integer. */
   number(max: number = NUMBER_MAX): number {
     let value = 0;
     let factor = 1;
@@ -89,33 +89,33 @@ export class ByteReader {
     return this.fail(`number exceeds ${max}`);
   }
 
-  /** A view of the next `length` bytes. */
+  /** Returns a view of the next `length` bytes. */
   raw(length: number): Uint8Array {
     if (length === 0) return EMPTY_BYTES;
     const at = this.#take(length);
     return new Uint8Array(this.bytes.buffer, this.bytes.byteOffset + at, length);
   }
 
-  /** A length of at most `max`, and a view of as many bytes. */
+  /** Returns a view of a length-prefixed field of at most `max` bytes. */
   view(max: number): Uint8Array {
     return this.raw(this.#length(max));
   }
 
-  /** A text of at most `max` bytes. */
+  /** Reads a length-prefixed UTF-8 string of at most `max` bytes. */
   string(max: number): string {
     const length = this.#length(max);
     const at = this.#take(length);
     return decodeUtf8(this.bytes, at, at + length);
   }
 
-  /** How many of something follow, each of which takes at least `bytesMin` bytes. */
+  /** Reads an element count, and checks that the input has `bytesMin` bytes for each element. */
   count(max: number, bytesMin: number): number {
     const count = this.number(max);
     if (count * bytesMin > this.left) this.fail('count exceeds the remaining input');
     return count;
   }
 
-  /** Everything must have been read. */
+  /** Throws if any input remains. */
   finish(): void {
     if (this.pos !== this.end) this.fail(`${this.end - this.pos} trailing bytes`);
   }

@@ -1,8 +1,8 @@
 import { NUMBER_MAX, assert, utf8Length, writeUtf8 } from '@conclave/base';
 
-/** The pieces our own formats are written with; the counterpart of `ByteReader`. */
+/** Writers for Conclave's own formats. `ByteReader` is the counterpart. */
 
-/** Bytes of a varint for a safe integer >= 0. */
+/** Returns the size of a non-negative safe integer as a varint. */
 export function sizeOfNumber(value: number): number {
   let n = 1;
   while (value >= 0x80) {
@@ -14,7 +14,7 @@ export function sizeOfNumber(value: number): number {
 
 /** Writes a safe integer >= 0 as a varint and returns the end offset. */
 export function putNumber(value: number, out: Uint8Array, at: number): number {
-  assert(value >= 0 && value <= NUMBER_MAX, 'a number in our formats is a safe integer >= 0');
+  assert(value >= 0 && value <= NUMBER_MAX, 'a varint is a non-negative safe integer');
   while (value > 0x7fff_ffff) {
     out[at++] = (value % 0x80) | 0x80;
     value = Math.floor(value / 0x80);
@@ -36,16 +36,13 @@ export function putU32(value: number, out: Uint8Array, at: number): number {
   return at + 4;
 }
 
-/** Little-endian; of a negative id the lower 64 bits of two's complement. */
+/** Little-endian. A negative value is written in two's complement. */
 export function putU64(value: bigint, out: Uint8Array, at: number): number {
   putU32(Number(BigInt.asUintN(32, value)), out, at);
   return putU32(Number(BigInt.asUintN(32, value >> 32n)), out, at + 4);
 }
 
-/**
- * Grows as needed. Give it a good guess and it allocates once.
- * Invariant: at <= out.length; bytes [0, at) are written.
- */
+/** A growable buffer. It allocates only once if the initial size is sufficient. */
 export class ByteWriter {
   #out: Uint8Array;
   #at = 0;
@@ -94,17 +91,17 @@ export class ByteWriter {
     this.#at = writeUtf8(text, this.#room(length), this.#at);
   }
 
-  /** The array to write `size` bytes into, from `length` on; then tell `advance` the end offset. */
+  /** Returns the buffer with space for `size` bytes at `length`. Call `advance` after writing. */
   reserve(size: number): Uint8Array {
     return this.#room(size);
   }
 
   advance(end: number): void {
-    assert(end >= this.#at && end <= this.#out.length, 'a piece stays in the room it asked for');
+    assert(end >= this.#at && end <= this.#out.length, 'a write stays within its reserved space');
     this.#at = end;
   }
 
-  /** What was written. The writer must not be used afterwards. */
+  /** Returns the written bytes. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#at === this.#out.length ? this.#out : this.#out.subarray(0, this.#at);
   }

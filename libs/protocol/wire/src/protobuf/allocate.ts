@@ -1,20 +1,19 @@
 /**
- * Arrays for encoded messages.
+ * Allocates buffers for encoded messages.
  *
- * Above 64 bytes a Uint8Array of its own costs some 350 ns, twice what writing a put takes, so small
- * messages are cut one after another from a slab, as Node's own Buffer does. This slab is the room's
- * only state that outlives a call; bytes once handed out are never touched again, so it cannot be
- * seen but by `.buffer`. A message that is kept keeps its slab: 16 KiB.
+ * A separate Uint8Array above 64 bytes costs about 350 ns, twice as much as encoding a put. Small
+ * messages are therefore carved from a slab, like Node.js's Buffer pool. Bytes are never reused, so
+ * the slab is observable only through `.buffer`. A retained message retains its 16 KiB slab.
  */
 const SLAB_BYTES = 16 * 1024;
 const FROM_SLAB_BYTES_MAX = 2 * 1024;
-/** V8 keeps these on its own heap: cheaper than a view. */
+/** V8 allocates arrays up to this size on its heap, which is cheaper than a view. */
 const ON_HEAP_BYTES_MAX = 64;
 
 let slab = new ArrayBuffer(SLAB_BYTES);
 let used = 0;
 
-/** `size` zeroed bytes that belong to the caller. */
+/** Returns `size` zeroed bytes that the caller owns. */
 export function allocate(size: number): Uint8Array {
   if (size <= ON_HEAP_BYTES_MAX || size > FROM_SLAB_BYTES_MAX) return new Uint8Array(size);
   if (used + size > SLAB_BYTES) {
@@ -26,7 +25,7 @@ export function allocate(size: number): Uint8Array {
   return out;
 }
 
-/** Bytes of their own, for whoever keeps a small piece of something large. */
+/** Copies `bytes`, so that retaining them does not retain a large underlying buffer. */
 export function copyOf(bytes: Uint8Array): Uint8Array {
   const out = allocate(bytes.length);
   out.set(bytes);

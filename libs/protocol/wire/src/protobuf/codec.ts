@@ -1,21 +1,19 @@
 /**
- * What the generated code offers for each message.
+ * The interface of a generated message codec.
  *
- * Encoded size is known before a byte is written, so a message is written once, into an array of
- * exactly its length. Decoded `bytes` fields are views into the input: no copy, but the view keeps
- * the whole input alive, and the input must not change afterwards.
+ * Encoding computes the size first and writes the message once. Decoded `bytes` fields are views:
+ * they keep the input alive, and the input must not be modified afterwards.
  */
 export interface Codec<T> {
   /** Full protobuf name, e.g. `etcdserverpb.PutRequest`. */
   readonly typeName: string;
-  /** A message with proto3's defaults, overridden by what is given. */
+  /** Returns a message with proto3 defaults for the missing fields. */
   create(fields?: Partial<T>): T;
-  /** The number of bytes `write` writes. */
   sizeOf(message: T): number;
-  /** Writes into `out` from `at`, returns the end offset. `out` must have room. */
+  /** Writes at offset `at` and returns the end offset. `out` must have `sizeOf` bytes free. */
   write(message: T, out: Uint8Array, at: number): number;
   encode(message: T): Uint8Array;
-  /** Decodes `bytes[lo, hi)`. Throws `DecodeError`, nothing else. */
+  /** Decodes `bytes[lo, hi)`. Throws only `DecodeError`. */
   decode(bytes: Uint8Array, lo?: number, hi?: number): T;
 }
 
@@ -30,6 +28,6 @@ export interface MethodDescriptor<Request = unknown, Response = unknown> {
   readonly response: Codec<Response>;
   readonly clientStreaming: boolean;
   readonly serverStreaming: boolean;
-  /** Paths of the JSON gateway: POST with the whole message as body. Empty: gRPC only. */
+  /** The JSON gateway's POST paths for this method. Empty if it is available only over gRPC. */
   readonly httpPaths: readonly string[];
 }

@@ -1,11 +1,12 @@
 /**
- * Codecs made of a line of text each, for bundles that must be small: a browser loads an eighth of what the
- * generated code weighs. They write the same bytes and read the same messages; only the program is slower.
+ * Table-driven codecs for browser bundles. They are compatible with the generated codecs, slower,
+ * and an eighth of the size.
  *
- * A field is `name@oneof:kind*?number`, where only name, kind and number must be there:
+ * A schema is a list of fields of the form `name@oneof:kind*?number`. `@oneof`, `*` (repeated) and
+ * `?` (nullable) are optional. The kinds are:
  *
- *     b bytes   s string   o bool   i int32 and enums   u uint32   m message (the next of `refs`)
- *     n, N int64 and uint64 as numbers   l, L the same as bigints   * repeated   ? may be null
+ *   b bytes   s string   o bool   i int32 or enum   u uint32   m message (next in `refs`)
+ *   n, N int64 and uint64 as numbers   l, L int64 and uint64 as bigints
  */
 import { EMPTY_BYTES } from '@conclave/base';
 import { ByteWriter } from '../format/byte-writer.js';
@@ -29,13 +30,13 @@ const FIELD = /(\w+)(?:@(\w+))?:(\w)(\*?)(\??)(\d+)/g;
 const DEFAULTS: Values = { b: EMPTY_BYTES, s: '', o: false, m: null, l: 0n, L: 0n };
 const NOTHING = (): readonly Compact[] => [];
 
-/** `refs`: the messages of fields of kind `m`, in their order. */
+/** `refs` returns the codecs of the `m` fields, in order. */
 export function compact(text: string, refs: () => readonly Compact[] = NOTHING): Compact {
   return new Compact(text, refs);
 }
 
 export class Compact implements Codec<Values> {
-  /** Not known here. */
+  /** Omitted to reduce the bundle size. */
   readonly typeName = '';
   readonly #text: string;
   readonly #refs: () => readonly Compact[];
@@ -48,7 +49,7 @@ export class Compact implements Codec<Values> {
     this.#refs = refs;
   }
 
-  /** Read with the first use: the messages may refer to each other. */
+  /** Parses the schema on first use, because messages may refer to each other. */
   #all(): readonly Field[] {
     if (this.#fields !== null) return this.#fields;
     const refs = this.#refs().values();
@@ -133,7 +134,7 @@ export class Compact implements Codec<Values> {
     else message[name] = value;
   }
 
-  /** Packed numbers, or a field that is not known. */
+  /** Handles packed numbers and unknown fields. */
   #other(r: Reader, tag: number, message: Values): void {
     const packed = this.#byTag.get(tag - 2);
     if (packed?.isRepeated !== true || hasLength(packed.kind)) {

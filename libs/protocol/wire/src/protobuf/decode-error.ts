@@ -1,10 +1,10 @@
 import { ConclaveError } from '@conclave/base';
 
 /**
- * The only thing a decoder of this room throws: bytes from outside that break their format.
+ * Thrown by every decoder in this package for malformed input.
  *
- * The texts of protobuf faults are those etcd's decoder uses, because they reach clients behind
- * `grpc: error unmarshalling request: `. Callers branch on the class or on `code`.
+ * Protobuf errors use the messages of etcd's decoder, because clients receive them after `grpc:
+ * error unmarshalling request: `. Match on the class or on `code`.
  */
 export class DecodeError extends ConclaveError<'decode'> {
   constructor(message: string) {
@@ -12,7 +12,7 @@ export class DecodeError extends ConclaveError<'decode'> {
   }
 }
 
-/** Throws; a function of its own keeps decoders small enough to be inlined. */
+/** A separate function keeps the decoders small enough to be inlined. */
 export function failDecode(message: string): never {
   throw new DecodeError(message);
 }

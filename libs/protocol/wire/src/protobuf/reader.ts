@@ -2,21 +2,22 @@ import { EMPTY_BYTES, decodeUtf8 } from '@conclave/base';
 import { failDecode } from './decode-error.js';
 
 /**
- * Reads protobuf's wire format, as tolerant as etcd's (gogo) decoder and no more.
+ * Reads the protobuf wire format, and accepts the same input as etcd's decoder (gogo).
  *
- * Tolerated: unknown fields, groups, overlong varints up to ten bytes, the upper bits of the tenth
- * byte, tags beyond 32 bits (cut), invalid UTF-8. Refused with a `DecodeError`: input that ends early, an
- * eleventh varint byte, negative lengths, field numbers below 1, a known field with another wire
- * type, a stray end of group, messages nested deeper than `MESSAGE_DEPTH_MAX`.
+ * Accepted: unknown fields, groups, overlong varints of up to ten bytes, excess bits in the tenth
+ * byte, tags above 32 bits (truncated) and invalid UTF-8.
  *
- * Invariant: pos <= end <= length of the input; within a sub-message `end` is that message's end.
+ * Rejected with `DecodeError`: truncated input, varints of more than ten bytes, negative lengths,
+ * field numbers below 1, a wrong wire type for a known field, an unmatched end of group, and
+ * nesting deeper than `MESSAGE_DEPTH_MAX`.
+ *
+ * Invariant: pos <= end <= input length. Inside a nested message, `end` is that message's end.
  */
 
 /**
- * Messages within messages. A transaction in a transaction costs two levels, so 1,000 of them fit.
- * Go's own limit is 10,000, which would overflow the stack of a JavaScript engine (1,000 nested
- * transactions take some 500 of Node's 984 KiB); etcd's limit of 128 operations a transaction stops
- * honest clients at a depth of 128.
+ * The nesting limit. A nested transaction uses two levels, so 1,000 of them fit, and they take
+ * about half of Node.js's default stack. Go's limit of 10,000 would overflow it. With etcd's
+ * default of 128 operations per transaction, valid requests are at most 128 deep.
  */
 export const MESSAGE_DEPTH_MAX = 2_100;
 
@@ -27,10 +28,10 @@ const NEGATIVE = 'proto: negative length found during unmarshaling';
 const TWO_32 = 0x1_0000_0000;
 const SAFE_HIGH = 0x1f_ffff;
 
-/** Scratch to join two halves into a bigint; never holds a value between two calls. */
+/** Scratch space for combining two halves into a bigint. */
 const JOIN = new DataView(new ArrayBuffer(8));
 
-/** Field number to Go's name of the field, for the text of a wrong wire type. */
+/** Maps field numbers to their Go names, for the wrong-wire-type error. */
 export type FieldNames = ReadonlyMap<number, string>;
 
 export class Reader {
@@ -38,7 +39,7 @@ export class Reader {
   pos: number;
   end: number;
   #depth = 0;
-  /** The halves of the varint last read by `#varint`. */
+  /** The halves of the last value that `#varint` read. */
   #low = 0;
   #high = 0;
 
@@ -50,7 +51,7 @@ export class Reader {
     this.end = hi;
   }
 
-  /** field number * 8 + wire type. */
+  /** Returns field number * 8 + wire type. */
   tag(): number {
     const pos = this.pos;
     const b = this.bytes[pos] as number;
@@ -76,7 +77,7 @@ export class Reader {
     return (this.#low | this.#high) !== 0;
   }
 
-  /** Also enums: any value is kept. */
+  /** Also reads enums, and preserves unknown values. */
   int32(): number {
     const pos = this.pos;
     if (pos < this.end) {
@@ -146,7 +147,7 @@ export class Reader {
     return JOIN.getBigUint64(0);
   }
 
-  /** A view, not a copy; always a plain Uint8Array, also when the input is a Buffer. */
+  /** Returns a view of the input as a plain Uint8Array, even if the input is a Buffer. */
   view(): Uint8Array {
     const length = this.length();
     if (length === 0) return EMPTY_BYTES;
@@ -163,7 +164,7 @@ export class Reader {
     return decodeUtf8(this.bytes, at, at + length);
   }
 
-  /** A length that lies within the message, checked. */
+  /** Reads a length and checks that it fits in the current message. */
   length(): number {
     const pos = this.pos;
     const end = this.end;
@@ -182,7 +183,7 @@ export class Reader {
     return low;
   }
 
-  /** Steps into a sub-message and answers the end to hand to `leave`. */
+  /** Enters a nested message. Pass the result to `leave`. */
   enter(): number {
     const length = this.length();
     if (++this.#depth > MESSAGE_DEPTH_MAX) failDecode('proto: messages nested too deeply');
@@ -196,7 +197,7 @@ export class Reader {
     this.end = outer;
   }
 
-  /** Handles a tag the message's own switch does not take: skips the field or refuses it. */
+  /** Skips an unknown field, or throws if the tag is invalid for this message. */
   other(tag: number, message: string, fields: FieldNames): void {
     const type = tag & 7;
     const field = (tag - type) / 8;
@@ -207,7 +208,7 @@ export class Reader {
     this.skip(type);
   }
 
-  /** Skips the value of a field of that wire type; a group with all it holds, no recursion. */
+  /** Skips a value of the given wire type. Groups are skipped without recursion. */
   skip(type: number): void {
     let depth = 0;
     for (;;) {

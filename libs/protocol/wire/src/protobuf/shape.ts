@@ -1,6 +1,6 @@
 /**
- * What a message looks like, for code that walks over fields by a table: the JSON gateway. Generated from
- * the same .proto files as the codecs, so the two cannot differ.
+ * Message schemas for table-driven code such as the JSON gateway. They are generated from the same
+ * .proto files as the codecs.
  */
 export type FieldKind =
   | 'bytes'
@@ -14,34 +14,33 @@ export type FieldKind =
   | 'message';
 
 export interface FieldShape {
-  /** As in the .proto file, e.g. `range_end`. */
+  /** The name in the .proto file, such as `range_end`. */
   readonly name: string;
-  /** As JSON has it, e.g. `rangeEnd`. */
+  /** The name in JSON, such as `rangeEnd`. */
   readonly jsonName: string;
-  /** Property of our object; within a oneof, property of its case. */
+  /** The property of the decoded message, or of the oneof case. */
   readonly property: string;
   readonly kind: FieldKind;
-  /** Full name of the enum or message; '' for everything else. */
+  /** The full name of the enum or message type, or ''. */
   readonly type: string;
   readonly isRepeated: boolean;
-  /** A 64-bit integer that is a `number` in our object; otherwise it is a `bigint`. */
+  /** Whether a 64-bit integer is decoded as a `number` instead of a `bigint`. */
   readonly isNumber: boolean;
-  /** Property of our object that holds the oneof this field is a case of. */
+  /** The property that holds this field's oneof, if any. */
   readonly oneof: string | null;
 }
 
 export interface MessageShape {
   /** Full protobuf name. */
   readonly typeName: string;
-  /** A message with proto3's defaults. */
+  /** Returns a message with proto3 defaults. */
   readonly create: () => object;
-  /** By ascending field number. */
+  /** Sorted by field number. */
   readonly fields: readonly FieldShape[];
 }
 
 export interface EnumShape {
   /** Full protobuf name, e.g. `etcdserverpb.RangeRequest.SortTarget`. */
   readonly typeName: string;
-  /** Name to number. */
   readonly values: Readonly<Record<string, number>>;
 }

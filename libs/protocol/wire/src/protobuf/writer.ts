@@ -1,18 +1,18 @@
 import { NUMBER_MAX, assert, utf8Length, writeUtf8 } from '@conclave/base';
 
 /**
- * The pieces the generated encoders are made of: `size*` tells how many bytes `write*` will write.
+ * Primitives for the generated encoders. Each `size*` function returns the number of bytes that the
+ * matching `write*` function writes.
  *
- * Numbers are safe integers; a negative one takes ten bytes, as protobuf has it. No bounds are
- * checked here: the caller made room by the size it asked for.
+ * Numbers must be safe integers, and a negative number takes ten bytes. The writers do not check
+ * bounds: the caller allocates the computed size.
  */
 
 const TWO_32 = 0x1_0000_0000;
 
-/** Scratch to split a bigint into halves; never holds a value between two calls. */
+/** Scratch space for splitting a bigint into halves. */
 const SPLIT = new DataView(new ArrayBuffer(8));
 
-/** Bytes of an unsigned 32-bit value as a varint. */
 export function sizeUint32(value: number): number {
   return value < 0x80
     ? 1
@@ -25,7 +25,7 @@ export function sizeUint32(value: number): number {
           : 5;
 }
 
-/** Also enums; a negative value is written as 64 bits. */
+/** Also used for enums. A negative value is sign-extended to 64 bits. */
 export function sizeInt32(value: number): number {
   return value < 0 ? 10 : sizeUint32(value);
 }
@@ -55,7 +55,7 @@ export function sizeBigint(value: bigint): number {
   return high < 0x8000_0000 ? 9 : 10;
 }
 
-/** A length and what it counts. */
+/** Includes the length prefix. */
 export function sizeBytes(value: Uint8Array): number {
   const n = value.length;
   return sizeUint32(n) + n;
@@ -66,7 +66,6 @@ export function sizeString(value: string): number {
   return sizeUint32(n) + n;
 }
 
-/** Writes an unsigned 32-bit value. */
 export function writeUint32(value: number, out: Uint8Array, at: number): number {
   while (value >= 0x80) {
     out[at++] = (value & 0x7f) | 0x80;
@@ -102,7 +101,7 @@ function writeHalves(low: number, high: number, out: Uint8Array, at: number): nu
   return writeUint32(low, out, at);
 }
 
-/** Below this length a loop beats `set`. */
+/** Up to this length, a loop is faster than `set`. */
 const COPY_LOOP_MAX = 24;
 
 export function writeBytes(value: Uint8Array, out: Uint8Array, at: number): number {
@@ -118,7 +117,7 @@ export function writeString(value: string, out: Uint8Array, at: number): number 
   return writeUtf8(value, out, writeUint32(utf8Length(value), out, at));
 }
 
-/** The payload of a packed repeated field, without its length. */
+/** Excludes the length prefix. */
 export function sizePackedInt32(values: readonly number[]): number {
   let n = 0;
   for (let i = 0; i < values.length; i++) n += sizeInt32(values[i] as number);
@@ -156,8 +155,8 @@ export function writePackedBigint(values: readonly bigint[], out: Uint8Array, at
 }
 
 /**
- * The sizes of sub-messages in the order they are written: measured once on the way down, read on
- * the way back, so that deep nesting costs no more than its bytes.
+ * The sizes of nested messages in the order in which they are written. Each is computed once, so
+ * encoding takes linear time at any depth.
  */
 export class Sizes {
   readonly #list: number[] = [];
@@ -167,7 +166,7 @@ export class Sizes {
     this.#list.push(size);
   }
 
-  /** Keeps a place for a size that is known only after those of its own sub-messages. */
+  /** Reserves a slot for a size that depends on the sizes of its nested messages. */
   reserve(): number {
     return this.#list.push(0) - 1;
   }
@@ -181,7 +180,7 @@ export class Sizes {
   }
 }
 
-/** What every generated encoder ends in. */
+/** Asserts that an encoder wrote exactly the size that it computed. */
 export function checkEnd(at: number, size: number): void {
   if (at !== size) assert(false, 'an encoder writes what it measured');
 }

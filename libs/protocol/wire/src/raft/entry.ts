@@ -3,23 +3,22 @@ import { putNumber, sizeOfNumber } from '../format/byte-writer.js';
 import { type Entry, EntryType } from './message.js';
 
 /**
- * One log entry as bytes: type (1 byte), term, index, data length (varints), data. The same bytes
- * stand in the log's records and in Raft frames, so they carry no format number of their own: that
- * of the record or frame governs.
+ * The encoding of a log entry: type (1 byte), then term, index and data length as varints, then the
+ * data. Log records and Raft frames both use it, and their format version covers it.
  */
 
-/** The largest data of one entry that is read back: 64 MiB. Proposals are bound far lower. */
+/** The largest entry that a decoder accepts. The limit on proposals is much lower. */
 export const ENTRY_DATA_BYTES_MAX = 64 * 1024 * 1024;
 
-/** The smallest entry: four bytes of head. */
+/** The size of an entry without data. */
 export const ENTRY_BYTES_MIN = 4;
 
-/** Bytes before the data, for those who write head and data apart (vectored). */
+/** Returns the size without the data, for vectored writes. */
 export function sizeOfEntryHead(entry: Entry): number {
   return 1 + sizeOfNumber(entry.term) + sizeOfNumber(entry.index) + sizeOfNumber(entry.data.length);
 }
 
-/** Writes everything but the data, which must follow; returns the end offset. */
+/** Writes everything except the data, and returns the end offset. */
 export function writeEntryHead(entry: Entry, out: Uint8Array, at: number): number {
   out[at++] = entry.type;
   at = putNumber(entry.term, out, at);
@@ -31,7 +30,7 @@ export function sizeOfEntry(entry: Entry): number {
   return sizeOfEntryHead(entry) + entry.data.length;
 }
 
-/** Writes head and data; returns the end offset. */
+/** Returns the end offset. */
 export function writeEntry(entry: Entry, out: Uint8Array, at: number): number {
   at = writeEntryHead(entry, out, at);
   out.set(entry.data, at);
@@ -44,7 +43,7 @@ export function encodeEntry(entry: Entry): Uint8Array {
   return out;
 }
 
-/** The next entry; its data is a view of the input. */
+/** The entry's data is a view of the input. */
 export function readEntry(r: ByteReader): Entry {
   const type = r.u8Below(EntryType.CONF_CHANGE + 1, 'entry type') as EntryType;
   const term = r.number();
@@ -52,7 +51,7 @@ export function readEntry(r: ByteReader): Entry {
   return { term, index, type, data: r.view(ENTRY_DATA_BYTES_MAX) };
 }
 
-/** The entry that `bytes[lo, hi)` holds, exactly. Its data is a view. Throws `DecodeError`. */
+/** Decodes exactly `bytes[lo, hi)`. The data is a view of the input. Throws `DecodeError`. */
 export function decodeEntry(bytes: Uint8Array, lo = 0, hi = bytes.length): Entry {
   const r = new ByteReader(bytes, 'entry', lo, hi);
   const entry = readEntry(r);

@@ -13,7 +13,7 @@ import {
 } from '../index.js';
 
 const HEAD = { clusterId: 2n ** 64n - 1n, from: 2n ** 63n, to: 1n };
-/** Bytes of head before the count. */
+/** The offset of the message count. */
 const HEAD_BYTES = 25;
 const FROM = 7;
 const TO = 9;
@@ -84,15 +84,15 @@ const EVERY_TYPE = Object.values(MessageType).map((type) =>
   }),
 );
 
-describe('a Raft frame', () => {
-  test('carries every type of message and fills in the slots it is given', () => {
+describe('Raft frames', () => {
+  test('round-trips every message type and fills in the given slots', () => {
     const bytes = encodeOne(...EVERY_TYPE);
     expect(decodeRaftFrameHead(bytes)).toEqual(HEAD);
     expect(decodeRaftFrame(bytes, FROM, TO)).toEqual(EVERY_TYPE);
     expect(decodeRaftFrame(bytes, 1, 2)[0]).toMatchObject({ from: 1, to: 2 });
   });
 
-  test('carries entries of any size, by copy', () => {
+  test('copies entries of any size', () => {
     const data = new Uint8Array(70_000).fill(1);
     const sent = append(4, 9, entry(3, 5, 0), { ...entry(9, 6), data, type: 1 });
     const bytes = encodeOne(sent);
@@ -102,7 +102,7 @@ describe('a Raft frame', () => {
     expect(got?.entries[0]).toEqual(entry(3, 5, 0));
   });
 
-  test('is closed before it exceeds 4 MiB, unless one message alone does', () => {
+  test('splits frames at 4 MiB unless a single message is larger', () => {
     const mib = 1024 * 1024;
     const messages = [5 * mib, 1, 2 * mib, 2 * mib, mib].map((size, i) =>
       append(i, 1, entry(1, i + 1, size)),
@@ -117,14 +117,14 @@ describe('a Raft frame', () => {
     expect(encodeRaftFrames(HEAD, [])).toEqual([]);
   });
 
-  test('of an unknown format is refused by name', () => {
+  test('rejects an unknown format', () => {
     const bytes = encodeOne(message({}));
     bytes[0] = 2;
     expect(refusal(bytes)).toBe('raft frame: unsupported format 2 (expected 1)');
     expect(() => decodeRaftFrameHead(bytes)).toThrow(DecodeError);
   });
 
-  test('with a number above 2^53 - 1 is refused', () => {
+  test('rejects a number above 2^53 - 1', () => {
     const bytes = [...encodeOne(message({ term: 5 }))];
     const at = HEAD_BYTES + 3;
     expect(bytes[at]).toBe(5);
@@ -138,7 +138,7 @@ describe('a Raft frame', () => {
     }
   });
 
-  test('with bytes left over, cut anywhere, or with a wrong count is refused', () => {
+  test('rejects trailing bytes, truncation and a wrong count', () => {
     const bytes = encodeOne(message({}), append(1, 2, entry(2, 2)));
     expect(refusal(Uint8Array.from([...bytes, 0]))).toBe('raft frame: 1 trailing bytes');
     for (let n = 0; n < bytes.length; n++) expect(refusal(bytes.subarray(0, n))).not.toBe('none');
@@ -151,7 +151,7 @@ describe('a Raft frame', () => {
     expect(refusal(more)).toBe('raft frame: count exceeds the remaining input');
   });
 
-  test('with a gap between entries, or terms that fall or exceed the message, is refused', () => {
+  test('rejects index gaps and invalid entry terms', () => {
     expect(refusal(encodeOne(append(4, 9, entry(3, 6))))).toMatch(/not consecutive/);
     expect(refusal(encodeOne(append(4, 9, entry(3, 5), entry(3, 7))))).toMatch(/not consecutive/);
     expect(refusal(encodeOne(append(4, 9, entry(3, 5), entry(2, 6))))).toMatch(/order/);
@@ -162,7 +162,7 @@ describe('a Raft frame', () => {
     expect(refusal(encodeOne(propose))).toMatch(/must not have an index or term/);
   });
 
-  test('with an unknown message type, flag or entry type is refused', () => {
+  test('rejects an unknown message type, flag or entry type', () => {
     const bytes = encodeOne(append(1, 2, entry(2, 2)));
     const change = (at: number, to: number): string => {
       const wrong = bytes.slice();
@@ -176,7 +176,7 @@ describe('a Raft frame', () => {
     expect(change(HEAD_BYTES + 10, 2)).toMatch(/unknown entry type 2/);
   });
 
-  test('with any bytes changed is read or refused, nothing else', () => {
+  test('throws only DecodeError for corrupted input', () => {
     const seed = seedOf(process.env);
     const random = new Random(seed);
     const good = encodeOne(...EVERY_TYPE, append(4, 9, entry(3, 5), entry(9, 6, 200)));

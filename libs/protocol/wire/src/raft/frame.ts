@@ -6,29 +6,29 @@ import { type Entry, MessageType, type RaftMessage } from './message.js';
 import { putSnapshotMeta, readSnapshotMeta } from './state.js';
 
 /**
- * Peer frames: what one member sends another in one turn.
+ * Raft frames, which carry the messages from one member to another in batches.
  *
- *     format (1 byte) | cluster id | from | to (8 bytes each) | count | count x message
- *     message: type (1) | flags (1) | term logTerm index commit rejectHint context (varints)
- *              [entry count, entries] [snapshot meta]
+ *   format (1 byte) | cluster ID | from | to (8 bytes each) | count | count x message
+ *   message: type (1) | flags (1) | term logTerm index commit rejectHint context (varints)
+ *            [entry count, entries] [snapshot metadata]
  *
- * Ids stand once, in the head; inside `raft` members are slots, so the decoder is handed the two
- * slots and fills them in. A slot within `context` (TRANSFER_LEADER) is not translated here: sender
- * and receiver number their members apart, so the caller puts the id's slot in before it steps.
+ * Member IDs appear once, in the header. The `raft` package identifies members by local slot
+ * numbers, so the caller passes the two slots to the decoder. The caller must also translate a slot
+ * in `context` (TRANSFER_LEADER), because each member assigns its own slots.
  *
- * Entries are copied into the frame: nothing that is sent changes afterwards. Decoded entries are
- * views of the frame. What a frame may not hold is refused whole: gaps between entries, terms that
- * fall, entries or a snapshot on a message that has none, numbers above 2^53 - 1.
+ * Encoding copies the entries, and decoded entries are views of the frame. The decoder rejects the
+ * whole frame if it has an index gap, a decreasing term, entries or a snapshot on the wrong message
+ * type, or a number above 2^53 - 1.
  */
 
-/** A frame is closed before it exceeds this, unless its first message alone is larger. */
+/** A frame exceeds this size only if its first message does. */
 export const RAFT_FRAME_BYTES_MAX = 4 * 1024 * 1024;
 export const RAFT_FRAME_MESSAGES_MAX = 65_536;
 const RAFT_MESSAGE_ENTRIES_MAX = 1_048_576;
 
 const RAFT_FRAME_FORMAT = 1;
 const HEAD_BYTES = 25 + 3;
-/** Type, flags, six varints of eight bytes, entry count. */
+/** Type, flags, six varints of up to eight bytes, and the entry count. */
 const MESSAGE_BYTES_MAX = 2 + 6 * 8 + 4;
 const MESSAGE_BYTES_MIN = 8;
 
@@ -39,12 +39,12 @@ const FLAGS_END = 8;
 
 export interface RaftFrameHead {
   readonly clusterId: bigint;
-  /** Member ids. */
+  /** Member IDs. */
   readonly from: bigint;
   readonly to: bigint;
 }
 
-/** An upper bound, close for messages with entries. */
+/** Returns an upper bound on the encoded size. */
 function boundOf(m: RaftMessage): number {
   let n = MESSAGE_BYTES_MAX;
   for (let i = 0; i < m.entries.length; i++) n += sizeOfEntry(m.entries[i] as Entry);
@@ -56,7 +56,7 @@ function boundOf(m: RaftMessage): number {
   return n;
 }
 
-/** All messages in order, in as many frames as the size limit asks for; none for no messages. */
+/** Encodes the messages in order, in as many frames as the size limit requires. */
 export function encodeRaftFrames(
   head: RaftFrameHead,
   messages: readonly RaftMessage[],
@@ -133,12 +133,12 @@ function readHead(r: ByteReader): RaftFrameHead {
   return { clusterId, from, to: r.u64() };
 }
 
-/** Whom a frame is from and for: one for somebody else is refused before its messages are read. */
+/** Decodes only the header, so that a misaddressed frame can be rejected early. */
 export function decodeRaftFrameHead(bytes: Uint8Array): RaftFrameHead {
   return readHead(new ByteReader(bytes, 'raft frame'));
 }
 
-/** The messages of a frame, `from` and `to` being the slots of the head's members here. */
+/** Decodes the messages. `from` and `to` are the local slots of the members in the header. */
 export function decodeRaftFrame(bytes: Uint8Array, from: number, to: number): RaftMessage[] {
   const r = new ByteReader(bytes, 'raft frame');
   readHead(r);

@@ -1,20 +1,21 @@
 import type { Index, Term } from '@conclave/base';
 
 /**
- * What Raft writes and sends. Member ids are `bigint` on the wire and on disk; inside the `raft`
- * room a member is a small *slot* number that the replica assigns, so `from`, `to` and `vote` of a
- * `RaftMessage` are slots, and a frame carries the two member ids once for all its messages.
+ * The types of Raft's messages and persistent state.
+ *
+ * Member IDs are `bigint` on the wire and on disk. Inside the `raft` package, a member is a small
+ * *slot* number that the replica assigns, so `from` and `to` in a `RaftMessage` are slots.
  */
 
 export const EntryType = {
-  /** An InternalRaftRequest; empty data for the entry a new leader begins its term with. */
+  /** An InternalRaftRequest, or no data for the entry that starts a leader's term. */
   NORMAL: 0,
-  /** A `ConfChange` as encoded by `encodeConfChange`; empty data means: leave the joint config. */
+  /** An encoded `ConfChange`, or no data to leave a joint configuration. */
   CONF_CHANGE: 1,
 } as const;
 export type EntryType = (typeof EntryType)[keyof typeof EntryType];
 
-/** Immutable once made: the same object is in the log, in messages and in the hands of apply. */
+/** Immutable, because the log, messages and the state machine share the same object. */
 export interface Entry {
   readonly term: Term;
   readonly index: Index;
@@ -22,14 +23,14 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** As stored: `vote` is a member id, 0n for none. */
+/** The stored form, in which `vote` is a member ID or 0n. */
 export interface HardState {
   readonly term: Term;
   readonly vote: bigint;
   readonly commit: Index;
 }
 
-/** As stored. Invariant: learners and voters (of either half) are disjoint; ids are sorted. */
+/** The stored form. IDs are sorted, and no learner is an incoming or outgoing voter. */
 export interface ConfState {
   readonly voters: readonly bigint[];
   readonly learners: readonly bigint[];
@@ -42,8 +43,9 @@ export const ConfChangeType = { ADD_VOTER: 0, REMOVE: 1, ADD_LEARNER: 2 } as con
 export type ConfChangeType = (typeof ConfChangeType)[keyof typeof ConfChangeType];
 
 /**
- * `auto`: simple if one change, else joint with auto-leave. `sole`: whatever was before, the one voter
- * named is the whole configuration; only the last survivor of a cluster writes that, into its own log.
+ * `AUTO` applies a single change directly, and several through a joint configuration that is left
+ * automatically. `SOLE` replaces the configuration with one voter; only the last surviving member
+ * of a cluster writes it, to its own log.
  */
 export const ConfChangeTransition = {
   AUTO: 0,
@@ -55,13 +57,13 @@ export type ConfChangeTransition = (typeof ConfChangeTransition)[keyof typeof Co
 
 export interface ConfChange {
   readonly transition: ConfChangeTransition;
-  /** At most 64. Empty: leave the joint configuration. */
+  /** At most 64. An empty list leaves the joint configuration. */
   readonly changes: readonly { readonly type: ConfChangeType; readonly id: bigint }[];
-  /** Opaque to Raft: what the state machine makes of it (member attributes, request id). */
+  /** Opaque to Raft. Holds the member attributes and request ID for the state machine. */
   readonly context: Uint8Array;
 }
 
-/** Where a snapshot stands: it replaces the log up to and including `index`. */
+/** A snapshot replaces the log up to and including `index`. */
 export interface SnapshotMeta {
   readonly index: Index;
   readonly term: Term;
@@ -77,39 +79,43 @@ export const MessageType = {
   VOTE_RESPONSE: 6,
   PRE_VOTE: 7,
   PRE_VOTE_RESPONSE: 8,
-  /** Leader to follower: a snapshot will be streamed beside; `snapshot` says which. */
+  /** Leader to follower: announces `snapshot`, which is streamed on a separate connection. */
   SNAPSHOT: 9,
   TIMEOUT_NOW: 10,
-  /** Follower to leader: asks for a read index; `context` is the follower's own number. */
+  /** Follower to leader: requests a read index. `context` identifies the request. */
   READ_INDEX: 11,
   READ_INDEX_RESPONSE: 12,
   /** Follower to leader: a forwarded proposal in `entries` (index and term 0). */
   PROPOSE: 13,
-  /** Follower to leader: please hand leadership to `from` ... or to `context` if not 0 (a slot). */
+  /** Follower to leader: transfer leadership to the slot in `context`, or to `from` if it is 0. */
   TRANSFER_LEADER: 14,
 } as const;
 export type MessageType = (typeof MessageType)[keyof typeof MessageType];
 
-/** One object shape for every type; fields a type has no use for are 0, false, null or empty. */
+/** All message types share one object shape. Unused fields are 0, false, null or empty. */
 export interface RaftMessage {
   readonly type: MessageType;
-  /** Slot of the receiver. Not encoded: implied by the frame. */
+  /** The receiver's slot. Implied by the frame and not encoded. */
   readonly to: number;
-  /** Slot of the sender. Not encoded: implied by the frame. */
+  /** The sender's slot. Implied by the frame and not encoded. */
   readonly from: number;
   readonly term: Term;
-  /** APPEND: term of the entry before the first; votes: the candidate's last term. */
+  /** APPEND: the term of the preceding entry. Votes: the candidate's last term. */
   readonly logTerm: Term;
-  /** APPEND: index before the first entry; APPEND_RESPONSE: acknowledged (or rejected) index;
-   *  votes: the candidate's last index; READ_INDEX_RESPONSE: the read index. */
+  /**
+   * APPEND: the index of the preceding entry. APPEND_RESPONSE: the acknowledged or rejected index.
+   * Votes: the candidate's last index. READ_INDEX_RESPONSE: the read index.
+   */
   readonly index: Index;
-  /** Also in refused votes: the refuser's commit index, with its term in `logTerm`; 0: not told. */
+  /** A rejected vote may carry the voter's commit index, with its term in `logTerm`. */
   readonly commit: Index;
   readonly reject: boolean;
-  /** APPEND_RESPONSE with reject: an index the follower may agree at; `logTerm`: its term. */
+  /** In a rejected append: the last index that may match, with its term in `logTerm`. */
   readonly rejectHint: Index;
-  /** HEARTBEAT(_RESPONSE): the leader's read context; READ_INDEX(_RESPONSE): the asker's number;
-   *  VOTE: 1 when forced by a leader transfer. 0 for none. A safe integer. */
+  /**
+   * Heartbeats: the leader's read context. READ_INDEX and its response: the request's number. VOTE:
+   * 1 during a leadership transfer. Otherwise 0. Always a safe integer.
+   */
   readonly context: number;
   readonly entries: readonly Entry[];
   readonly snapshot: SnapshotMeta | null;

@@ -26,7 +26,7 @@ const CONF: ConfState = {
   autoLeave: true,
 };
 
-test('an entry is read back, whole and with its head written apart', () => {
+test('round-trips an entry, including with a separately written header', () => {
   for (const term of [0, 127, 128, 2 ** 31, 2 ** 32 + 5, MAX]) {
     const entry = { term, index: MAX - term, type: 1 as const, data: Uint8Array.of(1, 2, 3) };
     const bytes = encodeEntry(entry);
@@ -38,7 +38,7 @@ test('an entry is read back, whole and with its head written apart', () => {
   }
 });
 
-test('an entry with an unknown type, bytes left over or missing is refused', () => {
+test('rejects an entry with an unknown type, trailing bytes or missing bytes', () => {
   const bytes = encodeEntry({ term: 1, index: 2, type: 0, data: Uint8Array.of(9) });
   expect(() => decodeEntry(bytes.subarray(0, 4))).toThrow('entry: unexpected end of input');
   expect(() => decodeEntry(Uint8Array.of(...bytes, 0))).toThrow('entry: 1 trailing bytes');
@@ -46,7 +46,7 @@ test('an entry with an unknown type, bytes left over or missing is refused', () 
   expect(() => decodeEntry(bytes)).toThrow('entry: unknown entry type 2');
 });
 
-test('a hard state, a configuration and a snapshot meta are read back', () => {
+test('round-trips a hard state, a configuration and snapshot metadata', () => {
   const hard = { term: MAX, vote: 2n ** 64n - 1n, commit: MAX };
   expect(decodeHardState(encodeHardState(hard))).toEqual(hard);
   expect(decodeConfState(encodeConfState(CONF))).toEqual(CONF);
@@ -54,7 +54,7 @@ test('a hard state, a configuration and a snapshot meta are read back', () => {
   expect(decodeSnapshotMeta(encodeSnapshotMeta(meta))).toEqual(meta);
 });
 
-test('a configuration that elections could not work with is refused', () => {
+test('rejects an invalid configuration', () => {
   const wrong = (fields: Partial<ConfState>) => () =>
     decodeConfState(encodeConfState({ ...CONF, ...fields }));
   expect(wrong({ voters: [2n, 1n] })).toThrow('member IDs are not sorted');
@@ -64,7 +64,7 @@ test('a configuration that elections could not work with is refused', () => {
   expect(wrong({ votersOutgoing: [6n] })).toThrow('a member is both a learner and a voter');
 });
 
-test('a configuration change is read back, and no bytes mean: leave the joint one', () => {
+test('round-trips a configuration change and encodes leaving a joint configuration as no bytes', () => {
   const change: ConfChange = {
     transition: 2,
     changes: [
@@ -80,7 +80,7 @@ test('a configuration change is read back, and no bytes mean: leave the joint on
   expect(decodeConfChange(new Uint8Array(0))).toEqual(leave);
 });
 
-test('a configuration change of unknown format, kind or transition, or of 65, is refused', () => {
+test('rejects a configuration change with an unknown format, type or transition, or 65 changes', () => {
   const bytes = encodeConfChange({
     transition: 0,
     changes: [{ type: 0, id: 3n }],

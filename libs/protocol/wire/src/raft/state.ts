@@ -11,17 +11,17 @@ import {
 } from './message.js';
 
 /**
- * HardState, ConfState and SnapshotMeta as pieces of records and frames (no format number of their
- * own), and ConfChange as the data of an entry (with one).
+ * Encodings of HardState, ConfState, SnapshotMeta and ConfChange. Only ConfChange has its own
+ * format version; the enclosing record or frame versions the others.
  *
- * A ConfState that breaks its invariants (ids sorted and unique, learners apart from voters) is
- * refused: no decoder hands on a configuration that elections could not work with.
+ * The decoder rejects a ConfState with unsorted or duplicate IDs, or with a member that is both a
+ * learner and a voter.
  */
 
-/** Ids in each list of a ConfState. */
+/** The maximum length of each list in a ConfState. */
 export const CONF_IDS_MAX = 1_024;
 export const CONF_CHANGES_MAX = 64;
-/** Member attributes and a request id: far below. */
+/** Far more than member attributes and a request ID need. */
 export const CONF_CONTEXT_BYTES_MAX = 1024 * 1024;
 
 const CONF_CHANGE_FORMAT = 1;
@@ -46,7 +46,7 @@ export function encodeHardState(state: HardState): Uint8Array {
   return w.finish();
 }
 
-/** The HardState that `bytes[lo, hi)` holds, exactly. Throws `DecodeError`. */
+/** Decodes exactly `bytes[lo, hi)`. Throws `DecodeError`. */
 export function decodeHardState(bytes: Uint8Array, lo = 0, hi = bytes.length): HardState {
   const r = new ByteReader(bytes, 'hard state', lo, hi);
   const state = readHardState(r);
@@ -95,7 +95,7 @@ export function encodeConfState(state: ConfState): Uint8Array {
   return w.finish();
 }
 
-/** The ConfState that `bytes[lo, hi)` holds, exactly. Throws `DecodeError`. */
+/** Decodes exactly `bytes[lo, hi)`. Throws `DecodeError`. */
 export function decodeConfState(bytes: Uint8Array, lo = 0, hi = bytes.length): ConfState {
   const r = new ByteReader(bytes, 'conf state', lo, hi);
   const state = readConfState(r);
@@ -121,7 +121,7 @@ export function encodeSnapshotMeta(meta: SnapshotMeta): Uint8Array {
   return w.finish();
 }
 
-/** The SnapshotMeta that `bytes[lo, hi)` holds, exactly. Throws `DecodeError`. */
+/** Decodes exactly `bytes[lo, hi)`. Throws `DecodeError`. */
 export function decodeSnapshotMeta(bytes: Uint8Array, lo = 0, hi = bytes.length): SnapshotMeta {
   const r = new ByteReader(bytes, 'snapshot meta', lo, hi);
   const meta = readSnapshotMeta(r);
@@ -129,7 +129,7 @@ export function decodeSnapshotMeta(bytes: Uint8Array, lo = 0, hi = bytes.length)
   return meta;
 }
 
-/** The data of a CONF_CHANGE entry. "Leave the joint configuration" without context is no bytes. */
+/** Returns the data of a CONF_CHANGE entry, which is empty for a plain "leave joint" change. */
 export function encodeConfChange(change: ConfChange): Uint8Array {
   if (change.changes.length === 0 && change.context.length === 0 && change.transition === 0) {
     return EMPTY_BYTES;
@@ -146,7 +146,7 @@ export function encodeConfChange(change: ConfChange): Uint8Array {
   return w.finish();
 }
 
-/** Its context is a view of the input. Throws `DecodeError`. */
+/** The context is a view of the input. Throws `DecodeError`. */
 export function decodeConfChange(bytes: Uint8Array): ConfChange {
   if (bytes.length === 0) return { transition: 0, changes: [], context: EMPTY_BYTES };
   const r = new ByteReader(bytes, 'conf change');

@@ -1,6 +1,6 @@
 /**
- * Reads our .proto files a second time, with protobufjs, so that generated code is judged by
- * somebody else's parser and codec; and draws random messages by that reflection. For tests only.
+ * Loads the .proto files with protobufjs, so that tests can compare the generated code with an
+ * independent implementation, and generates random messages.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ const PROTO_DIR = join(__dirname, '../../proto');
 
 export type Values = Record<string, unknown>;
 
-/** All our packages in one protobufjs root; field names as written in the files. */
+/** Loads all packages into one root, with field names as written in the files. */
 export function loadReflection(): protobuf.Root {
   const root = new protobuf.Root();
   for (const name of readdirSync(PROTO_DIR).sort()) {
@@ -22,7 +22,7 @@ export function loadReflection(): protobuf.Root {
   return root;
 }
 
-/** Our property name of a field; the rule, stated a second time. */
+/** Converts a field name to a property name, independently of the generator. */
 export function propertyOf(field: string): string {
   const parts = field.split('_');
   const first = parts[0] as string;
@@ -48,7 +48,7 @@ function isOptional(field: protobuf.Field): boolean {
   return field.options?.['proto3_optional'] === true;
 }
 
-/** The oneof that the .proto file shows; protobuf makes another for each `optional`. */
+/** Ignores the synthetic oneof that protobuf creates for an `optional` field. */
 function oneofOf(field: protobuf.Field): protobuf.OneOf | null {
   return isOptional(field) ? null : field.partOf;
 }
@@ -84,7 +84,7 @@ function randomValue(field: protobuf.Field, random: Random, depth: number): unkn
     : randomScalar(field, random);
 }
 
-/** A message of ours, in our shape. */
+/** Returns a random message in the representation of the generated codecs. */
 export function randomMessage(type: protobuf.Type, random: Random, depth: number): Values {
   const out: Values = {};
   const fields = Object.values(type.fields).sort((a, b) => a.id - b.id);
@@ -126,7 +126,7 @@ function toTheirs(field: protobuf.Field, value: unknown): unknown {
   return value;
 }
 
-/** Our message as protobufjs takes it: absent instead of null, Long instead of bigint. */
+/** Converts to protobufjs's representation, which omits null fields and uses Long. */
 export function theirShape(type: protobuf.Type, message: Values): Values {
   const out: Values = {};
   for (const field of Object.values(type.fields)) {
@@ -154,7 +154,7 @@ function fromTheirs(field: protobuf.Field, value: unknown): unknown {
   return value instanceof Uint8Array ? new Uint8Array(value) : value;
 }
 
-/** What protobufjs decoded, in our shape, proto3's defaults filled in. */
+/** Converts from protobufjs's representation and fills in proto3 defaults. */
 export function ourShape(type: protobuf.Type, message: Values): Values {
   const out: Values = {};
   for (const field of Object.values(type.fields).sort((a, b) => a.id - b.id)) {
