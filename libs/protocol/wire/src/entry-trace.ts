@@ -15,7 +15,7 @@ const HEADER_TAG_HIGH = 0x06;
 const TRACE_TAG_LOW = 0xda;
 const TRACE_TAG_HIGH = 0x3e;
 /** The size of the trace field's tag and length. */
-const TRACE_HEAD_BYTES = 3;
+const TRACE_PREFIX_BYTES = 3;
 
 /** Returns a view of the trace context in an entry's data, or null. Runs in constant time. */
 export function traceOfEntry(data: Uint8Array): Uint8Array | null {
@@ -31,9 +31,9 @@ export function traceOfEntry(data: Uint8Array): Uint8Array | null {
     length |= high << 7;
   }
   const end = at + length;
-  const field = end - TRACE_CONTEXT_BYTES - TRACE_HEAD_BYTES;
+  const field = end - TRACE_CONTEXT_BYTES - TRACE_PREFIX_BYTES;
   if (field < at || end > data.length) return null;
   if (data[field] !== TRACE_TAG_LOW || data[field + 1] !== TRACE_TAG_HIGH) return null;
   if (data[field + 2] !== TRACE_CONTEXT_BYTES) return null;
-  return data.subarray(field + TRACE_HEAD_BYTES, end);
+  return data.subarray(field + TRACE_PREFIX_BYTES, end);
 }

@@ -259,7 +259,7 @@ export {
 export {
   isRepeatable,
   type MethodKind,
-  type MethodRepeat,
+  type MethodRetry,
   type MethodRight,
   type MethodRule,
   MethodRules,
@@ -334,15 +334,15 @@ export {
   encodeEntry,
   readEntry,
   sizeOfEntry,
-  sizeOfEntryHead,
+  sizeOfEntryHeader,
   writeEntry,
-  writeEntryHead,
+  writeEntryHeader,
 } from './raft/entry.js';
 export { ALIKE_BYTES_MAX, type ManyResponses, WatchResponseBatch } from './watch-response-batch.js';
 export {
   RAFT_FRAME_BYTES_MAX,
   RAFT_FRAME_MESSAGES_MAX,
-  type RaftFrameHead,
+  type RaftFrameHeader,
   decodeRaftFrame,
   decodeRaftFrameHead,
   encodeRaftFrames,

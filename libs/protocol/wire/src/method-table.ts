@@ -34,7 +34,7 @@ export type MethodKind = 'read' | 'write' | 'stream';
  * - `session`: the write is deduplicated by its session and sequence number.
  * - `unsent`: the write is not deduplicated, so it may be retried only if it was never sent.
  */
-export type MethodRepeat = 'always' | 'session' | 'unsent';
+export type MethodRetry = 'always' | 'session' | 'unsent';
 
 /**
  * Which member may serve the call.
@@ -72,14 +72,14 @@ export type MethodRight =
 export interface MethodRule {
   readonly shape: MethodShape;
   readonly kind: MethodKind;
-  readonly repeat: MethodRepeat;
+  readonly repeat: MethodRetry;
   readonly target: MethodTarget;
 }
 
 function rule(
   shape: MethodShape,
   kind: MethodKind,
-  repeat: MethodRepeat,
+  repeat: MethodRetry,
   target: MethodTarget,
 ): MethodRule {
   return Object.freeze({ shape, kind, repeat, target });
@@ -121,18 +121,18 @@ const {
   KEEP_ALIVE,
 } = MethodRules;
 
-export type MethodSaid = readonly [rule: MethodRule, right: MethodRight, onLearner?: 'on learner'];
+export type MethodSpec = readonly [rule: MethodRule, right: MethodRight, onLearner?: 'on learner'];
 
 /** Makes a missing or unknown method a compile error. */
-function saidOf<Service>(
-  table: Readonly<Record<keyof Service, MethodSaid>>,
-): Readonly<Record<string, MethodSaid>> {
+function serviceSpec<Service>(
+  table: Readonly<Record<keyof Service, MethodSpec>>,
+): Readonly<Record<string, MethodSpec>> {
   return table;
 }
 
 /** Keyed by the full service name. */
-export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, MethodSaid>>>> = {
-  'etcdserverpb.KV': saidOf<typeof KvService>({
+export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, MethodSpec>>>> = {
+  'etcdserverpb.KV': serviceSpec<typeof KvService>({
     range: [READ_KEYS, 'keys', 'on learner'],
     rangeStream: [MANY_KEYS, 'keys'],
     put: [WRITE, 'keys'],
@@ -140,22 +140,22 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
     txn: [WRITE, 'keys'],
     compact: [WRITE, 'admin'],
   }),
-  'etcdserverpb.Watch': saidOf<typeof WatchService>({ watch: [WATCH, 'keys'] }),
-  'etcdserverpb.Lease': saidOf<typeof LeaseService>({
+  'etcdserverpb.Watch': serviceSpec<typeof WatchService>({ watch: [WATCH, 'keys'] }),
+  'etcdserverpb.Lease': serviceSpec<typeof LeaseService>({
     leaseGrant: [WRITE, 'user'],
     leaseRevoke: [WRITE, 'keys'],
     leaseKeepAlive: [KEEP_ALIVE, 'keys'],
     leaseTimeToLive: [READ, 'keys'],
     leaseLeases: [READ, 'keys'],
   }),
-  'etcdserverpb.Cluster': saidOf<typeof ClusterService>({
+  'etcdserverpb.Cluster': serviceSpec<typeof ClusterService>({
     memberAdd: [ONCE, 'admin'],
     memberRemove: [ONCE, 'admin'],
     memberUpdate: [ONCE, 'admin'],
     memberPromote: [ONCE, 'admin'],
     memberList: [READ_ANY, 'user'],
   }),
-  'etcdserverpb.Maintenance': saidOf<typeof MaintenanceService>({
+  'etcdserverpb.Maintenance': serviceSpec<typeof MaintenanceService>({
     alarm: [WRITE, 'user-or-admin'],
     status: [READ_ANY, 'user', 'on learner'],
     defragment: [ONCE_ANY, 'admin'],
@@ -165,7 +165,7 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
     moveLeader: [ONCE, 'admin'],
     downgrade: [ONCE, 'admin'],
   }),
-  'etcdserverpb.Auth': saidOf<typeof AuthService>({
+  'etcdserverpb.Auth': serviceSpec<typeof AuthService>({
     authEnable: [WRITE, 'admin'],
     authDisable: [WRITE, 'admin'],
     authStatus: [READ, 'optional'],
@@ -184,29 +184,32 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
     roleGrantPermission: [WRITE, 'admin'],
     roleRevokePermission: [WRITE, 'admin'],
   }),
-  'v3lockpb.Lock': saidOf<typeof LockService>({ lock: [ONCE, 'keys'], unlock: [ONCE, 'keys'] }),
-  'v3electionpb.Election': saidOf<typeof ElectionService>({
+  'v3lockpb.Lock': serviceSpec<typeof LockService>({
+    lock: [ONCE, 'keys'],
+    unlock: [ONCE, 'keys'],
+  }),
+  'v3electionpb.Election': serviceSpec<typeof ElectionService>({
     campaign: [ONCE, 'keys'],
     proclaim: [ONCE, 'keys'],
     leader: [READ, 'keys'],
     observe: [OBSERVE, 'keys'],
     resign: [ONCE, 'keys'],
   }),
-  'grpc.health.v1.Health': saidOf<typeof HealthService>({
+  'grpc.health.v1.Health': serviceSpec<typeof HealthService>({
     check: [READ_HERE, 'open'],
     list: [READ_HERE, 'open'],
     watch: [OBSERVE_HERE, 'open'],
   }),
-  'conclave.V2': saidOf<typeof V2Service>({
+  'conclave.V2': serviceSpec<typeof V2Service>({
     do: [WRITE, 'admin'],
     wait: [OBSERVE, 'admin'],
     stats: [READ, 'admin', 'on learner'],
   }),
-  'conclave.Import': saidOf<typeof ImportService>({
+  'conclave.Import': serviceSpec<typeof ImportService>({
     step: [WRITE_AGAIN, 'admin'],
     state: [READ, 'admin'],
   }),
-  'conclave.Insight': saidOf<typeof InsightService>({
+  'conclave.Insight': serviceSpec<typeof InsightService>({
     tree: [READ, 'keys'],
     authors: [READ_ANY, 'keys'],
     changes: [READ, 'keys'],
@@ -222,12 +225,12 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
     locks: [READ, 'user'],
     moveLeader: [ONCE, 'admin'],
   }),
-  'conclave.Changes': saidOf<typeof ChangesService>({ since: [READ, 'inside'] }),
-  'conclave.Session': saidOf<typeof SessionService>({
+  'conclave.Changes': serviceSpec<typeof ChangesService>({ since: [READ, 'inside'] }),
+  'conclave.Session': serviceSpec<typeof SessionService>({
     open: [WRITE_AGAIN, 'inside'],
     close: [WRITE_AGAIN, 'inside'],
   }),
-  'conclave.Tokens': saidOf<typeof TokensService>({
+  'conclave.Tokens': serviceSpec<typeof TokensService>({
     renew: [READ_ANY, 'inside', 'on learner'],
     fetch: [READ_ANY, 'inside', 'on learner'],
   }),
@@ -236,6 +239,6 @@ export const METHOD_TABLE: Readonly<Record<string, Readonly<Record<string, Metho
 /** Reports whether a call is read-only or idempotent, and can therefore always be retried. */
 export function isRepeatable(method: Pick<MethodDescriptor, 'service' | 'name'>): boolean {
   const { service, name } = method;
-  const said = METHOD_TABLE[service]?.[`${name.charAt(0).toLowerCase()}${name.slice(1)}`];
-  return said?.[0].repeat === 'always';
+  const spec = METHOD_TABLE[service]?.[`${name.charAt(0).toLowerCase()}${name.slice(1)}`];
+  return spec?.[0].repeat === 'always';
 }

@@ -27,7 +27,7 @@ import {
   METHOD_TABLE,
   type MethodRight,
   type MethodRule,
-  type MethodSaid,
+  type MethodSpec,
 } from './method-table.js';
 
 export interface MethodRow extends MethodDescriptor {
@@ -40,16 +40,16 @@ export interface MethodRow extends MethodDescriptor {
   readonly labels: Readonly<Record<'grpc_method' | 'grpc_service' | 'grpc_type', string>>;
 }
 
-function rowOf(method: MethodDescriptor, [rule, right, onLearner]: MethodSaid): MethodRow {
+function createRow(method: MethodDescriptor, [rule, right, onLearner]: MethodSpec): MethodRow {
   const labels = Object.freeze({
     grpc_method: method.name,
     grpc_service: method.service,
-    grpc_type: typeOf(method),
+    grpc_type: grpcType(method),
   });
   return Object.freeze({ ...method, rule, right, onLearner: onLearner !== undefined, labels });
 }
 
-function typeOf(method: MethodDescriptor): string {
+function grpcType(method: MethodDescriptor): string {
   if (method.clientStreaming) return method.serverStreaming ? 'bidi_stream' : 'client_stream';
   return method.serverStreaming ? 'server_stream' : 'unary';
 }
@@ -72,7 +72,7 @@ export const METHOD_ROWS: readonly MethodRow[] = [
   TokensService,
 ].flatMap((service) =>
   Object.entries<MethodDescriptor>(service).map(([key, method]) =>
-    rowOf(method, METHOD_TABLE[method.service]?.[key] as MethodSaid),
+    createRow(method, METHOD_TABLE[method.service]?.[key] as MethodSpec),
   ),
 );
 

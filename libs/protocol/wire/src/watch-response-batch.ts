@@ -6,7 +6,7 @@ import { MESSAGE_HEAD_BYTES, assertLe, putMessageHead } from '@conclave/base';
 import { WatchResponse } from './generated/rpc.js';
 
 /** The batch size, which is below the amount at which a stream applies backpressure. */
-const PIECE_BYTES = 64 * 1024;
+const BATCH_BYTES = 64 * 1024;
 /** The size limit for the events of a batched response. */
 export const ALIKE_BYTES_MAX = 16 * 1024;
 /** Field 2, a varint. */
@@ -18,7 +18,7 @@ export interface ManyResponses {
 }
 
 export class WatchResponseBatch {
-  readonly #bytes = new Uint8Array(PIECE_BYTES);
+  readonly #bytes = new Uint8Array(BATCH_BYTES);
   #at = 0;
   #count = 0;
   #to: ManyResponses | null = null;
@@ -30,7 +30,7 @@ export class WatchResponseBatch {
   add(to: ManyResponses, header: Uint8Array, id: number, events: Uint8Array): void {
     assertLe(events.length, ALIKE_BYTES_MAX, 'size of batched events');
     const size = header.length + idSize(id) + events.length;
-    if (to !== this.#to || this.#at + MESSAGE_HEAD_BYTES + size > PIECE_BYTES) this.flush();
+    if (to !== this.#to || this.#at + MESSAGE_HEAD_BYTES + size > BATCH_BYTES) this.flush();
     this.#to = to;
     const out = this.#bytes;
     let at = putMessageHead(size, out, this.#at);

@@ -11,23 +11,23 @@ export class ByteReader {
   pos: number;
   end: number;
   /** The name of the format, for error messages. */
-  readonly what: string;
+  readonly formatName: string;
 
   /** Reads `bytes[lo, hi)`. */
-  constructor(bytes: Uint8Array, what: string, lo = 0, hi = bytes.length) {
+  constructor(bytes: Uint8Array, formatName: string, lo = 0, hi = bytes.length) {
     this.bytes = bytes;
-    this.what = what;
+    this.formatName = formatName;
     this.pos = lo;
     this.end = hi;
     if (!(lo >= 0 && lo <= hi && hi <= bytes.length)) this.fail('range outside the input');
   }
 
-  get left(): number {
+  get remaining(): number {
     return this.end - this.pos;
   }
 
   fail(problem: string): never {
-    return failDecode(`${this.what}: ${problem}`);
+    return failDecode(`${this.formatName}: ${problem}`);
   }
 
   /** Reads and checks the format version, which is the first byte of every format. */
@@ -111,7 +111,7 @@ export class ByteReader {
   /** Reads an element count, and checks that the input has `bytesMin` bytes for each element. */
   count(max: number, bytesMin: number): number {
     const count = this.number(max);
-    if (count * bytesMin > this.left) this.fail('count exceeds the remaining input');
+    if (count * bytesMin > this.remaining) this.fail('count exceeds the remaining input');
     return count;
   }
 
@@ -123,7 +123,7 @@ export class ByteReader {
   #length(max: number): number {
     const length = this.number();
     if (length > max) this.fail(`length ${length} exceeds ${max}`);
-    if (length > this.left) this.fail('unexpected end of input');
+    if (length > this.remaining) this.fail('unexpected end of input');
     return length;
   }
 

@@ -47,8 +47,8 @@ export class ByteWriter {
   #out: Uint8Array;
   #at = 0;
 
-  constructor(bytesGuess: number) {
-    this.#out = new Uint8Array(bytesGuess);
+  constructor(initialBytes: number) {
+    this.#out = new Uint8Array(initialBytes);
   }
 
   get length(): number {
@@ -56,7 +56,7 @@ export class ByteWriter {
   }
 
   u8(value: number): void {
-    this.#room(1)[this.#at++] = value;
+    this.#ensureCapacity(1)[this.#at++] = value;
   }
 
   bool(value: boolean): void {
@@ -64,19 +64,19 @@ export class ByteWriter {
   }
 
   u32(value: number): void {
-    this.#at = putU32(value, this.#room(4), this.#at);
+    this.#at = putU32(value, this.#ensureCapacity(4), this.#at);
   }
 
   u64(value: bigint): void {
-    this.#at = putU64(value, this.#room(8), this.#at);
+    this.#at = putU64(value, this.#ensureCapacity(8), this.#at);
   }
 
   number(value: number): void {
-    this.#at = putNumber(value, this.#room(8), this.#at);
+    this.#at = putNumber(value, this.#ensureCapacity(8), this.#at);
   }
 
   raw(bytes: Uint8Array): void {
-    this.#room(bytes.length).set(bytes, this.#at);
+    this.#ensureCapacity(bytes.length).set(bytes, this.#at);
     this.#at += bytes.length;
   }
 
@@ -88,12 +88,12 @@ export class ByteWriter {
   string(text: string): void {
     const length = utf8Length(text);
     this.number(length);
-    this.#at = writeUtf8(text, this.#room(length), this.#at);
+    this.#at = writeUtf8(text, this.#ensureCapacity(length), this.#at);
   }
 
   /** Returns the buffer with space for `size` bytes at `length`. Call `advance` after writing. */
   reserve(size: number): Uint8Array {
-    return this.#room(size);
+    return this.#ensureCapacity(size);
   }
 
   advance(end: number): void {
@@ -106,7 +106,7 @@ export class ByteWriter {
     return this.#at === this.#out.length ? this.#out : this.#out.subarray(0, this.#at);
   }
 
-  #room(count: number): Uint8Array {
+  #ensureCapacity(count: number): Uint8Array {
     const need = this.#at + count;
     if (need > this.#out.length) {
       const larger = new Uint8Array(Math.max(need, this.#out.length * 2));

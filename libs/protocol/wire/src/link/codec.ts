@@ -314,7 +314,7 @@ export function decodeLinkFrames(bytes: Uint8Array): LinkFrame[] {
   const r = new ByteReader(bytes, 'link frame');
   r.format(LINK_FORMAT);
   const frames: LinkFrame[] = [];
-  while (r.left > 0) {
+  while (r.remaining > 0) {
     if (frames.length === LINK_BATCH_FRAMES_MAX) r.fail('too many frames');
     frames.push(readFrame(r));
   }

@@ -171,8 +171,8 @@ export class Sizes {
     return this.#list.push(0) - 1;
   }
 
-  fill(place: number, size: number): void {
-    this.#list[place] = size;
+  fill(slot: number, size: number): void {
+    this.#list[slot] = size;
   }
 
   next(): number {

@@ -14,12 +14,12 @@ export const ENTRY_DATA_BYTES_MAX = 64 * 1024 * 1024;
 export const ENTRY_BYTES_MIN = 4;
 
 /** Returns the size without the data, for vectored writes. */
-export function sizeOfEntryHead(entry: Entry): number {
+export function sizeOfEntryHeader(entry: Entry): number {
   return 1 + sizeOfNumber(entry.term) + sizeOfNumber(entry.index) + sizeOfNumber(entry.data.length);
 }
 
 /** Writes everything except the data, and returns the end offset. */
-export function writeEntryHead(entry: Entry, out: Uint8Array, at: number): number {
+export function writeEntryHeader(entry: Entry, out: Uint8Array, at: number): number {
   out[at++] = entry.type;
   at = putNumber(entry.term, out, at);
   at = putNumber(entry.index, out, at);
@@ -27,12 +27,12 @@ export function writeEntryHead(entry: Entry, out: Uint8Array, at: number): numbe
 }
 
 export function sizeOfEntry(entry: Entry): number {
-  return sizeOfEntryHead(entry) + entry.data.length;
+  return sizeOfEntryHeader(entry) + entry.data.length;
 }
 
 /** Returns the end offset. */
 export function writeEntry(entry: Entry, out: Uint8Array, at: number): number {
-  at = writeEntryHead(entry, out, at);
+  at = writeEntryHeader(entry, out, at);
   out.set(entry.data, at);
   return at + entry.data.length;
 }

@@ -27,7 +27,7 @@ export const RAFT_FRAME_MESSAGES_MAX = 65_536;
 const RAFT_MESSAGE_ENTRIES_MAX = 1_048_576;
 
 const RAFT_FRAME_FORMAT = 1;
-const HEAD_BYTES = 25 + 3;
+const HEADER_BYTES = 25 + 3;
 /** Type, flags, six varints of up to eight bytes, and the entry count. */
 const MESSAGE_BYTES_MAX = 2 + 6 * 8 + 4;
 const MESSAGE_BYTES_MIN = 8;
@@ -37,7 +37,7 @@ const HAS_ENTRIES = 2;
 const HAS_SNAPSHOT = 4;
 const FLAGS_END = 8;
 
-export interface RaftFrameHead {
+export interface RaftFrameHeader {
   readonly clusterId: bigint;
   /** Member IDs. */
   readonly from: bigint;
@@ -45,7 +45,7 @@ export interface RaftFrameHead {
 }
 
 /** Returns an upper bound on the encoded size. */
-function boundOf(m: RaftMessage): number {
+function sizeBound(m: RaftMessage): number {
   let n = MESSAGE_BYTES_MAX;
   for (let i = 0; i < m.entries.length; i++) n += sizeOfEntry(m.entries[i] as Entry);
   if (m.snapshot !== null) {
@@ -58,31 +58,31 @@ function boundOf(m: RaftMessage): number {
 
 /** Encodes the messages in order, in as many frames as the size limit requires. */
 export function encodeRaftFrames(
-  head: RaftFrameHead,
+  header: RaftFrameHeader,
   messages: readonly RaftMessage[],
   frameBytesMax: number = RAFT_FRAME_BYTES_MAX,
 ): Uint8Array[] {
   const frames: Uint8Array[] = [];
   let first = 0;
-  let bytes = HEAD_BYTES;
+  let bytes = HEADER_BYTES;
   for (let i = 0; i < messages.length; i++) {
-    const size = boundOf(messages[i] as RaftMessage);
+    const size = sizeBound(messages[i] as RaftMessage);
     const full = bytes + size > frameBytesMax || i - first === RAFT_FRAME_MESSAGES_MAX;
     if (full && i > first) {
-      frames.push(encodeFrame(head, messages, first, i, bytes));
+      frames.push(encodeFrame(header, messages, first, i, bytes));
       first = i;
-      bytes = HEAD_BYTES;
+      bytes = HEADER_BYTES;
     }
     bytes += size;
   }
   if (first < messages.length) {
-    frames.push(encodeFrame(head, messages, first, messages.length, bytes));
+    frames.push(encodeFrame(header, messages, first, messages.length, bytes));
   }
   return frames;
 }
 
 function encodeFrame(
-  head: RaftFrameHead,
+  header: RaftFrameHeader,
   messages: readonly RaftMessage[],
   lo: number,
   hi: number,
@@ -90,9 +90,9 @@ function encodeFrame(
 ): Uint8Array {
   const w = new ByteWriter(bytes);
   w.u8(RAFT_FRAME_FORMAT);
-  w.u64(head.clusterId);
-  w.u64(head.from);
-  w.u64(head.to);
+  w.u64(header.clusterId);
+  w.u64(header.from);
+  w.u64(header.to);
   w.number(hi - lo);
   for (let i = lo; i < hi; i++) putMessage(messages[i] as RaftMessage, w);
   return w.finish();
@@ -126,7 +126,7 @@ function putMessage(m: RaftMessage, w: ByteWriter): void {
   if (snapshot !== null) putSnapshotMeta(snapshot, w);
 }
 
-function readHead(r: ByteReader): RaftFrameHead {
+function readHeader(r: ByteReader): RaftFrameHeader {
   r.format(RAFT_FRAME_FORMAT);
   const clusterId = r.u64();
   const from = r.u64();
@@ -134,14 +134,14 @@ function readHead(r: ByteReader): RaftFrameHead {
 }
 
 /** Decodes only the header, so that a misaddressed frame can be rejected early. */
-export function decodeRaftFrameHead(bytes: Uint8Array): RaftFrameHead {
-  return readHead(new ByteReader(bytes, 'raft frame'));
+export function decodeRaftFrameHead(bytes: Uint8Array): RaftFrameHeader {
+  return readHeader(new ByteReader(bytes, 'raft frame'));
 }
 
 /** Decodes the messages. `from` and `to` are the local slots of the members in the header. */
 export function decodeRaftFrame(bytes: Uint8Array, from: number, to: number): RaftMessage[] {
   const r = new ByteReader(bytes, 'raft frame');
-  readHead(r);
+  readHeader(r);
   const count = r.count(RAFT_FRAME_MESSAGES_MAX, MESSAGE_BYTES_MIN);
   const messages: RaftMessage[] = [];
   for (let i = 0; i < count; i++) messages.push(readMessage(r, from, to));

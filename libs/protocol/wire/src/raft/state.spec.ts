@@ -13,8 +13,8 @@ import {
   encodeHardState,
   encodeSnapshotMeta,
   sizeOfEntry,
-  sizeOfEntryHead,
-  writeEntryHead,
+  sizeOfEntryHeader,
+  writeEntryHeader,
 } from '../index.js';
 
 const MAX = Number.MAX_SAFE_INTEGER;
@@ -32,8 +32,8 @@ test('round-trips an entry, including with a separately written header', () => {
     const bytes = encodeEntry(entry);
     expect(bytes).toHaveLength(sizeOfEntry(entry));
     expect(decodeEntry(bytes)).toEqual(entry);
-    const head = new Uint8Array(sizeOfEntryHead(entry));
-    expect(writeEntryHead(entry, head, 0)).toBe(head.length);
+    const head = new Uint8Array(sizeOfEntryHeader(entry));
+    expect(writeEntryHeader(entry, head, 0)).toBe(head.length);
     expect([...head, ...entry.data]).toEqual([...bytes]);
   }
 });
