@@ -3,7 +3,10 @@
 import { cell, code, table, writeOrCheck } from './generated-page.mjs';
 import { loadSource } from './load-source.mjs';
 
-const source = await loadSource(`export * from './libs/platform/telemetry/src/catalogue.ts';`);
+const source = await loadSource(`
+  export * from './libs/platform/telemetry/src/catalogue.ts';
+  export { METRIC_CATALOGUE } from '@conclave/base';
+`);
 
 const PROGRAMS = [
   ['member', source.NODE_CATALOGUE],

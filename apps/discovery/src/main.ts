@@ -1,10 +1,9 @@
 /** `conclave-discovery`: what starts when its process does. */
 import { hostname } from 'node:os';
 import { ownVersionText, runService } from '@conclave/process';
-import { PROCESS_CATALOGUE } from '@conclave/telemetry';
+import { DISCOVERY_CATALOGUE } from '@conclave/telemetry';
 import { type DiscoveryConfig, loadConfig, usage } from './config.js';
 import { DiscoveryService } from './discovery-service.js';
-import { DISCOVERY_METRICS } from './metrics.js';
 
 /** The process ends by then, whatever hangs. */
 const STOP_MS_MAX = 4_500;
@@ -17,8 +16,7 @@ runService<DiscoveryConfig>({
   load: loadConfig,
   show: (what) => (what === 'version' ? ownVersionText() : usage()),
   stopMsMax: STOP_MS_MAX,
-  catalogue: PROCESS_CATALOGUE,
-  metrics: DISCOVERY_METRICS,
+  catalogue: DISCOVERY_CATALOGUE,
   refresh: () => service?.refreshGauges(),
   async start(config, life, tracer) {
     life.telemetry.watchEventLoop();

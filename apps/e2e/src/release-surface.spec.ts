@@ -8,8 +8,8 @@
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DISCOVERY_METRICS } from '@conclave/base';
 import { GATEWAY_CATALOGUE, NODE_CATALOGUE } from '@conclave/telemetry';
-import { DISCOVERY_METRICS } from '../../discovery/src/metrics.js';
 import { loadConfig } from '../../node/src/config/load-config.js';
 import { ask } from './testing/json-client.js';
 import { freePorts } from './testing/ports.js';

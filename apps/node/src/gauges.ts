@@ -1,4 +1,4 @@
-import { type Probe, hexId } from '@conclave/base';
+import { type MetricName, type Probe, hexId } from '@conclave/base';
 import type { NodeView } from '@conclave/client-endpoints';
 import { ALARM_NAMES } from '@conclave/member';
 import type { Replica } from '@conclave/replica';
@@ -10,7 +10,7 @@ const ALARMS_MAX = 256;
 
 /** A probe that can also say facts whose value is a label, and tells of the last minutes. */
 export interface GaugesProbe extends Probe {
-  info(name: string, labels: Readonly<Record<string, string>>): void;
+  info(name: MetricName<'gauge'>, labels: Readonly<Record<string, string>>): void;
   tick(nowMs: number): void;
 }
 

@@ -164,21 +164,24 @@ describe('seriesOf', () => {
   beforeEach(() => told.splice(0));
 
   test('a probe without series is told by name, labels included', () => {
-    const series = seriesOf(byName, 'puts_total', labels);
+    const series = seriesOf(byName, 'etcd_mvcc_put_total', labels);
     series.add(2);
     series.observe(0.5);
-    const wanted = ['puts_total', 2, labels];
+    const wanted = ['etcd_mvcc_put_total', 2, labels];
     expect(told).toEqual([
       ['count', ...wanted],
-      ['observe', 'puts_total', 0.5, labels],
+      ['observe', 'etcd_mvcc_put_total', 0.5, labels],
     ]);
   });
 
   test('a series of the probe is taken as it is, and one that it has not is told by name', () => {
     const own: ProbeSeries = { add: () => undefined, observe: () => undefined };
-    const probe: Probe = { ...byName, series: (name) => (name === 'known' ? own : null) };
-    expect(seriesOf(probe, 'known')).toBe(own);
-    seriesOf(probe, 'unknown').add(1);
-    expect(told).toEqual([['count', 'unknown', 1, undefined]]);
+    const probe: Probe = {
+      ...byName,
+      series: (name) => (name === 'etcd_mvcc_put_total' ? own : null),
+    };
+    expect(seriesOf(probe, 'etcd_mvcc_put_total')).toBe(own);
+    seriesOf(probe, 'etcd_mvcc_txn_total').add(1);
+    expect(told).toEqual([['count', 'etcd_mvcc_txn_total', 1, undefined]]);
   });
 });

@@ -102,6 +102,13 @@ export type {
   WriteSequence,
 } from './ports/unary-call.js';
 export { collectUnary } from './unary-adapter.js';
+export {
+  DISCOVERY_METRICS,
+  METRIC_CATALOGUE,
+  type MetricName,
+  PROCESS_METRICS,
+} from './metrics/catalogue.js';
+export { counter, gauge, histogram, type MetricSpec } from './metrics/metric-spec.js';
 export { RESUMABLE } from './ports/resumable.js';
 export type { RollingFile } from './ports/rolling-file.js';
 export {

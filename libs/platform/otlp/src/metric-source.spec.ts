@@ -1,25 +1,23 @@
-import { METRIC_CATALOGUE, Telemetry, counter, gauge, histogram } from '@conclave/telemetry';
+import { METRIC_CATALOGUE, counter, gauge, histogram } from '@conclave/base';
+import { MetricRegistry } from '@conclave/telemetry';
 import { AggregationTemporality } from '@opentelemetry/sdk-metrics';
 import { MetricSource, unitOf } from './metric-source.js';
 import { ExportWatch, watched } from './watched-exporter.js';
 
-function telemetry(): Telemetry {
-  return new Telemetry({
-    strict: true,
-    log: { level: 'fatal', format: 'json', outputs: [] },
-    metrics: [
-      counter('t_done_total', 'Done.', { how: null }),
-      gauge('t_size_bytes', 'Size.'),
-      histogram('t_wait_seconds', 'Wait.', [1, 2]),
-    ],
-  });
+function registry(): MetricRegistry {
+  return new MetricRegistry([
+    counter('t_done_total', 'Done.', { how: null }),
+    gauge('t_size_bytes', 'Size.'),
+    histogram('t_wait_seconds', 'Wait.', [1, 2]),
+  ]);
 }
 
 test('counters, gauges and histograms keep name, labels, buckets and values', async () => {
-  const own = telemetry();
-  own.count('t_done_total', 3, { how: 'well' });
-  own.gauge('t_size_bytes', 7);
-  for (const seconds of [0.5, 1.5, 1.7, 9]) own.observe('t_wait_seconds', seconds);
+  const own = registry();
+  own.series('t_done_total', { how: 'well' })?.add(3);
+  own.series('t_size_bytes', undefined)?.set(7);
+  for (const seconds of [0.5, 1.5, 1.7, 9])
+    own.series('t_wait_seconds', undefined)?.observe(seconds);
   const source = new MetricSource(
     () => own.readings(),
     () => 1_500,
@@ -45,7 +43,7 @@ test('counters, gauges and histograms keep name, labels, buckets and values', as
 });
 
 test('with delta temporality counters and histograms tell what came since the last export', async () => {
-  const own = telemetry();
+  const own = registry();
   let nowMs = 1_000;
   const source = new MetricSource(
     () => own.readings(),
@@ -57,13 +55,13 @@ test('with delta temporality counters and histograms tell what came since the la
     const metrics = resourceMetrics.scopeMetrics.flatMap((scope) => scope.metrics);
     return metrics.filter((metric) => metric.descriptor.name.startsWith('t_'));
   };
-  own.count('t_done_total', 3, { how: 'well' });
-  own.gauge('t_size_bytes', 7);
-  own.observe('t_wait_seconds', 0.5);
+  own.series('t_done_total', { how: 'well' })?.add(3);
+  own.series('t_size_bytes', undefined)?.set(7);
+  own.series('t_wait_seconds', undefined)?.observe(0.5);
   nowMs = 2_000;
   await collected();
-  own.count('t_done_total', 2, { how: 'well' });
-  own.observe('t_wait_seconds', 5);
+  own.series('t_done_total', { how: 'well' })?.add(2);
+  own.series('t_wait_seconds', undefined)?.observe(5);
   nowMs = 3_000;
   const time = { startTime: [2, 0], endTime: [3, 0] };
   expect(await collected()).toMatchObject([
@@ -96,7 +94,7 @@ test('every metric keeps its name in the default translation of Prometheus', asy
   const source = new MetricSource(() => readings, Date.now);
   const { resourceMetrics } = await source.collect();
   const metrics = resourceMetrics.scopeMetrics.flatMap((scope) => scope.metrics);
-  const kinds = new Map(METRIC_CATALOGUE.map(({ name, type }) => [name, type]));
+  const kinds = new Map<string, string>(METRIC_CATALOGUE.map(({ name, type }) => [name, type]));
   for (const metric of metrics) {
     const { name, unit } = metric.descriptor;
     const isMonotonic = 'isMonotonic' in metric && metric.isMonotonic === true;

@@ -1,7 +1,7 @@
 /** What node, gateway and discovery do alike once their flags are read: log, metrics, traces. */
-import type { Tracer } from '@conclave/base';
+import type { MetricSpec, Tracer } from '@conclave/base';
 import { NO_TRACING_FLAGS, type TracingFlags, otlpSettings, startOtlp } from '@conclave/otlp';
-import { type MetricSpec, SilentTelemetry, Telemetry } from '@conclave/telemetry';
+import { SilentTelemetry, Telemetry } from '@conclave/telemetry';
 import type { LogConfig } from './log-flags.js';
 import { type Life, type Program, runProgram } from './process-life.js';
 import { CONCLAVE_VERSION } from './version.js';
@@ -16,8 +16,6 @@ export interface Service<Config> extends Omit<
   /** And this one among them. */
   nameOf(config: Config): string;
   readonly catalogue: readonly MetricSpec[];
-  /** Beyond the catalogue. */
-  readonly metrics?: readonly MetricSpec[];
   /** No metrics and no traces: of a build that shows what they cost. */
   readonly isSilent?: boolean;
   tracingOf?(config: Config): TracingFlags;
@@ -41,7 +39,6 @@ export function runService<Config extends LogConfig>(service: Service<Config>): 
       new Kind({
         log: { level: logLevel, format: logFormat, outputs: logOutputs, rotation: logRotation },
         catalogue: service.catalogue,
-        metrics: service.metrics ?? [],
       }),
     async start(config, life) {
       const { telemetry } = life;

@@ -4,7 +4,7 @@
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { METRIC_CATALOGUE } from './catalogue.js';
+import { METRIC_CATALOGUE } from '@conclave/base';
 import { KNOWN_MESSAGES } from './messages.js';
 
 const ROOT = join(__dirname, '../../../..');
@@ -16,7 +16,8 @@ function* sources(directory: string): Generator<string> {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     const path = join(directory, entry.name);
     if (entry.isDirectory()) {
-      if (!['node_modules', 'dist', 'testing', 'sim'].includes(entry.name)) yield* sources(path);
+      if (!['node_modules', 'dist', 'testing', 'sim', 'metrics'].includes(entry.name))
+        yield* sources(path);
     } else if (entry.name.endsWith('.ts') && !NO_USE.test(entry.name)) {
       yield path;
     }

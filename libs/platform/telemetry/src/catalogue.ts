@@ -1,23 +1,10 @@
-/**
- * The one catalogue: every metric a process may report. A name that is not here is a bug.
- */
-import { DEBUGGING_METRICS, STORAGE_METRICS } from './catalogue-storage.js';
-import { FEED_METRICS } from './catalogue-feed.js';
-import { CONCLAVE_METRICS, GATEWAY_METRICS, PROCESS_METRICS } from './catalogue-process.js';
-import { GRPC_METRICS, NETWORK_METRICS, SERVER_METRICS } from './catalogue-server.js';
-import type { MetricSpec } from './metric-spec.js';
-
-export const METRIC_CATALOGUE: readonly MetricSpec[] = Object.freeze([
-  ...SERVER_METRICS,
-  ...GRPC_METRICS,
-  ...NETWORK_METRICS,
-  ...STORAGE_METRICS,
-  ...DEBUGGING_METRICS,
-  ...PROCESS_METRICS,
-  ...GATEWAY_METRICS,
-  ...CONCLAVE_METRICS,
-  ...FEED_METRICS,
-]);
+/** The part of the metric catalogue that each program exports. */
+import {
+  DISCOVERY_METRICS,
+  METRIC_CATALOGUE,
+  type MetricSpec,
+  PROCESS_METRICS,
+} from '@conclave/base';
 
 /**
  * What only a member can know. A gateway that showed these would say 0 for all of them, and
@@ -30,7 +17,7 @@ const OF_MEMBERS = new RegExp(
     '|^conclave_(?:backups?|cluster|gateway|recent|supported)_',
 );
 const OF_GATEWAYS = /^conclave_router_/;
-const OF_ALL = new Set([
+const OF_ALL = new Set<string>([
   ...PROCESS_METRICS.map(({ name }) => name),
   'conclave_event_loop_delay_seconds',
   'conclave_otlp_exports_total',
@@ -52,3 +39,8 @@ export const GATEWAY_CATALOGUE: readonly MetricSpec[] = Object.freeze(
 export const PROCESS_CATALOGUE: readonly MetricSpec[] = Object.freeze(
   METRIC_CATALOGUE.filter(({ name }) => OF_ALL.has(name)),
 );
+
+export const DISCOVERY_CATALOGUE: readonly MetricSpec[] = Object.freeze([
+  ...PROCESS_CATALOGUE,
+  ...DISCOVERY_METRICS,
+]);

@@ -1,9 +1,4 @@
-export {
-  GATEWAY_CATALOGUE,
-  METRIC_CATALOGUE,
-  NODE_CATALOGUE,
-  PROCESS_CATALOGUE,
-} from './catalogue.js';
+export { DISCOVERY_CATALOGUE, GATEWAY_CATALOGUE, NODE_CATALOGUE } from './catalogue.js';
 export { formatFloat } from './exposition.js';
 export { LOG_LEVELS, type LogFormat } from './log-format.js';
 export { logRotationOf } from './log-output.js';
@@ -11,7 +6,6 @@ export { LOG_ROTATION_DEFAULT, type LogRotation } from './log-rotation.js';
 export { type SinkFile } from './log-sink.js';
 export { Logger, type LoggerOptions } from './logger.js';
 export { KNOWN_MESSAGES } from './messages.js';
-export { counter, exponential, gauge, histogram, type MetricSpec } from './metric-spec.js';
 export {
   type Labels,
   type MetricPoint,

@@ -1,4 +1,4 @@
-import { METRIC_CATALOGUE } from './catalogue.js';
+import { METRIC_CATALOGUE } from '@conclave/base';
 import { LoadRecorder } from './load-recorder.js';
 import { MetricRegistry } from './registry.js';
 

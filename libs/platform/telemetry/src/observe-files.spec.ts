@@ -1,7 +1,7 @@
 /** The files under deploy/observe may only name metrics that exist. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { METRIC_CATALOGUE } from './catalogue.js';
+import { METRIC_CATALOGUE } from '@conclave/base';
 
 const OBSERVE = join(__dirname, '../../../../deploy/observe');
 const EXISTING = new Set(

@@ -10,7 +10,7 @@
 import { assert, assertDefined } from '@conclave/base';
 
 import { formatFloat, formatLabels } from './exposition.js';
-import type { MetricSpec } from './metric-spec.js';
+import type { MetricSpec } from '@conclave/base';
 
 export type Labels = Readonly<Record<string, string>>;
 

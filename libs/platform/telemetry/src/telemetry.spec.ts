@@ -1,13 +1,7 @@
-import { NO_PROBE, seriesOf } from '@conclave/base';
+import { METRIC_CATALOGUE, type MetricSpec, NO_PROBE, counter, seriesOf } from '@conclave/base';
 
-import {
-  GATEWAY_CATALOGUE,
-  METRIC_CATALOGUE,
-  NODE_CATALOGUE,
-  PROCESS_CATALOGUE,
-} from './catalogue.js';
+import { GATEWAY_CATALOGUE, NODE_CATALOGUE, PROCESS_CATALOGUE } from './catalogue.js';
 import { formatFloat } from './exposition.js';
-import { counter, type MetricSpec } from './metric-spec.js';
 import { SilentTelemetry } from './silent-telemetry.js';
 import { Telemetry, type TelemetryOptions } from './telemetry.js';
 
@@ -90,6 +84,7 @@ describe('metrics', () => {
 
   test('an unknown name, label or label value is a broken invariant in tests', () => {
     const t = telemetry();
+    // @ts-expect-error -- the name is not in the catalogue
     expect(() => t.count('etcd_no_such_metric')).toThrow('etcd_no_such_metric');
     expect(() => t.count('etcd_network_peer_sent_bytes_total', 1, { from: 'x' })).toThrow(
       'the catalogue knows the label',
@@ -102,6 +97,7 @@ describe('metrics', () => {
 
   test('an unknown name in production is one log line and nothing more', () => {
     const t = telemetry({ strict: false });
+    // @ts-expect-error -- the name is not in the catalogue
     for (let i = 0; i < 3; i++) t.gauge('etcd_no_such_metric', 1);
     expect(lines.length).toBe(1);
     expect(lines[0]).toContain('etcd_no_such_metric');
@@ -119,6 +115,7 @@ describe('metrics', () => {
 
   test('to keep a series that the catalogue has not is one log line and nothing more', () => {
     const t = telemetry({ strict: false });
+    // @ts-expect-error -- the name is not in the catalogue
     const series = seriesOf(t, 'etcd_no_such_metric');
     for (let i = 0; i < 3; i++) series.add(1);
     expect(lines.length).toBe(1);
@@ -156,12 +153,16 @@ describe('metrics', () => {
     expect(about(t, 'etcd_cluster_version').length).toBe(2);
   });
 
-  test('metrics beyond the catalogue can be added, never twice under one name', () => {
-    const t = telemetry({ metrics: [counter('conclave_extra_total', 'Extra.')] });
-    t.count('conclave_extra_total', 3);
-    expect(about(t, 'conclave_extra_total')[1]).toBe('conclave_extra_total 3');
-    const twice = [counter('etcd_mvcc_put_total', 'Twice.')];
-    expect(() => telemetry({ metrics: twice })).toThrow('once');
+  test('recording a metric as the wrong type fails to compile', () => {
+    const t = telemetry();
+    // @ts-expect-error -- this metric is a gauge
+    t.count('etcd_server_has_leader');
+    expect(about(t, 'etcd_server_has_leader')[1]).toBe('etcd_server_has_leader 1');
+  });
+
+  test('a catalogue cannot contain a name twice', () => {
+    const catalogue = [...METRIC_CATALOGUE, counter('etcd_mvcc_put_total', 'Twice.')];
+    expect(() => telemetry({ catalogue })).toThrow('once');
   });
 
   test('the process is described: memory, files, start, processor time', () => {

@@ -10,14 +10,15 @@ import {
   AssertionError,
   type LogFields,
   type LogLevel,
+  METRIC_CATALOGUE,
+  type MetricName,
+  type MetricSpec,
   type Probe,
   type ProbeSeries,
 } from '@conclave/base';
 
-import { METRIC_CATALOGUE } from './catalogue.js';
 import { LoadRecorder } from './load-recorder.js';
 import { Logger, type LoggerOptions } from './logger.js';
-import type { MetricSpec } from './metric-spec.js';
 import { ProcessMetrics } from './process-metrics.js';
 import { RecentMetrics } from './recent.js';
 import { type Labels, type MetricReading, MetricRegistry, type Series } from './registry.js';
@@ -26,8 +27,6 @@ export interface TelemetryOptions {
   readonly log: LoggerOptions;
   /** What this kind of process may report; everything by default. */
   readonly catalogue?: readonly MetricSpec[];
-  /** Metrics beyond the catalogue. */
-  readonly metrics?: readonly MetricSpec[];
   /** Unknown names and labels throw instead of being logged once. */
   readonly strict?: boolean;
 }
@@ -52,10 +51,7 @@ export class Telemetry implements Probe {
   /** Throws a `ConclaveError` with code `log-output` if an output of the log cannot be opened. */
   constructor(options: TelemetryOptions) {
     this.#strict = options.strict ?? false;
-    this.#registry = new MetricRegistry([
-      ...(options.catalogue ?? METRIC_CATALOGUE),
-      ...(options.metrics ?? []),
-    ]);
+    this.#registry = new MetricRegistry(options.catalogue ?? METRIC_CATALOGUE);
     this.#process = new ProcessMetrics(this.#registry, process.version);
     this.#recent = new RecentMetrics(this.#registry);
     this.load = new LoadRecorder(this.#registry, Date.now());
@@ -66,7 +62,7 @@ export class Telemetry implements Probe {
   }
 
   /** The series to keep for a hot path; null: too many of the metric, or it is not in the catalogue. */
-  series(name: string, labels?: Labels): ProbeSeries | null {
+  series(name: MetricName<'counter' | 'histogram'>, labels?: Labels): ProbeSeries | null {
     return this.#find(name, labels);
   }
 
@@ -90,15 +86,15 @@ export class Telemetry implements Probe {
     this.log('error', 'metric is not in the catalogue', { metric: name, error: why });
   }
 
-  count(name: string, by = 1, labels?: Labels): void {
+  count(name: MetricName<'counter'>, by = 1, labels?: Labels): void {
     this.#find(name, labels)?.add(by);
   }
 
-  gauge(name: string, value: number, labels?: Labels): void {
+  gauge(name: MetricName<'gauge'>, value: number, labels?: Labels): void {
     this.#find(name, labels)?.set(value);
   }
 
-  observe(name: string, value: number, labels?: Labels): void {
+  observe(name: MetricName<'histogram'>, value: number, labels?: Labels): void {
     this.#find(name, labels)?.observe(value);
   }
 
@@ -107,7 +103,7 @@ export class Telemetry implements Probe {
   }
 
   /** Sets a gauge whose label is the value, such as a version: the only series left is this one. */
-  info(name: string, labels: Labels): void {
+  info(name: MetricName<'gauge'>, labels: Labels): void {
     this.#registry.clear(name);
     this.gauge(name, 1, labels);
   }

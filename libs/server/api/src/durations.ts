@@ -2,7 +2,7 @@
  * How long this room takes for what clients ask, in etcd's histograms. Series are made with the first
  * observation of their kind, and kept: all of it is on the path of every request.
  */
-import { type Probe, type ProbeSeries, seriesOf } from '@conclave/base';
+import { type MetricName, type Probe, type ProbeSeries, seriesOf } from '@conclave/base';
 
 const MS_PER_S = 1_000;
 const CONTROL = 'etcd_debugging_server_watch_send_loop_control_stream_duration_seconds';
@@ -44,7 +44,7 @@ export class Durations {
     this.#of(EACH_EVENT, null).observe(seconds / events);
   }
 
-  #of(name: string, isOk: boolean | null): ProbeSeries {
+  #of(name: MetricName<'histogram'>, isOk: boolean | null): ProbeSeries {
     const key = isOk === false ? `${name} failed` : name;
     let series = this.#series.get(key);
     if (series === undefined) {

@@ -1,5 +1,5 @@
 /** Maintenance: Status, Alarm, Hash, HashKV, Defragment, MoveLeader. */
-import { EMPTY_BYTES } from '@conclave/base';
+import { EMPTY_BYTES, type MetricName } from '@conclave/base';
 import {
   AlarmType,
   DefragmentRequest,
@@ -73,7 +73,7 @@ export function hashKv(api: ApiContext, call: UnaryCall, body: Uint8Array): void
   });
 }
 
-function hashed(api: ApiContext, metric: string, startMs: number): void {
+function hashed(api: ApiContext, metric: MetricName<'histogram'>, startMs: number): void {
   api.ports.probe.observe(metric, (api.replica.nowMs - startMs) / 1_000);
 }
 

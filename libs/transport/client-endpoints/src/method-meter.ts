@@ -10,7 +10,7 @@ import {
   Status,
   type StatusCode,
 } from '@conclave/base';
-import { STATUS_NAMES } from '@conclave/base';
+import { type MetricName, STATUS_NAMES } from '@conclave/base';
 
 import type { MethodRow } from '@conclave/wire';
 
@@ -114,7 +114,11 @@ export interface CallMeter {
 }
 
 /** A counter that is there at 0, whatever the probe. */
-function made(probe: Probe, name: string, labels: Readonly<Record<string, string>>): ProbeSeries {
+function made(
+  probe: Probe,
+  name: MetricName<'counter'>,
+  labels: Readonly<Record<string, string>>,
+): ProbeSeries {
   probe.count(name, 0, labels);
   return seriesOf(probe, name, labels);
 }

@@ -1,9 +1,9 @@
-/** Metrics of a discovery service, beyond those of every process. */
-import { type MetricSpec, counter, exponential, gauge, histogram } from '@conclave/telemetry';
+/** Metrics that only the discovery service reports. */
+import { counter, exponential, gauge, histogram } from './metric-spec.js';
 
 const KINDS = ['new', 'v2', 'api', 'page', 'health', 'metrics', 'other'] as const;
 
-export const DISCOVERY_METRICS: readonly MetricSpec[] = Object.freeze([
+export const DISCOVERY_METRICS = [
   counter(
     'conclave_discovery_requests_total',
     'Total number of requests, by kind and HTTP status code.',
@@ -31,4 +31,4 @@ export const DISCOVERY_METRICS: readonly MetricSpec[] = Object.freeze([
     'conclave_discovery_tokens_expired_total',
     'Total number of expired tokens that were deleted.',
   ),
-]);
+];

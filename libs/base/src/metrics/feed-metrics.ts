@@ -1,7 +1,7 @@
 /** Metrics of the change feed into NATS. */
-import { counter, gauge, type MetricSpec } from './metric-spec.js';
+import { counter, gauge } from './metric-spec.js';
 
-export const FEED_METRICS: readonly MetricSpec[] = [
+export const FEED_METRICS = [
   gauge(
     'conclave_feed_active',
     'Whether this process is the change feed publisher (1) or not (0).',

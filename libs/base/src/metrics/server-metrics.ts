@@ -1,5 +1,5 @@
 /** etcd's metrics of a member: server, Raft, gRPC, network. Names and buckets are etcd's. */
-import { counter, exponential, gauge, histogram, type MetricSpec } from './metric-spec.js';
+import { counter, exponential, gauge, histogram } from './metric-spec.js';
 
 const PEER = { Local: null, Remote: null };
 const TO = { To: null };
@@ -8,7 +8,7 @@ const RPC = { grpc_method: null, grpc_service: null, grpc_type: null };
 const RPC_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 const CHECKS = { name: null, type: ['livez', 'readyz'] };
 
-export const SERVER_METRICS: readonly MetricSpec[] = [
+export const SERVER_METRICS = [
   gauge('etcd_server_has_leader', 'Whether or not a leader exists. 1 is existence, 0 is not.'),
   gauge('etcd_server_is_leader', 'Whether or not this member is a leader. 1 if is, 0 otherwise.'),
   gauge('etcd_server_is_learner', 'Whether or not this member is a learner. 1 if is, 0 otherwise.'),
@@ -115,7 +115,7 @@ export const SERVER_METRICS: readonly MetricSpec[] = [
   }),
 ];
 
-export const GRPC_METRICS: readonly MetricSpec[] = [
+export const GRPC_METRICS = [
   counter('grpc_server_started_total', 'Total number of RPCs started on the server.', RPC),
   counter(
     'grpc_server_handled_total',
@@ -140,7 +140,7 @@ export const GRPC_METRICS: readonly MetricSpec[] = [
   ),
 ];
 
-export const NETWORK_METRICS: readonly MetricSpec[] = [
+export const NETWORK_METRICS = [
   counter(
     'etcd_network_client_grpc_received_bytes_total',
     'The total number of bytes received from grpc clients.',

@@ -1,7 +1,7 @@
 /** Metrics of the process, of the scrapes themselves, of a gateway, and our own beyond etcd's. */
-import { counter, exponential, gauge, histogram, type MetricSpec } from './metric-spec.js';
+import { counter, exponential, gauge, histogram } from './metric-spec.js';
 
-export const PROCESS_METRICS: readonly MetricSpec[] = [
+export const PROCESS_METRICS = [
   counter('process_cpu_seconds_total', 'Total user and system CPU time spent in seconds.'),
   gauge('process_resident_memory_bytes', 'Resident memory size in bytes.'),
   gauge('process_virtual_memory_bytes', 'Virtual memory size in bytes.'),
@@ -36,7 +36,7 @@ export const PROCESS_METRICS: readonly MetricSpec[] = [
 ];
 
 /** The names of etcd's own proxy, for dashboards that watch one. */
-export const GATEWAY_METRICS: readonly MetricSpec[] = [
+export const GATEWAY_METRICS = [
   gauge('etcd_grpc_proxy_cache_hits_total', 'Total number of cache hits'),
   gauge('etcd_grpc_proxy_cache_misses_total', 'Total number of cache misses'),
   gauge('etcd_grpc_proxy_cache_keys_total', 'Total number of keys/ranges cached'),
@@ -45,7 +45,7 @@ export const GATEWAY_METRICS: readonly MetricSpec[] = [
 ];
 
 /** Ours alone. */
-export const CONCLAVE_METRICS: readonly MetricSpec[] = [
+export const CONCLAVE_METRICS = [
   gauge(
     'conclave_tls_certificate_expiry_seconds',
     'Expiry time of the TLS certificate of a listener, in seconds since the Unix epoch.',

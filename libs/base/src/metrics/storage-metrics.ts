@@ -1,10 +1,10 @@
 /** etcd's metrics of disk, store, leases and watches, with the debugging ones dashboards use. */
-import { counter, exponential, gauge, histogram, type MetricSpec } from './metric-spec.js';
+import { counter, exponential, gauge, histogram } from './metric-spec.js';
 
 const DISK_SECONDS = exponential(0.001, 2, 14);
 const SEND_LOOP_SECONDS = DISK_SECONDS;
 
-export const STORAGE_METRICS: readonly MetricSpec[] = [
+export const STORAGE_METRICS = [
   histogram(
     'etcd_disk_wal_fsync_duration_seconds',
     'The latency distributions of fsync called by WAL.',
@@ -76,7 +76,7 @@ export const STORAGE_METRICS: readonly MetricSpec[] = [
 ];
 
 /** Names etcd calls unstable, and dashboards use all the same. */
-export const DEBUGGING_METRICS: readonly MetricSpec[] = [
+export const DEBUGGING_METRICS = [
   gauge('etcd_debugging_mvcc_keys_total', 'Total number of keys.'),
   gauge('etcd_debugging_mvcc_watcher_total', 'Total number of watchers.'),
   gauge('etcd_debugging_mvcc_watch_stream_total', 'Total number of watch streams.'),

@@ -2,13 +2,13 @@
  * What a metric is: name, type, help, labels, buckets. The unit is the end of the name, as in
  * Prometheus. Catalogues are lists of these; nothing that is not in one can be reported.
  */
-import { assertLt } from '@conclave/base';
+import { assertLt } from '../assert.js';
 
 export type MetricType = 'counter' | 'gauge' | 'histogram';
 
-export interface MetricSpec {
-  readonly name: string;
-  readonly type: MetricType;
+export interface MetricSpec<Name extends string = string, Type extends MetricType = MetricType> {
+  readonly name: Name;
+  readonly type: Type;
   readonly help: string;
   /** In alphabetical order, as they are printed. */
   readonly labels: readonly string[];
@@ -32,32 +32,40 @@ export function exponential(start: number, factor: number, count: number): reado
 
 type Values = Readonly<Record<string, readonly string[] | null>>;
 
-function spec(
-  type: MetricType,
-  name: string,
+function spec<Name extends string, Type extends MetricType>(
+  type: Type,
+  name: Name,
   help: string,
   labels: Values,
   buckets: readonly number[],
-): MetricSpec {
+): MetricSpec<Name, Type> {
   const values: Record<string, readonly string[]> = {};
   for (const [label, known] of Object.entries(labels)) if (known !== null) values[label] = known;
   return { name, type, help, labels: Object.keys(labels).sort(), values, buckets };
 }
 
 /** `labels`: each label's known values, or null for a free one. */
-export function counter(name: string, help: string, labels: Values = {}): MetricSpec {
+export function counter<Name extends string>(
+  name: Name,
+  help: string,
+  labels: Values = {},
+): MetricSpec<Name, 'counter'> {
   return spec('counter', name, help, labels, []);
 }
 
-export function gauge(name: string, help: string, labels: Values = {}): MetricSpec {
+export function gauge<Name extends string>(
+  name: Name,
+  help: string,
+  labels: Values = {},
+): MetricSpec<Name, 'gauge'> {
   return spec('gauge', name, help, labels, []);
 }
 
-export function histogram(
-  name: string,
+export function histogram<Name extends string>(
+  name: Name,
   help: string,
   buckets: readonly number[],
   labels: Values = {},
-): MetricSpec {
+): MetricSpec<Name, 'histogram'> {
   return spec('histogram', name, help, labels, buckets);
 }

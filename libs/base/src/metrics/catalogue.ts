@@ -1,0 +1,33 @@
+/**
+ * Every metric that a Conclave process can report. `Probe` takes its metric names from these lists,
+ * so recording a metric that is not here, or that has another type, fails to compile.
+ */
+import { DISCOVERY_METRICS } from './discovery-metrics.js';
+import { FEED_METRICS } from './feed-metrics.js';
+import type { MetricType } from './metric-spec.js';
+import { CONCLAVE_METRICS, GATEWAY_METRICS, PROCESS_METRICS } from './process-metrics.js';
+import { GRPC_METRICS, NETWORK_METRICS, SERVER_METRICS } from './server-metrics.js';
+import { DEBUGGING_METRICS, STORAGE_METRICS } from './storage-metrics.js';
+
+/** The metrics of members and gateways. */
+export const METRIC_CATALOGUE = [
+  ...SERVER_METRICS,
+  ...GRPC_METRICS,
+  ...NETWORK_METRICS,
+  ...STORAGE_METRICS,
+  ...DEBUGGING_METRICS,
+  ...PROCESS_METRICS,
+  ...GATEWAY_METRICS,
+  ...CONCLAVE_METRICS,
+  ...FEED_METRICS,
+] as const;
+
+export { DISCOVERY_METRICS, PROCESS_METRICS };
+
+type KnownMetric = (typeof METRIC_CATALOGUE | typeof DISCOVERY_METRICS)[number];
+
+/** The names of the metrics of one type, or of all metrics. */
+export type MetricName<Type extends MetricType = MetricType> = Extract<
+  KnownMetric,
+  { readonly type: Type }
+>['name'];
