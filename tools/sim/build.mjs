@@ -1,4 +1,4 @@
-// Bundles the simulator in one file, with patches planted in the sources on the way if asked for.
+// Bundles the simulator into one file, optionally with a mutant applied to the sources.
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -8,9 +8,9 @@ import { build } from 'esbuild';
 export const root = path.dirname(path.dirname(path.dirname(fileURLToPath(import.meta.url))));
 
 /**
- * The path of a bundle that runs the simulator. `patches`: exact replacements, each in one file of
- * the repository; one that does not match exactly once is an error, so no mutant dies unnoticed.
- * `instead`: {file, text}, a whole file that is read as another text.
+ * Returns the bundle's path and a function that removes it. Each of `patches` is an exact
+ * replacement in one file, and must match exactly once so that a stale mutant is noticed. `instead`
+ * is a {file, text} that replaces a whole file.
  */
 export async function bundleSimulator(
   entry = 'libs/test-support/sim/src/consensus/index.ts',
@@ -40,7 +40,7 @@ export async function bundleSimulator(
   return { outfile, remove: () => fs.rmSync(directory, { recursive: true, force: true }) };
 }
 
-/** `text` of one file with its patches; throws unless each has one place. */
+/** Applies the patches to `text`. Throws unless each matches exactly once. */
 export function patched(text, patches) {
   for (const { find, replace, file } of patches) {
     const parts = text.split(find);

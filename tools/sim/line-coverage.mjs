@@ -1,5 +1,5 @@
-// Which lines of the product a run of the simulator went through: V8's own counts, which it leaves in
-// a directory (NODE_V8_COVERAGE), carried from the bundle back to the sources by the source map.
+// Computes the line coverage of a simulator run from V8's counters (NODE_V8_COVERAGE) and the
+// bundle's source map.
 import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url';
 const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
 
 /**
- * By source file under one of `folders` (absolute): {lines, never, partly}: lines that hold code, those
- * no run came to, and those of which some part was never run.
+ * Returns {lines, never, partly} for each source file under the absolute `folders`: the number of
+ * lines with code, the lines that never ran, and the lines that ran only in part.
  */
 export function lineCoverage(directory, bundle, folders) {
   const text = fs.readFileSync(bundle, 'utf8');
@@ -35,7 +35,7 @@ export function lineCoverage(directory, bundle, folders) {
   return result;
 }
 
-/** For each character of the bundle 1 if some process ran it. */
+/** Returns 1 for each character of the bundle that any process executed. */
 function runsOf(directory, bundle, length) {
   const sum = new Uint8Array(length);
   for (const name of fs.readdirSync(directory)) {
@@ -43,7 +43,7 @@ function runsOf(directory, bundle, length) {
     const { result } = JSON.parse(fs.readFileSync(path.join(directory, name), 'utf8'));
     const own = result.find(({ url }) => url.startsWith('file:') && fileURLToPath(url) === bundle);
     if (own === undefined) continue;
-    // Inner ranges come after those around them and say what holds inside.
+    // Inner ranges are sorted after the ranges that enclose them, and override them.
     const ran = new Uint8Array(length);
     const ranges = own.functions.flatMap((f) => f.ranges);
     ranges.sort((a, b) => a.startOffset - b.startOffset || b.endOffset - a.endOffset);
@@ -55,7 +55,7 @@ function runsOf(directory, bundle, length) {
   return sum;
 }
 
-/** Each segment of the bundle's source map: where in the bundle, and whence (lines from 1). */
+/** Yields the bundle offset, source file and 1-based line of each source map segment. */
 function* mappings(text, bundle) {
   const marker = '//# sourceMappingURL=data:application/json;base64,';
   const encoded = text.slice(text.lastIndexOf(marker) + marker.length).trim();
@@ -77,7 +77,7 @@ function* mappings(text, bundle) {
   }
 }
 
-/** The numbers of one segment (base 64, five bits a digit, the lowest is the sign). */
+/** Decodes the base64 VLQ numbers of one segment. */
 function decode(segment) {
   const numbers = [];
   let [value, shift] = [0, 0];

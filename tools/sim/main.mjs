@@ -1,11 +1,11 @@
 // The simulator's command line. See docs/internals/testing.md.
-//   npm run sim -- --seeds 1000 --from 1        a range; exit 0 only if all are clean
-//   npm run sim -- --seeds 500 --fresh          seeds that the commit picks, so each commit has its own
-//   npm run sim -- --seed 7 --hash              the trace hash of one seed
-//   npm run sim -- --seed 7 --until 900 --trace a transcript
-//   npm run sim -- --seed 7 --shrink            a small script in libs/test-support/sim/testdata/regressions
-//   npm run sim -- --script FILE [--trace]      replays a script (those of level 2 begin with l2-)
-//   npm run sim -- ... --plant 11               with a mutant planted, see mutants.mjs
+//   npm run sim -- --seeds 1000 --from 1        run a range; exit 0 only if all seeds pass
+//   npm run sim -- --seeds 500 --fresh          run seeds derived from the current commit
+//   npm run sim -- --seed 7 --hash              print the trace hash of one seed
+//   npm run sim -- --seed 7 --until 900 --trace print a trace
+//   npm run sim -- --seed 7 --shrink            reduce a failure to a regression script
+//   npm run sim -- --script FILE [--trace]      replay a script (level 2 names start with l2-)
+//   npm run sim -- ... --mutant 11              run with a mutant applied
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import { createRequire } from 'node:module';
@@ -39,23 +39,22 @@ const { values } = parseArgs({
   },
 });
 
-/** Exit codes by what they mean; see libs/test-support/sim/src/failure.ts. */
+/** Outcome names, indexed by the simulator's exit code. */
 const WHAT = ['clean', 'crash', 'safety', 'liveness', 'correctness'];
 
 const planted = [...MUTANTS, ...MUTANTS_TWO].find(({ id }) => id === values.plant);
 if (values.plant !== undefined && planted === undefined) throw new Error('--plant: no such mutant');
 
 const drawOptions = {
-  // As the hunt for it draws, so that its seeds are these.
+  // Use the same options as `sim:mutants`, so that its seeds can be reproduced.
   ...(planted === undefined ? {} : { durationMsMax: 10_000, ...planted.draw }),
   ...(values['real-log'] === undefined ? {} : { realLogShare: Number(values['real-log']) }),
   ...(values['duration-ms'] === undefined ? {} : { durationMsMax: Number(values['duration-ms']) }),
 };
 
-/** The core: what level 1 is there to run. */
+/** The packages whose line coverage is reported. */
 const CORE = ['libs/core/raft/src', 'libs/server/log/src'];
 
-/** Level 1: consensus alone. Level 2: all rooms, gateways and clients. */
 const ENTRIES = {
   1: 'libs/test-support/sim/src/consensus/index.ts',
   2: 'libs/test-support/sim/src/cluster/index.ts',
@@ -140,7 +139,10 @@ async function range() {
   return worst;
 }
 
-/** Told by the commit, so that a run can be repeated; above all seeds that people choose by hand. */
+/**
+ * Derives the first seed from the commit, so that a run is repeatable. It is above the range of
+ * hand-picked seeds.
+ */
 function freshBase() {
   const run = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' });
   const commit = run.status === 0 ? run.stdout.trim() : '';
@@ -187,7 +189,7 @@ function reportLines(counts) {
   console.log(`the core: ${sum.lines - sum.never} of ${sum.lines} lines run, ${share} %`);
 }
 
-/** 1, 2, 3, 7 -> 1-3 7 */
+/** Formats 1, 2, 3, 7 as `1-3 7`. */
 function spans(lines) {
   const found = [];
   for (const line of lines) {

@@ -1,4 +1,4 @@
-// Plants each mutant in turn and counts the seeds until a judge sees it.
+// Applies each mutant in turn and counts the seeds until a checker detects it.
 //   npm run sim:mutants [-- --only 1,8,15] [--level 1] [--from 1] [--workers 2]
 import { parseArgs } from 'node:util';
 import { bundleSimulator } from './build.mjs';
@@ -47,7 +47,7 @@ console.log(
 );
 process.exitCode = survivors === 0 ? 0 : 1;
 
-/** The first seed, in order, that fails; 0 if none does within the limit. */
+/** Returns the number of seeds up to the first failure, or 0 if none fails within the limit. */
 async function hunt({ level, patches, limit, draw = {} }) {
   const { outfile, remove } = await bundleSimulator(ENTRIES[level], patches);
   let first = Infinity;
@@ -59,7 +59,7 @@ async function hunt({ level, patches, limit, draw = {} }) {
       to: from + limit,
       workers: Number(values.workers),
       options: { durationMsMax: 10_000, ...draw },
-      // Of a busy machine; only a world without end takes longer.
+      // Even on a busy machine, only a scenario that never ends takes this long.
       hangMs: 300_000,
       onSeed({ seed, exitCode, rule: seen }) {
         if (exitCode !== 0 && seed < first) {

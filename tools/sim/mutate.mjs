@@ -1,8 +1,7 @@
-// Mutation of a room as a whole: random small changes of its product source, each judged by the
-// room's own tests and, if it lives, by the simulation of level 1, or the other way round. See
-// docs/internals/testing.md.
-//   npm run sim:mutate -- --count 300 --seed S [--first tests|worlds] [--workers 2] [--seeds 60]
-//                         [--only 17,203] [--json FILE]
+// Mutation testing: applies random small changes to a package and checks that its unit tests or the
+// level 1 simulator detect each one. See docs/internals/testing.md.
+//   npm run sim:mutate -- --count 300 --seed S [--first tests|simulator] [--workers 2]
+//                         [--seeds 60] [--only 17,203] [--json FILE]
 import fs from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
@@ -17,19 +16,19 @@ const { values } = parseArgs({
     count: { type: 'string', default: '300' },
     seed: { type: 'string', default: String(1 + Math.floor(Math.random() * 1e9)) },
     workers: { type: 'string', default: '2' },
-    /** Worlds of the simulation a mutant must live through, at most `duration-ms` of chaos each. */
+    /** The number of scenarios per mutant, each with at most `duration-ms` of faults. */
     seeds: { type: 'string', default: '60' },
     from: { type: 'string', default: '1' },
     'duration-ms': { type: 'string', default: '4000' },
     only: { type: 'string' },
-    /** Who judges first: the room's tests, which are quicker, or the worlds. */
+    /** Which runs first: the unit tests, which are faster, or the simulator. */
     first: { type: 'string', default: 'tests' },
     json: { type: 'string' },
   },
 });
 const seed = Number(values.seed);
 const folder = `libs/${values.room}/src`;
-/** A world without a mutant takes 0.05 s. */
+/** A scenario normally takes about 0.05 s. */
 const HANG_MS = 15_000;
 const NODE_ARGUMENTS = ['--max-old-space-size=700'];
 
@@ -39,7 +38,7 @@ const only = values.only === undefined ? null : new Set(values.only.split(',').m
 const waiting = chosen.filter(({ id }) => only === null || only.has(id));
 const total = waiting.length;
 const results = [];
-/** By world: its trace hash without a mutant. */
+/** The trace hash of each scenario without a mutant. */
 const plain = new Map();
 const begun = performance.now();
 console.log(
@@ -66,7 +65,7 @@ function everyMutant() {
   return found;
 }
 
-/** `count` of them, none twice, told by the seed alone. */
+/** Returns `count` distinct mutants, determined by the seed. */
 function sample(mutants, count) {
   let state = seed >>> 0;
   const below = (n) => {
@@ -84,10 +83,9 @@ function sample(mutants, count) {
   return rest.slice(0, count);
 }
 
-/** The product itself must live through what mutants are to die of. */
+/** Checks that the unmodified code passes the simulator and the tests. */
 async function withoutMutant() {
   const verdict = await simulate({ file: '', text: '' });
-  // From now on a survivor's runs are compared with these.
   for (const [world, hash] of verdict.hashes) plain.set(world, hash);
   if (verdict.by !== 'nobody') throw new Error(`without a mutant: ${verdict.by} (${verdict.how})`);
   const { ok, how } = await runUnitTests(folder, null);
@@ -106,7 +104,7 @@ async function lane() {
   }
 }
 
-/** Who killed it and how. `otherRuns`: worlds that went another way than without it. */
+/** Returns what killed the mutant and how. `otherRuns` counts the scenarios whose trace changed. */
 async function simulate({ file, text }) {
   let bundle;
   try {
@@ -137,7 +135,7 @@ async function simulate({ file, text }) {
       },
     });
   } catch {
-    // It could not even be loaded, or ate all memory.
+    // The bundle failed to load or ran out of memory.
     verdict ??= { by: 'simulation', how: 'no end', worlds: 1 };
   } finally {
     bundle.remove();

@@ -1,6 +1,6 @@
-// Every small change that could be made to a TypeScript source: {operator, start, end, text}, where
-// [start, end) of the source becomes `text`. Types, imports, assertions and what is only told to a
-// probe are left alone: an assertion is what notices, not what is to be noticed.
+// Lists the possible mutations of a TypeScript source as {operator, start, end, text}, where `text`
+// replaces [start, end). Types, imports, assertions and telemetry are not mutated, because they do
+// not determine behavior.
 import { partners, tokenize } from './tokens.mjs';
 
 const SWAPS = new Map([
@@ -22,7 +22,7 @@ const SWAPS = new Map([
   ['--', ['arithmetic', '++']],
 ]);
 
-/** Words that begin something else than an expression statement. */
+/** Words that cannot start an expression statement. */
 const KEYWORDS = new Set(
   (
     'const let var return if else for while do switch case default break continue throw function ' +
@@ -30,10 +30,10 @@ const KEYWORDS = new Set(
   ).split(' '),
 );
 
-/** Calls whose arguments are no behaviour. */
+/** Calls whose arguments do not affect behavior. */
 const QUIET_CALL = /^(assert\w*|unreachable|emit|announceRole|ignore)$/;
 
-/** All mutations of `source`, in order of place. */
+/** Returns all mutations of `source` in source order. */
 export function mutationsOf(source) {
   const tokens = tokenize(source);
   const view = { source, tokens, partner: partners(tokens) };
@@ -50,7 +50,7 @@ export function mutationsOf(source) {
   return found.sort((a, b) => a.start - b.start);
 }
 
-/** Which tokens are not to be touched. */
+/** Marks the tokens that must not be mutated. */
 function stillTokens({ tokens, partner }) {
   const still = tokens.map(() => false);
   const hush = (from, to) => still.fill(true, from, to + 1);
@@ -103,13 +103,13 @@ function token({ source, tokens }, i, add) {
   }
   const swap = SWAPS.get(text);
   if (swap === undefined) return;
-  // A binary operator has an operand before it and stands between spaces; `Map<a, b>` does not.
+  // A binary operator follows an operand and has spaces around it, unlike the `<` in `Map<a, b>`.
   const unary = text === '++' || text === '--';
   const spaced = /\s/.test(source[start - 1] ?? '') && /\s/.test(source[end] ?? '');
   if (unary || (isOperand(before) && spaced)) add(swap[0], start, end, swap[1]);
 }
 
-/** `if (x)` and `while (x)`. */
+/** Mutates the condition of an `if` or `while`. */
 function condition({ source, tokens, partner }, i, add) {
   const { type, text: word } = tokens[i];
   if (type !== 'word' || (word !== 'if' && word !== 'while')) return;
@@ -118,12 +118,12 @@ function condition({ source, tokens, partner }, i, add) {
   add('condition', start, end, 'false');
   if (word === 'while') return;
   add('condition', start, end, 'true');
-  // A single comparison is turned around by its own operator.
+  // A single comparison is already negated by the mutation of its operator.
   const text = source.slice(start, end);
   if (!/[!=]== /.test(text) || /&&|\|\|/.test(text)) add('condition', start, end, `!(${text})`);
 }
 
-/** A statement that is an expression, or ends something, is dropped. */
+/** Removes an expression statement, `break`, `continue` or bare `return`. */
 function statement({ tokens, partner }, i, still, add) {
   const { type, text, start } = tokens[i];
   if (!beginsStatement(tokens, partner, i)) return;
@@ -153,7 +153,7 @@ function beginsStatement(tokens, partner, i) {
   return ['if', 'while', 'for'].includes(tokens[partner[i - 1] - 1]?.text);
 }
 
-/** A function that ends at once, and a yes that becomes a no. */
+/** Makes a function return immediately, or negates its boolean result. */
 function functionBody({ source, tokens, partner }, i, add) {
   if (tokens[i].text !== ')' || tokens[i + 1]?.text !== ':' || tokens[i + 3]?.text !== '{') return;
   const kind = tokens[i + 2].text;

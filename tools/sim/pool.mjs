@@ -1,4 +1,4 @@
-// Spreads seeds over worker processes.
+// Distributes seeds over worker processes.
 import { fork } from 'node:child_process';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,10 +6,9 @@ import { fileURLToPath } from 'node:url';
 const WORKER = path.join(path.dirname(fileURLToPath(import.meta.url)), 'worker.mjs');
 
 /**
- * Runs seeds [from, to) of a bundle on `workers` processes. `onSeed` gets each outcome and answers
- * true to stop early. A seed that takes longer than `hangMs` counts as a crash and ends its worker.
- * `node` is the program that runs each worker, with `nodeArguments` and
- * `env`. Resolves when all workers have ended.
+ * Runs seeds [from, to) of a bundle on `workers` processes. `onSeed` receives each outcome and
+ * returns true to stop early. A seed that exceeds `hangMs` counts as a crash, and its worker is
+ * killed. `node`, `nodeArguments` and `env` configure the workers. Resolves when all have exited.
  */
 export function runSeeds(order) {
   const { bundle, from, to, workers, options, onSeed } = order;

@@ -1,5 +1,5 @@
-// Cuts TypeScript into tokens: as much as mutation needs, for the style of this repository (the formatter's,
-// no regular expressions in the rooms that are mutated). Comments are left out; a template is one token.
+// A minimal TypeScript tokenizer for mutation testing. It assumes formatted code without regular
+// expression literals, skips comments and treats a template literal as one token.
 
 const WORD = /[\w$#]/;
 const OPERATORS = [
@@ -38,7 +38,7 @@ const OPERATORS = [
   '**',
 ];
 
-/** Tokens {type: 'word' | 'number' | 'text' | 'mark', text, start, end} in order. */
+/** Returns tokens of the form {type: 'word' | 'number' | 'text' | 'mark', text, start, end}. */
 export function tokenize(source) {
   const tokens = [];
   let at = 0;
@@ -84,7 +84,7 @@ function endOfText(source, start) {
   return at + 1;
 }
 
-/** The place behind the brace that ends a template's expression. */
+/** Returns the offset after the brace that closes a template expression. */
 function endOfHole(source, start) {
   let depth = 1;
   let at = start;
@@ -101,7 +101,7 @@ function endOfHole(source, start) {
   return at;
 }
 
-/** For each bracket token its partner's place in `tokens`; -1 for all others. */
+/** Returns the index of the matching bracket for each token, or -1. */
 export function partners(tokens) {
   const partner = tokens.map(() => -1);
   const open = [];

@@ -1,6 +1,5 @@
-// A room's own tests as one plain program: all specs in one bundle, run in order by a runner of a few
-// lines with Jest's `expect`, ended by the first failure. It says the same as Jest in a fifth of the
-// time, for Jest's start and its transforms are most of what a mutant costs.
+// Runs a package's unit tests from one bundle with a minimal runner and Jest's `expect`, and stops
+// at the first failure. This takes a fifth of Jest's time, which is mostly start-up and transforms.
 import { spawn } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -8,9 +7,9 @@ import path from 'node:path';
 import { build } from 'esbuild';
 import { root } from './build.mjs';
 
-/** Random tests come last: they are slow, and see what is also seen quicker. */
+/** Property tests run last because they are slow. */
 const LATE = /\.prop\.spec/;
-/** Of CPU time, so a busy machine kills no mutant; the tests of raft take 4. */
+/** A limit on CPU time, so that a busy machine does not kill a mutant. The raft tests need 4 s. */
 const CPU_SECONDS_MAX = 15;
 const WALL_MS_MAX = 300_000;
 
@@ -47,8 +46,8 @@ module.exports = async () => {
 `;
 
 /**
- * Judges the tests in `folder` (libs/core/raft/src) with `mutant` ({file, text}, or null) in place. Answers
- * {ok, how}: how is 'no end', or the name of the test that failed.
+ * Runs the tests in `folder` with `mutant` ({file, text} or null) applied. Returns {ok, how}, where
+ * `how` is 'timeout' or the name of the failed test.
  */
 export async function runUnitTests(folder, mutant) {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-unit-'));

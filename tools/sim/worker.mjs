@@ -1,12 +1,12 @@
-// Runs seeds of one bundle, told over IPC: {from, to, options} -> one {seed, ...} a seed, then {done}.
-// While a seed runs, nothing may ask the machine for time or chance.
+// Runs the seeds of one bundle. Receives {from, to, step, options} over IPC, and sends one outcome
+// per seed and then {done}.
 import { createRequire } from 'node:module';
 
 const require = createRequire(import.meta.url);
 const simulator = require(process.argv[2]);
 let stopped = false;
 
-/** Time and chance of the machine throw while `task` runs. */
+/** Makes the system clock, timers and Math.random throw while `task` runs. */
 export function sealed(task) {
   const { random } = Math;
   const { now } = Date;
@@ -54,7 +54,7 @@ process.on('message', (order) => {
 async function work({ from, to, step = 1, options }) {
   for (let seed = from; seed < to && !stopped; seed += step) {
     process.send(run(seed, options));
-    // Let an order to stop come in.
+    // Yield so that a stop message can arrive.
     await new Promise((resolve) => setImmediate(resolve));
   }
   process.send({ done: true });
