@@ -7,16 +7,18 @@ import { build } from 'esbuild';
 
 export const root = path.dirname(path.dirname(path.dirname(fileURLToPath(import.meta.url))));
 
+/** Level 1 simulates consensus alone. Level 2 simulates complete members, gateways and clients. */
+export const ENTRIES = {
+  1: 'libs/test-support/sim/src/consensus/index.ts',
+  2: 'libs/test-support/sim/src/cluster/index.ts',
+};
+
 /**
  * Returns the bundle's path and a function that removes it. Each of `patches` is an exact
- * replacement in one file, and must match exactly once so that a stale mutant is noticed. `instead`
+ * replacement in one file, and must match exactly once so that a stale mutant is noticed. `replacement`
  * is a {file, text} that replaces a whole file.
  */
-export async function bundleSimulator(
-  entry = 'libs/test-support/sim/src/consensus/index.ts',
-  patches = [],
-  instead = null,
-) {
+export async function bundleSimulator(entry = ENTRIES[1], patches = [], replacement = null) {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-sim-'));
   const outfile = path.join(directory, 'sim.cjs');
   await build({
@@ -31,10 +33,10 @@ export async function bundleSimulator(
     sourcemap: 'inline',
     sourcesContent: false,
     keepNames: true,
-    logLevel: instead === null ? 'warning' : 'silent',
+    logLevel: replacement === null ? 'warning' : 'silent',
     plugins: [
-      ...(patches.length > 0 ? [plant(patches)] : []),
-      ...(instead === null ? [] : [replaceFile(instead)]),
+      ...(patches.length > 0 ? [applyPatches(patches)] : []),
+      ...(replacement === null ? [] : [replaceFile(replacement)]),
     ],
   });
   return { outfile, remove: () => fs.rmSync(directory, { recursive: true, force: true }) };
@@ -52,25 +54,25 @@ export function patched(text, patches) {
   return text;
 }
 
-function plant(patches) {
+function applyPatches(patches) {
   const byFile = new Map();
   for (const patch of patches) {
     const file = path.join(root, patch.file);
     byFile.set(file, [...(byFile.get(file) ?? []), patch]);
   }
   return {
-    name: 'plant',
+    name: 'applyPatches',
     setup(context) {
-      const planted = new Set();
+      const loaded = new Set();
       context.onLoad({ filter: /\.ts$/ }, (args) => {
         const own = byFile.get(args.path);
         if (own === undefined) return undefined;
-        planted.add(args.path);
+        loaded.add(args.path);
         return { contents: patched(fs.readFileSync(args.path, 'utf8'), own), loader: 'ts' };
       });
       context.onEnd(() => {
         for (const file of byFile.keys()) {
-          if (!planted.has(file)) throw new Error(`${file}: not part of the bundle`);
+          if (!loaded.has(file)) throw new Error(`${file}: not part of the bundle`);
         }
       });
     },

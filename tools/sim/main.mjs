@@ -12,7 +12,7 @@ import { createRequire } from 'node:module';
 import os from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { bundleSimulator, root } from './build.mjs';
+import { ENTRIES, bundleSimulator, root } from './build.mjs';
 import { MUTANTS } from './mutant-list.mjs';
 import { MUTANTS_TWO } from './mutant-list-two.mjs';
 import { lineCoverage } from './line-coverage.mjs';
@@ -35,19 +35,20 @@ const { values } = parseArgs({
     coverage: { type: 'boolean', default: false },
     'real-log': { type: 'string' },
     'duration-ms': { type: 'string' },
-    plant: { type: 'string' },
+    mutant: { type: 'string' },
   },
 });
 
 /** Outcome names, indexed by the simulator's exit code. */
-const WHAT = ['clean', 'crash', 'safety', 'liveness', 'correctness'];
+const OUTCOMES = ['clean', 'crash', 'safety', 'liveness', 'correctness'];
 
-const planted = [...MUTANTS, ...MUTANTS_TWO].find(({ id }) => id === values.plant);
-if (values.plant !== undefined && planted === undefined) throw new Error('--plant: no such mutant');
+const mutant = [...MUTANTS, ...MUTANTS_TWO].find(({ id }) => id === values.mutant);
+if (values.mutant !== undefined && mutant === undefined)
+  throw new Error('--mutant: no such mutant');
 
 const drawOptions = {
   // Use the same options as `sim:mutants`, so that its seeds can be reproduced.
-  ...(planted === undefined ? {} : { durationMsMax: 10_000, ...planted.draw }),
+  ...(mutant === undefined ? {} : { durationMsMax: 10_000, ...mutant.draw }),
   ...(values['real-log'] === undefined ? {} : { realLogShare: Number(values['real-log']) }),
   ...(values['duration-ms'] === undefined ? {} : { durationMsMax: Number(values['duration-ms']) }),
 };
@@ -55,22 +56,19 @@ const drawOptions = {
 /** The packages whose line coverage is reported. */
 const CORE = ['libs/core/raft/src', 'libs/server/log/src'];
 
-const ENTRIES = {
-  1: 'libs/test-support/sim/src/consensus/index.ts',
-  2: 'libs/test-support/sim/src/cluster/index.ts',
-};
-const isScriptOfTwo = values.script !== undefined && path.basename(values.script).startsWith('l2-');
-const level = isScriptOfTwo ? '2' : values.level;
-if (!Object.hasOwn(ENTRIES, level)) throw new Error('--level: 1 or 2');
-const { outfile, remove } = await bundleSimulator(ENTRIES[level], planted?.patches ?? []);
+const isLevel2Script =
+  values.script !== undefined && path.basename(values.script).startsWith('l2-');
+const level = isLevel2Script ? '2' : values.level;
+if (!Object.hasOwn(ENTRIES, level)) throw new Error('--level must be 1 or 2');
+const { outfile, remove } = await bundleSimulator(ENTRIES[level], mutant?.patches ?? []);
 try {
-  if (values.script !== undefined || values.seed !== undefined) process.exitCode = one();
-  else process.exitCode = await range();
+  if (values.script !== undefined || values.seed !== undefined) process.exitCode = runOne();
+  else process.exitCode = await runRange();
 } finally {
   remove();
 }
 
-function one() {
+function runOne() {
   const simulator = createRequire(import.meta.url)(outfile);
   const scenario =
     values.script === undefined
@@ -82,13 +80,13 @@ function one() {
     ...(values.trace ? { trace: (line) => console.log(line) } : {}),
   });
   if (values.hash) console.log(outcome.hash);
-  else console.log(verdict(scenario.name ?? `seed ${scenario.seed}`, outcome));
+  else console.log(describeOutcome(scenario.name ?? `seed ${scenario.seed}`, outcome));
   return outcome.exitCode;
 }
 
 function shrink(simulator, scenario) {
   const { scenario: small, outcome, runs } = simulator.shrinkScenario(scenario);
-  console.log(verdict(`after ${runs} runs, ${small.faults.length} faults`, outcome));
+  console.log(describeOutcome(`after ${runs} runs, ${small.faults.length} faults`, outcome));
   if (outcome.exitCode === 0) return 0;
   const prefix = level === '2' ? 'l2-' : '';
   const name = values.name ?? `${prefix}seed-${scenario.seed}-${outcome.rule.toLowerCase()}`;
@@ -99,18 +97,18 @@ function shrink(simulator, scenario) {
   return outcome.exitCode;
 }
 
-function verdict(title, { exitCode, message, events, hash }) {
-  return `${title}: ${WHAT[exitCode]} after ${events} events, hash ${hash}${message && `\n  ${message}`}`;
+function describeOutcome(title, { exitCode, message, events, hash }) {
+  return `${title}: ${OUTCOMES[exitCode]} after ${events} events, hash ${hash}${message && `\n  ${message}`}`;
 }
 
-async function range() {
+async function runRange() {
   const from = values.fresh ? freshBase() : Number(values.from);
   const to = from + Number(values.seeds);
   const sum = { seeds: 0, events: 0, virtualUs: 0, commits: 0, reads: 0, elections: 0 };
   const coverage = new Map();
   const counts = values.coverage ? fs.mkdtempSync(path.join(os.tmpdir(), 'conclave-lines-')) : null;
   let worst = 0;
-  const begun = performance.now();
+  const startMs = performance.now();
   await runSeeds({
     bundle: outfile,
     from,
@@ -118,22 +116,22 @@ async function range() {
     workers: Number(values.workers),
     options: drawOptions,
     env: counts === null ? {} : { NODE_V8_COVERAGE: counts },
-    onSeed(answer) {
+    onSeed(outcome) {
       sum.seeds++;
       for (const field of ['events', 'virtualUs', 'commits', 'reads', 'elections']) {
-        sum[field] += answer[field];
+        sum[field] += outcome[field];
       }
-      for (const [name, times] of answer.coverage) {
+      for (const [name, times] of outcome.coverage) {
         coverage.set(name, (coverage.get(name) ?? 0) + times);
       }
-      if (answer.exitCode !== 0) {
-        worst = Math.max(worst, answer.exitCode);
-        console.log(verdict(`seed ${answer.seed}`, answer));
+      if (outcome.exitCode !== 0) {
+        worst = Math.max(worst, outcome.exitCode);
+        console.log(describeOutcome(`seed ${outcome.seed}`, outcome));
       }
       return false;
     },
   });
-  report(sum, (performance.now() - begun) / 1000);
+  report(sum, (performance.now() - startMs) / 1000);
   reportCoverage(coverage);
   if (counts !== null) reportLines(counts);
   return worst;
@@ -203,7 +201,7 @@ function spans(lines) {
 function reportCoverage(coverage) {
   const { SOMETIMES } = createRequire(import.meta.url)(outfile);
   const seen = [...coverage.keys()];
-  const never = SOMETIMES.filter((name) => !seen.some((one) => one.startsWith(name)));
+  const never = SOMETIMES.filter((name) => !seen.some((event) => event.startsWith(name)));
   if (values.coverage) {
     for (const [name, times] of [...coverage].sort())
       console.log(`${String(times).padStart(12)} ${name}`);

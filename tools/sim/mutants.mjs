@@ -1,7 +1,7 @@
 // Applies each mutant in turn and counts the seeds until a checker detects it.
 //   npm run sim:mutants [-- --only 1,8,15] [--level 1] [--from 1] [--workers 2]
 import { parseArgs } from 'node:util';
-import { bundleSimulator } from './build.mjs';
+import { ENTRIES, bundleSimulator } from './build.mjs';
 import { MUTANTS } from './mutant-list.mjs';
 import { MUTANTS_TWO } from './mutant-list-two.mjs';
 import { runSeeds } from './pool.mjs';
@@ -15,12 +15,10 @@ const { values } = parseArgs({
   },
 });
 
+const STALE_NAME = /is not (defined|a function)/;
+
 const only = values.only === undefined ? null : new Set(values.only.split(','));
 const from = Number(values.from);
-const ENTRIES = {
-  1: 'libs/test-support/sim/src/consensus/index.ts',
-  2: 'libs/test-support/sim/src/cluster/index.ts',
-};
 const all = [
   ...MUTANTS.map((mutant) => ({ ...mutant, level: '1' })),
   ...MUTANTS_TWO.map((mutant) => ({ ...mutant, level: '2' })),
@@ -30,9 +28,9 @@ const chosen = all.filter(
 );
 const needed = [];
 let survivors = 0;
-console.log('mutant | level | planted bug | seeds needed | limit | seen by');
+console.log('mutant | level | bug | seeds needed | limit | detected by');
 for (const mutant of chosen) {
-  const result = await hunt(mutant);
+  const result = await findFailure(mutant);
   if (result.seeds === 0) survivors++;
   else needed.push(result.seeds);
   const seeds = result.seeds === 0 ? 'SURVIVED' : result.seeds;
@@ -48,10 +46,11 @@ console.log(
 process.exitCode = survivors === 0 ? 0 : 1;
 
 /** Returns the number of seeds up to the first failure, or 0 if none fails within the limit. */
-async function hunt({ level, patches, limit, draw = {} }) {
+async function findFailure({ level, patches, limit, draw = {} }) {
   const { outfile, remove } = await bundleSimulator(ENTRIES[level], patches);
   let first = Infinity;
   let rule = '';
+  let stale = null;
   try {
     await runSeeds({
       bundle: outfile,
@@ -61,7 +60,9 @@ async function hunt({ level, patches, limit, draw = {} }) {
       options: { durationMsMax: 10_000, ...draw },
       // Even on a busy machine, only a scenario that never ends takes this long.
       hangMs: 300_000,
-      onSeed({ seed, exitCode, rule: seen }) {
+      onSeed({ seed, exitCode, rule: seen, message }) {
+        // A patch that uses a name that no longer exists crashes without testing any checker.
+        if (STALE_NAME.test(message)) stale = message;
         if (exitCode !== 0 && seed < first) {
           first = seed;
           rule = seen;
@@ -72,5 +73,6 @@ async function hunt({ level, patches, limit, draw = {} }) {
   } finally {
     remove();
   }
+  if (stale !== null) return { seeds: 0, rule: `INVALID PATCH: ${stale}` };
   return { seeds: first === Infinity ? 0 : first - from + 1, rule };
 }

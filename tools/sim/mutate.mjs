@@ -5,14 +5,14 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
-import { bundleSimulator, root } from './build.mjs';
-import { mutationsOf } from './mutations.mjs';
+import { ENTRIES, bundleSimulator, root } from './build.mjs';
+import { mutationsOf } from './mutation/mutations.mjs';
 import { runSeeds } from './pool.mjs';
-import { runUnitTests } from './unit-judge.mjs';
+import { runUnitTests } from './mutation/unit-runner.mjs';
 
 const { values } = parseArgs({
   options: {
-    room: { type: 'string', default: 'raft' },
+    package: { type: 'string', default: 'libs/core/raft' },
     count: { type: 'string', default: '300' },
     seed: { type: 'string', default: String(1 + Math.floor(Math.random() * 1e9)) },
     workers: { type: 'string', default: '2' },
@@ -27,7 +27,7 @@ const { values } = parseArgs({
   },
 });
 const seed = Number(values.seed);
-const folder = `libs/${values.room}/src`;
+const folder = `${values.package}/src`;
 /** A scenario normally takes about 0.05 s. */
 const HANG_MS = 15_000;
 const NODE_ARGUMENTS = ['--max-old-space-size=700'];
@@ -39,27 +39,27 @@ const waiting = chosen.filter(({ id }) => only === null || only.has(id));
 const total = waiting.length;
 const results = [];
 /** The trace hash of each scenario without a mutant. */
-const plain = new Map();
-const begun = performance.now();
+const baselineHashes = new Map();
+const startMs = performance.now();
 console.log(
   `${total} of ${all.length} mutants of ${folder}, seed ${seed}; ` +
-    `judged by ${values.seeds} worlds from ${values.from} and the room's tests, ${values.first} first`,
+    `checked by ${values.seeds} scenarios from seed ${values.from} and the unit tests, ${values.first} first`,
 );
 await withoutMutant();
-await Promise.all(Array.from({ length: Number(values.workers) }, lane));
+await Promise.all(Array.from({ length: Number(values.workers) }, runWorker));
 report();
 
 function everyMutant() {
   const found = [];
-  for (const name of fs.readdirSync(path.join(root, folder)).sort()) {
-    if (!name.endsWith('.ts') || /\.(spec|bench)\.ts$|^index\.ts$/.test(name)) continue;
+  for (const name of fs.readdirSync(path.join(root, folder), { recursive: true }).sort()) {
+    if (!name.endsWith('.ts') || /\.(spec|bench)\.ts$|^index\.ts$|^testing\//.test(name)) continue;
     const file = path.join(root, folder, name);
     const source = fs.readFileSync(file, 'utf8');
     for (const { operator, start, end, text } of mutationsOf(source)) {
       const line = source.slice(0, start).split('\n').length;
       const change = `${source.slice(start, end) || '(begin)'} -> ${text || '(nothing)'}`;
       const mutated = source.slice(0, start) + text + source.slice(end);
-      found.push({ operator, file, place: `${folder}/${name}:${line}`, change, text: mutated });
+      found.push({ operator, file, location: `${folder}/${name}:${line}`, change, text: mutated });
     }
   }
   return found;
@@ -86,19 +86,19 @@ function sample(mutants, count) {
 /** Checks that the unmodified code passes the simulator and the tests. */
 async function withoutMutant() {
   const verdict = await simulate({ file: '', text: '' });
-  for (const [world, hash] of verdict.hashes) plain.set(world, hash);
-  if (verdict.by !== 'nobody') throw new Error(`without a mutant: ${verdict.by} (${verdict.how})`);
+  for (const [scenario, hash] of verdict.hashes) baselineHashes.set(scenario, hash);
+  if (verdict.by !== 'none') throw new Error(`without a mutant: ${verdict.by} (${verdict.how})`);
   const { ok, how } = await runUnitTests(folder, null);
   if (!ok) throw new Error(`without a mutant the tests fail: ${how}`);
 }
 
-async function lane() {
-  const judges = values.first === 'worlds' ? [simulate, test] : [test, simulate];
+async function runWorker() {
+  const checks = values.first === 'simulator' ? [simulate, test] : [test, simulate];
   for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
-    let verdict = await judges[0](mutant);
-    if (verdict.by === 'nobody') verdict = { ...verdict, ...(await judges[1](mutant)) };
+    let verdict = await checks[0](mutant);
+    if (verdict.by === 'none') verdict = { ...verdict, ...(await checks[1](mutant)) };
     results.push({ ...mutant, ...verdict });
-    if (verdict.by === 'nobody') {
+    if (verdict.by === 'none') {
       console.log(`${results.length}/${total} SURVIVED ${name({ ...mutant, ...verdict })}`);
     } else if (results.length % 20 === 0) console.log(`${results.length}/${total}`);
   }
@@ -108,11 +108,7 @@ async function lane() {
 async function simulate({ file, text }) {
   let bundle;
   try {
-    bundle = await bundleSimulator(
-      'libs/test-support/sim/src/consensus/index.ts',
-      [],
-      file === '' ? null : { file, text },
-    );
+    bundle = await bundleSimulator(ENTRIES[1], [], file === '' ? null : { file, text });
   } catch {
     return { by: 'the compiler', how: '' };
   }
@@ -128,33 +124,36 @@ async function simulate({ file, text }) {
       options: { durationMsMax: Number(values['duration-ms']) },
       hangMs: HANG_MS,
       nodeArguments: NODE_ARGUMENTS,
-      onSeed({ seed: world, exitCode, rule, hash }) {
-        hashes.set(world, hash);
-        if (exitCode !== 0) verdict ??= { by: 'simulation', how: rule, worlds: world - from + 1 };
+      onSeed({ seed: scenario, exitCode, rule, hash }) {
+        hashes.set(scenario, hash);
+        if (exitCode !== 0)
+          verdict ??= { by: 'simulation', how: rule, scenarios: scenario - from + 1 };
         return verdict !== null;
       },
     });
   } catch {
     // The bundle failed to load or ran out of memory.
-    verdict ??= { by: 'simulation', how: 'no end', worlds: 1 };
+    verdict ??= { by: 'simulation', how: 'timeout', scenarios: 1 };
   } finally {
     bundle.remove();
   }
-  const otherRuns = [...hashes].filter(([world, hash]) => hash !== plain.get(world)).length;
-  return { ...(verdict ?? { by: 'nobody', how: '' }), otherRuns, hashes };
+  const otherRuns = [...hashes].filter(
+    ([scenario, hash]) => hash !== baselineHashes.get(scenario),
+  ).length;
+  return { ...(verdict ?? { by: 'none', how: '' }), otherRuns, hashes };
 }
 
 async function test({ file, text }) {
   try {
     const { ok, how } = await runUnitTests(folder, { file, text });
-    return ok ? { by: 'nobody', how: '' } : { by: 'tests', how };
+    return ok ? { by: 'none', how: '' } : { by: 'tests', how };
   } catch {
     return { by: 'the compiler', how: '' };
   }
 }
 
-function name({ id, place, operator, change, otherRuns }) {
-  return `${id} ${place} ${operator}: ${one(change)} [${otherRuns} worlds differ]`;
+function name({ id, location, operator, change, otherRuns }) {
+  return `${id} ${location} ${operator}: ${one(change)} [${otherRuns} scenarios differ]`;
 }
 
 function one(change) {
@@ -163,23 +162,23 @@ function one(change) {
 }
 
 function report() {
-  const judged = results.filter(({ by }) => by !== 'the compiler');
-  const of = (by) => judged.filter((result) => result.by === by);
-  const survivors = of('nobody').sort((a, b) => a.id - b.id);
+  const compiled = results.filter(({ by }) => by !== 'the compiler');
+  const of = (by) => compiled.filter((result) => result.by === by);
+  const survivors = of('none').sort((a, b) => a.id - b.id);
   const rules = new Map();
   for (const { how } of of('simulation')) rules.set(how, (rules.get(how) ?? 0) + 1);
-  const worlds = of('simulation')
-    .map((result) => result.worlds)
+  const scenarios = of('simulation')
+    .map((result) => result.scenarios)
     .sort((a, b) => a - b);
   for (const survivor of survivors) console.log(`survived: ${name(survivor)}`);
   const idle = survivors.filter(({ otherRuns }) => otherRuns === 0).length;
-  const share = ((100 * (judged.length - survivors.length)) / judged.length).toFixed(1);
-  console.log(`seen by: ${[...rules].map(([rule, times]) => `${rule} ${times}`).join(', ')}`);
+  const share = ((100 * (compiled.length - survivors.length)) / compiled.length).toFixed(1);
+  console.log(`detected by: ${[...rules].map(([rule, times]) => `${rule} ${times}`).join(', ')}`);
   console.log(
-    `seed ${seed}: ${judged.length} mutants (${results.length - judged.length} more did not compile), ` +
-      `${of('simulation').length} killed by simulation (median world ${worlds[worlds.length >> 1] ?? 0}), ` +
-      `${of('tests').length} by tests, ${survivors.length} survived (${idle} of them changed no world): ${share} % killed, ` +
-      `in ${((performance.now() - begun) / 60_000).toFixed(1)} min`,
+    `seed ${seed}: ${compiled.length} mutants (${results.length - compiled.length} more did not compile), ` +
+      `${of('simulation').length} killed by simulation (median scenario ${scenarios[scenarios.length >> 1] ?? 0}), ` +
+      `${of('tests').length} by tests, ${survivors.length} survived (${idle} of them changed no scenario): ${share} % killed, ` +
+      `in ${((performance.now() - startMs) / 60_000).toFixed(1)} min`,
   );
   if (values.json !== undefined) {
     const short = results.map(({ text: _text, file: _file, hashes: _hashes, ...rest }) => rest);

@@ -10,9 +10,9 @@ const WORKER = path.join(path.dirname(fileURLToPath(import.meta.url)), 'worker.m
  * returns true to stop early. A seed that exceeds `hangMs` counts as a crash, and its worker is
  * killed. `node`, `nodeArguments` and `env` configure the workers. Resolves when all have exited.
  */
-export function runSeeds(order) {
-  const { bundle, from, to, workers, options, onSeed } = order;
-  const { hangMs = 600_000, nodeArguments = [], node = process.execPath, env = {} } = order;
+export function runSeeds(job) {
+  const { bundle, from, to, workers, options, onSeed } = job;
+  const { hangMs = 600_000, nodeArguments = [], node = process.execPath, env = {} } = job;
   const count = Math.max(1, Math.min(workers, to - from));
   const runs = Array.from({ length: count }, (_, i) => {
     const child = fork(WORKER, [bundle], {
@@ -20,18 +20,18 @@ export function runSeeds(order) {
       env: { ...process.env, ...env },
       execArgv: ['--enable-source-maps', ...nodeArguments],
     });
-    return { child, order: { from: from + i, to, step: count, options } };
+    return { child, job: { from: from + i, to, step: count, options } };
   });
   const stop = () => {
     for (const { child } of runs) if (child.connected) child.send({ stop: true });
   };
   return Promise.all(
     runs.map(
-      ({ child, order }) =>
+      ({ child, job }) =>
         new Promise((resolve, reject) => {
-          let next = order.from;
+          let next = job.from;
           let hung = false;
-          const giveUp = () => {
+          const onHang = () => {
             hung = true;
             const nothing = {
               events: 0,
@@ -41,21 +41,21 @@ export function runSeeds(order) {
               elections: 0,
               hash: '',
             };
-            const message = `no end within ${hangMs} ms`;
+            const message = `timed out after ${hangMs} ms`;
             child.kill('SIGKILL');
             const verdict = { exitCode: 1, rule: 'hang', message, coverage: [], ...nothing };
             if (onSeed({ seed: next, ...verdict })) stop();
           };
-          let timer = setTimeout(giveUp, hangMs);
-          child.on('message', (answer) => {
+          let timer = setTimeout(onHang, hangMs);
+          child.on('message', (outcome) => {
             clearTimeout(timer);
-            if (answer.done) {
+            if (outcome.done) {
               child.disconnect();
               return;
             }
-            next = answer.seed + order.step;
-            timer = setTimeout(giveUp, hangMs);
-            if (onSeed(answer)) stop();
+            next = outcome.seed + job.step;
+            timer = setTimeout(onHang, hangMs);
+            if (onSeed(outcome)) stop();
           });
           child.on('error', reject);
           child.on('exit', (code, signal) => {
@@ -63,7 +63,7 @@ export function runSeeds(order) {
             if (code === 0 || hung) resolve();
             else reject(new Error(`a worker ended with ${signal ?? code}`));
           });
-          child.send(order);
+          child.send(job);
         }),
     ),
   );

@@ -7,16 +7,16 @@ const simulator = require(process.argv[2]);
 let stopped = false;
 
 /** Makes the system clock, timers and Math.random throw while `task` runs. */
-export function sealed(task) {
+export function withoutSystemInputs(task) {
   const { random } = Math;
   const { now } = Date;
   const timeout = globalThis.setTimeout;
-  const refuse = () => {
-    throw new Error('a simulated run asked the machine for time or chance');
+  const reject = () => {
+    throw new Error('a simulated run used the system clock or random source');
   };
-  Math.random = refuse;
-  Date.now = refuse;
-  globalThis.setTimeout = refuse;
+  Math.random = reject;
+  Date.now = reject;
+  globalThis.setTimeout = reject;
   try {
     return task();
   } finally {
@@ -28,7 +28,7 @@ export function sealed(task) {
 
 function run(seed, options) {
   const { runScenario, drawScenario } = simulator;
-  const outcome = sealed(() => runScenario(drawScenario(seed, options)));
+  const outcome = withoutSystemInputs(() => runScenario(drawScenario(seed, options)));
   const { exitCode, rule, message, events, virtualUs, hash, commits, reads, elections } = outcome;
   const coverage = [...outcome.coverage.counts];
   return {
@@ -46,9 +46,9 @@ function run(seed, options) {
   };
 }
 
-process.on('message', (order) => {
-  if (order.stop) stopped = true;
-  else void work(order);
+process.on('message', (job) => {
+  if (job.stop) stopped = true;
+  else void work(job);
 });
 
 async function work({ from, to, step = 1, options }) {

@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { build } from 'esbuild';
-import { root } from './build.mjs';
+import { root } from '../build.mjs';
 
 /** Property tests run last because they are slow. */
 const LATE = /\.prop\.spec/;
@@ -63,7 +63,7 @@ export async function runUnitTests(folder, mutant) {
 async function bundleSpecs(folder, mutant, outfile) {
   const source = path.join(root, folder);
   const specs = fs
-    .readdirSync(source)
+    .readdirSync(source, { recursive: true })
     .filter((name) => name.endsWith('.spec.ts'))
     .sort((a, b) => Number(LATE.test(a)) - Number(LATE.test(b)) || (a < b ? -1 : 1));
   const lines = [`const run = require('unit-runner');`];
@@ -80,11 +80,11 @@ async function bundleSpecs(folder, mutant, outfile) {
     define: { __dirname: JSON.stringify(source) },
     external: ['expect'],
     logLevel: mutant === null ? 'warning' : 'silent',
-    plugins: [{ name: 'unit', setup: (context) => plant(context, mutant) }],
+    plugins: [{ name: 'unit', setup: (context) => configure(context, mutant) }],
   });
 }
 
-function plant(context, mutant) {
+function configure(context, mutant) {
   context.onResolve({ filter: /^unit-runner$/ }, () => ({ path: 'runner', namespace: 'unit' }));
   context.onLoad({ filter: /.*/, namespace: 'unit' }, () => ({
     contents: RUNNER,
@@ -104,16 +104,16 @@ function run(outfile) {
     stdio: ['ignore', 'pipe', 'ignore'],
     env: { ...process.env, NODE_PATH: path.join(root, 'node_modules') },
   });
-  let said = '';
+  let output = '';
   child.stdout.on('data', (bytes) => {
-    if (said.length < 4096) said += bytes;
+    if (output.length < 4096) output += bytes;
   });
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => child.kill('SIGKILL'), WALL_MS_MAX);
     child.on('error', reject);
     child.on('close', (code) => {
       clearTimeout(timer);
-      resolve({ ok: code === 0, how: code === null ? 'no end' : (said.split('\n')[0] ?? '') });
+      resolve({ ok: code === 0, how: code === null ? 'timeout' : (output.split('\n')[0] ?? '') });
     });
   });
 }

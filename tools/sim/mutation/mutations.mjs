@@ -37,44 +37,44 @@ const QUIET_CALL = /^(assert\w*|unreachable|emit|announceRole|ignore)$/;
 export function mutationsOf(source) {
   const tokens = tokenize(source);
   const view = { source, tokens, partner: partners(tokens) };
-  const still = stillTokens(view);
+  const excluded = excludedTokens(view);
   const found = [];
   const add = (operator, start, end, text) => found.push({ operator, start, end, text });
   for (let i = 0; i < tokens.length; i++) {
-    if (still[i]) continue;
+    if (excluded[i]) continue;
     token(view, i, add);
     condition(view, i, add);
-    statement(view, i, still, add);
+    statement(view, i, excluded, add);
     functionBody(view, i, add);
   }
   return found.sort((a, b) => a.start - b.start);
 }
 
 /** Marks the tokens that must not be mutated. */
-function stillTokens({ tokens, partner }) {
-  const still = tokens.map(() => false);
-  const hush = (from, to) => still.fill(true, from, to + 1);
+function excludedTokens({ tokens, partner }) {
+  const excluded = tokens.map(() => false);
+  const exclude = (from, to) => excluded.fill(true, from, to + 1);
   const endOf = (i) => {
     let at = i;
     while (tokens[at].text !== ';') at = partner[at] > at ? partner[at] + 1 : at + 1;
     return at;
   };
   tokens.forEach(({ type, text }, i) => {
-    if (still[i] || type !== 'word') return;
+    if (excluded[i] || type !== 'word') return;
     const next = tokens[i + 1]?.text;
     const begins = i === 0 || [';', '}', 'export'].includes(tokens[i - 1].text);
     if (text === 'import' || (text === 'export' && (next === '{' || next === 'type'))) {
-      hush(i, endOf(i));
-    } else if (begins && text === 'type' && tokens[i + 1]?.type === 'word') hush(i, endOf(i));
+      exclude(i, endOf(i));
+    } else if (begins && text === 'type' && tokens[i + 1]?.type === 'word') exclude(i, endOf(i));
     else if (begins && text === 'interface') {
       let at = i;
       while (tokens[at].text !== '{') at++;
-      hush(i, partner[at]);
+      exclude(i, partner[at]);
     } else if (QUIET_CALL.test(text) && next === '(' && tokens[i - 1]?.text !== 'function') {
-      hush(i, partner[i + 1]);
+      exclude(i, partner[i + 1]);
     }
   });
-  return still;
+  return excluded;
 }
 
 const isOperand = (token) =>
@@ -124,7 +124,7 @@ function condition({ source, tokens, partner }, i, add) {
 }
 
 /** Removes an expression statement, `break`, `continue` or bare `return`. */
-function statement({ tokens, partner }, i, still, add) {
+function statement({ tokens, partner }, i, excluded, add) {
   const { type, text, start } = tokens[i];
   if (!beginsStatement(tokens, partner, i)) return;
   const next = tokens[i + 1]?.text;
@@ -138,7 +138,7 @@ function statement({ tokens, partner }, i, still, add) {
   let acts = prefix;
   while (at < tokens.length && tokens[at].text !== ';') {
     const one = tokens[at].text;
-    if (still[at] || one === '}' || one === '=>') return;
+    if (excluded[at] || one === '}' || one === '=>') return;
     if (one === '(' || /^([+\-*/%&|^]?=|\+\+|--)$/.test(one)) acts = true;
     at = partner[at] > at ? partner[at] + 1 : at + 1;
   }
@@ -169,6 +169,6 @@ function functionBody({ source, tokens, partner }, i, add) {
     while (tokens[end].text !== ';') end = partner[end] > end ? partner[end] + 1 : end + 1;
     const [from, to] = [tokens[k + 1].start, tokens[end].start];
     const text = source.slice(from, to);
-    if (text !== 'true' && text !== 'false') add('answer', from, to, `!(${text})`);
+    if (text !== 'true' && text !== 'false') add('result', from, to, `!(${text})`);
   }
 }
