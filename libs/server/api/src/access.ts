@@ -28,7 +28,7 @@ import {
   NUMBER_MAX,
 } from '@conclave/base';
 import type { KeyRange, RangeSet } from '@conclave/mvcc';
-import type { ReplicaView } from '@conclave/replica';
+import type { ProposalResult, ReplicaView } from '@conclave/replica';
 import type { WatchRights } from '@conclave/watch';
 import type { MethodRight, RangeRequest, TxnRequest } from '@conclave/wire';
 import { failureOf, statusText } from './error-table.js';
@@ -130,6 +130,19 @@ export class Access {
     const rights = this.#rightsOf(head);
     if (typeof rights === 'string') return rights;
     return coversLease(rights[right], lease, this.#keysOf) ? null : 'permission-denied';
+  }
+
+  /**
+   * Users or roles changed, or authentication was switched on, between the moment when the caller was
+   * recognised and that of apply. Nothing was done, so the same may be asked again by whoever it is now.
+   */
+  isOutdated(head: RequestHeaders, result: ProposalResult): boolean {
+    if (!result.ok || result.result.ok) return false;
+    const { code } = result.result;
+    if (code === 'old-auth-revision') return true;
+    if (code !== 'user-empty') return false;
+    const caller = this.callerOf(head);
+    return typeof caller !== 'string' && caller.username !== '';
   }
 
   watchRights(head: RequestHeaders): WatchRights {

@@ -8,8 +8,7 @@ import {
   METHODS,
   MemberChange,
   RequestField,
-  StatusRequest,
-} from '@conclave/wire';
+  StatusRequest, PutRequest } from '@conclave/wire';
 import { Bench } from './testing/bench.js';
 import { CLUSTER_ID, MEMBER_ID } from './testing/fake-replica.js';
 
@@ -107,6 +106,7 @@ describe('which calls are taken', () => {
   test('a call whose time has run out is not begun', () => {
     const bench = new Bench();
     const call = bench.open(PUT, new Map(), 0);
+    bench.send(call, PutRequest.encode(PutRequest.create({ key: Uint8Array.of(1) })));
     expect(call.ended).toEqual({ code: 4, message: 'context deadline exceeded' });
     expect(bench.replica.proposals).toEqual([]);
   });
@@ -114,7 +114,7 @@ describe('which calls are taken', () => {
   test('a call that ends without a request', () => {
     const call = new Bench().open(STATUS);
     call.events?.halfClosed();
-    expect(call.ended?.code).toBe(13);
+    expect(call.ended).toEqual({ code: 2, message: 'EOF' });
   });
 
   test.each([

@@ -381,6 +381,8 @@ test('permissions are enforced while users and roles are being loaded from a sna
   const bench = new SecuredBench().enable();
   const request = { key: b('a'), serializable: true };
   const openedBefore = bench.open(RANGE, bench.by('eve'));
+  const startedBefore = bench.open(RANGE, bench.by('root'));
+  startedBefore.events?.message(requestBytes(RANGE, { key: b('a') }));
   const watch = bench.open(WATCH);
   bench.replica.machine.auth.reset();
   const createRequest = WatchCreateRequest.create({ key: b('a') });
@@ -390,8 +392,9 @@ test('permissions are enforced while users and roles are being loaded from a sna
   );
   expect(watch.decoded(WatchResponse)).toMatchObject([{ canceled: true }]);
   bench.send(openedBefore, requestBytes(RANGE, request));
-  expect(openedBefore.ended?.message).toBe('etcdserver: user name is empty');
+  expect(startedBefore.ended?.message).toBe('etcdserver: user name is empty');
   // The fake replica does not wait, so the held calls time out.
+  expect(openedBefore.ended?.message).toBe('etcdserver: request timed out');
   for (const method of [RANGE, '/etcdserverpb.Maintenance/Hash']) {
     expect(bench.refused(method, request)).toBe('14 etcdserver: request timed out');
   }

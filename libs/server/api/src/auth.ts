@@ -32,16 +32,16 @@ import {
   RequestField,
 } from '@conclave/wire';
 import type { AccessErrorCode } from './access.js';
-import type { ApiContext } from './context.js';
+import type { ApiContext, UnaryMethod } from './context.js';
 import { PASSWORD_FAULTS } from './login.js';
-import type { UnaryCall, UnaryHandler } from './unary.js';
+import type { UnaryCall } from './unary.js';
 
 /** A cluster that has just begun learns within a second what all of its members know. */
 const CAPABLE_WAIT_MS = 3_000;
 const CAPABLE_LOOK_MS = 50;
 
 /** A request that goes into the log as it came, once it is known to decode. */
-function change<T>(field: number, codec: Codec<T>): UnaryHandler {
+function change<T>(field: number, codec: Codec<T>): UnaryMethod {
   return (api, call, body) => {
     codec.decode(body);
     whenCapable(api, call, () => api.write(call, field, body));
@@ -186,7 +186,7 @@ function hashed(
   if (auth === undefined) return call.fail('no-passwords');
   call.hold(() =>
     auth.passwords.hash(password, (refusal, hash) => {
-      if (call.ended) return;
+      if (call.isFinished) return;
       if (refusal !== null) call.fail(PASSWORD_FAULTS[refusal]);
       else next(encodeBase64(encodeUtf8(hash)));
     }),
@@ -200,7 +200,7 @@ function whenCapable(api: ApiContext, call: UnaryCall, next: () => void): void {
   if (isCapable()) return next();
   const deadlineMs = replica.nowMs + CAPABLE_WAIT_MS;
   const look = (): void => {
-    if (call.ended) return;
+    if (call.isFinished) return;
     if (isCapable()) next();
     else if (replica.nowMs >= deadlineMs) call.fail('not-capable');
     else call.hold(() => replica.after(CAPABLE_LOOK_MS, look));

@@ -87,7 +87,7 @@ export function memberRemove(api: ApiContext, call: UnaryCall, body: Uint8Array)
   if (heir === null) return remove();
   api.replica.transferLeader(heir, Math.min(patience(call), api.requestTimeoutMs), (error) => {
     if (error !== null) call.fail(error);
-    else if (!call.ended) remove();
+    else if (!call.isFinished) remove();
   });
 }
 

@@ -3,17 +3,22 @@
  * through the log, as a linearizable read, or at once.
  */
 import { NOBODY } from '@conclave/auth';
-import { type RequestHeaders, CallerMetadata, NUMBER_MAX, type Revision } from '@conclave/base';
+import {
+  type RequestHeaders,
+  NUMBER_MAX,
+  type Revision,
+  Status,
+  type StatusCode,
+} from '@conclave/base';
 import {
   type Cancel,
-  type Origin,
   type Proposal,
   type ProposalResult,
+  type ReadRound,
   type ReplicaErrorCode,
   type ReplicaView,
   memberProposal,
 } from '@conclave/replica';
-import { operationOf } from '@conclave/statemachine';
 import { EtcdError, AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
 import { Access } from './access.js';
 import { Durations } from './durations.js';
@@ -21,11 +26,12 @@ import { HeaderEncoder } from './header.js';
 import { Outlines } from './insight/outlines.js';
 import { SlowCalls } from './insight/slow-calls.js';
 import { type ApiOptions, type ApiPorts, QUOTA_BYTES_DEFAULT } from './options.js';
-import { writeSessionOf } from './session-metadata.js';
+import { originOf } from './session-metadata.js';
 import { SharedReads } from './shared-reads.js';
 import { TokenSync } from './token-sync.js';
-import type { UnaryCall } from './unary.js';
+import type { CallRecorder, ReadStep, UnaryCall, Written } from './unary.js';
 import { V2Times } from './v2-times.js';
+import { PROPOSAL_ATTEMPTS_MAX, WriteBatcher } from './write-batcher.js';
 
 /** etcd's request timeout is this and two election timeouts. */
 const REQUEST_TIMEOUT_BASE_MS = 5_000;
@@ -33,13 +39,15 @@ const REQUEST_TIMEOUT_BASE_MS = 5_000;
 /** etcd's default of --warning-apply-duration. */
 const WARNING_APPLY_MS = 100;
 
-/** Users that change faster than this many proposals: the caller is told so. */
-export const TRIES = 4;
+/** Implements one unary RPC. May throw `DecodeError` for a malformed request. */
+export type UnaryMethod = (api: ApiContext, call: UnaryCall, body: Uint8Array) => void;
 
-/** What a write was answered: its message without header, and the revision for the header. */
-export type Written = (body: Uint8Array, revision: Revision) => void;
+/** Waits for a linearizable read without being a unary call. */
+export interface StreamReader {
+  confirmed(error: ReplicaErrorCode | null): void;
+}
 
-export class ApiContext {
+export class ApiContext implements CallRecorder {
   readonly options: ApiOptions;
   readonly ports: ApiPorts;
   readonly replica: ReplicaView;
@@ -49,7 +57,11 @@ export class ApiContext {
   readonly v2Times: V2Times;
   readonly outlines: Outlines;
   readonly slow: SlowCalls;
-  readonly reads: SharedReads;
+  readonly writes = new WriteBatcher(this);
+  readonly reads: SharedReads<StreamReader>;
+  readonly #unaryReads: SharedReads<UnaryCall>;
+  /** When the most recent call finished. */
+  #lastFinishMs = 0;
   readonly #headers: HeaderEncoder;
   #alarmUnderWay = false;
 
@@ -62,9 +74,37 @@ export class ApiContext {
     this.tokenSync = new TokenSync(ports.replica);
     this.v2Times = new V2Times(ports.replica);
     this.outlines = new Outlines(ports.replica, ports.scheduler);
-    this.slow = new SlowCalls(ports.replica.clock.wallMs());
-    this.reads = new SharedReads(ports.replica, this.requestTimeoutMs);
+    this.slow = new SlowCalls(ports.replica, this.access);
+    this.reads = new SharedReads(ports.replica, this.requestTimeoutMs, (readers, error) => {
+      for (const reader of readers) reader.confirmed(error);
+    });
+    this.#unaryReads = new SharedReads(
+      ports.replica,
+      this.requestTimeoutMs,
+      (calls, error, round) => this.#runReads(calls, error, round),
+    );
     this.#headers = new HeaderEncoder(ports.replica.clusterId, ports.replica.memberId);
+  }
+
+  get nowMs(): number {
+    return this.replica.nowMs;
+  }
+
+  record(call: UnaryCall, code: StatusCode, responseBytes: number, nowMs: number): void {
+    this.#lastFinishMs = nowMs;
+    const tookMs = nowMs - call.startMs;
+    const { metricType } = call;
+    if (metricType !== '') this.durations.requestDone(metricType, code === Status.OK, tookMs);
+    if (this.slow.mayBeSlow(call.row, tookMs, nowMs)) {
+      this.slow.keepIfSlow(call, tookMs, code, responseBytes);
+    }
+  }
+
+  /** Keeps the caller's simple token, if there is one, from expiring until the result is called. */
+  holdToken(head: RequestHeaders): Cancel | null {
+    const { access } = this;
+    const token = access.isOn ? access.simpleToken(head) : undefined;
+    return token === undefined ? null : this.tokenSync.hold(token);
   }
 
   /** How long a proposal or a linearizable read may take. */
@@ -103,41 +143,15 @@ export class ApiContext {
    * Proposes a request under the session that the call names, and hands over what it was answered; a
    * failure ends the call. Without `written` the answer is sent under the revision it was given.
    */
-  write(
-    call: UnaryCall,
-    field: number,
-    body: Uint8Array,
-    written: Written | null = null,
-    tries = TRIES,
-  ): void {
-    const session = writeSessionOf(call.head.metadata);
-    if (session === null) return call.fail('bad-session');
-    const caller = this.access.callerOf(call.head);
-    if (typeof caller === 'string') return call.fail(caller);
-    const wait = call.beginWait();
-    if (wait === 0) return;
-    const proposal: Proposal = {
-      field,
-      body,
-      session: session.session,
-      sequence: session.sequence,
-      lowestUnanswered: session.lowestUnanswered,
-      trace: call.head.trace ?? null,
-      caller,
-      origin: originOf(call.head),
-    };
-    call.awaited = 'propose';
-    const startMs = tries === TRIES ? call.startMs : this.replica.nowMs;
-    const cancel = this.replica.propose(proposal, this.requestTimeoutMs, (result) => {
-      const isOk = result.ok && result.result.ok;
-      // It was applied just now.
-      if (result.ok) call.entry = this.replica.appliedIndex;
-      this.durations.requestDone(operationOf(field), isOk, this.replica.nowMs - startMs);
-      if (!isOk && tries > 1 && this.isOutdated(call.head, result)) {
-        this.write(call, field, body, written, tries - 1);
-      } else this.settle(call, result, written);
-    });
-    call.held(wait, cancel);
+  write(call: UnaryCall, field: number, body: Uint8Array, written: Written | null = null): void {
+    const { session } = call.scope;
+    // Applying the write without its session would lose the protection against duplicates.
+    const isMalformed = session === null || (session !== 0n && call.writeSequence === null);
+    if (isMalformed) return call.fail('bad-session');
+    call.field = field;
+    call.body = body;
+    call.written = written;
+    this.writes.add(call);
   }
 
   /** Proposes outside any session; judged by the rights of whoever calls. */
@@ -146,35 +160,22 @@ export class ApiContext {
     { field, body }: Pick<Proposal, 'field' | 'body'>,
     timeoutMs: number,
     done: (result: ProposalResult) => void,
-    tries = TRIES,
+    tries = PROPOSAL_ATTEMPTS_MAX,
   ): Cancel {
     const known = this.access.callerOf(head);
     const caller = typeof known === 'string' ? NOBODY : known;
     const proposal = { ...bare(field, body), caller, origin: originOf(head) };
     let cancel: Cancel | null = null;
     const first = this.replica.propose(proposal, timeoutMs, (result) => {
-      if (tries === 1 || !this.isOutdated(head, result)) return done(result);
+      if (tries === 1 || !this.access.isOutdated(head, result)) return done(result);
       cancel = this.ask(head, proposal, timeoutMs, done, tries - 1);
     });
     return () => (cancel ?? first)();
   }
 
-  /**
-   * Users or roles changed, or authentication was switched on, between the moment when the caller was
-   * recognised and that of apply. Nothing was done, so the same may be asked again by whoever it is now.
-   */
-  isOutdated(head: RequestHeaders, result: ProposalResult): boolean {
-    if (!result.ok || result.result.ok) return false;
-    const { code } = result.result;
-    if (code === 'old-auth-revision') return true;
-    if (code !== 'user-empty') return false;
-    const caller = this.access.callerOf(head);
-    return typeof caller !== 'string' && caller.username !== '';
-  }
-
   /** Hands over what a proposal came to; a failure ends the call. */
   settle(call: UnaryCall, result: ProposalResult, written: Written | null): void {
-    if (call.ended) return;
+    if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
     const applied = result.result;
     if (!applied.ok) return call.fail(applied.code);
@@ -183,20 +184,40 @@ export class ApiContext {
     else call.reply(this.answer(applied.revision, applied.body));
   }
 
-  /** Runs `read` once the local state is as new as this moment; a failure ends the call. */
-  linearizable(call: UnaryCall, read: () => void): void {
-    const wait = call.beginWait();
-    if (wait === 0) return;
+  /**
+   * Runs `read` with the current time once the local state includes every write that was committed
+   * before now. Ends the call if that cannot be confirmed.
+   */
+  linearizable(call: UnaryCall, read: ReadStep<ApiContext>): void {
+    if (call.isFinished) return;
     call.awaited = 'read index';
-    const done = (error: ReplicaErrorCode | null): void => {
-      if (call.ended) return;
-      call.round = this.replica.timeline.readRound;
-      if (error !== null) call.fail(error);
-      else read();
-    };
-    const trace = call.head.trace ?? null;
-    const cancel = this.replica.linearizableRead(this.requestTimeoutMs, done, trace);
-    call.held(wait, cancel);
+    call.read = read;
+    if (call.trace === null) this.#unaryReads.add(call);
+    else this.#addTracedRead(call);
+  }
+
+  /** The replica records one span per request, so a traced read is a batch of its own. */
+  #addTracedRead(call: UnaryCall): void {
+    const { replica } = this;
+    const done = (error: ReplicaErrorCode | null): void =>
+      this.#runReads([call], error, replica.timeline.readRound);
+    call.hold(() => replica.linearizableRead(this.requestTimeoutMs, done, call.trace));
+  }
+
+  #runReads(
+    calls: readonly UnaryCall[],
+    error: ReplicaErrorCode | null,
+    round: ReadRound | null,
+  ): void {
+    let { nowMs } = this.replica;
+    for (const call of calls) {
+      if (call.isFinished) continue;
+      call.round = round;
+      if (error === null) (call.read as ReadStep<ApiContext>)(this, call, nowMs);
+      else call.fail(error);
+      // A call reads the clock when it finishes, and the next one reuses that time.
+      nowMs = call.isFinished ? this.#lastFinishMs : this.replica.nowMs;
+    }
   }
 
   /** A read of the store has ended that took so long; a slow one is logged and counted. */
@@ -261,19 +282,6 @@ export class ApiContext {
       () => void (this.#alarmUnderWay = false),
     );
   }
-}
-
-/** A gateway says where its client is, beside what changes the store. */
-export function originOf({ metadata, peer }: RequestHeaders): Origin {
-  const client = metadata.get(CallerMetadata.ADDRESS);
-  if (client === undefined) return { client: peer.address, gateway: '' };
-  return { client, gateway: peer.address };
-}
-
-/** The same for people. */
-export function clientOf(head: RequestHeaders): string {
-  const { client, gateway } = originOf(head);
-  return gateway === '' ? client : `${client} ${gateway}`;
 }
 
 /** A proposal outside any session, which takes no rights. */

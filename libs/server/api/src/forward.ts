@@ -154,7 +154,7 @@ export function forwardUnary<T>(
       api,
       (again) =>
         askLeader(api, call.head, [body], api.requestTimeoutMs, (reached) => {
-          if (call.ended) return;
+          if (call.isFinished) return;
           if (!reached.ok && !isRetryable(reached.code, reached.message)) {
             const done = isRepeated ? repeated : null;
             const isDone = done !== null && failureOf(done.isDone).message === reached.message;

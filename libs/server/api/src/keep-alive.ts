@@ -26,10 +26,9 @@ import {
   LeaseKeepAliveResponse,
   RequestField,
 } from '@conclave/wire';
-import { type ApiContext, bare } from './context.js';
+import { type ApiContext, type StreamReader, bare } from './context.js';
 import { type ApiErrorCode, failureOf } from './error-table.js';
 import { askLeader, decodeAnswer, isRetryable, retryAtLeader, wasForwarded } from './forward.js';
-import type { Reader } from './shared-reads.js';
 
 const REQUESTS_MAX = 1_024;
 /** How often a lease on its way out is looked at. */
@@ -41,7 +40,7 @@ interface Asked {
   readonly revision: Revision;
 }
 
-export class KeepAliveCall implements ServerCallEvents, Reader {
+export class KeepAliveCall implements ServerCallEvents, StreamReader {
   readonly #api: ApiContext;
   readonly #call: ServerCall;
   #queue: Asked[] = [];

@@ -19,7 +19,7 @@ import {
 } from '@conclave/wire';
 import type { ApiContext } from './context.js';
 import { askingWhich, tellingWhich } from './failed-compares.js';
-import { GLOB_READS_ONLY, globOf, hasGlob, narrowed } from './key-glob.js';
+import { GLOB_READS_ONLY, narrowed } from './key-glob.js';
 import {
   checkDelete,
   checkPut,
@@ -33,38 +33,36 @@ import {
 import type { UnaryCall } from './unary.js';
 
 export function range(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  const asked = RangeRequest.decode(body);
-  if (api.replica.isLearner && !asked.serializable) return call.fail('not-for-learner');
-  const fault = checkRange(asked);
-  if (fault !== null) return call.fail(fault);
-  const glob = globOf(call.head.metadata);
+  const request = RangeRequest.decode(body);
+  if (!request.serializable && api.replica.isLearner) return call.fail('not-for-learner');
+  const error = checkRange(request);
+  if (error !== null) return call.fail(error);
+  const { glob } = call.scope;
   if (typeof glob === 'string') return call.end(Status.INVALID_ARGUMENT, glob);
-  const request = narrowed(asked, glob);
-  call.measure('Range');
-  if (request.serializable) readRange(api, call, request, glob);
-  else api.linearizable(call, () => readRange(api, call, request, glob));
+  call.range = narrowed(request, glob);
+  call.metricType = 'Range';
+  if (request.serializable) readRange(api, call, call.startMs);
+  else api.linearizable(call, readRange);
 }
 
-function readRange(
-  api: ApiContext,
-  call: UnaryCall,
-  request: RangeRequest,
-  glob: KeyGlob | null,
-): void {
-  const refusal = api.access.keyRefusal(call.head, 'range', request);
+function readRange(api: ApiContext, call: UnaryCall, startMs: number): void {
+  const request = call.range as RangeRequest;
+  const { head, glob } = call.scope;
+  // Checked after the read is confirmed, because permissions may have changed in the meantime.
+  const refusal = api.access.keyRefusal(head, 'range', request);
   if (refusal !== null) return call.fail(refusal);
-  const startMs = api.replica.nowMs;
-  const span = call.head.trace?.child('engine read');
+  const span = head.trace?.child('engine read');
   const done = (result: RangeResult): void => {
     span?.end(result.ok ? '' : result.code);
+    const { nowMs } = api.replica;
     const bytes = result.ok ? (result.long ?? result.body).length : 0;
-    api.readDone(call, 'range', api.replica.nowMs - startMs, bytes, result.ok);
-    if (call.ended) return;
-    if (!result.ok) call.fail(result.code);
-    else if (result.long === undefined) call.reply(api.answer(result.revision, result.body));
-    else call.replyLong(result.long.behind(api.answer(result.revision, result.body)));
+    api.readDone(call, 'range', nowMs - startMs, bytes, result.ok);
+    if (call.isFinished) return;
+    if (!result.ok) return call.fail(result.code);
+    const response = api.answer(result.revision, result.body);
+    call.reply(result.long === undefined ? response : result.long.behind(response), nowMs);
   };
-  api.replica.machine.store.range(request, done, glob, true);
+  api.replica.machine.store.range(request, done, glob as KeyGlob | null, true);
 }
 
 export function put(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
@@ -76,12 +74,12 @@ export function put(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
 }
 
 export function deleteRange(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  if (hasGlob(call.head.metadata)) return call.end(Status.INVALID_ARGUMENT, GLOB_READS_ONLY);
+  if (call.scope.hasGlob) return call.end(Status.INVALID_ARGUMENT, GLOB_READS_ONLY);
   const request = DeleteRangeRequest.decode(body);
   const fault = checkDelete(request);
   if (fault !== null) return call.fail(fault);
-  const write = { type: 'delete-range', request } as const;
-  const isRewritten = api.access.isOn && hasInvertedRange(write);
+  const write = api.access.isOn ? ({ type: 'delete-range', request } as const) : null;
+  const isRewritten = write !== null && hasInvertedRange(write);
   const entry = isRewritten
     ? DeleteRangeRequest.encode(withoutInvertedRanges(write).request)
     : body;
@@ -89,26 +87,31 @@ export function deleteRange(api: ApiContext, call: UnaryCall, body: Uint8Array):
 }
 
 export function txn(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
-  const refusal = api.access.methodRefusal('keys', call.head);
+  const refusal = api.access.methodRefusal('keys', call.scope.head);
   if (refusal !== null) {
     // As in etcd, a transaction without operations needs no user.
     const isAllowed = refusal !== 'bad-token' && body.length === 0;
     return isAllowed ? serveTxn(api, call, TxnRequest.create()) : call.fail(refusal);
   }
-  if (hasGlob(call.head.metadata)) return call.end(Status.INVALID_ARGUMENT, GLOB_READS_ONLY);
+  if (call.scope.hasGlob) return call.end(Status.INVALID_ARGUMENT, GLOB_READS_ONLY);
   const request = TxnRequest.decode(body);
   if (!api.hasRoomFor(call, txnCost(request))) return;
   const fault = checkTxn(request, api.options.maxTxnOps);
   if (fault !== null) return call.fail(fault);
-  const write = { type: 'txn', request } as const;
-  const proposed = api.access.isOn ? withoutInvertedRanges(write).request : request;
-  if (call.head.metadata.get(ExtensionMetadata.FAILED_COMPARES) === 'true')
+  const proposed = api.access.isOn
+    ? withoutInvertedRanges({ type: 'txn', request }).request
+    : request;
+  if (call.scope.head.metadata.get(ExtensionMetadata.FAILED_COMPARES) === 'true')
     return txnTelling(api, call, proposed);
   if (!isReadOnly(request)) {
     const entry = proposed === request ? body : TxnRequest.encode(proposed);
     return api.write(call, RequestField.TXN, entry);
   }
-  call.measure('ReadonlyTxn');
+  startReadTxn(api, call, request);
+}
+
+function startReadTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
+  call.metricType = 'ReadonlyTxn';
   if (isSerializable(request)) readTxn(api, call, request);
   else api.linearizable(call, () => readTxn(api, call, request));
 }
@@ -123,19 +126,19 @@ function txnTelling(api: ApiContext, call: UnaryCall, request: TxnRequest): void
 }
 
 function readTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
-  const refusal = api.access.keyRefusal(call.head, 'txn', request);
+  const refusal = api.access.keyRefusal(call.scope.head, 'txn', request);
   if (refusal !== null) call.fail(refusal);
   else serveTxn(api, call, request);
 }
 
 function serveTxn(api: ApiContext, call: UnaryCall, request: TxnRequest): void {
   const startMs = api.replica.nowMs;
-  const span = call.head.trace?.child('engine read');
+  const span = call.scope.head.trace?.child('engine read');
   api.replica.machine.store.readTxn(request, (result) => {
     span?.end(result.ok ? '' : result.code);
     const bytes = result.ok ? (result.body?.length ?? 0) : 0;
     api.readDone(call, 'txn', api.replica.nowMs - startMs, bytes);
-    if (call.ended) return;
+    if (call.isFinished) return;
     if (!result.ok) call.fail(result.code);
     else call.reply(api.answer(result.revision, result.body));
   });

@@ -61,7 +61,7 @@ export function leaseTimeToLive(api: ApiContext, call: UnaryCall, body: Uint8Arr
   const { commitIndex } = api.replica;
   call.hold(() =>
     api.replica.whenApplied(commitIndex, APPLIED_WAIT_MS, (applied) => {
-      if (call.ended) return;
+      if (call.isFinished) return;
       if (!applied) return call.fail('applied-index-slow');
       if (!api.replica.machine.leases.primary) return call.fail('no-leader');
       const refusal = request.keys ? api.access.leaseRefusal(call.head, request.ID, 'read') : null;
@@ -88,7 +88,7 @@ function remaining(api: ApiContext, request: LeaseTimeToLiveRequest): Uint8Array
 export function leaseLeases(api: ApiContext, call: UnaryCall): void {
   call.hold(() =>
     api.replica.whenApplied(1, APPLIED_WAIT_MS, (applied) => {
-      if (call.ended) return;
+      if (call.isFinished) return;
       if (!applied) return call.fail('applied-index-slow');
       const ids = api.replica.machine.leases.ids();
       for (const id of api.access.isOn ? ids : []) {

@@ -62,7 +62,7 @@ class Login {
     const hash = user === null ? DECOY : decodeUtf8(user.password) || DECOY;
     this.#call.hold(() =>
       ports.passwords.verify(password, hash, (refusal, isRight) => {
-        if (this.#call.ended) return;
+        if (this.#call.isFinished) return;
         if (refusal !== null) return this.#call.fail(PASSWORD_FAULTS[refusal]);
         if (!isRight || user === null) return this.#call.fail('login-failed');
         if (auth.revision !== revision) this.check();
@@ -80,7 +80,7 @@ class Login {
     const caller = { username: '', revision };
     const proposal = { ...bare(RequestField.AUTHENTICATE, body), caller };
     const done = (result: ProposalResult): void => {
-      if (this.#call.ended) return;
+      if (this.#call.isFinished) return;
       const isOld = result.ok && !result.result.ok && result.result.code === 'old-auth-revision';
       if (isOld) this.check();
       else this.#api.settle(this.#call, result, null);

@@ -65,7 +65,7 @@ export function hashKv(api: ApiContext, call: UnaryCall, body: Uint8Array): void
   const startMs = api.replica.nowMs;
   api.replica.machine.store.hashKv(revision, (result) => {
     hashed(api, 'etcd_mvcc_hash_rev_duration_seconds', startMs);
-    if (call.ended) return;
+    if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
     const { hash, hashRevision, compactRevision } = result;
     const response = HashKVResponse.create({ hash, hashRevision, compactRevision });
@@ -83,7 +83,7 @@ export function hash(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   const startMs = api.replica.nowMs;
   api.replica.machine.store.hashKv(0, (result) => {
     hashed(api, 'etcd_mvcc_hash_duration_seconds', startMs);
-    if (call.ended) return;
+    if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
     const response = HashResponse.create({ hash: result.hash });
     call.reply(api.answer(result.revision, HashResponse.encode(response)));
@@ -96,13 +96,11 @@ export function hash(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
  */
 export function defragment(api: ApiContext, call: UnaryCall, body: Uint8Array): void {
   DefragmentRequest.decode(body);
-  const wait = call.beginWait();
-  if (wait === 0) return;
   const answer = (): void => {
-    if (!call.ended) call.reply(EMPTY_BYTES);
+    if (!call.isFinished) call.reply(EMPTY_BYTES);
   };
   const timeoutMs = Math.min(call.head.timeoutMs ?? api.requestTimeoutMs, api.requestTimeoutMs);
-  call.held(wait, api.replica.after(timeoutMs / 2, answer));
+  call.hold(() => api.replica.after(timeoutMs / 2, answer));
   api.replica.freeSpace(answer);
 }
 

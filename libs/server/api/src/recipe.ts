@@ -75,11 +75,11 @@ export class Recipe {
   range(request: RangeRequest, next: (response: RangeResponse, revision: number) => void): void {
     this.#call.hold(() =>
       this.#api.replica.linearizableRead(this.#api.requestTimeoutMs, (error) => {
-        if (this.#call.ended) return;
+        if (this.#call.isFinished) return;
         const refusal = error ?? this.#api.access.keyRefusal(this.#call.head, 'range', request);
         if (refusal !== null) return this.fail(refusal);
         this.#api.replica.machine.store.range(request, (result) => {
-          if (this.#call.ended) return;
+          if (this.#call.isFinished) return;
           if (!result.ok) return this.fail(result.code);
           next(RangeResponse.decode(result.body), result.revision);
         });
@@ -121,7 +121,7 @@ export class Recipe {
         { key, rangeEnd: EMPTY_BYTES },
         revision,
         (response) => {
-          if (this.#call.ended) return false;
+          if (this.#call.isFinished) return false;
           if (response.canceled) {
             this.fail('lost-watcher');
             return false;
@@ -142,7 +142,7 @@ export class Recipe {
     const { requestTimeoutMs } = this.#api;
     this.#call.hold(() =>
       this.#api.ask(this.#call.head, { field, body: request }, requestTimeoutMs, (result) => {
-        if (this.#call.ended) return;
+        if (this.#call.isFinished) return;
         if (!result.ok) return this.fail(result.code);
         const applied = result.result;
         if (!applied.ok) return this.fail(applied.code);

@@ -39,7 +39,7 @@ import {
   userRevokeRole,
 } from './auth.js';
 import { memberAdd, memberList, memberPromote, memberRemove, memberUpdate } from './cluster.js';
-import type { ApiContext } from './context.js';
+import type { ApiContext, UnaryMethod } from './context.js';
 import { downgrade } from './downgrade.js';
 import { campaign, electionLeader, proclaim, resign } from './election.js';
 import { importState, importStep } from './import.js';
@@ -65,7 +65,6 @@ import { RangeStream } from './range-stream.js';
 import { sessionClose, sessionOpen } from './session.js';
 import { SnapshotCall } from './snapshot-call.js';
 import { fetchTokens, renewTokens } from './token-service.js';
-import type { ServedUnary, UnaryHandler } from './unary.js';
 import { doV2 } from './v2.js';
 import { v2Stats } from './v2-stats.js';
 import { V2WaitCall } from './v2-wait.js';
@@ -80,7 +79,7 @@ export type OpenStream = new (api: ApiContext, call: ServerCall) => StreamCall;
 
 /** One of the two answers it: a function for a call with one answer, a class for a stream. */
 export type Served =
-  | (ServedUnary & { readonly stream: null })
+  | { readonly row: MethodRow; readonly unary: UnaryMethod; readonly stream: null }
   | { readonly row: MethodRow; readonly unary: null; readonly stream: OpenStream };
 
 interface Stream {
@@ -91,7 +90,7 @@ type Service = Readonly<Record<string, { readonly path: string }>>;
 
 function serve<Of extends Service>(
   service: Of,
-  handlers: Readonly<Record<keyof Of, UnaryHandler | Stream>>,
+  handlers: Readonly<Record<keyof Of, UnaryMethod | Stream>>,
 ): [string, Served][] {
   return Object.entries(service).map(([name, { path }]) => {
     const row = assertDefined(METHOD_ROWS_BY_PATH.get(path), 'every method has a row');

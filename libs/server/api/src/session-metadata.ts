@@ -1,17 +1,13 @@
-/** Which session a write belongs to, from its metadata (names in `base`). */
-import { type Metadata, NUMBER_MAX, SessionMetadata } from '@conclave/base';
-
-export interface WriteSession {
-  readonly session: bigint;
-  readonly sequence: number;
-  readonly lowestUnanswered: number;
-}
-
-const NO_SESSION: WriteSession = Object.freeze({
-  session: 0n,
-  sequence: 0,
-  lowestUnanswered: 0,
-});
+/** Reads the session, write sequence and client address that a gateway adds to a call's metadata. */
+import {
+  CallerMetadata,
+  type Metadata,
+  NUMBER_MAX,
+  type RequestHeaders,
+  SessionMetadata,
+  type WriteSequence,
+} from '@conclave/base';
+import type { Origin } from '@conclave/replica';
 
 /** The session's id; 0n: not under a session; null: malformed. */
 export function sessionIdOf(metadata: Metadata): bigint | null {
@@ -23,15 +19,19 @@ export function sessionIdOf(metadata: Metadata): bigint | null {
   return id === 0n ? null : id;
 }
 
-/** Null: malformed, so that the write is refused rather than made without its guard. */
-export function writeSessionOf(metadata: Metadata): WriteSession | null {
-  const session = sessionIdOf(metadata);
-  if (session === 0n) return NO_SESSION;
+/** Returns null if the sequence is missing or malformed. */
+export function writeSequenceOf(metadata: Metadata): WriteSequence | null {
   const sequence = decimal(metadata.get(SessionMetadata.SEQUENCE));
-  const lowestUnanswered = decimal(metadata.get(SessionMetadata.LOWEST));
-  if (session === null || sequence === null || lowestUnanswered === null) return null;
-  if (lowestUnanswered < 1 || lowestUnanswered > sequence) return null;
-  return { session, sequence, lowestUnanswered };
+  const lowest = decimal(metadata.get(SessionMetadata.LOWEST));
+  if (sequence === null || lowest === null || lowest < 1 || lowest > sequence) return null;
+  return { sequence, lowest, address: metadata.get(CallerMetadata.ADDRESS) ?? '' };
+}
+
+/** Returns the address of the client, and of the gateway that forwarded its call, if any. */
+export function originOf({ metadata, peer }: RequestHeaders): Origin {
+  const client = metadata.get(CallerMetadata.ADDRESS);
+  if (client === undefined) return { client: peer.address, gateway: '' };
+  return { client, gateway: peer.address };
 }
 
 function isHexDigit(c: number): boolean {

@@ -1,40 +1,50 @@
 /**
- * Linearizable reads that need nothing but their confirmation. Those of one turn are one read of the replica,
- * whatever connections they came by: who waits costs a place in a list.
+ * Combines the linearizable reads of one event-loop iteration, from all connections, into one
+ * request to the replica. A waiting read costs only an array element.
  */
 import type { ReadRound, ReplicaErrorCode, ReplicaView } from '@conclave/replica';
 
-export interface Reader {
-  /** Not null: the state may not be read. `round`: when that was known, for those that turn out slow. */
-  confirmed(error: ReplicaErrorCode | null, round: ReadRound | null): void;
-}
+/** The replica limits the number of batches, so this bounds the number of waiting readers. */
+const BATCH_READERS_MAX = 256;
 
-export class SharedReads {
+/**
+ * Receives a batch of readers. If `error` is null, the local state may be read. `round` holds the
+ * timing of the confirmation, for the slow-request log.
+ */
+export type ReadsConfirmed<Reader> = (
+  readers: readonly Reader[],
+  error: ReplicaErrorCode | null,
+  round: ReadRound | null,
+) => void;
+
+export class SharedReads<Reader> {
   readonly #replica: ReplicaView;
   readonly #timeoutMs: number;
-  #readers: Reader[] = [];
-  /** `readRounds` when they began to gather; -1: they are not waiting any more. */
-  #round = -1;
+  readonly #confirmed: ReadsConfirmed<Reader>;
+  /** The batch that can still be joined, if `#round` is current. */
+  #readers: Reader[] | null = null;
+  /** The value of `timeline.readRounds` when that batch began. It changes with each ReadIndex. */
+  #round = 0;
 
-  constructor(replica: ReplicaView, timeoutMs: number) {
+  constructor(replica: ReplicaView, timeoutMs: number, confirmed: ReadsConfirmed<Reader>) {
     this.#replica = replica;
     this.#timeoutMs = timeoutMs;
+    this.#confirmed = confirmed;
   }
 
   add(reader: Reader): void {
-    const replica = this.#replica;
-    const { timeline } = replica;
-    if (this.#round === timeline.readRounds) {
-      this.#readers.push(reader);
+    const { timeline } = this.#replica;
+    const open = this.#round === timeline.readRounds ? this.#readers : null;
+    if (open !== null && open.length < BATCH_READERS_MAX) {
+      open.push(reader);
       return;
     }
     const readers = [reader];
     this.#readers = readers;
     this.#round = timeline.readRounds;
-    replica.linearizableRead(this.#timeoutMs, (error) => {
-      if (this.#readers === readers) this.#round = -1;
-      const round = timeline.readRound;
-      for (const waiting of readers) waiting.confirmed(error, round);
+    this.#replica.linearizableRead(this.#timeoutMs, (error) => {
+      if (this.#readers === readers) this.#readers = null;
+      this.#confirmed(readers, error, timeline.readRound);
     });
   }
 }

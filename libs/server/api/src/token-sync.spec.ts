@@ -151,6 +151,13 @@ test.each([
 ])('an open call of %s keeps its token valid until it ends', (method) => {
   const members = new Members();
   const [first, second] = [members.open(0, method), members.open(0, method)];
+  if (method.endsWith('/Lock') || method.endsWith('/Campaign')) {
+    // A unary call starts with its request. These wait for a proposal that never completes.
+    const { replica } = members.member(0);
+    replica.propose = () => () => undefined;
+    const request = requestBytes(method, { name: KEY.key, lease: 1n });
+    for (const call of [first, second]) call.events?.message(request);
+  }
   first.events?.cancelled();
   members.advance(2 * TTL_MS);
   expect([0, 1, 2].map((i) => members.has(i))).toEqual([true, true, true]);
@@ -211,6 +218,7 @@ test('members that are down or of an older release delay a rejection by one time
   members.down.add(members.member(2));
   members.loseTokens(0);
   const call = members.open(0, RANGE);
+  call.events?.message(requestBytes(RANGE, KEY));
   members.member(0).replica.advance(members.member(0).replica.electionMs + 10);
   expect(call.ended?.code).toBe(16);
 });

@@ -1,156 +1,186 @@
 /**
- * One unary call from open to end: takes the one request message, runs its handler, answers once.
+ * The state of one unary call, from its request to its response.
  *
- * What the handler waits for is held here as a `Cancel`, so that a client that goes away stops the work
- * (what nobody waits for is not proposed).
+ * A member may serve 100,000 calls per second, so a call is a single object: it is also its own
+ * Raft proposal and its own entry in a batch of linearizable reads. It holds the cancel function
+ * of the operation that it waits for, so the work stops if the client goes away.
  */
+import { type Caller, NOBODY } from '@conclave/auth';
 import {
-  type RequestHeaders,
   EMPTY_BYTES,
   type LongMessage,
-  type ServerCall,
-  type ServerCallEvents,
+  type RequestHeaders,
+  type Revision,
   Status,
   type StatusCode,
-  sendLong,
+  type TraceSpan,
+  type UnaryResponder,
+  type UnaryServerCall,
+  type WriteSequence,
+  withPlace,
 } from '@conclave/base';
-import type { Cancel, ReadRound } from '@conclave/replica';
-import { DecodeError, type MethodRow } from '@conclave/wire';
-import type { ApiContext } from './context.js';
+import type { Cancel, GroupCancel, Origin, Proposal, ReadRound } from '@conclave/replica';
+import type { MethodRow, RangeRequest } from '@conclave/wire';
+import type { CallScope } from './call-scope.js';
 import { type ApiErrorCode, failureOf } from './error-table.js';
-import { codeWhenLeft, keepIfSlow } from './insight/slow.js';
-import type { Awaited, CallMoments } from './insight/where-it-waited.js';
+import type { FinishedCall } from './insight/slow-calls.js';
+import type { Awaited } from './insight/where-it-waited.js';
 
-export type UnaryHandler = (api: ApiContext, call: UnaryCall, body: Uint8Array) => void;
+/** Receives the result of a write: the response without its header, and the header's revision. */
+export type Written = (body: Uint8Array, revision: Revision) => void;
 
-/** A method with one answer, and what answers it. */
-export interface ServedUnary {
-  readonly row: MethodRow;
-  readonly unary: UnaryHandler;
+/** Reads the store once a linearizable read is confirmed. `Context` is always `ApiContext`. */
+export type ReadStep<Context> = (api: Context, call: UnaryCall, nowMs: number) => void;
+
+/** Measures the duration of calls. */
+export interface CallRecorder {
+  readonly nowMs: number;
+  /** Runs before the response is sent. */
+  record(call: UnaryCall, code: StatusCode, responseBytes: number, nowMs: number): void;
 }
 
-export class UnaryCall implements ServerCallEvents, CallMoments {
-  startMs = 0;
+export class UnaryCall implements UnaryServerCall, Proposal, FinishedCall {
+  readonly scope: CallScope;
+  readonly callId: number;
+  readonly request: Uint8Array;
+  readonly timeoutMs: number | null;
+  readonly writeSequence: WriteSequence | null;
+  isFinished = false;
+  /** False until the call has been admitted. Only admitted calls are measured. */
+  isStarted = false;
+  /** The `type` label of a read's duration metric, or empty. Writes are measured per proposal. */
+  metricType = '';
+
+  // Timing details for the slow-request log.
+  startMs: number;
   awaited: Awaited = '';
   entry = 0;
   round: ReadRound | null = null;
   engineUs = 0;
-  /** The request. */
-  body: Uint8Array = EMPTY_BYTES;
-  readonly #api: ApiContext;
-  readonly #call: ServerCall;
-  readonly #served: ServedUnary;
-  #state: 'waiting' | 'working' | 'ended' = 'waiting';
-  #cancel: Cancel | null = null;
-  #onCancelled: (() => void) | null = null;
-  #waits = 0;
-  /** As what it is measured; '' for not at all. */
-  #type = '';
 
-  constructor(api: ApiContext, call: ServerCall, served: ServedUnary) {
-    this.#api = api;
-    this.#call = call;
-    this.#served = served;
+  // The pending proposal.
+  field = 0;
+  body: Uint8Array = EMPTY_BYTES;
+  caller: Caller = NOBODY;
+  written: Written | null = null;
+  /** Set if the write was proposed again. */
+  retry: { readonly attempt: number; readonly startMs: number } | null = null;
+
+  // The pending linearizable read.
+  read: ReadStep<never> | null = null;
+  /** Stored here so that a Range needs no closure for `read`. */
+  range: RangeRequest | null = null;
+
+  readonly #recorder: CallRecorder;
+  readonly #responder: UnaryResponder;
+  #head: RequestHeaders | null = null;
+  #cancel: GroupCancel | null = null;
+  #cancelIndex = 0;
+  /** Counts calls of `hold`, so that a nested one takes precedence. */
+  #holds = 0;
+  #onFinished: ((isCancelled: boolean) => void) | null = null;
+
+  constructor(
+    recorder: CallRecorder,
+    scope: CallScope,
+    responder: UnaryResponder,
+    callId: number,
+    request: Uint8Array,
+    timeoutMs: number | null,
+    writeSequence: WriteSequence | null,
+    startMs: number,
+  ) {
+    this.#recorder = recorder;
+    this.scope = scope;
+    this.#responder = responder;
+    this.callId = callId;
+    this.request = request;
+    this.timeoutMs = timeoutMs;
+    this.writeSequence = writeSequence ?? scope.writeSequence;
+    this.startMs = startMs;
   }
 
+  /** The headers with this call's timeout and write sequence. Hot paths use `scope.head`. */
   get head(): RequestHeaders {
-    return this.#call.headers;
+    const { head } = this.scope;
+    return (this.#head ??= {
+      ...head,
+      timeoutMs: this.timeoutMs,
+      metadata: withPlace(head.metadata, this.writeSequence),
+    });
   }
 
   get row(): MethodRow {
-    return this.#served.row;
+    return this.scope.row;
   }
 
-  get ended(): boolean {
-    return this.#state === 'ended';
+  get requestBytes(): number {
+    return this.request.length;
   }
 
-  message(bytes: Uint8Array): void {
-    if (this.#state !== 'waiting') return;
-    this.#state = 'working';
-    this.startMs = this.#api.replica.nowMs;
-    this.body = bytes;
-    try {
-      this.#served.unary(this.#api, this, bytes);
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error;
-      this.end(Status.INTERNAL, `grpc: error unmarshalling request: ${error.message}`);
-    }
+  get session(): bigint {
+    return this.scope.session ?? 0n;
   }
 
-  /** It is a read, and the time that it takes one of `type`. Writes are measured where they wait. */
-  measure(type: string): void {
-    this.#type = type;
+  get sequence(): number {
+    return this.writeSequence === null ? 0 : this.writeSequence.sequence;
   }
 
-  /** Told before its answer leaves. */
-  #over(code: StatusCode, answerBytes: number): void {
-    const isAsked = this.#state === 'working';
-    this.#state = 'ended';
-    this.#cancel = null;
-    if (!isAsked) return;
-    const { replica, durations, slow } = this.#api;
-    const nowMs = replica.nowMs;
-    const tookMs = nowMs - this.startMs;
-    if (this.#type !== '') durations.requestDone(this.#type, code === Status.OK, tookMs);
-    if (slow.mayBeSlow(this.#served.row, tookMs, nowMs)) {
-      keepIfSlow(this.#api, this, tookMs, code, answerBytes);
-    }
+  get lowestUnanswered(): number {
+    return this.writeSequence === null ? 0 : this.writeSequence.lowest;
   }
 
-  halfClosed(): void {
-    if (this.#state === 'waiting') this.end(Status.INTERNAL, 'unexpected EOF');
+  get origin(): Origin {
+    const { writeSequence, scope } = this;
+    if (writeSequence === null || writeSequence.address === '') return scope.origin;
+    return { client: writeSequence.address, gateway: scope.head.peer.address };
   }
 
-  cancelled(): void {
-    if (this.#state === 'ended') return;
-    const cancel = this.#cancel;
-    const tookMs = this.#api.replica.nowMs - this.startMs;
-    this.#over(codeWhenLeft(this.#call.headers.timeoutMs, tookMs), 0);
-    cancel?.();
-    this.#onCancelled?.();
-  }
-
-  drained(): void {
-    // One answer, whatever the credit.
+  get trace(): TraceSpan | null {
+    return this.scope.head.trace ?? null;
   }
 
   /**
-   * Begins to wait for something that can be stopped when the client goes away. `begin` may end in its
-   * own turn and begin the next wait: the newest one is held.
+   * Starts an operation that is cancelled if the client goes away. If it completes synchronously
+   * and starts another one, the call keeps the later one. Does nothing if the call has finished.
    */
   hold(begin: () => Cancel): void {
-    const wait = this.beginWait();
-    if (wait !== 0) this.held(wait, begin());
+    if (this.isFinished) return;
+    const hold = ++this.#holds;
+    const cancel = begin();
+    if (hold === this.#holds && !this.isFinished) this.#cancel = cancel;
   }
 
-  /** `hold` in two steps, for hot paths: no closure. 0: nobody waits for this call, so begin nothing. */
-  beginWait(): number {
-    return this.#state === 'working' ? ++this.#waits : 0;
+  /** Like `hold`, for the proposal at `index` of a group. */
+  holdProposal(cancel: GroupCancel, index: number): void {
+    if (this.isFinished) return;
+    this.#holds++;
+    this.#cancel = cancel;
+    this.#cancelIndex = index;
   }
 
-  held(wait: number, cancel: Cancel): void {
-    if (wait === this.#waits && !this.ended) this.#cancel = cancel;
+  /** Runs `task` once, when the call finishes for any reason. */
+  onFinished(task: (isCancelled: boolean) => void): void {
+    const earlier = this.#onFinished;
+    this.#onFinished = (isCancelled) => {
+      earlier?.(isCancelled);
+      task(isCancelled);
+    };
   }
 
-  /** Runs once if the client goes away before the answer. */
+  /** Runs `task` once if the client goes away before the response. */
   onCancelled(task: () => void): void {
-    this.#onCancelled = task;
+    this.onFinished((isCancelled) => {
+      if (isCancelled) task();
+    });
   }
 
-  reply(message: Uint8Array): void {
-    if (this.#state === 'ended') return;
-    this.#over(Status.OK, message.length);
-    this.#call.send(message);
-    this.#call.end(Status.OK, '');
-  }
-
-  /** The same with a message in pieces. */
-  replyLong(message: LongMessage): void {
-    if (this.#state === 'ended') return;
-    this.#over(Status.OK, message.length);
-    sendLong(this.#call, message);
-    this.#call.end(Status.OK, '');
+  /** Pass `nowMs` if the time is known, because reading the clock is a large part of a get. */
+  reply(message: Uint8Array | LongMessage, nowMs = this.#recorder.nowMs): void {
+    if (this.isFinished) return;
+    this.#finish(Status.OK, message.length, nowMs);
+    this.#onFinished?.(false);
+    this.#responder.onResponse(this, message);
   }
 
   fail(code: ApiErrorCode): void {
@@ -159,8 +189,26 @@ export class UnaryCall implements ServerCallEvents, CallMoments {
   }
 
   end(code: StatusCode, message: string): void {
-    if (this.#state === 'ended') return;
-    this.#over(code, 0);
-    this.#call.end(code, message);
+    if (this.isFinished) return;
+    this.#finish(code, 0, this.#recorder.nowMs);
+    this.#onFinished?.(false);
+    this.#responder.onError(this, code, message);
+  }
+
+  cancel(): void {
+    if (this.isFinished) return;
+    const cancel = this.#cancel;
+    const { nowMs } = this.#recorder;
+    // The client measures its deadline on its own clock, so allow a margin.
+    const isLate = this.timeoutMs !== null && nowMs - this.startMs >= 0.95 * this.timeoutMs;
+    this.#finish(isLate ? Status.DEADLINE_EXCEEDED : Status.CANCELLED, 0, nowMs);
+    cancel?.(this.#cancelIndex);
+    this.#onFinished?.(true);
+  }
+
+  #finish(code: StatusCode, responseBytes: number, nowMs: number): void {
+    this.isFinished = true;
+    this.#cancel = null;
+    if (this.isStarted) this.#recorder.record(this, code, responseBytes, nowMs);
   }
 }

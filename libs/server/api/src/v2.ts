@@ -63,7 +63,7 @@ export function v2Failure(api: ApiContext, { code, cause }: V2Fault): Uint8Array
 }
 
 function get(api: ApiContext, call: UnaryCall, request: V2Request): void {
-  call.measure('V2Get');
+  call.metricType = 'V2Get';
   if (request.quorum) api.linearizable(call, () => read(api, call, request));
   else read(api, call, request);
 }

@@ -86,7 +86,7 @@ export function atLessor<T extends { header: ResponseHeader | null }>(
   }
   call.hold(() =>
     replica.whenApplied(replica.commitIndex, APPLIED_WAIT_MS, (applied) => {
-      if (call.ended) return;
+      if (call.isFinished) return;
       if (!applied) call.fail('applied-index-slow');
       else if (!replica.machine.leases.primary) call.fail('no-leader');
       else answer();
@@ -107,7 +107,7 @@ export function walkLeases(
   const { leases: all } = api.replica.machine;
   const ids = all.walk();
   const slice = (): void => {
-    if (call.ended) return;
+    if (call.isFinished) return;
     for (let left = SLICE_ROWS; left > 0; left--) {
       const next = ids.next();
       if (next.done === true) return done();

@@ -77,7 +77,7 @@ function readQueues(
   const [name, ...rest] = names;
   if (name === undefined) return api.reply(call, LocksResponse.encode(response));
   api.replica.machine.store.range(queueOf(name), (result) => {
-    if (call.ended) return;
+    if (call.isFinished) return;
     if (!result.ok) return call.fail(result.code);
     const { kvs, count } = RangeResponse.decode(result.body);
     // It may have become empty since the leases were looked at.

@@ -26,7 +26,7 @@ export function report(api: ApiContext, call: UnaryCall, body: Uint8Array): void
   }
   const answer = (): void => {
     process.disk((disk) => {
-      if (call.ended) return;
+      if (call.isFinished) return;
       const response = reportOf(api, call, process);
       const page = process.metrics(metrics);
       response.metrics = metrics.length === 0 ? page : samplesOf(page, metrics);
