@@ -1,4 +1,10 @@
-import { type CallHandler, type ServerCall, encodeUtf8, peerAt } from '@conclave/base';
+import {
+  type CallHandler,
+  type ServerCall,
+  type UnaryHandler,
+  encodeUtf8,
+  peerAt,
+} from '@conclave/base';
 import { KvService, PutRequest, TxnRequest } from '@conclave/wire';
 import { Traffic } from './traffic.js';
 
@@ -97,4 +103,32 @@ test('without the flag it counts from the first look until nobody has looked for
   isCounted();
   expect(isCounted()).toBe(false);
   expect(traffic.look()).toBe(0);
+});
+
+test('counts unary calls on the unary interface, but only while the statistics are read', () => {
+  const traffic = new Traffic(clock, 1, false);
+  const inner: UnaryHandler = {
+    handle(responder, callId, message) {
+      const call = { callId, requestBytes: message.length, isFinished: true, cancel() {} };
+      responder.onResponse(call, new Uint8Array(10));
+      return call;
+    },
+    flush() {},
+  };
+  const head = { method: KvService.put.path, metadata: new Map(), timeoutMs: null };
+  const counted = traffic.counted({ ...handler, unary: () => inner });
+  const unary = counted.unary?.({ ...head, peer: peerAt('10.0.0.1:5') });
+  const send = (request: Uint8Array): void => {
+    unary?.handle({ onResponse() {}, onError() {} }, 1, request, null, null);
+    unary?.flush();
+  };
+  const requests = [putBytes('app/a'), putBytes(`app/${'long'.repeat(50)}`)];
+  send(putBytes('before/a'));
+  traffic.look();
+  requests.forEach(send);
+  const requestBytes = requests.reduce((sum, { length }) => sum + length, 0);
+  expect(traffic.clients(9)).toEqual([
+    { client: '10.0.0.1', calls: 2, requestBytes, answerBytes: 20 },
+  ]);
+  expect(traffic.prefixes(9)).toEqual([{ prefix: 'app/', reads: 0, writes: 2 }]);
 });

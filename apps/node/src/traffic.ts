@@ -1,26 +1,26 @@
 /**
- * Who asks a member for how much, and about which keys, within the last seconds. It stands in front of the
- * handler of Calls. Since that costs each of them about a microsecond, it counts only while somebody looks,
- * and for `LOOKING_MS` after, unless the member was started with `--enable-debug-top`.
+ * Recent request rates by client and by key prefix, for `conclavectl top`. Counting runs while the
+ * statistics are being read and for `LOOKING_MS` afterwards, or always with `--enable-debug-top`.
  *
- * Left out are Calls that another member sends on, which are counted where their client is, and those by
- * which this member looks after its own health.
- *
- * Bounds: `NAMES_MAX` clients and as many prefixes a period; what comes on top is summed up under `OTHERS`.
+ * Calls forwarded by another member are counted there, and the member's own health checks are not
+ * counted. A period holds up to `NAMES_MAX` clients and prefixes; the rest is summed as `OTHERS`.
  */
 import {
   type ByteString,
   type CallHandler,
   type RequestHeaders,
   type Clock,
-  type ServerCall,
-  type ServerCallEvents,
-  type StatusCode,
+  type CallObserver,
+  observeCall,
+  observeUnary,
   toByteString,
 } from '@conclave/base';
 import { prefixOf } from '@conclave/mvcc';
-import { DecodeError, KvService, type TxnRequest } from '@conclave/wire';
+import { type Codec, DecodeError, KvService, type TxnRequest } from '@conclave/wire';
 
+const { range, put, deleteRange, txn } = KvService;
+/** Protobuf field 1, length-delimited. */
+const KEY_FIELD_TAG = 0x0a;
 const PERIOD_MS = 5_000;
 const LOOKING_MS = 60_000;
 const NAMES_MAX = 1_000;
@@ -101,26 +101,21 @@ export class Traffic {
     return nowMs - this.#sinceMs;
   }
 
-  /** `handler`, watched. */
+  get isCounting(): boolean {
+    return this.#isCounting;
+  }
+
+  /** Wraps `handler` so that its calls are counted. */
   counted(handler: CallHandler): CallHandler {
     return {
       open: (call) => {
-        if (!this.#isCounting) return handler.open(call);
-        const { address } = call.headers.peer;
-        if (NO_CLIENT.test(address)) return handler.open(call);
-        const client = clientAt(address);
-        this.client(client).calls++;
-        const counted = new CountedCall(call, client, this);
-        counted.start(handler);
-        return counted;
+        const { headers } = call;
+        if (!this.#isCounting || NO_CLIENT.test(headers.peer.address)) return handler.open(call);
+        return observeCall(handler, new TrafficObserver(this, headers, false), call);
       },
-      unary: (head) => {
-        const whole = handler.unary?.(head) ?? null;
-        if (whole === null || NO_CLIENT.test(head.peer.address)) return whole;
-        return {
-          handle: (...asked) => (this.#isCounting ? null : whole.handle(...asked)),
-          flush: () => whole.flush(),
-        };
+      unary: (headers) => {
+        if (NO_CLIENT.test(headers.peer.address)) return handler.unary?.(headers) ?? null;
+        return observeUnary(handler, new TrafficObserver(this, headers, true));
       },
     };
   }
@@ -160,18 +155,28 @@ export class Traffic {
     return rows.sort((a, b) => b.reads + b.writes - a.reads - a.writes).slice(0, limit);
   }
 
-  /** What is said of keys in a request; what cannot be read is the handler's to refuse. */
-  asked({ method }: RequestHeaders, bytes: Uint8Array): void {
+  /** Counts the keys of a request. A malformed request is left for the handler to reject. */
+  countKeys(method: string, bytes: Uint8Array): void {
     try {
-      if (method === KvService.put.path) this.#key(KvService.put.request.decode(bytes).key, true);
-      else if (method === KvService.range.path) {
-        this.#key(KvService.range.request.decode(bytes).key, false);
-      } else if (method === KvService.deleteRange.path) {
-        this.#key(KvService.deleteRange.request.decode(bytes).key, true);
-      } else if (method === KvService.txn.path) this.#txn(KvService.txn.request.decode(bytes));
+      if (method === range.path) this.#firstKey(range.request, bytes, false);
+      else if (method === put.path) this.#firstKey(put.request, bytes, true);
+      else if (method === deleteRange.path) this.#firstKey(deleteRange.request, bytes, true);
+      else if (method === txn.path) this.#txn(txn.request.decode(bytes));
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
     }
+  }
+
+  /** Clients encode the key first, so a short key is found without decoding the request. */
+  #firstKey(
+    codec: Pick<Codec<{ key: Uint8Array }>, 'decode'>,
+    bytes: Uint8Array,
+    isWrite: boolean,
+  ): void {
+    const length = bytes[1] ?? 0;
+    const isShort = bytes[0] === KEY_FIELD_TAG && length < 0x80 && 2 + length <= bytes.length;
+    if (isShort) this.#key(bytes, isWrite, 2, 2 + length);
+    else this.#key(codec.decode(bytes).key, isWrite);
   }
 
   /** As if it succeeded, for nobody knows yet; the other way if there is nothing to do then. */
@@ -185,20 +190,21 @@ export class Traffic {
     }
   }
 
-  #key(key: Uint8Array, isWrite: boolean): void {
-    const { prefixes } = this.#period();
-    const prefix = prefixOf(toByteString(key), this.#depth);
+  #key(bytes: Uint8Array, isWrite: boolean, lo = 0, hi = bytes.length): void {
+    const { prefixes } = this.#now;
+    const prefix = prefixOf(toByteString(bytes, lo, hi), this.#depth);
     const tally = tallyOf(prefixes, prefix, noKeys);
     if (isWrite) tally.writes++;
     else tally.reads++;
   }
 
-  /** Its tally of now. */
+  /** Returns the client's counters in the period that `advance` last selected. */
   client(name: string): ClientTally {
-    return tallyOf(this.#period().clients, name, noCalls);
+    return tallyOf(this.#now.clients, name, noCalls);
   }
 
-  #period(): Period {
+  /** Starts a new period if the current one has ended, and returns the current period. */
+  advance(): Period {
     const nowMs = this.#clock.monotonicMs();
     const age = nowMs - this.#now.fromMs;
     if (age < PERIOD_MS) return this.#now;
@@ -211,7 +217,7 @@ export class Traffic {
 
   /** The last whole period, and what came since; in the first one, what there is. */
   #told(): { readonly periods: readonly Period[]; readonly seconds: number } {
-    const now = this.#period();
+    const now = this.advance();
     const first = this.#last ?? now;
     const seconds = Math.max(1, (this.#clock.monotonicMs() - first.fromMs) / 1_000);
     return { periods: first === now ? [now] : [first, now], seconds };
@@ -238,56 +244,47 @@ function rate(count: number, seconds: number): number {
   return Math.round((count / seconds) * 10) / 10;
 }
 
-class CountedCall implements ServerCall, ServerCallEvents {
+class TrafficObserver implements CallObserver {
   readonly headers: RequestHeaders;
-  readonly #call: ServerCall;
-  readonly #client: string;
   readonly #traffic: Traffic;
-  #events: ServerCallEvents | null = null;
+  /** If true, the clock is read once per batch of calls instead of once per message. */
+  readonly #isBatched: boolean;
+  #isInBatch = false;
+  #client = '';
 
-  constructor(call: ServerCall, client: string, traffic: Traffic) {
-    this.headers = call.headers;
-    this.#call = call;
-    this.#client = client;
+  constructor(traffic: Traffic, headers: RequestHeaders, isBatched: boolean) {
     this.#traffic = traffic;
+    this.headers = headers;
+    this.#isBatched = isBatched;
   }
 
-  start(handler: CallHandler): void {
-    this.#events = handler.open(this);
+  get isActive(): boolean {
+    return this.#traffic.isCounting;
   }
 
-  send(message: Uint8Array): boolean {
-    this.#traffic.client(this.#client).answerBytes += message.length;
-    return this.#call.send(message);
+  started(): null {
+    if (!this.#isInBatch) this.#traffic.advance();
+    this.#isInBatch = this.#isBatched;
+    this.#client ||= clientAt(this.headers.peer.address);
+    this.#tally().calls++;
+    return null;
   }
 
-  end(code: StatusCode, message: string): void {
-    this.#call.end(code, message);
+  received(message: Uint8Array): void {
+    this.#tally().requestBytes += message.length;
+    this.#traffic.countKeys(this.headers.method, message);
   }
 
-  pauseInput(): void {
-    this.#call.pauseInput();
+  sent(_messages: number, bytes: number): void {
+    this.#tally().answerBytes += bytes;
   }
 
-  resumeInput(): void {
-    this.#call.resumeInput();
+  flushed(): void {
+    this.#isInBatch = false;
   }
 
-  message(bytes: Uint8Array): void {
-    this.#traffic.client(this.#client).requestBytes += bytes.length;
-    this.#traffic.asked(this.headers, bytes);
-    this.#events?.message(bytes);
-  }
-
-  halfClosed(): void {
-    this.#events?.halfClosed();
-  }
-
-  cancelled(): void {
-    this.#events?.cancelled();
-  }
-
-  drained(): void {
-    this.#events?.drained();
+  #tally(): ClientTally {
+    if (!this.#isBatched) this.#traffic.advance();
+    return this.#traffic.client(this.#client);
   }
 }

@@ -62,7 +62,6 @@ export {
 } from './ports/call.js';
 export { MESSAGE_HEAD_BYTES, putMessageHead, sendFramed } from './framed-messages.js';
 export { AS_ROOT, CallerMetadata } from './ports/caller.js';
-export { isPlainMetadata } from './ports/plain-metadata.js';
 export type { Current, DataDirectory } from './ports/data-directory.js';
 export type { Clock, Scheduler } from './ports/clock.js';
 export type {
@@ -101,6 +100,7 @@ export type {
   UnaryHandler,
   WriteSequence,
 } from './ports/unary-call.js';
+export { type CallObserver, type CallStatus, observeCall, observeUnary } from './call-observer.js';
 export { collectUnary } from './unary-adapter.js';
 export {
   DISCOVERY_METRICS,

@@ -132,7 +132,8 @@ export interface CallHandler {
   open(call: ServerCall): ServerCallEvents;
   /**
    * Returns the handler for unary calls with these headers, ignoring `timeoutMs`. Returns null if
-   * the method is unknown or streaming; the caller then uses `open`. A traced call has headers, and
+   * the method is unknown or streaming, or if `open` would reject the headers; the caller then uses
+   * `open`. A traced call has headers, and
    * therefore a handler, of its own.
    */
   unary?(head: RequestHeaders): UnaryHandler | null;

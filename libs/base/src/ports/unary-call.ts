@@ -35,7 +35,7 @@ export interface UnaryHandler {
     message: Uint8Array,
     timeoutMs: number | null,
     writeSequence: WriteSequence | null,
-  ): UnaryServerCall | null;
+  ): UnaryServerCall;
   /** Ends a batch of calls. Must be called in the same event-loop iteration as `handle`. */
   flush(): void;
 }

@@ -63,7 +63,8 @@ test('a call that is not sampled, and a stream without end, go through as they c
   tracedHandler(echo, { call: () => null, resume: () => null }, true).open(none);
   const watch = call('/etcdserverpb.Watch/Watch');
   tracedHandler(echo, SAMPLES, true).open(watch);
-  expect(echo.calls).toEqual([none, watch]);
+  expect(echo.calls.map(({ headers }) => headers)).toEqual([none.headers, watch.headers]);
+  expect(lines).toEqual([]);
 });
 
 test('a sampled call hands its span on, and ends it with its status', () => {

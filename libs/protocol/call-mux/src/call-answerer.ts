@@ -177,7 +177,7 @@ export class CallAnswerer implements FrameSocketEvents, UnaryResponder {
       const { budget } = this.#parts;
       if (budget.held + message.length > budget.max) return this.#refuse(callId);
       const asked = entrance.handle(this, callId, message, timeoutMs, place);
-      if (asked !== null) return this.#keep(asked, entrance, timeoutMs);
+      return this.#keep(asked, entrance, timeoutMs);
     }
     const { method } = known;
     const metadata = withPlace(known.metadata, place);

@@ -93,7 +93,7 @@ class Taken implements UnaryServerCall {
   }
 }
 
-/** Takes what is asked of it and answers when told; calls whose request is empty are to be opened. */
+/** Takes what is asked of it and answers when told. */
 class Entrance implements UnaryHandler {
   readonly heads: RequestHeaders[] = [];
   readonly taken: Taken[] = [];
@@ -101,6 +101,7 @@ class Entrance implements UnaryHandler {
   readonly events: string[] = [];
   /** Answers at once, with this. */
   echo: Uint8Array | null = null;
+  hasUnary = true;
 
   open(call: ServerCall): ServerCallEvents {
     this.opened.push(call);
@@ -108,7 +109,8 @@ class Entrance implements UnaryHandler {
     return { message: () => {}, halfClosed: end, cancelled() {}, drained() {} };
   }
 
-  whole(head: RequestHeaders): UnaryHandler {
+  unary(head: RequestHeaders): UnaryHandler | null {
+    if (!this.hasUnary) return null;
     this.heads.push(head);
     return this;
   }
@@ -119,8 +121,7 @@ class Entrance implements UnaryHandler {
     message: Uint8Array,
     _timeoutMs: number | null,
     place: WriteSequence | null,
-  ): UnaryServerCall | null {
-    if (message.length === 0) return null;
+  ): UnaryServerCall {
     const call = new Taken(asker, ticket, message, place);
     this.taken.push(call);
     this.events.push('ask');
@@ -223,6 +224,7 @@ test('an answer within ask, a refusal, and one that is too large for a frame all
 
 test('what the entrance does not take is opened, with its place in words', () => {
   const ends = new Ends();
+  ends.entrance.hasUnary = false;
   const call = ends.ask(new Uint8Array(0), PLACE);
   ends.turns.run();
   expect([...(ends.entrance.opened[0]?.headers.metadata ?? [])]).toEqual([

@@ -11,10 +11,11 @@
 import { Status } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
 import { KvService } from '@conclave/wire';
+import type { CallFailure } from '@conclave/replica';
 import type { AccessErrorCode } from './access.js';
 import type { CallScope } from './call-scope.js';
 import type { ApiContext } from './context.js';
-import { type ApiErrorCode, type CallFailure, failureOf } from './error-table.js';
+import { type ApiErrorCode, failureOf } from './error-table.js';
 
 /** Reports whether the call can begin without `awaitAdmission`. */
 export function mayBegin(api: ApiContext, scope: CallScope): boolean {

@@ -8,7 +8,9 @@ import {
   METHODS,
   MemberChange,
   RequestField,
-  StatusRequest, PutRequest } from '@conclave/wire';
+  StatusRequest,
+  PutRequest,
+} from '@conclave/wire';
 import { Bench } from './testing/bench.js';
 import { CLUSTER_ID, MEMBER_ID } from './testing/fake-replica.js';
 

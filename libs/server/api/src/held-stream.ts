@@ -1,7 +1,7 @@
 /** A streaming call that waits for admission. Buffers its input until its handler starts. */
 import type { ServerCall, ServerCallEvents } from '@conclave/base';
 import type { Cancel } from '@conclave/replica';
-import type { CallFailure } from './error-table.js';
+import type { CallFailure } from '@conclave/replica';
 
 export class HeldStream implements ServerCallEvents {
   readonly #call: ServerCall;

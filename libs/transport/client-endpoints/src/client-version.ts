@@ -48,13 +48,6 @@ export class ClientVersions {
     this.#probe = probe;
   }
 
-  /** Counts a call; false if the version it was sent is not even text. */
-  count(metadata: Metadata, isUnary: boolean): boolean {
-    const series = this.seriesOf(metadata, isUnary);
-    series?.add(1);
-    return series !== null;
-  }
-
   /** Where calls under this metadata are counted; null: the version is not even text. */
   seriesOf(metadata: Metadata, isUnary: boolean): ProbeSeries | null {
     const version = metadata.get('client-api-version');

@@ -8,6 +8,8 @@
 import {
   CallerMetadata,
   type CallHandler,
+  type CallObserver,
+  type ProbeSeries,
   type RequestHeaders,
   type Metadata,
   type ServerCall,
@@ -15,20 +17,24 @@ import {
   Status,
   type Tracer,
   type UnaryHandler,
+  observeCall,
+  observeUnary,
   rejectCall,
-  tracedHead,
 } from '@conclave/base';
 import { EtcdError, HealthService, METHOD_ROWS } from '@conclave/wire';
 
+import { ClientCallObserver } from './client-call-observer.js';
 import { ClientVersions } from './client-version.js';
-import { MeteredCall } from './metered-call.js';
-import { MeteredEntrance } from './metered-entrance.js';
 import { type CallMeter, MethodMeter } from './method-meter.js';
 
 const OWN_PREFIX = 'conclave-';
 
+const INVALID_VERSION: CallHandler = {
+  open: (call) => rejectCall(call, Status.INVALID_ARGUMENT, EtcdError.INVALID_CLIENT_API_VERSION),
+};
+
 /** The metadata without our own names; the same object if there are none. */
-export function withoutOwnNames(metadata: Metadata): Metadata {
+function withoutOwnNames(metadata: Metadata): Metadata {
   if (metadata.size === 0) return metadata;
   let found = false;
   for (const name of metadata.keys()) if (name.startsWith(OWN_PREFIX)) found = true;
@@ -77,27 +83,23 @@ class ServiceDoor implements CallHandler {
       const text = `unknown method ${name} for service ${this.#service}`;
       return rejectCall(call, Status.UNIMPLEMENTED, text);
     }
-    const head = clientHead(call.headers, this.#certificateIsUser);
-    const tracer = meter.isTraced ? this.#tracer : null;
-    const span = tracer === null ? null : tracer.call(head, true);
-    const seen = span === null ? head : tracedHead(head, span);
-    const metered = new MeteredCall(call, seen, meter, span);
-    if (!this.#versions.count(call.headers.metadata, meter.isUnary)) {
-      const text = EtcdError.INVALID_CLIENT_API_VERSION;
-      return rejectCall(metered, Status.INVALID_ARGUMENT, text);
-    }
-    metered.start(this.#handler);
-    return metered;
+    const version = this.#versions.seriesOf(call.headers.metadata, meter.isUnary);
+    const handler = version === null ? INVALID_VERSION : this.#handler;
+    return observeCall(handler, this.#observer(call.headers, meter, version), call);
   }
 
-  /** Calls that may have spans are opened. */
-  unary(given: RequestHeaders): UnaryHandler | null {
-    const meter = this.#methods.get(given.method);
-    if (meter === undefined || !meter.isUnary || this.#tracer !== null) return null;
-    const entrance = this.#handler.unary?.(clientHead(given, this.#certificateIsUser)) ?? null;
-    const version = this.#versions.seriesOf(given.metadata, true);
-    if (entrance === null || version === null) return null;
-    return new MeteredEntrance(entrance, meter, given.peer.address, version);
+  unary(head: RequestHeaders): UnaryHandler | null {
+    const meter = this.#methods.get(head.method);
+    if (meter === undefined || !meter.isUnary) return null;
+    const version = this.#versions.seriesOf(head.metadata, true);
+    // `open` rejects a call with an invalid version.
+    if (version === null) return null;
+    return observeUnary(this.#handler, this.#observer(head, meter, version));
+  }
+
+  #observer(head: RequestHeaders, meter: MethodMeter, version: ProbeSeries | null): CallObserver {
+    const headers = clientHead(head, this.#certificateIsUser);
+    return new ClientCallObserver(headers, meter, version, this.#tracer);
   }
 }
 

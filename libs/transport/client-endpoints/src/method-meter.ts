@@ -7,7 +7,6 @@ import {
   type Probe,
   type ProbeSeries,
   seriesOf,
-  Status,
   type StatusCode,
 } from '@conclave/base';
 import { type MetricName, STATUS_NAMES } from '@conclave/base';
@@ -71,12 +70,6 @@ export class MethodMeter {
   /** Somebody will ask how long its calls took. */
   get isTimed(): boolean {
     return this.seconds !== null || this.slowMs > 0;
-  }
-
-  /** How a call is counted that began at `startMs` and nobody waits for any more. */
-  leftWith(timeoutMs: number | null, startMs: number): StatusCode {
-    const isLate = timeoutMs !== null && this.nowMs() - startMs >= timeoutMs;
-    return isLate ? Status.DEADLINE_EXCEEDED : Status.CANCELLED;
   }
 
   /** A call that began at `startMs` has ended. */

@@ -27,13 +27,13 @@ import type { GrpcLimits } from './limits.js';
 import { NO_HEAD, PLAIN_FORM } from './metadata.js';
 import type { OutBuffer } from './out-buffer.js';
 import { Http2Call } from './server-call.js';
+import type { ServerStream } from './server-stream.js';
 import { PingPolicy } from './rate.js';
 import type { HeadOutcome, RequestHeads } from './request-heads.js';
 import { greet, type PeerSettings } from './settings.js';
 import { type ConnectionState, Watchdog } from './watchdog.js';
-import { type Stream, StreamTable } from './stream-table.js';
+import { StreamTable } from './stream-table.js';
 import { type Request, WholeCalls, type WholeCallsHost } from './whole-calls.js';
-import { WholeStream } from './whole-stream.js';
 import { AT_SOCKET_MAX, WriteLine } from './write-line.js';
 
 /** So long calls on their way are waited for if the client does not answer the ping. */
@@ -231,14 +231,15 @@ export class Http2Connection implements WholeCallsHost, ClientFrameEvents, Conne
     if (call === undefined) {
       const isKnown = this.#isKnown(id, 'data_on_idle_stream');
       if (isKnown && !this.#streams.isAbandoned(id)) this.#breakStream(id, ErrorCode.STREAM_CLOSED);
-    } else if (call.isInputOver) this.#breakStream(id, ErrorCode.STREAM_CLOSED);
+    } else if (call.isInputOver || !(call instanceof Http2Call))
+      this.#breakStream(id, ErrorCode.STREAM_CLOSED);
     else if (!call.countInput(length)) this.#breakStream(id, ErrorCode.FLOW_CONTROL_ERROR);
   }
 
   bytesCame(id: number, bytes: Buffer, lo: number, hi: number, isEnd: boolean): void {
     if (this.#whole.bytesCame(id, bytes, lo, hi, isEnd)) return;
     const call = this.#streams.calls.get(id);
-    if (call === undefined || call instanceof WholeStream) return;
+    if (!(call instanceof Http2Call)) return;
     call.input(bytes, lo, hi);
     if (isEnd) call.inputEnded();
   }
@@ -254,7 +255,8 @@ export class Http2Connection implements WholeCallsHost, ClientFrameEvents, Conne
     const call = this.#streams.calls.get(id);
     if (call === undefined) {
       if (!this.#streams.isAbandoned(id)) this.fail(ErrorCode.PROTOCOL_ERROR, 'old_stream_id');
-    } else if (call.isInputOver) this.#breakStream(id, ErrorCode.STREAM_CLOSED);
+    } else if (call.isInputOver || !(call instanceof Http2Call))
+      this.#breakStream(id, ErrorCode.STREAM_CLOSED);
     else if (!isEnd) this.#breakStream(id, ErrorCode.PROTOCOL_ERROR);
     else call.inputEnded();
   }
@@ -319,24 +321,24 @@ export class Http2Connection implements WholeCallsHost, ClientFrameEvents, Conne
     this.#countReset();
   }
 
-  #forget(call: Stream): void {
+  #forget(call: ServerStream): void {
     this.#streams.remove(call);
     this.#watchdog.used();
     if (this.#state === 'leaving' && this.#streams.calls.size === 0) this.#dirty();
   }
 
-  callEnded(call: Stream): void {
+  callEnded(call: ServerStream): void {
     if (!call.isInputOver) this.#streams.abandon(call.id);
     this.#floods.answered();
     this.#forget(call);
   }
 
-  giveCredit(call: Http2Call, bytes: number): void {
-    this.#control.windowUpdate(call.id, bytes);
+  giveCredit(id: number, bytes: number): void {
+    this.#control.windowUpdate(id, bytes);
     this.#dirty();
   }
 
-  wantsToWrite(call: Stream): void {
+  wantsToWrite(call: ServerStream): void {
     this.#line.add(call);
     this.#dirty();
   }

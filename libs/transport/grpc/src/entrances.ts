@@ -11,26 +11,26 @@ const NAMES_MAX = 8;
 
 interface KnownHead {
   readonly head: RequestHeaders;
-  /** Undefined: no second call came yet. */
-  entrance: UnaryHandler | null | undefined;
+  readonly entrance: UnaryHandler | null;
 }
 
 export class Entrances {
   readonly #known: KnownHead[] = [];
   #next = 0;
 
-  /** Null: the call is opened, as is the first one of each head. `handler` is that of the head's service. */
+  /** Returns null if the call must be opened. `handler` serves the service in `head`. */
   of(head: RequestHeaders, handler: CallHandler): UnaryHandler | null {
     if (handler.unary === undefined || head.metadata.size > NAMES_MAX) return null;
     for (const known of this.#known) {
-      if (known.head.method !== head.method || !isSame(known.head.metadata, head.metadata))
-        continue;
-      if (known.entrance === undefined) known.entrance = handler.unary(known.head);
-      return known.entrance;
+      if (known.head.method === head.method && isSame(known.head.metadata, head.metadata)) {
+        return known.entrance;
+      }
     }
-    this.#known[this.#next] = { head: { ...head, timeoutMs: null }, entrance: undefined };
+    const shared = { ...head, timeoutMs: null };
+    const entrance = handler.unary(shared);
+    this.#known[this.#next] = { head: shared, entrance };
     this.#next = (this.#next + 1) % HEADS_MAX;
-    return null;
+    return entrance;
   }
 }
 

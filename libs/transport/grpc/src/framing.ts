@@ -10,18 +10,10 @@
  */
 import { assert } from '@conclave/base';
 
+import type { FramingFailure } from './framing-failure.js';
 import { inflate } from './inflate.js';
 
 export const FRAME_HEAD_BYTES = 5;
-
-/** Why a stream of frames cannot be read on. */
-export type FramingFailure =
-  | { readonly type: 'too-large'; readonly length: number; readonly max: number }
-  /** Flagged as compressed, where the head of the call names no compression. */
-  | { readonly type: 'compressed' }
-  | { readonly type: 'inflated-too-large'; readonly max: number }
-  | { readonly type: 'not-inflated'; readonly text: string }
-  | { readonly type: 'bad-flag'; readonly flag: number };
 
 /** Cuts the request bytes of one call into messages. */
 export class MessageReader {

@@ -1,7 +1,7 @@
 /** Messages that a client compressed (`grpc-encoding: gzip`), with a bound on what they may become. */
 import { gunzipSync } from 'node:zlib';
 
-import type { FramingFailure } from './framing.js';
+import type { FramingFailure } from './framing-failure.js';
 
 /** The message, or why there is none. At most `max` bytes are ever held of it. */
 export function inflate(message: Uint8Array, max: number): Uint8Array | FramingFailure {

@@ -91,8 +91,7 @@ export class RequestHeads {
       (outcome.result.head.timeoutMs === null || hi - lo <= INDEXED_BYTES_MAX) &&
       this.#decoder.generation === generation
     ) {
-      const entrance = outcome.entrance ?? this.#entranceOf(outcome.result, outcome.handler);
-      this.#kept.keep(bytes, lo, hi, generation, { ...outcome, entrance, heldBytes: 0 });
+      this.#kept.keep(bytes, lo, hi, generation, { ...outcome, heldBytes: 0 });
     }
     return outcome;
   }

@@ -7,16 +7,12 @@
 import { NumberMap, assertLt } from '@conclave/base';
 
 import type { GrpcLimits } from './limits.js';
-import type { Http2Call } from './server-call.js';
-import type { WholeStream } from './whole-stream.js';
-
-/** A call, as whoever keeps streams sees it. */
-export type Stream = Http2Call | WholeStream;
+import type { ServerStream } from './server-stream.js';
 
 const ABANDONED_MAX = 1000;
 
 export class StreamTable {
-  readonly calls = new NumberMap<Stream>();
+  readonly calls = new NumberMap<ServerStream>();
   /** The highest stream id seen, and the highest of a call that was taken. */
   seenId = 0;
   takenId = 0;
@@ -32,13 +28,13 @@ export class StreamTable {
     return (id & 1) === 1 && id <= this.seenId;
   }
 
-  add(call: Stream): void {
+  add(call: ServerStream): void {
     assertLt(call.id, this.seenId + 1, 'a call has a stream that was seen');
     this.calls.set(call.id, call);
     this.heldBytes += call.heldBytes;
   }
 
-  remove(call: Stream): void {
+  remove(call: ServerStream): void {
     if (this.calls.delete(call.id)) this.heldBytes -= call.heldBytes;
   }
 
@@ -66,11 +62,11 @@ export class StreamTable {
    * Where much waits on the whole connection, a call that holds little counts too, if it is its own reader
    * that takes nothing: behind a proxy each has another.
    */
-  sweep(nowMs: number, queuedBytes: number, limits: GrpcLimits): Stream[] {
+  sweep(nowMs: number, queuedBytes: number, limits: GrpcLimits): ServerStream[] {
     this.#oldId = this.#sweptId;
     this.#sweptId = this.seenId;
     const isMuch = queuedBytes > limits.stalledQueueBytes;
-    const stalled: Stream[] = [];
+    const stalled: ServerStream[] = [];
     for (const call of this.calls.values()) {
       const isHolding =
         call.queuedBytes >= limits.callCreditBytes ||
@@ -85,7 +81,7 @@ export class StreamTable {
   }
 
   /** Empties the table of calls; answers those that were in it. */
-  clear(): Stream[] {
+  clear(): ServerStream[] {
     const calls = this.calls.values();
     this.calls.clear();
     this.heldBytes = 0;

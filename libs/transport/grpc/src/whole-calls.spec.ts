@@ -49,9 +49,8 @@ class Entrances {
     ticket: number,
     bytes: Uint8Array,
     timeoutMs: number | null,
-  ): UnaryServerCall | null {
+  ): UnaryServerCall {
     const text = Buffer.from(bytes).toString('latin1');
-    if (text === 'open me') return null;
     const asked: Asked = {
       callId: ticket,
       text,
@@ -85,7 +84,7 @@ function conversation(chance: Chance): Buffer {
   for (let n = 3 + chance.below(12); n > 0; n--) {
     const method = ['Unary', 'Unary', 'Unary', 'Fail', 'Hang', 'Bidi'][chance.below(6)] as string;
     const size = [3, 3, 30, 30, 300, 20_000][chance.below(6)] as number;
-    const text = chance.below(8) === 0 ? 'open me' : 'a'.repeat(size);
+    const text = 'a'.repeat(size);
     const head = requestTo(method, deadlineOf(chance));
     const earlier = 1 + 2 * chance.below(id);
     switch (chance.below(10)) {
@@ -148,11 +147,10 @@ describe('an entrance', () => {
   const HANG = requestTo('Hang');
   let entrance = new Entrances();
   let wire = new Wire();
-  /** Heads are remembered from the second call on. */
   beforeEach(() => {
     entrance = new Entrances();
     wire = new Wire({}, wireRoom(), entrance.of);
-    wire.feed(HELLO, call(1, 'first', HANG)).bytes();
+    wire.feed(HELLO).bytes();
   });
 
   test('is told when a chunk is over, once for all that it brought', () => {

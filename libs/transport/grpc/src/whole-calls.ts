@@ -9,11 +9,10 @@
 import type { UnaryHandler } from '@conclave/base';
 
 import { FRAME_HEAD_BYTES } from './framing.js';
-import { NO_HEAD, PLAIN_FORM } from './metadata.js';
+import { CONTENT_TYPE } from './metadata.js';
 import type { HeadOutcome } from './request-heads.js';
 import type { StreamTable } from './stream-table.js';
-import { type CallHost, Http2Call, isOver } from './server-call.js';
-import { type Reopen, WholeStream } from './whole-stream.js';
+import { type CallHost, ServerStream } from './server-stream.js';
 
 export type Request = HeadOutcome & { readonly type: 'request' };
 
@@ -68,23 +67,18 @@ export class WholeCalls {
     return false;
   }
 
-  readonly #reopen: Reopen = ({ id, outWindow }) => {
-    const call = new Http2Call(id, NO_HEAD, PLAIN_FORM, outWindow, this.#host);
-    call.isInputOver = true;
-    this.#streams.add(call);
-    return call;
-  };
-
-  #ask(id: number, { entrance, result }: Request, message: Uint8Array): boolean {
-    const timeoutMs = result.ok ? result.head.timeoutMs : null;
-    if (entrance === null || isOver(timeoutMs)) return false;
+  #ask(id: number, request: Request, message: Uint8Array): boolean {
+    const { entrance, result } = request;
+    if (entrance === null || !result.ok) return false;
     if (this.#entrance !== entrance) this.#go();
     this.#entrance = entrance;
-    const stream = new WholeStream(id, this.#host.initialWindow, this.#host, this.#reopen);
+    const stream = new ServerStream(id, CONTENT_TYPE, this.#host.initialWindow, this.#host);
+    stream.heldBytes = request.heldBytes;
     this.#streams.add(stream);
-    if (stream.ask(entrance, message, timeoutMs)) return true;
-    this.#streams.remove(stream);
-    return false;
+    // A new stream counts as useful traffic, as its message does.
+    this.#host.carriesMessage();
+    stream.startUnary(entrance, message, result.head.timeoutMs);
+    return true;
   }
 
   /** Opens the call whose head waits: what comes next is not its message. */

@@ -23,7 +23,7 @@ import {
 import type { MethodDescriptor } from '@conclave/wire';
 import { HttpOutput } from '../http-output.js';
 import { JsonBody } from './json-body.js';
-import type { JsonGatewayLimits } from './json-gateway.js';
+import type { JsonGatewayLimits } from './json-limits.js';
 import { errorBody, errorLine, httpStatusOf } from './json-status.js';
 import type { MessagePlan } from './message-plan.js';
 import { writeMessage } from './message-writer.js';

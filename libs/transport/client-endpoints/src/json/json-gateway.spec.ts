@@ -9,7 +9,8 @@ import {
   encodeUtf8,
 } from '@conclave/base';
 import { METHODS, PutRequest, PutResponse, WatchResponse } from '@conclave/wire';
-import { JsonGateway, type JsonGatewayLimits, jsonGatewayLimits } from './json-gateway.js';
+import { JsonGateway } from './json-gateway.js';
+import { type JsonGatewayLimits, jsonGatewayLimits } from './json-limits.js';
 import { readJsonHead } from './json-head.js';
 
 /** Keeps what it is told; answers when the test says so. */

@@ -1,0 +1,302 @@
+/**
+ * Lets metrics, tracing and traffic statistics observe calls on their way to a `CallHandler`.
+ * Observation never changes which handler code runs.
+ */
+import { MESSAGE_HEAD_BYTES, sendFramed } from './framed-messages.js';
+import type { LongMessage } from './long-message.js';
+import {
+  type CallHandler,
+  type RequestHeaders,
+  type ServerCall,
+  type ServerCallEvents,
+  Status,
+  type StatusCode,
+  sendLong,
+} from './ports/call.js';
+import { type TraceSpan, tracedHead } from './ports/trace.js';
+import type {
+  UnaryHandler,
+  UnaryResponder,
+  UnaryServerCall,
+  WriteSequence,
+} from './ports/unary-call.js';
+import { collectUnary } from './unary-adapter.js';
+
+export interface CallStatus {
+  readonly code: StatusCode;
+  readonly text: string;
+}
+
+/** Receives the events of all calls that share one set of request headers. */
+export interface CallObserver {
+  /** The headers that the handler receives. */
+  readonly headers: RequestHeaders;
+  /** While this is false, new calls are not observed. Defaults to true. */
+  readonly isActive?: boolean;
+  /** If true, a second request message is ignored, and a missing one ends the call, as in etcd. */
+  readonly takesOneMessage?: boolean;
+  /** Returns the `startMs` for `ended` and `cancelStatus`. */
+  startTime?(timeoutMs: number | null): number;
+  /** Returns the span of the call if it is sampled. The span is ended with the call. */
+  started(): TraceSpan | null;
+  received?(message: Uint8Array): void;
+  sent?(messages: number, bytes: number): void;
+  /** Returns the status to record for a cancelled call. */
+  cancelStatus?(timeoutMs: number | null, startMs: number): CallStatus;
+  ended?(code: StatusCode, startMs: number, requestBytes: number, responseBytes: number): void;
+  /** A batch of unary calls has been dispatched. */
+  flushed?(): void;
+}
+
+const EOF: CallStatus = { code: Status.UNKNOWN, text: 'EOF' };
+const CANCELLED: CallStatus = {
+  code: Status.CANCELLED,
+  text: 'canceled by the client or deadline exceeded',
+};
+
+/** Implements `CallHandler.unary` for an observed `handler`. */
+export function observeUnary(handler: CallHandler, observer: CallObserver): UnaryHandler | null {
+  const inner = handler.unary?.(observer.headers) ?? null;
+  return inner === null ? null : new ObservedUnaryHandler(handler, inner, observer);
+}
+
+/** Implements `CallHandler.open` for an observed `handler`. */
+export function observeCall(
+  handler: CallHandler,
+  observer: CallObserver,
+  call: ServerCall,
+): ServerCallEvents {
+  if (observer.isActive === false) return handler.open(call);
+  const { timeoutMs } = call.headers;
+  const startMs = observer.startTime?.(timeoutMs) ?? 0;
+  const unary = observeUnary(handler, observer);
+  if (unary === null) return new ObservedStream(call, observer, startMs).open(handler);
+  return collectUnary(unary, call, (reason) => {
+    const { code, text } = reason === 'eof' ? EOF : cancelStatus(observer, timeoutMs, startMs);
+    endSpan(observer.started(), code, text);
+    observer.ended?.(code, startMs, 0, 0);
+  });
+}
+
+function cancelStatus(
+  observer: CallObserver,
+  timeoutMs: number | null,
+  startMs: number,
+): CallStatus {
+  return observer.cancelStatus?.(timeoutMs, startMs) ?? CANCELLED;
+}
+
+function endSpan(span: TraceSpan | null, code: StatusCode, text: string): void {
+  if (span === null) return;
+  span.set('rpc.grpc.status_code', code);
+  span.end(code === Status.OK ? '' : text || `code ${code}`);
+}
+
+class ObservedUnaryHandler implements UnaryHandler {
+  readonly #handler: CallHandler;
+  readonly #inner: UnaryHandler;
+  readonly #observer: CallObserver;
+
+  constructor(handler: CallHandler, inner: UnaryHandler, observer: CallObserver) {
+    this.#handler = handler;
+    this.#inner = inner;
+    this.#observer = observer;
+  }
+
+  handle(
+    responder: UnaryResponder,
+    callId: number,
+    message: Uint8Array,
+    timeoutMs: number | null,
+    writeSequence: WriteSequence | null,
+  ): UnaryServerCall {
+    const observer = this.#observer;
+    if (observer.isActive === false) {
+      return this.#inner.handle(responder, callId, message, timeoutMs, writeSequence);
+    }
+    const span = observer.started();
+    observer.received?.(message);
+    const call = new ObservedUnaryCall(
+      responder,
+      callId,
+      message.length,
+      timeoutMs,
+      observer,
+      span,
+    );
+    const inner = span === null ? this.#inner : this.#tracedHandler(span);
+    call.inner = inner.handle(call, callId, message, timeoutMs, writeSequence);
+    if (span !== null) inner.flush();
+    return call;
+  }
+
+  /** The span travels in the headers, so a sampled call needs a handler of its own. */
+  #tracedHandler(span: TraceSpan): UnaryHandler {
+    // Earlier calls must not be overtaken.
+    this.#inner.flush();
+    return this.#handler.unary?.(tracedHead(this.#observer.headers, span)) ?? this.#inner;
+  }
+
+  flush(): void {
+    this.#inner.flush();
+    this.#observer.flushed?.();
+  }
+}
+
+/** Acts as the call towards the transport, and as the responder towards the handler. */
+class ObservedUnaryCall implements UnaryResponder, UnaryServerCall {
+  readonly callId: number;
+  readonly requestBytes: number;
+  isFinished = false;
+  inner: UnaryServerCall | null = null;
+  readonly #responder: UnaryResponder;
+  readonly #timeoutMs: number | null;
+  readonly #observer: CallObserver;
+  readonly #span: TraceSpan | null;
+  readonly #startMs: number;
+
+  constructor(
+    responder: UnaryResponder,
+    callId: number,
+    requestBytes: number,
+    timeoutMs: number | null,
+    observer: CallObserver,
+    span: TraceSpan | null,
+  ) {
+    this.#responder = responder;
+    this.callId = callId;
+    this.requestBytes = requestBytes;
+    this.#timeoutMs = timeoutMs;
+    this.#observer = observer;
+    this.#span = span;
+    this.#startMs = observer.startTime?.(timeoutMs) ?? 0;
+  }
+
+  onResponse(_call: UnaryServerCall, message: Uint8Array | LongMessage): void {
+    if (this.isFinished) return;
+    this.#span?.mark('reply');
+    this.#observer.sent?.(1, message.length);
+    this.#finish(Status.OK, '', message.length);
+    this.#responder.onResponse(this, message);
+  }
+
+  onError(_call: UnaryServerCall, code: StatusCode, text: string): void {
+    if (this.isFinished) return;
+    this.#finish(code, text, 0);
+    this.#responder.onError(this, code, text);
+  }
+
+  cancel(): void {
+    if (this.isFinished) return;
+    const { code, text } = cancelStatus(this.#observer, this.#timeoutMs, this.#startMs);
+    this.#finish(code, text, 0);
+    this.inner?.cancel();
+  }
+
+  #finish(code: StatusCode, text: string, responseBytes: number): void {
+    this.isFinished = true;
+    endSpan(this.#span, code, text);
+    this.#observer.ended?.(code, this.#startMs, this.requestBytes, responseBytes);
+  }
+}
+
+/** Acts as the call towards the handler, and as its events towards the transport. */
+class ObservedStream implements ServerCall, ServerCallEvents {
+  readonly headers: RequestHeaders;
+  readonly #call: ServerCall;
+  readonly #observer: CallObserver;
+  readonly #span: TraceSpan | null;
+  readonly #startMs: number;
+  #events: ServerCallEvents | null = null;
+  #isFinished = false;
+  #hasReplied = false;
+  #hasMessage = false;
+  #requestBytes = 0;
+  #responseBytes = 0;
+
+  constructor(call: ServerCall, observer: CallObserver, startMs: number) {
+    this.#call = call;
+    this.#observer = observer;
+    this.#startMs = startMs;
+    this.#span = observer.started();
+    this.headers =
+      this.#span === null ? observer.headers : tracedHead(observer.headers, this.#span);
+  }
+
+  open(handler: CallHandler): this {
+    const events = handler.open(this);
+    if (!this.#isFinished) this.#events = events;
+    return this;
+  }
+
+  send(message: Uint8Array): boolean {
+    return !this.#countSent(1, message.length) || this.#call.send(message);
+  }
+
+  sendLong(message: LongMessage): boolean {
+    return !this.#countSent(1, message.length) || sendLong(this.#call, message);
+  }
+
+  sendFramed(framed: Uint8Array, count: number): boolean {
+    const bytes = framed.length - count * MESSAGE_HEAD_BYTES;
+    return !this.#countSent(count, bytes) || sendFramed(this.#call, framed, count);
+  }
+
+  /** Returns false if the call has finished, so that nothing may be sent. */
+  #countSent(messages: number, bytes: number): boolean {
+    if (this.#isFinished) return false;
+    if (!this.#hasReplied) this.#span?.mark('reply');
+    this.#hasReplied = true;
+    this.#responseBytes += bytes;
+    this.#observer.sent?.(messages, bytes);
+    return true;
+  }
+
+  end(code: StatusCode, message: string): void {
+    if (this.#isFinished) return;
+    this.#finish(code, message);
+    this.#call.end(code, message);
+  }
+
+  pauseInput(): void {
+    this.#call.pauseInput();
+  }
+
+  resumeInput(): void {
+    this.#call.resumeInput();
+  }
+
+  message(bytes: Uint8Array): void {
+    if (this.#isFinished || (this.#hasMessage && this.#observer.takesOneMessage)) return;
+    this.#hasMessage = true;
+    this.#requestBytes += bytes.length;
+    this.#observer.received?.(bytes);
+    this.#events?.message(bytes);
+  }
+
+  halfClosed(): void {
+    const events = this.#events;
+    if (this.#hasMessage || !this.#observer.takesOneMessage) return events?.halfClosed();
+    this.end(EOF.code, EOF.text);
+    events?.cancelled();
+  }
+
+  cancelled(): void {
+    if (this.#isFinished) return;
+    const events = this.#events;
+    const { code, text } = cancelStatus(this.#observer, this.headers.timeoutMs, this.#startMs);
+    this.#finish(code, text);
+    events?.cancelled();
+  }
+
+  drained(): void {
+    this.#events?.drained();
+  }
+
+  #finish(code: StatusCode, text: string): void {
+    this.#isFinished = true;
+    this.#events = null;
+    endSpan(this.#span, code, text);
+    this.#observer.ended?.(code, this.#startMs, this.#requestBytes, this.#responseBytes);
+  }
+}

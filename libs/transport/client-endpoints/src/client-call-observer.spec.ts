@@ -1,0 +1,126 @@
+import {
+  type UnaryServerCall,
+  type UnaryResponder,
+  type CallHandler,
+  type RequestHeaders,
+  NO_PROBE,
+  peerAt,
+  type TraceSpan,
+  SessionMetadata,
+  Status,
+  type Tracer,
+} from '@conclave/base';
+import { KvService } from '@conclave/wire';
+import { etcdServices } from './etcd-services.js';
+
+const [OK, FAILS, HANGS] = [Uint8Array.of(1), Uint8Array.of(2), Uint8Array.of(3)];
+
+/** Responds, fails or hangs, depending on the request. */
+class FakeHandler implements CallHandler {
+  head: RequestHeaders | null = null;
+  cancelled = 0;
+
+  open(): never {
+    throw new Error('a unary call must not be opened');
+  }
+
+  unary(head: RequestHeaders) {
+    this.head = head;
+    return {
+      handle: (asker: UnaryResponder, callId: number, bytes: Uint8Array): UnaryServerCall => {
+        const cancel = (): void => void this.cancelled++;
+        const asked = { callId, requestBytes: bytes.length, isFinished: false, cancel };
+        if (bytes === OK) asker.onResponse(asked, bytes);
+        if (bytes === FAILS) asker.onError(asked, Status.NOT_FOUND, 'no');
+        return asked;
+      },
+      flush: () => undefined,
+    };
+  }
+}
+
+function headWith(...metadata: [string, string][]): RequestHeaders {
+  const { path: method } = KvService.put;
+  return { method, metadata: new Map(metadata), timeoutMs: null, peer: peerAt('10.0.0.1:5') };
+}
+
+function doorTo(handler: CallHandler, lines: string[] = [], tracer: Tracer | null = null) {
+  let nowMs = 0;
+  const say = (...words: unknown[]): void => void lines.push(JSON.stringify(words));
+  const meter = {
+    probe: { ...NO_PROBE, count: say, observe: say, log: say },
+    extensive: true,
+    slowMs: 5,
+    nowMs: () => (nowMs += 10),
+  };
+  const door = etcdServices(handler, handler, meter, tracer).get(KvService.put.service);
+  lines.length = 0;
+  return door as CallHandler;
+}
+
+const IDLE = { send: () => true, pauseInput: () => undefined, resumeInput: () => undefined };
+const IGNORE: UnaryResponder = { onResponse: () => undefined, onError: () => undefined };
+
+function handled(lines: readonly string[]): string[] {
+  const counted = lines.filter((line) => line.startsWith('["grpc_server_handled_total",1'));
+  return counted.map((line) => /"grpc_code":"(\w+)"/.exec(line)?.[1] ?? line);
+}
+
+test.each([
+  ['OK', OK],
+  ['NotFound', FAILS],
+  ['Canceled', HANGS],
+])('counts an opened unary call that ends with %s once', (code, bytes) => {
+  const lines: string[] = [];
+  const handler = new FakeHandler();
+  const events = doorTo(handler, lines).open({
+    headers: headWith(),
+    ...IDLE,
+    end: () => undefined,
+  });
+  events.message(bytes);
+  events.message(bytes);
+  events.cancelled();
+  expect(handled(lines)).toEqual([code]);
+  expect(lines.filter((line) => line.includes('grpc_server_msg_received_total'))).toHaveLength(1);
+  expect(handler.cancelled).toBe(bytes === HANGS ? 1 : 0);
+});
+
+test.each([
+  ['halfClosed', 'Unknown'],
+  ['cancelled', 'Canceled'],
+] as const)('counts a unary call that is %s before its request arrives', (event, code) => {
+  const lines: string[] = [];
+  const call = { headers: headWith(), ...IDLE, end: () => undefined };
+  doorTo(new FakeHandler(), lines).open(call)[event]();
+  expect(lines.filter((line) => line.includes('grpc_server_started_total'))).toHaveLength(1);
+  expect(handled(lines)).toEqual([code]);
+});
+
+test('removes the session metadata that a client sends', () => {
+  const handler = new FakeHandler();
+  doorTo(handler).unary?.(headWith([SessionMetadata.SESSION, '0123456789abcdef'], ['a', 'b']));
+  expect([...(handler.head?.metadata ?? [])]).toEqual([['a', 'b']]);
+});
+
+test('serves sampled and unsampled calls through the unary interface', () => {
+  const events: string[] = [];
+  const span: TraceSpan = {
+    traceparent: 'ours',
+    contextBytes: () => new Uint8Array(25),
+    child: () => span,
+    mark: (event) => void events.push(event),
+    set: (name, value) => void events.push(`${name}=${value}`),
+    end: (failure) => void events.push(`end ${failure}`),
+  };
+  const samples = [null, span];
+  const tracer = { call: () => samples.shift() ?? null, resume: () => null };
+  const handler = new FakeHandler();
+  const unary = doorTo(handler, [], tracer).unary?.(headWith());
+  expect(unary?.handle(IGNORE, 1, OK, null, null).isFinished).toBe(true);
+  expect([handler.head?.trace, events]).toEqual([undefined, []]);
+  unary?.handle(IGNORE, 2, OK, null, null);
+  expect(handler.head?.trace).toBe(span);
+  expect(handler.head?.metadata.get('traceparent')).toBe('ours');
+  expect(events).toEqual(['reply', 'rpc.grpc.status_code=0', 'end ']);
+});
