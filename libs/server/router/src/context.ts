@@ -1,7 +1,4 @@
-/**
- * What the calls of one router share: settings, time, the members, the timers, the sessions. Calls
- * hold a reference to it and nothing else of the router.
- */
+/** The state that all calls of one router share. Calls have no other reference to the router. */
 import type { Metadata, Probe } from '@conclave/base';
 import {
   BACKUP_POSITION,
@@ -18,15 +15,18 @@ import type { Seen } from './members/revision-floor.js';
 import type { SessionPool } from './calls/session.js';
 import type { Timers } from './timers.js';
 
-/** A call that waits until some member can take it. */
+/** A call that is waiting for a member to become available. */
 export interface LinkWaiter {
-  /** The members changed: try again, and stop waiting if it worked. */
+  /**
+   * Called when the state of the members changes. On success, the call removes itself from
+   * `waiting`.
+   */
   retry(): void;
 }
 
-/** A stream that lives until its client ends it: the router may have to end it. */
+/** A stream that stays open until the client or the router ends it. */
 export interface LongStream {
-  /** The client asked for `hasleader`. */
+  /** The client set `hasleader`. */
   readonly wantsLeader: boolean;
   abort(code: StatusCode, message: string): void;
 }
@@ -46,17 +46,19 @@ export interface RouterCore {
   readonly cache: ReadCache;
   readonly timers: Timers;
   readonly sessions: SessionPool;
-  /** Calls that no member can take now; told of every change. */
+  /** Calls for which no member is available. */
   readonly waiting: Set<LinkWaiter>;
   readonly streams: Set<LongStream>;
   now(): number;
   /** Counts a new call from a client and returns null, or returns the reason to reject it. */
   admit(requiresLeader: boolean): CallRejection | null;
-  /** The call ended; each call says so once. */
+  /** Must be called exactly once when a call ends. */
   closed(): void;
 }
 
-/** Metadata that members need. All else, above all what names a session, stays here. */
+/**
+ * The metadata that is forwarded to members. In particular, a client's session metadata is dropped.
+ */
 const FORWARDED: readonly string[] = [
   'token',
   'authorization',
@@ -80,19 +82,22 @@ export function forwardedMetadata(metadata: Metadata): Metadata {
   return out ?? EMPTY_METADATA;
 }
 
-/** Etcd's fail-fast flag; Go compares the first value with `true`. */
+/** Reports whether the client set etcd's flag to fail fast without a leader. */
 export function wantsLeader(metadata: Metadata): boolean {
   return metadata.get('hasleader') === 'true';
 }
 
-/** Milliseconds before try number `tries` (from 1): doubling, capped, between half and whole. */
+/**
+ * Returns the delay before retry number `tries`, counted from 1: capped exponential backoff with
+ * jitter.
+ */
 export function retryDelayMs(core: RouterCore, tries: number): number {
   const { retryDelayMs: first, retryDelayMaxMs: max } = core.options;
   const whole = Math.min(max, first * 2 ** Math.min(tries - 1, 16));
   return whole / 2 + (whole / 2) * core.random.fraction();
 }
 
-/** True when a call on `entry` should move to `other`. */
+/** Reports whether a call on `entry` should move to `other`. */
 export function isBetter(core: RouterCore, other: LinkEntry | null, entry: LinkEntry): boolean {
   return other !== null && other !== entry && core.table.isGood(other, core.now());
 }

@@ -1,6 +1,6 @@
 /**
- * A gateway without its sockets: the router, and the links that it routes over. The gateway app puts a
- * client edge before it and dials by WebSocket; the simulator dials in a world of its own.
+ * A gateway without sockets: the router and its links. The gateway app adds client endpoints and a
+ * WebSocket dialer. The simulator supplies its own.
  */
 import { type Dial, LinkPool } from './members/link-pool.js';
 import type { RouterOptions, RouterPorts } from './options.js';
@@ -8,7 +8,7 @@ import { Router } from './router.js';
 
 export interface GatewayPorts extends RouterPorts {
   readonly dial: Dial;
-  /** For the first time a member that knows a leader is linked. */
+  /** Called once, when a linked member first reports a leader. */
   ready(): void;
 }
 
@@ -18,14 +18,14 @@ export class GatewayCore {
   readonly #ports: GatewayPorts;
   #isReady = false;
 
-  /** `endpoints`: peer URLs of some members. */
+  /** `endpoints` are the peer URLs of some of the members. */
   constructor(options: RouterOptions, ports: GatewayPorts, endpoints: readonly string[]) {
     this.#ports = ports;
     this.router = new Router(options, ports);
     this.links = new LinkPool(options, ports, endpoints, this.router);
   }
 
-  /** To be called every `tickMs`. */
+  /** Must be called every `tickMs`. */
   tick(): void {
     this.router.tick();
     if (this.#isReady || !this.router.hasLeader) return;

@@ -1,58 +1,57 @@
-/**
- * Settings and outer ports of the router. All times are milliseconds of the handed-in clock; every
- * bound is named here, so that an operator and a test see the same list.
- */
+/** The options and ports of the router. Times are in milliseconds of the injected clock. */
 import type { Clock, Probe, Random, Scheduler } from '@conclave/base';
 
 export interface RouterOptions {
-  /** How often the owner calls `tick`. A gap far above it is our own pause, not the members'. */
+  /** The interval between calls to `tick`. A much longer gap means that this process stalled. */
   readonly tickMs: number;
-  /** How long a call without a deadline is kept alive: etcd's ReqTimeout (5 s + 2 elections). */
+  /** The timeout of a call without a deadline. As in etcd, it is 5 s plus two election timeouts. */
   readonly requestTimeoutMs: number;
-  /** A deadline above this is treated as this. */
+  /** The limit on a client's timeout. */
   readonly requestTimeoutMaxMs: number;
-  /** Election timeout of the members; streams with `hasleader` end after three without a leader. */
+  /** The election timeout of the members. */
   readonly electionTimeoutMs: number;
-  /** A member not heard of for this long is avoided. */
+  /** A member that has not reported for this long is avoided. */
   readonly silentMs: number;
-  /** A member that knows no leader for this long, while another does, loses its calls. */
+  /**
+   * Calls move away from a member that has had no leader for this long, if another member has one.
+   */
   readonly leaderlessMs: number;
   /**
-   * A stream ends when no member could be reached for this long; only then may another cluster stand where
-   * ours was.
+   * Streams end if no member has been reachable for this long. Only after that may the gateway
+   * connect to a different cluster.
    */
   readonly orphanMs: number;
-  /** Waiting before a repeated try: doubles from the first to the second, with jitter. */
+  /** The initial and the maximum delay of the exponential backoff between retries. */
   readonly retryDelayMs: number;
   readonly retryDelayMaxMs: number;
-  /** How often a progress request that a resumed watch stream owes is asked again. */
+  /** The interval at which an unanswered watch progress request is repeated. */
   readonly progressRetryMs: number;
-  /** How often a watch stream learns how far it is, whether the client asks or not. */
+  /** The interval at which a watch stream requests progress by itself. */
   readonly idleProgressMs: number;
-  /** With so many linearizable reads under way, all voting members take their share. */
+  /** With this many linearizable reads in flight, they are spread over all voting members. */
   readonly readsAtLeader: number;
   /**
-   * So many reads of a turn are asked of a member before others wait for what is kept, unless the turn before
-   * brought many: few cost less so than the question whether that still holds.
+   * This many reads of an event-loop iteration bypass the cache, unless the previous batch was
+   * large. For so few reads, a validation costs more than it saves.
    */
   readonly readsBeforeKept: number;
-  /** Of answers to gets that are kept. */
+  /** The memory for cached responses. */
   readonly keptBytesMax: number;
   /** The memory for the permissions of clients that use the read cache. */
   readonly permissionBytesMax: number;
   readonly callsMax: number;
-  /** Sessions of this router; each has a window of `SESSION_WINDOW` sequences. */
+  /** Each session has a window of `SESSION_WINDOW` sequence numbers. */
   readonly sessionsMax: number;
-  /** Writes that wait for a session with room. */
+  /** The limit on writes that are waiting for a session slot. */
   readonly writesWaitingMax: number;
   readonly watchersPerStreamMax: number;
-  /** Bytes of create requests that one watch stream keeps for a resume. */
+  /** The memory for the create requests that one watch stream retains in order to resume. */
   readonly watchBytesMax: number;
-  /** Events of shared watches that are kept for clients who take them late. */
+  /** The memory for the events of shared watches that are retained for slow clients. */
   readonly sharedBytesMax: number;
-  /** A client that asks for fragments gets none larger of a shared watch; as at a member by default. */
+  /** The fragment size for shared watches. The default equals that of a member. */
   readonly fragmentBytesMax: number;
-  /** Keepalives of one stream not yet answered; above, the client is paused. */
+  /** The limit on pending keepalives per stream. The client is paused at half of it. */
   readonly keepAlivesMax: number;
 }
 
@@ -82,15 +81,16 @@ export const DEFAULT_ROUTER_OPTIONS: RouterOptions = Object.freeze({
   keepAlivesMax: 4_096,
 });
 
-/** Those of a gateway whose members have this election timeout. */
+/** Returns the options of a gateway whose members have this election timeout. */
 export function gatewayOptions(electionTimeoutMs: number): RouterOptions {
   const requestTimeoutMs = 5_000 + 2 * electionTimeoutMs;
   return { ...DEFAULT_ROUTER_OPTIONS, electionTimeoutMs, requestTimeoutMs };
 }
 
 /**
- * Chance for session and lease ids and for jitter. In production `uint64` must have the machine's own
- * entropy in all its bits: two routers with one session id would get each other's answers.
+ * The randomness for session IDs, lease IDs and jitter. In production, all bits of `uint64` must
+ * come from system entropy, because two routers with the same session ID would receive each other's
+ * responses.
  */
 export type Chance = Pick<Random, 'uint64' | 'fraction'>;
 

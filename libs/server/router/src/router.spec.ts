@@ -21,7 +21,7 @@ function setUp(count = 3): { clock: SeededClock; model: SessionModel; cluster: F
   return { clock, model, cluster };
 }
 
-/** Records what reaches the members; answers as the test says. */
+/** Records the requests that reach members, and responds as the test specifies. */
 class Script implements MemberService {
   readonly seen: { member: bigint; call: MemberCall; request: Uint8Array }[] = [];
   answer: (call: MemberCall, request: Uint8Array, member: FakeMember) => void = () => {};
@@ -67,7 +67,7 @@ describe('routing', () => {
     expect([...model.seenBy.keys()].sort()).toEqual([1n, 2n, 3n]);
   });
 
-  test('a serializable read is served while nobody has a leader, a linearizable one waits', () => {
+  test('serves a serializable read without a leader, and holds a linearizable read', () => {
     const { clock, script, cluster } = scripted();
     script.answer = (call) => call.end(Status.OK, '');
     for (const m of cluster.members) m.hasQuorum = false;
@@ -83,7 +83,7 @@ describe('routing', () => {
     expect(linearizable.end?.code).toBe(Status.OK);
   });
 
-  test('a transaction of reads alone carries no session, one with a put does', () => {
+  test('uses a session only for a transaction that writes', () => {
     const { clock, script, cluster } = scripted();
     const range = { $case: 'requestRange' as const, requestRange: RangeRequest.create() };
     const reads = TxnRequest.encode(TxnRequest.create({ success: [{ request: range }] }));
@@ -96,7 +96,7 @@ describe('routing', () => {
     expect(sessions).toEqual([false, true]);
   });
 
-  test('an unknown method is answered as grpc-go does', () => {
+  test('rejects an unknown method with the text of grpc-go', () => {
     const { cluster } = setUp();
     const call = cluster.call('/etcdserverpb.KV/Nope');
     expect(call.end).toMatchObject({
@@ -105,7 +105,7 @@ describe('routing', () => {
     });
   });
 
-  test("a client's own session metadata never reaches a member", () => {
+  test('does not forward session metadata from a client', () => {
     const { clock, script, cluster } = scripted();
     const metadata = new Map([
       [SessionMetadata.SESSION as string, 'f'.repeat(16)],
@@ -116,7 +116,7 @@ describe('routing', () => {
     expect([...(script.seen[0]?.call.metadata ?? [])]).toEqual([['token', 't']]);
   });
 
-  test('calls above the bound are refused', () => {
+  test('rejects calls above the limit', () => {
     const clock = new SeededClock(1);
     const cluster = new FakeCluster(clock, 1, new Script(), { callsMax: 2 }).upAll();
     cluster.call(RANGE).request(new Uint8Array(0));
@@ -128,8 +128,8 @@ describe('routing', () => {
   });
 });
 
-describe('fail-over', () => {
-  test('a member that loses its quorum is left in under 2 s, for reads and for writes', () => {
+describe('failover', () => {
+  test('moves reads and writes within 2 s from a member that loses its quorum', () => {
     const { clock, model, cluster } = setUp();
     clock.run(100);
     const [one, two] = cluster.members as [FakeMember, FakeMember];
@@ -144,7 +144,7 @@ describe('fail-over', () => {
     expect(model.applied.get(1)).toBe(1);
   });
 
-  test('a member that falls silent is left in under 2 s', () => {
+  test('moves calls within 2 s from a member that becomes silent', () => {
     const { clock, cluster } = setUp();
     clock.run(100);
     (cluster.members[0] as FakeMember).isSilent = true;
@@ -156,12 +156,12 @@ describe('fail-over', () => {
     expect([read.end?.code, write.end?.code]).toEqual([Status.OK, Status.OK]);
   });
 
-  test('our own pause is not taken for the silence of members', () => {
+  test('does not mistake its own stall for silent members', () => {
     const { clock, script, cluster } = scripted();
     clock.run(100);
     const read = cluster.call(RANGE).request(new Uint8Array(0));
     clock.run(50);
-    // The loop stands still for 5 s: the clock jumps, reports are processed after the tick.
+    // The event loop stalls for 5 s. The tick runs before the queued reports are processed.
     clock.nowMs += 5_000;
     cluster.router.tick();
     expect(cluster.router.hasLeader).toBe(true);
@@ -169,7 +169,7 @@ describe('fail-over', () => {
     expect(read.end).toBeNull();
   });
 
-  test('a lost link moves reads and writes at once, and a Lock only if it never left', () => {
+  test('retries reads immediately after a link is lost, and a Lock only if it was never sent', () => {
     const { clock, script, cluster } = scripted();
     script.answer = (call, _request, member) => {
       if (member.id === 2n) call.end(Status.OK, '');
@@ -189,7 +189,7 @@ describe('fail-over', () => {
     });
   });
 
-  test('without any member a call waits 7 s, then gets etcd’s text', () => {
+  test("fails a call with etcd's timeout error after 7 s without members", () => {
     const { clock, cluster } = setUp();
     for (const m of cluster.members) cluster.cut(m);
     const start = clock.nowMs;
@@ -204,7 +204,7 @@ describe('fail-over', () => {
     expect(cluster.router.openCalls).toBe(0);
   });
 
-  test('errors of the request itself are passed on and not repeated', () => {
+  test('returns an error about the request without retrying', () => {
     const { clock, script, cluster } = scripted();
     script.answer = (call) => call.end(Status.INVALID_ARGUMENT, 'etcdserver: key is not provided');
     const call = cluster.call(PUT).request(writeId(1));
@@ -216,7 +216,7 @@ describe('fail-over', () => {
     expect(script.of(PUT)).toHaveLength(1);
   });
 
-  test('a cancelled call is cancelled at the member and leaves nothing behind', () => {
+  test('cancels a cancelled call at the member and releases it', () => {
     const { clock, script, cluster } = scripted();
     let cancelled = 0;
     script.answer = (call) => {
@@ -232,20 +232,20 @@ describe('fail-over', () => {
 });
 
 describe('sessions', () => {
-  test('the first is open before a write needs it', () => {
+  test('opens the first session before a write needs it', () => {
     const { clock, model } = setUp();
     clock.run(200);
     expect(model.sessions.size).toBe(1);
   });
 
-  test('what opens one is sent again when the leader that had it is replaced', () => {
+  test('resends the request that opens a session after a leader change', () => {
     const clock = new SeededClock(1);
     const opened: bigint[] = [];
     const service: MemberService = {
       open(member, call) {
         call.onMessage = () => {
           if (call.method === SESSION_OPEN_METHOD) opened.push(member.id);
-          // Sent on to the first leader, and lost with it.
+          // The request is forwarded to the first leader and lost with it.
           if (cluster.term === 1) return;
           call.send(new Uint8Array(0));
           call.end(Status.OK, '');
@@ -265,7 +265,7 @@ describe('sessions', () => {
     expect(opened.at(-1)).toBe(follower.id);
   });
 
-  test('a repeated write keeps its session and sequence', () => {
+  test('retries a write with the same session and sequence number', () => {
     const { clock, script, cluster } = scripted();
     let tries = 0;
     script.answer = (call) => {
@@ -279,7 +279,7 @@ describe('sessions', () => {
     expect(new Set(puts).size).toBe(1);
   });
 
-  test('a grant without id gets one, the same in every try', () => {
+  test('chooses one lease ID for all attempts of a grant without an ID', () => {
     const { clock, script, cluster } = scripted();
     let tries = 0;
     script.answer = (call) => {
@@ -299,7 +299,7 @@ describe('sessions', () => {
     expect(ids[0]).toBeGreaterThan(0n);
   });
 
-  test('a forgotten session is replaced, and a write that was only refused goes through', () => {
+  test('replaces an unknown session and retries a write that was only rejected', () => {
     const { clock, model, cluster } = setUp();
     cluster.call(PUT).request(writeId(1));
     clock.run(200);
@@ -310,7 +310,7 @@ describe('sessions', () => {
     expect(model.applied.get(2)).toBe(1);
   });
 
-  test('a forgotten session fails a write whose earlier try may have happened', () => {
+  test('fails a write with an unknown session if an earlier attempt may have been applied', () => {
     const { clock, script, cluster } = scripted();
     let tries = 0;
     script.answer = (call) => {
@@ -334,7 +334,7 @@ describe('sessions', () => {
     [Status.INVALID_ARGUMENT, 'etcdserver: user name is empty'],
     [Status.FAILED_PRECONDITION, 'etcdserver: rpc not supported for learner'],
   ])(
-    'a refusal does not settle a write whose earlier try may have happened: %i %s',
+    'reports a timeout instead of %i %s if an earlier attempt may have been applied',
     (code, text) => {
       const { clock, script, cluster } = scripted();
       let tries = 0;
@@ -354,7 +354,7 @@ describe('sessions', () => {
     },
   );
 
-  test('one write that hangs does not stop the others: a full session is joined by another', () => {
+  test('opens another session if one stuck write fills the window', () => {
     const { clock, model, cluster } = setUp(1);
     const first = cluster.call(PUT).request(writeId(0));
     clock.run(100);
@@ -382,7 +382,7 @@ describe('sessions', () => {
 describe('keepalive streams', () => {
   const KEEPALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
 
-  test('unanswered keepalives go to the new leader, in order, and all are answered', () => {
+  test('resends pending keepalives to the new leader in order', () => {
     const clock = new SeededClock(3);
     const lost: bigint[] = [];
     const service: MemberService = {
@@ -412,7 +412,7 @@ describe('keepalive streams', () => {
     expect(cluster.router.openCalls).toBe(0);
   });
 
-  test('a keepalive that nobody answers ends the stream with etcd’s text', () => {
+  test("ends the stream with etcd's error if a keepalive times out", () => {
     const { clock, cluster } = setUp();
     for (const m of cluster.members) m.hasQuorum = false;
     clock.run(200);
@@ -429,7 +429,7 @@ describe('keepalive streams', () => {
 describe('hasleader', () => {
   const metadata = new Map([['hasleader', 'true']]);
 
-  test('fails at once without a leader, and ends streams after three election timeouts', () => {
+  test('fails a call immediately without a leader, and ends a stream after three election timeouts', () => {
     const { clock, cluster } = setUp();
     const stream = cluster.call('/etcdserverpb.Watch/Watch', { metadata });
     const patient = cluster.call('/etcdserverpb.Watch/Watch');
@@ -491,7 +491,7 @@ function exactlyOnce(seed: number): void {
   expect(cluster.router.openCalls).toBe(0);
 }
 
-test('each write is applied once or not at all, and acknowledged ones once, whatever fails', () => {
+test('applies every write at most once, and every acknowledged write exactly once, under random failures', () => {
   const given = process.env['SEED'];
   const first = seedOf(process.env);
   for (let seed = first; seed < first + (given === undefined ? 40 : 1); seed++) {

@@ -1,13 +1,11 @@
 /**
- * The router: takes Calls from clients and sees that some member answers them, whatever happens to
- * links and members meanwhile. The same code runs in the gateway, in the SDK and under the simulator.
+ * The router accepts calls from clients and forwards them to members, with retries when links or
+ * members fail. The gateway and the simulator run the same code.
  *
- * Pure: links, reports of members, client messages and ticks come in as method calls; what goes out
- * leaves through the ports of `base` (`ServerCall`, `Channel`, `ClientCall`). Time is the handed-in
- * clock, and nothing fires but inside `tick`.
+ * It is pure. Links, member reports, client messages and ticks arrive as method calls, and output
+ * leaves through the ports of `base`. Timers fire only inside `tick`.
  *
- * Invariants: every call handed to `open` ends exactly once; nothing is kept of a call after its end
- * (`openCalls` returns to 0).
+ * Invariant: every call ends exactly once and leaves no state behind, so `openCalls` returns to 0.
  */
 import {
   type CallHandler,
@@ -50,7 +48,7 @@ export class Router implements CallHandler {
   readonly #core: RouterCore;
   #openCalls = 0;
   #lastTickMs: number;
-  /** Sessions being opened or closed. */
+  /** The calls that open or close sessions. */
   readonly #ownCalls = new Set<RoutedUnaryCall>();
   readonly #shares: WatchShares;
   readonly #metadata = new SharedMetadata();
@@ -95,12 +93,12 @@ export class Router implements CallHandler {
     });
   }
 
-  /** Calls of clients and of the router itself that have not ended. */
+  /** The number of calls in progress, including the router's own. */
   get openCalls(): number {
     return this.#openCalls;
   }
 
-  /** Is there a member that knows a leader? */
+  /** True if a linked member has a leader. */
   get hasLeader(): boolean {
     return this.#core.table.hasGood();
   }
@@ -150,28 +148,34 @@ export class Router implements CallHandler {
     return null;
   }
 
-  /** A connection to a member stands; its calls may begin. */
+  /** Adds a link to a member. */
   linkUp(link: MemberLink): void {
     this.#core.table.up(link, this.#core.now());
     this.#wake();
   }
 
-  /** A connection is gone. Tell this before its channel ends its calls, so that none picks it. */
+  /**
+   * Removes a link. Call this before the channel ends its calls, so that they do not retry on the
+   * same link.
+   */
   linkDown(linkId: number): void {
     const { table, seen } = this.#core;
     table.down(linkId, this.#core.now());
-    // Nobody puts another store in place of one that runs.
+    // The store can only be replaced while all members are down.
     if (table.linkCount === 0) seen.doubt();
   }
 
-  /** A watcher would wait for revisions that come again: its client says from where it goes on. */
+  /**
+   * Ends all streams, because watchers would skip the revisions that are written again. Clients
+   * choose where to resume.
+   */
   #storeWentBack(): void {
     for (const stream of [...this.#core.streams]) {
       stream.abort(Status.UNAVAILABLE, Texts.CONNECTION_LOST);
     }
   }
 
-  /** What the member at the other end says of itself; also its sign of life. */
+  /** Records a member's report, which also serves as its heartbeat. */
   memberReport(linkId: number, report: MemberReport): void {
     const { table } = this.#core;
     const term = table.leaderTerm;
@@ -181,19 +185,20 @@ export class Router implements CallHandler {
   }
 
   /**
-   * What the leader before was sent may be lost, and no member proposes it again: only writes under a
-   * session, which this would open. Opening and closing may happen twice.
+   * Resends the calls that open or close a session. Their proposals may have been lost with the old
+   * leader, and a member proposes again only writes that already have a session. Both calls are
+   * idempotent.
    */
   #newLeader(): void {
     for (const call of [...this.#ownCalls]) call.restart();
   }
 
-  /** To be called every `tickMs`. */
+  /** Must be called every `tickMs`. */
   tick(): void {
     const now = this.#core.now();
     const gap = now - this.#lastTickMs - this.#options.tickMs;
     this.#lastTickMs = now;
-    // A gap of a few ticks is jitter; more means that we ourselves stood still.
+    // A gap of a few ticks is jitter. A longer gap means that this process stalled.
     this.#core.table.tick(now, gap > 4 * this.#options.tickMs ? gap : 0);
     this.#core.timers.advance(now);
     this.#core.seen.tick(now);
@@ -234,7 +239,7 @@ export class Router implements CallHandler {
     this.#ownCall(SESSION_OPEN_METHOD, session, done);
   }
 
-  /** Closes this router's sessions through the log; for the end of the process. */
+  /** Closes this router's sessions through the Raft log, at shutdown. */
   closeSessions(done: () => void): void {
     const sessions = this.#core.sessions.takeAll();
     let left = sessions.length;
@@ -271,7 +276,7 @@ export class Router implements CallHandler {
   }
 }
 
-/** As grpc-go words it. */
+/** Returns grpc-go's error text. */
 function unknownMethod(path: string): string {
   const at = path.lastIndexOf('/');
   const service = path.slice(1, Math.max(1, at));

@@ -1,13 +1,13 @@
 /**
- * Many timers, few of which ever fire: a wheel of buckets, one per tick. Adding and removing are
- * O(1), and a tick touches only what is due. Precision is one tick, never early.
+ * A timer wheel with one bucket per tick, for many timers that rarely fire. Setting and clearing
+ * are O(1). A timer fires up to one tick late, and never early.
  *
- * Invariant: a timer is in at most one bucket, the one `bucket` names.
+ * Invariant: a timer is only in the bucket that its `bucket` field names.
  */
 import { assert } from '@conclave/base';
 
 export interface Timer {
-  /** Owned by `Timers`: the bucket it waits in, -1 when idle. */
+  /** Set by `TimerWheel`. It is -1 while the timer is inactive. */
   bucket: number;
   fire(): void;
 }
@@ -15,7 +15,7 @@ export interface Timer {
 export class Timers {
   readonly #tickMs: number;
   readonly #buckets = new Map<number, Set<Timer>>();
-  /** Every bucket below this has fired. */
+  /** All earlier buckets have fired. */
   #next: number;
   #size = 0;
 
@@ -29,7 +29,7 @@ export class Timers {
     return this.#size;
   }
 
-  /** Sets or moves `timer`; a moment already past fires with the next tick. */
+  /** Sets or resets `timer`. A time in the past fires with the next tick. */
   set(timer: Timer, atMs: number): void {
     this.clear(timer);
     const bucket = Math.max(Math.ceil(atMs / this.#tickMs), this.#next);
@@ -51,11 +51,11 @@ export class Timers {
     timer.bucket = -1;
   }
 
-  /** Fires all that is due at `nowMs`, in order of buckets. A fired timer may set itself again. */
+  /** Fires the timers that are due, in bucket order. A timer may set itself again when it fires. */
   advance(nowMs: number): void {
     const last = Math.floor(nowMs / this.#tickMs);
     if (last < this.#next) return;
-    // After a long gap there are more empty buckets than full ones: take the full ones, sorted.
+    // After a long gap, sorting the occupied buckets is cheaper than visiting every bucket.
     const due =
       last - this.#next < this.#buckets.size
         ? span(this.#next, last)
@@ -67,7 +67,7 @@ export class Timers {
   #fireBucket(bucket: number): void {
     const waiting = this.#buckets.get(bucket);
     if (waiting === undefined) return;
-    // The bucket stays in the map while it fires, so that a timer can clear one behind it.
+    // The bucket stays in the map while it fires, so that a timer can clear a later one.
     for (const timer of waiting) {
       waiting.delete(timer);
       this.#size--;

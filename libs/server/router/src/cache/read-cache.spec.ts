@@ -1,4 +1,4 @@
-/** Gets that a gateway answers with what it was answered before: what was written is never missed. */
+/** Tests that the read cache never serves a stale or forbidden response. */
 import {
   type UnaryServerCall,
   type UnaryResponder,
@@ -78,14 +78,14 @@ class Stage {
     return this.valueOf(ticket);
   }
 
-  /** These are kept from now on. */
+  /** Reads the keys until they are cached. */
   warm(...keys: string[]): void {
-    // The first question is preceded by getting to know its leader.
+    // The first attempt to validate only records the leader.
     for (let i = 0; i < 3; i++) for (const key of keys) this.get(key);
     expect(this.sent(() => this.get(keys[0] as string))).toEqual([0, 1]);
   }
 
-  /** What members answer meanwhile, and do not send. */
+  /** Returns the responses that members compute during `run`, without sending them. */
   held(run: () => void): readonly HeldAnswer[] {
     const held: HeldAnswer[] = [];
     this.store.held = held;
@@ -95,7 +95,7 @@ class Stage {
     return held;
   }
 
-  /** Gets and questions that members got meanwhile. */
+  /** Returns the number of gets and validations that members receive during `run`. */
   sent(run: () => void): [gets: number, questions: number] {
     const { gets, questions } = this.store;
     run();
@@ -103,7 +103,7 @@ class Stage {
   }
 }
 
-test('gets of one turn cost the members one question, if nothing changed', () => {
+test('serves the gets of one iteration with one validation if nothing changed', () => {
   const at = new Stage();
   const keys = Array.from({ length: 20 }, (_, i) => `k${i}`);
   for (const key of keys) at.store.put(key, `${key}!`);
@@ -118,7 +118,7 @@ test('gets of one turn cost the members one question, if nothing changed', () =>
   expect(at.cluster.router.openCalls).toBe(0);
 });
 
-test('the first of a turn are asked of a member, as many as are cheaper so', () => {
+test('sends the first readsBeforeCache gets of an iteration to a member', () => {
   const at = new Stage(1, { readsBeforeKept: 2 });
   at.store.put('a', '1');
   const turn = (count: number): void => {
@@ -131,14 +131,14 @@ test('the first of a turn are asked of a member, as many as are cheaper so', () 
     [2, 0],
     [2, 1],
     [2, 1],
-    // Where there are many, the next turn is taken to be like the last.
+    // After a large batch, the next iteration batches from its first get.
     [0, 1],
     [0, 1],
     [1, 0],
   ]);
 });
 
-test('a key that was changed, made or deleted is asked for again, and only that', () => {
+test('reads only the changed keys again', () => {
   const at = new Stage();
   at.store.put('a', '1');
   at.store.put('b', '1');
@@ -151,16 +151,16 @@ test('a key that was changed, made or deleted is asked for again, and only that'
   expect(sent).toEqual([0, 2]);
 });
 
-test('however many keys have changed, the others are still kept', () => {
+test('retains unchanged keys however many other keys changed', () => {
   const at = new Stage(1, { keptBytesMax: 16 * 1024 * 1024 });
   at.store.put('a', '1');
   at.warm('a');
-  // More than fits into one frame of a link.
+  // The hashes exceed one link frame.
   for (let i = 0; i < 17_000; i++) at.store.put(`b${i}`, '');
   expect(at.sent(() => expect(at.get('a')).toBe('1'))).toEqual([0, 1]);
 });
 
-test('a get is not answered by a question that had left before it came', () => {
+test('does not serve a get from a validation that was sent before the get arrived', () => {
   const at = new Stage();
   at.store.put('a', 'old');
   at.warm('a');
@@ -176,7 +176,7 @@ test('a get is not answered by a question that had left before it came', () => {
   expect(tickets.map((ticket) => at.valueOf(ticket))).toEqual(['old', 'new']);
 });
 
-test('an answer that comes behind a question which told of a change is not kept', () => {
+test('does not cache a response that arrives after a validation reported its key as changed', () => {
   const at = new Stage();
   at.store.put('b', '1');
   at.warm('b');
@@ -194,7 +194,7 @@ test('an answer that comes behind a question which told of a change is not kept'
   expect(at.get('a')).toBe('new');
 });
 
-test('an answer that overtakes a question is kept, and forgotten if the key changed behind it', () => {
+test('evicts a response that overtook a validation if its key changes later', () => {
   const at = new Stage();
   at.store.put('b', '1');
   at.warm('b');
@@ -210,7 +210,7 @@ test('an answer that overtakes a question is kept, and forgotten if the key chan
   expect(at.get('a')).toBe('new');
 });
 
-test('no answer is newer than its header says, when questions overtake one another', () => {
+test('never returns a value newer than the header revision when validations are reordered', () => {
   const at = new Stage();
   at.store.put('a', '1');
   at.store.put('b', '1');
@@ -220,7 +220,7 @@ test('no answer is newer than its header says, when questions overtake one anoth
     slow = at.ask('a');
   });
   at.store.put('a', '2');
-  // A later question tells of it, and the new answer is kept.
+  // A later validation reports the change, and the new response is cached.
   expect([at.get('b'), at.get('a'), at.get('a')]).toEqual(['1', '2', '2']);
   at.store.release(...held);
   at.clock.run(10);
@@ -229,7 +229,7 @@ test('no answer is newer than its header says, when questions overtake one anoth
   expect(modRevision).toBeLessThanOrEqual(revision);
 });
 
-test('where not all that changed is known, everything is asked for again', () => {
+test('clears the cache if the leader cannot list all changes', () => {
   const at = new Stage();
   at.store.put('a', '1');
   at.warm('a');
@@ -241,13 +241,13 @@ test('where not all that changed is known, everything is asked for again', () =>
   expect(at.sent(() => at.get('a'))).toEqual([0, 1]);
 });
 
-test('an answer from before everything was forgotten is not kept', () => {
+test('does not cache a response from an earlier generation', () => {
   const at = new Stage();
   at.store.put('a', 'of the first');
   at.store.put('b', '1');
   at.warm('b');
   const held = at.held(() => at.ask('a'));
-  // A copy of another store, which comes to the same revision.
+  // An import replaces the store and reaches the same revision.
   at.store.keys.set('a', { value: 'of the second', modRevision: 2 });
   at.store.floor = Number.POSITIVE_INFINITY;
   expect(at.get('b')).toBe('1');
@@ -408,7 +408,7 @@ test('serves gets that arrive as opened calls, with their own metadata and deadl
   expect(sent).toEqual([0, 1]);
 });
 
-test('members of a release without such questions get one over each link', () => {
+test('sends only one validation per link to a release that does not implement it', () => {
   const at = new Stage();
   at.store.put('a', '1');
   at.store.knowsQuestions = false;
@@ -418,7 +418,7 @@ test('members of a release without such questions get one over each link', () =>
   expect(sent).toEqual([500, 1]);
 });
 
-test('a get waits for no member that is gone or silent, and loses no time by it', () => {
+test('completes gets in time if the leader is disconnected or silent', () => {
   for (const loss of ['cut', 'silent']) {
     const at = new Stage();
     at.store.put('a', '1');
@@ -434,7 +434,7 @@ test('a get waits for no member that is gone or silent, and loses no time by it'
   }
 });
 
-test('another store that takes the place of the first is not mistaken for it', () => {
+test('discards the cache if the store is replaced', () => {
   for (const revision of [2, 3, 50]) {
     const at = new Stage();
     at.store.put('a', 'of the first');
@@ -454,7 +454,7 @@ test('another store that takes the place of the first is not mistaken for it', (
   }
 });
 
-test('what a crowd asks for is kept on, though it changes now and then', () => {
+test('keeps caching a hot key that changes occasionally', () => {
   const at = new Stage();
   at.store.put('a', '0');
   at.warm('a');
@@ -469,7 +469,7 @@ test('what a crowd asks for is kept on, though it changes now and then', () => {
   }
 });
 
-test('while all that is asked for changes, few questions are asked', () => {
+test('sends few validations while every get misses', () => {
   const at = new Stage();
   const sent = at.sent(() => {
     for (let i = 0; i < 1_000; i++) {
@@ -481,7 +481,7 @@ test('while all that is asked for changes, few questions are asked', () => {
   expect(sent[1]).toBeLessThan(400);
 });
 
-test('what asks for more than a key, or with metadata that counts, is asked of a member', () => {
+test('bypasses the cache for range options and for metadata that affects the response', () => {
   const at = new Stage();
   at.store.put('a', '1');
   at.warm('a');
@@ -504,7 +504,7 @@ test('what asks for more than a key, or with metadata that counts, is asked of a
   }
 });
 
-test('who goes away while it waits is not answered, and nothing is left of it', () => {
+test('releases a get that is cancelled while it waits', () => {
   const at = new Stage();
   at.store.put('a', '1');
   at.warm('a');
@@ -521,7 +521,7 @@ test('who goes away while it waits is not answered, and nothing is left of it', 
 
 const SEED = seedOf(process.env);
 
-test(`with links of any speed every get sees what was written before it (SEED=${SEED})`, () => {
+test(`every get reflects earlier writes, with random link delays (SEED=${SEED})`, () => {
   for (let seed = SEED; seed < SEED + 20; seed++) {
     const at = new Stage(seed, { readsAtLeader: seed % 2 === 0 ? 3 : 256 });
     const { clock, client, cluster, store } = at;

@@ -1,7 +1,6 @@
 /**
- * One try of a call at one member: sent whole where link and call allow it, else opened.
- *
- * Invariant: once it was left (`owner` is null), its owner hears nothing of it.
+ * One attempt to send a call to one member. It uses a unary frame if the call and the link allow
+ * that, and opens a stream otherwise.
  */
 import {
   type ClientCall,
@@ -23,7 +22,6 @@ export interface AttemptOwner {
   attemptEnded(attempt: Attempt, code: StatusCode, message: string, origin: EndOrigin): void;
 }
 
-/** What is asked of the member. */
 export interface Asked {
   readonly method: string;
   readonly metadata: Metadata;
@@ -33,10 +31,10 @@ export interface Asked {
 }
 
 export class Attempt implements ClientCallEvents, UnaryClientCall {
-  /** Null once it is no longer the current one. */
+  /** Null once the attempt is abandoned. Later events are then dropped. */
   owner: AttemptOwner | null;
   readonly entry: LinkEntry;
-  /** Of this try alone, so that a trace shows each of them; null: not traced. */
+  /** The span of this attempt, or null if the call is not traced. */
   readonly span: TraceSpan | null;
   readonly method: string;
   readonly metadata: Metadata;
@@ -45,7 +43,7 @@ export class Attempt implements ClientCallEvents, UnaryClientCall {
   readonly request: Uint8Array;
   callId = 0;
   isSent = false;
-  /** Null: it was sent whole. */
+  /** Null if the request was sent as a unary frame. */
   #down: ClientCall | null = null;
 
   constructor(owner: AttemptOwner, entry: LinkEntry, span: TraceSpan | null, asked: Asked) {
@@ -59,7 +57,7 @@ export class Attempt implements ClientCallEvents, UnaryClientCall {
     this.request = asked.request;
   }
 
-  /** It may end before this returns. `mayBeWhole`: one message answers it. */
+  /** Sends the request. The attempt may end before this method returns. */
   begin(mayBeWhole: boolean): void {
     const { channel } = this.entry;
     if (mayBeWhole && channel.sendUnary?.(this) === true) return;
@@ -101,7 +99,7 @@ export class Attempt implements ClientCallEvents, UnaryClientCall {
 
   onResponse(message: Uint8Array | LongMessage): void {
     this.owner?.answered(this, message);
-    // Unless that was enough.
+    // Has no effect if the response has already finished the call.
     this.ended(Status.OK, '');
   }
 

@@ -1,8 +1,8 @@
 /**
- * One stream at one member, on behalf of a client's stream that outlives it. Once let go, whatever
- * still comes of it is dropped.
+ * A stream to one member, on behalf of a client stream that can outlive it. After `release`, its
+ * events are dropped.
  *
- * Invariant: while it has an owner, the owner is among the users of its link.
+ * Invariant: while it has an owner, the owner is in the `users` of its link.
  */
 import type {
   Channel,
@@ -16,7 +16,7 @@ import type { LinkEntry, LinkUser } from '../members/member-table.js';
 
 export interface DownstreamOwner extends LinkUser {
   response(bytes: Uint8Array): void;
-  /** The owner must let go of this stream. */
+  /** The owner must release the stream. */
   downstreamEnded(code: StatusCode, message: string, origin: EndOrigin): void;
   downstreamDrained(): void;
 }
@@ -32,7 +32,9 @@ export class Downstream implements ClientCallEvents {
     entry.users.add(owner);
   }
 
-  /** False when the channel ended it at once: then the owner has been told. */
+  /**
+   * Returns false if the channel ended the stream immediately. The owner has then been notified.
+   */
   open(method: string, metadata: Metadata): boolean {
     const channel: Channel = this.entry.channel;
     this.#call = channel.open(method, metadata, null, this);

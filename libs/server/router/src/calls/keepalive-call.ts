@@ -1,9 +1,10 @@
 /**
- * A LeaseKeepAlive stream: one answer per request, in order. The stream outlives the members that
- * serve it: what has not been answered is sent again to the next one. Renewing twice is harmless.
+ * A LeaseKeepAlive stream that survives the loss of a member. Each request gets one response, in
+ * order. Pending requests are sent again to the next member, which is safe because renewal is
+ * idempotent.
  *
- * Invariants: `#unanswered` holds the requests whose answers the client still waits for, oldest
- * first, all of them sent on the current downstream stream; at most `keepAlivesMax`.
+ * Invariant: `#pending` holds at most `keepAlivesMax` requests, oldest first. If there is a stream
+ * to a member, all of them have been sent on it.
  */
 import {
   BoundedQueue,
@@ -22,13 +23,13 @@ import { Texts } from '../texts.js';
 import type { Timer } from '../timers.js';
 
 const METHOD = '/etcdserverpb.Lease/LeaseKeepAlive';
-/** A deposed leader's answer; its text is etcd's, its code UNKNOWN. */
+/** etcd's error text from a deposed leader. Its status code is UNKNOWN. */
 const NOT_PRIMARY = 'not a primary lessor';
 
 export class KeepAliveCall
   implements ServerCallEvents, DownstreamOwner, LinkWaiter, LongStream, Timer
 {
-  /** For `Timers`: fires when the oldest request waited too long. */
+  /** This object is the timer for the oldest pending request. */
   bucket = -1;
   readonly wantsLeader: boolean;
   readonly #core: RouterCore;
@@ -55,7 +56,7 @@ export class KeepAliveCall
   message(bytes: Uint8Array): void {
     if (this.#done) return;
     if (!this.#unanswered.push(bytes)) {
-      // Only a client that was paused and sends all the same comes here.
+      // The client kept sending although its input was paused.
       this.abort(Status.RESOURCE_EXHAUSTED, Texts.TOO_MANY_REQUESTS);
       return;
     }
@@ -117,7 +118,7 @@ export class KeepAliveCall
     this.#lastLink = entry.linkId;
     let writable = down.open(METHOD, this.#metadata);
     for (let n = this.#unanswered.length; n > 0 && down.isHeld; n--) {
-      // One turn of the ring: each is sent and goes back to the end, so the order stays.
+      // Rotate the queue once, which preserves the order.
       const request = this.#unanswered.shift() as Uint8Array;
       this.#unanswered.push(request);
       writable = down.send(request);
@@ -166,7 +167,7 @@ export class KeepAliveCall
     this.#connect(other as LinkEntry);
   }
 
-  /** The oldest keepalive got no answer in time. */
+  /** The oldest pending request timed out. */
   fire(): void {
     this.abort(Status.UNAVAILABLE, Texts.NO_LEADER);
   }

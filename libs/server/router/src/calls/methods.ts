@@ -1,16 +1,17 @@
 /**
- * What may be done with each request: who may answer it, and whether it may be sent again. The table of
- * `wire` says it for each method; of some methods a request may allow more, and `classify` looks into it.
+ * Determines which members may serve a request and whether it may be retried. The method table in
+ * `wire` has a rule for each method. For some methods, `classify` finds a less strict rule by
+ * inspecting the request.
  */
 import { METHOD_ROWS, type MethodRule, MethodRules } from '@conclave/wire';
 import { Scanner, withFields } from '../protobuf/scanner.js';
 
 const { READ, READ_KEYS, READ_ANY, READ_SEEN, MANY_SEEN } = MethodRules;
 
-/** A linearizable read that everybody may do, whose answer tells the revision of the store. */
+/** A linearizable read that needs no credentials and returns the store's revision. */
 export const OPEN_READ = '/etcdserverpb.Auth/AuthStatus';
 
-/** What a client may ask of the members behind a router. */
+/** The methods that the router forwards for clients. */
 const ROUTED: ReadonlyMap<string, MethodRule> = new Map(
   METHOD_ROWS.filter((row) => row.right !== 'inside' && row.rule.target !== 'here').map((row) => [
     row.path,
@@ -18,14 +19,14 @@ const ROUTED: ReadonlyMap<string, MethodRule> = new Map(
   ]),
 );
 
-/** The rule of a full gRPC path; undefined for a method that is not sent on. */
+/** Returns the rule for a full gRPC path, or undefined if the method is not forwarded. */
 export function methodRule(method: string): MethodRule | undefined {
   return ROUTED.get(method);
 }
 
 /**
- * The rule for this very request. A message that cannot be read keeps the method's rule: the member
- * will refuse it.
+ * Returns the rule for one request. A malformed request keeps the method's rule, and the member
+ * rejects it.
  */
 export function classify(method: string, rule: MethodRule, request: Uint8Array): MethodRule {
   switch (method) {
@@ -55,7 +56,9 @@ function isSerializable(bytes: Uint8Array, lo: number, hi: number): boolean {
   return serializable && !scan.bad;
 }
 
-/** The last value of a varint field; 0 when it is missing, -1 when the bytes are malformed. */
+/**
+ * Returns the last value of a varint field, 0 if it is missing, or -1 if the message is malformed.
+ */
 function lastVarint(bytes: Uint8Array, field: number): number {
   const scan = new Scanner(bytes);
   let value = 0;
@@ -63,7 +66,7 @@ function lastVarint(bytes: Uint8Array, field: number): number {
   return scan.bad ? -1 : value;
 }
 
-/** GET and HEAD; whatever else is asked of v2 keys changes them. */
+/** Matches GET and HEAD by their first letter. Every other v2 method is a write. */
 function isV2Read(request: Uint8Array): boolean {
   const scan = new Scanner(request);
   let initial = 0;
@@ -73,10 +76,13 @@ function isV2Read(request: Uint8Array): boolean {
 
 type TxnReads = 'writes' | 'reads' | 'serializable';
 
-/** Nested deeper than this a transaction is handled as a write, which is always safe. */
+/** A transaction that is nested deeper is treated as a write, which is always safe. */
 const TXN_DEPTH_MAX = 16;
 
-/** What the operations of a TxnRequest do; one without operations only compares: `reads`. */
+/**
+ * Classifies the operations of a TxnRequest. A transaction with only comparisons is a linearizable
+ * read.
+ */
 function txnReads(bytes: Uint8Array, lo: number, hi: number, depth: number): TxnReads {
   if (depth > TXN_DEPTH_MAX) return 'writes';
   const scan = new Scanner(bytes, lo, hi);
@@ -102,12 +108,15 @@ function txnReads(bytes: Uint8Array, lo: number, hi: number, depth: number): Txn
   return ranges > 0 && serializable ? 'serializable' : 'reads';
 }
 
-/** True for a LeaseGrantRequest that leaves the choice of the id to the server. */
+/** Reports whether a LeaseGrantRequest lets the server choose the ID. */
 export function wantsLeaseId(request: Uint8Array): boolean {
   return lastVarint(request, 2) === 0;
 }
 
-/** The LeaseGrantRequest with its id (a positive int63) fixed: sent again it is the same request. */
+/**
+ * Sets the ID of a LeaseGrantRequest to a positive int63, so that every retry requests the same
+ * lease.
+ */
 export function withLeaseId(request: Uint8Array, id: bigint): Uint8Array {
   const extra: number[] = [2 * 8];
   let rest = id;
@@ -116,7 +125,7 @@ export function withLeaseId(request: Uint8Array, id: bigint): Uint8Array {
   return withFields(request, 0, request.length, extra);
 }
 
-/** The key of a RangeRequest that says nothing else; null: it does. */
+/** Returns the key of a RangeRequest that has no other fields, and otherwise null. */
 export function keyOfGet(request: Uint8Array): Uint8Array | null {
   const scan = new Scanner(request);
   const isAlone = scan.next() && scan.field === 1 && scan.hi === request.length;

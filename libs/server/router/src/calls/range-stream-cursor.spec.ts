@@ -1,4 +1,4 @@
-// A RangeStream through a gateway outlives the members that answer it.
+// Tests that a RangeStream continues when its member is lost.
 import { RESUMABLE, Status, encodeUtf8, toByteString } from '@conclave/base';
 import {
   KeyValue,
@@ -18,13 +18,13 @@ import {
 const RANGE_STREAM = '/etcdserverpb.KV/RangeStream';
 const REVISION = 12;
 
-/** Members with the same keys, of which a message tells two; who answers is lost as often as the test says. */
+/** Members that stream the same keys, two per message. */
 class Streaming implements MemberService {
   readonly keys = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
   readonly requests: RangeRequest[] = [];
-  /** After how many messages each member in turn is lost. */
+  /** For each attempt, the number of messages after which its member is lost. */
   losses: number[] = [];
-  /** As a member of an older build, which tells no revision. */
+  /** Simulates an older release, which does not report the read revision. */
   isOlder = false;
   lose: (member: FakeMember) => void = () => undefined;
 
@@ -86,7 +86,7 @@ function ask(store: Streaming, fields: Partial<RangeRequest> = {}) {
 }
 
 test.each([[[1]], [[2]], [[3]], [[1, 1]], [[2, 1]], [[1, 1, 1]], [[0, 2]]])(
-  'the client gets each key once when members are lost after %j messages',
+  'delivers each key once if members are lost after %j messages',
   (losses) => {
     const store = new Streaming();
     store.losses = [...losses];
@@ -99,7 +99,7 @@ test.each([[[1]], [[2]], [[3]], [[1, 1]], [[2, 1]], [[1, 1, 1]], [[0, 2]]])(
   },
 );
 
-test('a limit holds over the loss of a member, and the count is that of the whole range', () => {
+test('applies the limit and the count to the entire range after a member is lost', () => {
   const store = new Streaming();
   store.losses = [1];
   const { keys, last } = ask(store, { limit: 5 });
@@ -107,14 +107,14 @@ test('a limit holds over the loss of a member, and the count is that of the whol
   expect(store.requests[1]).toMatchObject({ limit: 3 });
 });
 
-test('a member lost behind the last message has answered', () => {
+test('succeeds if the member is lost after the last message', () => {
   const store = new Streaming();
   store.losses = [4];
   expect(ask(store)).toMatchObject({ end: { code: Status.OK }, keys: 'abcdefg' });
   expect(store.requests).toHaveLength(1);
 });
 
-test('without the revision nobody goes on: the client is told', () => {
+test('fails if the lost member did not report the read revision', () => {
   const store = new Streaming();
   store.isOlder = true;
   store.losses = [1];

@@ -1,11 +1,11 @@
 /**
- * How far a client has got with a RangeStream, so that another member can go on with it when the one that
- * answers is lost: behind the last key, at the revision that the first message told.
+ * Tracks the position of a client in a RangeStream. Another member can then continue after the last
+ * key, at the revision that the first message reported.
  */
 import { RangeRequest, type RangeResponse, RangeStreamResponse } from '@conclave/wire';
 import { Scanner } from '../protobuf/scanner.js';
 
-/** Fields of RangeStreamResponse, RangeResponse and KeyValue. */
+/** Field numbers in RangeStreamResponse, RangeResponse and KeyValue. */
 const ANSWER = 1;
 const READ_REVISION = 20_001;
 const HEADER = 1;
@@ -17,16 +17,15 @@ export class RangePlace {
   #revision = 0;
   #lastKey: Uint8Array | null = null;
   #rows = 0;
-  /** Of these, rows of earlier members: the present one does not count them. */
+  /** The rows that earlier members sent, which the current member does not count. */
   #rowsBefore = 0;
   #isComplete = false;
 
-  /** `request`: the client's own. */
   constructor(request: Uint8Array) {
     this.#request = request;
   }
 
-  /** 0: not known. */
+  /** The revision of the read, or 0 if it is unknown. */
   get revision(): number {
     return this.#revision;
   }
@@ -35,12 +34,12 @@ export class RangePlace {
     return this.#revision > 0 && this.#lastKey !== null;
   }
 
-  /** The client has the last message. */
+  /** True once the client has received the last message. */
   get isComplete(): boolean {
     return this.#isComplete;
   }
 
-  /** What the next member is asked for. */
+  /** Returns the request for the next member. */
   next(): Uint8Array {
     if (!this.canGoOn) return this.#request;
     this.#rowsBefore = this.#rows;
@@ -53,7 +52,7 @@ export class RangePlace {
     return RangeRequest.encode(request);
   }
 
-  /** Notes a message of the member; answers what the client gets of it. */
+  /** Records a message from the member, and returns the message for the client. */
   passed(bytes: Uint8Array): Uint8Array {
     const message = new Scanner(bytes);
     let told = bytes;
@@ -78,7 +77,7 @@ export class RangePlace {
     }
   }
 
-  /** The last message, with the rows of earlier members in its count. */
+  /** Adds the rows from earlier members to the count in the last message. */
   #counted(bytes: Uint8Array): Uint8Array {
     const message = RangeStreamResponse.decode(bytes);
     const answer = message.rangeResponse as RangeResponse;

@@ -1,16 +1,16 @@
 /**
- * A call with one request message: unary, or answered by a stream. Tries members until one answers.
+ * The retry logic of a call with one request message. It tries members until one responds.
  *
  *     request -> (session) -> link <-> running -> done
  *                               ^ delay ^
  *
- * What may be repeated is in `methods.ts`. A read is repeated as long as nothing was passed on to
- * the client; a RangeStream goes on where the client is. A write is repeated only under its
- * (session, sequence). Any other call is repeated only when its try certainly never left this
- * process. When nobody can know what became of a write, the client is told so in etcd's words.
+ * The rule from `methods.ts` determines what is retried. A read is retried until the client has
+ * received a response. A write is retried only under its session and sequence number. Any other
+ * call is retried only if the attempt certainly never left this process. If the outcome of a write
+ * is unknown, the client receives etcd's timeout error.
  *
- * Invariants: at most one attempt is current, and events of an older one are dropped; a slot, once
- * held, is released exactly once, when no try can follow.
+ * Invariants: at most one attempt is current, and events of older attempts are dropped. A session
+ * slot is released exactly once, when no further attempt can follow.
  */
 import {
   CallerMetadata,
@@ -37,7 +37,7 @@ import type { SessionSlot, SessionWaiter } from './session.js';
 import { Texts } from '../texts.js';
 import type { Timer } from '../timers.js';
 
-/** With these a member refuses a call by what it knows itself: its room, its load, who calls. */
+/** Errors that a member returns before it proposes a write: quota, load and authentication. */
 const BEFORE_THE_LOG: ReadonlySet<StatusCode | string> = new Set<StatusCode | string>([
   Status.RESOURCE_EXHAUSTED,
   Status.UNAUTHENTICATED,
@@ -62,7 +62,7 @@ type Phase = 'request' | 'session' | 'link' | 'newest' | 'delay' | 'running' | '
 export abstract class RetryingCall
   implements AttemptOwner, LinkUser, LinkWaiter, SeenWaiter, SessionWaiter, Timer
 {
-  /** For `Timers`: this object is the timer of the deadline. */
+  /** This object is the timer for the call's timeout. */
   bucket = -1;
   protected readonly core: RouterCore;
   readonly #route: CallRoute;
@@ -70,25 +70,27 @@ export abstract class RetryingCall
   #request: Uint8Array | null = null;
   #phase: Phase = 'request';
   #attempt: Attempt | null = null;
-  /** Those of the current attempt's member that we are among. */
+  /** The set in which the current attempt registered this call. */
   #users: Set<LinkUser> | null = null;
   #slot: SessionSlot | null = null;
   #delay: Timer | null = null;
   #tries = 0;
   /** The client has received a response message. */
   protected hasResponded = false;
-  /** What clients had seen when this call came; an answer from before it is not for them. */
+  /** The revision floor when the call started. The client must not receive an older response. */
   #seen = 0;
-  /** Members that were behind it, one after the other. */
+  /** The number of consecutive members that were lagging. */
   #behind = 0;
-  /** The present attempt is at a member that knows as much as any: what it answers is the answer. */
+  /**
+   * The current attempt is at a member that is known to be up to date, so its response is final.
+   */
   #isNewest = false;
-  /** A try of this write may have reached a member and its answer was not seen. */
+  /** An attempt of this write may have reached a member, and its response was not received. */
   #outcomeUnknown = false;
-  /** Null when the client set none: then the member uses its own. */
+  /** Null if the client set no deadline, in which case the member applies its own. */
   #clientDeadlineMs: number | null = null;
   #patienceMs = 0;
-  /** The last answer that made us try again; told to the client when time is up. */
+  /** The last error that caused a retry. The client receives it if the call times out. */
   #lastCode: StatusCode = Status.OK;
   #lastMessage = '';
 
@@ -159,17 +161,17 @@ export abstract class RetryingCall
     this.retry();
   }
 
-  /** Starts the next try, or waits until a member can take it. */
+  /** Starts the next attempt, or waits until a member is available. */
   retry(): void {
     if (this.#phase === 'done' || this.#phase === 'running' || this.#phase === 'newest') return;
     this.#behind = 0;
-    // The answers of a stream do not say in time how old they are.
+    // A stream reports its revision too late to switch to another member.
     if (this.#rule.target === 'seen' && this.#rule.shape !== 'unary' && this.#seen > 0) {
       return this.#askKnowing();
     }
     const { reads, table, waiting } = this.core;
     const now = this.core.now();
-    // What is tried again goes to the leader.
+    // Only the first attempt is balanced. Retries go to the leader.
     const turn = this.#rule.target === 'voter' && this.#tries === 0 ? reads.join(now) : null;
     const avoid = this.#attempt?.entry.linkId ?? -1;
     const entry = turn?.entry ?? table.pick(this.#rule.target, avoid, now);
@@ -182,7 +184,7 @@ export abstract class RetryingCall
     this.#run(entry, turn?.users);
   }
 
-  /** Asks a member that has what clients have seen. */
+  /** Sends the call to a member that has reached the revision floor. */
   #askKnowing(): void {
     const { seen, table } = this.core;
     const now = this.core.now();
@@ -193,12 +195,17 @@ export abstract class RetryingCall
     seen.newest(this, now);
   }
 
-  /** `#seen`, unless the store has gone back since. */
+  /**
+   * The floor at the start of the call, unless the store has since been restored to an earlier
+   * revision.
+   */
   get #floor(): number {
     return Math.min(this.#seen, this.core.seen.revision);
   }
 
-  /** Told `future revision` by one that had all of it, only a leader can say whether there is such a one. */
+  /**
+   * After two lagging members, only the leader can determine whether the requested revision exists.
+   */
   get needs(): number {
     return this.#behind > 1 ? Number.POSITIVE_INFINITY : this.#floor;
   }
@@ -255,7 +262,7 @@ export abstract class RetryingCall
     return Math.max(1, Math.ceil(this.#clientDeadlineMs - this.core.now()));
   }
 
-  /** An answer of the current attempt. A unary call is complete with it. */
+  /** Handles a response message of the current attempt. */
   answered(attempt: Attempt, message: Uint8Array | LongMessage): void {
     const isLong = message instanceof LongMessage;
     const revision = answerRevision(this.#route.method, isLong ? message.head : message);
@@ -269,7 +276,7 @@ export abstract class RetryingCall
     this.hasResponded = true;
   }
 
-  /** The member of `attempt` lags: another one is asked. */
+  /** Abandons an attempt at a lagging member and tries another member. */
   #isBehind(attempt: Attempt): void {
     attempt.span?.end('behind');
     this.#detach(false);
@@ -298,8 +305,9 @@ export abstract class RetryingCall
   }
 
   /**
-   * What a member says before it asks the log does not settle a write of which an earlier try may have
-   * happened: there may be no room now, and have been some then.
+   * Ends the call with a member's status. A rejection before the proposal does not determine the
+   * outcome of a write whose earlier attempt may have been applied: the quota, for example, may
+   * have been sufficient then.
    */
   #answer(code: StatusCode, message: string): void {
     const isUnsettled =
@@ -314,7 +322,7 @@ export abstract class RetryingCall
     return origin === 'lost' || code === Status.UNAVAILABLE || code === Status.DEADLINE_EXCEEDED;
   }
 
-  /** Handles a member's refusal of the session; true when it was one. */
+  /** Handles a member's rejection of the session. Returns false for any other status. */
   #sessionLost(code: StatusCode, message: string): boolean {
     if (this.#slot === null || code !== Status.FAILED_PRECONDITION) return false;
     const unknown = message === SESSION_UNKNOWN;
@@ -322,13 +330,13 @@ export abstract class RetryingCall
     if (unknown) this.core.sessions.invalidate(this.#slot.session);
     this.#dropSlot();
     if (unknown && !this.#outcomeUnknown) {
-      // This and every earlier try was refused, so the write may go under a new session.
+      // Every attempt was rejected, so the write can use a new session.
       this.#takeSlot();
     } else this.finish(Status.UNAVAILABLE, Texts.TIMED_OUT);
     return true;
   }
 
-  /** The client has part of the answer, and nobody else can go on with it. */
+  /** The client has part of the response, and no other member can continue it. */
   get #isBound(): boolean {
     return this.hasResponded && !this.canResume;
   }
@@ -341,7 +349,9 @@ export abstract class RetryingCall
     return code === Status.FAILED_PRECONDITION && message === Texts.NOT_FOR_LEARNER;
   }
 
-  /** The first repetition goes at once, to another member if there is one; later ones wait. */
+  /**
+   * Retries immediately the first time, at another member if possible, and with backoff after that.
+   */
   #wait(): void {
     if (this.bucket < 0) this.core.timers.set(this, this.core.now() + this.#patienceMs);
     if (this.#tries === 1) {
@@ -355,7 +365,7 @@ export abstract class RetryingCall
     this.core.timers.set(this.#delay, this.core.now() + delay);
   }
 
-  /** The member of the current attempt lost its leader or fell silent. */
+  /** The member of the current attempt lost its leader or stopped responding. */
   reconsider(): void {
     if (this.#phase !== 'running' || this.#isBound || this.#rule.repeat === 'unsent') return;
     const attempt = this.#attempt as Attempt;
@@ -368,7 +378,7 @@ export abstract class RetryingCall
     this.#run(other as LinkEntry);
   }
 
-  /** Sends it once more, to the leader of now, whoever has it: for calls that may happen twice. */
+  /** Sends the call again, to the current leader. Only for idempotent calls. */
   restart(): void {
     if (this.#phase !== 'running') return;
     this.#detach(true);
@@ -377,9 +387,9 @@ export abstract class RetryingCall
     this.retry();
   }
 
-  /** Our patience, or the client's deadline, ended. */
+  /** The router's timeout or the client's deadline expired. */
   fire(): void {
-    // A stream may be quiet, and a Lock may wait: with these it is the member that keeps time.
+    // A stream may be idle and a Lock may block, so the member enforces their deadlines.
     const open = this.#rule.repeat === 'unsent' || this.#rule.shape !== 'unary';
     if (this.#phase === 'running' && open) return;
     this.#detach(true);

@@ -1,13 +1,13 @@
 /**
- * Sessions: what makes a repeated write safe. Each write gets a (session, sequence) before its first
- * try and keeps it over all tries, so the members apply it once or not at all.
+ * Sessions make it safe to retry a write. A write gets a session and a sequence number before its
+ * first attempt and uses them for every attempt, so the cluster applies it at most once.
  *
- * A session remembers which sequences are still waited for; `lowest` is the first of them, and tells
- * the members which kept answers they may drop. At most `SESSION_WINDOW` sequences lie at or above
- * `lowest`: one write that hangs must not stop the others, so a full session is joined by another.
+ * `lowest` is the first sequence number that is still in use. It lets members discard the responses
+ * that they retain for earlier ones. At most `SESSION_WINDOW` numbers are at or above `lowest`. If
+ * one slow write fills the window, the pool opens another session.
  *
- * Invariants: lowest <= next; a sequence is given out once; `lowest` never passes a sequence whose
- * write may still be tried.
+ * Invariants: lowest <= next. Each sequence number is issued once. `lowest` never passes a write
+ * that may still be retried.
  */
 import {
   EMPTY_METADATA,
@@ -21,14 +21,14 @@ import type { Chance } from '../options.js';
 
 export class Session {
   readonly id: bigint;
-  /** 16 lower-case hex digits. */
+  /** The ID as 16 lowercase hex digits. */
   readonly name: string;
   state: 'opening' | 'open' | 'dead' = 'opening';
   #next = 1;
   #lowest = 1;
-  /** One byte per sequence in the window, at sequence % window: 1 when it is finished. */
+  /** A ring indexed by sequence number modulo the window. 1 means that the write has finished. */
   readonly #finished = new Uint8Array(SESSION_WINDOW);
-  /** Most writes have the same metadata. */
+  /** The last argument of `addTo`, which most writes share. */
   #metadata: Metadata = EMPTY_METADATA;
   #named: Metadata;
 
@@ -38,7 +38,10 @@ export class Session {
     this.#named = new Map([[SessionMetadata.SESSION, this.name]]);
   }
 
-  /** `metadata` with the name of this session: the same object for the same one. */
+  /**
+   * Returns `metadata` with the session added. Consecutive calls with the same argument return the
+   * same object.
+   */
   named(metadata: Metadata): Metadata {
     if (metadata !== this.#metadata) {
       this.#named = new Map(metadata).set(SessionMetadata.SESSION, this.name);
@@ -60,7 +63,7 @@ export class Session {
     return this.#next++;
   }
 
-  /** The write of `sequence` will never be tried again. */
+  /** Records that the write with this sequence number will not be retried. */
   release(sequence: number): void {
     assertLt(sequence, this.#next, 'Session: only a taken sequence is released');
     assert(sequence >= this.#lowest, 'Session: a sequence is released once');
@@ -72,7 +75,7 @@ export class Session {
   }
 }
 
-/** A write that has its place in a session. */
+/** The session and sequence number of one write. */
 export interface SessionSlot {
   readonly session: Session;
   readonly sequence: number;
@@ -84,9 +87,9 @@ export interface SessionWaiter {
 
 export interface SessionPoolPorts {
   readonly random: Chance;
-  /** Opens the session through the log, trying as long as is sensible; then says how it went. */
+  /** Opens the session through the Raft log, with retries, and reports the result. */
   open(session: Session, done: (ok: boolean) => void): void;
-  /** Calls `again` after a while. */
+  /** Calls `again` after a delay. */
   later(again: () => void): void;
 }
 
@@ -96,9 +99,9 @@ export class SessionPool {
   readonly #ports: SessionPoolPorts;
   readonly #sessions: Session[] = [];
   readonly #waiters = new Set<SessionWaiter>();
-  /** One is being opened, or it failed just now. */
+  /** True while a session is being opened, and during the delay after a failure. */
   #opening = false;
-  /** The process ends: nobody is going to need one. */
+  /** True once the process is shutting down. */
   #ending = false;
 
   constructor(sessionsMax: number, waitingMax: number, ports: SessionPoolPorts) {
@@ -113,7 +116,10 @@ export class SessionPool {
     if (this.#sessions.length === 0 && !this.#ending) this.#openMore();
   }
 
-  /** A slot now, `wait` (the waiter is called later), or `full` when too many wait. */
+  /**
+   * Returns a slot, `wait` if the waiter will be called later, or `full` if too many writes are
+   * waiting.
+   */
   acquire(waiter: SessionWaiter): SessionSlot | 'wait' | 'full' {
     const slot = this.#waiters.size === 0 ? this.#take() : null;
     if (slot !== null) return slot;
@@ -132,14 +138,14 @@ export class SessionPool {
     if (this.#waiters.size > 0) this.#serve();
   }
 
-  /** The members do not know this session any more: no further write goes under it. */
+  /** Stops using a session that the cluster no longer has. */
   invalidate(session: Session): void {
     if (session.state === 'dead') return;
     session.state = 'dead';
     this.#remove(session);
   }
 
-  /** The open sessions, taken out for closing at the end of the process. */
+  /** Removes all sessions at shutdown, and returns those that must be closed. */
   takeAll(): readonly Session[] {
     this.#ending = true;
     const open = this.#sessions.filter((s) => s.state === 'open');

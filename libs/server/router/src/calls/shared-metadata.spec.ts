@@ -1,6 +1,6 @@
 import { SharedMetadata } from './shared-metadata.js';
 
-test('metadata that is alike becomes one object, however many other kinds come between', () => {
+test('returns one object for equal metadata, and correct contents after eviction', () => {
   const shared = new SharedMetadata();
   const kind = (n: number) => shared.of(new Map([['client-api-version', `3.${n}`]]));
   const first = kind(0);

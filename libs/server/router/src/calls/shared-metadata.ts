@@ -1,19 +1,15 @@
-/**
- * Metadata that many clients send alike, as one object: whoever compares it, or keeps something for it, then
- * does so at once.
- */
+/** Maps equal metadata to one object, so that links and sessions can compare it by identity. */
 import type { Metadata } from '@conclave/base';
 
-/** Of more kinds than these the oldest is forgotten. */
+/** At this limit, the oldest entry is replaced. */
 const KINDS_MAX = 16;
-/** More than that is not compared. */
+/** Metadata with more names is not interned. */
 const NAMES_MAX = 8;
 
 export class SharedMetadata {
   readonly #kinds: Metadata[] = [];
   #next = 0;
 
-  /** The object that stands for all that are like `metadata`. */
   of(metadata: Metadata): Metadata {
     if (metadata.size > NAMES_MAX) return metadata;
     for (const kind of this.#kinds) if (isSame(kind, metadata)) return kind;

@@ -1,4 +1,4 @@
-// Calls that come whole at a gateway get what those get that are opened.
+// Tests the unary handler directly, without the adapter for opened calls.
 import { type UnaryServerCall, type UnaryResponder, type StatusCode, peerAt } from '@conclave/base';
 import { SessionModel, writeId } from '../testing/session-model.js';
 import { FakeCluster, type FakeMember, SeededClock } from '../testing/fake-cluster.js';
@@ -30,7 +30,7 @@ function setUp(seed: number, callsMax = 100) {
   return { clock, model, cluster, answers, ask };
 }
 
-test('each write is answered once, also when the leader is lost on the way', () => {
+test('responds to each write once, even if the leader is lost', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const { clock, model, cluster, answers, ask } = setUp(seed);
     for (let ticket = 1; ticket <= 10; ticket++) ask(ticket);
@@ -45,7 +45,7 @@ test('each write is answered once, also when the leader is lost on the way', () 
   }
 });
 
-test('a cancelled call is not answered, and one beyond the number of calls is to be opened', () => {
+test('does not respond to a cancelled call, and rejects calls above the limit', () => {
   const { clock, cluster, answers, ask } = setUp(1, 2);
   const first = ask(1);
   ask(2);

@@ -1,4 +1,4 @@
-// Which URLs a gateway dials, and whom it believes when members of different age tell who there is.
+// Tests which URLs a gateway dials, and which member lists it accepts.
 import { type Channel, NO_PROBE } from '@conclave/base';
 import type { MembersFrame } from '@conclave/wire';
 import { type Dial, type LinkOwner, LinkPool } from './link-pool.js';
@@ -7,21 +7,21 @@ import { SeededClock } from '../testing/fake-cluster.js';
 const ORPHAN_MS = 10_000;
 const NO_CHANNEL = {} as Channel;
 
-/** Term and index of the last entry applied; zeros: an older build, which does not say. */
+/** The term and index of the last applied entry, or zeros if the member does not report them. */
 type Applied = readonly [number, number];
 
 /** Members at URLs, and a pool that dials them. */
 class Places {
   readonly clock = new SeededClock(1);
   readonly pool: LinkPool;
-  /** Who answers at a URL; more than one URL may lead to a member. */
+  /** The member at each URL. Several URLs may lead to one member. */
   readonly #ids: Map<string, bigint>;
   readonly #links = new Map<string, LinkOwner>();
   readonly #dialled = new Set<string>();
   clusterId = 7n;
-  /** Ids of the links that stand, as the router knows them. */
+  /** The IDs of the links that the router has. */
   readonly routed = new Set<number>();
-  /** The list that the router was told last. */
+  /** The last member list that the router received. */
   list: MembersFrame['members'] = [];
 
   constructor(ids: Readonly<Record<string, bigint>>, ...seeds: readonly string[]) {
@@ -100,7 +100,7 @@ class Places {
     this.clock.run(1_000);
   }
 
-  /** The member at `url` tells that those at `urls` are the members. */
+  /** Makes the member at `url` report that the members are at `urls`. */
   tell(url: string, [appliedTerm, appliedIndex]: Applied, ...urls: readonly string[]): void {
     const members = urls.map((one) => {
       return { id: this.#ids.get(one) ?? 99n, name: one, linkUrls: [one], learner: false };
@@ -111,11 +111,11 @@ class Places {
   }
 }
 
-test('members are found by what one of them tells, and left when they are told of no more', () => {
+test('dials the members in a reported list, and drops those that are no longer listed', () => {
   const places = new Places({ a: 1n, b: 2n, c: 3n }, 'a');
   places.tell('a', [3, 9], 'a', 'b', 'c');
   expect([places.linked, places.list.length]).toEqual(['a b c', 3]);
-  // No list: nothing changed.
+  // An empty list means no change.
   places.tell('a', [3, 10]);
   expect(places.linked).toBe('a b c');
   places.tell('b', [3, 11], 'b', 'c');
@@ -124,20 +124,20 @@ test('members are found by what one of them tells, and left when they are told o
   expect([places.linked, places.dialled]).toEqual(['a b', 'a b']);
 });
 
-test('the list of a member that lags does not take the place of a newer one', () => {
+test('ignores an older list from a lagging member', () => {
   const places = new Places({ a: 1n, lagging: 2n, added: 3n, gone: 4n }, 'a');
   places.tell('a', [3, 9], 'a', 'lagging', 'added');
   places.tell('lagging', [3, 8], 'a', 'lagging', 'gone');
   expect([places.linked, places.list]).toEqual(['a added lagging', []]);
-  // Of an earlier term, whatever the index: what a leader that was replaced has left behind.
+  // A list from an earlier term is older, whatever its index.
   places.tell('lagging', [2, 99], 'a', 'lagging', 'gone');
   expect([places.linked, places.list]).toEqual(['a added lagging', []]);
-  // It has caught up, and more.
+  // The member has caught up and applied further entries.
   places.tell('lagging', [3, 12], 'a', 'lagging', 'gone');
   expect([places.linked, places.list.length]).toEqual(['a gone lagging', 3]);
 });
 
-test('members of an older build are believed while no other one is linked', () => {
+test('accepts a list without an applied index only while no linked member reports one', () => {
   const places = new Places({ older: 1n, newer: 2n, b: 3n, c: 4n }, 'older');
   places.tell('older', [0, 0], 'older', 'newer', 'b');
   places.tell('newer', [3, 9], 'older', 'newer', 'c');
@@ -149,7 +149,7 @@ test('members of an older build are believed while no other one is linked', () =
   expect(places.linked).toBe('b older');
 });
 
-test('a member that moves stays linked until it ends, then it is found where it went', () => {
+test('keeps the link to a member that moves until it stops, and then dials its new URL', () => {
   const places = new Places({ a: 1n, before: 2n }, 'a');
   places.tell('a', [3, 9], 'a', 'before');
   places.start('after', 2n);
@@ -159,14 +159,14 @@ test('a member that moves stays linked until it ends, then it is found where it 
   expect([places.linked, places.dialled]).toEqual(['a after', 'a after']);
 });
 
-test('two URLs of one member make one link, and the other serves when the first is lost', () => {
+test('uses one of two URLs for the same member, and falls back to the other', () => {
   const places = new Places({ url: 1n, alias: 1n }, 'url', 'alias');
   expect([places.linked, places.dialled]).toEqual(['url', 'url']);
   places.stop('url');
   expect(places.linked).toBe('alias');
 });
 
-test('a cluster that was restored under another id is found at the URLs that were given', () => {
+test('connects through a seed URL to a cluster that was restored under a new ID', () => {
   const places = new Places({ a: 1n }, 'a');
   places.tell('a', [3, 9], 'a');
   places.stop('a');
@@ -176,13 +176,13 @@ test('a cluster that was restored under another id is found at the URLs that wer
   expect(places.linked).toBe('');
   places.clock.run(ORPHAN_MS);
   expect(places.linked).toBe('a');
-  // What the cluster before told is forgotten with it.
+  // The applied index of the previous cluster is forgotten.
   places.start('b', 2n);
   places.tell('a', [1, 2], 'a', 'b');
   expect(places.linked).toBe('a b');
 });
 
-test('after its end nothing is dialled', () => {
+test('dials nothing after close', () => {
   const places = new Places({ url: 1n, alias: 1n, b: 2n }, 'url', 'alias');
   places.tell('url', [3, 9], 'url', 'alias', 'b');
   places.pool.close('the gateway stops');

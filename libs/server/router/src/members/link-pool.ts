@@ -1,46 +1,45 @@
 /**
- * A gateway's links: one to every member, found from a few URLs given at the start and from what the
- * members themselves tell. Two URLs that lead to the same member make one link; the other URL is
- * parked until that link is lost.
+ * Maintains one link to every member. It starts from the seed URLs and learns the others from the
+ * member lists that members report. If two URLs lead to the same member, the second is parked until
+ * the link is lost.
  *
- * Each member tells who there is as far as it has applied the log. A list older than the one before, of
- * whatever member, changes nothing: a member that lags would send us to members of the past.
+ * A member list is only as recent as the sender's applied index. A list that is older than one
+ * already received is ignored, because it may contain removed members.
  *
- * How a URL is dialled, and dialled again, is the port's business (`Dial`).
- *
- * Invariants: `linkUp` and `linkDown` of a link alternate, link ids are never reused, at most one link per
- * member; all links are of one cluster, the first one met, until it is replaced.
+ * Invariants: `linkUp` and `linkDown` alternate for a link. Link IDs are never reused. Each member
+ * has at most one link. All links belong to the first cluster that was reached, until that cluster
+ * is replaced.
  */
 import { type Channel, type Clock, type Probe, hexId } from '@conclave/base';
 import type { HelloAnswer, MembersFrame, RefusalCode } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import type { Router } from '../router.js';
 
-/** Dials `url` at once, and again after each failure and each end of a link, until it is closed. */
+/** Dials `url` immediately, and again after each failure or disconnect, until it is closed. */
 export type Dial = (url: string, owner: DialOwner) => Dialling;
 
 export interface Dialling {
-  /** Ends the link, if there is one. Nothing is told to the owner before this returns. */
+  /** Closes the link, if there is one. The owner is not called before this method returns. */
   close(reason: string): void;
 }
 
-/** Told of nothing before `Dial` has returned. */
+/** Receives no calls before `Dial` has returned. */
 export interface DialOwner {
-  /** The only one to be linked to, asked for at each attempt; 0n: any. */
+  /** The cluster to connect to, or 0n for any. It is read for each attempt. */
   clusterId(): bigint;
-  /** A member answers there: who takes the link, or a text why it is not wanted. */
+  /** A member completed the handshake. Returns the owner of the link, or the reason to close it. */
   met(member: MetMember): LinkOwner | string;
-  /** The other side does not want us; it is asked again. */
+  /** The member rejected the handshake. The dialer will retry. */
   refused(code: RefusalCode): void;
 }
 
 export type MetMember = Pick<HelloAnswer, 'clusterId' | 'memberId' | 'name'>;
 
 export interface LinkOwner {
-  /** Comes first, and once. */
+  /** Called once, before the other methods. */
   up(channel: Channel): void;
   members(frame: MembersFrame): void;
-  /** Comes last, and before the calls of the channel end. */
+  /** Called last, before the calls on the channel end. */
   closed(reason: string): void;
 }
 
@@ -54,13 +53,13 @@ export interface LinkPoolPorts {
 interface Place {
   readonly url: string;
   readonly isSeed: boolean;
-  /** False: its member moved; the link that stands is the last one there. */
+  /** False if the member has moved to another URL. This URL is dropped when its link ends. */
   isTold: boolean;
-  /** It has led to a member of our cluster. */
+  /** The URL has led to a member of this cluster. */
   wasLinked: boolean;
-  /** Null: parked. */
+  /** Null while the URL is parked. */
   dialling: Dialling | null;
-  /** The member its link leads to, while it stands; or that it is parked for. */
+  /** The member that this URL is linked to, or for which it is parked. */
   memberId: bigint;
 }
 
@@ -72,18 +71,18 @@ export class LinkPool {
   readonly #router: Pick<Router, 'linkUp' | 'linkDown' | 'memberReport'>;
   readonly #places = new Map<string, Place>();
   readonly #linked = new Set<bigint>();
-  /** Links over which was told of when a list is: all but those of older builds. */
+  /** The links whose member has reported a nonzero applied index. */
   readonly #dated = new Set<number>();
-  /** Of when the newest list is. Invariant: never falls. */
+  /** The applied term and index of the newest member list. */
   #toldTerm = 0;
   #toldIndex = 0;
   #clusterId = 0n;
-  /** When the last link ended; means something while there is none. */
+  /** When the last link ended. Only meaningful while there are no links. */
   #linklessSinceMs = 0;
   #nextLinkId = 1;
   #closed = false;
 
-  /** `seeds`: peer URLs of some members; they are kept for ever. `router`: who is told of the links. */
+  /** `seeds` are peer URLs of some of the members. They are never dropped. */
   constructor(
     options: Pick<RouterOptions, 'orphanMs'>,
     ports: LinkPoolPorts,
@@ -100,7 +99,7 @@ export class LinkPool {
     return this.#linked.size;
   }
 
-  /** Further URLs that may lead to members; forgotten once members tell that they do not. */
+  /** Adds URLs that may lead to members. They are dropped if the next member list omits them. */
   suggest(urls: readonly string[]): void {
     for (const url of urls) this.#add(url, false);
   }
@@ -127,9 +126,9 @@ export class LinkPool {
   }
 
   /**
-   * The operator's own URL led to our cluster and leads to another one, and nobody of ours has been
-   * there for so long that all streams have ended: it was restored from a backup under a new id. A
-   * learned URL proves nothing: addresses are used again.
+   * Forgets the cluster ID if the cluster was restored from a backup under a new ID. That is
+   * assumed if a seed URL now leads to another cluster, and no member has been reachable for so
+   * long that all streams have ended. A learned URL is no evidence, because addresses are reused.
    */
   #isReplaced(place: Place): void {
     const awayMs = this.#ports.clock.monotonicMs() - this.#linklessSinceMs;
@@ -194,9 +193,9 @@ export class LinkPool {
   }
 
   /**
-   * There is a list, not older than the newest one: an empty one says that nothing changed. One of an older
-   * build, which does not say of when it is, counts while nobody linked says: in a rolling upgrade those
-   * that do are believed.
+   * Reports whether the frame has a member list that is at least as recent as the newest one. An
+   * empty list means no change. A list without an applied index is accepted only while no linked
+   * member has reported one.
    */
   #isNews(linkId: number, { appliedTerm, appliedIndex, members }: MembersFrame): boolean {
     if (appliedIndex > 0) this.#dated.add(linkId);
@@ -213,7 +212,7 @@ export class LinkPool {
     const told = new Set(members.flatMap((member) => member.linkUrls));
     for (const [url, place] of this.#places) {
       if (place.isSeed || told.has(url)) continue;
-      // One that has been told to move goes on where it is until it is started again.
+      // A member whose URL was updated listens on the old URL until it restarts.
       const moves = members.some(({ id }) => id === place.memberId);
       if (moves && place.dialling !== null) place.isTold = false;
       else this.#forget(place);

@@ -1,31 +1,31 @@
 /**
- * Which members can be reached, what they last said of themselves, and who should get a call.
+ * Tracks the linked members and their last reports, and chooses the member for a call.
  *
- * A link is `good` when its member was heard of lately and knows a leader. Members report every few
- * hundred milliseconds (the report is the heartbeat), so one that lost its quorum says so, and one
- * that is cut off falls silent. Nothing here waits: time comes in with `tick`.
+ * A link is healthy if its member has reported recently and knows a leader. Members report every
+ * few hundred milliseconds, so a member that lost its quorum reports no leader, and a partitioned
+ * member becomes silent.
  *
- * Pause-aware: when our own loop stood still, silence during that time is nobody's fault, so the
- * gap is added to every `heardMs`.
+ * If this process's event loop stalls, the duration of the stall is added to every timestamp, so
+ * that it does not count as silence.
  */
 import { type Channel, assert } from '@conclave/base';
 import type { LinkMember, MembersFrame, MethodTarget } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import { MemberReads } from './read-balancer.js';
 
-/** What a member says of itself and the cluster. No members: unchanged since the report before. */
+/** A member's report. An empty `members` means that the list is unchanged. */
 export type MemberReport = Pick<MembersFrame, 'leaderId' | 'term' | 'members'>;
 
 export interface MemberLink {
-  /** Names this connection, unique over the life of the router. */
+  /** Identifies the connection. It is unique for the lifetime of the router. */
   readonly linkId: number;
   readonly memberId: bigint;
   readonly channel: Channel;
 }
 
-/** Something that uses a link and can move to another one. */
+/** A call that uses a link and can move to another one. */
 export interface LinkUser {
-  /** The link in use is no longer good: move if there is a better one. */
+  /** The link is no longer healthy. The call should move if there is a better link. */
   reconsider(): void;
 }
 
@@ -34,11 +34,11 @@ export interface LinkEntry extends MemberLink {
   leaderId: bigint;
   term: number;
   learner: boolean;
-  /** Its store is at this revision or a later one, as its answers told. */
+  /** A lower bound on the member's revision, from its responses. */
   revision: number;
-  /** Since when it has known no leader; -1 when it knows one. */
+  /** When the member lost its leader, or -1 if it has one. */
   leaderlessMs: number;
-  /** Linearizable reads of keys are among `reads`. */
+  /** The calls on this link, except for the balanced reads in `reads`. */
   readonly users: Set<LinkUser>;
   readonly reads: MemberReads;
 }
@@ -49,7 +49,7 @@ export class MemberTable {
   readonly #learners = new Set<bigint>();
   #round = 0;
   #leaderTerm = 0;
-  /** Since when no link is good; -1 when one is. */
+  /** When the last healthy link became unhealthy, or -1 if one is healthy. */
   #noLeaderSinceMs: number;
   #noLinkSinceMs: number;
 
@@ -63,7 +63,7 @@ export class MemberTable {
     return this.#links.size;
   }
 
-  /** The term of the newest leader that a member has told of; 0 before the first. */
+  /** The term of the newest reported leader, or 0 before the first report. */
   get leaderTerm(): number {
     return this.#leaderTerm;
   }
@@ -86,14 +86,14 @@ export class MemberTable {
     this.#noLinkSinceMs = -1;
   }
 
-  /** The entry is gone at once, so that no call picks it again; its channel ends its calls. */
+  /** Removes the link immediately, so that no call chooses it. Its channel then ends its calls. */
   down(linkId: number, nowMs: number): void {
     this.#links.delete(linkId);
     if (this.#links.size === 0) this.#noLinkSinceMs = nowMs;
     this.#watchLeader(nowMs);
   }
 
-  /** True when something a waiting call cares about changed. */
+  /** Records a report. Returns true if waiting calls should retry. */
   report(linkId: number, report: MemberReport, nowMs: number): boolean {
     const entry = this.#links.get(linkId);
     if (entry === undefined) return false;
@@ -126,7 +126,7 @@ export class MemberTable {
     if (this.#noLeaderSinceMs < 0) this.#noLeaderSinceMs = nowMs;
   }
 
-  /** `gapMs`: how much longer than one tick our own loop stood still. */
+  /** `gapMs` is how long the event loop stalled beyond one tick. */
   tick(nowMs: number, gapMs: number): void {
     if (gapMs > 0) {
       for (const e of this.#links.values()) {
@@ -139,7 +139,10 @@ export class MemberTable {
     this.#watchLeader(nowMs);
   }
 
-  /** Users of links that should be left, if there is a better link. Copied: users move meanwhile. */
+  /**
+   * Returns the calls that should move to a better link. It is a copy, because moving changes the
+   * sets.
+   */
   suspectUsers(nowMs: number): LinkUser[] {
     const out: LinkUser[] = [];
     for (const e of this.#links.values()) {
@@ -163,19 +166,19 @@ export class MemberTable {
     return this.#noLeaderSinceMs < 0;
   }
 
-  /** How long no reachable member has known a leader; 0 when one does. */
+  /** Returns how long no reachable member has had a leader, or 0 if one has. */
   noLeaderForMs(nowMs: number): number {
     return this.#noLeaderSinceMs < 0 ? 0 : nowMs - this.#noLeaderSinceMs;
   }
 
-  /** How long no member has been reachable at all; 0 when one is. */
+  /** Returns how long no member has been linked, or 0 if one is. */
   noLinkForMs(nowMs: number): number {
     return this.#noLinkSinceMs < 0 ? 0 : nowMs - this.#noLinkSinceMs;
   }
 
   /**
-   * The link for a call, or null when it should wait. `avoid` (a link id, -1 for none) is taken only
-   * if it is the last good one.
+   * Returns the link for a call, or null if the call must wait. `avoid` is a link ID or -1. That
+   * link is chosen only if no other is healthy.
    */
   pick(target: MethodTarget, avoid: number, nowMs: number): LinkEntry | null {
     if (target === 'leader' || target === 'voter') {
@@ -185,7 +188,7 @@ export class MemberTable {
     return this.#pickRound(avoid, nowMs, true) ?? this.#pickLast(target, avoid, nowMs);
   }
 
-  /** The good link of the highest term. */
+  /** Returns the healthy link with the highest term. */
   #newest(nowMs: number): LinkEntry | null {
     let newest: LinkEntry | null = null;
     for (const e of this.#links.values()) {
@@ -194,7 +197,7 @@ export class MemberTable {
     return newest;
   }
 
-  /** The link of the leader that the highest term names; null when it is not reachable. */
+  /** Returns the link to the leader of the highest term, or null if the leader is not reachable. */
   leader(nowMs: number): LinkEntry | null {
     const leaderId = this.#newest(nowMs)?.leaderId;
     for (const e of this.#links.values()) {
@@ -204,8 +207,8 @@ export class MemberTable {
   }
 
   /**
-   * The next link in turn; `good`: only good ones, else any that was heard of lately; `revision`: only
-   * those known to have it.
+   * Returns the next link in round-robin order whose member has reached `revision`. Unless
+   * `healthyOnly` is set, a member without a leader also qualifies.
    */
   #pickRound(avoid: number, nowMs: number, good: boolean, revision = 0): LinkEntry | null {
     const n = this.#links.size;
@@ -229,21 +232,21 @@ export class MemberTable {
     return target === 'any' || target === 'seen' ? this.#pickRound(-1, nowMs, false) : null;
   }
 
-  /** A link whose member is known to have `revision`; null: of none it is known. */
+  /** Returns a link whose member is known to have reached `revision`, or null. */
   pickKnowing(revision: number, nowMs: number): LinkEntry | null {
     return (
       this.#pickRound(-1, nowMs, true, revision) ?? this.#pickRound(-1, nowMs, false, revision)
     );
   }
 
-  /** Links of those that may answer, whether they know a leader or not. */
+  /** Returns the links to voting members that have reported recently, with or without a leader. */
   reachable(nowMs: number): LinkEntry[] {
     return [...this.#links.values()].filter(
       (e) => !e.learner && nowMs - e.heardMs <= this.#options.silentMs,
     );
   }
 
-  /** The members' store is another one now. */
+  /** Called when the store has been replaced. */
   forgetRevisions(): void {
     for (const e of this.#links.values()) e.revision = 0;
   }

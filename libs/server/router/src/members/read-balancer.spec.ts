@@ -1,4 +1,5 @@
-// Linearizable reads stay with the leader while there are few, and are shared out when there are many.
+// Tests that linearizable reads go to the leader under light load, and are balanced under heavy
+// load.
 import { SESSION_OPEN_METHOD, Status } from '@conclave/base';
 import { RangeRequest } from '@conclave/wire';
 import {
@@ -14,12 +15,12 @@ const RANGE = '/etcdserverpb.KV/Range';
 const MANY = 20;
 const CLIENTS = 100;
 
-/** Members that tell who answered, and may be cut off from their leader without knowing it. */
+/** Members that respond with their ID, and can be partitioned from the leader without noticing. */
 class Readers implements MemberService {
   readonly cutOff = new Set<bigint>();
-  /** These answer reads of keys after a long time, and all else at once. */
+  /** These members delay Range responses, and respond to everything else immediately. */
   readonly busy = new Set<bigint>();
-  /** Reads of keys by the member that got them, in order. */
+  /** The member that received each Range, in order. */
   readonly reads: bigint[] = [];
   readonly #clock: SeededClock;
 
@@ -53,13 +54,13 @@ function setUp(): { clock: SeededClock; readers: Readers; cluster: FakeCluster }
   return { clock, readers, cluster };
 }
 
-/** Reads of one turn. */
+/** Issues reads in one event-loop iteration. */
 function turn({ cluster }: { cluster: FakeCluster }, count: number): ClientSide[] {
   const request = RangeRequest.encode(RangeRequest.create());
   return Array.from({ length: count }, () => cluster.call(RANGE).request(request));
 }
 
-/** Each client asks again as soon as it has its answer; answers the longest that one waited. */
+/** Runs closed-loop clients, and returns the highest latency. */
 function load(stage: ReturnType<typeof setUp>, clients: number, ms: number): number {
   const { clock, cluster } = stage;
   const until = clock.nowMs + ms;
@@ -79,13 +80,13 @@ function load(stage: ReturnType<typeof setUp>, clients: number, ms: number): num
   return longestMs;
 }
 
-test('few reads go to the leader', () => {
+test('sends reads to the leader under light load', () => {
   const stage = setUp();
   load(stage, MANY / 2, 1_000);
   expect(new Set(stage.readers.reads)).toEqual(new Set([1n]));
 });
 
-test('many reads go to all, and each member gets its share', () => {
+test('spreads reads over all members under heavy load', () => {
   const stage = setUp();
   load(stage, CLIENTS, 1_000);
   const { reads } = stage.readers;
@@ -94,7 +95,7 @@ test('many reads go to all, and each member gets its share', () => {
   }
 });
 
-test('reads of one turn go to one member', () => {
+test('sends the reads of one iteration to one member', () => {
   const stage = setUp();
   const { clock, readers } = stage;
   for (const id of [1n, 2n, 3n]) {
@@ -105,7 +106,7 @@ test('reads of one turn go to one member', () => {
   }
 });
 
-test('a follower that cannot reach the leader loses its reads in time, and gets no more', () => {
+test('moves reads away from a follower that cannot reach the leader, until it recovers', () => {
   const stage = setUp();
   const { clock, readers } = stage;
   readers.cutOff.add(2n);
@@ -119,7 +120,7 @@ test('a follower that cannot reach the leader loses its reads in time, and gets 
   expect(readers.countOf(2n)).toBeGreaterThan(before);
 });
 
-test('a follower that works long on a read keeps it', () => {
+test('leaves a slow read at a follower that can reach the leader', () => {
   const stage = setUp();
   const { clock, readers } = stage;
   for (const id of [1n, 2n, 3n]) readers.busy.add(id);
@@ -131,7 +132,7 @@ test('a follower that works long on a read keeps it', () => {
   expect(readers.reads).toHaveLength(MANY + 1);
 });
 
-test('while a large range keeps the leader, reads go to the others', () => {
+test('sends reads to followers while a large range blocks the leader', () => {
   const stage = setUp();
   const { clock, readers } = stage;
   readers.busy.add(1n);

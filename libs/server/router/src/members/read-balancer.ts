@@ -1,25 +1,24 @@
 /**
- * Which member answers linearizable reads. Any voting member can, once it has applied what the
- * leader had committed, and it asks once for all reads that reach it together: those that come in
- * one turn of the event loop stay together.
+ * Chooses the member for linearizable reads. Any voting member can serve them after a ReadIndex
+ * request. A follower needs only one such request for reads that arrive together, so the reads of
+ * one event-loop iteration form a batch that goes to one member.
  *
- * While there are few the leader takes them, for to be asked costs it as much as to answer dozens.
- * Many are shared out, each turn to the member with the fewest turns unanswered: who is slow gets
- * few.
+ * Under light load the leader serves all reads, because a ReadIndex request costs it as much as
+ * dozens of reads. Under heavy load, each batch goes to the member with the fewest pending batches.
  *
- * A follower may be cut off from a leader that we reach. One that answers nothing from one tick to
- * the next is asked something for which it needs the leader as well. Without an answer to that its
- * reads move to the leader, and it gets no more until it has answered.
+ * A follower may be partitioned from a leader that the gateway can reach. If a follower completes
+ * no read during a tick, it is probed with a request that needs the leader. If the probe times out,
+ * its reads move to the leader, and it receives no more until a probe succeeds.
  */
 import { type Channel, type ClientCallEvents, EMPTY_BYTES, EMPTY_METADATA } from '@conclave/base';
 import type { LinkEntry, LinkUser, MemberTable } from './member-table.js';
 import { OPEN_READ } from '../calls/methods.js';
 import type { RouterOptions, RouterPorts } from '../options.js';
 
-/** Reads that came together, at the member that answers them. */
+/** The reads of one event-loop iteration, and the member that serves them. */
 export class ReadTurn {
   readonly entry: LinkEntry;
-  /** Those without an answer. */
+  /** The reads that are still pending. */
   readonly users = new Set<LinkUser>();
 
   constructor(entry: LinkEntry) {
@@ -27,7 +26,7 @@ export class ReadTurn {
   }
 }
 
-/** A member that answers nothing is asked for a sign, again and again. */
+/** Periodically tests whether a stalled follower can reach the leader. */
 class Doubt implements ClientCallEvents {
   isOver = false;
   ticks = 0;
@@ -49,18 +48,18 @@ class Doubt implements ClientCallEvents {
   drained(): void {}
 }
 
-/** What one member has of them. */
+/** The balanced reads of one member. */
 export class MemberReads {
-  /** By age. */
+  /** Oldest first. */
   readonly turns = new Set<ReadTurn>();
   lastTurnMs = 0;
-  /** Nothing of the oldest turn was answered from one tick to the next. */
+  /** No read in the oldest batch completed during the last tick. */
   standsStill = false;
   doubt: Doubt | null = null;
   #oldest: ReadTurn | undefined;
   #oldestCount = 0;
 
-  /** Reads without an answer; forgets the turns that have none. */
+  /** Returns the number of pending reads, and drops finished batches. */
   count(): number {
     let count = 0;
     for (const turn of this.turns) {
@@ -96,12 +95,12 @@ export class ReadTurns {
     this.#ports = ports;
   }
 
-  /** Reads that this turn has brought so far. */
+  /** The number of reads in this iteration's batch. */
   get turnSize(): number {
     return this.#turn?.users.size ?? 0;
   }
 
-  /** The turn of a read that comes now; null: no leader is linked. */
+  /** Returns the batch for a new read, or null if no leader is linked. */
   join(nowMs: number): ReadTurn | null {
     if (this.#turn !== null) return this.#turn;
     const leader = this.#table.leader(nowMs);
@@ -125,7 +124,7 @@ export class ReadTurns {
       return isLed && !this.#isStuck(entry);
     });
     const count = followers.reduce((sum, { reads }) => sum + reads.count(), leader.reads.count());
-    // A few large ranges are as much as many keys, and take long.
+    // A stalled leader also counts as loaded, because a few large ranges can keep it busy.
     if (count < this.#options.readsAtLeader && !leader.reads.standsStill) return leader;
     return followers.reduce((best, entry) => {
       const [{ turns, lastTurnMs }, least] = [entry.reads, best.reads];
@@ -139,7 +138,7 @@ export class ReadTurns {
     return reads.doubt !== null && reads.doubt.ticks * tickMs > leaderlessMs;
   }
 
-  /** Finds out who cannot answer, and moves their reads. */
+  /** Probes stalled followers, and moves the reads of those that cannot reach the leader. */
   tick(nowMs: number): void {
     const leader = this.#table.leader(nowMs);
     for (const entry of this.#table.reachable(nowMs)) {
@@ -149,7 +148,8 @@ export class ReadTurns {
       if (entry === leader || isFine || reads.doubt?.isOver === true) reads.doubt = null;
       else reads.doubt ??= new Doubt();
       reads.doubt?.tick(entry.channel, this.#options);
-      // While the leader answers nothing either, another may be on its way: followers hear of it.
+      // If the leader is stalled too, an election may be in progress, and the followers will learn
+      // its result.
       if (!this.#isStuck(entry) || leader === null || leader.reads.standsStill) continue;
       for (const { users } of reads.turns) for (const user of [...users]) user.reconsider();
     }

@@ -1,4 +1,4 @@
-// What a client has seen it goes on seeing, whichever member answers next.
+// Tests that clients never see an earlier revision, whichever member responds.
 import { SESSION_OPEN_METHOD, Status } from '@conclave/base';
 import {
   PutResponse,
@@ -22,15 +22,15 @@ const RANGE = '/etcdserverpb.KV/Range';
 const RANGE_STREAM = '/etcdserverpb.KV/RangeStream';
 const SERIALIZABLE = RangeRequest.encode(RangeRequest.create({ serializable: true }));
 
-/** Members whose store is a revision, each at its own. */
+/** Members whose only state is a revision, which can differ between them. */
 class Lagging implements MemberService {
-  /** Of the newest write. */
+  /** The revision of the newest write. */
   revision = 10;
-  /** Of those that lag. */
+  /** The revisions of the lagging members. */
   readonly applied = new Map<bigint, number>();
-  /** Whoever reads keys needs a name, and a router has none for its own questions. */
+  /** If set, the router's own Range requests are rejected because they have no credentials. */
   isSecured = false;
-  /** Reads by the member they came to, in order. */
+  /** The member that received each client read, in order. */
   readonly reads: bigint[] = [];
 
   open(member: FakeMember, call: MemberCall): void {
@@ -82,7 +82,7 @@ interface Stage {
   readonly cluster: FakeCluster;
 }
 
-/** Three members; a write was answered, and all but the first lag by one. */
+/** Returns three members after one acknowledged write, which only the first has applied. */
 function written(): Stage {
   const clock = new SeededClock(1);
   const store = new Lagging();
@@ -105,7 +105,7 @@ function withoutLeader({ cluster }: Stage): void {
   for (const m of cluster.members) cluster.report(m);
 }
 
-test('a serializable read is not older than a write that was answered before', () => {
+test('a serializable read reflects an acknowledged write', () => {
   const { clock, store, cluster } = written();
   const reads = Array.from({ length: 9 }, () => cluster.call(RANGE).request(SERIALIZABLE));
   clock.run(200);
@@ -113,11 +113,11 @@ test('a serializable read is not older than a write that was answered before', (
   expect(new Set(store.reads)).toEqual(new Set([1n, 2n, 3n]));
 });
 
-test('a serializable read of a revision goes to a member that has it', () => {
+test('a serializable read at a revision goes to a member that has it', () => {
   const { clock, store, cluster } = written();
   const at = (revision: number): Uint8Array =>
     RangeRequest.encode(RangeRequest.create({ serializable: true, revision }));
-  // Another gateway has answered the last write.
+  // Another gateway acknowledged the last write.
   store.revision = 15;
   for (const m of cluster.members) store.applied.set(m.id, 11);
   const reads = Array.from({ length: 9 }, () => cluster.call(RANGE).request(at(15)));
@@ -133,17 +133,20 @@ test('a serializable read of a revision goes to a member that has it', () => {
 test.each([
   ['no users', false],
   ['users', true],
-])('when those that had it are gone the leader says who has, with %s', (_, isSecured) => {
-  const { clock, cluster, store } = written();
-  store.isSecured = isSecured;
-  cluster.elect(cluster.members[1] as FakeMember);
-  cluster.cut(cluster.members[0] as FakeMember);
-  const reads = Array.from({ length: 5 }, () => cluster.call(RANGE).request(SERIALIZABLE));
-  clock.run(200);
-  expect(reads.map(revisionOf)).toEqual([11, 11, 11, 11, 11]);
-});
+])(
+  'queries the leader if no remaining member is known to be up to date, with %s',
+  (_, isSecured) => {
+    const { clock, cluster, store } = written();
+    store.isSecured = isSecured;
+    cluster.elect(cluster.members[1] as FakeMember);
+    cluster.cut(cluster.members[0] as FakeMember);
+    const reads = Array.from({ length: 5 }, () => cluster.call(RANGE).request(SERIALIZABLE));
+    clock.run(200);
+    expect(reads.map(revisionOf)).toEqual([11, 11, 11, 11, 11]);
+  },
+);
 
-test('the answers of a stream come from a member that has what was seen', () => {
+test('a stream goes to a member that has reached the floor', () => {
   const { clock, store, cluster } = written();
   for (let i = 0; i < 5; i++) cluster.call(RANGE_STREAM).request(SERIALIZABLE);
   clock.run(200);
@@ -151,7 +154,7 @@ test('the answers of a stream come from a member that has what was seen', () => 
 });
 
 describe('without a leader', () => {
-  test('a member that has what was seen answers serializable reads', () => {
+  test('a member that has reached the floor serves serializable reads', () => {
     const stage = written();
     withoutLeader(stage);
     stage.clock.run(5_000);
@@ -160,7 +163,7 @@ describe('without a leader', () => {
     expect(reads.map(revisionOf)).toEqual([11, 11, 11, 11, 11]);
   });
 
-  test('it is found when its link is a new one', () => {
+  test('that member is found after it reconnects', () => {
     const stage = written();
     const first = stage.cluster.members[0] as FakeMember;
     stage.cluster.cut(first);
@@ -171,7 +174,7 @@ describe('without a leader', () => {
     expect(reads.map(revisionOf)).toEqual([11, 11, 11, 11, 11]);
   });
 
-  test('nobody has it: told at once when there was no leader for long', () => {
+  test('reads fail after three election timeouts if no member has reached the floor', () => {
     const stage = written();
     stage.cluster.cut(stage.cluster.members[0] as FakeMember);
     withoutLeader(stage);
@@ -189,7 +192,7 @@ describe('without a leader', () => {
 });
 
 test.each(['all at once', 'one by one'])(
-  'a store that went back, its members replaced %s, is read on, and its watches begin anew',
+  'lowers the floor and ends watch streams after a restore, with members replaced %s',
   (how) => {
     const { clock, store, cluster } = written();
     const watch = cluster.call('/etcdserverpb.Watch/Watch');

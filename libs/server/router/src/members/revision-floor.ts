@@ -1,15 +1,14 @@
 /**
- * What clients of this router have seen, as a revision of the store. Members apply the log each at their
- * own time, so one that lags would show a client the past; this says who does not, and who to ask when
- * nobody is known to be that far.
+ * The highest revision that any client of this router has seen. Members apply the log at different
+ * times, so a lagging member could return an older state. Calls compare responses with this floor,
+ * and use this class to find a member that has reached it.
  *
- *     answers -> saw -> revision          newest(waiter) -> a linearizable read -> who answered it
+ * The floor becomes invalid if the cluster is restored from a backup. A linearizable read is
+ * authoritative, so a lower revision in its response replaces the floor. Such a read is sent after
+ * all links were lost, because replacing the store requires a restart of every member.
  *
- * The revision may come to be wrong: a cluster restored from a backup begins at an earlier one. The
- * answer of a linearizable read is the truth, so a lower one takes the place of what was seen. It is
- * asked for when no member was linked for a while, for nobody puts another store in place of a running one.
- *
- * Invariants: `revision` falls by such an answer alone; a waiter is told once, or stops waiting.
+ * Invariants: only that read can lower `revision`. A waiter is notified once, unless it stops
+ * waiting.
  */
 import {
   type ClientCall,
@@ -26,7 +25,7 @@ import type { RouterOptions } from '../options.js';
 import { pushVarintField } from '../protobuf/scanner.js';
 
 const RANGE = '/etcdserverpb.KV/Range';
-/** Of one key, `\0`, that nobody uses; only counted. */
+/** Count-only requests for the key `\0`, which are sent for the revision in their response. */
 const LINEARIZABLE = rangeRequest(false);
 const SERIALIZABLE = rangeRequest(true);
 
@@ -38,16 +37,16 @@ function rangeRequest(serializable: boolean): Uint8Array {
 }
 
 export interface SeenWaiter {
-  /** A member that is so far will do while there is no leader; Infinity: none will. */
+  /** Without a leader, a member at this revision is sufficient. Infinity requires a leader. */
   readonly needs: number;
-  /** Nobody that can be reached knows more than `entry`; null: there is no leader to say so. */
+  /** Receives a sufficiently recent member, or null if there is none and no leader. */
   newest(entry: LinkEntry | null): void;
 }
 
-/** One member is asked how far it is. */
+/** A request for the revision of one member. */
 class Question implements ClientCallEvents {
   readonly entry: LinkEntry;
-  /** What had been seen when it was asked. */
+  /** The floor when the request was sent. */
   readonly seen: number;
   readonly #timeoutMs: number;
   readonly #answered: (question: Question, revision: number) => void;
@@ -87,8 +86,9 @@ class Question implements ClientCallEvents {
   }
 
   /**
-   * Where there are users, who reads keys needs a name, and is refused. `OPEN_READ` is not asked first:
-   * members of a release without users answer it without asking the others.
+   * If authentication is enabled, the anonymous Range is rejected, and `ANONYMOUS_READ` is sent
+   * instead. It is not sent first, because a release without authentication serves it without
+   * consulting a quorum.
    */
   ended(code: StatusCode): void {
     if (this.isOver) return;
@@ -107,43 +107,47 @@ export class Seen {
   readonly #table: MemberTable;
   readonly #lowered: () => void;
   #revision = 0;
-  /** False: another store may have taken the place of the one that it is of. */
+  /** False if the store may have been replaced since the floor was recorded. */
   #isCertain = true;
   readonly #waiters = new Set<SeenWaiter>();
-  /** Those that the open questions are asked for. */
+  /** The waiters that the queries in flight will serve. */
   #served = new Set<SeenWaiter>();
   #questions: Question[] = [];
   #askedMs = 0;
 
-  /** `lowered`: the members' store has gone back. */
+  /** `lowered` is called when the store turns out to be at an earlier revision. */
   constructor(options: RouterOptions, table: MemberTable, lowered: () => void) {
     this.#options = options;
     this.#table = table;
     this.#lowered = lowered;
   }
 
-  /** Nothing older is shown to a client. */
+  /** Clients must not receive an older revision. */
   get revision(): number {
     return this.#revision;
   }
 
-  /** The same, for those who cannot correct themselves: 0 while nobody can say that it still holds. */
+  /**
+   * The floor, or 0 while it is unconfirmed. For callers that cannot recover from an invalid floor.
+   */
   get certainRevision(): number {
     return this.#isCertain ? this.#revision : 0;
   }
 
-  /** The member at `entry` has answered with `revision`; 0: it told none. */
+  /** Records the revision in a member's response. 0 means that the response had none. */
   saw(entry: LinkEntry, revision: number): void {
     if (revision > entry.revision) entry.revision = revision;
     if (revision > this.#revision) this.#revision = revision;
   }
 
-  /** No member is linked, or one that should know all knew less. */
+  /**
+   * Called if all links are lost, or if a linearizable read returned a revision below the floor.
+   */
   doubt(): void {
     this.#isCertain = this.#revision === 0;
   }
 
-  /** Tells `waiter` who knows most, as of now or later. */
+  /** Finds a member that is up to date as of now or later, and passes it to `waiter`. */
   newest(waiter: SeenWaiter, nowMs: number): void {
     this.#waiters.add(waiter);
     if (!this.#isAsking()) this.#ask(nowMs);
@@ -173,7 +177,10 @@ export class Seen {
     return this.#questions.some((question) => !question.isOver);
   }
 
-  /** The leader, or who knows one; without a leader everybody, for one of them may know enough. */
+  /**
+   * Queries the leader or a member that has one. Without a leader, it queries every member, because
+   * one may be recent enough.
+   */
   #ask(nowMs: number): void {
     const leader = this.#table.hasGood() ? this.#table.pick('leader', -1, nowMs) : null;
     const entries = leader === null ? this.#table.reachable(nowMs) : [leader];
@@ -215,10 +222,12 @@ export class Seen {
   }
 }
 
-/** How long there may be no leader before a client is told. */
+/** Returns how long the cluster may be without a leader before clients receive an error. */
 export function leaderLostMs(options: RouterOptions): number {
   return LEADER_LOST_ELECTIONS * options.electionTimeoutMs;
 }
 
-/** Election timeouts without a leader after which a stream with `hasleader` ends (etcd's 3). */
+/**
+ * As in etcd, a stream with `hasleader` ends after this many election timeouts without a leader.
+ */
 const LEADER_LOST_ELECTIONS = 3;

@@ -1,15 +1,15 @@
-/** The store's revision that an answer tells of, without decoding the answer. */
+/** Extracts the revision from a response without decoding it. */
 import { Scanner } from './scanner.js';
 
 const RANGE_STREAM = '/etcdserverpb.KV/RangeStream';
 const SNAPSHOT = '/etcdserverpb.Maintenance/Snapshot';
 
 /**
- * `header.revision`: 0 where there is none, as in all but the last message of a RangeStream. Of every
- * answer the header is field 1; that of a RangeStream is one message further in.
+ * Returns `header.revision`, or 0 if there is no header. The header is field 1 of every response. A
+ * RangeStream nests it one level deeper, and only in its last message.
  */
 export function answerRevision(method: string, bytes: Uint8Array): number {
-  // A backup is long, and its messages have no header.
+  // The messages of a snapshot are large and have no header.
   if (method === SNAPSHOT) return 0;
   const outer = new Scanner(bytes);
   if (!outer.next() || outer.field !== 1) return 0;
@@ -21,7 +21,7 @@ export function answerRevision(method: string, bytes: Uint8Array): number {
   return 0;
 }
 
-/** Of the header in `bytes[lo, hi)`. */
+/** Returns the revision in the ResponseHeader at `bytes[lo, hi)`, or 0 if it is malformed. */
 export function headerRevision(bytes: Uint8Array, lo: number, hi: number): number {
   const scan = new Scanner(bytes, lo, hi);
   let revision = 0;

@@ -16,7 +16,7 @@ import { Timers, type Timer } from '../timers.js';
 import { createRequest, readWatchRequest, readWatchResponse } from '../watch/watch-messages.js';
 
 test.each([0, 1, 127, 128, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1, -1, -128, -(2 ** 40)])(
-  'a varint field of %d is read back as written, and as protobuf writes it',
+  'a varint field with the value %d round-trips and matches the generated codec',
   (value) => {
     const out: number[] = [];
     pushVarintField(out, 3, value);
@@ -33,7 +33,7 @@ test.each([0, 1, 127, 128, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1, -1, -128, -(2 ** 4
   },
 );
 
-test('arbitrary bytes end a walk or are bad, and nothing throws', () => {
+test('scanning random bytes never throws', () => {
   const seed = seedOf(process.env);
   const random = new Random(seed);
   const rule = methodRule('/etcdserverpb.KV/Txn');
@@ -56,7 +56,7 @@ function txn(...ops: RequestOp[]): Uint8Array {
   return TxnRequest.encode(TxnRequest.create({ success: ops }));
 }
 
-test('a request is classified by what it does', () => {
+test('classifies a request by its contents', () => {
   const range = (serializable: boolean): RequestOp => ({
     request: { $case: 'requestRange', requestRange: RangeRequest.create({ serializable }) },
   });
@@ -79,7 +79,7 @@ test('a request is classified by what it does', () => {
   expect(rule('/v3lockpb.Lock/Lock', new Uint8Array(0))).toBe('unsent leader');
 });
 
-test('a transaction nested deeper than is looked into is taken for a write', () => {
+test('classifies a transaction above the depth limit as a write', () => {
   let deep: RequestOp = { request: { $case: 'requestTxn', requestTxn: TxnRequest.create() } };
   for (let depth = 0; depth < 200; depth++) {
     const requestTxn = TxnRequest.create({ success: [deep] });
@@ -88,13 +88,13 @@ test('a transaction nested deeper than is looked into is taken for a write', () 
   expect(rule('/etcdserverpb.KV/Txn', txn(deep))).toBe('session leader');
 });
 
-test('a lease id of 63 bits is set and the rest of the request kept', () => {
+test('sets a 63-bit lease ID and preserves the other fields', () => {
   const request = LeaseGrantRequest.encode(LeaseGrantRequest.create({ TTL: 60 }));
   const id = 0x7fff_ffff_ffff_ffffn;
   expect(LeaseGrantRequest.decode(withLeaseId(request, id))).toEqual({ TTL: 60, ID: id });
 });
 
-test('a create request gets start and id, and keeps fields nobody knows', () => {
+test('sets the start revision and ID of a create request and preserves the other fields', () => {
   const create = WatchCreateRequest.encode(
     WatchCreateRequest.create({ key: Uint8Array.of(5), startRevision: 3, prevKv: true }),
   );
@@ -105,7 +105,7 @@ test('a create request gets start and id, and keeps fields nobody knows', () => 
   });
 });
 
-test('the head of a response is read without its events', () => {
+test('summarizes a watch response without decoding its events', () => {
   const bytes = WatchResponse.encode(
     WatchResponse.create({ watchId: 4, fragment: true, compactRevision: 8 }),
   );
@@ -118,7 +118,7 @@ test('the head of a response is read without its events', () => {
   });
 });
 
-test('timers fire when due, in order, not early, and may clear or set one another', () => {
+test('timers fire in order and never early, and may clear or set each other', () => {
   const timers = new Timers(10, 0);
   const fired: string[] = [];
   const timer = (name: string, then: () => void = () => {}): Timer => ({

@@ -1,26 +1,29 @@
 /**
- * Looks into protobuf messages without decoding them.
+ * Reads and appends fields of protobuf messages without decoding them.
  *
- * The router copies message bytes and must know only a few fields: is a range serializable, which
- * watcher is a response for. `Scanner` walks the fields of `bytes[lo, hi)` and allocates nothing per
- * field. Malformed bytes end the walk with `bad` set: the caller then leaves the message to the
- * member, which answers as etcd does. Groups are not used by etcd's messages and count as bad.
+ * The router forwards messages as bytes and needs only a few fields, such as a watch ID.
+ * `FieldScanner` iterates over the fields in `bytes[lo, hi)` without allocating. Malformed input
+ * ends the iteration and sets `bad`. The caller then forwards the message unchanged, and the member
+ * returns etcd's error. Groups, which etcd does not use, count as malformed.
  */
 import { NUMBER_MAX } from '@conclave/base';
 
 const TWO_32 = 0x1_0000_0000;
 
 export class Scanner {
-  /** Number of the current field. */
+  /** The number of the current field. */
   field = 0;
-  /** Offset of the current field's tag. */
+  /** The offset of the current field's tag. */
   tagAt = 0;
-  /** Offset behind the current field. */
+  /** The offset after the current field. */
   at: number;
-  /** Bytes of a length-delimited field: `[lo, hi)`. Both 0 for other wire types. */
+  /** The contents of a length-delimited field are `[lo, hi)`. Both are 0 for other wire types. */
   lo = 0;
   hi = 0;
-  /** A varint field as signed 64 bits, clamped to +-(2^53 - 1); 0 for other wire types. */
+  /**
+   * The value of a varint field as an int64, clamped to the safe integers. It is 0 for other wire
+   * types.
+   */
   value = 0;
   bad = false;
   readonly #bytes: Uint8Array;
@@ -32,7 +35,7 @@ export class Scanner {
     this.#end = hi;
   }
 
-  /** Moves to the next field; false at the end, or when the bytes are malformed. */
+  /** Advances to the next field. Returns false at the end or if the input is malformed. */
   next(): boolean {
     if (this.bad || this.at >= this.#end) return false;
     this.tagAt = this.at;
@@ -88,7 +91,7 @@ function toNumber(low: number, high: number): number {
   return n > NUMBER_MAX ? NUMBER_MAX : n < -NUMBER_MAX ? -NUMBER_MAX : n;
 }
 
-/** Appends a varint field; a negative value takes ten bytes, as protobuf's int64 does. */
+/** Appends a varint field. A negative value takes ten bytes, as for an int64. */
 export function pushVarintField(out: number[], field: number, value: number): void {
   pushVarint(out, field * 8);
   pushVarint(out, value);
@@ -108,7 +111,10 @@ export function pushVarint(out: number[], value: number): void {
   out.push(low);
 }
 
-/** `extra` (fields as bytes) behind `bytes[lo, hi)`: for singular fields the last one wins. */
+/**
+ * Returns `bytes[lo, hi)` followed by the encoded fields in `extra`. For a singular field, the last
+ * value wins.
+ */
 export function withFields(
   bytes: Uint8Array,
   lo: number,
@@ -121,7 +127,7 @@ export function withFields(
   return out;
 }
 
-/** A message whose only field is `field`, holding `body`. */
+/** Returns a message whose only field is `field`, with the contents `body`. */
 export function wrapField(field: number, body: Uint8Array): Uint8Array {
   const head: number[] = [];
   pushVarint(head, field * 8 + 2);

@@ -1,10 +1,7 @@
 /**
- * The surroundings of a router: model members behind links that can be cut, slowed and silenced, driven by
- * one seed and one clock. For tests; pure like the router itself.
- *
- * The members share one log: what is proposed at any of them is applied once per proposal, in order,
- * by the session rule of the design (kept answers per sequence, a mark that only rises). Proposals
- * may come late or twice, answers may be lost: everything a real cluster may do to a gateway.
+ * A test environment for the router: fake members behind links that can be cut, delayed or
+ * silenced, driven by one seed and a virtual clock. A `MemberService` supplies the behavior of the
+ * members.
  */
 import {
   assert,
@@ -30,7 +27,7 @@ import { LINK_UNARY_BYTES_MAX } from '@conclave/wire';
 import { DEFAULT_ROUTER_OPTIONS, type RouterOptions } from '../options.js';
 import { Router } from '../router.js';
 
-/** Time and chance. */
+/** A virtual clock with a seeded random source. */
 export class SeededClock extends VirtualClock {
   readonly random: Random;
 
@@ -44,7 +41,7 @@ export class SeededClock extends VirtualClock {
   }
 }
 
-/** What a model member does with one call. */
+/** The behavior of the fake members. */
 export interface MemberService {
   open(member: FakeMember, call: MemberCall): void;
 }
@@ -86,10 +83,10 @@ export class MemberCall {
     return this.#events !== null;
   }
 
-  /** Requests reach the member in order, each after the delay of the link. */
+  /** Delivers requests to the member in order, each after the link's delay. */
   toMember(run: () => void): void {
     this.#up = Math.max(this.#up, this.#clock.nowMs + this.#member.delayMs());
-    // What was cut off before it left never arrives; what left arrives even if the link is cut.
+    // A request that was sent before the link was cut still arrives. An unsent request does not.
     this.#clock.after(this.#up - this.#clock.nowMs, () => this.#hasLeft && run());
   }
 
@@ -107,7 +104,7 @@ export class MemberCall {
   #toClient(run: (events: ClientCallEvents) => void): void {
     this.#down = Math.max(this.#down, this.#clock.nowMs + this.#member.delayMs());
     this.#clock.after(this.#down - this.#clock.nowMs, () => {
-      // What a silent member loses it loses for good, with all that comes behind it.
+      // Once a response is lost, all later responses of the call are lost too.
       if (this.#member.isSilent) this.#isMute = true;
       if (this.#events !== null && !this.#isMute) run(this.#events);
     });
@@ -132,12 +129,12 @@ export class MemberCall {
 export class FakeMember implements Channel {
   readonly id: bigint;
   readonly calls = new Set<MemberCall>();
-  /** Knows a leader and can reach a quorum. */
+  /** The member has a leader and can reach a quorum. */
   hasQuorum = true;
-  /** Cut off without a sign: neither reports nor answers arrive. */
+  /** The link stays open, but reports and responses are lost. */
   isSilent = false;
   delayMaxMs = 10;
-  /** How many of the calls its link takes whole: that depends on much that the router cannot know. */
+  /** The probability that the link accepts a call as a unary frame. */
   wholeChance = 0.5;
   linkId = -1;
   readonly #clock: SeededClock;
@@ -197,7 +194,7 @@ export class FakeMember implements Channel {
   }
 }
 
-/** How a whole call ends, told by the events of an opened one. */
+/** Converts the events of an opened call to the result of a unary call. */
 class WholeAnswer implements ClientCallEvents {
   readonly #call: UnaryClientCall;
   #message: Uint8Array | null = null;
@@ -224,7 +221,7 @@ class WholeAnswer implements ClientCallEvents {
 export class ClientSide {
   readonly messages: Uint8Array[] = [];
   end: { code: StatusCode; text: string; atMs: number } | null = null;
-  /** It reads nothing for now: tell `events.drained` when it does again. */
+  /** The client is out of flow-control credit. Call `events.drained` after clearing this. */
   isFull = false;
   onMessage: (bytes: Uint8Array) => void = () => {};
   readonly events: ServerCallEvents;
@@ -267,7 +264,7 @@ export interface ClientOptions {
   readonly timeoutMs?: number;
 }
 
-/** Members, their links, and one router that ticks. */
+/** Fake members, their links, and one router with its ticks. */
 export class FakeCluster {
   readonly clock: SeededClock;
   readonly router: Router;
@@ -306,7 +303,7 @@ export class FakeCluster {
     report();
   }
 
-  /** Connects a member; its report follows. */
+  /** Connects a member and sends its first report. */
   up(member: FakeMember): void {
     if (member.linkId >= 0) return;
     member.linkId = this.#nextLinkId++;
@@ -319,7 +316,7 @@ export class FakeCluster {
     return this;
   }
 
-  /** Breaks the link; as over a real one, the router is told before the calls end. */
+  /** Breaks the link. As with a real link, the router is notified before the calls end. */
   cut(member: FakeMember): void {
     if (member.linkId < 0) return;
     const { linkId } = member;

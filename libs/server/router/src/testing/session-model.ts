@@ -1,6 +1,6 @@
 /**
- * The state machine's session rule as a model: each write names an operation; the model counts how
- * often each was applied, which a correct router keeps at once or never.
+ * A model of the state machine's sessions. Each write has an operation ID, and the model counts how
+ * often it is applied. Proposals can be delayed or duplicated, and responses can be lost.
  */
 import {
   SEQUENCE_BELOW_MARK,
@@ -23,11 +23,11 @@ interface SessionState {
 type Outcome = { readonly answer: Uint8Array } | { readonly refused: string };
 
 export class SessionModel implements MemberService {
-  /** How often each operation was applied. */
+  /** The number of times that each operation was applied. */
   readonly applied = new Map<number, number>();
   readonly sessions = new Map<string, SessionState>();
   revision = 1;
-  /** Chances per write; 0 for a well-behaved cluster. */
+  /** The probability of each failure, per write. */
   faults = { lostAnswer: 0, twice: 0, late: 0, refusedFirst: 0 };
   readonly seenBy = new Map<bigint, number>();
   readonly #clock: SeededClock;
@@ -49,23 +49,23 @@ export class SessionModel implements MemberService {
       return this.#reply(call, new Uint8Array(0));
     }
     if (!call.metadata.has(SessionMetadata.SESSION)) {
-      // A read: answered with the member's id, so that a test sees who served.
+      // Respond to a read with the member's ID, so that a test can identify the member.
       if (member.hasQuorum) this.#reply(call, Uint8Array.of(Number(member.id)));
       return;
     }
     if (random.chance(this.faults.refusedFirst)) {
-      // Refused, and proposed all the same: the outcome is unknown to the one who asked.
+      // The write fails but may still be proposed, so its outcome is unknown to the router.
       if (random.chance(0.5)) this.#propose(call, request, null);
       return call.end(Status.UNAVAILABLE, 'etcdserver: leader changed');
     }
     if (!member.hasQuorum) {
-      // Proposed when the partition heals, long after the router gave up on this member.
+      // The write is proposed when the partition heals, long after the router has left this member.
       if (random.chance(0.5)) this.#clock.after(3_000, () => this.#apply(call, request));
       return;
     }
     const answerTo = random.chance(this.faults.lostAnswer) ? null : call;
     const answered = this.#propose(call, request, answerTo);
-    // A copy of the same proposal: the member answers for whichever is applied first.
+    // A duplicate proposal. The member responds to whichever is applied first.
     if (random.chance(this.faults.twice)) this.#propose(call, request, answerTo, answered);
   }
 
@@ -94,7 +94,10 @@ export class SessionModel implements MemberService {
     return answered;
   }
 
-  /** The rule: unknown session refused, below the mark refused, a kept answer repeated. */
+  /**
+   * Rejects an unknown session or a sequence number below the mark, and repeats a retained
+   * response.
+   */
   #apply(call: MemberCall, request: Uint8Array): Outcome {
     const field = (name: string): string => call.metadata.get(name) as string;
     const session = this.sessions.get(field(SessionMetadata.SESSION));
@@ -124,7 +127,7 @@ export class SessionModel implements MemberService {
   }
 }
 
-/** Requests of the model carry a number, as an unknown field of the real message. */
+/** Encodes an operation ID as an unknown field of the real message. */
 export function writeId(id: number): Uint8Array {
   return Uint8Array.of(
     0xfa,

@@ -1,4 +1,4 @@
-/** Members that share one store of keys, and tell what has changed: for gets, and for what is kept of them. */
+/** Members that share one key-value store, and serve gets and cache validations. */
 import { Status, decodeUtf8, encodeUtf8, keyHash } from '@conclave/base';
 import {
   ChangesService,
@@ -17,7 +17,7 @@ interface Stored {
   readonly modRevision: number;
 }
 
-/** An answer that is read and has not left its member. */
+/** A response that has been computed but not sent. */
 export interface HeldAnswer {
   readonly isQuestion: boolean;
   leave(): void;
@@ -34,13 +34,13 @@ export class StoreModel implements MemberService {
   readonly readableKeys = new Map<string, string[]>();
   readersChecked = 0;
   permissionsSent = 0;
-  /** Changes up to this revision are not known any more. */
+  /** Changes up to this revision can no longer be listed. */
   floor = 1;
   keys = new Map<string, Stored>();
   changes: { key: string; revision: number }[] = [];
   gets = 0;
   questions = 0;
-  /** Null: answers leave at once. */
+  /** If this is null, responses are sent immediately. */
   held: HeldAnswer[] | null = null;
 
   put(key: string, value: string): void {
@@ -49,7 +49,7 @@ export class StoreModel implements MemberService {
     this.changes.push({ key, revision: this.revision });
   }
 
-  /** Answers that were held leave, in this order. */
+  /** Sends held responses in the given order. */
   release(...answers: (HeldAnswer | undefined)[]): void {
     for (const answer of answers) answer?.leave();
   }

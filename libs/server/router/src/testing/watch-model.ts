@@ -1,6 +1,6 @@
 /**
- * Model members that serve watches by etcd's rules, from one history that each member has up to its
- * own revision. Batches, fragments and the moment of each response are drawn from the seed.
+ * Members that serve watches as etcd does. They share one history, of which each has applied a
+ * prefix. Batching, fragments and timing are random.
  */
 import { Status, assert } from '@conclave/base';
 import {
@@ -25,21 +25,21 @@ interface ServedWatcher {
   next: number;
 }
 
-/** Events of a revision are `revision * 1000 + 0, 1, ...`; that number is the event's key. */
+/** The key of an event is its index within its revision. */
 export class WatchModel implements MemberService {
-  /** Number of events of each revision; index is the revision, the first is 2. */
+  /** The number of events in each revision. The first revision with events is 2. */
   readonly history: number[] = [0, 0];
-  /** How far each member has applied. */
+  /** The applied revision of each lagging member. */
   readonly applied = new Map<bigint, number>();
   compacted = 0;
-  /** No progress is told below the revision that a watcher begins with, as by etcd. */
+  /** As in etcd, progress is not reported below the start revision of a watcher. */
   isStrict = false;
-  /** Why nobody may watch; '': all may. */
+  /** If this is not empty, every create request is rejected with this reason. */
   refusal = '';
   readonly streams = new Set<ServedStream>();
-  /** Watches at all members. */
+  /** The number of watchers on all members. */
   watchers = 0;
-  /** Bytes of the largest response that a member has sent. */
+  /** The size of the largest response that a member has sent. */
   responseBytesMax = 0;
   readonly #clock: SeededClock;
 
@@ -68,12 +68,14 @@ export class WatchModel implements MemberService {
     }
   }
 
-  /** Ends all watches, for `refusal`. */
+  /** Cancels all watchers with the reason in `rejection`. */
   revoke(): void {
     for (const stream of this.streams) stream.revoke();
   }
 
-  /** How far a member is; a linearizable read waits until it is where the history ends. */
+  /**
+   * Responds with the member's revision. A lagging member does not respond to a linearizable read.
+   */
   #read(member: FakeMember, call: MemberCall, bytes: Uint8Array): void {
     if (call.method !== RANGE) return call.end(Status.OK, '');
     const revision = this.appliedAt(member);
@@ -99,7 +101,7 @@ class ServedStream {
     this.#model = model;
     this.#member = member;
     this.#call = call;
-    // It may have been cut before it came.
+    // The link may have been cut before the call arrived.
     this.#closed = !call.isOpen;
     call.onMessage = (bytes) => this.#request(WatchRequest.decode(bytes));
     call.onCancel = () => {
@@ -214,7 +216,8 @@ class ServedStream {
       if (isTold && this.#clock.random.chance(0.3)) this.#send({ watchId: watcher.id }, now);
       return;
     }
-    // A batch of history carries the store's revision, a live one that of its events.
+    // A batch of past events has the store's revision in its header. A live batch has that of its
+    // events.
     const revision = hi === now ? now : this.#clock.random.chance(0.5) ? now : hi;
     const piece = watcher.create.fragment ? this.#clock.between(1, 3) : events.length;
     for (let at = 0; at < events.length; at += piece) {
@@ -237,24 +240,24 @@ function isWanted(event: number, { filters = [] }: Wish): boolean {
   return !filters.some((filter) => Number(filter) === unwanted);
 }
 
-/** What a watcher (-1: each of the stream) was told: it has all up to `revision`. */
+/** A progress notification for one watcher, or for the entire stream if `id` is -1. */
 export interface ProgressReport {
   readonly id: number;
   readonly revision: number;
-  /** What each had seen by then. */
+  /** The number of events that each watcher had received at that time. */
   readonly seen: ReadonlyMap<number, number>;
 }
 
-/** A client that puts responses together as etcd's Go client does, and checks what it sees. */
+/** A client that reassembles fragments as etcd's Go client does, and validates the responses. */
 export class WatchObserver {
-  /** Keys seen of each watcher, as `revision.index`. */
+  /** The events of each watcher, as `revision.index`. */
   readonly seen = new Map<number, string[]>();
   readonly created: number[] = [];
   readonly canceled = new Map<number, WatchResponse>();
   readonly refused: string[] = [];
   progress: number[] = [];
   readonly reports: ProgressReport[] = [];
-  /** Events that came with a previous value, by watcher. */
+  /** The number of events with a previous value, by watcher. */
   readonly previous = new Map<number, number>();
   #current: WatchResponse | null = null;
   #isOpen = false;
@@ -262,7 +265,7 @@ export class WatchObserver {
   take(bytes: Uint8Array): void {
     const r = WatchResponse.decode(bytes);
     if (this.#isOpen) {
-      // Pieces come back to back; only a cancellation may cut a group short.
+      // Fragments are consecutive. Only a cancellation may interrupt them.
       if (r.canceled) this.#isOpen = false;
       else {
         assert(!r.created && r.watchId === this.#current?.watchId, 'pieces come back to back');
@@ -303,13 +306,13 @@ export class WatchObserver {
     }
   }
 
-  /** Highest revision of which this watcher has events. */
+  /** Returns the revision of the watcher's last event. */
   last(id: number): number {
     return Number((this.seen.get(id)?.at(-1) ?? '0').split('.')[0]);
   }
 }
 
-/** All events of `[from, to]` as an observer writes them. */
+/** Returns the events in `[from, to]`, in the format of `WatchObserver.seen`. */
 export function expected(
   model: WatchModel,
   from: number,

@@ -1,6 +1,6 @@
 /**
- * One stream at some member, and when that is lost another one at the next. What was sent on the
- * old one is for the owner to send again.
+ * A stream to any member, which is reopened on another member if it is lost. The owner must resend
+ * its requests on the new stream.
  */
 import type { EndOrigin, Metadata } from '@conclave/base';
 import { Status, type StatusCode } from '@conclave/base';
@@ -10,17 +10,17 @@ import type { LinkEntry } from '../members/member-table.js';
 import type { Timer } from '../timers.js';
 
 export interface MemberStreamOwner {
-  /** The stream takes messages: the first ones, or more of them. */
+  /** The stream has been opened or has drained, and accepts messages. */
   mayBeSent(): void;
-  /** All that was sent is lost with its stream. */
+  /** The stream was lost, with everything that was sent on it. */
   moved(): void;
   answered(bytes: Uint8Array): void;
-  /** The member has ended it, for a reason that another one would have as well. */
+  /** The member ended the stream with an error that a retry would not fix. */
   ended(code: StatusCode, message: string): void;
 }
 
 export class MemberStream implements DownstreamOwner, LinkWaiter {
-  /** The member takes no more for now. */
+  /** The member is out of flow-control credit. */
   isFull = false;
   readonly #core: RouterCore;
   readonly #method: string;
@@ -43,7 +43,7 @@ export class MemberStream implements DownstreamOwner, LinkWaiter {
     return this.#down !== null;
   }
 
-  /** Without a stream nothing happens. */
+  /** Does nothing while no stream is open. */
   send(bytes: Uint8Array): void {
     if (this.#down !== null && !this.#down.send(bytes)) this.isFull = true;
   }
@@ -56,7 +56,7 @@ export class MemberStream implements DownstreamOwner, LinkWaiter {
     this.#down?.resumeInput();
   }
 
-  /** Opens it, now or as soon as there is a member. */
+  /** Opens the stream as soon as a member is available. */
   retry(): void {
     if (this.#isClosed || this.#down !== null || this.#delay.bucket >= 0) return;
     const entry = this.#core.table.pick('any', this.#lastLink, this.#core.now());
@@ -76,7 +76,7 @@ export class MemberStream implements DownstreamOwner, LinkWaiter {
     if (down.open(this.#method, this.#metadata)) this.#owner.mayBeSent();
   }
 
-  /** Leaves the stream for a new one. */
+  /** Replaces the current stream with a new one. */
   beginAnew(): void {
     this.#detach(true);
     this.#owner.moved();
@@ -98,7 +98,7 @@ export class MemberStream implements DownstreamOwner, LinkWaiter {
     this.#owner.answered(bytes);
   }
 
-  /** The store of the member that answers is at `revision`. */
+  /** Records a revision that the current member reported. */
   saw(revision: number): void {
     if (this.#down !== null) this.#core.seen.saw(this.#down.entry, revision);
   }

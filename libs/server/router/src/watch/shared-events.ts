@@ -1,41 +1,41 @@
 /**
- * What one response of a member brought for a shared watch, and how each kind of watcher sees it. The events
- * stay as the member encoded them; a view that leaves something out is cut once, by whoever needs it first.
+ * The events of one response for a shared watch. They stay encoded. Each filtered view is computed
+ * once, on first use.
  *
- * They form a list from old to new, `before` and `next`. Invariant: revisions rise along it, and none is
- * parted between two of them.
+ * The instances for one watch form a doubly linked list, oldest first. Invariant: revisions
+ * increase along the list, and no revision spans two nodes.
  */
 import { EMPTY_BYTES, assert, concatBytes } from '@conclave/base';
 import { Scanner, pushVarintField, wrapField } from '../protobuf/scanner.js';
 import { type WatchResponseHead, dropEvents, eventRevision } from './watch-messages.js';
 
-/** What a watcher does not want; a sum of these. */
+/** Bit flags for what a watcher omits. */
 export const Without = { PUTS: 1, DELETES: 2, PREVIOUS: 4 } as const;
 
 const HEADER_FIELD = 1;
 const WATCH_ID_FIELD = 2;
 const FRAGMENT_FIELD = 7;
 const EVENTS_FIELD = 11;
-/** Of an Event. */
+/** Field numbers in an Event. */
 const TYPE_FIELD = 1;
 const PREVIOUS_FIELD = 3;
 
 export class SharedEvents {
-  /** Of the first event, and of the last. */
+  /** The revisions of the first and the last event. */
   readonly first: number;
   readonly last: number;
-  /** Revision of the header. */
+  /** The revision in the header. */
   readonly revision: number;
   before: SharedEvents | null = null;
   next: SharedEvents | null = null;
-  /** No longer kept: whoever still wants it has to read it elsewhere. */
+  /** The events have been evicted. A watcher that still needs them must use its own watch. */
   isForgotten = false;
-  /** The header as it stands in a response: tag, length and bytes. */
+  /** The encoded `header` field, including its tag and length. */
   readonly header: Uint8Array;
-  /** Fields 11 as they stand in a response, by what is left out; null: nothing is left. */
+  /** The encoded `events` fields, indexed by `Omit` flags. Null means that no event remains. */
   #views: (Uint8Array | null)[];
 
-  /** `bytes`: a whole WatchResponse with events; copied. */
+  /** Copies the events of `bytes`, which is an unfragmented WatchResponse. */
   constructor(bytes: Uint8Array, head: WatchResponseHead) {
     assert(head.events > 0 && !head.fragment, 'a shared watch gets whole revisions');
     this.revision = head.revision;
@@ -56,13 +56,13 @@ export class SharedEvents {
     this.isForgotten = true;
     this.#views = [];
     if (this.next !== null) this.next.before = null;
-    // Who is left behind here must not hold all that came later.
+    // A slow client that references this node must not keep all later nodes alive.
     this.next = null;
   }
 
   /**
-   * The responses for a watcher: none, one, or with `fragmentBytesMax` several that go out back to back.
-   * `from`: events of earlier revisions are not for it.
+   * Returns the responses for one watcher, without events before the revision `from`. Several
+   * responses are fragments, which must be sent consecutively.
    */
   responses(id: number, without: number, from: number, fragmentBytesMax: number): Uint8Array[] {
     let events = this.view(without);
@@ -76,7 +76,7 @@ export class SharedEvents {
     return pieces.map((piece, i) => this.#response(id, piece, i < pieces.length - 1));
   }
 
-  /** The events without what `without` says; null: there are none. */
+  /** Returns the events filtered by the `Omit` flags, or null if none remain. */
   view(without: number): Uint8Array | null {
     assert(!this.isForgotten, 'what is forgotten is not sent');
     const known = this.#views[without];
@@ -100,7 +100,7 @@ export class SharedEvents {
   }
 }
 
-/** The fields of `bytes` that `isWanted` names, as they stand there. */
+/** Returns a copy of the fields for which `isWanted` returns true. */
 function fieldsOf(bytes: Uint8Array, isWanted: (scan: Scanner) => boolean): Uint8Array {
   const out = new Uint8Array(bytes.length);
   const scan = new Scanner(bytes);
@@ -132,7 +132,7 @@ function withoutParts(events: Uint8Array, without: number): Uint8Array {
   return concatBytes(parts);
 }
 
-/** Pieces below `bytesMax`, each with one event at least. */
+/** Splits events into fragments below `bytesMax`. Each fragment has at least one event. */
 function cutBetweenEvents(events: Uint8Array, bytesMax: number): Uint8Array[] {
   const pieces: Uint8Array[] = [];
   const scan = new Scanner(events);

@@ -1,9 +1,10 @@
 /**
- * The part of one client's stream that is fed by shared watches. The stream itself (`WatchCall`) creates
- * each watcher at a member; once it is up to date, and somebody else watches the same range, it comes here.
- * It goes back when the shared watch ends, or has forgotten what the client did not take in time.
+ * The watchers of one client stream that receive their events from shared watches. `WatchCall`
+ * first creates each watcher on a member. Once the watcher is up to date and another watcher has
+ * the same range, it moves here. It moves back if the shared watch ends, or evicts events that the
+ * client has not received.
  *
- * Invariant: a watcher here is with one `Listeners`; `size` counts them.
+ * Invariant: each of these watchers is in exactly one `Subscription`, and `size` counts them.
  */
 import { ALIKE_BYTES_MAX, type ManyResponses, WatchCreateRequest } from '@conclave/wire';
 import { type SharedEvents, Without } from './shared-events.js';
@@ -12,27 +13,29 @@ import { Listeners, type SharedWatch } from './shared-watch.js';
 import { type WatchResponseHead, progressResponse } from './watch-messages.js';
 import type { Watcher } from './watcher.js';
 
-/** Of `filters` in a create. */
+/** Values of `WatchCreateRequest.filters`. */
 const FILTER_NO_PUT = 0;
 const FILTER_NO_DELETE = 1;
 
 /** The client's stream. */
 export interface SharedSideOwner extends ManyResponses {
-  /** The client takes more, and has no half of a response that others must not part. */
+  /** The client has flow-control credit and is not in the middle of a fragmented response. */
   readonly isOpenForShared: boolean;
   sendShared(response: Uint8Array): void;
-  /** The member has ended the watch of `watcher`, in these words for another one. */
+  /** Cancels `watcher` with the member's cancel response for the shared watch. */
   endShared(watcher: Watcher, lastWord: Uint8Array): void;
-  /** Some watchers are not fed from here any more, and need watches of their own. */
+  /** Some watchers have left their shared watch and need their own again. */
   takeBack(): void;
-  /** An answer to `askProgress`: all that is fed from here is up to date. */
+  /**
+   * Receives the response to `requestProgress`. All shared watchers of the stream are up to date.
+   */
   sharedProgress(bytes: Uint8Array, head: WatchResponseHead): void;
 }
 
 export class SharedSide {
-  /** Watchers fed from here. */
+  /** The number of watchers that receive shared events. */
   size = 0;
-  /** It has its turn coming. Owned by `WatchShares`. */
+  /** Set by `WatchSharing` while this subscriber is in its queue. */
   isQueued = false;
   readonly #owner: SharedSideOwner;
   readonly #stream: SharedStream;
@@ -43,7 +46,10 @@ export class SharedSide {
     this.#stream = stream;
   }
 
-  /** Feeds `watcher` from now on, if that saves a watch or `must` be: its own one is to be cancelled then. */
+  /**
+   * Moves `watcher` to a shared watch if that saves a watch or `force` is set. If this returns
+   * true, the caller must cancel the watcher's own watch.
+   */
   take(watcher: Watcher, must: boolean): boolean {
     const before = watcher.watch;
     if (before?.isAlone === true || before?.isPastFor(watcher) === true) this.forget(watcher);
@@ -51,7 +57,7 @@ export class SharedSide {
     if (watch.isOver || (watch.interested < 2 && !must) || !this.#owner.isOpenForShared)
       return false;
     if (watch.id === 0) this.#stream.begin(watch, watcher);
-    // There may be no member to begin it at.
+    // Starting it fails immediately if no member is available.
     if (watch.isOver) return false;
     let listeners = this.#listeners.get(watch);
     if (listeners === undefined) {
@@ -71,7 +77,10 @@ export class SharedSide {
     return true;
   }
 
-  /** What it asks for beside its range is cut here. */
+  /**
+   * Finds the shared watch for the watcher's range, and records the options that the gateway
+   * applies itself.
+   */
   #interest(watcher: Watcher): SharedWatch {
     const create = WatchCreateRequest.decode(watcher.create);
     const watch = this.#stream.watchOf(create);
@@ -86,7 +95,7 @@ export class SharedSide {
     return watch;
   }
 
-  /** The watcher is over: cancelled, refused or ended. */
+  /** Removes a watcher that was cancelled, rejected or ended. */
   forget(watcher: Watcher): void {
     this.#leave(watcher);
     const { watch } = watcher;
@@ -111,14 +120,14 @@ export class SharedSide {
     listeners.watch.listeners.delete(listeners);
   }
 
-  /** The client takes more: sends what came meanwhile. */
+  /** Sends the events that arrived while the client was blocked. */
   resume(): void {
     if (this.size === 0) return;
     this.#stream.shares.queue(this);
     this.#stream.shares.work();
   }
 
-  /** The client would take something that is there. */
+  /** True if events are pending and the client can receive them. */
   get hasMore(): boolean {
     return this.#owner.isOpenForShared && !this.isUpToDate;
   }
@@ -130,7 +139,7 @@ export class SharedSide {
     return true;
   }
 
-  /** Sends what is there, to about `most` watchers; answers how many there were. */
+  /** Sends pending events to about `most` watchers, and returns the number served. */
   pump(most: number): number {
     if (!this.#owner.isOpenForShared) return 0;
     let left = most;
@@ -180,7 +189,10 @@ export class SharedSide {
     return left;
   }
 
-  /** The way of nearly all: the response differs from that of others in its id alone. False: it does not. */
+  /**
+   * The fast path, for a response that differs from those of other watchers only in its ID. Returns
+   * false if it does not apply.
+   */
   #sendAlike(events: SharedEvents, watcher: Watcher): boolean {
     const view = events.view(watcher.without);
     if (view === null || watcher.next > events.first) return false;
@@ -204,7 +216,9 @@ export class SharedSide {
     }
   }
 
-  /** Whoever wanted it hears that `watch` has had nothing for a while. */
+  /**
+   * Forwards a progress notification of `watch` to the watchers that requested such notifications.
+   */
   notify(watch: SharedWatch, bytes: Uint8Array, head: WatchResponseHead): void {
     const listeners = this.#listeners.get(watch);
     if (listeners === undefined || listeners.at !== null || !this.#owner.isOpenForShared) return;
@@ -215,7 +229,7 @@ export class SharedSide {
     }
   }
 
-  /** Has the member say how far it is; `sharedProgress` comes with the answer, if there is one. */
+  /** Requests progress from the member. A response, if any, is passed to `sharedProgress`. */
   askProgress(): void {
     this.#stream.askProgress(this);
   }
@@ -226,7 +240,7 @@ export class SharedSide {
     if (this.isUpToDate) this.#owner.sharedProgress(bytes, head);
   }
 
-  /** The client's stream is over. */
+  /** Called when the client's stream ends. */
   close(watchers: Iterable<Watcher>): void {
     for (const watcher of watchers) this.forget(watcher);
     this.#stream.stopAsking(this);

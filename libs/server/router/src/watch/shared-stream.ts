@@ -1,9 +1,9 @@
 /**
- * One stream of watches at a member for all clients who come with the same credentials: who may
- * watch what is the member's to say, and one user's yes is not another's. Below is a `WatchCall`
- * like that of any client, so a lost member, compactions and progress are its business.
+ * One watch stream to a member for all clients with the same credentials. Credentials are not
+ * mixed, because the member checks permissions per user. The stream is a `WatchCall` like that of
+ * any client, which handles failover, compaction and progress.
  *
- * Open while it has a shared watch.
+ * The stream is open while it has a shared watch.
  */
 import {
   type RequestHeaders,
@@ -28,24 +28,24 @@ import {
 import type { WatchShares } from './watch-shares.js';
 import type { Watcher } from './watcher.js';
 
-/** What a response has besides header and events: the watcher's id, and that it is a fragment. */
+/** The maximum size of the `watch_id` and `fragment` fields of a response. */
 const OWN_BYTES_MAX = 13;
 
 export class SharedStream implements ServerCall {
   readonly headers: RequestHeaders;
   readonly shares: WatchShares;
-  /** Made of the credentials. */
+  /** Derived from the credentials. */
   readonly name: string;
-  /** By range and what else a member must know; those that somebody is interested in. */
+  /** The shared watches that have interested watchers, by range and options. */
   readonly #named = new Map<string, SharedWatch>();
   readonly #running = new Map<number, SharedWatch>();
-  /** Those that wait for an answer about progress. */
+  /** The subscribers that are waiting for a progress response. */
   readonly #asking = new Set<SharedSide>();
   #call: ServerCallEvents | null = null;
   #nextId = 1;
-  /** Ids of creates that are not answered. */
+  /** The IDs of the create requests that have no response yet. */
   readonly #creating = new Set<number>();
-  /** Clients' streams that may come here. Owned by `WatchShares`. */
+  /** The number of client streams with these credentials. Set by `WatchSharing`. */
   users = 0;
 
   constructor(shares: WatchShares, name: string, metadata: Metadata) {
@@ -59,9 +59,12 @@ export class SharedStream implements ServerCall {
     return this.shares.options.fragmentBytesMax - OWN_BYTES_MAX;
   }
 
-  // ---- for the clients' streams
+  // ---- Called by client streams
 
-  /** The watch that can feed a watcher created so: one with previous values can feed all. */
+  /**
+   * Returns the shared watch for a create request. A watch with previous values can serve any
+   * watcher.
+   */
   watchOf(create: WatchCreateRequest): SharedWatch {
     const name = nameOf(create);
     const full = this.#named.get(`full ${name}`);
@@ -74,10 +77,11 @@ export class SharedStream implements ServerCall {
     return watch;
   }
 
-  /** Asks a member for it, from where `first` is. */
+  /** Creates the watch on a member, starting at the position of `first`. */
   begin(watch: SharedWatch, first: Watcher): void {
     const id = this.#nextId++;
-    // Members tell no progress below the begin of a watch: one that is up to date must have begun.
+    // Members report no progress below the start revision, so the watch must start at an existing
+    // revision.
     const start = Math.max(1, first.next - 1);
     watch.begin(id, start);
     this.#running.set(id, watch);
@@ -94,7 +98,7 @@ export class SharedStream implements ServerCall {
     this.#call.message(createRequest(WatchCreateRequest.encode(create), id, start));
   }
 
-  /** Nobody is interested any more. */
+  /** Cancels a watch that no watcher needs any more. */
   leave(watch: SharedWatch): void {
     if (this.#named.get(watch.name) === watch) this.#named.delete(watch.name);
     if (this.#running.delete(watch.id)) this.#call?.message(cancelRequest(watch.id));
@@ -114,12 +118,12 @@ export class SharedStream implements ServerCall {
     this.#asking.delete(side);
   }
 
-  /** What came has been handed on: more may come. */
+  /** Resumes input from the member after the pending events were delivered. */
   resume(): void {
     this.#call?.drained();
   }
 
-  // ---- for the stream at the member
+  // ---- Called by the stream to the member
 
   send(bytes: Uint8Array): boolean {
     const head = readWatchResponse(bytes);
@@ -130,14 +134,15 @@ export class SharedStream implements ServerCall {
       const watch = this.#running.get(head.watchId);
       if (watch !== undefined) watch.isCreated = true;
     } else if (head.canceled) {
-      // A compaction concerns those alone who are as far behind.
+      // A compaction only affects the watchers that are that far behind, so its response is not
+      // forwarded.
       this.#over(head.watchId, head.compactRevision > 0 ? null : bytes);
     } else if (head.events > 0) this.#events(bytes, head);
     else this.#progress(bytes, head);
     return !this.shares.holds(this);
   }
 
-  /** It does not say which: none that waits for an answer is relied on. */
+  /** A rejection does not identify its watch, so every unconfirmed watch is abandoned. */
   #refused(): void {
     const ids = [...this.#creating];
     this.#creating.clear();
@@ -176,22 +181,24 @@ export class SharedStream implements ServerCall {
     this.shares.work();
   }
 
-  /** There is no member, or another store; the clients' own streams will find out as well. */
+  /**
+   * No member is reachable, or the store was replaced. The client streams detect that themselves.
+   */
   end(): void {
     this.#call = null;
     this.#creating.clear();
     for (const id of [...this.#running.keys()]) this.#over(id);
   }
 
-  /** A stream takes any number of creates. */
+  /** This stream applies no backpressure to create requests. */
   pauseInput(): void {}
 
   resumeInput(): void {}
 }
 
-/** Callers who want the same of a member have the same name for it. */
+/** Returns the same name for all requests that one watch on a member can serve. */
 function nameOf({ key, rangeEnd, filters, progressNotify }: WatchCreateRequest): string {
   const range = `${key.length}:${toByteString(key)}${toByteString(rangeEnd)}`;
-  // Whether a watcher has had nothing for a while depends on what it leaves out.
+  // Whether a watcher is idle, and thus gets progress notifications, depends on its filters.
   return progressNotify ? `${[...filters].sort().join()}!${range}` : range;
 }

@@ -1,44 +1,50 @@
 /**
- * One range watched once for many clients. What comes is kept for a while (`WatchShares` says how long), so a
- * client that is busy goes on where it was, and a watcher that comes may be a few events behind.
+ * One watch on a member that serves many watchers. `WatchSharing` retains recent events, so a slow
+ * client can catch up and a new watcher can join from slightly behind.
  *
- *     SharedWatch --- kept: SharedEvents <-> SharedEvents <-> SharedEvents
- *       `- Listeners (one for each client's stream) --- at ---^
+ *     SharedWatch --- retained: SharedEvents <-> SharedEvents <-> SharedEvents
+ *       `- Subscription (one per client stream) --- at ---^
  *            `- Watcher, Watcher ...
  *
- * Invariants: all that happened in the range behind `floor` is kept or still to come; a watcher among the
- * listeners has every event below its `next`, and gets every other one.
+ * Invariants: every event after `floor` is retained or has not arrived yet. A subscribed watcher
+ * has received every event below its `next`, and will receive all others.
  */
 import { assert } from '@conclave/base';
 import type { SharedEvents } from './shared-events.js';
 import type { SharedSide } from './shared-side.js';
 import type { Watcher } from './watcher.js';
 
-/** What a watcher that joins may be behind the others: it is sent at once. */
+/** A joining watcher may be this far behind. The missed events are sent to it immediately. */
 const BEHIND_BYTES_MAX = 256 * 1024;
 
 export class SharedWatch {
-  /** Watchers that it feeds. */
+  /** The number of subscribed watchers. */
   size = 0;
-  /** Watchers that want this range, whether this feeds them or not. */
+  /** The number of watchers with this range, whether or not they are subscribed. */
   interested = 0;
-  /** The same with previous values, which can feed all; null: nobody wants them. */
+  /** The watch of the same range with previous values, which can serve any watcher, or null. */
   full: SharedWatch | null = null;
-  /** Its id on the stream at the member; 0: not asked for. */
+  /** The watch ID on the member, or 0 before the watch is started. */
   id = 0;
-  /** Ended by the member: its watchers go back to watches of their own, unless `lastWord` is for all. */
+  /**
+   * The member ended the watch. Its watchers return to their own watches, unless `cancelResponse`
+   * is set.
+   */
   isOver = false;
-  /** The member would not have it. */
+  /** The member rejected the create request. */
   isRefused = false;
-  /** Why callers with these credentials may not watch this range any more, as the member said it. */
+  /**
+   * The member's response if it cancelled the watch for a reason that applies to all watchers, such
+   * as a revoked permission.
+   */
   lastWord: Uint8Array | null = null;
-  /** A member has it: what that one tells of progress includes this. */
+  /** The member has confirmed the watch, so its progress responses cover it. */
   isCreated = false;
   floor = 0;
   newest: SharedEvents | null = null;
   readonly listeners = new Set<Listeners>();
   readonly name: string;
-  /** Its events come with previous values. */
+  /** The events include previous values. */
   readonly hasPrevious: boolean;
 
   constructor(name: string, hasPrevious: boolean) {
@@ -46,17 +52,20 @@ export class SharedWatch {
     this.hasPrevious = hasPrevious;
   }
 
-  /** Feeds nobody, while another one could. */
+  /** True if the watch was never started and the one with previous values can replace it. */
   get isAlone(): boolean {
     return this.id === 0 && this.full !== null && !this.full.isOver;
   }
 
-  /** Over for `watcher`, which may be fed by a new one: it is further than where this one began. */
+  /**
+   * Reports whether the watch has ended and `watcher` has advanced far enough that a new shared
+   * watch could succeed.
+   */
   isPastFor({ next }: Watcher): boolean {
     return this.isOver && !this.isRefused && next > this.floor + 2;
   }
 
-  /** `start`: the first revision that it gets. */
+  /** `start` is the first revision that the watch receives. */
   begin(id: number, start: number): void {
     assert(this.id === 0 && !this.isOver, 'a shared watch begins once');
     this.id = id;
@@ -80,13 +89,13 @@ export class SharedWatch {
   }
 }
 
-/** The watchers of one client's stream that a shared watch feeds. */
+/** The watchers of one client stream that receive events from one shared watch. */
 export class Listeners {
   readonly watch: SharedWatch;
   readonly side: SharedSide;
-  /** What they get next; null: they have all there is. */
+  /** The next events to deliver, or null if the watchers are up to date. */
   at: SharedEvents | null = null;
-  /** Of `at`, the first `served` have theirs. */
+  /** The number of watchers that have already received `at`. */
   served = 0;
   readonly watchers: Watcher[] = [];
 
@@ -96,8 +105,8 @@ export class Listeners {
   }
 
   /**
-   * What a watcher has to get before it is one of these, from old to new; null: it is too far behind, or
-   * so far that it must wait.
+   * Returns the events that a watcher needs before it can join, oldest first, or null if it is too
+   * far behind.
    */
   missedBy({ next }: Watcher): SharedEvents[] | null {
     if (next <= this.watch.floor) return null;
@@ -113,7 +122,10 @@ export class Listeners {
     return missed.reverse();
   }
 
-  /** None lacks anything from before `at`: for them a compaction of that is no loss. */
+  /**
+   * Advances the watchers to just before `at`, so that a compaction of the idle revisions does not
+   * cancel them.
+   */
   passQuietTime(): void {
     if (this.at === null) return;
     for (const watcher of this.watchers) watcher.delivered(this.at.first - 1);

@@ -52,7 +52,7 @@ function cutServing(cluster: FakeCluster): FakeMember {
   return member as FakeMember;
 }
 
-test('a watcher goes on at another member without gap, repetition or second created', () => {
+test('resumes a watcher on another member without gaps, duplicates or a second created response', () => {
   const { clock, model, cluster, client, observer } = stage();
   create(client);
   clock.run(100);
@@ -65,7 +65,7 @@ test('a watcher goes on at another member without gap, repetition or second crea
   expect(observer.seen.get(0)).toEqual(expected(model, 2));
 });
 
-test('a watcher from now on that saw nothing yet misses nothing over a move', () => {
+test('resumes a watcher without a start revision that has received no events yet', () => {
   const { clock, model, cluster, client, observer } = stage();
   model.commit(1);
   create(client);
@@ -82,7 +82,7 @@ test.each([
   [true, false],
   [false, true],
 ])(
-  'from now on is not before what clients have seen, at a member that lags (fragments: %s, it skips: %s)',
+  'starts a watcher after the revision floor on a lagging member (fragments: %s, compaction: %s)',
   (fragment, skips) => {
     const { clock, model, cluster, client, observer } = stage(1, 2);
     create(client);
@@ -103,7 +103,8 @@ test.each([
     create(second, { fragment });
     clock.run(100);
     expect([later.created, heads]).toEqual([[0], [5]]);
-    // By a snapshot in which all is compacted that the client has no need of.
+    // The member catches up from a snapshot in which the revisions that the client does not need
+    // are compacted.
     if (skips) model.compacted = 4;
     model.applied.clear();
     model.commit(3);
@@ -113,7 +114,7 @@ test.each([
   },
 );
 
-test('ids are etcd’s and stay: a counter from 0 that skips ids in use', () => {
+test('assigns IDs as etcd does, and preserves them across a failover', () => {
   const { clock, cluster, client, observer } = stage();
   create(client, { watchId: 1 });
   create(client);
@@ -132,7 +133,7 @@ test('ids are etcd’s and stay: a counter from 0 that skips ids in use', () => 
   expect(observer.refused).toEqual(['mvcc: duplicate watch ID provided on the WatchStream']);
 });
 
-test('a create the member refuses uses up no id', () => {
+test('does not consume an ID for a rejected create request', () => {
   const { clock, client, observer } = stage();
   create(client, { key: Uint8Array.of(0xff) });
   clock.run(50);
@@ -142,7 +143,7 @@ test('a create the member refuses uses up no id', () => {
   expect(observer.created).toEqual([0]);
 });
 
-test('a cancel that the lost member did not answer is answered all the same', () => {
+test('responds to a cancel request that was lost with its member', () => {
   const { clock, model, cluster, client, observer } = stage();
   create(client);
   create(client);
@@ -157,7 +158,7 @@ test('a cancel that the lost member did not answer is answered all the same', ()
   expect(observer.seen.get(0)).toEqual(['2.0']);
 });
 
-test('a resume below the compacted revision is passed on as compacted, once', () => {
+test('reports a compaction once if a watcher resumes below the compacted revision', () => {
   const { clock, model, cluster, client, observer } = stage();
   create(client);
   clock.run(100);
@@ -179,7 +180,7 @@ test('a resume below the compacted revision is passed on as compacted, once', ()
   expect(client.end).toBeNull();
 });
 
-test('a stream whose token has ended since may come again, rather than lose its watchers', () => {
+test('ends the stream instead of cancelling watchers if the token has expired at a failover', () => {
   const { clock, model, cluster, client, observer } = stage();
   create(client);
   clock.run(100);
@@ -189,7 +190,7 @@ test('a stream whose token has ended since may come again, rather than lose its 
   expect([client.end?.code, observer.canceled.size]).toEqual([Status.UNAVAILABLE, 0]);
 });
 
-test('progress speaks only when all watchers are created again, and never falls', () => {
+test('reports progress only after all watchers have resumed, and never a lower revision', () => {
   const { clock, model, cluster, client, observer } = stage();
   for (let i = 0; i < 10; i++) model.commit(1);
   create(client);
@@ -198,7 +199,7 @@ test('progress speaks only when all watchers are created again, and never falls'
   progress(client);
   clock.run(100);
   expect(observer.progress).toEqual([11]);
-  // The others lag: they may not answer before they caught up.
+  // The other members lag, and must catch up before progress is reported.
   const [a, b, c] = cluster.members as [FakeMember, FakeMember, FakeMember];
   for (const m of [a, b, c]) model.applied.set(m.id, 4);
   cutServing(cluster);
@@ -211,7 +212,7 @@ test('progress speaks only when all watchers are created again, and never falls'
   expect(observer.seen.get(1)).toEqual(expected(model, 2));
 });
 
-test('an idle watcher resumes where the stream was, not where its last event was', () => {
+test('resumes an idle watcher at the revision of the stream, not of its last event', () => {
   const { clock, model, cluster, client, observer } = stage();
   create(client);
   clock.run(100);
@@ -227,7 +228,7 @@ test('an idle watcher resumes where the stream was, not where its last event was
   expect(observer.seen.get(0)).toEqual(['12.0', '12.1']);
 });
 
-test('a stream without any member ends after the time for orphans', () => {
+test('ends a stream if no member is reachable for orphanMs', () => {
   const { clock, cluster, client } = stage();
   create(client);
   clock.run(100);
@@ -239,7 +240,7 @@ test('a stream without any member ends after the time for orphans', () => {
   expect(cluster.router.openCalls).toBe(0);
 });
 
-test('a stream leaves a member that lost its quorum, in under 2 s', () => {
+test('moves a stream within 2 s from a member that lost its quorum', () => {
   const { clock, model, cluster, client, observer } = stage();
   create(client);
   clock.run(100);
@@ -266,14 +267,14 @@ test.each([
     Uint8Array.of(0x0a, 2, 0x08, 5),
     'proto: wrong wireType = 0 for field Key',
   ],
-])('a malformed request (%s) ends the stream in the words of etcd', (_what, bytes, why) => {
+])("ends the stream with etcd's error for a malformed request (%s)", (_what, bytes, why) => {
   const { client } = stage();
   client.events.message(bytes);
   expect(client.end?.code).toBe(Status.INTERNAL);
   expect(client.end?.text).toBe(`grpc: failed to unmarshal the received message: ${why}`);
 });
 
-test('a create with a group of an unknown field is created', () => {
+test('accepts a create request with an unknown group field', () => {
   const { clock, client, observer } = stage();
   const body = [0x0a, 1, 0x61, 0xbb, 0x06, 0x08, 1, 0xbc, 0x06];
   client.events.message(Uint8Array.of(0x0a, body.length, ...body));
@@ -282,7 +283,7 @@ test('a create with a group of an unknown field is created', () => {
   expect(observer.seen.has(0)).toBe(true);
 });
 
-test('5,000 watchers on one stream survive a move', () => {
+test('resumes 5,000 watchers on one stream', () => {
   const { clock, model, cluster, client, observer } = stage(1, 2);
   for (const m of cluster.members) m.delayMaxMs = 1;
   for (let i = 0; i < 5_000; i++) create(client);
@@ -295,7 +296,10 @@ test('5,000 watchers on one stream survive a move', () => {
   expect([...observer.seen.values()].every((s) => s.join() === '2.0')).toBe(true);
 });
 
-/** Cuts at arbitrary moments, also inside fragmented responses; lagging members; many watchers. */
+/**
+ * Runs several watchers on lagging members, and cuts links at random times, including between
+ * fragments.
+ */
 function reliableWatch(seed: number): void {
   const { clock, model, cluster, client, observer } = stage(seed);
   const { random } = clock;
@@ -322,17 +326,17 @@ function reliableWatch(seed: number): void {
   expect(client.end).toBeNull();
   for (const [id, start] of starts) {
     const seen = observer.seen.get(id) as string[];
-    // From now on: the client learns from its first event when "now" was.
+    // Without a start revision, the first event determines where the watcher started.
     const from = start > 0 ? start : Number((seen[0] ?? `${model.revision + 1}`).split('.')[0]);
     expect({ id, seen }).toEqual({ id, seen: expected(model, from) });
   }
   expect(observer.created).toEqual([...starts.keys()]);
-  // Members send what clients can take; what is made of it here is no larger.
+  // The router must not produce a larger response than any that a member sent.
   const largest = Math.max(0, ...client.messages.map((message) => message.length));
   expect(largest).toBeLessThanOrEqual(model.responseBytesMax);
 }
 
-test('every watcher sees each event once and in order, wherever links break', () => {
+test('delivers each event once and in order under random link failures', () => {
   const given = process.env['SEED'];
   const first = seedOf(process.env);
   for (let seed = first; seed < first + (given === undefined ? 60 : 1); seed++) {

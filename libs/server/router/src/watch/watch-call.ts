@@ -1,19 +1,18 @@
 /**
- * A Watch stream that outlives its members: the client has one stream, the router serves it by one
- * stream at some member, and when that is lost creates each watcher again at another, with the same
- * id, behind the last revision the client has.
+ * A Watch stream that survives the loss of a member. The client has one stream, which the router
+ * serves through a stream to some member. If that stream is lost, each watcher is created again on
+ * another member, with the same ID, after the last revision that the client received.
  *
- * - Ids are chosen here, by etcd's rule (a counter from 0 that skips ids in use), and sent
- *   explicitly, so they mean the same at every member. Only 0 cannot be sent explicitly: it is the
- *   first id that the member's own counter gives, and nothing else ever asks that counter.
- * - A second `created` is hidden; a second creation that fails becomes a cancellation.
- * - The pieces of a fragmented response must reach the client back to back: a half-delivered one is
- *   finished before any other watcher is created again.
- * - A progress answer speaks for all watchers, so it is asked only when all are created again, and
- *   one below a revision already told is dropped and asked again.
+ * - The router assigns IDs by etcd's rule, a counter from 0 that skips IDs in use, and sends them
+ *   explicitly. ID 0 cannot be sent explicitly. It is the first ID from the member's own counter,
+ *   which nothing else uses.
+ * - The `created` response of a resumed watcher is dropped. If the creation fails, the client
+ *   receives a cancellation.
+ * - Fragments must be consecutive, so a partly delivered response is completed before any other
+ *   watcher is resumed.
+ * - A progress response covers all watchers, so it is only requested once all have been resumed.
  *
- * Invariants: `#creating` holds the creates sent downstream whose `created` is missing, in order;
- * `#queue` those still to be sent, in order; a watcher that lives is in `#watchers`.
+ * Invariant: every live watcher is in `#watchers`.
  */
 import {
   Fifo,
@@ -62,23 +61,23 @@ export class WatchCall
   #createBytes = 0;
   #nextId = 0;
   readonly #member: MemberStream;
-  /** The client was asked to wait. */
+  /** The client's input is paused. */
   #paused = false;
-  /** The watcher whose fragmented response the client has half of. */
+  /** The watcher whose fragmented response is partly delivered. */
   #group: Watcher | null = null;
-  /** Watchers to be created again before progress may be asked for. */
+  /** The number of watchers that must be resumed before progress can be requested. */
   #resuming = 0;
-  /** A ResponseHeader of this cluster, for answers of our own. */
+  /** The last ResponseHeader from a member, for responses that the router generates. */
   #header: Uint8Array = new Uint8Array(0);
   #revision = 0;
   #done = false;
-  /** The client takes no more for now. */
+  /** The client is out of flow-control credit. */
   #isFull = false;
-  /** Null: what comes here is shared already. */
+  /** Null if this is itself the stream of shared watches. */
   readonly #shared: SharedSide | null;
   readonly #progress: WatchProgress;
 
-  /** `shares`: where watches come together; null: each has its own at a member. */
+  /** If `sharing` is null, every watcher has its own watch on a member. */
   constructor(
     core: RouterCore,
     up: ServerCall,
@@ -95,12 +94,13 @@ export class WatchCall
     core.streams.add(this);
   }
 
-  // ---- the client's side
+  // ---- Requests from the client
 
   message(message: Uint8Array): void {
     if (this.#done) return;
     const bytes = readableRequest(message);
-    // At a member the end of the stream would look like trouble of that member.
+    // Do not forward a malformed request, because the member's error would look like a member
+    // failure.
     if (typeof bytes === 'string') return this.ended(Status.INTERNAL, bytes);
     const head = readWatchRequest(bytes);
     switch (head.type) {
@@ -120,7 +120,7 @@ export class WatchCall
     }
   }
 
-  /** As in etcd, the end of requests does not end the stream. */
+  /** As in etcd, the stream continues after the client's last request. */
   halfClosed(): void {}
 
   cancelled(): void {
@@ -147,9 +147,9 @@ export class WatchCall
     const id = auto ? this.#takeId() : head.watchId;
     const seen = this.#core.seen.certainRevision;
     const watcher = new Watcher(id, create, Math.max(0, head.startRevision), auto, seen);
-    // A negative start is answered by the member; nothing can be resumed from it.
+    // The member rejects a negative start revision, so it is forwarded unchanged.
     if (head.startRevision < 0) watcher.next = head.startRevision;
-    // An id in use: the member refuses it, and the watcher that has it goes on.
+    // If the ID is in use, the member rejects the request and the existing watcher continues.
     if (!this.#watchers.has(id)) this.#watchers.set(id, watcher);
     this.#createBytes += create.length;
     this.#queue.push(watcher);
@@ -165,7 +165,7 @@ export class WatchCall
   #cancel(id: number): void {
     const watcher = this.#watchers.get(id);
     if (watcher === undefined) {
-      // Perhaps one that takes over an id just freed; a member ignores an id it does not know.
+      // A pending create may be about to reuse the ID. A member ignores an unknown ID.
       this.#member.send(cancelRequest(id));
       return;
     }
@@ -174,7 +174,8 @@ export class WatchCall
       this.#member.send(cancelRequest(id));
       return;
     }
-    // Not known to the present member: one still to be created is cancelled right behind that.
+    // The current member does not have the watcher. If it is unconfirmed, the cancel follows its
+    // create request.
     if (!watcher.acknowledged) return;
     this.#answerCancel(watcher);
   }
@@ -192,12 +193,12 @@ export class WatchCall
     if (this.#group === watcher) this.#groupEnded();
   }
 
-  // ---- the stream at a member
+  // ---- Creating watchers on the member
 
-  /** Sends creates as long as the member takes them. */
+  /** Sends create requests while the member has flow-control credit. */
   mayBeSent(): void {
     if (this.#group !== null && !this.#group.sent) {
-      // Its queue entry is skipped later, for then it is sent.
+      // Its entry in the queue is skipped later, because `sent` is then set.
       this.#sendCreate(this.#group);
     }
     while (this.#member.isOpen && !this.#member.isFull && this.#queue.length > 0) {
@@ -216,7 +217,7 @@ export class WatchCall
     }
   }
 
-  /** A watcher that was acknowledged and is known no more. */
+  /** Reports whether a confirmed watcher has since been removed. */
   #isGone(watcher: Watcher): boolean {
     return watcher.acknowledged && this.#watchers.get(watcher.id) !== watcher;
   }
@@ -229,7 +230,7 @@ export class WatchCall
     if (watcher.cancelled) this.#member.send(cancelRequest(watcher.id));
   }
 
-  /** Everything that lives must be created again. */
+  /** Queues every live watcher to be created on the next member. */
   moved(): void {
     this.#core.probe.count('conclave_router_watch_resumes_total', 1);
     const unanswered = new Fifo<Watcher>();
@@ -256,7 +257,7 @@ export class WatchCall
     this.#queue.push(watcher);
   }
 
-  /** One watcher less to wait for before progress may be asked. */
+  /** Records that a watcher no longer delays progress requests. */
   #isBack(watcher: Watcher): void {
     if (!watcher.returning) return;
     watcher.returning = false;
@@ -267,7 +268,7 @@ export class WatchCall
     return this.#member.isOpen && this.#resuming === 0 && this.#queue.length === 0;
   }
 
-  // ---- the member's side
+  // ---- Responses from the member
 
   answered(bytes: Uint8Array): void {
     const head = readWatchResponse(bytes);
@@ -300,7 +301,8 @@ export class WatchCall
     this.#isBack(watcher);
     if (head.canceled) this.#refused(bytes, watcher, first);
     else if (this.#isTaken(watcher)) {
-      // The member cannot know: the watcher that has the id is fed by a shared watch.
+      // The member cannot detect the duplicate, because the watcher with that ID uses a shared
+      // watch.
       this.#member.send(cancelRequest(watcher.id));
       this.#refused(refusedCreate(this.#header, Texts.DUPLICATE_ID), watcher, first);
     } else {
@@ -317,7 +319,7 @@ export class WatchCall
     return before !== undefined && before !== watcher && before.listeners !== null;
   }
 
-  /** The id is this watcher's: one that had it before ended, or died with its member. */
+  /** Assigns the ID to this watcher. Its previous owner has ended, or was lost with its member. */
   #own(watcher: Watcher): void {
     const before = this.#watchers.get(watcher.id);
     if (before === watcher) return;
@@ -328,7 +330,7 @@ export class WatchCall
   #refused(bytes: Uint8Array, watcher: Watcher, first: boolean): void {
     if (this.#isGone(watcher)) return;
     if (!first && cancelReason(bytes) === Texts.BAD_TOKEN) {
-      // It has ended since: a client that comes again brings a new one, and goes on where it was.
+      // The token has expired. The client reconnects with a new token and resumes its watchers.
       return this.ended(Status.UNAVAILABLE, Texts.CONNECTION_LOST);
     }
     if (first && watcher.auto && this.#nextId === watcher.id + 1) this.#nextId = watcher.id;
@@ -338,11 +340,12 @@ export class WatchCall
 
   #canceled(bytes: Uint8Array, head: WatchResponseHead): void {
     const watcher = this.#watchers.get(head.watchId);
-    // Not known: its end was told to the client before, or it has another source by now.
+    // The client has already received the cancellation, or the watcher has moved to a shared watch.
     if (watcher === undefined || !this.#isFedHere(watcher)) return;
     if (watcher.cancelled) this.#forget(watcher);
     else if (head.compactRevision > 0 && head.compactRevision <= watcher.next) {
-      // The member lagged when it created it, and counts from there. The client needs nothing so old.
+      // A lagging member started the watch earlier than the client needs. No required revision was
+      // compacted.
       return this.#member.beginAnew();
     } else if (head.compactRevision === 0) this.#forget(watcher);
     else {
@@ -370,17 +373,20 @@ export class WatchCall
     this.#shared?.resume();
   }
 
-  // ---- watches shared with other clients
+  // ---- Shared watches
 
-  /** What comes for its id on this stream is for it: not of a watch that it has left, or had before. */
+  /**
+   * Reports whether responses with the watcher's ID belong to it, and not to an earlier watch with
+   * that ID.
+   */
   #isFedHere(watcher: Watcher): boolean {
     return watcher.acknowledged && watcher.listeners === null;
   }
 
-  /** One that has all there is needs no watch of its own, if others have the same, or it `must`. */
+  /** Moves a watcher to a shared watch if other watchers have the same range or `force` is set. */
   #share(watcher: Watcher, must = false): void {
     if (this.#shared === null || !watcher.isWhole || watcher.cancelled || watcher.dead) return;
-    // Whatever was done since it got something may have begun the stream anew.
+    // Delivering a response may have restarted the stream in the meantime.
     if (watcher.returning || watcher.listeners !== null) return;
     if (!this.#shared.take(watcher, must)) return;
     this.#member.send(cancelRequest(watcher.id));
@@ -404,22 +410,23 @@ export class WatchCall
   }
 
   takeBack(): void {
-    // Each id can be had once on a stream, for 0 is given by the member's own counter.
+    // ID 0 comes from the member's counter and is available only once per stream, so a new stream
+    // is needed.
     this.#member.beginAnew();
   }
 
   sharedProgress(bytes: Uint8Array, head: WatchResponseHead): void {
-    // Of another member than the one that said what the client knows.
+    // The shared stream may use a member that lags behind what this client has seen.
     if (head.revision < this.#revision || this.#hasOwn) return;
     if (this.#progress.tell(head.revision)) this.#pass(bytes);
   }
 
-  /** Has watchers that are not shared. */
+  /** True if some watchers are not shared. */
   get #hasOwn(): boolean {
     return this.#watchers.size > (this.#shared?.size ?? 0);
   }
 
-  // ---- progress
+  // ---- Progress
 
   requestProgress(): boolean {
     if (this.#shared === null || this.#hasOwn) this.#member.send(progressRequest());
@@ -435,14 +442,14 @@ export class WatchCall
     const watcher = this.#watchers.get(head.watchId);
     if (watcher !== undefined && !watcher.dead) {
       if (!this.#isFedHere(watcher)) return;
-      // A member that lags says less than the client knows: not passed on.
+      // Drop a notification from a lagging member.
       if (head.revision + 1 < watcher.next) return;
       watcher.delivered(head.revision);
       this.#pass(bytes);
       return;
     }
     if (head.watchId !== -1 || this.#resuming > 0) return;
-    // One stream alone can speak for all watchers: those of their own go where the others are.
+    // One response must cover all watchers, so the unshared ones move to the shared stream.
     const areOthersShared = this.#progress.isOwed && (this.#shared?.size ?? 0) > 0;
     for (const w of this.#watchers.values()) {
       if (w.dead || !this.#isFedHere(w)) continue;
@@ -454,7 +461,7 @@ export class WatchCall
     } else if (this.#progress.tell(head.revision)) this.#pass(bytes);
   }
 
-  // ---- the end
+  // ---- Closing
 
   abort(code: StatusCode, message: string): void {
     this.ended(code, message);

@@ -1,8 +1,8 @@
 /**
- * The heads of watch messages: what the router must know of them, and the few changes it makes. Event
- * payloads are skipped, never decoded.
+ * Reads and modifies the few fields of watch messages that the router needs. Event payloads are
+ * never decoded.
  *
- * A change appends fields behind the message: for a singular field protobuf takes the last value.
+ * A modification appends fields to the message, because the last value of a singular field wins.
  */
 import { DecodeError, WatchRequest } from '@conclave/wire';
 import { Scanner, pushVarintField, withFields, wrapField } from '../protobuf/scanner.js';
@@ -15,8 +15,8 @@ export type WatchRequestHead =
   | { readonly type: 'bad' };
 
 /**
- * A client's request as the readers of heads can take it: one that holds what they do not know (groups) is
- * written anew, without it. One that does not decode is answered with why, in etcd's words.
+ * Returns a request that the scanner can read. A request with groups is encoded again without them.
+ * For a malformed request, returns etcd's error text.
  */
 export function readableRequest(bytes: Uint8Array): Uint8Array | string {
   let request: WatchRequest;
@@ -34,7 +34,7 @@ export function readableRequest(bytes: Uint8Array): Uint8Array | string {
   return isReadable ? bytes : WatchRequest.encode(request);
 }
 
-/** Which request of the union this is; of several the last counts, as for etcd. */
+/** Determines the type of a request. As in etcd, the last member of the union wins. */
 export function readWatchRequest(bytes: Uint8Array): WatchRequestHead {
   const scan = new Scanner(bytes);
   let head: WatchRequestHead = { type: 'unknown' };
@@ -49,7 +49,10 @@ export function readWatchRequest(bytes: Uint8Array): WatchRequestHead {
   return scan.bad ? { type: 'bad' } : head;
 }
 
-/** The last value of a varint field, 0 when missing, null when the bytes are malformed. */
+/**
+ * Returns the last value of a varint field, 0 if it is missing, or null if the message is
+ * malformed.
+ */
 function varintField(bytes: Uint8Array, lo: number, hi: number, field: number): number | null {
   const scan = new Scanner(bytes, lo, hi);
   let value = 0;
@@ -59,11 +62,11 @@ function varintField(bytes: Uint8Array, lo: number, hi: number, field: number): 
 
 export interface WatchCreateHead {
   readonly startRevision: number;
-  /** 0: the server picks one. */
+  /** 0 lets the server choose the ID. */
   readonly watchId: number;
 }
 
-/** Of a WatchCreateRequest in `bytes[lo, hi)`; null when malformed. */
+/** Reads the WatchCreateRequest in `bytes[lo, hi)`. Returns null if it is malformed. */
 export function readWatchCreate(bytes: Uint8Array, lo: number, hi: number): WatchCreateHead | null {
   const scan = new Scanner(bytes, lo, hi);
   let startRevision = 0;
@@ -75,7 +78,9 @@ export function readWatchCreate(bytes: Uint8Array, lo: number, hi: number): Watc
   return scan.bad ? null : { startRevision, watchId };
 }
 
-/** A WatchRequest that creates `create` (a WatchCreateRequest) with this id and start. */
+/**
+ * Wraps the WatchCreateRequest `create` in a WatchRequest, with the given ID and start revision.
+ */
 export function createRequest(create: Uint8Array, watchId: number, start: number): Uint8Array {
   const extra: number[] = [];
   pushVarintField(extra, 3, start);
@@ -89,7 +94,7 @@ export function cancelRequest(watchId: number): Uint8Array {
   return wrapField(2, Uint8Array.from(body));
 }
 
-/** A WatchRequest that asks for progress: field 3, empty. */
+/** Returns a WatchRequest with an empty `progress_request`, which is field 3. */
 export function progressRequest(): Uint8Array {
   return Uint8Array.of(3 * 8 + 2, 0);
 }
@@ -105,11 +110,11 @@ export interface WatchResponseHead {
   readonly compactRevision: number;
   readonly fragment: boolean;
   readonly events: number;
-  /** Revision of the last event, 0 without events. */
+  /** The revision of the last event, or 0 if there are no events. */
   readonly lastRevision: number;
 }
 
-/** Null when the bytes are malformed. */
+/** Returns null if the message is malformed. */
 export function readWatchResponse(bytes: Uint8Array): WatchResponseHead | null {
   const scan = new Scanner(bytes);
   const head = {
@@ -164,7 +169,7 @@ export function readWatchResponse(bytes: Uint8Array): WatchResponseHead | null {
   return head;
 }
 
-/** `kv.mod_revision` of an Event. */
+/** Returns `kv.mod_revision` of an Event, or null if it is malformed. */
 export function eventRevision(bytes: Uint8Array, lo: number, hi: number): number | null {
   const scan = new Scanner(bytes, lo, hi);
   let revision: number | null = 0;
@@ -175,7 +180,7 @@ export function eventRevision(bytes: Uint8Array, lo: number, hi: number): number
   return scan.bad ? null : revision;
 }
 
-/** Why a watcher was refused or cancelled, as ASCII; '' if nobody says. */
+/** Returns `cancel_reason` as ASCII, or an empty string if it is missing. */
 export function cancelReason(bytes: Uint8Array): string {
   const scan = new Scanner(bytes);
   let reason = '';
@@ -185,7 +190,7 @@ export function cancelReason(bytes: Uint8Array): string {
   return reason;
 }
 
-/** How many events of `revision` the message has. */
+/** Returns the number of events at `revision`. */
 export function countEventsAt(bytes: Uint8Array, revision: number): number {
   const scan = new Scanner(bytes);
   let count = 0;
@@ -195,7 +200,9 @@ export function countEventsAt(bytes: Uint8Array, revision: number): number {
   return count;
 }
 
-/** The message without the events that `isDropped` names by their revision; asked in order. */
+/**
+ * Removes events from a response. `isDropped` is called with the revision of each event, in order.
+ */
 export function dropEvents(
   bytes: Uint8Array,
   isDropped: (revision: number | null) => boolean,
@@ -215,7 +222,7 @@ export function dropEvents(
   return { message: out.subarray(0, at), dropped };
 }
 
-/** The message with another revision in its header. */
+/** Returns the response with a different revision in its header. */
 export function withRevision(
   bytes: Uint8Array,
   { headerLo, headerHi }: WatchResponseHead,
@@ -226,12 +233,14 @@ export function withRevision(
   const header = wrapField(1, withFields(bytes, headerLo, headerHi, extra));
   const scan = new Scanner(bytes);
   const rest: number[] = [];
-  // Some clients take the last header whole instead of merging two.
+  // Some clients use only the last header instead of merging them, so the old one is removed.
   while (scan.next()) if (scan.field !== 1) rest.push(...bytes.subarray(scan.tagAt, scan.at));
   return withFields(header, 0, header.length, rest);
 }
 
-/** A failed re-creation, as the client must see it: its watcher was cancelled. */
+/**
+ * Converts a response, such as a rejection of a resumed watcher, to a cancellation of `watchId`.
+ */
 export function asCancelOf(bytes: Uint8Array, watchId: number): Uint8Array {
   const extra: number[] = [];
   pushVarintField(extra, 2, watchId);
@@ -240,7 +249,7 @@ export function asCancelOf(bytes: Uint8Array, watchId: number): Uint8Array {
   return withFields(bytes, 0, bytes.length, extra);
 }
 
-/** An answer about progress for one watcher, as another one got it. */
+/** Returns a progress notification for `watchId` with the header of `bytes`. */
 export function progressResponse(
   bytes: Uint8Array,
   { headerLo, headerHi }: WatchResponseHead,
@@ -252,7 +261,10 @@ export function progressResponse(
   return withFields(header, 0, header.length, own);
 }
 
-/** The answer to a cancel that the member can no longer give. `header`: a ResponseHeader. */
+/**
+ * Returns the response to a cancel request that no member can serve. `header` is an encoded
+ * ResponseHeader.
+ */
 export function cancelResponse(header: Uint8Array, revision: number, watchId: number): Uint8Array {
   const withRevision: number[] = [];
   pushVarintField(withRevision, 3, revision);
@@ -260,7 +272,9 @@ export function cancelResponse(header: Uint8Array, revision: number, watchId: nu
   return asCancelOf(message, watchId);
 }
 
-/** A create that the router refuses itself: `created` and `canceled` at once, id -1. */
+/**
+ * Returns the router's own rejection of a create request: `created` and `canceled`, with the ID -1.
+ */
 export function refusedCreate(header: Uint8Array, reason: string): Uint8Array {
   const fields: number[] = [];
   pushVarintField(fields, 2, -1);

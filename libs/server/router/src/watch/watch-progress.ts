@@ -1,22 +1,28 @@
 /**
- * What a client wants to know of its watchers' progress: how many answers it is owed, and the highest
- * revision it was told, below which no answer goes.
+ * Tracks a client's progress requests: how many responses it is owed, and the highest revision that
+ * it has received in one.
  *
- * An answer speaks for all watchers of the stream, so it is asked for only once all are with a member, and
- * asked for again as long as nobody could give it.
+ * A response covers all watchers of the stream. It is therefore requested only when all watchers
+ * exist on a member, and is requested again until a usable response arrives.
  */
 import type { RouterCore } from '../context.js';
 import type { Timer } from '../timers.js';
 
-/** Requests counted as owed; one answer each, and more could not be told apart. */
+/** The limit on outstanding progress requests. Further requests get no response of their own. */
 const OWED_MAX = 1024;
 
 export interface WatchProgressOwner {
-  /** Every watcher of the client is known to the present member, or on its way there. */
+  /** True if the create request of every watcher has been sent to the current member. */
   readonly isSettled: boolean;
-  /** Has whoever feeds the watchers say how far they are. True: an answer may fail to come. */
+  /**
+   * Requests progress from the source of the watchers' events. Returns true if a response may not
+   * arrive.
+   */
   requestProgress(): boolean;
-  /** The same without a client that asks, so that an idle watcher need not resume far back. */
+  /**
+   * Requests progress without a client request, so that an idle watcher resumes at a recent
+   * revision.
+   */
   requestIdle(): void;
 }
 
@@ -24,7 +30,7 @@ export class WatchProgress {
   readonly #core: RouterCore;
   readonly #owner: WatchProgressOwner;
   #owed = 0;
-  /** A request waits until every watcher is created. */
+  /** A request is waiting until every watcher has been created. */
   #isDeferred = false;
   #told = 0;
   readonly #again: Timer = { bucket: -1, fire: () => this.#ask(true) };
@@ -36,7 +42,7 @@ export class WatchProgress {
     this.#waitIdle();
   }
 
-  /** The client asks. */
+  /** Handles a progress request from the client. */
   asked(): void {
     if (this.#owed < OWED_MAX) this.#owed++;
     this.#isDeferred = !this.#owner.isSettled;
@@ -47,17 +53,20 @@ export class WatchProgress {
     return this.#owed > 0;
   }
 
-  /** All watchers are to be created again: what was asked of the member before is asked of the next. */
+  /** The stream was lost, so outstanding requests must be sent to the next member. */
   moved(): void {
     this.#isDeferred = this.#owed > 0;
   }
 
-  /** Watchers were created. */
+  /** Called after watchers were created. */
   mayBeSettled(): void {
     if (this.#isDeferred && this.#owner.isSettled) this.#ask(true);
   }
 
-  /** Counts an answer; false: it is not for the client, who knows more or asked for none. */
+  /**
+   * Records a response. Returns false if the client must not receive it, because it is stale or was
+   * not requested.
+   */
   tell(revision: number): boolean {
     if (this.#owed === 0 || revision < this.#told) return false;
     this.#owed--;
@@ -71,7 +80,10 @@ export class WatchProgress {
     this.#core.timers.clear(this.#idle);
   }
 
-  /** `isRepeated`: after a resume the answer may be too low, and is asked for until it is not. */
+  /**
+   * If `isRepeated` is set, the request is repeated until a usable response arrives. After a
+   * failover, the first one may be stale.
+   */
   #ask(isRepeated: boolean): void {
     this.#isDeferred = false;
     if (this.#owed === 0) return;

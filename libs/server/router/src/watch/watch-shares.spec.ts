@@ -14,7 +14,7 @@ const WATCH = '/etcdserverpb.Watch/Watch';
 class Client {
   readonly side: ClientSide;
   readonly observer = new WatchObserver();
-  /** What was asked for, by watch id. */
+  /** The create requests, by watch ID. */
   readonly wishes = new Map<number, Partial<WatchCreateRequest>>();
 
   constructor(cluster: FakeCluster, metadata: ReadonlyMap<string, string> = new Map()) {
@@ -41,7 +41,7 @@ class Client {
     this.side.events.message(WatchRequest.encode({ requestUnion }));
   }
 
-  /** Reads again what it left unread. */
+  /** Resumes reading. */
   read(): void {
     this.side.isFull = false;
     this.side.events.drained();
@@ -61,7 +61,7 @@ function stage(options: Partial<RouterOptions> = {}, seed = 1) {
   return { clock, model, cluster, clients };
 }
 
-/** Cuts the links of all members that have a watch stream, one after the other. */
+/** Cuts and restores the link of each member, one at a time. */
 function cutAll(cluster: FakeCluster, clock: SeededClock): void {
   for (const member of cluster.members) {
     cluster.cut(member);
@@ -70,7 +70,7 @@ function cutAll(cluster: FakeCluster, clock: SeededClock): void {
   }
 }
 
-test('a hundred watchers of one range cost the members one watch, also over a move', () => {
+test('serves 100 watchers of one range with one watch, also after a failover', () => {
   const { clock, model, cluster, clients } = stage();
   const all = clients(20);
   for (const client of all) for (let i = 0; i < 5; i++) client.watch();
@@ -90,7 +90,7 @@ test('a hundred watchers of one range cost the members one watch, also over a mo
   expect([model.watchers, cluster.router.openCalls]).toEqual([0, 0]);
 });
 
-test('callers with other credentials, or another pattern, share nothing', () => {
+test('does not share between different credentials or key patterns', () => {
   const { clock, model, clients } = stage();
   for (const metadata of [{ token: 'a' }, { token: 'b' }, { 'key-glob': 'a*' }]) {
     for (const client of clients(3, new Map(Object.entries(metadata)))) client.watch();
@@ -101,7 +101,7 @@ test('callers with other credentials, or another pattern, share nothing', () => 
   expect(model.watchers).toBe(3);
 });
 
-test('each client gets the view that it asked for', () => {
+test('applies the filters, previous values and fragments of each watcher', () => {
   const { clock, model, clients } = stage({ fragmentBytesMax: 40 });
   const wishes = [
     { prevKv: true },
@@ -132,7 +132,7 @@ test('each client gets the view that it asked for', () => {
   expect(pieces(all[4])).toBeGreaterThan(pieces(all[1]));
 });
 
-test('a client that does not read holds up nobody, and misses nothing', () => {
+test('a slow client blocks no other client and misses no events', () => {
   const { clock, model, clients } = stage({ sharedBytesMax: 4_096 });
   const [slow, ...others] = clients(4) as [Client, ...Client[]];
   for (const client of [slow, ...others]) client.watch();
@@ -156,7 +156,7 @@ test('a client that does not read holds up nobody, and misses nothing', () => {
   expect([slow.seen(), model.watchers]).toEqual([expected(model, 2), 1]);
 });
 
-test('what was compacted while nothing happened is no loss for a client that reads late', () => {
+test('a slow client is not cancelled by a compaction of idle revisions', () => {
   const { clock, model, clients } = stage({ sharedBytesMax: 4_096 });
   const all = clients(4) as [Client, ...Client[]];
   for (const client of all) client.watch();
@@ -179,7 +179,7 @@ test('what was compacted while nothing happened is no loss for a client that rea
   expect(slow.seen()).toEqual(expected(model, 2));
 });
 
-test('a range whose shared watch began too early is shared again, and counts for progress', () => {
+test('shares a range again after its shared watch was compacted, and reports its progress', () => {
   const { clock, model, clients } = stage();
   for (let i = 0; i < 6; i++) model.commit(1);
   model.compacted = 5;
@@ -196,7 +196,7 @@ test('a range whose shared watch began too early is shared again, and counts for
   expect(all.map(({ observer }) => observer.progress)).toEqual([[8], [8]]);
 });
 
-test('all who lose the right to a shared watch are told why, in the words of the member', () => {
+test("forwards the member's reason to every watcher that loses its permission", () => {
   const { clock, model, clients } = stage();
   const all = clients(3);
   for (const client of all) client.watch();
@@ -206,7 +206,7 @@ test('all who lose the right to a shared watch are told why, in the words of the
   const reason = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied';
   model.refusal = reason;
   model.revoke();
-  // Another answer is not asked for.
+  // The router must not create the watchers again, which would now succeed.
   model.refusal = '';
   clock.run(200);
   for (const { observer } of all) {
@@ -214,7 +214,7 @@ test('all who lose the right to a shared watch are told why, in the words of the
   }
 });
 
-test('progress is told of shared watchers and of those that are not', () => {
+test('reports progress for a stream with shared and unshared watchers', () => {
   const { clock, model, clients } = stage();
   const [one, other] = clients(2) as [Client, Client];
   one.watch();
@@ -230,7 +230,7 @@ test('progress is told of shared watchers and of those that are not', () => {
   expect([one.observer.progress, other.observer.progress]).toEqual([[2], [2]]);
 });
 
-test('progress is told of a shared watch that has had nothing yet', () => {
+test('reports progress for a shared watch without events', () => {
   const { clock, model, clients } = stage();
   model.isStrict = true;
   model.commit(1);
@@ -240,7 +240,7 @@ test('progress is told of a shared watch that has had nothing yet', () => {
   expect(client.observer.progress).toEqual([2]);
 });
 
-test('progress that was asked for before a shared watch began does not speak for it', () => {
+test('does not apply a progress response to a shared watch that started after the request', () => {
   for (let seed = 1; seed <= 40; seed++) {
     const { clock, model, clients } = stage({}, seed);
     const all = clients(2) as [Client, Client];
@@ -255,7 +255,7 @@ test('progress that was asked for before a shared watch began does not speak for
   }
 });
 
-test('ranges whose names look alike are not mixed up', () => {
+test('does not confuse ranges with similar names', () => {
   const { clock, model, clients } = stage();
   const [key, end] = [Uint8Array.of(1), Uint8Array.of(43)];
   for (const wish of [{ key, prevKv: true }, { key, rangeEnd: end }, { key }]) {
@@ -267,7 +267,7 @@ test('ranges whose names look alike are not mixed up', () => {
   expect(model.watchers).toBe(2);
 });
 
-test('an id whose watcher is shared is in use', () => {
+test('treats the ID of a shared watcher as in use', () => {
   const { clock, model, clients } = stage();
   const all = clients(2);
   for (const client of all) client.watch({ watchId: 5 });
@@ -289,7 +289,7 @@ test('an id whose watcher is shared is in use', () => {
   expect(client.seen(5)).toEqual(['3.0']);
 });
 
-/** Clients that come, read slowly and go, while links break and members lag. */
+/** Runs clients that create watchers and read slowly, while links break and members lag. */
 function manyClients(seed: number): void {
   const limits = { sharedBytesMax: 6_000, fragmentBytesMax: 40 };
   const { clock, model, cluster, clients } = stage(limits, seed);
@@ -349,7 +349,7 @@ function judge({ side, wishes, observer }: Client, model: WatchModel): void {
   }
 }
 
-test('every watcher gets its events once and in order, whoever shares them', () => {
+test('delivers each event once and in order to shared watchers under random failures', () => {
   const given = process.env['SEED'];
   const first = seedOf(process.env);
   for (let seed = first; seed < first + (given === undefined ? 60 : 1); seed++) {

@@ -1,13 +1,12 @@
 /**
- * Watches that many clients of this router share: one at a member for all who watch the same range
- * with the same credentials, however many they are.
+ * Coalesces watches: all watchers with the same range and credentials share one watch on a member.
  *
- *     client's stream (WatchCall, SharedSide) --- Listeners --- SharedWatch --- SharedStream --- member
+ *     WatchCall - SharedSubscriber - Subscription - SharedWatch - SharedWatchStream - member
  *
- * Here is what they have in common: how much is kept of what came, and whose turn it is to be sent
- * it. With very many watchers one event is work for several turns of the loop; until it is done no
- * more is taken of the members. A client that does not read holds up nobody: what it has not taken
- * once it is forgotten here it reads by a watch of its own.
+ * This class bounds the retained events and schedules their delivery. With very many watchers,
+ * delivering one event takes several event-loop iterations, and input from the members is paused
+ * meanwhile. A slow client blocks no other client: if its events are evicted, it returns to its own
+ * watch.
  */
 import {
   CallerMetadata,
@@ -26,12 +25,12 @@ import type { SharedSide } from './shared-side.js';
 import { SharedStream } from './shared-stream.js';
 import type { SharedWatch } from './shared-watch.js';
 
-/** Watchers that are sent something in one turn. */
+/** The number of watchers that are served in one event-loop iteration. */
 const WATCHERS_A_TURN = 10_000;
-/** What is kept costs so much beside its bytes. */
+/** The estimated memory of a `SharedEvents`, excluding its events. */
 const KEPT_BYTES = 512;
 
-/** What a member goes by when it says who may see what, and which keys there are for them. */
+/** The metadata that determines which keys a member lets a client see. */
 const CREDENTIALS: readonly string[] = [
   'token',
   'authorization',
@@ -42,20 +41,20 @@ const CREDENTIALS: readonly string[] = [
 
 export class WatchShares {
   readonly options: RouterOptions;
-  /** Opens a stream of watches that outlives its members. */
+  /** Opens a watch stream that survives the loss of a member. */
   readonly open: (call: ServerCall) => ServerCallEvents;
-  /** Where responses are put together, for one client's stream at a time. */
+  /** Assembles the responses for one client stream at a time. */
   readonly batch = new WatchResponseBatch();
   readonly #scheduler: Scheduler;
   readonly #probe: Probe;
   /** By credentials. */
   readonly #streams = new Map<string, SharedStream>();
-  /** Those told to wait. */
+  /** The streams whose input is paused. */
   readonly #paused = new Set<SharedStream>();
-  /** From old to new. */
+  /** Oldest first. */
   readonly #kept = new Fifo<{ readonly watch: SharedWatch; readonly events: SharedEvents }>();
   #keptBytes = 0;
-  /** Watches that members need not feed. */
+  /** The number of watches that sharing saves the members. */
   #saved = 0;
   readonly #queue = new Fifo<SharedSide>();
   #isWorking = false;
@@ -72,7 +71,7 @@ export class WatchShares {
     this.open = open;
   }
 
-  /** For a client's stream, until `closed`. */
+  /** Returns the stream for a client's credentials. The caller must pass it to `closed` later. */
   streamFor(metadata: Metadata): SharedStream {
     const credentials = new Map<string, string>();
     for (const name of CREDENTIALS) {
@@ -94,21 +93,23 @@ export class WatchShares {
     if (stream.users === 0) this.#streams.delete(stream.name);
   }
 
-  /** True: clients would take more than they have yet, so `stream` is to wait until `resume`. */
+  /**
+   * Returns true if deliveries are pending. `stream` must then pause until its `resume` is called.
+   */
   holds(stream: SharedStream): boolean {
     if (this.#queue.length === 0) return false;
     this.#paused.add(stream);
     return true;
   }
 
-  /** `watch` feeds one watcher more, or one less. */
+  /** Records that a watcher joined or left `watch`. */
   fed(watch: SharedWatch, change: 1 | -1): void {
     const before = Math.max(0, watch.size - 1);
     watch.size += change;
     this.#saved += Math.max(0, watch.size - 1) - before;
   }
 
-  /** To be called every tick. */
+  /** Must be called every tick. */
   tick(): void {
     this.#probe.gauge('etcd_grpc_proxy_watchers_coalescing_total', this.#saved);
   }
@@ -134,7 +135,7 @@ export class WatchShares {
     this.#queue.push(side);
   }
 
-  /** Sends now what one turn has room for, and the rest later. */
+  /** Delivers as much as one event-loop iteration allows, and schedules the rest. */
   work(): void {
     if (this.#isWorking || this.#isScheduled) return;
     this.#isWorking = true;

@@ -1,11 +1,10 @@
 /**
- * One watcher of a client's stream: what it takes to create it again on another member so that the
- * client sees every event once.
+ * One watcher of a client stream, with the state that is needed to resume it on another member
+ * without gaps or duplicates.
  *
- * Between two responses `next` is enough: the first revision not delivered. In the middle of a
- * fragmented response it is not, since the client has half of it: then the watcher starts again at
- * the revision of the last event it got, and the first `groupEvents` events of that revision are
- * taken out, for the order of events inside a revision is the same on every member.
+ * Between responses, `next` is sufficient. In the middle of a fragmented response, the watcher
+ * resumes at the revision of its last event, and the first `partialEvents` events of that revision
+ * are dropped. This works because all members order the events of a revision identically.
  */
 import type { Listeners, SharedWatch } from './shared-watch.js';
 import type { WatchResponseHead } from './watch-messages.js';
@@ -13,31 +12,37 @@ import { countEventsAt, dropEvents } from './watch-messages.js';
 
 export class Watcher {
   readonly id: number;
-  /** The client's WatchCreateRequest; copied. */
+  /** A copy of the client's WatchCreateRequest. */
   readonly create: Uint8Array;
-  /** The router chose the id, as etcd would have. */
+  /** The router chose the ID. */
   readonly auto: boolean;
-  /** What clients had seen when it was created: "from now on" does not begin before. */
+  /**
+   * The revision floor at creation. A watcher without a start revision does not start before it.
+   */
   readonly seen: number;
-  /** First revision not delivered; 0: from the next change on, as long as nobody said which. */
+  /**
+   * The first revision that has not been delivered. It is 0 until a member determines the start.
+   */
   next: number;
-  /** The client has seen `created`. */
+  /** The client has received the `created` response. */
   acknowledged = false;
-  /** Sent on the current downstream stream, or created there. */
+  /** The create request has been sent on the current stream. */
   sent = false;
-  /** To be created again after a loss, and not yet known to be. */
+  /** The watcher is being resumed, and the new member has not confirmed it yet. */
   returning = false;
-  /** The client asked for its end. */
+  /** The client has sent a cancel request. */
   cancelled = false;
-  /** Overtaken by a compaction; it only keeps its id, until the client cancels it as well. */
+  /**
+   * The watcher was cancelled by a compaction. Its ID stays in use until the client cancels it too.
+   */
   dead = false;
-  /** A response in fragments is half delivered: up to `groupEvents` events of `groupRevision`. */
+  /**
+   * A fragmented response is partly delivered, up to `partialEvents` events of `partialRevision`.
+   */
   groupOpen = false;
   groupRevision = 0;
   groupEvents = 0;
-  /** What others watch as well; null: not asked yet, or it is over. The next six belong to `SharedSide`. */
   watch: SharedWatch | null = null;
-  /** Who feeds it, in place of a watch of its own; null: nobody. */
   listeners: Listeners | null = null;
   place = 0;
   without = 0;
@@ -45,7 +50,10 @@ export class Watcher {
   wantsProgress = false;
   #skipRevision = 0;
   #skipLeft = 0;
-  /** The member lagged when it created this: its events below are of before; 0: none are. */
+  /**
+   * If a lagging member created the watcher, its events below this revision are dropped. Otherwise
+   * 0.
+   */
   #dropBelow = 0;
 
   constructor(id: number, create: Uint8Array, start: number, auto: boolean, seen: number) {
@@ -56,7 +64,7 @@ export class Watcher {
     this.seen = seen;
   }
 
-  /** The member creates it at `revision`; answers the revision that the client is told. */
+  /** Records the creation at `revision`. Returns the revision to report to the client. */
   created(revision: number): number {
     this.acknowledged = true;
     if (this.next !== 0) return revision;
@@ -66,12 +74,12 @@ export class Watcher {
     return now;
   }
 
-  /** Where the next member must begin; call `resumed` when it is told. */
+  /** The start revision for the next member. Call `resumed` when the request is sent. */
   get start(): number {
     return this.groupOpen ? this.groupRevision : this.next;
   }
 
-  /** The client has whole responses, up to `next`. */
+  /** True if the client has received complete responses up to `next`. */
   get isWhole(): boolean {
     return !this.groupOpen && this.#skipLeft === 0;
   }
@@ -84,12 +92,12 @@ export class Watcher {
   }
 
   /**
-   * Takes a response with events. Answers what goes to the client, or null when nothing is left.
+   * Records a response with events. Returns the message for the client, or null if nothing remains.
    */
   deliver(bytes: Uint8Array, head: WatchResponseHead): Uint8Array | null {
     let message = bytes;
     if (this.#dropBelow > 0) {
-      // Nothing was delivered yet, so there is no half of a response to be ended.
+      // Nothing has been delivered yet, so there is no fragmented response to complete.
       const first = this.#dropBelow;
       const cut = dropEvents(bytes, (revision) => revision !== null && revision < first);
       if (cut.dropped === head.events) return null;
@@ -102,11 +110,11 @@ export class Watcher {
         bytes,
         (revision) => left > 0 && revision === this.#skipRevision && left-- > 0,
       );
-      // Events of a later revision: all there were of the earlier one have passed.
+      // After an event of a later revision, no more events need to be skipped.
       const passed = head.lastRevision > this.#skipRevision;
       this.#skipLeft = passed ? 0 : this.#skipLeft - cut.dropped;
       message = cut.message;
-      // An emptied piece says nothing, unless it ends the response that the client has half of.
+      // An empty fragment is only sent if it completes a partly delivered response.
       if (cut.dropped === head.events && (head.fragment || !this.groupOpen)) return null;
       if (cut.dropped === head.events) {
         this.#closeGroup(head.lastRevision);
@@ -132,7 +140,7 @@ export class Watcher {
     this.delivered(revision);
   }
 
-  /** Everything up to `revision` is with the client. */
+  /** Records that the client has all events up to `revision`. */
   delivered(revision: number): void {
     if (revision + 1 > this.next) this.next = revision + 1;
   }
