@@ -15,7 +15,7 @@ const TOP = '/conclave.Insight/Top';
 const TOP_INTERVAL_MS = 2_000;
 const TOKEN_FIELD = 2;
 /** The user that `secure` creates. */
-const ROOT = { name: 'root', password: 'bench' };
+export const ROOT = { name: 'root', password: 'bench' };
 
 /** Number of writes in a `watch` round, unless `--total` is set. */
 const WATCHED_WRITES = 50;

@@ -7,7 +7,7 @@ import { joins } from '../life.mjs';
 import { residentMib } from '../resource-usage.mjs';
 import { largeRange } from '../range.mjs';
 import { startOn } from '../start.mjs';
-import { System } from '../system.mjs';
+import { ROOT, System } from '../system.mjs';
 import { watchers } from '../watchers.mjs';
 import scenarios from './scenarios.cjs';
 
@@ -51,6 +51,18 @@ const split = (list, at) => [list.slice(0, at), list.slice(at)];
 const load = {
   prepare: (system, options) => drive(system, toWarmUp(options)),
   run: (system, options) => drive(system, options),
+};
+
+/** Enables authentication, and sends the load as root. It needs a stage of its own. */
+const securedLoad = {
+  async prepare(system, options) {
+    // A system with gateways shares its members with the preceding one.
+    if (system.gateways.length === 0) {
+      await new System(system.name, system.endpoints, () => [], options).secure();
+    }
+    await load.prepare(system, { ...options, user: ROOT });
+  },
+  run: (system, options) => load.run(system, { ...options, user: ROOT }),
 };
 
 /** Uses only the first `gatewayCount` gateways. */
@@ -127,6 +139,7 @@ const idleCpu = {
 export const MEASURES = {
   fanOut,
   load,
+  securedLoad,
   gatewaySubset,
   deletes,
   leasedPuts,

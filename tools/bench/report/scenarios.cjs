@@ -61,6 +61,10 @@ const SCENARIOS = [
     options: { conns: 100, deliveries: 400_000 },
   }),
   {
+    ...load('get-auth', 'get, 1,000 clients, authentication', { command: 'get' }, [OURS, GATEWAY]),
+    ...{ stage: { members: 1, gateways: 1 }, measure: 'securedLoad' },
+  },
+  {
     ...{ id: 'deletes', title: '5,000 sequential deletes', systems: [OURS, ETCD] },
     ...{ stage: { members: 1 }, measure: 'deletes' },
     options: { command: 'delete', keys: 5_000, clients: 1, conns: 1 },
