@@ -19,10 +19,11 @@ WORKDIR /src
 COPY --from=manifests /src/package.json /src/package-lock.json /src/.npmrc ./
 COPY --from=manifests /src/apps apps
 COPY --from=manifests /src/libs libs
-COPY --from=manifests /src/tools/ensure-deps.mjs /src/tools/link-rooms.mjs tools/
+COPY --from=manifests /src/tools/ensure-deps.mjs tools/
 RUN --mount=type=cache,target=/root/.npm node tools/ensure-deps.mjs
 COPY . .
-RUN node tools/bundle.mjs && node tools/image-files.mjs /image && node tools/code-cache.mjs /image/dist
+RUN node tools/run.cjs tools/build/bundle.ts \
+  && node tools/release/image-files.mjs /image && node tools/release/code-cache.mjs /image/dist
 
 FROM node:${NODE_TAG}
 RUN --mount=type=cache,target=/var/cache/apt,sharing=locked --mount=type=cache,target=/var/lib/apt,sharing=locked \

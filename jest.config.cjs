@@ -9,7 +9,7 @@ module.exports = {
   testPathIgnorePatterns: process.env.CONCLAVE_E2E
     ? ['/node_modules/']
     : ['/node_modules/', '<rootDir>/apps/e2e/'],
-  // These come as ES modules alone, which Jest cannot load as they are.
+  // These packages ship only ES modules, which Jest must transform.
   transformIgnorePatterns: ['/node_modules/(?!@peculiar/|asn1js/)'],
   transform: {
     '^.+\\.ts$|/node_modules/(@peculiar|asn1js)/.+\\.js$': [
@@ -21,8 +21,9 @@ module.exports = {
   testEnvironmentOptions: {
     customExportConditions: ['@conclave/source', 'node', 'node-addons', 'require', 'default'],
   },
-  testEnvironment: '<rootDir>/tools/jest-environment.cjs',
-  // For a hang, not for speed: a busy machine is no reason to fail.
+  testEnvironment: '<rootDir>/tools/jest/environment.ts',
+  ...(process.env.CONCLAVE_E2E && { testSequencer: '<rootDir>/tools/jest/e2e-sequencer.cjs' }),
+  // The timeout only detects hangs. A busy machine must not fail a test.
   testTimeout: 60_000,
   maxWorkers: 2,
 };

@@ -4,17 +4,18 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { linkRooms } from './link-rooms.mjs';
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)));
 const stampFile = path.join(root, 'node_modules', '.conclave-lock');
+const lockEntries = Object.entries(
+  JSON.parse(fs.readFileSync(path.join(root, 'package-lock.json'), 'utf8')).packages,
+);
 
-/** What is to be fetched. Our own rooms are links (`link-rooms.mjs`): a new one needs no installation. */
+/** Identifies the third-party packages that the lock file requires on this platform. */
 function wanted() {
-  const { packages } = JSON.parse(fs.readFileSync(path.join(root, 'package-lock.json'), 'utf8'));
-  const fetched = Object.entries(packages).filter(([place, { link }]) => {
-    return place.includes('node_modules/') && link !== true;
-  });
+  const fetched = lockEntries.filter(
+    ([key, { link }]) => key.includes('node_modules/') && link !== true,
+  );
   return `${process.platform}-${process.arch}\n${JSON.stringify(fetched)}`;
 }
 
@@ -52,7 +53,22 @@ if (installed() !== wanted()) {
   fs.writeFileSync(stampFile, wanted());
   checkNativeLibrary();
 }
-linkRooms(root);
+linkWorkspacePackages();
+
+/** Repairs the links in node_modules, so that adding or moving a package needs no installation. */
+function linkWorkspacePackages() {
+  const links = lockEntries.filter(([, { link }]) => link === true);
+  // The examples import the client that the build writes.
+  links.push(['node_modules/@conclave/client', { resolved: 'dist/client' }]);
+  for (const [name, { resolved }] of links) {
+    const file = path.join(root, name);
+    const target = path.relative(path.dirname(file), path.join(root, resolved));
+    const existing = fs.lstatSync(file, { throwIfNoEntry: false });
+    if (existing && (!existing.isSymbolicLink() || fs.readlinkSync(file) === target)) continue;
+    fs.rmSync(file, { force: true });
+    fs.symlinkSync(target, file, 'junction');
+  }
+}
 
 /** Only warns: gateways and clients work without RocksDB, and a member explains the failure. */
 function checkNativeLibrary() {

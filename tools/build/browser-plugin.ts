@@ -1,0 +1,24 @@
+/**
+ * An esbuild plugin for browser bundles. It replaces each `platform.ts` with `platform-browser.ts`, and the
+ * generated message codecs with their compact versions.
+ */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import type { OnResolveArgs, Plugin } from 'esbuild';
+
+export const BROWSER_PLUGIN: Plugin = {
+  name: 'for-browsers',
+  setup({ onResolve }) {
+    const file = ({ resolveDir, path: target }: OnResolveArgs): string =>
+      path.resolve(resolveDir, target);
+    onResolve({ filter: /\/platform\.js$/ }, (args) => ({
+      path: file(args).replace(/\.js$/, '-browser.ts'),
+    }));
+    onResolve({ filter: /^\./ }, (args) => {
+      // Other importers are server code that needs the full codecs, and tree shaking removes them.
+      if (!/wire\/src\/(index|generated\/services)\.ts$/.test(args.importer)) return null;
+      const compact = file(args).replace(/\/generated\/([\w-]+)\.js$/, '/generated/compact-$1.ts');
+      return fs.existsSync(compact) ? { path: compact } : null;
+    });
+  },
+};

@@ -1,0 +1,86 @@
+/**
+ * Bundles each app that has a src/main.ts into dist/NAME.program.js, next to its launcher dist/NAME.js.
+ * Each of these options instead builds one variant of the member, for tests:
+ *
+ *   --failpoints      conclave-node-failpoints.js, with failpoints
+ *   --feature-max N   conclave-node-feature-N.js, limited to feature numbers up to N
+ *   --no-telemetry    conclave-node-no-telemetry.js, without metrics and traces
+ */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { parseArgs } from 'node:util';
+import { ROOT, readText, writeAtomically } from '../workspace/files.js';
+import { bundleConsole } from './console-bundle.js';
+import { type BuildVariant, bundleForNode } from './node-bundle.js';
+import { thirdPartyNotices } from './notices.js';
+
+const DIST = path.join(ROOT, 'dist');
+
+function readVariant(): BuildVariant {
+  const { values } = parseArgs({
+    options: {
+      failpoints: { type: 'boolean', default: false },
+      'feature-max': { type: 'string' },
+      'no-telemetry': { type: 'boolean', default: false },
+    },
+  });
+  const featureMax = values['feature-max'];
+  if (featureMax !== undefined && !/^\d+$/.test(featureMax)) {
+    console.error(`--feature-max must be a number, got "${featureMax}"`);
+    process.exit(2);
+  }
+  return {
+    failpoints: values.failpoints,
+    featureMax: featureMax === undefined ? null : Number(featureMax),
+    telemetry: !values['no-telemetry'],
+  };
+}
+
+function nameSuffix({ failpoints, featureMax, telemetry }: BuildVariant): string {
+  return [
+    failpoints ? '-failpoints' : '',
+    featureMax === null ? '' : `-feature-${featureMax}`,
+    telemetry ? '' : '-no-telemetry',
+  ].join('');
+}
+
+async function bundleApp(app: string, variant: BuildVariant): Promise<string[]> {
+  const entry = path.join(ROOT, 'apps', app, 'src/main.ts');
+  if (!fs.existsSync(entry)) return [];
+  const name = (app === 'cli' ? 'conclavectl' : `conclave-${app}`) + nameSuffix(variant);
+  const inputs = await bundleForNode(entry, path.join(DIST, `${name}.program.js`), variant);
+  writeAtomically(path.join(DIST, `${name}.js`), readText(__dirname, 'launcher.cjs'), 0o755);
+  return inputs;
+}
+
+/** Builds `@conclave/client` for the examples and tests. client-package.ts builds the published package. */
+function bundleLocalClient(variant: BuildVariant): Promise<string[]> {
+  writeAtomically(path.join(DIST, 'client/package.json'), '{ "name": "@conclave/client" }\n');
+  const entry = path.join(ROOT, 'libs/sdk/src/index.ts');
+  return bundleForNode(entry, path.join(DIST, 'client/index.js'), variant);
+}
+
+async function main(): Promise<void> {
+  const variant = readVariant();
+  if (nameSuffix(variant) !== '') {
+    await bundleApp('node', variant);
+    return;
+  }
+  const started = new Date();
+  const inputs = await Promise.all([
+    ...fs.readdirSync(path.join(ROOT, 'apps')).map((app) => bundleApp(app, variant)),
+    bundleLocalClient(variant),
+    bundleConsole(ROOT, DIST),
+  ]);
+  writeAtomically(
+    path.join(DIST, 'THIRD-PARTY-NOTICES.txt'),
+    thirdPartyNotices(ROOT, inputs.flat()),
+  );
+  // `npm start` skips the build if no source is newer than this file. It has the start time of the
+  // build, because a later edit may be missing from the bundles.
+  const stamp = path.join(DIST, 'built');
+  fs.writeFileSync(stamp, '');
+  fs.utimesSync(stamp, started, started);
+}
+
+void main();

@@ -1,0 +1,111 @@
+/** Bundles an entry point for Node.js, with several adjustments that shorten the start-up time. */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { type Plugin, build } from 'esbuild';
+import { ROOT, readJson, writeAtomically } from '../workspace/files.js';
+import type { Manifest } from '../workspace/packages.js';
+
+/** The values of the compile-time constants that select a test build. */
+export interface BuildVariant {
+  readonly failpoints: boolean;
+  readonly featureMax: number | null;
+  readonly telemetry: boolean;
+}
+
+const LOAD_ROCKSDB_ADDON = `
+  const folder = require('node:path').dirname(require.resolve('rocksdb-native/package'));
+  const platform = process.platform + '-' + process.arch;
+  module.exports = require(folder + '/prebuilds/' + platform + '/rocksdb-native.node');
+`;
+
+/**
+ * Bundles the JavaScript part of the RocksDB binding, which saves loading about 40 small files at each
+ * start. The native addon is still loaded from the installed package.
+ */
+const INLINE_ROCKSDB: Plugin = {
+  name: 'inline-rocksdb',
+  setup({ onLoad, onResolve }) {
+    const index = require.resolve('rocksdb-native');
+    onResolve({ filter: /^rocksdb-native$/ }, () => ({ path: index }));
+    onLoad({ filter: /rocksdb-native[/\\]binding\.js$/ }, () => ({ contents: LOAD_ROCKSDB_ADDON }));
+  },
+};
+
+/** Many processes never use these modules, and most `conclavectl` commands use none of them. */
+const LAZY_MODULES = /^(node:(child_process|crypto|(dns|fs|inspector)\/promises|tls)|yaml)$/;
+
+/** Loads each of the LAZY_MODULES when one of its exports is first read. */
+const LAZY_IMPORTS: Plugin = {
+  name: 'lazy-imports',
+  setup({ onLoad, onResolve }) {
+    onResolve({ filter: LAZY_MODULES, namespace: 'file' }, ({ kind, path: name }) =>
+      kind === 'import-statement' ? { path: name, namespace: 'late' } : null,
+    );
+    onLoad({ filter: LAZY_MODULES, namespace: 'late' }, ({ path: name }) => {
+      const getters = Object.keys(require(name)).map(
+        (key) => `get ${key}() { return (all ??= require('${name}')).${key}; }`,
+      );
+      return { contents: `let all; module.exports = { ${getters.join()} };`, resolveDir: ROOT };
+    });
+  },
+};
+
+/**
+ * esbuild's `__toESM` copies a CommonJS module, with up to hundreds of getters, for each importing file.
+ * The replacement makes one copy per module, except for transpiled ES modules (`__esModule`), whose copy
+ * depends on the importer. It must stay on one line, to keep the source map valid.
+ */
+const TO_ESM = 'var __toESM = ';
+const MEMOIZED_TO_ESM = [
+  'var __copies = new Map(), __toESM = (mod, mode) => mod?.__esModule ? __copy(mod, mode) :',
+  '__copies.get(mod) ?? __copies.set(mod, __copy(mod, mode)).get(mod), __copy = ',
+].join(' ');
+
+/** Writes `outFile` and its source map. Returns the input files. */
+export async function bundleForNode(
+  entry: string,
+  outFile: string,
+  variant: BuildVariant,
+): Promise<string[]> {
+  // The root's dependencies have native addons, so they are installed next to the bundles instead.
+  const { dependencies = {} } = readJson<Manifest>(ROOT, 'package.json');
+  const temporary = `${outFile}.${process.pid}.part.js`;
+  const { metafile } = await build({
+    // Keeps the paths in the output independent of the current directory.
+    absWorkingDir: ROOT,
+    metafile: true,
+    entryPoints: [entry],
+    outfile: temporary,
+    bundle: true,
+    platform: 'node',
+    target: 'node20',
+    // `keepNames` is off because it costs about 250 ns for each closure that a request creates.
+    format: 'cjs',
+    // A script that is loaded from a code cache cannot use `import()`.
+    supported: { 'dynamic-import': false },
+    conditions: ['@conclave/source'],
+    define: {
+      CONCLAVE_FAILPOINTS: String(variant.failpoints),
+      CONCLAVE_FEATURE_MAX: String(variant.featureMax),
+      CONCLAVE_TELEMETRY: String(variant.telemetry),
+    },
+    external: [...Object.keys(dependencies), 'bufferutil', 'utf-8-validate'],
+    plugins: [INLINE_ROCKSDB, LAZY_IMPORTS],
+    logLevel: 'warning',
+    // An inline source map would double the bytes that each start reads.
+    sourcemap: 'external',
+    sourcesContent: false,
+    legalComments: 'none',
+  });
+  const code = fs.readFileSync(temporary, 'utf8').replace(TO_ESM, MEMOIZED_TO_ESM);
+  fs.rmSync(temporary);
+  fs.renameSync(`${temporary}.map`, `${outFile}.map`);
+  const text = `${code}//# sourceMappingURL=${path.basename(outFile)}.map\n`;
+  // A single non-Latin-1 character would make V8 store the whole source with two bytes per character.
+  writeAtomically(outFile, text.replace(/[\u0080-\uffff]/g, unicodeEscape));
+  return Object.keys(metafile.inputs);
+}
+
+function unicodeEscape(character: string): string {
+  return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+}

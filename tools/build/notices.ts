@@ -1,0 +1,44 @@
+/** Lists the third-party packages in the bundles, with their licenses, from the bundler's inputs. */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { readJson } from '../workspace/files.js';
+import type { Manifest } from '../workspace/packages.js';
+
+const LICENSE_FILE = /^(licen[cs]e|copying|notice)/i;
+
+/** `inputs`: the source files of all bundles, relative to `root`. */
+export function thirdPartyNotices(root: string, inputs: readonly string[]): string {
+  const folders = new Set(inputs.map(packageFolder).filter((folder) => folder !== null));
+  const packagesByText = new Map<string, Set<string>>();
+  for (const { title, text } of [...folders].map((folder) =>
+    readLicense(path.join(root, folder)),
+  )) {
+    packagesByText.set(text, new Set([...(packagesByText.get(text) ?? []), title]));
+  }
+  const parts = [...packagesByText]
+    .map(([text, titles]) => `${[...titles].sort().join('\n')}\n\n${text}\n`)
+    .sort();
+  const line = `\n${'='.repeat(80)}\n\n`;
+  return [
+    "Conclave's programs include third-party packages under the following licenses.\n",
+    ...parts,
+  ].join(line);
+}
+
+/** `node_modules/a/node_modules/@b/c/lib/x.js` -> `node_modules/a/node_modules/@b/c`; null for our own files. */
+function packageFolder(input: string): string | null {
+  return /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(input)?.[0] ?? null;
+}
+
+function readLicense(folder: string): { title: string; text: string } {
+  const { name, version, license } = readJson<Manifest>(folder, 'package.json');
+  const texts = fs
+    .readdirSync(folder, { withFileTypes: true })
+    .filter((entry) => entry.isFile() && LICENSE_FILE.test(entry.name))
+    .map((entry) => fs.readFileSync(path.join(folder, entry.name), 'utf8').trim())
+    .sort();
+  if (license === undefined && texts.length === 0) {
+    throw new Error(`${name} ${version} has no license and must not be bundled`);
+  }
+  return { title: `${name} ${version} (${license})`, text: texts.join('\n\n') };
+}

@@ -1,0 +1,58 @@
+import { TestWorkspace } from '../testing/workspace.js';
+import { checkBoundaries } from './boundaries.js';
+
+const RAFT = 'libs/core/raft/src';
+const PROCESS = 'libs/platform/process/src';
+
+test.each([
+  [`${RAFT}/a.ts`, "import { a } from '@conclave/process';", 'imports @conclave/process'],
+  [`${RAFT}/a.ts`, "import type { A } from '@conclave/process';", 'imports @conclave/process'],
+  [`${RAFT}/a.ts`, "const a = require('@conclave/process');", 'imports @conclave/process'],
+  [`${RAFT}/a.ts`, "const a = await import('ws');", 'imports ws'],
+  [`${RAFT}/a.ts`, "import { a } from 'node:fs';", 'a pure package imports node:fs'],
+  [`${RAFT}/a.ts`, "export { a } from '../../../base/src/a.js';", 'outside its package'],
+  [`${PROCESS}/a.ts`, "import 'express';", 'imports express'],
+  ['apps/cli/src/a.ts', "import { a } from '@conclave/testkit';", 'imports @conclave/testkit'],
+  [`${PROCESS}/a.ts`, 'new Replica(options);', 'only @conclave/member'],
+  [`${PROCESS}/a.spec.ts`, 'new Replica(options);', 'only @conclave/member'],
+  [`${PROCESS}/a.ts`, 'openLog(disk);', 'only @conclave/member'],
+])('rejects in %s: %s', (file, source, problem) => {
+  const workspace = new TestWorkspace();
+  workspace.write(file, source);
+  expect(checkBoundaries(workspace.root)).toEqual([expect.stringContaining(problem)]);
+});
+
+test.each([
+  [`${RAFT}/a.ts`, "import { a } from '@conclave/base';"],
+  [`${RAFT}/a.spec.ts`, "import { a } from '@conclave/testkit';"],
+  [`${PROCESS}/a.ts`, "import 'ws/lib'; import 'node:fs';"],
+  [`${PROCESS}/a.spec.ts`, 'openLog(disk);'],
+])('accepts in %s: %s', (file, source) => {
+  const workspace = new TestWorkspace();
+  workspace.write(file, source);
+  expect(checkBoundaries(workspace.root)).toEqual([]);
+});
+
+test.each([
+  ['libs/core/a', { '@conclave/process': '*' }, [], 'layer platform, which is above core'],
+  ['libs/ops/a', { '@conclave/process': '*' }, ['pure'], 'is not pure'],
+  ['libs/core/a', { ws: '8.0.0' }, [], 'this package is pure'],
+  ['libs/ops/a', { ws: '^8.0.0' }, [], 'must be pinned'],
+  ['libs/ops/a', { lodash: '1.0.0' }, [], 'missing from the dependency tables'],
+  ['apps/a', { '@conclave/testkit': '*' }, [], 'only for tests'],
+  ['apps/a', { '@conclave/cli': '*' }, [], 'is an app'],
+  ['libs/other/a', {}, [], 'other is not a layer'],
+])('rejects %s with the dependencies %j', (directory, dependencies, tags, problem) => {
+  const workspace = new TestWorkspace();
+  workspace.addPackage(directory, dependencies, tags);
+  expect(checkBoundaries(workspace.root)).toEqual([expect.stringContaining(problem)]);
+});
+
+test('rejects a dependency cycle within a layer', () => {
+  const workspace = new TestWorkspace();
+  workspace.addPackage('libs/ops/a', { '@conclave/b': '*' });
+  workspace.addPackage('libs/ops/b', { '@conclave/a': '*' });
+  expect(checkBoundaries(workspace.root)).toEqual([
+    'dependency cycle: libs/ops/a -> libs/ops/b -> libs/ops/a',
+  ]);
+});

@@ -1,0 +1,115 @@
+/**
+ * Enforces the layers. A package's tags limit the dependencies that its package.json may declare, and its
+ * production code may import only those dependencies. Tests may import any package.
+ */
+import { isBuiltin } from 'node:module';
+import * as path from 'node:path';
+import { readText } from '../workspace/files.js';
+import {
+  LAYERS,
+  type WorkspacePackage,
+  isPure,
+  layerOf,
+  readPackages,
+  workspaceDependencies,
+} from '../workspace/packages.js';
+import {
+  isTestFile,
+  listSources,
+  packageName,
+  parseImports,
+  stripComments,
+} from '../workspace/sources.js';
+import { findCycles } from './cycles.js';
+
+/** Its table of dependencies gives the reason for each third-party package. */
+const ARCHITECTURE_PAGE = 'docs/internals/architecture.md';
+
+export function checkBoundaries(root: string): string[] {
+  const packages = readPackages(root);
+  const documented = documentedDependencies(root);
+  const cycles = findCycles(packages, (one) => workspaceDependencies(one, packages));
+  return [
+    ...packages.flatMap((one) => checkManifest(one, packages, documented)),
+    ...packages.flatMap((one) => checkSources(root, one)),
+    ...cycles.map((cycle) => `dependency cycle: ${cycle.map((p) => p.directory).join(' -> ')}`),
+  ];
+}
+
+/** Returns the names in the first column of the page's tables. `@scope/*` covers a whole scope. */
+function documentedDependencies(root: string): Set<string> {
+  const cells = readText(root, ARCHITECTURE_PAGE).match(/^\|[^|]*/gm) ?? [];
+  return new Set(cells.join().match(/(?<=`)[@\w][^`\s]*(?=`)/g));
+}
+
+function checkManifest(
+  owner: WorkspacePackage,
+  packages: readonly WorkspacePackage[],
+  documented: ReadonlySet<string>,
+): string[] {
+  const file = `${owner.directory}/package.json`;
+  if (!LAYERS.includes(layerOf(owner))) {
+    return [`${file}: ${layerOf(owner)} is not a layer; use one of ${LAYERS.join(', ')}`];
+  }
+  return Object.entries(owner.manifest.dependencies ?? {}).flatMap(([name, version]) => {
+    const dependency = packages.find(({ manifest }) => manifest.name === name);
+    const problem = dependency
+      ? checkWorkspaceDependency(owner, dependency)
+      : checkThirdPartyDependency(owner, name, version, documented);
+    return problem === null ? [] : [`${file}: ${name} ${problem}`];
+  });
+}
+
+function checkWorkspaceDependency(from: WorkspacePackage, to: WorkspacePackage): string | null {
+  const [fromLayer, toLayer] = [layerOf(from), layerOf(to)];
+  if (toLayer === 'apps') return 'is an app, not a library';
+  if (toLayer === 'test-support' && fromLayer !== toLayer) return 'is only for tests';
+  if (LAYERS.indexOf(toLayer) > LAYERS.indexOf(fromLayer)) {
+    return `is in layer ${toLayer}, which is above ${fromLayer}`;
+  }
+  return isPure(from) && !isPure(to) ? 'is not pure, but this package is' : null;
+}
+
+function checkThirdPartyDependency(
+  owner: WorkspacePackage,
+  name: string,
+  version: string,
+  documented: ReadonlySet<string>,
+): string | null {
+  if (isPure(owner)) return 'is a third-party package, but this package is pure';
+  if (!/^\d+\.\d+\.\d+(-[\w.]+)?$/.test(version)) return `must be pinned exactly, got ${version}`;
+  const isDocumented = documented.has(name) || documented.has(name.replace(/\/.*/, '/*'));
+  return isDocumented ? null : `is missing from the dependency tables in ${ARCHITECTURE_PAGE}`;
+}
+
+function checkSources(root: string, owner: WorkspacePackage): string[] {
+  return listSources(root, `${owner.directory}/src`).flatMap((file) => {
+    const source = readText(root, file);
+    const imports = isTestFile(file) ? [] : parseImports(source);
+    const problems = imports.map((specifier) => checkImport(owner, file, specifier));
+    problems.push(checkMemberAssembly(owner, file, source));
+    return problems.flatMap((problem) => (problem === null ? [] : [`${file}: ${problem}`]));
+  });
+}
+
+function checkImport(owner: WorkspacePackage, file: string, specifier: string): string | null {
+  if (specifier.startsWith('.')) {
+    const target = path.posix.join(path.posix.dirname(file), specifier);
+    const isInside = target.startsWith(`${owner.directory}/src/`);
+    return isInside ? null : `imports ${specifier}, which is outside its package`;
+  }
+  if (isBuiltin(specifier)) return isPure(owner) ? `a pure package imports ${specifier}` : null;
+  // Workspace packages offer production code only their main entry point.
+  const name = specifier.startsWith('@conclave/') ? specifier : packageName(specifier);
+  if (owner.manifest.dependencies?.[name] !== undefined) return null;
+  return `imports ${name}, which is not a dependency in its package.json`;
+}
+
+/** Ensures that tests and simulators run the member that ships. They may open a standalone log. */
+function checkMemberAssembly(owner: WorkspacePackage, file: string, source: string): string | null {
+  if (['@conclave/member', '@conclave/log'].includes(owner.manifest.name)) return null;
+  const isTest = isTestFile(file) || layerOf(owner) === 'test-support';
+  const pattern = isTest ? /\bnew Replica(?=\()/ : /\b(new Replica|createLogSync|openLog)(?=\()/;
+  const call = pattern.exec(stripComments(source))?.[0];
+  return call === undefined ? null : `calls ${call}; only @conclave/member may assemble a member`;
+}

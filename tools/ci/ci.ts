@@ -1,0 +1,23 @@
+/** `.ci/run`: everything in `npm test`, simulations with new seeds, and the end-to-end tests. */
+import { randomInt } from 'node:crypto';
+import { ROOT } from '../workspace/files.js';
+import { Pipeline } from './pipeline.js';
+import { installCondaPackages, installDebianPackages } from './prerequisites.js';
+
+// Random tests use this seed. To repeat one of them, pass the value as SEED.
+const seed = String(randomInt(1, 1_000_000));
+console.log(`FRESH_SEED=${seed}`);
+Object.assign(process.env, { CI: 'true', FRESH_SEED: seed, REQUIRE_PREREQUISITES: '1' });
+
+// A cached result would not show that this run passed.
+const pipeline = new Pipeline(ROOT, ['--skip-nx-cache']);
+pipeline.step('install Debian packages', installDebianPackages);
+pipeline.step('install conda-forge packages', installCondaPackages);
+pipeline.checkAndTest();
+for (const configuration of ['level-1', 'level-2', 'determinism']) {
+  pipeline.nx(`simulation: ${configuration}`, 'run', `conclave:simulate:${configuration}`);
+}
+pipeline.tests('end-to-end tests', 'e2e');
+const { summary, exitCode } = pipeline.finish();
+console.log(summary);
+process.exitCode = exitCode;

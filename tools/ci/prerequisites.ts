@@ -1,0 +1,71 @@
+/** Installs the external programs that the tests need. Each function returns false if it fails. */
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import * as os from 'node:os';
+import * as path from 'node:path';
+
+/** Debian packages, keyed by a program or a path that shows that the package is installed. */
+const DEBIAN_PACKAGES = {
+  etcd: 'etcd-server',
+  etcdctl: 'etcd-client',
+  'nats-server': 'nats-server',
+  gcc: 'gcc',
+  openssl: 'openssl',
+  xz: 'xz-utils',
+  promtool: 'prometheus',
+  chromium: 'chromium',
+  nginx: 'nginx-light',
+  haproxy: 'haproxy',
+  patroni: 'patroni',
+  '/usr/lib/postgresql': 'postgresql',
+  zsh: 'zsh',
+  fish: 'fish',
+  groff: 'groff-base',
+  'systemd-analyze': 'systemd',
+  '/usr/lib/python3/dist-packages/grpc': 'python3-grpcio',
+};
+
+const CONDA_PACKAGES = [
+  'kubernetes-server=1.34.3',
+  'kubernetes-client=1.34.3',
+  'traefik=3.7.1',
+  'coredns=1.8.4',
+];
+const CONDA_PREFIX = path.join(os.tmpdir(), 'conclave-e2e-tools');
+const INSTALL_TIMEOUT_MS = 600_000;
+
+export function installDebianPackages(): boolean {
+  const missing = Object.entries(DEBIAN_PACKAGES)
+    .filter(([file]) => !(path.isAbsolute(file) ? fs.existsSync(file) : isOnPath(file)))
+    .map(([, name]) => name);
+  if (missing.length === 0) return true;
+  // The installation can still succeed if only some package lists were updated.
+  run('apt-get', ['update']);
+  return run('apt-get', ['install', '-y', '--no-install-recommends', ...missing]);
+}
+
+/** Also appends the programs to the PATH of this process. */
+export function installCondaPackages(): boolean {
+  process.env['PATH'] += path.delimiter + path.join(CONDA_PREFIX, 'bin');
+  const flags = ['-y', '-q', '-p', CONDA_PREFIX, '-c', 'conda-forge'];
+  return run('micromamba', ['create', ...flags, ...CONDA_PACKAGES]);
+}
+
+function isOnPath(program: string): boolean {
+  return spawnSync('which', [program]).status === 0;
+}
+
+function run(command: string, args: string[]): boolean {
+  const { status, error } = spawnSync(command, args, {
+    stdio: ['ignore', 'ignore', 'inherit'],
+    // RUNLEVEL=1 keeps Debian packages from starting their services.
+    env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' },
+    timeout: INSTALL_TIMEOUT_MS,
+  });
+  if (status !== 0) {
+    console.error(
+      `${command} ${args.join(' ')} failed: ${error?.message ?? `exit code ${status}`}`,
+    );
+  }
+  return status === 0;
+}

@@ -1,0 +1,152 @@
+// The hand-written parts of docs/reference/errors.md. errors-page.ts checks them against the sources.
+import type { Status } from '@conclave/base';
+
+export type DocumentedError = readonly [
+  status: keyof typeof Status,
+  text: string,
+  advice?: string | undefined,
+];
+
+/** What to do about each Conclave error in the API's error table, by its key in that table. */
+export const ADVICE: Readonly<Record<string, string>> = {
+  'no-passwords':
+    'The member could not hash or verify a password. Check its log, and retry on another member.',
+  'unknown-request':
+    'The request requires a newer release on at least one member. Finish the rolling upgrade, then retry.',
+  'feature-not-supported':
+    'A member does not support the proposed feature number. Upgrade all members, including learners; the cluster then raises the number automatically.',
+  importing:
+    'Write to the source cluster until you run `conclavectl migrate switch`. To abandon the migration, run `conclavectl migrate abort`.',
+  'import-copying':
+    'A migration is still copying the initial data, so this cluster cannot serve reads. Retry after the copy finishes.',
+  'import-not-empty': 'Bootstrap a new cluster with empty data directories, and migrate into it.',
+  'import-unknown':
+    'Another command completed, aborted or restarted the migration. Run only one `conclavectl migrate` at a time.',
+  'import-order':
+    'The source history does not match the copied data. Migrate again with `--start-over`.',
+  'session-unknown':
+    "A gateway's write deduplication session expired, and this attempt was not applied. The gateway handles this error itself.",
+  'sequence-too-low':
+    'A gateway resent a write that it had already completed, and this attempt was not applied. The gateway handles this error itself.',
+  'bad-session':
+    'The request has invalid session metadata. Only gateways should set this metadata; remove it from the client.',
+  'answer-dropped':
+    'The write succeeded, but its response was too large to retain for a retry. Do not repeat the write; read the keys instead.',
+};
+
+const RETRY = 'Retry with backoff.';
+
+/** Errors outside the error table, as `[gRPC status, text, advice]`. `<name>` marks a variable part. */
+export const EXTENSION_ERRORS: readonly DocumentedError[] = [
+  ['INVALID_ARGUMENT', 'conclave: invalid metadata key-glob: <reason>', 'Correct the key pattern.'],
+  [
+    'INVALID_ARGUMENT',
+    'conclave: metadata key-glob is supported only by Range, RangeStream and Watch',
+    'Remove the key pattern from the request.',
+  ],
+  ['INVALID_ARGUMENT', 'invalid pattern: <reason>', 'Correct the key pattern.'],
+  [
+    'INVALID_ARGUMENT',
+    'conclave: too many revisions in request: <count> (limit <limit>)',
+    'Split the request.',
+  ],
+  [
+    'INVALID_ARGUMENT',
+    'conclave: too many metric names in request: <count> (limit <limit>)',
+    'Split the request.',
+  ],
+  [
+    'INVALID_ARGUMENT',
+    'conclave: depth must be at most <depth>, and limit at most <limit>',
+    'Lower `depth` or `limit`.',
+  ],
+  ['RESOURCE_EXHAUSTED', 'conclave: too many pending requests; try again later', RETRY],
+  ['NOT_FOUND', 'conclave: member <id> not found', 'Check the ID with `conclavectl member list`.'],
+  [
+    'FAILED_PRECONDITION',
+    'conclave: member <name> <problem> (reported by <name>)',
+    'The requested member is disconnected or did not respond in time. Check that it is running and that its peer URL is reachable.',
+  ],
+  [
+    'FAILED_PRECONDITION',
+    'conclave: backups are not enabled on this member; start it with --backup-dir DIR',
+    'Restart the member with `--backup-dir`, or use `conclavectl snapshot save`.',
+  ],
+  [
+    'RESOURCE_EXHAUSTED',
+    'conclave: a backup is already in progress',
+    'Wait for that backup to finish.',
+  ],
+  [
+    'RESOURCE_EXHAUSTED',
+    'conclave: verification of <name> is already in progress',
+    'Wait for that verification to finish.',
+  ],
+  [
+    'RESOURCE_EXHAUSTED',
+    'conclave: too many concurrent backup reads (limit <limit>); try again later',
+    RETRY,
+  ],
+  ['NOT_FOUND', 'conclave: backup <name> not found', 'List the backups of that member again.'],
+  [
+    'UNIMPLEMENTED',
+    'conclave: snapshots are not available on this member',
+    'Request the snapshot from another member.',
+  ],
+  [
+    'INVALID_ARGUMENT',
+    'conclave: metadata <name> must have the form <id>:<offset>',
+    'Correct the resume position, or omit it to start a new snapshot.',
+  ],
+  [
+    'RESOURCE_EXHAUSTED',
+    'conclave: snapshot: too many backups are in progress (limit <limit>); try again later',
+    RETRY,
+  ],
+  [
+    'FAILED_PRECONDITION',
+    'conclave: snapshot: backup <id> is no longer available on this member',
+    'The transfer cannot be resumed. Start a new snapshot.',
+  ],
+  [
+    'UNAVAILABLE',
+    'conclave: snapshot: <reason>',
+    "Retry, or use another member. If the error persists, check the member's log.",
+  ],
+];
+
+/** Errors raised before a request reaches the API, in the same form. */
+export const TRANSPORT_ERRORS: readonly DocumentedError[] = [
+  [
+    'RESOURCE_EXHAUSTED',
+    'grpc: received message larger than max (<size> vs. <limit>)',
+    'Send a smaller request, or raise `--max-request-bytes`.',
+  ],
+  [
+    'INTERNAL',
+    'grpc: error unmarshalling request: <reason>',
+    "Check that the client uses etcd's protobuf definitions.",
+  ],
+  [
+    'UNIMPLEMENTED',
+    'unknown method <method> for service <service>',
+    'Check the method name, and that the server is recent enough to support it.',
+  ],
+  ['UNIMPLEMENTED', 'unknown service <service>', 'Check the service name.'],
+  ['RESOURCE_EXHAUSTED', 'too many concurrent requests', `HTTP API only. ${RETRY}`],
+  [
+    'RESOURCE_EXHAUSTED',
+    'too much request data is in flight; try again later',
+    `HTTP API only. ${RETRY}`,
+  ],
+  [
+    'RESOURCE_EXHAUSTED',
+    'the JSON message exceeds the limit of <limit> bytes',
+    'HTTP API only. Send a smaller request.',
+  ],
+  [
+    'CANCELLED',
+    'timed out after <time> ms while reading the request body',
+    'HTTP API only. Send the body without long pauses.',
+  ],
+];

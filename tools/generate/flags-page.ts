@@ -1,0 +1,124 @@
+/** Generates docs/reference/flags.md from the flag tables of all programs. */
+import type { Flag } from '@conclave/process';
+import { COMMANDS } from '../../apps/cli/src/commands/command-table.js';
+import { CONNECTION, type CliFlag } from '../../apps/cli/src/flag-table.js';
+import { DISCOVERY_FLAGS } from '../../apps/discovery/src/flag-table.js';
+import { GATEWAY_FLAGS } from '../../apps/gateway/src/flag-table.js';
+import { FLAG_GROUPS } from '../../apps/node/src/config/flag-table.js';
+import { GATES } from '../../apps/node/src/config/feature-gates.js';
+import { ALIASES, OBSOLETE } from '../../apps/node/src/config/old-flags.js';
+import { cell, code, table } from './markdown.js';
+
+/** `prefix` starts the names of the environment variables. */
+function flagTable(flags: readonly Flag[], prefix: string): string[] {
+  const rows = flags.map(({ name, fallback, help, values }) => {
+    const choice = values === undefined ? '' : ` One of: ${values.map(code).join(', ')}.`;
+    const variable = prefix + name.toUpperCase().replaceAll('-', '_');
+    return [code(`--${name}`), code(fallback), code(variable), cell(help) + choice];
+  });
+  return table(['Flag', 'Default', 'Environment variable', 'Description'], rows);
+}
+
+function cliTable(flags: readonly CliFlag[]): string[] {
+  const rows = flags.map(({ name, value, fallback, help, short }) => {
+    const head = code(`--${name}${value === '' ? '' : ` ${value}`}`);
+    return [
+      short === undefined ? head : `${head}, ${code(`-${short}`)}`,
+      cell(fallback),
+      cell(help),
+    ];
+  });
+  return table(['Flag', 'Default', 'Description'], rows);
+}
+
+function nodePart(): string[] {
+  const flags = FLAG_GROUPS.flatMap(([, group]) => group);
+  const groups = FLAG_GROUPS.flatMap(([title, group]) => {
+    const built = group.filter((flag) => flag.support === 'built');
+    return built.length > 0 ? [`### ${title}`, '', ...flagTable(built, 'CONCLAVE_')] : [];
+  });
+  const gates = [...GATES].map(([name, { stage, why }]) => {
+    return [code(name), stage === 'AllBeta' ? 'on' : 'off', why === null ? '' : cell(why)];
+  });
+  const ignored = flags.filter((flag) => flag.support === 'ignored');
+  const unsupported = flags.filter((flag) => flag.support === 'default-only');
+  return [
+    '## conclave-node',
+    '',
+    'Flags have the same names as in etcd. Each can also be set with the listed environment',
+    'variable. The prefix `ETCD_` works in place of `CONCLAVE_`, as in `ETCD_NAME`.',
+    'Setting both a flag and its variable is an error. `--config-file` (`CONCLAVE_CONFIG_FILE`) reads the settings from a YAML file whose keys are',
+    'flag names; all other flags and variables are then ignored.',
+    '',
+    ...groups,
+    '### Feature gates',
+    '',
+    'Set gates with `--feature-gates Name=true,Name=false`. `AllAlpha` sets every gate that is off by default, and `AllBeta` sets the others.',
+    '',
+    ...table(['Gate', 'Default', 'Reason, if the gate has no effect'], gates),
+    ...['### Ignored flags', ''],
+    ...[
+      'These etcd flags are accepted but have no effect. A value other than the default logs a warning.',
+      '',
+    ],
+    ...table(
+      ['Flag', 'Default', 'Reason'],
+      ignored.map(({ name, fallback, help }) => [code(`--${name}`), code(fallback), cell(help)]),
+    ),
+    ...['### Unsupported flags', ''],
+    ...[
+      `These flags accept only their default value: ${flagList(unsupported.map(({ name }) => name))}.`,
+      '',
+    ],
+    ...['### Deprecated flag names', ''],
+    ...table(
+      ['Deprecated name', 'Current name'],
+      [...ALIASES].map(([old, now]) => [code(`--${old}`), code(`--${now}`)]),
+    ),
+    ...[
+      `These flags were removed from etcd, and are accepted with a warning: ${flagList([...OBSOLETE.keys()])}.`,
+      '',
+    ],
+  ];
+}
+
+const flagList = (names: string[]): string => names.map((name) => code(`--${name}`)).join(', ');
+
+function cliPart(): string[] {
+  const commands = COMMANDS.filter(({ flags = [], hidden }) => flags.length > 0 && !hidden);
+  return [
+    ...[
+      '## conclavectl',
+      '',
+      '`conclavectl help` lists all commands. This section covers the commands that have their own flags.',
+      '',
+    ],
+    ...['### Connection flags', ''],
+    'These flags apply to every command that connects to a cluster. Each can also be set with a `CONCLAVECTL_` or `ETCDCTL_` variable, such as `ETCDCTL_ENDPOINTS`.',
+    ...['', ...cliTable(CONNECTION)],
+    ...commands.flatMap(({ path: name, flags = [] }) => [`### ${name}`, '', ...cliTable(flags)]),
+  ];
+}
+
+export function flagsPage(): string {
+  const service = (name: string, flags: readonly Flag[], prefix: string): string[] => {
+    return [
+      `## ${name}`,
+      '',
+      'Flags take precedence over environment variables.',
+      '',
+      ...flagTable(flags, prefix),
+    ];
+  };
+  const lines = [
+    '# Flags',
+    '',
+    'This page is generated by `npm run generate`. Durations use Go syntax, such as `1m30s`. Sizes are plain numbers of bytes.',
+    '',
+    ...nodePart(),
+    ...service('conclave-gateway', GATEWAY_FLAGS, 'CONCLAVE_GATEWAY_'),
+    ...service('conclave-discovery', DISCOVERY_FLAGS, 'CONCLAVE_DISCOVERY_'),
+    ...cliPart(),
+  ];
+  return lines.join('\n');
+}

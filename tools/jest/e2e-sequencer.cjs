@@ -1,0 +1,3 @@
+// Jest does not transform its sequencer.
+require('../run.cjs');
+module.exports = require('./e2e-sequencer.ts').LongestFirstSequencer;

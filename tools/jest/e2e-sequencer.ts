@@ -1,0 +1,23 @@
+/** Starts the longest end-to-end test files first, so that both workers finish at about the same time. */
+import * as path from 'node:path';
+import Sequencer from '@jest/test-sequencer';
+
+/** Longest first. The other files follow in Jest's order: by previous duration, or else by size. */
+export const LONGEST_FILES = [
+  'snapshot.spec.ts',
+  'install.spec.ts',
+  'release-data.spec.ts',
+  'ctl-beyond-doctor.spec.ts',
+];
+
+type Tests = Parameters<Sequencer['sort']>[0];
+
+export class LongestFirstSequencer extends Sequencer {
+  override async sort(tests: Tests): Promise<Tests> {
+    const rank = (test: Tests[number]): number => {
+      const index = LONGEST_FILES.indexOf(path.basename(test.path));
+      return index < 0 ? LONGEST_FILES.length : index;
+    };
+    return (await super.sort(tests)).sort((a, b) => rank(a) - rank(b));
+  }
+}

@@ -1,0 +1,65 @@
+/** Gives each workspace package its tags and targets. `targetDefaults` in nx.json configures the targets. */
+import type { ProjectConfiguration } from 'nx/src/config/workspace-json-project-json';
+import type { CreateNodes } from 'nx/src/project-graph/plugins/public-api';
+import { readText } from '../workspace/files.js';
+import {
+  type WorkspacePackage,
+  readPackages,
+  workspaceDependencies,
+} from '../workspace/packages.js';
+import { isTestFile, listSources, packageName, parseImports } from '../workspace/sources.js';
+
+export const name = 'conclave';
+
+export const createNodes: CreateNodes = [
+  '{libs,apps}/**/package.json',
+  (_files, _options, { workspaceRoot }) => {
+    const packages = readPackages(workspaceRoot);
+    return packages.map((one) => [
+      `${one.directory}/package.json`,
+      { projects: { [one.directory]: inferProject(workspaceRoot, one, packages) } },
+    ]);
+  },
+];
+
+function inferProject(
+  root: string,
+  owner: WorkspacePackage,
+  packages: readonly WorkspacePackage[],
+): ProjectConfiguration {
+  const testTarget = owner.directory === 'apps/e2e' ? 'e2e' : 'test';
+  return {
+    root: owner.directory,
+    name: owner.manifest.name,
+    tags: [...owner.tags],
+    targets: { typecheck: {}, lint: {}, [testTarget]: {} },
+    namedInputs: {
+      testImports: testImports(root, owner, packages).map(
+        ({ directory }) => `{workspaceRoot}/${directory}/**/*`,
+      ),
+    },
+  };
+}
+
+/**
+ * Returns the packages that only the tests of `owner` load, directly or indirectly. They are inputs instead
+ * of edges in the project graph, because tests may import higher layers, which would create cycles.
+ */
+function testImports(
+  root: string,
+  owner: WorkspacePackage,
+  packages: readonly WorkspacePackage[],
+): WorkspacePackage[] {
+  const withDependencies = (start: WorkspacePackage[]): Set<WorkspacePackage> => {
+    const found = new Set(start);
+    for (const one of found)
+      for (const next of workspaceDependencies(one, packages)) found.add(next);
+    return found;
+  };
+  const names = listSources(root, owner.directory)
+    .filter(isTestFile)
+    .flatMap((file) => parseImports(readText(root, file)).map(packageName));
+  const imported = packages.filter(({ manifest }) => names.includes(manifest.name));
+  const declared = withDependencies([owner]);
+  return [...withDependencies(imported)].filter((one) => !declared.has(one));
+}
