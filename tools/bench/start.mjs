@@ -61,7 +61,7 @@ export async function compareStarts(options, log, onStart) {
   onStart(async () => fs.rmSync(directory, { recursive: true, force: true }));
   // These runs are too short for the program to write its own code cache.
   execFileSync(process.execPath, [
-    path.join(root, 'tools/code-cache.mjs'),
+    path.join(root, 'tools/release/code-cache.mjs'),
     path.join(root, 'dist'),
   ]);
   const ours = [process.execPath, path.join(root, 'dist/conclave-node.js')];

@@ -1,4 +1,4 @@
-// Builds a fault shim: node tools/faults/build.mjs [output.so] [disk|clock]. Needs gcc and Linux; says so and
+// Builds a fault shim: node tools/fault-injection/build.mjs [output.so] [disk|clock]. Needs gcc and Linux; says so and
 // exits with status 3 where they are missing. Prints the path of the library.
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';

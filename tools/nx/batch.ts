@@ -30,6 +30,10 @@ export function batchExecutor(tool: BatchTool): TaskGraphExecutor<ExecutorOption
         paths: options[id]?.paths ?? [projectRoot],
       })),
     );
+    // Nx prints the output of a batch task only when it replays the task from the cache.
+    for (const { success, terminalOutput } of results) {
+      if (!success) process.stdout.write(terminalOutput);
+    }
     const times = { startTime, endTime: Date.now() };
     return Object.fromEntries(
       tasks.map(({ id }, i) => [id, { ...(results[i] as TaskResult), ...times }]),

@@ -29,7 +29,7 @@ async function startCluster(data: string, ...flags: string[]): Promise<TestProce
   for (let attempt = 0; ; attempt++) {
     const [base] = (await freePorts(1)) as [number];
     const process_ = new TestProcess(process.execPath, [
-      join(ROOT, 'tools/cluster.mjs'),
+      join(ROOT, 'tools/cluster/main.mjs'),
       ...['--members', '3', '--gateways', '2', '--data', data, '--base-port', String(base)],
       ...flags,
     ]);
@@ -85,7 +85,7 @@ test('starts, restarts what dies, tells who runs where, and stops all', async ()
 
     const last = read();
     const again = (...flags: string[]): [number | null, string] => {
-      const args = [join(ROOT, 'tools/cluster.mjs'), '--data', data, ...flags];
+      const args = [join(ROOT, 'tools/cluster/main.mjs'), '--data', data, ...flags];
       const ran = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 20_000 });
       return [ran.status, ran.stderr];
     };
@@ -172,7 +172,7 @@ test.each([
   [['--base-port', '70000'], '--base-port must be between 1 and 65354'],
   [['--data'], '--data requires a directory'],
 ])('%j is wrong usage, told in one line and the usage', (args, fault) => {
-  const script = join(ROOT, 'tools/cluster.mjs');
+  const script = join(ROOT, 'tools/cluster/main.mjs');
   const { status, stderr } = spawnSync(process.execPath, [script, ...args], { encoding: 'utf8' });
   expect(status).toBe(2);
   expect(stderr).toBe(

@@ -1,12 +1,12 @@
 /**
  * What an installation gives to a terminal: completion in real shells at a real prompt, and man pages without a
- * warning. `tools/share-files.mjs` writes both.
+ * warning. `tools/release/share-files.ts` writes both.
  */
 import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TestCluster } from './testing/cluster.js';
-import { bundle, run } from './testing/process.js';
+import { bundle, run, tool } from './testing/process.js';
 
 jest.setTimeout(120_000);
 
@@ -20,7 +20,7 @@ let env: Record<string, string>;
 beforeAll(async () => {
   directory = mkdtempSync(join(tmpdir(), 'conclave-shells-'));
   symlinkSync(bundle('cli'), join(directory, 'conclavectl'));
-  expect(await run(process.execPath, [join(ROOT, 'tools/share-files.mjs')])).toMatchObject({
+  expect(await run(process.execPath, tool('release/share-files.ts'))).toMatchObject({
     code: 0,
   });
   cluster = await TestCluster.start({ members: 1 });

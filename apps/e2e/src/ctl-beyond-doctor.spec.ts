@@ -14,7 +14,7 @@ import { type MemberSlot, TestCluster } from './testing/cluster.js';
 import { damagedCluster } from './testing/damaged-cluster.js';
 import { EXISTING, address, conclavectl, leaderOf, memberIds } from './testing/membership.js';
 import { freePorts } from './testing/ports.js';
-import { type Ran, bundle, healthy, run, until } from './testing/process.js';
+import { type Ran, bundle, healthy, run, tool, until } from './testing/process.js';
 import { RawClient } from './testing/raw-client.js';
 import { SecurePair, startNode } from './testing/secure-server.js';
 import { StockEtcd } from './testing/stock-etcd.js';
@@ -236,9 +236,9 @@ test('a member with other data than the rest, without an alarm and by one', asyn
 });
 
 test('builds that differ, and a disk that is slow', async () => {
-  const bundles = join(__dirname, '../../../tools/bundle.mjs');
+  const bundles = tool('build/bundle.ts');
   for (const args of [['--feature-max', '0'], ['--failpoints']]) {
-    const built = await run(process.execPath, [bundles, ...args], { timeoutMs: 60_000 });
+    const built = await run(process.execPath, [...bundles, ...args], { timeoutMs: 60_000 });
     expect(built).toMatchObject({ code: 0 });
   }
   const cluster = await start({ members: 1, build: 'node-failpoints' });

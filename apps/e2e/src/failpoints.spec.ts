@@ -4,14 +4,13 @@
  *
  * `ONLY=walBeforeSync,afterCommit` for some; a few without `ALL=1`, since each takes seconds.
  */
-import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Random } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import { type MemberSlot, type TestCluster, etcdctl } from './testing/cluster.js';
 import { ChaosWorld } from './testing/chaos-world.js';
 import { memberIds } from './testing/membership.js';
-import { httpGet, run, until } from './testing/process.js';
+import { httpGet, run, tool, until } from './testing/process.js';
 
 const SEED = seedOf(process.env);
 const HIT_MS = 40_000;
@@ -75,8 +74,8 @@ beforeAll(async () => {
 afterAll(() => world?.stop(), 30_000);
 
 async function bundleFailpoints(): Promise<void> {
-  const script = join(__dirname, '../../../tools/bundle.mjs');
-  const built = await run(process.execPath, [script, '--failpoints'], { timeoutMs: 50_000 });
+  const script = tool('build/bundle.ts');
+  const built = await run(process.execPath, [...script, '--failpoints'], { timeoutMs: 50_000 });
   if (built.code !== 0) throw new Error(`bundle: ${built.stderr}`);
 }
 

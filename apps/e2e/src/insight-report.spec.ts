@@ -1,10 +1,10 @@
 /** Insight.Report and Insight.Top: any member told of by any other, also by a gateway, also when one is down. */
 import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
 import { Client, type ClientError } from '@conclave/sdk';
 import { ClusterService, InsightService, type ReportResponse } from '@conclave/wire';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { type MemberSlot, TestCluster } from './testing/cluster.js';
+import { tool } from './testing/process.js';
 
 jest.setTimeout(120_000);
 
@@ -85,8 +85,8 @@ const RELEASE = 'e6a71f5';
 testWithCommits(RELEASE)(
   'in the middle of an upgrade the members of the first release are told from those that are down',
   async () => {
-    const script = join(__dirname, '../../../tools/release-build.mjs');
-    expect(spawnSync(process.execPath, [script, RELEASE]).status).toBe(0);
+    const script = tool('build/previous-release.ts');
+    expect(spawnSync(process.execPath, [...script, RELEASE]).status).toBe(0);
     const older = await TestCluster.start({ members: 3, build: `node-${RELEASE}` });
     try {
       const [one] = older.members as [MemberSlot];

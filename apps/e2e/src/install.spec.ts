@@ -3,7 +3,7 @@ import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinaryUser } from './testing/ordinary-user.js';
 import { freePorts } from './testing/ports.js';
-import { healthy, run } from './testing/process.js';
+import { healthy, run, tool } from './testing/process.js';
 
 // Packages are fetched and unpacked.
 jest.setTimeout(600_000);
@@ -106,7 +106,7 @@ test('systemd has nothing to say against the units in the tarball', async () => 
 
 test('in a project, no script run, a program reads by the SDK what conclavectl wrote', async () => {
   const client = join(user.home, 'client');
-  await done(process.execPath, join(ROOT, 'tools/client-package.mjs'), '--out', client);
+  await done(process.execPath, ...tool('build/client-package.ts'), '--out', client);
   const packages = [tarball, await pack(client)].map((name) => join('..', name));
   const folder = user.folder('project');
   await user.run(folder, 'npm', 'install', '--ignore-scripts', ...packages);

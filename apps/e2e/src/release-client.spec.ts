@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from './testing/ports.js';
-import { run, startApp } from './testing/process.js';
+import { run, startApp, tool } from './testing/process.js';
 import {
   TIMEOUT_MS,
   extractRelease,
@@ -33,7 +33,7 @@ const TYPE_ARGUMENTS: Readonly<Record<string, string>> = {
 const project = mkdtempSync(join(tmpdir(), 'conclave-release-client-'));
 
 beforeAll(() =>
-  node(join(ROOT, 'tools/client-package.mjs'), '--out', join(project, 'node_modules', PACKAGE)),
+  node(...tool('build/client-package.ts'), '--out', join(project, 'node_modules', PACKAGE)),
 );
 
 afterAll(() => rmSync(project, { recursive: true, force: true }));

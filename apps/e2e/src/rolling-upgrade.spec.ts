@@ -2,7 +2,6 @@
  * Upgrades a cluster from each release under load. Members and gateways restart in mixed order, so each
  * communicates with both older and newer peers. One gateway is never upgraded.
  */
-import { join } from 'node:path';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { testWithCommits } from '@conclave/testkit/prerequisites';
 import { type GatewaySlot, type MemberSlot, TestCluster } from './testing/cluster.js';
@@ -15,7 +14,7 @@ import {
   hashesAt,
   missingWrites,
 } from './testing/load.js';
-import { RELEASES, type Release, run, until } from './testing/process.js';
+import { RELEASES, type Release, run, tool, until } from './testing/process.js';
 import { RawClient } from './testing/raw-client.js';
 
 jest.setTimeout(240_000);
@@ -25,8 +24,8 @@ let cluster: TestCluster;
 afterEach(() => cluster?.stop());
 
 async function startRelease(release: Release): Promise<TestCluster> {
-  const tool = join(__dirname, '../../../tools/release-build.mjs');
-  const built = await run(process.execPath, [tool, release], { timeoutMs: 50_000 });
+  const script = tool('build/previous-release.ts');
+  const built = await run(process.execPath, [...script, release], { timeoutMs: 50_000 });
   if (built.code !== 0) throw new Error(`cannot build ${release}: ${built.stderr}`);
   const builds = { build: `node-${release}`, gatewayBuild: `gateway-${release}` } as const;
   return TestCluster.start({ members: 3, gateways: 2, ...builds });

@@ -11,11 +11,10 @@ import { join } from 'node:path';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { Browser } from './testing/browser.js';
 import { TestCluster } from './testing/cluster.js';
-import { until } from './testing/process.js';
+import { tool, until } from './testing/process.js';
 
 jest.setTimeout(300_000);
 
-const ROOT = join(__dirname, '../../..');
 const withBrowser = testWithPrograms('chromium');
 
 /** What is used of the package; the same program runs here and in the page. */
@@ -47,7 +46,7 @@ const clients: { close(): void }[] = [];
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'conclave-client-'));
-  execFileSync(process.execPath, [join(ROOT, 'tools/client-package.mjs'), '--out', folder]);
+  execFileSync(process.execPath, [...tool('build/client-package.ts'), '--out', folder]);
   sdk = require(join(folder, 'cjs/index.js')) as Sdk;
   const files: Record<string, [type: string, text: string]> = {
     '/': ['text/html', '<!doctype html><link rel="icon" href="data:,"><title>a page</title>'],

@@ -1,5 +1,5 @@
 /**
- * Faults below a member: of its disk (tools/faults, by LD_PRELOAD), of a full file system, of its clocks.
+ * Injects disk and clock faults (tools/fault-injection, through LD_PRELOAD), and fills the file system.
  * A member is started again under the shim, hit, and started once more without.
  */
 import { spawnSync } from 'node:child_process';
@@ -35,7 +35,7 @@ export class Shims {
   constructor() {
     const [disk, clock] = (['disk', 'clock'] as const).map((kind) => {
       const output = join(this.directory, `${kind}.so`);
-      const build = join(ROOT, 'tools/faults/build.mjs');
+      const build = join(ROOT, 'tools/fault-injection/build.mjs');
       const args = [build, output, kind];
       return { output, ran: spawnSync(process.execPath, args, { encoding: 'utf8' }) };
     });

@@ -10,7 +10,7 @@ const OUTPUT_MAX = 1_000_000;
 export const RELEASES = ['e6a71f5', '8a0dfd4'] as const;
 export type Release = (typeof RELEASES)[number];
 
-/** A member: as it is, an older build, or one with failpoints (`tools/bundle.mjs` says how they are made). */
+/** A member build: the current one, an older one, or one with failpoints (see `tools/build`). */
 export type MemberBuild = 'node' | 'node-feature-0' | `node-${Release}` | 'node-failpoints';
 export type GatewayBuild = 'gateway' | `gateway-${Release}`;
 /** An app's bundle. */
@@ -20,6 +20,11 @@ export type Bundle = MemberBuild | GatewayBuild | 'cli' | 'discovery';
 export function bundle(app: Bundle): string {
   const directory = process.env['E2E_DIST'] ?? join(ROOT, 'dist');
   return join(directory, app === 'cli' ? 'conclavectl.js' : `conclave-${app}.js`);
+}
+
+/** Returns the Node.js arguments that run a TypeScript tool, given its path in tools/. */
+export function tool(file: string): string[] {
+  return [join(ROOT, 'tools/run.cjs'), join(ROOT, 'tools', file)];
 }
 
 export interface Exit {

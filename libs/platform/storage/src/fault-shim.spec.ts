@@ -19,7 +19,10 @@ const ROUNDS = Number(process.env['ROUNDS'] ?? 2);
 
 const build = spawnSync(
   process.execPath,
-  [path.join(ROOT, 'tools/faults/build.mjs'), path.join(temporaryDirectory(), 'faults.so')],
+  [
+    path.join(ROOT, 'tools/fault-injection/build.mjs'),
+    path.join(temporaryDirectory(), 'faults.so'),
+  ],
   { encoding: 'utf8' },
 );
 const library = build.stdout.trim();
