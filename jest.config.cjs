@@ -22,7 +22,7 @@ module.exports = {
     customExportConditions: ['@conclave/source', 'node', 'node-addons', 'require', 'default'],
   },
   testEnvironment: '<rootDir>/tools/jest/environment.ts',
-  ...(process.env.CONCLAVE_E2E && { testSequencer: '<rootDir>/tools/jest/e2e-sequencer.cjs' }),
+  ...(process.env.CONCLAVE_E2E && { testSequencer: '<rootDir>/tools/jest/load-sequencer.cjs' }),
   // The timeout only detects hangs. A busy machine must not fail a test.
   testTimeout: 60_000,
   maxWorkers: 2,
