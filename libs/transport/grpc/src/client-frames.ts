@@ -22,6 +22,10 @@ export interface ClientFrameEvents {
   /** The payload is `bytes[at, at + 8)`. */
   pingCame(bytes: Buffer, at: number): void;
   pingAnswered(firstByte: number): void;
+}
+
+/** The frames that concern streams and flow control. */
+export interface ClientStreamEvents {
   windowUpdateCame(id: number, increment: number): void;
   resetCame(id: number): void;
   /** A whole header block. */
@@ -39,6 +43,7 @@ export class ClientFrames implements FrameSink {
   completed = 0;
   readonly #limits: GrpcLimits;
   readonly #events: ClientFrameEvents;
+  readonly #streams: ClientStreamEvents;
   readonly #heads: RequestHeads;
   readonly #floods: FloodCounters;
   readonly #nowMs: () => number;
@@ -53,12 +58,14 @@ export class ClientFrames implements FrameSink {
     floods: FloodCounters,
     nowMs: () => number,
     events: ClientFrameEvents,
+    streams: ClientStreamEvents,
   ) {
     this.#limits = limits;
     this.#heads = heads;
     this.#floods = floods;
     this.#nowMs = nowMs;
     this.#events = events;
+    this.#streams = streams;
   }
 
   get isInsideBlock(): boolean {
@@ -99,7 +106,7 @@ export class ClientFrames implements FrameSink {
       case Frame.RST_STREAM:
         if (length !== 4) this.#fail(ErrorCode.FRAME_SIZE_ERROR, 'bad_reset');
         else if (id === 0) this.#fail(ErrorCode.PROTOCOL_ERROR, 'reset_without_stream');
-        else this.#events.resetCame(id);
+        else this.#streams.resetCame(id);
         return;
       case Frame.PRIORITY:
         if (id === 0) this.#fail(ErrorCode.PROTOCOL_ERROR, 'priority_without_stream');
@@ -169,7 +176,7 @@ export class ClientFrames implements FrameSink {
     if (!this.#isBearable('too_many_window_updates')) return;
     if (id === 0 && increment === 0) {
       this.#fail(ErrorCode.PROTOCOL_ERROR, 'window_update_of_0');
-    } else this.#events.windowUpdateCame(id, increment);
+    } else this.#streams.windowUpdateCame(id, increment);
   }
 
   #checkDependency(id: number, bytes: Buffer, at: number): boolean {
@@ -206,9 +213,9 @@ export class ClientFrames implements FrameSink {
       }
       const isEmpty = isLast && lo === hi && !isEnd;
       if (isEmpty && !this.#isBearable('too_many_empty_frames')) return;
-      this.#events.dataCame(id, length);
+      this.#streams.dataCame(id, length);
     }
-    this.#events.bytesCame(id, bytes, lo, hi, isEnd);
+    this.#streams.bytesCame(id, bytes, lo, hi, isEnd);
   }
 
   // ------------------------------------------------------------------ HEADERS
@@ -259,6 +266,6 @@ export class ClientFrames implements FrameSink {
 
   #gotBlock(flags: number, id: number, outcome: HeadOutcome): void {
     if (outcome.type === 'broken') this.#fail(ErrorCode.COMPRESSION_ERROR, 'bad_header_block');
-    else this.#events.headCame(id, (flags & Flag.END_STREAM) !== 0, outcome);
+    else this.#streams.headCame(id, (flags & Flag.END_STREAM) !== 0, outcome);
   }
 }

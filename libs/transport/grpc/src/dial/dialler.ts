@@ -38,8 +38,8 @@ export class Dialler implements ConnectionOwner {
     events: ClientCallEvents,
   ): DialledCall {
     const connection = this.#connected();
-    const call = new DialledCall(method, metadata, timeoutMs, events, connection);
-    connection.open(call);
+    const call = new DialledCall(method, metadata, timeoutMs, events, connection.streams);
+    connection.streams.open(call);
     return call;
   }
 
@@ -61,8 +61,8 @@ export class Dialler implements ConnectionOwner {
       return;
     }
     const next = this.#connected();
-    call.beginAgain(next);
-    next.open(call);
+    call.beginAgain(next.streams);
+    next.streams.open(call);
   }
 
   closed(connection: DialledConnection): void {

@@ -17,9 +17,13 @@ export interface ServerFrameEvents {
   settingsCame(settings: PeerSettings): void;
   /** The payload is `bytes[at, at + 8)`. */
   pingCame(bytes: Buffer, at: number): void;
+  goAwayCame(lastId: number, code: number, reason: string): void;
+}
+
+/** The frames that concern streams and flow control. */
+export interface ServerStreamEvents {
   windowUpdateCame(id: number, increment: number): void;
   resetCame(id: number, code: number): void;
-  goAwayCame(lastId: number, code: number, reason: string): void;
   /** A whole header block that was not broken. */
   headCame(id: number, isEnd: boolean, outcome: AnswerOutcome): void;
   /** The first piece of a DATA frame; `length` counts for flow control. */
@@ -30,6 +34,7 @@ export interface ServerFrameEvents {
 
 export class ServerFrames implements FrameSink {
   readonly #events: ServerFrameEvents;
+  readonly #streams: ServerStreamEvents;
   readonly #heads = new AnswerHeads();
   readonly #settings: PeerSettings = noSettings();
   #hasSettings = false;
@@ -37,7 +42,8 @@ export class ServerFrames implements FrameSink {
   #blockId = 0;
   #blockFlags = 0;
 
-  constructor(events: ServerFrameEvents) {
+  constructor(events: ServerFrameEvents, streams: ServerStreamEvents) {
+    this.#streams = streams;
     this.#events = events;
   }
 
@@ -57,7 +63,7 @@ export class ServerFrames implements FrameSink {
         return;
       case Frame.WINDOW_UPDATE:
         if (length !== 4) this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_window_update');
-        else this.#events.windowUpdateCame(id, readUint32(bytes, lo) & 0x7fffffff);
+        else this.#streams.windowUpdateCame(id, readUint32(bytes, lo) & 0x7fffffff);
         return;
       case Frame.PING:
         if (id !== 0) this.fault(ErrorCode.PROTOCOL_ERROR, 'ping_on_stream');
@@ -69,7 +75,7 @@ export class ServerFrames implements FrameSink {
         return;
       case Frame.RST_STREAM:
         if (length !== 4) this.fault(ErrorCode.FRAME_SIZE_ERROR, 'bad_reset');
-        else this.#events.resetCame(id, readUint32(bytes, lo));
+        else this.#streams.resetCame(id, readUint32(bytes, lo));
         return;
       case Frame.PUSH_PROMISE:
         this.fault(ErrorCode.PROTOCOL_ERROR, 'unwanted_push');
@@ -137,9 +143,9 @@ export class ServerFrames implements FrameSink {
   ): void {
     if (isFirst) {
       if (!this.#mayComeNow(Frame.DATA, flags, id)) return;
-      this.#events.dataCame(id, length);
+      this.#streams.dataCame(id, length);
     }
-    this.#events.bytesCame(id, bytes, lo, hi, isLast && (flags & Flag.END_STREAM) !== 0);
+    this.#streams.bytesCame(id, bytes, lo, hi, isLast && (flags & Flag.END_STREAM) !== 0);
   }
 
   // ------------------------------------------------------------------ HEADERS
@@ -181,6 +187,6 @@ export class ServerFrames implements FrameSink {
 
   #gotBlock(flags: number, id: number, outcome: AnswerOutcome): void {
     if (outcome.type === 'broken') this.fault(ErrorCode.COMPRESSION_ERROR, 'bad_header_block');
-    else this.#events.headCame(id, (flags & Flag.END_STREAM) !== 0, outcome);
+    else this.#streams.headCame(id, (flags & Flag.END_STREAM) !== 0, outcome);
   }
 }
