@@ -45,9 +45,9 @@ export const CALLS = [
     draw: { ...ofWholeCalls, kinds: ['reset', 'kill', 'gateway-pause'] },
     patches: [
       patch(
-        'libs/server/api/src/whole/writes.ts',
-        'return this.#writes.session;',
-        'return this.ticket % 8 > 0 ? this.#writes.session : 0n;',
+        'libs/server/api/src/unary.ts',
+        'return this.scope.session ?? 0n;',
+        'return this.callId % 8 > 0 ? (this.scope.session ?? 0n) : 0n;',
       ),
     ],
   },
@@ -111,7 +111,7 @@ export const CALLS = [
     draw: { override: { ...ofWholeCalls.override, changesRights: true } },
     patches: [
       patch(
-        'libs/server/api/src/whole/ranges.ts',
+        'libs/server/api/src/kv.ts',
         "api.access.keyRefusal(head, 'range', request)",
         'null',
       ),

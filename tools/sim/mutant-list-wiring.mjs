@@ -340,9 +340,9 @@ export const WIRING = [
     patches: [
       patch(
         'libs/server/api/src/kv.ts',
-        'else api.linearizable(call, () => readRange(api, call, request, glob));',
+        'else api.linearizable(call, readRange);',
         "else if (api.access.keyRefusal(call.head, 'range', request)) call.fail('permission-denied');\n" +
-          '  else api.linearizable(call, () => readRange(api, call, request, glob));',
+          '  else api.linearizable(call, readRange);',
       ),
     ],
   },
