@@ -14,8 +14,14 @@ interface JestFileReport {
   readonly assertionResults: readonly { readonly status: string; readonly fullName: string }[];
 }
 
-export function runJest(root: string, tasks: readonly BatchTask[]): TaskResult[] {
-  const files = spawnJest(root, tasks);
+type Output = 'inherit' | 'ignore';
+
+export function runJest(
+  root: string,
+  tasks: readonly BatchTask[],
+  output: Output = 'inherit',
+): TaskResult[] {
+  const files = spawnJest(root, tasks, output);
   return tasks.map(({ project, target, paths }) => {
     const own = files?.filter(({ name }) => paths.some((folder) => name.startsWith(`${folder}/`)));
     const results = summarize(own ?? []);
@@ -30,7 +36,11 @@ export function runJest(root: string, tasks: readonly BatchTask[]): TaskResult[]
 }
 
 /** Returns the reports with relative file names, or null if Jest failed for a reason other than a test. */
-function spawnJest(root: string, tasks: readonly BatchTask[]): JestFileReport[] | null {
+function spawnJest(
+  root: string,
+  tasks: readonly BatchTask[],
+  output: Output,
+): JestFileReport[] | null {
   const reportFile = `.nx/jest.${process.pid}.json`;
   const args = ['--colors=false', '--passWithNoTests', '--json', `--outputFile=${reportFile}`];
   // Nx's variables would change the output of the programs under test, and of nested Nx commands.
@@ -45,7 +55,7 @@ function spawnJest(root: string, tasks: readonly BatchTask[]): JestFileReport[] 
   args.push(...tasks.flatMap(({ paths }) => paths.map((folder) => `./${folder}/`)));
   fs.mkdirSync(path.join(root, '.nx'), { recursive: true });
   const jest = path.join(root, 'node_modules/.bin/jest');
-  const { status } = spawnSync(jest, args, { cwd: root, env, stdio: ['ignore', 1, 2] });
+  const { status } = spawnSync(jest, args, { cwd: root, env, stdio: ['ignore', output, output] });
   if (!fs.existsSync(path.join(root, reportFile))) return null;
   const { testResults } = readJson<{ testResults: JestFileReport[] }>(root, reportFile);
   fs.rmSync(path.join(root, reportFile));
