@@ -1,5 +1,5 @@
-// Real processes under faults, judged: `npm run chaos -- --fault F --minutes M [--seed S]`. Builds the
-// runner (apps/e2e/src/testing/chaos-main.ts) into a file beside its sources' output and runs it.
+// `npm run chaos -- --fault F --minutes M [--seed S]`: bundles and runs the chaos test runner of
+// apps/e2e.
 import { spawn } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -8,7 +8,7 @@ import { build } from 'esbuild';
 
 const root = path.dirname(path.dirname(path.dirname(fileURLToPath(import.meta.url))));
 const source = path.join(root, 'apps/e2e/src/testing/chaos-main.ts');
-// Four levels below the root, as its source is: paths are found from there.
+// The bundle must be as deep in the tree as its source, because it finds files by relative paths.
 const output = path.join(root, 'apps/e2e/dist/chaos', `main-${process.pid}.cjs`);
 
 await build({

@@ -1,5 +1,6 @@
-// Emits each file of messages a second time, as codecs of a line of text (`compact.ts` of room wire),
-// for bundles that must be small: they have these files in the place of the others.
+// Emits a second version of each message file, whose codecs interpret a one-line schema (see
+// `compact.ts` in the wire package). Browser bundles use these versions because they are much
+// smaller.
 
 const KINDS = {
   bytes: 'b',
@@ -30,7 +31,7 @@ function emitCodec({ tsName, fields }, propertyName) {
   return `export const ${tsName}: Compact = /* @__PURE__ */ compact('${text}'${more});`;
 }
 
-/** The text of one file; `emitEnum` is that of the others. */
+/** Returns the text of one file. `emitEnum` is shared with the regular version. */
 export function emitCompact(file, head, emitEnum, propertyName) {
   const foreign = new Map();
   for (const { kind, ref } of file.messages.flatMap(({ fields }) => fields)) {

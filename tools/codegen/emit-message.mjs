@@ -308,7 +308,7 @@ function emitCodec(message) {
   ];
 }
 
-/** The TypeScript of one message; `use` is told which runtime names it needs. */
+/** Returns the TypeScript for one message, and calls `use` with each runtime name that it needs. */
 export function emitMessage(message, use) {
   const { tsName, flat, fields } = message;
   const m = fields.length === 0 ? '_m' : 'm';

@@ -1,12 +1,12 @@
-// Emits what a table needs to know about each message that has a path in the JSON gateway, and about all
-// that such messages hold: names in .proto and in JSON, kinds, enums.
+// Emits the field tables of the JSON gateway's messages and their nested messages: the .proto and
+// JSON names, the kinds and the enums.
 
 /** protoc's `json_name`: `range_end` -> `rangeEnd`; a first capital stays (`ID`). */
 export function jsonName(name) {
   return name.replace(/_+(.?)/g, (_, letter) => letter.toUpperCase());
 }
 
-/** Every message of the gateway, each once, the outer ones first. */
+/** Returns each message of the JSON gateway once, outer messages first. */
 function reachable(files) {
   const found = new Set();
   const visit = (message) => {
@@ -39,7 +39,7 @@ function emitField(field, propertyName) {
   return `      { ${parts.join(', ')} },`;
 }
 
-/** The text of `shapes.ts`, without its head. */
+/** Returns the text of `shapes.ts`, without its header. */
 export function emitShapes(files, propertyName) {
   const messages = reachable(files);
   const imports = new Map();

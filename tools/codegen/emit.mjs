@@ -115,7 +115,7 @@ function emitServices(files) {
   return `${[...lines, '', ...body].join('\n').trimEnd()}\n`;
 }
 
-/** In a file of its own: whoever asks a few methods does not carry the codecs of all. */
+/** This is a separate file, so that a client that calls few methods does not bundle every codec. */
 function emitMethodTable(files) {
   const names = files.flatMap(({ services }) => services.map(serviceName));
   const table = [
@@ -141,7 +141,7 @@ function emitMethodTable(files) {
   return `${table.join('\n')}\n`;
 }
 
-/** Those with messages that a client sends or gets. */
+/** The files with messages that a client sends or receives. */
 function filesOfServices(files) {
   const methods = files.flatMap(({ services }) => services).flatMap((service) => service.methods);
   const seen = new Set(
@@ -153,7 +153,7 @@ function filesOfServices(files) {
   return new Set([...seen].map(({ file }) => file));
 }
 
-/** File name (without folder) to text, for all generated files. */
+/** Returns the text of each generated file, by file name. */
 export function emitAll(files) {
   const out = new Map();
   const spoken = filesOfServices(files);

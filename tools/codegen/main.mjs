@@ -26,7 +26,7 @@ for (const [name, text] of wanted) {
   try {
     have = readFileSync(join(outDir, name), 'utf8');
   } catch {
-    // Missing: counts as drift.
+    // A missing file counts as out of date.
   }
   if (have !== text) drift.push(name);
 }

@@ -1,5 +1,5 @@
-// Resolves names over all files: which type a field has, what it is called in TypeScript, and which
-// messages hold no other message (their encoder needs no list of sizes).
+// Resolves names across all files: each field's type and TypeScript name, and which messages are
+// flat. A flat message contains no other message, so its encoder needs no list of sizes.
 
 /** `range_end` -> `rangeEnd`, `ID` -> `ID`, `RemainingTTL` -> `remainingTTL`, `peerURLs` stays. */
 export function propertyName(name) {
@@ -8,13 +8,15 @@ export function propertyName(name) {
   return joined[0].toLowerCase() + joined.slice(1);
 }
 
-/** Go's name of a field, as the texts of etcd's decoder have it: `range_end` -> `RangeEnd`. */
+/**
+ * Returns a field's Go name, which appears in etcd's decoding errors: `range_end` -> `RangeEnd`.
+ */
 export function goName(name) {
   const joined = name.replace(/_([a-z])/g, (_, letter) => letter.toUpperCase());
   return joined[0].toUpperCase() + joined.slice(1);
 }
 
-/** An enum within a message goes by its own name, unless that says nothing. */
+/** A nested enum keeps its own name, unless that name is too generic. */
 function enumName(e) {
   return e.name === 'Type' ? e.parent + e.name : e.name;
 }

@@ -1,6 +1,6 @@
-// Parses the subset of proto3 that libs/protocol/wire/proto is written in, and refuses everything else.
+// Parses the subset of proto3 that libs/protocol/wire/proto uses, and rejects everything else.
 //
-// Known: syntax, package, import, message (nested enums, oneof, repeated, optional bool), enum,
+// Supported: syntax, package, import, message (nested enums, oneof, repeated, optional bool), enum,
 // service, rpc with `option (conclave.http_path)`, the field option `jstype = JS_NUMBER`, and `extend`
 // (skipped: it only declares our own option).
 

@@ -1,8 +1,8 @@
-// The container engine that `docker` reaches, and one compose project on it.
+// Wraps the `docker` command and one Compose project.
 import { spawn, spawnSync } from 'node:child_process';
 
-/** What is missing to run containers, as one sentence; null if nothing is. */
-export function engineFault() {
+/** Returns the reason why containers cannot run here, or null if they can. */
+export function engineProblem() {
   const engine = spawnSync('docker', ['version', '--format', '{{.Server.Version}}'], {
     encoding: 'utf8',
   });
@@ -14,7 +14,7 @@ export function engineFault() {
   return null;
 }
 
-/** Runs a command to its end; resolves to its output, rejects with it if the status is not 0. */
+/** Runs a command and resolves to its output. Rejects with the output if the command fails. */
 export function run(file, args, options = {}) {
   return new Promise((resolve, reject) => {
     const child = spawn(file, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
@@ -49,7 +49,7 @@ export class Project {
     return run('docker', args, { env: this.env });
   }
 
-  /** The id of the container of a service, running or not. */
+  /** Returns the ID of a service's container, even if it is stopped. */
   async container(service) {
     const id = await this.compose('ps', '-a', '-q', service);
     if (id === '') throw new Error(`service ${service} has no container`);
@@ -69,7 +69,7 @@ export class Project {
     return this.inspect(service, '{{if .State.Health}}{{.State.Health.Status}}{{end}}');
   }
 
-  /** Removes containers, volumes and networks of the project, by label: in whatever state they are. */
+  /** Removes the project's containers, volumes and networks by label, in any state. */
   async destroy() {
     const ours = ['--filter', `label=com.docker.compose.project=${this.name}`, '-q'];
     const containers = await this.docker('ps', '-a', ...ours);
@@ -83,23 +83,25 @@ export class Project {
   /** Kills the program itself, so that the restart policy acts as after a crash. */
   async crash(service) {
     const init = Number(await this.inspect(service, '{{.State.Pid}}'));
-    // A container that does not run has process 0, which to `kill` is our own process group.
-    if (!(init > 1)) throw new Error(`service ${service} does not run: nothing to kill`);
+    // A stopped container has PID 0, which `kill` would treat as our own process group.
+    if (!(init > 1)) throw new Error(`service ${service} is not running, so it cannot be killed`);
     process.kill(init, 'SIGKILL');
   }
 }
 
-/** Waits until `check` answers true; it may throw meanwhile. Rejects with the last fault. */
+/**
+ * Waits until `check` returns true, ignoring its errors. On timeout, rejects with the last error.
+ */
 export async function until(what, seconds, check) {
   const end = Date.now() + seconds * 1000;
-  let fault = 'it never was';
+  let reason = 'the condition was never true';
   for (;;) {
     try {
       if (await check()) return;
     } catch (error) {
-      fault = error.message;
+      reason = error.message;
     }
-    if (Date.now() > end) throw new Error(`${what}: not within ${seconds} s (${fault})`);
+    if (Date.now() > end) throw new Error(`${what}: not within ${seconds} s (${reason})`);
     await new Promise((resolve) => setTimeout(resolve, 250));
   }
 }

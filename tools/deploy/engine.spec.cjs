@@ -33,6 +33,6 @@ test('a crash kills the process of the container', () => {
 test('fails without killing anything if the container is not running', () => {
   expect(crash(0)).toEqual({
     killed: [],
-    error: 'service node1 does not run: nothing to kill',
+    error: 'service node1 is not running, so it cannot be killed',
   });
 });

@@ -1,5 +1,5 @@
-// What was acknowledged: writers through all gateways with a stock client (npm `etcd3`), who note each key
-// once its put was answered, and the check that every one of them is there.
+// Writes through all gateways with the npm client `etcd3`, records each acknowledged put, and
+// verifies that none of them is lost.
 import { createRequire } from 'node:module';
 
 const require = createRequire(import.meta.url);
@@ -11,7 +11,7 @@ export class Ledger {
   /** Values by key, of acknowledged puts only. */
   acknowledged = new Map();
   failures = 0;
-  /** Longest time in milliseconds between two answers, since `mark`. */
+  /** The longest time between two responses since `mark`, in milliseconds. */
   longestGap = 0;
   #endpoints;
   #clients = [];
@@ -20,13 +20,13 @@ export class Ledger {
   #next = 0;
   #lastAnswer = 0;
 
-  /** `secrets`: authority, certificate and key in PEM, or null. */
+  /** `secrets` holds the CA, the certificate and the key in PEM format, or is null. */
   constructor(endpoints, secrets = null) {
     this.#endpoints = endpoints;
     this.connect(secrets);
   }
 
-  /** Anew, if it had clients. */
+  /** Replaces any existing clients. */
   connect(secrets) {
     const { Etcd3 } = require('etcd3');
     const credentials = secrets && {
@@ -83,7 +83,7 @@ export class Ledger {
 
   /** Throws unless every acknowledged key is there with its value, read through `client`. */
   async check(what) {
-    // Writers go on: what is acknowledged while this reads is judged by the next check.
+    // The writers continue. The next check covers the puts that are acknowledged during this one.
     const expected = [...this.acknowledged];
     for (const client of this.#clients) {
       const there = await readAll(client);
@@ -117,7 +117,7 @@ export class Ledger {
   }
 }
 
-/** All keys below `deploy/`, in pages. */
+/** Reads all keys with the prefix `deploy/`, one page at a time. */
 async function readAll(client) {
   const there = new Map();
   let from = 'deploy/';

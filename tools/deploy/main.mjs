@@ -1,11 +1,10 @@
-// A deployment from its first day to its last, with real containers of docker-compose.yml: bootstrap through
-// discovery, writes through both gateways all the while, a member killed for good and replaced, partitions
-// in both directions and in one, the leader paused, a rolling restart with another image, a backup,
-// everything destroyed and restored. At each step every acknowledged write must be there.
+// Tests the life cycle of a deployment with the containers of docker-compose.yml, under constant writes:
+// bootstrap through discovery, member replacement, two-way and one-way partitions, a paused leader, a
+// rolling restart with another image, and restoring from a backup. No step may lose an acknowledged write.
 //
 //   npm run deploy:test [-- --keep]       --keep leaves the containers running at the end
-//   npm run deploy:test -- --secure       the same with deploy/secure.yml: certificates for everybody
-//   npm run deploy:test -- --observe      instead: profile `observe` and what it shows
+//   npm run deploy:test -- --secure       uses deploy/secure.yml, which enables mutual TLS
+//   npm run deploy:test -- --observe      tests the `observe` profile instead
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import https from 'node:https';
@@ -15,7 +14,7 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { freePorts } from '../bench/fleet.mjs';
-import { engineFault, Project, run, until } from './engine.mjs';
+import { engineProblem, Project, run, until } from './engine.mjs';
 import { Ledger } from './ledger.mjs';
 import { leaderOf, memberTable, NODES } from './members.mjs';
 import { Observed } from './observe.mjs';
@@ -26,13 +25,13 @@ const isSecure = process.argv.includes('--secure');
 const scheme = isSecure ? 'https' : 'http';
 const ctl = path.join(root, 'dist', 'conclavectl.js');
 const PROGRAMS = ['conclave-node', 'conclave-gateway', 'conclave-discovery', 'conclavectl'];
-/** More than any module of Node's own has, which come from caches, too. */
+/** Larger than the code cache of any built-in Node.js module. */
 const CODE_BYTES_MIN = 200_000;
 const results = [];
 
-const fault = engineFault();
-if (fault !== null) {
-  console.error(`no containers can be run here: ${fault}`);
+const problem = engineProblem();
+if (problem !== null) {
+  console.error(`cannot run containers: ${problem}`);
   process.exit(1);
 }
 
@@ -45,7 +44,7 @@ for (const secret of ['nats-token', 'grafana-password']) {
 }
 fs.chmodSync(folder, 0o755);
 const certs = path.join(folder, 'certs');
-/** As `etcdctl` and `conclavectl` read it. */
+/** The form that `etcdctl` and `conclavectl` accept. */
 const clientEnv = {
   ...process.env,
   ETCDCTL_API: '3',
@@ -110,7 +109,7 @@ function secretsOf(user) {
 
 async function scenario() {
   await step('build', () => project.compose('build', '--quiet').then(() => undefined));
-  await step('programs come compiled', compiled);
+  await step('code caches are used', compiled);
   await step('up, healthy', () => project.compose('up', '-d', '--wait').then(() => undefined));
   if (isSecure) await step('certificates', certificates);
   await step('bootstrap by discovery', bootstrap);
@@ -130,7 +129,7 @@ async function scenario() {
   await step('backup, destroy, restore', disaster);
 }
 
-/** The same cluster with telemetry on, and what profile `observe` makes of it. */
+/** Runs the cluster with telemetry, and checks the services of the `observe` profile. */
 async function observed() {
   project.env = {
     ...project.env,
@@ -153,7 +152,7 @@ async function observed() {
   await step('nothing is missing', () => ledger.check('at the end'));
 }
 
-/** By the image's own user, where nobody may write: V8 tells how much code it took from a cache. */
+/** Checks that V8 uses the code caches when run as the image's user, which cannot write them. */
 async function compiled() {
   for (const program of PROGRAMS) {
     const words = ['node', '--profile-deserialization', `/opt/conclave/dist/${program}.js`];
@@ -168,25 +167,26 @@ async function compiled() {
   }
 }
 
-/** Takes what clients need out of the first container; nobody is served without. */
+/** Copies the client certificates from the first container, and checks that they are required. */
 async function certificates() {
   fs.rmSync(certs, { recursive: true, force: true });
   await project.compose('cp', 'certs:/certs/clients/.', certs);
   const { ca } = secretsOf('user-root');
   for (const gateway of gateways) {
-    const answer = await get(`${gateway}/version`, { ca }).catch((error) => error.code);
-    if (typeof answer !== 'string') throw new Error(`${gateway} serves who has no certificate`);
+    const response = await get(`${gateway}/version`, { ca }).catch((error) => error.code);
+    if (typeof response !== 'string')
+      throw new Error(`${gateway} accepted a client without a certificate`);
   }
   return 'without one nobody is served';
 }
 
 async function get(url, secrets = {}) {
   const { get: ask } = isSecure ? https : http;
-  const answer = await new Promise((resolve, reject) => {
+  const response = await new Promise((resolve, reject) => {
     ask(url, { ...secrets, agent: false, timeout: 5_000 }, resolve).once('error', reject);
   });
   let text = '';
-  for await (const chunk of answer.setEncoding('utf8')) text += chunk;
+  for await (const chunk of response.setEncoding('utf8')) text += chunk;
   return JSON.parse(text);
 }
 
@@ -209,13 +209,13 @@ async function stockEtcdctl() {
   return 'etcdctl and etcd3';
 }
 
-/** Each fault: writes must go on during it, and nothing may be missing after it. */
+/** Writes must continue during each fault, and none may be missing afterwards. */
 async function during(body) {
   ledger.mark();
   const text = await body();
   const gap = ledger.longestGap;
   await ledger.check('after it');
-  return `${text === undefined ? '' : `${text}, `}longest time without an answer ${gap} ms`;
+  return `${text === undefined ? '' : `${text}, `}longest time without a response ${gap} ms`;
 }
 
 async function replaceMember() {
@@ -229,8 +229,8 @@ async function replaceMember() {
       ...['exec', '-T', 'node1', 'conclavectl', 'member', 'replace', dead.id],
       ...['--name=node2', `--peer-urls=${scheme}://node2:2380`],
     );
-    let fault = null;
-    replacing.catch((error) => (fault = error));
+    let problem = null;
+    replacing.catch((error) => (problem = error));
     const joining = new Project(name, root, {
       ...project.env,
       NODE2_DISCOVERY: '',
@@ -238,7 +238,7 @@ async function replaceMember() {
       NODE2_INITIAL_CLUSTER_STATE: 'existing',
     });
     await until('the new member is known', 60, async () => {
-      if (fault !== null) throw fault;
+      if (problem !== null) throw problem;
       const now = await memberTable(project, 'node1');
       return now.some((row) => row.id !== dead.id && row.peerUrls === `${scheme}://node2:2380`);
     });
@@ -355,7 +355,7 @@ async function disaster() {
   }
   await project.compose('up', '-d', '--wait');
   if (isSecure) {
-    // The authority was destroyed, too.
+    // The CA was destroyed too.
     await certificates();
     ledger.connect(secretsOf('user-root'));
   }

@@ -1,10 +1,11 @@
-// Who is there and who leads, asked inside the containers: their addresses may be out of reach from here.
+// Queries the members and the leader from inside the containers, which the host may be unable to
+// reach.
 export const NODES = ['node1', 'node2', 'node3'];
 
 const IS_LEADER = `fetch('http://127.0.0.1:2381/metrics').then((a) => a.text()).then((t) =>
   console.log(/^etcd_server_is_leader 1$/m.test(t)))`;
 
-/** The service that leads now. Rejects if none does within 30 s. */
+/** Returns the leader's service. Rejects if there is no leader within 30 s. */
 export async function leaderOf(project) {
   const end = Date.now() + 30_000;
   while (Date.now() < end) {
@@ -15,7 +16,7 @@ export async function leaderOf(project) {
       if (isLeader === 'true') return node;
     }
   }
-  throw new Error('no member leads');
+  throw new Error('no leader within 30 s');
 }
 
 /** Rows of the member list: `{id, name, peerUrls, isLearner}`; ids in hexadecimal. */

@@ -1,6 +1,6 @@
-// Profile `observe` with real containers: every span and metric arrives, every target is scraped, every rule
-// is loaded and quiet, and every query of the dashboard has an answer. A service whose image is neither here
-// nor to be pulled is left out, and said so.
+// Tests the `observe` profile with real containers: spans and metrics arrive, all targets are
+// scraped, no alert fires, and every dashboard query returns data. A service whose image is
+// unavailable is skipped and reported.
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -9,7 +9,7 @@ import { until } from './engine.mjs';
 
 const PROFILE = ['otel-collector', 'prometheus', 'grafana'];
 const PAGE = 'deploy/observe/grafana/dashboards/conclave.json';
-/** Grafana puts its own interval there. */
+/** Grafana substitutes its own interval for this variable. */
 const RATE_INTERVAL = '1m';
 /** Counters that stay absent until a first event of their kind. */
 const MAY_BE_EMPTY = new Set(['Calls that failed']);
@@ -21,7 +21,10 @@ export class Observed {
   #root;
   #services = [];
 
-  /** `ports`: of Prometheus and Grafana on 127.0.0.1; `password`: of Grafana's user `admin`. */
+  /**
+   * `ports` are those of Prometheus and Grafana on 127.0.0.1. `password` is for Grafana's `admin`
+   * user.
+   */
   constructor(project, root, ports, password) {
     this.#project = project;
     this.#root = root;
@@ -29,7 +32,7 @@ export class Observed {
     this.#grafana = { url: `http://127.0.0.1:${ports.grafana}`, password };
   }
 
-  /** Starts what can be had of the profile; tells what cannot. */
+  /** Starts the services whose images are available, and reports the others. */
   async up() {
     const config = JSON.parse(
       await this.#project.compose('--profile', 'observe', 'config', '--format', 'json'),
@@ -52,7 +55,7 @@ export class Observed {
     return `${this.#services.join(', ')}${left}`;
   }
 
-  /** The collector took spans and metrics of every process, and refused none. */
+  /** Checks that the collector accepted spans and metrics from every process, and rejected none. */
   async collector() {
     if (!this.#services.includes('otel-collector')) return 'left out';
     let taken = null;
@@ -72,13 +75,13 @@ export class Observed {
       const shown = await this.#inside('http://otel-collector:9464/metrics');
       const seen = new Set([...shown.matchAll(/service_instance_id="([^"]+)"/g)].map((m) => m[1]));
       const absent = wanted.filter((name) => !seen.has(name));
-      if (absent.length > 0) throw new Error(`nothing of ${absent.join(', ')}`);
+      if (absent.length > 0) throw new Error(`no data from ${absent.join(', ')}`);
       return /^etcd_server_has_leader\{/m.test(shown);
     });
     return `${taken.spans} spans, ${taken.points} metric points so far`;
   }
 
-  /** All targets are up, all rules evaluated without a fault, no alert fires, no query is empty. */
+  /** Checks that all targets are up, all rules evaluate, no alert fires, and no query is empty. */
   async prometheus() {
     if (!this.#services.includes('prometheus')) return 'left out';
     let targets = [];
@@ -105,7 +108,7 @@ export class Observed {
     const firing = rules.filter((rule) => rule.state === 'firing').map((rule) => rule.name);
     if (firing.length > 0) throw new Error(`firing on a healthy cluster: ${firing.join(', ')}`);
     const queries = dashboardQueries(path.join(this.#root, PAGE));
-    await until('every query of the dashboard has an answer', 150, async () => {
+    await until('every query of the dashboard returns data', 150, async () => {
       const empty = [];
       for (const { title, expr } of queries) {
         const query = new URLSearchParams({
@@ -117,34 +120,34 @@ export class Observed {
       if (empty.length > 0) throw new Error(`no data for ${empty.join('; ')}`);
       return true;
     });
-    return `${targets.length} targets up, ${rules.length} rules quiet, ${queries.length} dashboard queries answered`;
+    return `${targets.length} targets up, ${rules.length} rules quiet, ${queries.length} dashboard queries with data`;
   }
 
-  /** The dashboard is there, and its data source answers. */
+  /** Checks that the dashboard exists and that its data source responds. */
   async grafana() {
     if (!this.#services.includes('grafana')) return 'left out';
     const { url, password } = this.#grafana;
     const headers = { authorization: `Basic ${btoa(`admin:${password}`)}` };
     let found = [];
     await until('Grafana shows the dashboard', 90, async () => {
-      const answer = await fetch(`${url}/api/search?type=dash-db`, { headers });
-      found = await answer.json();
-      return answer.ok && found.length > 0;
+      const response = await fetch(`${url}/api/search?type=dash-db`, { headers });
+      found = await response.json();
+      return response.ok && found.length > 0;
     });
     const source = await fetch(`${url}/api/datasources/uid/prometheus/health`, { headers });
     if (!source.ok) throw new Error(`its data source: ${await source.text()}`);
     return `dashboard ${found.map((one) => one.title).join(', ')}`;
   }
 
-  /** Of a page that only containers can reach. */
+  /** Fetches a page that only containers can reach. */
   #inside(url) {
     const code = `fetch('${url}').then(r=>r.text()).then(t=>process.stdout.write(t))`;
     return this.#project.compose('exec', '-T', 'node1', 'node', '-e', code);
   }
 
   async #ask(target) {
-    const answer = await fetch(this.#prometheus + target);
-    const body = await answer.json();
+    const response = await fetch(this.#prometheus + target);
+    const body = await response.json();
     if (body.status !== 'success') throw new Error(`${target}: ${JSON.stringify(body)}`);
     return body.data;
   }
@@ -155,7 +158,7 @@ function dashboardQueries(file) {
   return panels.flatMap(({ title, targets = [] }) => targets.map(({ expr }) => ({ title, expr })));
 }
 
-/** Of all samples of an exposition whose name begins with `prefix`. */
+/** Sums the samples whose metric name starts with `prefix`. */
 function sum(text, prefix) {
   return text
     .split('\n')

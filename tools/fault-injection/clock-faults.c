@@ -1,11 +1,11 @@
 /*
- * Another time for any dynamically linked process, by LD_PRELOAD. Linux, glibc.
+ * Changes the clocks of a dynamically linked process through LD_PRELOAD. Requires Linux and glibc.
  *
  *   CLOCK_FILE   holds "shift rate": the wall clock is `shift` seconds ahead, and both clocks run `rate`
- *                times as fast; read again every 20 ms, so it may change at any time. None: true time.
+ *                times as fast; reread every 20 ms. Without the file, the clocks are unchanged.
  *
- * The monotonic clock never goes back: a new rate goes on from where the old one stood. Waiting (poll,
- * epoll, timed locks) takes true time.
+ * The monotonic clock never goes back: a new rate continues from the current value. Waits (poll,
+ * epoll, timed locks) use the real time.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -18,7 +18,7 @@
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static int (*real_clock_gettime)(clockid_t, struct timespec *);
 static double shift, rate = 1;
-/* True and shown monotonic seconds where the present rate began; shown minus true of the wall clock. */
+/* The real and reported monotonic times when the current rate began, and the wall clock offset. */
 static double true_base, shown_base, read_at = -1;
 static const char *file;
 
@@ -33,7 +33,7 @@ static double seconds(clockid_t id) {
   return (double)now.tv_sec + (double)now.tv_nsec * 1e-9;
 }
 
-/* How far the shown monotonic time is ahead of the true one. Holds the mutex. */
+/* Returns the reported minus the real monotonic time. The caller holds the mutex. */
 static double ahead(void) {
   double now = seconds(CLOCK_MONOTONIC);
   if (read_at < 0) true_base = shown_base = now;

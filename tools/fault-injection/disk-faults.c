@@ -1,26 +1,26 @@
 /*
- * Disk faults for any dynamically linked process, by LD_PRELOAD. Linux, glibc.
+ * Injects disk faults into a dynamically linked process through LD_PRELOAD. Requires Linux and glibc.
  *
  *   FAULT_PATH      only files whose path contains this text
  *   FAULT_EXCEPT    but not those whose path ends with this
  *   FAULT_CALLS     write,sync: which calls fail (default both); write covers write, pwrite, writev, pwritev
  *                   (also on O_DSYNC files), sync covers fsync and fdatasync
  *   FAULT_AFTER     calls that pass before the first failure (default 0)
- *   FAULT_TIMES     calls that fail (default: for good)
+ *   FAULT_TIMES     calls that fail (default: all)
  *   FAULT_ERRNO     EIO or ENOSPC (default EIO)
  *   FAULT_SHORT     bytes that the first failing write still writes, reported as a short write
  *
  *   FAULT_STALL_FILE  while this file exists, each matching write, sync, open, rename and unlink blocks
- *   FAULT_DELAY_MS  each matching write and sync takes so much longer, and does not fail
+ *   FAULT_DELAY_MS  each matching write and sync is delayed by this long, and does not fail
  *
- *   POWER_LOSS_AFTER  the n-th matching write is the last: the machine loses its power in it
- *   POWER_LOSS_FILE   the power also goes once this file is there, within some milliseconds
- *   POWER_LOSS_SEED   draws what is left
+ *   POWER_LOSS_AFTER  the power fails during the n-th matching write
+ *   POWER_LOSS_FILE   the power fails within milliseconds after this file appears
+ *   POWER_LOSS_SEED   seeds the choice of the writes that survive
  *
  * Power loss: per file, the writes since its last sync are remembered with the bytes they replaced; a write
  * on an O_DSYNC descriptor is synced when it returns. At the loss each 4 KiB page of each remembered write
  * is kept, restored, or torn at some byte, and files created, renamed or removed since the last sync
- * of their directory are put back or not. Then the process is gone (exit status 137).
+ * of their directory are randomly reverted. Then the process exits with code 137.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -61,7 +61,7 @@ static const char *loss_file, *stall_file;
 static long seen_faults, failed_faults, seen_writes;
 static uint64_t random_state;
 
-/* A write not yet synced: what stood there before. */
+/* An unsynced write, with the bytes that it replaced. */
 struct undo_write {
   struct undo_write *next;
   dev_t dev;
@@ -74,7 +74,7 @@ struct undo_write {
   char *old;
 };
 
-/* A change of a directory not yet synced. `saved` is a hard link to what was replaced, or empty. */
+/* An unsynced directory change. `saved` is a hard link to what was replaced, or empty. */
 struct undo_name {
   struct undo_name *next;
   char path[PATH_MAX];
@@ -160,7 +160,7 @@ static void stall(const char *path) {
   while (stall_file != NULL && matches(path) && access(stall_file, F_OK) == 0) usleep(2000);
 }
 
-/* So does a slow disk. */
+/* A slow disk also blocks only the calling thread. */
 static void delay(int fd) {
   char path[PATH_MAX];
   if ((delay_ms == 0 && stall_file == NULL) || inside || !path_of(fd, path) || !matches(path)) return;
@@ -168,10 +168,10 @@ static void delay(int fd) {
   if (delay_ms > 0) usleep((useconds_t)delay_ms * 1000);
 }
 
-/* 1: this call fails; `*room` is what a failing write may still write. Holds the mutex. */
-static int fails(int fd, const char *kind, long *room) {
+/* Returns 1 if the call fails, and sets `*allowed` to the bytes that it may write. Needs the mutex. */
+static int fails(int fd, const char *kind, long *allowed) {
   char path[PATH_MAX];
-  *room = 0;
+  *allowed = 0;
   if (!faults_on || !wanted(kind) || !path_of(fd, path) || !matches(path)) return 0;
   if (seen_faults++ < fault_after || failed_faults >= fault_times) return 0;
   if (failed_faults == 0) {
@@ -180,7 +180,7 @@ static int fails(int fd, const char *kind, long *room) {
     if (real_write(2, line, (size_t)length) < 0) return 1;
   }
   if (fault_short > 0 && failed_faults == 0 && strcmp(kind, "write") == 0) {
-    *room = fault_short;
+    *allowed = fault_short;
     fault_short = 0;
     seen_faults--;
   } else {
@@ -220,7 +220,7 @@ static void forget_names(const char *directory) {
   }
 }
 
-/* Remembers what [offset, offset + length) holds; the newest first. */
+/* Saves the current bytes of [offset, offset + length). The list is ordered newest first. */
 static struct undo_write *remember(int fd, off64_t offset, size_t length) {
   struct stat64 info;
   struct undo_write *made = calloc(1, sizeof *made);
@@ -310,7 +310,7 @@ static size_t total_of(const struct iovec *parts, int count) {
   return total;
 }
 
-/* The one write: offset -1 means at the file's position. */
+/* Implements all write calls. An offset of -1 means the current file position. */
 static ssize_t do_write(int fd, const struct iovec *parts, int count, off64_t offset) {
   delay(fd);
   if (inside || (!faults_on && !loss_on)) {
@@ -319,11 +319,11 @@ static ssize_t do_write(int fd, const struct iovec *parts, int count, off64_t of
   pthread_mutex_lock(&mutex);
   inside = 1;
   ssize_t answer;
-  long room;
+  long allowed;
   char path[PATH_MAX];
-  if (fails(fd, "write", &room)) {
-    if (room > 0 && (size_t)room < total_of(parts, count)) {
-      size_t first = parts[0].iov_len < (size_t)room ? parts[0].iov_len : (size_t)room;
+  if (fails(fd, "write", &allowed)) {
+    if (allowed > 0 && (size_t)allowed < total_of(parts, count)) {
+      size_t first = parts[0].iov_len < (size_t)allowed ? parts[0].iov_len : (size_t)allowed;
       answer = offset < 0 ? real_write(fd, parts[0].iov_base, first)
                           : real_pwrite(fd, parts[0].iov_base, first, offset);
     } else {
@@ -383,8 +383,8 @@ static int do_sync(int fd, int (*real)(int)) {
   pthread_mutex_lock(&mutex);
   inside = 1;
   int answer;
-  long room;
-  if (fails(fd, "sync", &room)) {
+  long allowed;
+  if (fails(fd, "sync", &allowed)) {
     errno = fault_errno;
     answer = -1;
   } else {
@@ -406,7 +406,7 @@ static int do_sync(int fd, int (*real)(int)) {
 int fsync(int fd) { return do_sync(fd, real_fsync); }
 int fdatasync(int fd) { return do_sync(fd, real_fdatasync); }
 
-/* Notes a changed name; `replaced` is kept under a second name so that it can be put back. */
+/* Records a directory change. `replaced` gets a hard link, so that it can be restored. */
 static void note_name(const char *path, const char *from, int replaced) {
   char full[PATH_MAX], origin[PATH_MAX];
   if (realpath(path, full) == NULL) return;
@@ -484,7 +484,7 @@ int rename(const char *from, const char *to) {
     if (strcmp(moved->path, from) == 0) snprintf(moved->path, PATH_MAX, "%.4000s", to);
   }
   if (answer == 0 && names != before) {
-    /* Put back means: the new file under its old name again. */
+    /* Reverting a rename moves the file back to its old name. */
     char parent[PATH_MAX];
     if (from[0] == '/') strncpy(names->from, from, PATH_MAX - 1);
     else if (getcwd(parent, sizeof parent) != NULL) {
