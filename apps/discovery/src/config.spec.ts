@@ -61,7 +61,7 @@ test.each([
   ],
 ])('%j ends with one clear line', (args, exitCode, text) => {
   const loaded = loadConfig(args, {});
-  expect(loaded).toMatchObject({ type: 'fault', exitCode });
+  expect(loaded).toMatchObject({ type: 'error', exitCode });
   expect((loaded as { text: string }).text).toContain(text);
 });
 

@@ -4,20 +4,24 @@
  */
 import type { TlsFiles } from '@conclave/base';
 import { isToken } from '@conclave/discovery';
-import { parseListenUrl } from '@conclave/grpc';
 import {
+  type ConfigProblems,
+  type ConfigResult,
   type DialFiles,
-  type FlagFault,
+  type Environment,
   type FlagReader,
   type LogConfig,
-  type ServiceFlags,
-  flagFault,
+  type ServiceDefinition,
+  httpUrlErrors,
+  isHttpUrl,
+  listenUrlErrors,
   loadServiceConfig,
   readClientTls,
+  readDialFiles,
   readLogConfig,
   serviceUsage,
 } from '@conclave/process';
-import { DISCOVERY_FLAGS } from './flag-table.js';
+import { DISCOVERY_FLAGS, type DiscoveryFlag } from './flag-table.js';
 
 export interface DiscoveryConfig extends LogConfig {
   /** Null: no certificate was given. */
@@ -48,17 +52,13 @@ export interface DiscoveryConfig extends LogConfig {
   readonly shutdownGraceMs: number;
 }
 
-export type ConfigResult =
-  | { readonly type: 'run'; readonly config: DiscoveryConfig; readonly warnings: readonly string[] }
-  | { readonly type: 'show'; readonly what: 'version' | 'help' }
-  | FlagFault;
-
-const SERVICE: ServiceFlags = Object.freeze({
+const SERVICE: ServiceDefinition<DiscoveryFlag, DiscoveryConfig> = {
   program: 'conclave-discovery',
   summary: 'Start a discovery service, which new members use to bootstrap a cluster.',
-  envPrefix: 'CONCLAVE_DISCOVERY_',
+  envPrefixes: ['CONCLAVE_DISCOVERY_'],
   flags: DISCOVERY_FLAGS,
-});
+  build,
+};
 
 export function usage(): string {
   return serviceUsage(SERVICE);
@@ -66,15 +66,14 @@ export function usage(): string {
 
 export function loadConfig(
   args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
-): ConfigResult {
-  return loadServiceConfig(SERVICE, args, env, build);
+  env: Environment,
+): ConfigResult<DiscoveryConfig> {
+  return loadServiceConfig(SERVICE, args, env);
 }
 
-function build(read: FlagReader, warnings: readonly string[]): ConfigResult {
-  const faults: string[] = [];
-  const told = { faults, warnings: [...warnings] };
-  const config: DiscoveryConfig = Object.freeze({
+function build(read: FlagReader<DiscoveryFlag>, problems: ConfigProblems): DiscoveryConfig {
+  const { errors } = problems;
+  const config: DiscoveryConfig = {
     listenClientUrls: read.list('listen-client-urls'),
     listenMetricsUrls: read.list('listen-metrics-urls'),
     advertiseUrl:
@@ -83,11 +82,7 @@ function build(read: FlagReader, warnings: readonly string[]): ConfigResult {
     backend: read.urls('backend'),
     backendPrefix: read.text('backend-prefix').replace(/\/+$/, ''),
     backendUser: read.text('backend-user'),
-    backendFiles: {
-      caFile: read.text('backend-cacert'),
-      certFile: read.text('backend-cert'),
-      keyFile: read.text('backend-key'),
-    },
+    backendFiles: readDialFiles(read, 'backend-'),
     tokenTtlMs: read.durationMs('token-ttl'),
     initialTokens: new Map(
       read.list('initial-tokens').map((pair) => {
@@ -105,74 +100,58 @@ function build(read: FlagReader, warnings: readonly string[]): ConfigResult {
     requestsPerSecond: read.number('request-rate'),
     tokensPerMinute: read.number('token-rate'),
     shutdownGraceMs: read.durationMs('shutdown-grace'),
-    clientTls: readClientTls(read, told),
-    ...readLogConfig(read, faults),
-  });
-  faults.push(...faultsOf(config));
-  if (faults.length > 0) return flagFault(faults.join('; '), 1);
-  return { type: 'run', config, warnings: told.warnings };
-}
-
-function isUrl(text: string, schemes: readonly string[]): boolean {
-  try {
-    return schemes.includes(new URL(text).protocol);
-  } catch {
-    return false;
-  }
+    clientTls: readClientTls(read, problems),
+    ...readLogConfig(read, errors),
+  };
+  errors.push(...faultsOf(config));
+  return config;
 }
 
 /** All that is wrong with values that are well formed each. */
 function faultsOf(config: DiscoveryConfig): string[] {
-  const faults: string[] = [];
+  const errors: string[] = [];
   const { listenClientUrls, listenMetricsUrls, advertiseUrl, backend } = config;
-  if (listenClientUrls.length === 0) faults.push('--listen-client-urls must list at least one URL');
-  for (const url of [...listenClientUrls, ...listenMetricsUrls]) {
-    try {
-      parseListenUrl(url);
-    } catch (error) {
-      faults.push((error as Error).message);
-    }
-  }
-  if (advertiseUrl !== null && !isUrl(advertiseUrl, ['http:', 'https:'])) {
-    faults.push(`--advertise-url: ${advertiseUrl} is not a valid http or https URL`);
-  }
+  if (listenClientUrls.length === 0) errors.push('--listen-client-urls must list at least one URL');
+  errors.push(...listenUrlErrors([...listenClientUrls, ...listenMetricsUrls]));
+  if (advertiseUrl !== null) errors.push(...httpUrlErrors('advertise-url', [advertiseUrl]));
   for (const url of backend) {
-    if (!isUrl(url, ['http:', 'https:']))
-      faults.push(`--backend: ${url} is not a valid http or https URL`);
+    errors.push(...httpUrlErrors('backend', [url]));
     if (listenClientUrls.includes(url))
-      faults.push(`--backend: ${url} is this service's own listen URL`);
+      errors.push(`--backend: ${url} is this service's own listen URL`);
   }
   for (const [token, size] of config.initialTokens) {
     if (!isToken(token) || size < 1 || size > config.membersMax) {
-      faults.push(
+      errors.push(
         `--initial-tokens: invalid entry ${token}=${size}; the token must have 8 to 64 letters, digits, ` +
           `hyphens or underscores, and the size must be between 1 and ${config.membersMax}`,
       );
     }
   }
   if (backend.length === 0 && config.dataDir === '')
-    faults.push('--data-dir is required unless --backend is set');
+    errors.push('--data-dir is required unless --backend is set');
   if (!/^\/[\x21-\x7e]{0,255}$/.test(config.backendPrefix)) {
-    faults.push(
+    errors.push(
       '--backend-prefix must start with / and have at most 256 printable ASCII characters, without spaces',
     );
   }
   if (config.backendUser !== '' && !/^[^:]+:./.test(config.backendUser)) {
-    faults.push('--backend-user must have the form name:password');
+    errors.push('--backend-user must have the form name:password');
   }
   const { caFile, certFile, keyFile } = config.backendFiles;
   if ((certFile === '') !== (keyFile === '')) {
-    faults.push('both --backend-cert and --backend-key must be set');
+    errors.push('both --backend-cert and --backend-key must be set');
   }
-  const isPlain = backend.length === 0 || backend.some((url) => isUrl(url, ['http:']));
+  const isPlain =
+    backend.length === 0 ||
+    backend.some((url) => isHttpUrl(url) && new URL(url).protocol === 'http:');
   if (isPlain && (caFile !== '' || certFile !== '')) {
-    faults.push(
+    errors.push(
       '--backend-cacert, --backend-cert and --backend-key require https URLs in --backend',
     );
   }
   const { tokenTtlMs, waitMs } = config;
-  if (tokenTtlMs !== 0 && tokenTtlMs < 1_000) faults.push('--token-ttl must be 0 or at least 1s');
-  if (waitMs < 1_000) faults.push('--wait-timeout must be at least 1s');
+  if (tokenTtlMs !== 0 && tokenTtlMs < 1_000) errors.push('--token-ttl must be 0 or at least 1s');
+  if (waitMs < 1_000) errors.push('--wait-timeout must be at least 1s');
   const positive = {
     'max-tokens': config.tokensMax,
     'max-members': config.membersMax,
@@ -182,7 +161,7 @@ function faultsOf(config: DiscoveryConfig): string[] {
     'max-waiting': config.waitingMax,
   };
   for (const [name, value] of Object.entries(positive)) {
-    if (value === 0) faults.push(`--${name} must be positive`);
+    if (value === 0) errors.push(`--${name} must be positive`);
   }
-  return faults;
+  return errors;
 }

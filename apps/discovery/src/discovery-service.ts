@@ -2,7 +2,7 @@
  * A discovery service put together: registry behind, HTTP in front, listeners, sweep of expired tokens.
  */
 import { join } from 'node:path';
-import type { Clock, Tracer } from '@conclave/base';
+import type { Tracer } from '@conclave/base';
 import {
   DEFAULT_HTTP_OPTIONS,
   DiscoveryHttp,
@@ -12,13 +12,12 @@ import {
   type StoreLimits,
 } from '@conclave/discovery';
 import { Http1Server, PortListener, Tls } from '@conclave/sockets';
-import { CONCLAVE_VERSION } from '@conclave/process';
+import { CONCLAVE_VERSION, SYSTEM_CLOCK, logListening } from '@conclave/process';
 import { RocksEngine, makeDataDirectory } from '@conclave/storage';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { openBackend } from './backend.js';
 import type { DiscoveryConfig } from './config.js';
 
-const CLOCK: Clock = { monotonicMs: () => performance.now(), wallMs: () => Date.now() };
 const SWEEP_MS = 60_000;
 const RETRY_MS = 1000;
 const REGISTRY_DIRECTORY = 'registry';
@@ -62,7 +61,13 @@ export class DiscoveryService {
         tokensPerMinute: config.tokensPerMinute,
         version: CONCLAVE_VERSION,
       },
-      { store, clock: CLOCK, probe: telemetry, exposition: () => this.#exposition(), tracer },
+      {
+        store,
+        clock: SYSTEM_CLOCK,
+        probe: telemetry,
+        exposition: () => this.#exposition(),
+        tracer,
+      },
     );
     this.#server = new Http1Server({ handler: (q, a) => this.#http.handle(q, a) });
     this.#metricsServer = new Http1Server({ handler: (q, a) => this.#http.handleMetrics(q, a) });
@@ -104,14 +109,11 @@ export class DiscoveryService {
     for (const url of this.#config.listenClientUrls) {
       const bound = await this.#listener.listen(url);
       this.#clientUrls.push(bound.url);
-      this.#telemetry.log('info', 'serving client traffic', {
-        traffic: 'http',
-        address: addressOf(bound.url),
-      });
+      logListening(this.#telemetry, 'http', bound.url);
     }
     for (const url of this.#config.listenMetricsUrls) {
       const bound = await this.#metricsListener.listen(url);
-      this.#telemetry.log('info', 'serving metrics', { address: addressOf(bound.url) });
+      logListening(this.#telemetry, 'metrics', bound.url);
     }
     void this.#tellReady();
   }
@@ -213,7 +215,7 @@ async function openLocal(
 ): Promise<LocalStore> {
   makeDataDirectory(config.dataDir);
   const engine = await RocksEngine.open(join(config.dataDir, REGISTRY_DIRECTORY));
-  return LocalStore.open(limits, { engine, clock: CLOCK, failed: fatal });
+  return LocalStore.open(limits, { engine, clock: SYSTEM_CLOCK, failed: fatal });
 }
 
 function listenerFor(server: Http1Server, probe: Telemetry, tls: Tls | null): PortListener {
@@ -223,9 +225,4 @@ function listenerFor(server: Http1Server, probe: Telemetry, tls: Tls | null): Po
     tls,
     probe,
   });
-}
-
-/** As etcd logs it: without the scheme. */
-function addressOf(url: string): string {
-  return url.replace(/^\w+:\/\//, '');
 }

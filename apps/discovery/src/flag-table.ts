@@ -2,17 +2,10 @@
  * The flags of the discovery service. The environment has each as `CONCLAVE_DISCOVERY_<NAME>`; the
  * command line wins.
  */
-import {
-  CIPHER_FLAGS,
-  CLIENT_TLS_FLAGS,
-  type Flag,
-  type FlagType,
-  LOG_FLAGS,
-} from '@conclave/process';
+import { DEFAULT_HTTP_OPTIONS as HTTP, DEFAULT_STORE_LIMITS as STORE } from '@conclave/discovery';
+import { CIPHER_FLAGS, CLIENT_TLS_FLAGS, defineFlags, logFlags } from '@conclave/process';
 
-type Row = readonly [string, FlagType, string, string];
-
-const ROWS: readonly Row[] = [
+export const DISCOVERY_FLAGS = defineFlags([
   [
     'listen-client-urls',
     'list',
@@ -50,45 +43,60 @@ const ROWS: readonly Row[] = [
   ['backend-cacert', 'string', '', 'Path to the CA bundle used to verify the backend.'],
   ['backend-cert', 'string', '', 'Path to the client certificate for the backend.'],
   ['backend-key', 'string', '', 'Path to the private key for --backend-cert.'],
-  ['token-ttl', 'duration', '168h', 'Time after which a token expires. 0 disables expiry.'],
+  [
+    'token-ttl',
+    'duration',
+    STORE.tokenTtlMs,
+    'Time after which a token expires. 0 disables expiry.',
+  ],
   [
     'initial-tokens',
     'list',
     '',
     'Comma-separated token=size pairs to create at start-up if they do not exist.',
   ],
-  ['max-tokens', 'uint', '10000', 'Maximum number of tokens.'],
+  ['max-tokens', 'uint', STORE.tokensMax, 'Maximum number of tokens.'],
   [
     'max-members',
     'uint',
-    '64',
+    STORE.membersPerTokenMax,
     'Maximum cluster size, and maximum number of registrations per token.',
   ],
-  ['max-value-bytes', 'uint', '4096', 'Maximum size of a member registration in bytes.'],
-  ['max-body-bytes', 'uint', '16384', 'Maximum size of a request body in bytes.'],
+  [
+    'max-value-bytes',
+    'uint',
+    HTTP.valueBytesMax,
+    'Maximum size of a member registration in bytes.',
+  ],
+  ['max-body-bytes', 'uint', HTTP.bodyBytesMax, 'Maximum size of a request body in bytes.'],
   [
     'max-registry-bytes',
     'uint',
-    '67108864',
+    STORE.bytesMax,
     'Maximum total size of all registrations in bytes. Ignored if --backend is set.',
   ],
-  ['max-waiting', 'uint', '10000', 'Maximum number of concurrent long polls and event streams.'],
+  [
+    'max-waiting',
+    'uint',
+    HTTP.waitingMax,
+    'Maximum number of concurrent long polls and event streams.',
+  ],
   [
     'wait-timeout',
     'duration',
-    '1m',
+    HTTP.waitMs,
     'Time after which a long poll returns if no event has occurred.',
   ],
   [
     'request-rate',
     'uint',
-    '100',
+    HTTP.requestsPerSecond,
     'Maximum requests per second from each client address. 0 disables the limit.',
   ],
   [
     'token-rate',
     'uint',
-    '60',
+    HTTP.tokensPerMinute,
     'Maximum new tokens per minute from each client address. 0 disables the limit.',
   ],
   [
@@ -97,11 +105,9 @@ const ROWS: readonly Row[] = [
     '2s',
     'Time that in-flight requests have to complete after SIGTERM.',
   ],
-];
-
-export const DISCOVERY_FLAGS: readonly Flag[] = Object.freeze([
-  ...ROWS.map(([name, type, fallback, help]) => ({ name, type, fallback, help })),
   ...CLIENT_TLS_FLAGS,
   ...CIPHER_FLAGS,
-  ...LOG_FLAGS,
+  ...logFlags(),
 ]);
+
+export type DiscoveryFlag = (typeof DISCOVERY_FLAGS)[number];

@@ -9,7 +9,7 @@ function config(args: string[], env: Record<string, string> = {}): GatewayConfig
 
 test('an empty variable leaves a typed flag at its default, and an invalid one is named', () => {
   const variable = 'CONCLAVE_GATEWAY_MAX_REQUEST_BYTES';
-  expect(config([], { [variable]: '' }).requestBytesMax).toBe(1_572_864);
+  expect(config([], { [variable]: '' }).maxRequestBytes).toBe(1_572_864);
   expect(loadConfig([], { [variable]: '2MB', CONCLAVE_GATEWAY_LOG_FORMAT: 'json' })).toMatchObject({
     text: expect.stringMatching(`for ${variable}: .* use 2097152$`) as string,
     logFormat: 'json',
@@ -20,7 +20,7 @@ test('without arguments it serves the default port from the default member', () 
   expect(config([])).toMatchObject({
     endpoints: ['http://localhost:2380'],
     listenClientUrls: ['http://localhost:2379'],
-    keepaliveIntervalMs: 7_200_000,
+    limits: { keepaliveIntervalMs: 7_200_000 },
     electionTimeoutMs: 1_000,
     logLevel: 'info',
   });
@@ -80,13 +80,13 @@ test.each([
   [['--endpoints='], 1, '--endpoints must list at least one member'],
 ])('%j ends with one clear line', (args, exitCode, text) => {
   const loaded = loadConfig(args as string[], {});
-  expect(loaded).toMatchObject({ type: 'fault', exitCode, text });
+  expect(loaded).toMatchObject({ type: 'error', exitCode, text });
 });
 
 test('an endpoint without a scheme is http, and durations are Go’s', () => {
   const loaded = config(['--endpoints', '10.0.0.1:2380', '--grpc-keepalive-interval', '1m30s']);
   expect(loaded.endpoints).toEqual(['http://10.0.0.1:2380']);
-  expect(loaded.keepaliveIntervalMs).toBe(90_000);
+  expect(loaded.limits.keepaliveIntervalMs).toBe(90_000);
 });
 
 test('a discovery token takes the place of the endpoints', () => {
@@ -110,7 +110,7 @@ test.each([
   [['--discovery-token', 't'], 'both --discovery-token and --discovery-endpoints must be set'],
 ])('%j is refused', (args, text) => {
   const loaded = loadConfig(args, {});
-  expect(loaded).toMatchObject({ type: 'fault', exitCode: 1 });
+  expect(loaded).toMatchObject({ type: 'error', exitCode: 1 });
   expect((loaded as { text: string }).text).toContain(text);
 });
 
@@ -125,7 +125,7 @@ test('a gateway takes the same flags for the change feed as a member', () => {
   const args = ['--feed-nats', 'a:4222', '--feed-key-prefix', '/registry/'];
   expect(config(args).feed).toMatchObject({ servers: ['a:4222'], keyPrefix: '/registry/' });
   const bad = loadConfig(['--feed-nats', 'a:4222', '--feed-prefix', 'a.>'], {});
-  expect(bad).toMatchObject({ type: 'fault', exitCode: 1 });
+  expect(bad).toMatchObject({ type: 'error', exitCode: 1 });
 });
 
 test('members may be named besides a discovery token: a token may know none after a restore', () => {
@@ -145,7 +145,7 @@ test.each([
 
 test('what cannot be rotated is refused', () => {
   expect(loadConfig(['--enable-log-rotation'], {})).toMatchObject({
-    type: 'fault',
+    type: 'error',
     text: expect.stringContaining('--log-outputs requires a single file path'),
   });
 });

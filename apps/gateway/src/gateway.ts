@@ -4,20 +4,18 @@
  */
 import { randomBytes } from 'node:crypto';
 import { Tls } from '@conclave/sockets';
-import { type Clock, Random, type Scheduler, type Tracer } from '@conclave/base';
+import { Random, type Tracer } from '@conclave/base';
 import { GatewayCore, gatewayOptions } from '@conclave/router';
 import { MemberFinder } from '@conclave/discovery';
 import { CONSOLE_FOLDER, ClientEdge } from '@conclave/client-endpoints';
 import { Feed } from '@conclave/feed';
-import type { GrpcLimits } from '@conclave/grpc';
 import { type Beat, DEFAULT_LINK_OPTIONS, gatewayDial, startBeat } from '@conclave/peer-links';
+import { SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from '@conclave/process';
 import { PROCESS_FILES, type Telemetry } from '@conclave/telemetry';
 import { ClusterView } from './cluster-view.js';
 import type { GatewayConfig } from './config.js';
 import { tokenClient } from './discovery.js';
 
-/** What gRPC allows above `--max-request-bytes`, as etcd. */
-const GRPC_OVERHEAD_BYTES = 512 * 1024;
 /** Closing the sessions must not hold up the end. */
 const CLOSE_SESSIONS_MS = 500;
 
@@ -46,10 +44,13 @@ export class Gateway {
   private constructor(config: GatewayConfig, telemetry: Telemetry, tracer: Tracer | null) {
     this.#config = config;
     this.#telemetry = telemetry;
-    const clock: Clock = { monotonicMs: () => performance.now(), wallMs: () => Date.now() };
     const options = gatewayOptions(config.electionTimeoutMs);
-    const scheduler: Scheduler = { yieldTo: (task) => void setImmediate(task) };
-    const ports = { clock, scheduler, random: chance(), probe: telemetry };
+    const ports = {
+      clock: SYSTEM_CLOCK,
+      scheduler: SYSTEM_SCHEDULER,
+      random: chance(),
+      probe: telemetry,
+    };
     const { clientTls, peerTls, peerTlsAnyServer: anyServer } = config;
     const tls = peerTls ? new Tls(peerTls, { probe: telemetry, anyServer }) : null;
     const dial = gatewayDial(DEFAULT_LINK_OPTIONS, { ...ports, tls }, config.name);
@@ -57,7 +58,7 @@ export class Gateway {
     const core = new GatewayCore(options, { ...ports, dial, ready }, config.endpoints);
     this.#core = core;
     this.#view = new ClusterView(core.router);
-    this.#beat = startBeat(clock, options.tickMs, () => core.tick());
+    this.#beat = startBeat(SYSTEM_CLOCK, options.tickMs, () => core.tick());
     const client = tokenClient(config.discovery);
     this.#finder =
       client === null
@@ -69,13 +70,8 @@ export class Gateway {
           });
     this.#edge = new ClientEdge(
       {
-        limits: limitsOf(config),
-        cors: config.cors,
-        hostWhitelist: config.hostWhitelist,
-        extensiveMetrics: config.extensiveMetrics,
+        ...config,
         requestTimeoutMs: options.requestTimeoutMs,
-        jsonGateway: config.jsonGateway,
-        v2: config.v2,
         consoleFolder: config.console ? CONSOLE_FOLDER : null,
         certificateIsUser: clientTls?.clientCertAuth ?? false,
       },
@@ -101,14 +97,11 @@ export class Gateway {
     for (const url of config.listenClientUrls) {
       const bound = await gateway.#edge.listen(url);
       gateway.#clientUrls.push(bound.url);
-      telemetry.log('info', 'serving client traffic', {
-        traffic: 'grpc+http',
-        address: addressOf(bound.url),
-      });
+      logListening(telemetry, 'grpc+http', bound.url);
     }
     for (const url of config.listenMetricsUrls) {
       const bound = await gateway.#edge.listen(url, 'metrics');
-      telemetry.log('info', 'serving metrics', { address: addressOf(bound.url) });
+      logListening(telemetry, 'metrics', bound.url);
     }
     gateway.#isListening = true;
     gateway.#logIfReady();
@@ -164,19 +157,4 @@ export class Gateway {
       });
     });
   }
-}
-
-/** As etcd logs it: without the scheme. */
-function addressOf(url: string): string {
-  return url.replace(/^\w+:\/\//, '');
-}
-
-function limitsOf(config: GatewayConfig): Partial<GrpcLimits> {
-  return {
-    messageBytesMax: config.requestBytesMax + GRPC_OVERHEAD_BYTES,
-    concurrentStreamsMax: Math.min(config.concurrentStreamsMax, 0xffff_ffff),
-    keepaliveMinTimeMs: config.keepaliveMinTimeMs,
-    keepaliveIntervalMs: config.keepaliveIntervalMs,
-    keepaliveTimeoutMs: config.keepaliveTimeoutMs,
-  };
 }

@@ -18,8 +18,8 @@ import {
 import { readDialSecrets } from '@conclave/process';
 import { Client } from '@conclave/sdk';
 import type { V3Discovery } from './config/bootstrap-config.js';
-import { parseInitialCluster } from './config/founding-flags.js';
-import type { InitialMember, NodeConfig } from './config/node-config.js';
+import { type InitialMember, parseInitialCluster } from './config/founding-flags.js';
+import type { NodeConfig } from './config/node-config.js';
 import { memberId } from '@conclave/storage';
 
 const DNS: SrvPorts = {

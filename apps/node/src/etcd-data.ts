@@ -7,6 +7,7 @@ import * as path from 'node:path';
 import { ConclaveError, type Probe, shellWord } from '@conclave/base';
 import { convertRestoredDirectory } from '@conclave/migration';
 import { holdsEtcd } from '@conclave/storage';
+import { DEFAULT_FLAGS } from './config/flag-table.js';
 import type { NodeConfig } from './config/node-config.js';
 
 type Flags = Pick<
@@ -14,9 +15,7 @@ type Flags = Pick<
   'dataDir' | 'walDir' | 'name' | 'initialCluster' | 'initialClusterToken' | 'advertisePeerURLs'
 >;
 
-const DEFAULT_NAME = 'default';
-const DEFAULT_TOKEN = 'etcd-cluster';
-const DEFAULT_URL = 'http://localhost:2380';
+const DEFAULT_URL = DEFAULT_FLAGS.text('initial-advertise-peer-urls');
 
 export async function convertOrRejectEtcdData(config: Flags, probe: Probe): Promise<void> {
   const conversion = await convertRestoredDirectory(config, () =>
@@ -49,9 +48,9 @@ export function migrateCommand(config: Flags): string {
     ['from-data-dir', path.resolve(dataDir), ''],
     ['wal-dir', walDir === null ? '' : path.resolve(walDir), ''],
     ['data-dir', movedTo(config), ''],
-    ['name', name, DEFAULT_NAME],
+    ['name', name, DEFAULT_FLAGS.text('name')],
     ['initial-cluster', cluster, `${name}=${DEFAULT_URL}`],
-    ['initial-cluster-token', initialClusterToken, DEFAULT_TOKEN],
+    ['initial-cluster-token', initialClusterToken, DEFAULT_FLAGS.text('initial-cluster-token')],
     ['initial-advertise-peer-urls', advertisePeerURLs.join(), DEFAULT_URL],
   ];
   const given = flags.filter(([, value, fallback]) => value !== fallback);

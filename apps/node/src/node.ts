@@ -174,15 +174,7 @@ export class ConclaveNode {
     };
     this.#edge = new ClientEdge(
       {
-        limits: {
-          messageBytesMax: config.maxRequestBytes + 512 * 1024,
-          ...(config.maxConcurrentStreams === null
-            ? {}
-            : { concurrentStreamsMax: config.maxConcurrentStreams }),
-          keepaliveMinTimeMs: config.keepaliveMinTimeMs,
-          keepaliveIntervalMs: config.keepaliveIntervalMs,
-          keepaliveTimeoutMs: config.keepaliveTimeoutMs,
-        },
+        limits: config.limits,
         cors: config.cors,
         hostWhitelist: config.hostWhitelist,
         extensiveMetrics: config.extensiveMetrics,

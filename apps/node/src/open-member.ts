@@ -16,7 +16,8 @@ import {
 import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
 import { MemberDirectory, clusterId, holdsMember, memberId } from '@conclave/storage';
 import { foundingMembers } from './bootstrap.js';
-import type { InitialMember, NodeConfig } from './config/node-config.js';
+import type { InitialMember } from './config/founding-flags.js';
+import type { NodeConfig } from './config/node-config.js';
 import { convertOrRejectEtcdData } from './etcd-data.js';
 import { fetchCluster } from './peer-http.js';
 import { findAt } from './same-places.js';

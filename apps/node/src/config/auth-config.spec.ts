@@ -1,15 +1,15 @@
 import { FlagReader } from '@conclave/process';
 import { type AuthConfig, readAuthConfig } from './auth-config.js';
-import { FLAGS } from './flag-table.js';
+import { FLAG_TABLE } from './flag-table.js';
 
 function auth(settings: Record<string, string>): AuthConfig & { warnings: readonly string[] } {
-  const told = { faults: [] as string[], warnings: [] as string[] };
+  const problems = { errors: [] as string[], warnings: [] as string[] };
   const read = readAuthConfig(
-    new FlagReader([...FLAGS.values()], new Map(Object.entries(settings))),
-    told,
+    new FlagReader(FLAG_TABLE.flags, new Map(Object.entries(settings))),
+    problems,
   );
-  if (told.faults.length > 0) throw new Error(told.faults.join('; '));
-  return { ...read, warnings: told.warnings };
+  if (problems.errors.length > 0) throw new Error(problems.errors.join('; '));
+  return { ...read, warnings: problems.warnings };
 }
 
 test('tokens are simple unless they are to be signed, or there are none', () => {

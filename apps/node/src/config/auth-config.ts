@@ -1,5 +1,6 @@
 /** What `--auth-token`, `--auth-token-ttl` and `--bcrypt-cost` ask for, with the texts of etcd. */
-import { type FlagReader, type Told, parseWaitMs } from '@conclave/process';
+import { type ConfigProblems, parseWaitMs } from '@conclave/process';
+import { DEFAULT_FLAGS, type NodeFlags } from './flag-table.js';
 
 export interface AuthConfig {
   readonly token: TokenConfig;
@@ -23,66 +24,66 @@ export interface JwtConfig {
   readonly ttlMs: number;
 }
 
-const SIMPLE_TTL_S = 300;
+const SIMPLE_TTL_S = DEFAULT_FLAGS.number('auth-token-ttl');
 const JWT_TTL = '5m';
 const BCRYPT_COSTS = [4, 31] as const;
-const BCRYPT_COST = 10;
+const BCRYPT_COST = DEFAULT_FLAGS.number('bcrypt-cost');
 const ALGORITHM = /^((HS|RS|PS|ES)(256|384|512)|EdDSA)$/;
 const OPTIONS = new Set(['pub-key', 'priv-key', 'sign-method', 'ttl']);
 
-export function readAuthConfig(read: FlagReader, told: Told): AuthConfig {
+export function readAuthConfig(read: NodeFlags, problems: ConfigProblems): AuthConfig {
   const cost = read.number('bcrypt-cost');
   const isCost = cost >= BCRYPT_COSTS[0] && cost <= BCRYPT_COSTS[1];
   if (!isCost) {
-    told.warnings.push(
+    problems.warnings.push(
       `use default bcrypt cost ${BCRYPT_COST} instead of the invalid given cost ${cost}`,
     );
   }
   return {
-    token: readToken(read.text('auth-token'), read.number('auth-token-ttl'), told),
+    token: readToken(read.text('auth-token'), read.number('auth-token-ttl'), problems),
     bcryptCost: isCost ? cost : BCRYPT_COST,
   };
 }
 
-function readToken(text: string, ttlSeconds: number, told: Told): TokenConfig {
+function readToken(text: string, ttlSeconds: number, problems: ConfigProblems): TokenConfig {
   const [type, ...parts] = text.split(',');
-  if (type === 'jwt') return readJwt(parts, told);
+  if (type === 'jwt') return readJwt(parts, problems);
   if (type === 'simple' && parts.length === 0) {
     return { type, ttlMs: (ttlSeconds || SIMPLE_TTL_S) * 1_000 };
   }
   if (text !== '') {
     const known = 'simple, or jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m';
-    told.faults.push(`--auth-token ${text}: auth: invalid auth options (expected ${known})`);
+    problems.errors.push(`--auth-token ${text}: auth: invalid auth options (expected ${known})`);
   }
   return { type: 'none' };
 }
 
-function readJwt(parts: readonly string[], told: Told): JwtConfig {
+function readJwt(parts: readonly string[], problems: ConfigProblems): JwtConfig {
   const options = new Map<string, string>();
   for (const part of parts) {
     const at = part.indexOf('=');
     const name = part.slice(0, at);
     if (at < 1 || options.has(name)) {
-      told.faults.push(`--auth-token: auth: invalid auth options (${part})`);
-    } else if (!OPTIONS.has(name)) told.warnings.push(`--auth-token: unknown option ${name}`);
+      problems.errors.push(`--auth-token: auth: invalid auth options (${part})`);
+    } else if (!OPTIONS.has(name)) problems.warnings.push(`--auth-token: unknown option ${name}`);
     options.set(name, part.slice(at + 1));
   }
   const algorithm = options.get('sign-method') ?? '';
   if (!ALGORITHM.test(algorithm)) {
-    told.faults.push(
+    problems.errors.push(
       `--auth-token: auth: invalid auth signature method (sign-method=${algorithm})`,
     );
   }
   const publicKeyFile = options.get('pub-key') ?? '';
   const privateKeyFile = options.get('priv-key') ?? '';
   if (privateKeyFile === '' && (publicKeyFile === '' || algorithm.startsWith('HS'))) {
-    told.faults.push(
+    problems.errors.push(
       '--auth-token: auth: missing key data (set priv-key=FILE, or pub-key=FILE to only verify tokens)',
     );
   }
   const ttl = options.get('ttl') || JWT_TTL;
   const ttlMs = parseWaitMs(ttl);
   if (ttlMs === null)
-    told.faults.push(`--auth-token: time: invalid duration ${JSON.stringify(ttl)}`);
+    problems.errors.push(`--auth-token: time: invalid duration ${JSON.stringify(ttl)}`);
   return { type: 'jwt', algorithm, publicKeyFile, privateKeyFile, ttlMs: ttlMs ?? 0 };
 }

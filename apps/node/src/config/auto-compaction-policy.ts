@@ -11,11 +11,11 @@ const HOUR_MS = 3_600_000;
 export function autoCompactionPolicy(
   mode: string,
   retention: string,
-  faults: string[],
+  errors: string[],
 ): AutoCompactionPolicy | null {
   if (mode !== 'periodic' && mode !== 'revision') {
     const fault = mode === '' ? 'undefined auto-compaction-mode' : '';
-    faults.push(fault || `unknown auto-compaction-mode ${JSON.stringify(mode)}`);
+    errors.push(fault || `unknown auto-compaction-mode ${JSON.stringify(mode)}`);
     return null;
   }
   const isNumber = /^\d+$/.test(retention);
@@ -23,7 +23,7 @@ export function autoCompactionPolicy(
   if (amount === null || (mode === 'revision' && !isNumber)) {
     const what =
       mode === 'revision' ? 'a number of revisions' : 'a number of hours or a duration such as 30m';
-    faults.push(`--auto-compaction-retention must be ${what}, got ${JSON.stringify(retention)}`);
+    errors.push(`--auto-compaction-retention must be ${what}, got ${JSON.stringify(retention)}`);
     return null;
   }
   if (mode === 'revision') {
@@ -31,7 +31,7 @@ export function autoCompactionPolicy(
   }
   const periodMs = isNumber ? amount * HOUR_MS : amount;
   if (periodMs > PERIOD_MS_MAX) {
-    faults.push(`--auto-compaction-retention ${retention} is too long`);
+    errors.push(`--auto-compaction-retention ${retention} is too long`);
     return null;
   }
   return periodMs > 0 ? { mode, periodMs } : null;

@@ -10,9 +10,9 @@ function config(args: string[]): NodeConfig {
   return loaded.config;
 }
 
-function faults(args: string[]): string {
+function errors(args: string[]): string {
   const loaded = loadConfig(args, {});
-  if (loaded.type !== 'fault') throw new Error('expected a fault');
+  if (loaded.type !== 'error') throw new Error('expected a fault');
   expect(loaded.exitCode).toBe(1);
   return loaded.text;
 }
@@ -63,7 +63,7 @@ test.each([
   [['--discovery', 'nonsense'], '--discovery: nonsense is not a valid http or https URL'],
   [['--discovery', 'http://h:1/'], '--discovery: http://h:1/ does not include a token'],
 ])('%j is refused', (args, text) => {
-  expect(faults(args)).toContain(text);
+  expect(errors(args)).toContain(text);
 });
 
 test('the nested section of the config file names the same settings', () => {

@@ -2,7 +2,14 @@
  * How a new member finds the others: by `--initial-cluster`, by a discovery token (v2 or v3), or by DNS.
  * At most one of them may be asked for; the texts of the faults are etcd's.
  */
-import type { DialFiles, FlagReader, Settings } from '@conclave/process';
+import {
+  type DialFiles,
+  httpUrlErrors,
+  isHttpUrl,
+  parseCredentials,
+  readDialFiles,
+} from '@conclave/process';
+import type { NodeFlag, NodeFlags } from './flag-table.js';
 
 export interface V3Discovery extends DialFiles {
   readonly type: 'v3';
@@ -40,24 +47,16 @@ const BOTH_KINDS =
   '(discovery-token, discovery-endpoints, discovery-cert, discovery-key, discovery-cacert, ' +
   'discovery-user, discovery-password) are set';
 
-function isHttp(text: string): boolean {
-  try {
-    return ['http:', 'https:'].includes(new URL(text).protocol);
-  } catch {
-    return false;
-  }
-}
-
-export function readBootstrap(read: FlagReader, settings: Settings, faults: string[]): Bootstrap {
-  const isSet = (name: string): boolean => (settings.get(name) ?? '') !== '';
-  const chosen = ['initial-cluster', 'discovery', 'discovery-endpoints', 'discovery-srv'];
-  if (chosen.filter(isSet).length > 1) faults.push(CONFLICT);
-  if (isSet('discovery-proxy') && V3_ONLY.some(isSet)) faults.push(BOTH_KINDS);
+export function readBootstrap(read: NodeFlags, errors: string[]): Bootstrap {
+  const isSet = (name: NodeFlag['name']): boolean => read.text(name) !== '';
+  const chosen = ['initial-cluster', 'discovery', 'discovery-endpoints', 'discovery-srv'] as const;
+  if (chosen.filter(isSet).length > 1) errors.push(CONFLICT);
+  if (isSet('discovery-proxy') && V3_ONLY.some(isSet)) errors.push(BOTH_KINDS);
   if (isSet('discovery-token') !== isSet('discovery-endpoints')) {
-    faults.push('both --discovery-token and --discovery-endpoints must be set');
+    errors.push('both --discovery-token and --discovery-endpoints must be set');
   }
-  if (isSet('discovery')) return readV2(read, faults);
-  if (isSet('discovery-token')) return readV3(read, faults);
+  if (isSet('discovery')) return readV2(read, errors);
+  if (isSet('discovery-token')) return readV3(read, errors);
   if (isSet('discovery-srv')) {
     const domain = read.text('discovery-srv').replace(/\.$/, '');
     return { type: 'srv', domain, serviceName: read.text('discovery-srv-name') };
@@ -65,40 +64,36 @@ export function readBootstrap(read: FlagReader, settings: Settings, faults: stri
   return { type: 'static' };
 }
 
-function readV2(read: FlagReader, faults: string[]): Bootstrap {
+function readV2(read: NodeFlags, errors: string[]): Bootstrap {
   const url = read.text('discovery');
   const proxy = read.text('discovery-proxy');
-  if (!isHttp(url)) faults.push(`--discovery: ${url} is not a valid http or https URL`);
-  else if (new URL(url).pathname === '/')
-    faults.push(`--discovery: ${url} does not include a token`);
-  if (proxy !== '' && !isHttp(proxy))
-    faults.push(`--discovery-proxy: ${proxy} is not a valid http or https URL`);
+  errors.push(...httpUrlErrors('discovery', [url]));
+  if (isHttpUrl(url) && new URL(url).pathname === '/')
+    errors.push(`--discovery: ${url} does not include a token`);
+  if (proxy !== '') errors.push(...httpUrlErrors('discovery-proxy', [proxy]));
   return { type: 'v2', url, proxy: proxy === '' ? null : proxy };
 }
 
-function readV3(read: FlagReader, faults: string[]): Bootstrap {
-  const certFile = read.text('discovery-cert');
-  const keyFile = read.text('discovery-key');
-  const caFile = read.text('discovery-cacert');
+function readV3(read: NodeFlags, errors: string[]): Bootstrap {
+  const { certFile, keyFile, caFile } = readDialFiles(read, 'discovery-');
   if ((certFile === '') !== (keyFile === '')) {
-    faults.push('both --discovery-cert and --discovery-key must be set');
+    errors.push('both --discovery-cert and --discovery-key must be set');
   }
   const isSecure = !read.bool('discovery-insecure-transport') || certFile !== '' || caFile !== '';
-  const given = read.text('discovery-endpoints').split(',');
-  if (given.some((endpoint) => endpoint.trim() === '')) {
-    faults.push('--discovery-endpoints must not contain empty endpoints');
+  const given = read
+    .text('discovery-endpoints')
+    .split(',')
+    .map((endpoint) => endpoint.trim());
+  if (given.includes('')) {
+    errors.push('--discovery-endpoints must not contain empty endpoints');
   }
-  const endpoints = read.list('discovery-endpoints').map((endpoint) => {
+  const endpoints = given.filter(Boolean).map((endpoint) => {
     return endpoint.includes('://') ? endpoint : `${isSecure ? 'https' : 'http'}://${endpoint}`;
   });
-  for (const endpoint of endpoints) {
-    if (!isHttp(endpoint))
-      faults.push(`--discovery-endpoints: ${endpoint} is not a valid http or https URL`);
-  }
+  errors.push(...httpUrlErrors('discovery-endpoints', endpoints));
   const user = read.text('discovery-user');
-  const colon = user.indexOf(':');
-  const name = colon < 0 ? user : user.slice(0, colon);
-  const password = read.text('discovery-password') || (colon < 0 ? '' : user.slice(colon + 1));
+  const { name, password: inline } = parseCredentials(user) ?? { name: user, password: '' };
+  const password = read.text('discovery-password') || inline;
   return {
     type: 'v3',
     token: read.text('discovery-token'),

@@ -24,7 +24,7 @@ function config(content: string | Uint8Array): NodeConfig {
 
 function fault(content: string | Uint8Array): string {
   const loaded = load(content);
-  if (loaded.type !== 'fault') throw new Error('expected a fault');
+  if (loaded.type !== 'error') throw new Error('expected a fault');
   return loaded.text;
 }
 
@@ -161,7 +161,7 @@ test.each([
 
 test('a missing file is an error', () => {
   expect(loadConfig(['--config-file', join(directory, 'none')], {})).toMatchObject({
-    type: 'fault',
+    type: 'error',
     text: expect.stringContaining('ENOENT'),
   });
 });

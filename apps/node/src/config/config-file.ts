@@ -4,14 +4,22 @@
  * nanoseconds. A key that nobody knows is a warning that names the nearest one, since etcd starts, too.
  */
 import { fileText } from '@conclave/base';
-import { type Flag, checkValue, flagFault, nearest, withLogFormat } from '@conclave/process';
+import {
+  type Flag,
+  type SettingsResult,
+  checkValue,
+  configError,
+  findFlag,
+  obsoleteFlagWarning,
+  nearest,
+  withLogFormat,
+} from '@conclave/process';
 import { parseAllDocuments } from 'yaml';
-import { FLAGS } from './flag-table.js';
+import { DEFAULT_FLAGS, FLAG_TABLE, type NodeFlag } from './flag-table.js';
 import { ALIASES, OBSOLETE } from './old-flags.js';
-import { type Given, obsoleteText } from './parse.js';
 
 /** Keys in sections, and the flag that each stands for. */
-const IN_SECTIONS: ReadonlyMap<string, string> = new Map([
+const IN_SECTIONS: ReadonlyMap<string, NodeFlag['name']> = new Map([
   ['client-transport-security.cert-file', 'cert-file'],
   ['client-transport-security.key-file', 'key-file'],
   ['client-transport-security.client-cert-file', 'client-cert-file'],
@@ -47,7 +55,11 @@ const IN_SECTIONS: ReadonlyMap<string, string> = new Map([
   ['discovery-config.client.auth.password', 'discovery-password'],
 ]);
 
-const KNOWN_KEYS = [...FLAGS.keys(), ...ALIASES.keys(), ...IN_SECTIONS.keys()];
+const KNOWN_KEYS = [
+  ...FLAG_TABLE.flags.map(({ name }) => name),
+  ...ALIASES.keys(),
+  ...IN_SECTIONS.keys(),
+];
 
 /** What YAML 1.1 takes for truth and its opposite, beyond `true` and `false`. */
 const BOOLEANS: ReadonlyMap<string, string> = new Map([
@@ -62,7 +74,7 @@ const BOOLEANS: ReadonlyMap<string, string> = new Map([
 type Mapping = Readonly<Record<string, unknown>>;
 
 /** `bytes`: the whole file. */
-export function settingsOfFile(bytes: Uint8Array): Given {
+export function settingsOfFile(bytes: Uint8Array): SettingsResult {
   const file = fileText(bytes);
   if (!file.ok) return fail(`cannot read the config file: ${file.reason}`);
   const warnings: string[] = [];
@@ -71,17 +83,17 @@ export function settingsOfFile(bytes: Uint8Array): Given {
   if (document === null)
     return fail('the config file must contain a mapping of flag names to values');
   const settings = new Map<string, string>();
-  const faults: string[] = [];
+  const errors: string[] = [];
   for (const [key, value] of leavesOf(document)) {
-    const name = IN_SECTIONS.get(key) ?? ALIASES.get(key) ?? key;
-    const flag = FLAGS.get(name);
+    const name = IN_SECTIONS.get(key) ?? key;
+    const flag = findFlag(FLAG_TABLE, name);
     if (flag !== undefined) {
       const fault = readValue(settings, flag, value);
-      if (fault !== null) faults.push(`config file: ${key}: ${fault}`);
+      if (fault !== null) errors.push(`config file: ${key}: ${fault}`);
     } else if (isSection(key)) {
-      if (value !== null) faults.push(`config file: ${key} must be a mapping`);
+      if (value !== null) errors.push(`config file: ${key} must be a mapping`);
     } else if (OBSOLETE.has(name)) {
-      warnings.push(`config file: ${obsoleteText(key)}`);
+      warnings.push(`config file: ${obsoleteFlagWarning(key)}`);
     } else {
       const near = nearest(key, KNOWN_KEYS);
       const hint = near === null ? '' : ` (did you mean ${near}?)`;
@@ -90,21 +102,21 @@ export function settingsOfFile(bytes: Uint8Array): Given {
   }
   if (settings.size === 0) warnings.push('config file: no settings found; using the defaults');
   tellClientUrls(settings, warnings);
-  if (faults.length === 0) return { type: 'read', settings, warnings };
-  return withLogFormat(flagFault(faults.join('\n'), 1), settings.get('log-format'));
+  if (errors.length === 0) return { type: 'read', settings, warnings };
+  return withLogFormat(configError(errors.join('\n'), 1), settings.get('log-format'));
 }
 
 /** On the command line the one demands the other; a file of etcd may have only where it listens. */
 function tellClientUrls(settings: Map<string, string>, warnings: string[]): void {
   const name = 'advertise-client-urls';
   if (!settings.has('listen-client-urls') || settings.has(name)) return;
-  const told = FLAGS.get(name)?.fallback ?? '';
-  settings.set(name, told);
-  warnings.push(`config file: ${name} is not set; advertising ${told}`);
+  const advertised = DEFAULT_FLAGS.text(name);
+  settings.set(name, advertised);
+  warnings.push(`config file: ${name} is not set; advertising ${advertised}`);
 }
 
-function fail(text: string): Given {
-  return flagFault(text, 1);
+function fail(text: string): SettingsResult {
+  return configError(text, 1);
 }
 
 /** The first document, as etcd takes it; a text says what is wrong, null: it is no mapping. */

@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { SETTINGS_DEFAULT } from '@conclave/member';
 import { parseDurationMs } from '@conclave/process';
 import { settingsOfFile } from './config-file.js';
+import { DEFAULT_FLAGS } from './flag-table.js';
 import { loadConfig } from './load-config.js';
 import type { NodeConfig } from './node-config.js';
 
@@ -13,7 +15,7 @@ function config(args: string[], environment: Record<string, string> = {}): NodeC
 
 function fault(args: string[], environment: Record<string, string> = {}): [number, string] {
   const loaded = loadConfig(args, environment);
-  if (loaded.type !== 'fault') throw new Error('expected a fault');
+  if (loaded.type !== 'error') throw new Error('expected a fault');
   return [loaded.exitCode, loaded.text];
 }
 
@@ -55,12 +57,12 @@ describe('JSON logs', () => {
     [['--bogus'], {}, undefined],
   ])('an error in %j with %j has the log format %s', (args, environment, format) => {
     const loaded = loadConfig(args, environment);
-    expect(loaded.type === 'fault' ? loaded.logFormat : loaded.type).toBe(format);
+    expect(loaded.type === 'error' ? loaded.logFormat : loaded.type).toBe(format);
   });
 
   test('an error in a config file has the log format of that file', () => {
     const file = Buffer.from('pre-vote: maybe\nlog-format: json\n');
-    expect(settingsOfFile(file)).toMatchObject({ type: 'fault', logFormat: 'json' });
+    expect(settingsOfFile(file)).toMatchObject({ type: 'error', logFormat: 'json' });
   });
 
   test('the welcome requires the console format or a run without settings', () => {
@@ -297,4 +299,15 @@ describe('change feed', () => {
     expect(code).toBe(1);
     expect(text).toContain('--feed-stream: must contain only letters, digits, _ and -');
   });
+});
+
+test('a member without flags has the default settings of the member library', () => {
+  expect(loadConfig([], {})).toMatchObject({ config: SETTINGS_DEFAULT });
+});
+
+test('flag names and types are checked at compile time', () => {
+  // @ts-expect-error -- the name is misspelled
+  expect(DEFAULT_FLAGS.text('data-dirs')).toBe('');
+  // @ts-expect-error -- --heartbeat-interval is an integer
+  expect(DEFAULT_FLAGS.durationMs('heartbeat-interval')).toBe(0);
 });

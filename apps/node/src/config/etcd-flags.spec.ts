@@ -76,7 +76,7 @@ test('AllAlpha sets the gates that are not set by name', () => {
 
 test('a proxy of etcd 3.4 is refused, and named is what does its work', () => {
   expect(loadConfig(['--proxy', 'on'], {})).toMatchObject({
-    type: 'fault',
+    type: 'error',
     text: expect.stringContaining('conclave-gateway'),
   });
 });

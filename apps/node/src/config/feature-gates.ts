@@ -2,7 +2,8 @@
  * `--feature-gates Name=true,...`, and the older flags that say the same. `AllAlpha` and `AllBeta` set every
  * gate of their stage that is not set by name. A gate that switches nothing here is taken with a warning.
  */
-import { type Settings, parseBool } from '@conclave/process';
+import { type ConfigProblems, type FlagName, parseBool } from '@conclave/process';
+import type { NodeFlag, NodeFlags } from './flag-table.js';
 
 export interface Gate {
   readonly stage: 'AllAlpha' | 'AllBeta';
@@ -38,7 +39,7 @@ export const GATES: ReadonlyMap<string, Gate> = new Map([
   ],
 ]);
 
-const OLDER_FLAGS: readonly (readonly [string, string])[] = [
+const OLDER_FLAGS: readonly (readonly [FlagName<NodeFlag, 'bool'>, string])[] = [
   ['experimental-initial-corrupt-check', 'InitialCorruptCheck'],
   ['experimental-compact-hash-check-enabled', 'CompactHashCheck'],
   ['experimental-enable-lease-checkpoint', 'LeaseCheckpoint'],
@@ -47,14 +48,13 @@ const OLDER_FLAGS: readonly (readonly [string, string])[] = [
 
 /** The gates that are on. */
 export function featureGates(
-  settings: Settings,
-  faults: string[],
-  warnings: string[],
+  read: NodeFlags,
+  { errors, warnings }: ConfigProblems,
 ): ReadonlySet<string> {
   const given = new Map<string, boolean>();
-  for (const [flag, gate] of OLDER_FLAGS) if (settings.get(flag) === 'true') given.set(gate, true);
-  for (const part of (settings.get('feature-gates') ?? '').split(',')) {
-    if (part !== '') read(part, given, faults);
+  for (const [flag, gate] of OLDER_FLAGS) if (read.bool(flag)) given.set(gate, true);
+  for (const part of read.text('feature-gates').split(',')) {
+    if (part !== '') parseGate(part, given, errors);
   }
   const on = new Set<string>();
   for (const [name, { stage, why }] of GATES) {
@@ -67,22 +67,22 @@ export function featureGates(
   }
   if (on.has('LeaseCheckpointPersist') && !on.has('LeaseCheckpoint')) {
     const text = 'enabling feature gate LeaseCheckpointPersist requires enabling feature gate';
-    faults.push(`${text} LeaseCheckpoint`);
+    errors.push(`${text} LeaseCheckpoint`);
   }
   return on;
 }
 
 /** As etcd reads it, with Go's words for what is no boolean. */
-function read(part: string, given: Map<string, boolean>, faults: string[]): void {
+function parseGate(part: string, given: Map<string, boolean>, errors: string[]): void {
   const at = part.indexOf('=');
   const name = (at < 0 ? part : part.slice(0, at)).trim();
-  if (at < 0) return void faults.push(`missing bool value for ${name}`);
+  if (at < 0) return void errors.push(`missing bool value for ${name}`);
   const text = part.slice(at + 1).trim();
   const value = parseBool(text);
   if (value === null) {
     const why = `strconv.ParseBool: parsing ${JSON.stringify(text)}: invalid syntax`;
-    faults.push(`invalid value of ${name}=${text}, err: ${why}`);
+    errors.push(`invalid value of ${name}=${text}, err: ${why}`);
   } else if (!GATES.has(name) && name !== 'AllAlpha' && name !== 'AllBeta') {
-    faults.push(`unrecognized feature gate: ${name}`);
+    errors.push(`unrecognized feature gate: ${name}`);
   } else given.set(name, value);
 }

@@ -1,26 +1,26 @@
 /** What is set but does nothing here: a warning says why. What would promise more than there is: a fault. */
-import { type Flag, type Settings, parseDurationMs } from '@conclave/process';
-import { FLAGS } from './flag-table.js';
+import { type ConfigProblems, type Flag, type Settings, parseDurationMs } from '@conclave/process';
+import { FLAG_TABLE, type NodeFlag } from './flag-table.js';
 
 /** Values of flags that are built, which older releases of etcd took. */
-const OLD_VALUES: readonly (readonly [flag: string, value: string, why: string])[] = [
+const OLD_VALUES: readonly (readonly [flag: NodeFlag['name'], value: string, why: string])[] = [
   ['discovery-fallback', 'proxy', 'the member exits if discovery fails'],
   ['logger', 'capnslog', 'logs always use the zap format'],
 ];
 
-export function checkSupport(settings: Settings, faults: string[], warnings: string[]): void {
+export function checkSupport(settings: Settings, { errors, warnings }: ConfigProblems): void {
   for (const [name, value] of settings) {
-    const flag = FLAGS.get(name);
+    const flag = FLAG_TABLE.flags.find((candidate) => candidate.name === name);
     if (flag === undefined || flag.support === 'built' || isFallback(flag, value)) continue;
     if (flag.support === 'ignored') warnings.push(`--${name} has no effect: ${flag.help}`);
-    else faults.push(`--${name} is not supported yet`);
+    else errors.push(`--${name} is not supported yet`);
   }
   for (const [name, value, why] of OLD_VALUES) {
     if (settings.get(name) === value) warnings.push(`--${name} ${value} has no effect: ${why}`);
   }
   const proxy = settings.get('proxy') ?? 'off';
   if (proxy !== 'off') {
-    faults.push(`--proxy ${proxy} is not supported; use conclave-gateway instead`);
+    errors.push(`--proxy ${proxy} is not supported; use conclave-gateway instead`);
   }
 }
 

@@ -1,36 +1,44 @@
 /** The flags of a member: every flag of etcd 3.4 to 3.8, and Conclave's own. */
 import { FEED_FLAGS } from '@conclave/feed';
-import type { Flag } from '@conclave/process';
+import { FlagReader, type ServerFlagTable, defineFlags } from '@conclave/process';
 import { CLUSTERING } from './flags/clustering.js';
 import { MEMBER } from './flags/member.js';
 import { MONITORING } from './flags/monitoring.js';
 import { OTHER } from './flags/other.js';
-import type { Row, Support } from './flags/row.js';
 import { SECURITY } from './flags/security.js';
+import { ALIASES, OBSOLETE } from './old-flags.js';
 
-export interface NodeFlag extends Flag {
-  readonly support: Support;
-}
+const GROUPS = [
+  ['Member', MEMBER],
+  ['Clustering', CLUSTERING],
+  ['Security', SECURITY],
+  ['Monitoring and logging', MONITORING],
+  ['Change feed', defineFlags(FEED_FLAGS)],
+  ['Other', OTHER],
+] as const;
 
-const FEED: readonly Row[] = FEED_FLAGS.map(([name, type, fallback, help]) => {
-  return [name, type, fallback, 'built', help];
-});
-
-function flagOf(row: Row): NodeFlag {
-  const [name, type, fallback, support, help, values] = row;
-  return { name, type, fallback, support, help, ...(values ? { values } : {}) };
-}
+export type NodeFlag = (typeof GROUPS)[number][1][number];
+export type NodeFlags = FlagReader<NodeFlag>;
 
 /** All flags, in the order of the help text. */
-export const FLAG_GROUPS: readonly (readonly [string, readonly NodeFlag[]])[] = [
-  ['Member', MEMBER.map(flagOf)],
-  ['Clustering', CLUSTERING.map(flagOf)],
-  ['Security', SECURITY.map(flagOf)],
-  ['Monitoring and logging', MONITORING.map(flagOf)],
-  ['Change feed', FEED.map(flagOf)],
-  ['Other', OTHER.map(flagOf)],
-];
+export const FLAG_GROUPS: readonly (readonly [title: string, flags: readonly NodeFlag[]])[] =
+  GROUPS;
 
-export const FLAGS: ReadonlyMap<string, NodeFlag> = new Map(
-  FLAG_GROUPS.flatMap(([, flags]) => flags).map((flag) => [flag.name, flag]),
-);
+export const FLAG_TABLE: ServerFlagTable<NodeFlag> = {
+  program: 'conclave-node',
+  flags: FLAG_GROUPS.flatMap(([, flags]) => flags),
+  envPrefixes: ['CONCLAVE_', 'ETCD_'],
+  followsEtcd: true,
+  aliases: ALIASES,
+  obsolete: OBSOLETE,
+  otherVariables: [
+    'CONCLAVE_CONFIG_FILE',
+    'ETCD_CONFIG_FILE',
+    'ETCD_UNSUPPORTED_ARCH',
+    'ETCD_VERIFY',
+    'ETCD_VERSION',
+  ],
+};
+
+/** Reads the default of each flag. */
+export const DEFAULT_FLAGS: NodeFlags = new FlagReader(FLAG_TABLE.flags, new Map());

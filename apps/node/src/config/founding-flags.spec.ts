@@ -35,7 +35,7 @@ describe('flags that found a cluster', () => {
 
   test.each(WRONG)('refuse a birth: %s %s', (...flags) => {
     const result = loadConfig(['--data-dir', join(directory, 'none'), ...flags], {});
-    expect(result).toMatchObject({ type: 'fault', exitCode: 1 });
+    expect(result).toMatchObject({ type: 'error', exitCode: 1 });
   });
 
   test.each(WRONG)('say nothing to a member with data: %s %s', (...flags) => {

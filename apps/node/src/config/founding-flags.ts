@@ -2,10 +2,16 @@
  * The flags that found a cluster, or join one: who is in it, and where. They count when a member is born and
  * never again, so a member that has data starts whatever they say by then.
  */
-import type { InitialMember } from './node-config.js';
+
+/** One member of the initial cluster. */
+export interface InitialMember {
+  readonly name: string;
+  /** Sorted. */
+  readonly peerURLs: readonly string[];
+}
 
 /** `a=http://x:1,b=http://y:2`; a name may be repeated for several URLs. */
-export function parseInitialCluster(text: string, faults: string[]): InitialMember[] {
+export function parseInitialCluster(text: string, errors: string[]): InitialMember[] {
   const urls = new Map<string, string[]>();
   const seen = new Set<string>();
   for (const part of text.split(',').filter((p) => p.trim() !== '')) {
@@ -16,15 +22,15 @@ export function parseInitialCluster(text: string, faults: string[]): InitialMemb
       .trim()
       .replace(/\/$/, '');
     if (at < 1 || url === '') {
-      faults.push(
+      errors.push(
         `error setting up initial cluster: malformed entry "${part}" (expected name=url)`,
       );
       continue;
     }
     const fault = peerUrlFault(url);
-    if (fault !== null) faults.push(`error setting up initial cluster: ${fault}`);
+    if (fault !== null) errors.push(`error setting up initial cluster: ${fault}`);
     if (seen.has(url)) {
-      faults.push(`error setting up initial cluster: initial cluster ${text} has duplicate url`);
+      errors.push(`error setting up initial cluster: initial cluster ${text} has duplicate url`);
     }
     seen.add(url);
     const known = urls.get(name);
@@ -59,8 +65,8 @@ export function peerUrlFault(url: string): string | null {
 export function checkLocalName(
   name: string,
   initialCluster: readonly InitialMember[],
-  faults: string[],
+  errors: string[],
 ): void {
   if (initialCluster.some((member) => member.name === name)) return;
-  faults.push(`couldn't find local name "${name}" in the initial cluster configuration`);
+  errors.push(`couldn't find local name "${name}" in the initial cluster configuration`);
 }

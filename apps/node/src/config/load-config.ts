@@ -1,32 +1,29 @@
 import { readFileSync } from 'node:fs';
 import {
-  type FlagFault,
-  flagFault,
-  flagHelp,
+  type ConfigProblems,
+  type ConfigResult,
+  type Environment,
+  type SettingsResult,
+  configError,
+  formatFlagHelp,
   logFormatArgument,
+  readServerSettings,
   withLogFormat,
 } from '@conclave/process';
 import { settingsOfFile } from './config-file.js';
-import { FLAG_GROUPS, type NodeFlag } from './flag-table.js';
-import { validate } from './node-config.js';
-import type { NodeConfig } from './node-config.js';
-import { type Given, parseArguments, withEnvironment } from './parse.js';
+import { FLAG_GROUPS, FLAG_TABLE } from './flag-table.js';
+import { type NodeConfig, buildConfig } from './node-config.js';
 
-export type LoadResult =
-  | { readonly type: 'run'; readonly config: NodeConfig; readonly warnings: readonly string[] }
-  | { readonly type: 'show'; readonly what: 'version' | 'help' }
-  | FlagFault;
+export type LoadResult = ConfigResult<NodeConfig>;
 
 const SEE_HELP = "See 'conclave-node --help'.";
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
 /** Flags, environment and config file, with etcd's precedence and conflicts. */
 export function loadConfig(args: readonly string[], environment: Environment): LoadResult {
-  const { file, rest } = takeConfigFile(args, environment);
-  const given = file === null ? readFlagsAndVariables(rest, environment) : readFile(file);
+  const file = configFilePath(args, environment);
+  const given = file === null ? readServerSettings(FLAG_TABLE, args, environment) : readFile(file);
   const result = finish(given);
-  if (result.type !== 'fault') return result;
+  if (result.type !== 'error') return result;
   const format =
     (given.type === 'read' ? given.settings.get('log-format') : undefined) ??
     logFormatArgument(args) ??
@@ -34,52 +31,35 @@ export function loadConfig(args: readonly string[], environment: Environment): L
   return withLogFormat(result, format);
 }
 
-function readFlagsAndVariables(args: readonly string[], environment: Environment): Given {
-  const flags = parseArguments(args);
-  return flags.type === 'read' ? withEnvironment(flags, environment) : flags;
-}
-
 /** `--config-file` makes all other flags and variables void. */
-function takeConfigFile(
-  args: readonly string[],
-  environment: Environment,
-): { file: string | null; rest: readonly string[] } {
+function configFilePath(args: readonly string[], environment: Environment): string | null {
   for (let i = 0; i < args.length; i++) {
     const match = /^--?config-file(?:=(.*))?$/.exec(args[i] as string);
-    if (match) return { file: match[1] ?? args[i + 1] ?? '', rest: [] };
+    if (match) return match[1] ?? args[i + 1] ?? '';
   }
-  const named = environment['CONCLAVE_CONFIG_FILE'] ?? environment['ETCD_CONFIG_FILE'];
-  return { file: named ? named : null, rest: args };
+  return (environment['CONCLAVE_CONFIG_FILE'] ?? environment['ETCD_CONFIG_FILE']) || null;
 }
 
-function readFile(file: string): Given {
+function readFile(file: string): SettingsResult {
   try {
     return settingsOfFile(readFileSync(file));
   } catch (error) {
-    return flagFault(`cannot read the config file: ${(error as Error).message}`, 1);
+    return configError(`cannot read the config file: ${(error as Error).message}`, 1);
   }
 }
 
-function finish(parsed: Given): LoadResult {
+function finish(parsed: SettingsResult): LoadResult {
   if (parsed.type === 'show') return parsed;
-  if (parsed.type === 'fault') {
+  if (parsed.type === 'error') {
     // etcd adds the usage, some 300 lines in which the fault is hard to find.
     const { text, exitCode } = parsed;
-    return exitCode === 2 ? flagFault(`${text}\n${SEE_HELP}`) : parsed;
+    return exitCode === 2 ? configError(`${text}\n${SEE_HELP}`) : parsed;
   }
-  const result = validate(parsed.settings);
-  if ('faults' in result) {
-    const text = result.faults.map((fault) => `error verifying flags, ${fault}`).join('\n');
-    return flagFault(`${text}\n${SEE_HELP}`, 1);
-  }
-  const warnings = [...parsed.warnings, ...result.warnings];
-  return { type: 'run', config: result.config, warnings };
-}
-
-function meaningOf(flag: NodeFlag): string {
-  const { support, help } = flag;
-  if (support === 'ignored') return `No effect: ${help}.`;
-  return support === 'default-only' ? `${help} Not supported yet.` : flagHelp(flag);
+  const problems: ConfigProblems = { errors: [], warnings: [...parsed.warnings] };
+  const config = buildConfig(parsed.settings, problems);
+  if (problems.errors.length === 0) return { type: 'run', config, warnings: problems.warnings };
+  const text = problems.errors.map((error) => `error verifying flags, ${error}`).join('\n');
+  return configError(`${text}\n${SEE_HELP}`, 1);
 }
 
 export function usage(): string {
@@ -93,11 +73,7 @@ export function usage(): string {
     '',
   ];
   for (const [title, flags] of FLAG_GROUPS) {
-    lines.push(`${title}:`);
-    for (const flag of flags) {
-      lines.push(`  --${flag.name} '${flag.fallback}'`, `    ${meaningOf(flag)}`);
-    }
-    lines.push('');
+    lines.push(`${title}:`, ...formatFlagHelp(flags), '');
   }
   lines.push(
     '  --config-file',

@@ -46,7 +46,7 @@ test.each([
   [['--auto-tls', '--self-signed-cert-validity=0'], 'selfSignedCertValidity is invalid'],
 ])('%j is refused: %s', (args, text) => {
   expect(loadConfig(args, {})).toMatchObject({
-    type: 'fault',
+    type: 'error',
     exitCode: 1,
     text: expect.stringContaining(text),
   });

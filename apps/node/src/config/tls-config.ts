@@ -5,12 +5,12 @@
 import { join } from 'node:path';
 import type { TlsFiles } from '@conclave/base';
 import {
-  type FlagReader,
-  type Told,
+  type ConfigProblems,
   checkListeners,
   readClientTls,
   readTlsFiles,
 } from '@conclave/process';
+import type { NodeFlags } from './flag-table.js';
 
 export interface TlsConfig {
   /** Null: no certificate was given. */
@@ -33,7 +33,11 @@ export interface SelfSigned {
   readonly years: number;
 }
 
-export function readTlsConfig(read: FlagReader, dataDir: string, told: Told): TlsConfig {
+export function readTlsConfig(
+  read: NodeFlags,
+  dataDir: string,
+  problems: ConfigProblems,
+): TlsConfig {
   const selfSigned: SelfSigned[] = [];
   const filesOf = (kind: 'client' | 'peer'): TlsFiles | null => {
     const isAuto = read.bool(kind === 'client' ? 'auto-tls' : 'peer-auto-tls');
@@ -42,10 +46,10 @@ export function readTlsConfig(read: FlagReader, dataDir: string, told: Told): Tl
     const own = isAuto ? pair : null;
     const files =
       kind === 'client'
-        ? readClientTls(read, told, own)
-        : readTlsFiles(read, 'peer-', told.faults, own);
+        ? readClientTls(read, problems, own)
+        : readTlsFiles(read, 'peer-', problems.errors, own);
     if (isAuto && files?.certFile !== pair.certFile) {
-      told.warnings.push(`ignoring ${kind} auto TLS since certs given`);
+      problems.warnings.push(`ignoring ${kind} auto TLS since certs given`);
     } else if (isAuto) {
       const urls = read.urls(`listen-${kind}-urls`);
       selfSigned.push({ ...pair, urls, years: read.number('self-signed-cert-validity') });
@@ -54,9 +58,9 @@ export function readTlsConfig(read: FlagReader, dataDir: string, told: Told): Tl
   };
   const clientTls = filesOf('client');
   const peerTls = filesOf('peer');
-  checkListeners(read.urls('listen-peer-urls'), peerTls, 'peer', told);
+  checkListeners(read.urls('listen-peer-urls'), peerTls, 'peer', problems);
   if (selfSigned.some(({ years }) => years === 0)) {
-    told.faults.push('selfSignedCertValidity is invalid,it should be greater than 0');
+    problems.errors.push('selfSignedCertValidity is invalid,it should be greater than 0');
   }
   return {
     clientTls,

@@ -48,12 +48,7 @@ export const FEED_LIMITS = Object.freeze({
 });
 
 /** What `--help` says of each flag; the same for member and gateway. */
-export const FEED_FLAGS: readonly (readonly [
-  name: string,
-  type: 'string' | 'list' | 'uint' | 'duration',
-  fallback: string,
-  help: string,
-])[] = Object.freeze([
+export const FEED_FLAGS = [
   [
     'feed-nats',
     'list',
@@ -107,14 +102,16 @@ export const FEED_FLAGS: readonly (readonly [
   ['feed-nats-ca-file', 'string', '', 'Path to the CA bundle used to verify the NATS servers.'],
   ['feed-nats-cert-file', 'string', '', 'Path to the client certificate for NATS.'],
   ['feed-nats-key-file', 'string', '', 'Path to the private key for --feed-nats-cert-file.'],
-]);
+] as const;
+
+type FeedFlagName<Type = string> = Extract<(typeof FEED_FLAGS)[number], { 1: Type }>[0];
 
 /** How an app reads its flags. */
 export interface FlagReader {
-  text(name: string): string;
-  list(name: string): readonly string[];
-  number(name: string): number;
-  durationMs(name: string): number;
+  text(name: FeedFlagName): string;
+  list(name: FeedFlagName<'list'>): readonly string[];
+  number(name: FeedFlagName<'uint'>): number;
+  durationMs(name: FeedFlagName<'duration'>): number;
 }
 
 /** Null: no feed was asked for. Faults are appended. */

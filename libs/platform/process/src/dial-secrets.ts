@@ -2,12 +2,25 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
+import type { FlagSubset } from './flag-reader.js';
+import type { Flag } from './flag-values.js';
 
 /** '': not given. */
 export interface DialFiles {
   readonly caFile: string;
   readonly certFile: string;
   readonly keyFile: string;
+}
+
+export function readDialFiles<Prefix extends string>(
+  read: FlagSubset<Flag<`${NoInfer<Prefix>}${'cacert' | 'cert' | 'key'}`, 'string'>>,
+  prefix: Prefix,
+): DialFiles {
+  return {
+    caFile: read.text(`${prefix}cacert`),
+    certFile: read.text(`${prefix}cert`),
+    keyFile: read.text(`${prefix}key`),
+  };
 }
 
 /** What the files hold. */

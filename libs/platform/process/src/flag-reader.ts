@@ -69,3 +69,6 @@ export class FlagReader<F extends Flag = Flag> {
     });
   }
 }
+
+/** Accepts the reader of any program that defines the flags `F`. */
+export type FlagSubset<F extends Flag> = Pick<FlagReader<F>, keyof FlagReader>;

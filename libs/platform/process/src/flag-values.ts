@@ -49,11 +49,6 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   h: 3_600_000,
 };
 
-/** The flag's description for `--help`, followed by the allowed values of an enum. */
-export function flagHelp({ help, values }: Flag): string {
-  return values === undefined ? help : `${help} One of: ${values.join(', ')}.`;
-}
-
 /** Go's boolean syntax; null if it is none. */
 export function parseBool(text: string): boolean | null {
   if (TRUE.has(text)) return true;

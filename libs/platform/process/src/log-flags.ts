@@ -1,9 +1,9 @@
 /** The flags of a log, which every program that runs on has, and what they say together. */
 import type { LogLevel } from '@conclave/base';
 import { LOG_ROTATION_DEFAULT, type LogRotation, logRotationOf } from '@conclave/telemetry';
-import type { FlagFault } from './arguments.js';
-import type { FlagReader } from './flag-reader.js';
-import type { Flag } from './flag-values.js';
+import type { ConfigError } from './config-result.js';
+import type { FlagSubset } from './flag-reader.js';
+import type { FlagsOf } from './flag-table.js';
 
 export interface LogConfig {
   readonly logLevel: LogLevel;
@@ -13,45 +13,33 @@ export interface LogConfig {
   readonly logRotation: LogRotation | null;
 }
 
-/** Of gateway and discovery. */
-export const LOG_FLAGS: readonly Flag[] = Object.freeze([
-  {
-    name: 'log-level',
-    type: 'enum',
-    fallback: 'info',
-    values: ['debug', 'info', 'warn', 'error', 'panic', 'fatal'],
-    help: 'Minimum level of the messages to log.',
-  },
-  {
-    name: 'log-format',
-    type: 'enum',
-    fallback: 'json',
-    values: ['json', 'console'],
-    help: 'Log format.',
-  },
-  {
-    name: 'log-outputs',
-    type: 'list',
-    fallback: 'default',
-    help:
+/** `levels` lists the accepted values of `--log-level`. */
+export function logFlags(levels = ['debug', 'info', 'warn', 'error', 'panic', 'fatal']) {
+  return [
+    ['log-level', 'enum', 'info', 'Minimum level of the messages to log.', { values: levels }],
+    ['log-format', 'enum', 'json', 'Log format.', { values: ['json', 'console'] }],
+    [
+      'log-outputs',
+      'list',
+      'default',
       'Comma-separated log destinations: stdout, stderr, systemd/journal or file paths. ' +
-      '"default" means stderr.',
-  },
-  {
-    name: 'enable-log-rotation',
-    type: 'bool',
-    fallback: 'false',
-    help: 'Rotate the log file. --log-outputs must contain exactly one file path.',
-  },
-  {
-    name: 'log-rotation-config-json',
-    type: 'string',
-    fallback: LOG_ROTATION_DEFAULT,
-    help:
+        '"default" means stderr.',
+    ],
+    [
+      'enable-log-rotation',
+      'bool',
+      false,
+      'Rotate the log file. --log-outputs must contain exactly one file path.',
+    ],
+    [
+      'log-rotation-config-json',
+      'string',
+      LOG_ROTATION_DEFAULT,
       'Log rotation settings as JSON: maxsize (megabytes per file), maxage (days to retain) and ' +
-      'maxbackups (files to retain). A maxage or maxbackups of 0 means no limit.',
-  },
-]);
+        'maxbackups (files to retain). A maxage or maxbackups of 0 means no limit.',
+    ],
+  ] as const;
+}
 
 /**
  * Returns the value of `--log-format` on a command line that may be invalid. The normal parser stops at the first
@@ -67,11 +55,14 @@ export function logFormatArgument(args: readonly string[]): string | undefined {
 }
 
 /** Marks a configuration error to be printed as a JSON log line if `format` is `json`. */
-export function withLogFormat(fault: FlagFault, format: string | undefined): FlagFault {
+export function withLogFormat(fault: ConfigError, format: string | undefined): ConfigError {
   return format === 'json' ? { ...fault, logFormat: format } : fault;
 }
 
-export function readLogConfig(read: FlagReader, faults: string[]): LogConfig {
+export function readLogConfig(
+  read: FlagSubset<FlagsOf<ReturnType<typeof logFlags>>>,
+  errors: string[],
+): LogConfig {
   const level = read.text('log-level');
   const outputs = read.list('log-outputs');
   const rotation = {
@@ -84,6 +75,6 @@ export function readLogConfig(read: FlagReader, faults: string[]): LogConfig {
     logLevel: level === 'dpanic' || level === 'panic' ? 'fatal' : (level as LogLevel),
     logFormat: read.text('log-format') as 'json' | 'console',
     logOutputs: outputs,
-    logRotation: logRotationOf(rotation, faults),
+    logRotation: logRotationOf(rotation, errors),
   };
 }

@@ -1,6 +1,7 @@
 // The life of a process, on one that is only written down.
 import { Telemetry } from '@conclave/telemetry';
-import { type Life, type Loaded, type ProcessPort, runProgram } from './process-life.js';
+import type { ConfigResult } from './config-result.js';
+import { type Life, type ProcessPort, runProgram } from './process-life.js';
 import { DatagramSocket } from './testing/datagram-socket.js';
 
 /** What a process does, in order; signals come by `signal`. */
@@ -51,13 +52,13 @@ class Fake implements ProcessPort {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-const RUN: Loaded<string> = { type: 'run', config: 'c', warnings: ['mind the gap'] };
+const RUN: ConfigResult<string> = { type: 'run', config: 'c', warnings: ['mind the gap'] };
 
 /** Runs a program on `port`; its log lines go where the rest of its doings go. */
 function program(
   port: Fake,
   start: (life: Life) => Promise<void>,
-  loaded: Loaded<string> = RUN,
+  loaded: ConfigResult<string> = RUN,
 ): void {
   runProgram<string>(
     {
@@ -217,7 +218,7 @@ test('a stop that hangs ends with 1 in its time, and says so', async () => {
 test('a fault of the flags is the exit code, and nothing starts', () => {
   const port = new Fake();
   program(port, () => Promise.reject(new Error('never')), {
-    type: 'fault',
+    type: 'error',
     text: 'this is the fault',
     exitCode: 2,
   });

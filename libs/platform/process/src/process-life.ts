@@ -10,18 +10,12 @@
  */
 import { writeSync } from 'node:fs';
 import { type LogFormat, Logger, type Telemetry } from '@conclave/telemetry';
-import type { FlagFault } from './arguments.js';
+import type { ConfigResult } from './config-result.js';
 import { tellReady } from './service-manager.js';
-
-/** What the flags say; `loaded` of a `Program`. */
-export type Loaded<Config> =
-  | { readonly type: 'run'; readonly config: Config; readonly warnings: readonly string[] }
-  | { readonly type: 'show'; readonly what: 'version' | 'help' }
-  | FlagFault;
 
 /** One of our processes, by what only it knows. */
 export interface Program<Config> {
-  load(args: readonly string[], env: NodeJS.ProcessEnv): Loaded<Config>;
+  load(args: readonly string[], env: NodeJS.ProcessEnv): ConfigResult<Config>;
   /** Text of `--version` and of `--help`. */
   show(what: 'version' | 'help'): string;
   logFormat(config: Config): LogFormat;
@@ -83,7 +77,7 @@ function printStartupError(text: string, format: LogFormat | undefined): void {
 export function runProgram<Config>(program: Program<Config>, port: ProcessPort = process): void {
   const loaded = program.load(port.argv.slice(2), port.env);
   switch (loaded.type) {
-    case 'fault':
+    case 'error':
       printStartupError(loaded.text, loaded.logFormat);
       port.exitCode = loaded.exitCode;
       return;

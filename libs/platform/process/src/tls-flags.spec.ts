@@ -1,4 +1,5 @@
 import { FlagReader } from './flag-reader.js';
+import { defineFlags } from './flag-table.js';
 import type { Flag } from './flag-values.js';
 import {
   CIPHER_FLAGS,
@@ -13,19 +14,24 @@ import {
 const LISTENERS = ['listen-client-urls', 'listen-metrics-urls'].map((name): Flag => {
   return { name, type: 'list', fallback: '', help: '' };
 });
-const TLS = [...CLIENT_TLS_FLAGS, ...LINK_TLS_FLAGS, ...PEER_TLS_FLAGS, ...CIPHER_FLAGS];
+const TLS = defineFlags([
+  ...CLIENT_TLS_FLAGS,
+  ...LINK_TLS_FLAGS,
+  ...PEER_TLS_FLAGS,
+  ...CIPHER_FLAGS,
+]);
 const ALL = [...LISTENERS, ...TLS];
 
-function reader(settings: Record<string, string>, flags = ALL): FlagReader {
+function reader(settings: Record<string, string>, flags: readonly Flag[] = ALL): FlagReader {
   return new FlagReader(flags, new Map(Object.entries(settings)));
 }
 
 function faultsOf(settings: Record<string, string>): string[] {
-  const faults: string[] = [];
+  const errors: string[] = [];
   const read = reader(settings);
-  readClientTls(read, { faults, warnings: [] });
-  readTlsFiles(read, 'peer-', faults);
-  return faults;
+  readClientTls(read, { errors, warnings: [] });
+  readTlsFiles(read, 'peer-', errors);
+  return errors;
 }
 
 test('the files of clients and of peers are told apart, and ciphers are shared', () => {
@@ -35,21 +41,24 @@ test('the files of clients and of peers are told apart, and ciphers are shared',
     ...{ 'peer-client-cert-auth': 'true', 'peer-cert-allowed-cn': 'a, b' },
     ...{ 'tls-min-version': 'TLS1.3', 'client-cert-allowed-hostname': 'h' },
   });
-  const faults: string[] = [];
-  expect(readTlsFiles(read, '', faults)).toMatchObject({
+  const errors: string[] = [];
+  expect(readTlsFiles(read, '', errors)).toMatchObject({
     ...{ certFile: 'c', keyFile: 'k', trustedCaFile: '', crlFile: 'r', clientCertAuth: false },
     ...{ allowedCommonNames: [], allowedHostnames: ['h'], minVersion: 'TLS1.3', maxVersion: '' },
   });
-  expect(readTlsFiles(read, 'peer-', faults)).toMatchObject({
+  expect(readTlsFiles(read, 'peer-', errors)).toMatchObject({
     ...{ certFile: 'pc', keyFile: 'pk', trustedCaFile: 'pt', crlFile: '', clientCertAuth: true },
     ...{ allowedCommonNames: ['a', 'b'], allowedHostnames: [], minVersion: 'TLS1.3' },
   });
-  expect(faults).toEqual([]);
+  expect(errors).toEqual([]);
 });
 
 test('without a file there is no TLS, and a program has only the flags of its table', () => {
   expect(readTlsFiles(reader({ 'client-cert-auth': 'true' }), '', [])).toBeNull();
-  const gateway = reader({ 'peer-trusted-ca-file': 't' }, [...LINK_TLS_FLAGS, ...CIPHER_FLAGS]);
+  const gateway = reader(
+    { 'peer-trusted-ca-file': 't' },
+    defineFlags([...LINK_TLS_FLAGS, ...CIPHER_FLAGS]),
+  );
   expect(readTlsFiles(gateway, 'peer-', [])).toMatchObject({
     ...{ certFile: '', trustedCaFile: 't', allowedHostnames: [] },
   });
@@ -89,30 +98,30 @@ test.each([
 
 test('a cipher suite that Node lacks is a warning if another one remains, and otherwise an error', () => {
   const legacy = 'TLS_RSA_WITH_3DES_EDE_CBC_SHA';
-  const told = { faults: [] as string[], warnings: [] as string[] };
-  readClientTls(reader({ 'cipher-suites': `${legacy},TLS_RSA_WITH_AES_128_GCM_SHA256` }), told);
-  expect(told).toEqual({ faults: [], warnings: [expect.stringContaining(legacy)] });
+  const problems = { errors: [] as string[], warnings: [] as string[] };
+  readClientTls(reader({ 'cipher-suites': `${legacy},TLS_RSA_WITH_AES_128_GCM_SHA256` }), problems);
+  expect(problems).toEqual({ errors: [], warnings: [expect.stringContaining(legacy)] });
   expect(faultsOf({ 'cipher-suites': legacy })).toEqual([
     expect.stringContaining(`supports none of ${legacy}`),
   ]);
 });
 
 test('https wants a certificate, and http says that it ignores one', () => {
-  const told = { faults: [] as string[], warnings: [] as string[] };
+  const problems = { errors: [] as string[], warnings: [] as string[] };
   const urls = ['https://127.0.0.1:1', 'unixs://s', 'http://127.0.0.1:2'];
-  checkListeners(urls, null, 'client', told);
-  expect(told).toEqual({
-    faults: ['https://127.0.0.1:1', 'unixs://s'].map(
+  checkListeners(urls, null, 'client', problems);
+  expect(problems).toEqual({
+    errors: ['https://127.0.0.1:1', 'unixs://s'].map(
       (url) =>
         `TLS key/cert (--cert-file, --key-file) must be provided for client url ${url} with HTTPS scheme`,
     ),
     warnings: [],
   });
-  told.faults.length = 0;
+  problems.errors.length = 0;
   const read = reader({ 'cert-file': 'c', 'key-file': 'k', 'client-cert-auth': 'true' });
-  checkListeners(urls, readTlsFiles(read, '', []), 'peer', told);
-  expect(told.faults).toEqual([]);
-  expect(told.warnings).toEqual([
+  checkListeners(urls, readTlsFiles(read, '', []), 'peer', problems);
+  expect(problems.errors).toEqual([]);
+  expect(problems.warnings).toEqual([
     expect.stringMatching(/ignoring key and cert files \(peer url http:\/\/127\.0\.0\.1:2\)$/),
     expect.stringContaining('--peer-client-cert-auth is enabled'),
   ]);

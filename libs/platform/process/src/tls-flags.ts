@@ -4,123 +4,140 @@
  */
 import type { TlsFiles, TlsVersion } from '@conclave/base';
 import { cipherFault, cipherWarnings } from '@conclave/sockets';
+import type { ConfigProblems } from './config-result.js';
 import type { FlagReader } from './flag-reader.js';
-import type { Flag, FlagType } from './flag-values.js';
-
-type Row = readonly [name: string, type: FlagType, help: string, fallback?: string];
-
-function flagsOf(rows: readonly Row[]): readonly Flag[] {
-  return Object.freeze(
-    rows.map(([name, type, help, fallback = type === 'bool' ? 'false' : '']) => {
-      return { name, type, fallback, help };
-    }),
-  );
-}
+import type { FlagsOf } from './flag-table.js';
+import type { Flag } from './flag-values.js';
 
 /** Of every program that serves clients: how it does so by `https`. */
-export const CLIENT_TLS_FLAGS = flagsOf([
-  ['cert-file', 'string', 'Path to the PEM certificate chain for https client listeners.'],
-  ['key-file', 'string', 'Path to the PEM private key for --cert-file.'],
+export const CLIENT_TLS_FLAGS = [
+  ['cert-file', 'string', '', 'Path to the PEM certificate chain for https client listeners.'],
+  ['key-file', 'string', '', 'Path to the PEM private key for --cert-file.'],
   [
     'trusted-ca-file',
     'string',
+    '',
     'Path to the PEM CA bundle used to verify clients. If set, TLS clients must present a ' +
       'certificate signed by one of these CAs.',
   ],
   [
     'client-cert-auth',
     'bool',
+    false,
     'Require client certificates, and use the common name (CN) as the user name.',
   ],
   [
     'client-crl-file',
     'string',
+    '',
     'Path to the certificate revocation list (PEM or DER) for client certificates.',
   ],
   [
     'client-cert-allowed-hostname',
     'list',
+    '',
     'Comma-separated host names. A client certificate must be valid for one of them.',
   ],
-]);
+] as const;
 
 /** How members and gateways speak to each other by `https`. */
-export const LINK_TLS_FLAGS = flagsOf([
-  ['peer-cert-file', 'string', 'Path to the PEM certificate chain presented to peers.'],
-  ['peer-key-file', 'string', 'Path to the PEM private key for --peer-cert-file.'],
-  ['peer-trusted-ca-file', 'string', 'Path to the PEM CA bundle used to verify peers.'],
-]);
+export const LINK_TLS_FLAGS = [
+  ['peer-cert-file', 'string', '', 'Path to the PEM certificate chain presented to peers.'],
+  ['peer-key-file', 'string', '', 'Path to the PEM private key for --peer-cert-file.'],
+  ['peer-trusted-ca-file', 'string', '', 'Path to the PEM CA bundle used to verify peers.'],
+] as const;
 
 /** What a member says beyond that. */
-export const PEER_TLS_FLAGS = flagsOf([
+export const PEER_TLS_FLAGS = [
   [
     'peer-client-cert-file',
     'string',
+    '',
     'Path to a separate PEM certificate for outgoing peer connections. Defaults to ' +
       '--peer-cert-file.',
   ],
-  ['peer-client-key-file', 'string', 'Path to the PEM private key for --peer-client-cert-file.'],
+  [
+    'peer-client-key-file',
+    'string',
+    '',
+    'Path to the PEM private key for --peer-client-cert-file.',
+  ],
   [
     'peer-client-cert-auth',
     'bool',
+    false,
     'Require certificates from members and gateways that connect to the peer port.',
   ],
   [
     'peer-crl-file',
     'string',
+    '',
     'Path to the certificate revocation list (PEM or DER) for peer certificates.',
   ],
   [
     'peer-cert-allowed-cn',
     'list',
+    '',
     'Comma-separated common names (CN). A peer certificate must have one of them.',
   ],
   [
     'peer-cert-allowed-hostname',
     'list',
+    '',
     'Comma-separated host names. A peer certificate must be valid for one of them.',
   ],
-]);
+] as const;
 
 /** Of all connections with TLS. */
-export const CIPHER_FLAGS = flagsOf([
+export const CIPHER_FLAGS = [
   [
     'cipher-suites',
     'list',
+    '',
     'Comma-separated TLS 1.2 cipher suites, named as in Go. Defaults to a set of secure suites.',
   ],
-  ['tls-min-version', 'string', 'Minimum TLS version: TLS1.2 or TLS1.3.', 'TLS1.2'],
+  ['tls-min-version', 'string', 'TLS1.2', 'Minimum TLS version: TLS1.2 or TLS1.3.'],
   [
     'tls-max-version',
     'string',
+    '',
     'Maximum TLS version: TLS1.2 or TLS1.3. Defaults to the latest version.',
   ],
-]);
+] as const;
 
 const VERSIONS: readonly string[] = ['TLS1.2', 'TLS1.3'] satisfies TlsVersion[];
 
-export interface Told {
-  readonly faults: string[];
-  readonly warnings: string[];
-}
+/** A program need not define all of these. See `FlagReader`. */
+type TlsFlag =
+  | FlagsOf<
+      typeof CLIENT_TLS_FLAGS | typeof LINK_TLS_FLAGS | typeof PEER_TLS_FLAGS | typeof CIPHER_FLAGS
+    >
+  | Flag<'client-cert-file' | 'client-key-file', 'string'>
+  | Flag<'listen-client-urls' | 'listen-client-http-urls' | 'listen-metrics-urls', 'urls'>;
 
 type Pair = Pick<TlsFiles, 'certFile' | 'keyFile'>;
 
 /** TLS for clients, with all that is to be said of it and of the URLs that they come to. */
 export function readClientTls(
-  read: FlagReader,
-  told: Told,
+  flags: FlagReader,
+  problems: ConfigProblems,
   own: Pair | null = null,
 ): TlsFiles | null {
-  checkCiphers(read, told);
-  const files = readTlsFiles(read, '', told.faults, own);
+  const read = flags as FlagReader<TlsFlag>;
+  checkCiphers(read, problems);
+  const files = readTlsFiles(read, '', problems.errors, own);
   const http = read.urls('listen-client-http-urls');
   const metrics = read.urls('listen-metrics-urls').filter(isSecure);
   if (files?.clientCertAuth === true && files.trustedCaFile === '') {
     const judges = 'client certificates are verified against the default CAs of Node.js';
-    told.warnings.push(`--client-cert-auth without --trusted-ca-file: ${judges}`);
+    problems.warnings.push(`--client-cert-auth without --trusted-ca-file: ${judges}`);
   }
-  checkListeners([...read.urls('listen-client-urls'), ...http, ...metrics], files, 'client', told);
+  checkListeners(
+    [...read.urls('listen-client-urls'), ...http, ...metrics],
+    files,
+    'client',
+    problems,
+  );
   return files;
 }
 
@@ -129,63 +146,65 @@ export function readClientTls(
  * use where none is given.
  */
 export function readTlsFiles(
-  read: FlagReader,
+  flags: FlagReader,
   prefix: '' | 'peer-',
-  faults: string[],
+  errors: string[],
   own: Pair | null = null,
 ): TlsFiles | null {
-  const text = (name: string): string => read.text(name);
-  const list = (name: string): string[] => read.list(name);
-  const given = { certFile: text(`${prefix}cert-file`), keyFile: text(`${prefix}key-file`) };
+  const read = flags as FlagReader<TlsFlag>;
+  const given = {
+    certFile: read.text(`${prefix}cert-file`),
+    keyFile: read.text(`${prefix}key-file`),
+  };
   const files: TlsFiles = Object.freeze({
     ...(given.certFile === '' && given.keyFile === '' ? (own ?? given) : given),
-    clientCertFile: text(`${prefix}client-cert-file`),
-    clientKeyFile: text(`${prefix}client-key-file`),
-    trustedCaFile: text(`${prefix}trusted-ca-file`),
-    crlFile: text(prefix === '' ? 'client-crl-file' : 'peer-crl-file'),
-    clientCertAuth: text(`${prefix}client-cert-auth`) === 'true',
-    allowedCommonNames: list(`${prefix}cert-allowed-cn`),
-    allowedHostnames: list(`${prefix === '' ? 'client' : 'peer'}-cert-allowed-hostname`),
-    cipherSuites: list('cipher-suites'),
-    minVersion: text('tls-min-version') as TlsVersion,
-    maxVersion: text('tls-max-version') as TlsVersion | '',
+    clientCertFile: read.text(`${prefix}client-cert-file`),
+    clientKeyFile: read.text(`${prefix}client-key-file`),
+    trustedCaFile: read.text(`${prefix}trusted-ca-file`),
+    crlFile: read.text(prefix === '' ? 'client-crl-file' : 'peer-crl-file'),
+    clientCertAuth: read.bool(`${prefix}client-cert-auth`),
+    allowedCommonNames: prefix === '' ? [] : read.list('peer-cert-allowed-cn'),
+    allowedHostnames: read.list(`${prefix === '' ? 'client' : 'peer'}-cert-allowed-hostname`),
+    cipherSuites: read.list('cipher-suites'),
+    minVersion: read.text('tls-min-version') as TlsVersion,
+    maxVersion: read.text('tls-max-version') as TlsVersion | '',
   });
   const { certFile, keyFile, trustedCaFile, clientCertFile, clientKeyFile } = files;
   if ((certFile === '') !== (keyFile === '')) {
-    faults.push(`KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`);
+    errors.push(`KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`);
   }
   if ((clientCertFile === '') !== (clientKeyFile === '')) {
     const pair = `key: ${clientKeyFile}, cert: ${clientCertFile}`;
-    faults.push(`ClientKeyFile and ClientCertFile must both be present or both absent: ${pair}`);
+    errors.push(`ClientKeyFile and ClientCertFile must both be present or both absent: ${pair}`);
   }
   const { allowedCommonNames, allowedHostnames } = files;
   if (allowedCommonNames.length > 0 && allowedHostnames.length > 0) {
     const names = `cn=${allowedCommonNames.join()}, hostname=${allowedHostnames.join()}`;
-    faults.push(`AllowedCN and AllowedHostname are mutually exclusive (${names})`);
+    errors.push(`AllowedCN and AllowedHostname are mutually exclusive (${names})`);
   }
   const isNothing = own === null && certFile === '' && keyFile === '' && trustedCaFile === '';
   return isNothing ? null : files;
 }
 
 /** What is wrong with versions and suites, which all connections share. */
-function checkCiphers(read: FlagReader, { faults, warnings }: Told): void {
+function checkCiphers(read: FlagReader<TlsFlag>, { errors, warnings }: ConfigProblems): void {
   const min = read.text('tls-min-version') || 'TLS1.2';
   const max = read.text('tls-max-version');
   for (const version of [min, max]) {
     if (version !== '' && !VERSIONS.includes(version)) {
       const known = 'must be one of: TLS1.2, TLS1.3';
-      faults.push(`unexpected TLS version ${JSON.stringify(version)} (${known})`);
+      errors.push(`unexpected TLS version ${JSON.stringify(version)} (${known})`);
     }
   }
   if (max !== '' && min > max) {
-    faults.push(`min version (${min}) is greater than max version (${max})`);
+    errors.push(`min version (${min}) is greater than max version (${max})`);
   }
   const suites = read.list('cipher-suites');
   const fault = cipherFault(suites);
-  if (fault !== null) faults.push(fault);
+  if (fault !== null) errors.push(fault);
   else warnings.push(...cipherWarnings(suites));
   if (min === 'TLS1.3' && suites.length > 0) {
-    faults.push('cipher suites cannot be configured when only TLS1.3 is enabled');
+    errors.push('cipher suites cannot be configured when only TLS1.3 is enabled');
   }
 }
 
@@ -199,14 +218,14 @@ export function checkListeners(
   urls: readonly string[],
   files: TlsFiles | null,
   kind: 'client' | 'peer',
-  told: Told,
+  problems: ConfigProblems,
 ): void {
   const { certFile, clientCertAuth } = files ?? { certFile: '', clientCertAuth: false };
   const flags = kind === 'client' ? '--cert-file, --key-file' : '--peer-cert-file, --peer-key-file';
   for (const url of urls) {
     if (isSecure(url)) {
       if (certFile !== '') continue;
-      told.faults.push(
+      problems.errors.push(
         `TLS key/cert (${flags}) must be provided for ${kind} url ${url} with HTTPS scheme`,
       );
       continue;
@@ -214,12 +233,12 @@ export function checkListeners(
     const isPlain = 'scheme is http or unix while';
     if (certFile !== '') {
       const text = `${isPlain} key and cert files are present; ignoring key and cert files`;
-      told.warnings.push(`${text} (${kind} url ${url})`);
+      problems.warnings.push(`${text} (${kind} url ${url})`);
     }
     if (clientCertAuth) {
       const flag = kind === 'client' ? '--client-cert-auth' : '--peer-client-cert-auth';
       const text = `${isPlain} ${flag} is enabled; ignoring client cert auth for this URL`;
-      told.warnings.push(`${text} (${kind} url ${url})`);
+      problems.warnings.push(`${text} (${kind} url ${url})`);
     }
   }
 }

@@ -1,0 +1,31 @@
+/** The outcomes of loading a server's configuration. */
+
+/** Collects the problems in a configuration, so that all of them are reported at once. */
+export interface ConfigProblems {
+  readonly errors: string[];
+  readonly warnings: string[];
+}
+
+export interface ConfigError {
+  readonly type: 'error';
+  readonly text: string;
+  /** As in etcd: 2 if a flag cannot be parsed, and 1 if the configuration is invalid. */
+  readonly exitCode: 1 | 2;
+  /** Set if the user explicitly selected JSON logs. Otherwise the error is printed as plain text. */
+  readonly logFormat?: 'json';
+}
+
+/** The user passed `--version` or `--help`. */
+export interface ShowRequest {
+  readonly type: 'show';
+  readonly what: 'version' | 'help';
+}
+
+export type ConfigResult<Config> =
+  | { readonly type: 'run'; readonly config: Config; readonly warnings: readonly string[] }
+  | ShowRequest
+  | ConfigError;
+
+export function configError(text: string, exitCode: 1 | 2 = 2): ConfigError {
+  return { type: 'error', text, exitCode };
+}

@@ -1,0 +1,114 @@
+/** The flags of the client endpoints, which members and gateways share. */
+import { DEFAULT_GRPC_LIMITS as LIMITS, type GrpcLimits } from '@conclave/grpc';
+import type { FlagSubset } from './flag-reader.js';
+import type { FlagsOf } from './flag-table.js';
+import type { Flag } from './flag-values.js';
+
+/** As in etcd, a gRPC message may exceed `--max-request-bytes` by this much. */
+const GRPC_OVERHEAD_BYTES = 512 * 1024;
+const UINT32_MAX = 0xffff_ffff;
+
+export const GRPC_LIMIT_FLAGS = [
+  [
+    'max-request-bytes',
+    'uint',
+    LIMITS.messageBytesMax - GRPC_OVERHEAD_BYTES,
+    'Maximum size of a client request in bytes.',
+  ],
+  [
+    'max-concurrent-streams',
+    'uint',
+    LIMITS.concurrentStreamsMax,
+    'Maximum number of concurrent HTTP/2 streams per client connection.',
+  ],
+  [
+    'grpc-keepalive-min-time',
+    'duration',
+    LIMITS.keepaliveMinTimeMs,
+    'Minimum interval that a client must wait between keepalive pings.',
+  ],
+  [
+    'grpc-keepalive-interval',
+    'duration',
+    LIMITS.keepaliveIntervalMs,
+    'Idle time after which the server pings a client to check the connection.',
+  ],
+  [
+    'grpc-keepalive-timeout',
+    'duration',
+    LIMITS.keepaliveTimeoutMs,
+    'Time to wait for a ping response before closing the connection.',
+  ],
+] as const;
+
+export const ORIGIN_FLAGS = [
+  ['cors', 'list', '*', 'Comma-separated origins allowed to make cross-origin (CORS) requests.'],
+  [
+    'host-whitelist',
+    'list',
+    '*',
+    'Comma-separated host names accepted in the Host header of plaintext HTTP requests.',
+  ],
+] as const;
+
+export const JSON_API_FLAG = [
+  'enable-grpc-gateway',
+  'bool',
+  true,
+  'Serve the JSON API over HTTP at /v3/.',
+] as const;
+
+export const CONSOLE_FLAG = [
+  'console',
+  'bool',
+  true,
+  'Serve the web console at /console/.',
+] as const;
+
+export const METRICS_FLAG = [
+  'metrics',
+  'enum',
+  'basic',
+  'Level of detail of the exported metrics. "extensive" adds gRPC latency histograms.',
+  { values: ['basic', 'extensive'] },
+] as const;
+
+type EndpointFlag =
+  | FlagsOf<typeof GRPC_LIMIT_FLAGS | typeof ORIGIN_FLAGS>
+  | FlagsOf<[typeof JSON_API_FLAG, typeof CONSOLE_FLAG, typeof METRICS_FLAG]>
+  // Its default differs between members and gateways.
+  | Flag<'enable-v2', 'bool'>;
+
+export interface EndpointConfig {
+  readonly maxRequestBytes: number;
+  readonly limits: Partial<GrpcLimits>;
+  readonly cors: readonly string[];
+  readonly hostWhitelist: readonly string[];
+  readonly extensiveMetrics: boolean;
+  /** Serve the JSON API at `/v3/`. */
+  readonly jsonGateway: boolean;
+  /** Serve etcd's v2 API at `/v2/`. */
+  readonly v2: boolean;
+  /** Serve the web console at `/console/`. */
+  readonly console: boolean;
+}
+
+export function readEndpointConfig(read: FlagSubset<EndpointFlag>): EndpointConfig {
+  const maxRequestBytes = read.number('max-request-bytes');
+  return {
+    maxRequestBytes,
+    limits: {
+      messageBytesMax: maxRequestBytes + GRPC_OVERHEAD_BYTES,
+      concurrentStreamsMax: Math.min(read.number('max-concurrent-streams'), UINT32_MAX),
+      keepaliveMinTimeMs: read.durationMs('grpc-keepalive-min-time'),
+      keepaliveIntervalMs: read.durationMs('grpc-keepalive-interval'),
+      keepaliveTimeoutMs: read.durationMs('grpc-keepalive-timeout'),
+    },
+    cors: read.list('cors'),
+    hostWhitelist: read.list('host-whitelist'),
+    extensiveMetrics: read.text('metrics') === 'extensive',
+    jsonGateway: read.bool('enable-grpc-gateway'),
+    v2: read.bool('enable-v2'),
+    console: read.bool('console'),
+  };
+}

@@ -1,0 +1,56 @@
+/** Configuration of the gateway and the discovery service, which have no configuration file. */
+import { type ConfigProblems, type ConfigResult, configError } from './config-result.js';
+import { FlagReader } from './flag-reader.js';
+import { type ServerFlag, formatFlagHelp } from './flag-table.js';
+import { parseWaitMs } from './flag-values.js';
+import { logFormatArgument, withLogFormat } from './log-flags.js';
+import {
+  type Environment,
+  type ServerFlagTable,
+  invalidValueMessage,
+  readServerSettings,
+} from './server-settings.js';
+
+export interface ServiceDefinition<F extends ServerFlag, Config> extends ServerFlagTable<F> {
+  /** One sentence for `--help`. */
+  readonly summary: string;
+  /** Builds and validates the configuration. The result is discarded if it reports an error. */
+  build(read: FlagReader<F>, problems: ConfigProblems): Config;
+}
+
+/** Returns the text of `--help`. */
+export function serviceUsage<F extends ServerFlag>(service: ServiceDefinition<F, unknown>): string {
+  const { program, summary, envPrefixes, flags } = service;
+  const variables = `Each flag can also be set with an environment variable: --log-level is ${envPrefixes[0]}LOG_LEVEL.`;
+  const header = ['Usage:', '', `  ${program} [flags]`, `    ${summary}`, '', variables, ''];
+  return [...header, ...formatFlagHelp(flags)].join('\n');
+}
+
+export function loadServiceConfig<F extends ServerFlag, Config>(
+  service: ServiceDefinition<F, Config>,
+  args: readonly string[],
+  env: Environment,
+): ConfigResult<Config> {
+  const result = load(service, args, env);
+  if (result.type !== 'error') return result;
+  const format = logFormatArgument(args) ?? env[`${service.envPrefixes[0]}LOG_FORMAT`];
+  return withLogFormat(result, format);
+}
+
+function load<F extends ServerFlag, Config>(
+  service: ServiceDefinition<F, Config>,
+  args: readonly string[],
+  env: Environment,
+): ConfigResult<Config> {
+  const given = readServerSettings(service, args, env);
+  if (given.type !== 'read') return given;
+  for (const [name, value] of given.settings) {
+    const flag = service.flags.find((candidate) => candidate.name === name);
+    if (flag?.type !== 'duration' || parseWaitMs(value) !== null) continue;
+    return configError(invalidValueMessage(flag, name, value, 'the duration must not be negative'));
+  }
+  const problems: ConfigProblems = { errors: [], warnings: [...given.warnings] };
+  const config = service.build(new FlagReader(service.flags, given.settings), problems);
+  if (problems.errors.length > 0) return configError(problems.errors.join('; '), 1);
+  return { type: 'run', config: Object.freeze(config), warnings: problems.warnings };
+}
