@@ -6,7 +6,13 @@
  */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { type Client, ClientError } from '@conclave/sdk';
-import { isLoginWanted, isUnanswered, loginAgain, rightsVersion, session } from './session.js';
+import {
+  currentClient,
+  isLoginWanted,
+  isUnanswered,
+  loginAgain,
+  rightsVersion,
+} from './session.js';
 
 export interface Asked<T> {
   readonly value: T | null;
@@ -35,8 +41,7 @@ export function useAsked<T>(
   const wake = useRef<() => void>(() => undefined);
   const question = useRef(ask);
   question.current = ask;
-  const { value: now } = session;
-  const client = now.type === 'open' ? now.client : null;
+  const client = currentClient();
   const topic = useMemo(() => ({}), [client, ...about]);
   const [last, setAnswer] = useState<Answer<T>>({ ...NOTHING, topic });
   // The page is drawn once before the effect below: not with the answer to another question.

@@ -5,15 +5,14 @@
  */
 import { useEffect } from 'preact/hooks';
 import { AuthService, type Client, ClientError } from '@conclave/sdk';
-import { isCutOff, lookWhoAsks, session } from './session.js';
+import { currentClient, isCutOff, lookWhoAsks } from './session.js';
 
 const EVERY_MS = 2_000;
 /** Longer than an election. */
 const ANSWER_MS = 3_000;
 
 export function useHeartbeat(): void {
-  const { value: now } = session;
-  const client = now.type === 'open' ? now.client : null;
+  const client = currentClient();
   useEffect(() => {
     if (client === null) return undefined;
     const end = new AbortController();

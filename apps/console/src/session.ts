@@ -65,7 +65,7 @@ export async function openSession(
   user: User | null = null,
   meanwhile: Session = { type: 'connecting' },
 ): Promise<void> {
-  closeClient();
+  currentClient()?.close();
   state.value = meanwhile;
   const client = new Client({ endpoints: [socketUrl()], user });
   try {
@@ -117,13 +117,23 @@ export function openClient(): Client {
 
 /** Back to the login, with the address kept. */
 export function endSession(reason = ''): void {
-  closeClient();
+  currentClient()?.close();
   state.value = { type: 'login', reason };
 }
 
 /** Nobody answered: it may work again by itself. */
 export function isUnanswered({ code }: ClientError): boolean {
   return code === 'unavailable' || code === 'timeout';
+}
+
+/** The client of the open session, or null. A component that calls this renders when it changes. */
+export function currentClient(): Client | null {
+  return state.value.type === 'open' ? state.value.client : null;
+}
+
+/** The authenticated user, or '' if there is none. */
+export function currentUser(): string {
+  return state.value.type === 'open' ? state.value.user : '';
 }
 
 export function isLoginWanted({ code, message }: ClientError): boolean {
@@ -144,11 +154,6 @@ function loginReason(error: ClientError): string {
   return reason === 'user name is empty'
     ? 'Authentication was enabled. Log in to continue.'
     : (REASONS[reason] ?? reason);
-}
-
-function closeClient(): void {
-  const { value } = state;
-  if (value.type === 'open') value.client.close();
 }
 
 async function whoAsks(client: Client): Promise<Who> {

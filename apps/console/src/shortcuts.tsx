@@ -3,6 +3,8 @@ import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { PAGES } from './pages.js';
 import { Dialog } from './parts/dialog.js';
+import { isTyping } from './parts/is-typing.js';
+import { Fact } from './parts/layout.js';
 import { go } from './place.js';
 
 /** Until the second key. */
@@ -13,15 +15,6 @@ const MORE: readonly (readonly [keys: string, what: string])[] = [
   ['Esc', 'Close the dialog'],
   ['Esc Tab', 'Move focus out of the editor'],
 ];
-
-export function isTyping(event: Event): boolean {
-  // The editor of values has a tree of its own, whose root alone is the event's target.
-  const [target] = event.composedPath();
-  return (
-    target instanceof HTMLElement &&
-    (target.isContentEditable || /^(INPUT|TEXTAREA|SELECT)$/.test(target.tagName))
-  );
-}
 
 interface Shortcuts {
   /** The list of them. */
@@ -57,12 +50,9 @@ export function ShortcutList({ onClose }: { readonly onClose: () => void }): VNo
     <Dialog title="Keyboard shortcuts" onClose={onClose}>
       <dl class="facts">
         {rows.map(([keys, what]) => (
-          <div key={keys}>
-            <dt>
-              <kbd>{keys}</kbd>
-            </dt>
-            <dd>{what}</dd>
-          </div>
+          <Fact key={keys} name={<kbd>{keys}</kbd>}>
+            {what}
+          </Fact>
         ))}
       </dl>
     </Dialog>

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 import { useAsked } from '../asked.js';
 import { Shown } from '../parts/failure.js';
 import { Card, Notice, Page } from '../parts/layout.js';
-import { session } from '../session.js';
+import { currentUser } from '../session.js';
 import { askAccess } from './ask-access.js';
 import { IsOn, Standing } from './authentication.js';
 import { type Desk, DeskContext } from './parts.js';
@@ -14,8 +14,7 @@ import { TryOut } from './try-out.js';
 import { RoleWords, Users } from './users.js';
 
 export function AccessPage(): VNode {
-  const { value: now } = session;
-  const me = now.type === 'open' ? now.user : '';
+  const me = currentUser();
   const asked = useAsked((client) => askAccess(client, me), [me]);
   const [draw, setDraw] = useState<(() => VNode) | null>(null);
   const { value: state, again } = asked;

@@ -11,6 +11,7 @@ import {
   AuthUserGrantRoleRequest,
   PermissionType,
 } from '@conclave/wire';
+import { Select, type SelectProps } from '../parts/controls.js';
 import { goWith } from '../place.js';
 import { openSession, session } from '../session.js';
 import { ChangeDialog, useDesk } from './parts.js';
@@ -46,30 +47,16 @@ export function Field({ label, value, onInput, isSecret = false }: FieldProps): 
   );
 }
 
-interface ChoiceProps<T extends string> {
-  readonly label: string;
-  readonly value: T;
-  readonly of: readonly (readonly [value: T, text: string])[];
-  readonly onChange: (value: T) => void;
-}
-
-export function Choice<T extends string>({ label, value, of, onChange }: ChoiceProps<T>): VNode {
+export function Choice<T extends string>({ label, ...props }: Required<SelectProps<T>>): VNode {
   return (
     <label>
       {label}
-      <select value={value} onChange={({ currentTarget }) => onChange(currentTarget.value as T)}>
-        {of.map(([one, text]) => (
-          <option key={one} value={one}>
-            {text}
-          </option>
-        ))}
-      </select>
+      <Select {...props} />
     </label>
   );
 }
 
 export function AddUser(): VNode {
-  const { state } = useDesk();
   const [name, setName] = useState('');
   const [way, setWay] = useState<'password' | 'certificate'>('password');
   const [password, setPassword] = useState('');
@@ -103,7 +90,7 @@ export function AddUser(): VNode {
       ) : (
         <Field label="Password" isSecret value={password} onInput={setPassword} />
       )}
-      <RoleChoice label="Role" value={role} onChange={setRole} of={rolesBut(state.roles, [])} />
+      <RoleChoice value={role} onChange={setRole} held={[]} />
     </ChangeDialog>
   );
 }
@@ -151,7 +138,7 @@ export function GrantRole({ user }: { readonly user: string }): VNode {
       button="Grant"
       changes={role === '' ? null : [grantRole(user, role)]}
     >
-      <RoleChoice label="Role" value={role} onChange={setRole} of={rolesBut(state.roles, held)} />
+      <RoleChoice value={role} onChange={setRole} held={held} />
     </ChangeDialog>
   );
 }
@@ -167,22 +154,18 @@ export function grantRole(user: string, role: string): AuthChange {
   return { type: 'user-grant-role', request: AuthUserGrantRoleRequest.create({ user, role }) };
 }
 
-function rolesBut(roles: readonly { name: string }[], held: readonly string[]): string[] {
-  const names = new Set(['root', ...roles.map(({ name }) => name)]);
-  return [...names].filter((name) => !held.includes(name));
-}
+type RoleChoiceProps = Pick<SelectProps<string>, 'value' | 'onChange'> & {
+  readonly held: readonly string[];
+};
 
-interface RoleChoiceProps {
-  readonly label: string;
-  readonly value: string;
-  readonly of: readonly string[];
-  readonly onChange: (value: string) => void;
-}
-
-function RoleChoice({ of, ...props }: RoleChoiceProps): VNode {
+/** Offers every role that is not in `held`. */
+function RoleChoice({ held, ...props }: RoleChoiceProps): VNode {
+  const names = new Set(['root', ...useDesk().state.roles.map(({ name }) => name)]);
   const text = (name: string): string => (name === 'root' ? 'root (full access)' : name);
-  const roles = of.map((name) => [name, text(name)] as const);
-  return <Choice {...props} of={[['', 'None'], ...roles]} />;
+  const roles = [...names]
+    .filter((name) => !held.includes(name))
+    .map((name) => [name, text(name)] as const);
+  return <Choice label="Role" {...props} of={[['', 'None'], ...roles]} />;
 }
 
 type RangeKind = 'below' | 'one' | 'between' | 'all';

@@ -1,9 +1,9 @@
 /** Finds users and roles by a part of their name. */
-import type { VNode } from 'preact';
+import { type ComponentChildren, type VNode } from 'preact';
 import { FindField } from '../parts/find-field.js';
 import { place } from '../place.js';
 
-export const ROWS_MAX = 100;
+const ROWS_MAX = 100;
 /** So few are seen at once. */
 const FEW = 12;
 
@@ -24,4 +24,30 @@ export function Finder({ count }: { readonly count: number }): VNode | null {
   const { find = '' } = place.value.params;
   if (count <= FEW && find === '') return null;
   return <FindField label="Search users and roles" />;
+}
+
+interface NameRowsProps<T> {
+  readonly of: readonly T[];
+  readonly chosen: string;
+  readonly children: (item: T, isChosen: boolean) => ComponentChildren;
+}
+
+/** The list items for the first `ROWS_MAX` users or roles. */
+export function NameRows<T extends { readonly name: string }>({
+  of,
+  chosen,
+  children,
+}: NameRowsProps<T>): VNode {
+  return (
+    <>
+      {of.slice(0, ROWS_MAX).map((item) => (
+        <li key={item.name} class={item.name === chosen ? 'chosen' : ''}>
+          {children(item, item.name === chosen)}
+        </li>
+      ))}
+      {of.length > ROWS_MAX && (
+        <li class="muted">{of.length - ROWS_MAX} more not shown. Search to narrow the list.</li>
+      )}
+    </>
+  );
 }

@@ -12,6 +12,7 @@ import {
   type UserRecord,
   allows,
 } from '@conclave/auth';
+import { listOf } from '@conclave/diagnostics';
 import { DeleteRangeRequest, PermissionType, PutRequest, RangeRequest } from '@conclave/wire';
 import { type Selection, haveCommon, rangeText } from './range-words.js';
 
@@ -207,7 +208,5 @@ const NAMES_MAX = 3;
 export function namesText(names: readonly string[]): string {
   const shown = names.slice(0, NAMES_MAX);
   const rest = names.length - shown.length;
-  const parts = rest > 0 ? [...shown, `${rest} more`] : shown;
-  const last = parts.at(-1) ?? '';
-  return parts.length < 2 ? last : `${parts.slice(0, -1).join(', ')} and ${last}`;
+  return listOf(rest > 0 ? [...shown, `${rest} more`] : shown);
 }

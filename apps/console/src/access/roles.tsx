@@ -5,7 +5,7 @@ import { AuthRoleDeleteRequest, AuthRoleRevokePermissionRequest } from '@conclav
 import { Card } from '../parts/layout.js';
 import { place, placeHref } from '../place.js';
 import { Allow } from './dialogs.js';
-import { ROWS_MAX, foundNames } from './finder.js';
+import { NameRows, foundNames } from './finder.js';
 import { ChangeDialog, RangeName, useDesk } from './parts.js';
 import { type Selection, rangeText } from './range-words.js';
 import { deedsOf, namesText } from './rights.js';
@@ -22,17 +22,14 @@ export function Roles(): VNode {
       actions={<button onClick={() => open(() => <Allow role={null} />)}>Add role</button>}
     >
       <ul class="people">
-        {found.slice(0, ROWS_MAX).map((role) => (
-          <li key={role.name} class={role.name === chosen ? 'chosen' : ''}>
-            <RoleLine of={role} isChosen={role.name === chosen} />
-            {role.name === chosen && <RoleDetails of={role} />}
-          </li>
-        ))}
-        {found.length > ROWS_MAX && (
-          <li class="muted">
-            {found.length - ROWS_MAX} more not shown. Search to narrow the list.
-          </li>
-        )}
+        <NameRows of={found} chosen={chosen}>
+          {(role, isChosen) => (
+            <>
+              <RoleLine of={role} isChosen={isChosen} />
+              {isChosen && <RoleDetails of={role} />}
+            </>
+          )}
+        </NameRows>
         <li class={chosen === 'root' ? 'chosen' : ''}>
           <div class="line">
             <strong>root</strong>

@@ -1,6 +1,7 @@
 /** "May ann read app/x?": answered while one types, with the reason. */
 import type { VNode } from 'preact';
 import { fieldToParam, paramToField, paramToKey } from '../key-text.js';
+import { Checkbox } from '../parts/controls.js';
 import { Card } from '../parts/layout.js';
 import { goWith, place } from '../place.js';
 import { useDesk } from './parts.js';
@@ -62,15 +63,9 @@ export function TryOut(): VNode {
           value={paramToField(key)}
           onInput={({ currentTarget: { value } }) => ask(fieldToParam(value, key), isBelow)}
         />
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={isBelow}
-            disabled={key === ''}
-            onChange={({ currentTarget }) => ask(key, currentTarget.checked)}
-          />
+        <Checkbox checked={isBelow} disabled={key === ''} onChange={(checked) => ask(key, checked)}>
           Treat as prefix
-        </label>
+        </Checkbox>
       </form>
       {verdict === null ? (
         <p class="verdict muted">{who === '' ? 'Enter a user and a key.' : 'Enter a key.'}</p>

@@ -6,7 +6,7 @@ import { Card, Tag } from '../parts/layout.js';
 import { place, placeHref } from '../place.js';
 import { AddUser, ChangePassword, GrantRole } from './dialogs.js';
 import { ChangeDialog, RangeName, useDesk } from './parts.js';
-import { Finder, ROWS_MAX, foundNames } from './finder.js';
+import { Finder, NameRows, foundNames } from './finder.js';
 import { deedsOf, roleOf } from './rights.js';
 
 export function Users(): VNode {
@@ -17,17 +17,14 @@ export function Users(): VNode {
     <Card title="Users" actions={<button onClick={() => open(() => <AddUser />)}>Add user</button>}>
       <Finder count={state.users.length} />
       <ul class="people">
-        {found.slice(0, ROWS_MAX).map((user) => (
-          <li key={user.name} class={user.name === chosen ? 'chosen' : ''}>
-            <UserLine of={user} isChosen={user.name === chosen} />
-            {user.name === chosen && <UserDetails of={user} />}
-          </li>
-        ))}
-        {found.length > ROWS_MAX && (
-          <li class="muted">
-            {found.length - ROWS_MAX} more not shown. Search to narrow the list.
-          </li>
-        )}
+        <NameRows of={found} chosen={chosen}>
+          {(user, isChosen) => (
+            <>
+              <UserLine of={user} isChosen={isChosen} />
+              {isChosen && <UserDetails of={user} />}
+            </>
+          )}
+        </NameRows>
         {found.length === 0 && (
           <li class="muted">{find === '' ? 'No users.' : 'No matching users.'}</li>
         )}

@@ -2,11 +2,10 @@
 import { useMemo } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { shownBytes } from '@conclave/base';
-import { useAsked } from '../asked.js';
 import { keyToParam } from '../key-text.js';
-import { askAuthors } from '../parts/ask-authors.js';
 import { Tag, type Tone } from '../parts/layout.js';
 import { bytesText, countText, timeText } from '../parts/units.js';
+import { useAuthor } from '../parts/use-author.js';
 import { keyHref, placeHref } from '../place.js';
 import { nameOf, whereOf } from '../parts/author-words.js';
 import { ValueChange } from '../parts/value-change.js';
@@ -111,12 +110,8 @@ function Detail({ change }: { readonly change: Change }): VNode {
 
 /** Who did it, if a member remembers. */
 function By({ of: { key, revision } }: { readonly of: Change }): VNode | null {
-  const { value } = useAsked(
-    (client) => askAuthors(client, { key, revisions: [revision] }),
-    [keyToParam(key), revision],
-  );
-  const author = value?.authors[0];
-  if (author === undefined || author.timeMs === 0) return null;
+  const author = useAuthor(key, revision);
+  if (author === null || author.timeMs === 0) return null;
   return (
     <p>
       Changed by <strong>{nameOf(author)}</strong> <span class="muted">{whereOf(author)}</span>

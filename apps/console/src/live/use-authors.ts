@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { toByteString } from '@conclave/base';
 import type { Author, LockPlace } from '@conclave/wire';
 import { askAuthors } from '../parts/ask-authors.js';
-import { session } from '../session.js';
+import { currentClient } from '../session.js';
 
 const KEPT_MAX = 5_000;
 const AT_ONCE = 8;
@@ -14,8 +14,7 @@ export type AuthorOf = (place: LockPlace) => Author | null;
 export function useAuthors(places: readonly LockPlace[]): AuthorOf {
   const known = useRef(new Map<string, Author | null>());
   const [, setAnswered] = useState(0);
-  const { value: now } = session;
-  const client = now.type === 'open' ? now.client : null;
+  const client = currentClient();
   useEffect(() => {
     if (client === null) return;
     const { current: all } = known;

@@ -5,7 +5,7 @@ import { type Client, type ClientError, prefix, type Watch } from '@conclave/sdk
 import { InsightService } from '@conclave/wire';
 import { failureOf } from '../asked.js';
 import { paramToKey } from '../key-text.js';
-import { session } from '../session.js';
+import { currentClient } from '../session.js';
 import { ChangeFeed, type Source } from './change-feed.js';
 import { PastTimes } from './past-times.js';
 
@@ -37,8 +37,7 @@ const MOMENTS = 1_000;
 export function useFeed({ at, pattern, only, revision }: Followed): Feed | null {
   const [state, setState] = useState<Omit<Feed, 'again'> | null>(null);
   const [tries, setTries] = useState(0);
-  const { value: now } = session;
-  const client = now.type === 'open' ? now.client : null;
+  const client = currentClient();
   useEffect(() => {
     if (client === null) return undefined;
     let timer: ReturnType<typeof setTimeout> | null = null;

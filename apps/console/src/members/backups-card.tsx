@@ -1,10 +1,12 @@
 /** The backups that members keep: taken, read through, downloaded; and how one becomes a cluster again. */
+import { nameOf } from '@conclave/diagnostics';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { hexId, shownText } from '@conclave/base';
 import { ClientError, type Client } from '@conclave/sdk';
 import { InsightService, type Member } from '@conclave/wire';
 import { failureOf, useAsked } from '../asked.js';
+import { Select } from '../parts/controls.js';
 import { Failure, Shown } from '../parts/failure.js';
 import { Card, Notice, Tag } from '../parts/layout.js';
 import { agoText, bytesText, countOf, countText, spanText, timeText } from '../parts/units.js';
@@ -100,7 +102,7 @@ function Backups({ of, members, begin }: BackupsProps): VNode {
       <ul class="safety-rows">
         {taking.map(({ member, work }) => (
           <li key={`taking ${member.ID}`}>
-            <p>Backup in progress on {nameOf(member)}…</p>
+            <p>Backup in progress on {nameOf({ member })}…</p>
             <Progress label="Backup progress" {...work} />
           </li>
         ))}
@@ -128,11 +130,7 @@ function scheduleText({ keepers, without, intervalMs, retention }: Schedule): st
 }
 
 function namesOf(members: readonly Member[]): string {
-  return members.map(nameOf).join(', ');
-}
-
-function nameOf({ name, ID }: Member): string {
-  return name === '' ? hexId(ID) : shownText(name);
+  return members.map((member) => nameOf({ member })).join(', ');
 }
 
 function Faults({ of }: { readonly of: readonly Kept[] }): VNode {
@@ -146,7 +144,7 @@ function Faults({ of }: { readonly of: readonly Kept[] }): VNode {
         <Notice
           key={member.ID}
           tone="bad"
-          title={`The last backup on ${nameOf(member)} failed ${agoText(answer.faultMs)}`}
+          title={`The last backup on ${nameOf({ member })} failed ${agoText(answer.faultMs)}`}
         >
           {shownText(answer.fault)}
         </Notice>
@@ -169,17 +167,12 @@ function TakeOne({
   return (
     <div class="actions">
       {keepers.length > 1 && (
-        <select
-          aria-label="Member to back up"
+        <Select
+          label="Member to back up"
           value={member === undefined ? '' : hexId(member.ID)}
-          onChange={(event) => setChosen(event.currentTarget.value)}
-        >
-          {keepers.map((one) => (
-            <option key={one.ID} value={hexId(one.ID)}>
-              {nameOf(one)}
-            </option>
-          ))}
-        </select>
+          of={keepers.map((one) => [hexId(one.ID), nameOf({ member: one })])}
+          onChange={setChosen}
+        />
       )}
       <button
         disabled={isTaking || member === undefined}

@@ -12,6 +12,7 @@ import {
 } from '@conclave/diagnostics';
 import { InsightService } from '@conclave/wire';
 import type { Sight } from '../overview/sight.js';
+import { Checkbox } from '../parts/controls.js';
 import { Dialog } from '../parts/dialog.js';
 import { Notice } from '../parts/layout.js';
 import { goWith, place } from '../place.js';
@@ -120,14 +121,9 @@ function AddDialog({ sight, onClose }: ChangeProps): VNode {
         </Notice>
       )}
       <NewcomerFields of={newcomer} onInput={setNewcomer} />
-      <label class="check">
-        <input
-          type="checkbox"
-          checked={!stays}
-          onChange={(event) => setStays(!event.currentTarget.checked)}
-        />
+      <Checkbox checked={!stays} onChange={(checked) => setStays(!checked)}>
         Promote to voting member once it has caught up
-      </label>
+      </Checkbox>
     </Dialog>
   );
 }
@@ -263,14 +259,9 @@ function RemoveDialog({ of, sight, onClose, onDone }: OfOne): VNode {
     >
       <RiskNotice of={risk} />
       {risk.level === 'quorum' && (
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={isSure}
-            onChange={(event) => setSure(event.currentTarget.checked)}
-          />
+        <Checkbox checked={isSure} onChange={setSure}>
           I understand that the cluster will become unavailable
-        </label>
+        </Checkbox>
       )}
       <p>
         A removed member cannot rejoin with its existing data. Empty its data directory before you

@@ -32,7 +32,8 @@ async function patiently<T>(ask: (isRepeated: boolean) => Promise<T>): Promise<T
 
 export function addLearner(client: Asking, peerURLs: readonly string[]): Promise<bigint> {
   return patiently(async (isRepeated) => {
-    const known = isRepeated ? newcomerOf(addedAt(peerURLs), await listed(client)) : undefined;
+    const addition = { id: 0n, peerURLs, force: false };
+    const known = isRepeated ? newcomerOf(addition, await listed(client)) : undefined;
     if (known !== undefined) return known.ID;
     const request = { peerURLs: [...peerURLs], isLearner: true };
     return (await client.request(ClusterService.memberAdd, request)).member?.ID ?? 0n;
@@ -65,10 +66,6 @@ export async function promoteMember(client: Asking, ID: bigint): Promise<boolean
 
 async function listed(client: Asking): Promise<readonly Member[]> {
   return (await client.request(ClusterService.memberList, { linearizable: true })).members;
-}
-
-function addedAt(peerURLs: readonly string[]): Parameters<typeof newcomerOf>[0] {
-  return { id: 0n, peerURLs, force: false };
 }
 
 /** `http://host:2379` for `http://host:2380`: where a member beside others serves its clients, most likely. */

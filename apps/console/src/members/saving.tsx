@@ -4,7 +4,7 @@ import { Notice } from '../parts/layout.js';
 import { bytesText } from '../parts/units.js';
 import { session } from '../session.js';
 import { percentOf } from './backup-rows.js';
-import { download, forgetDownload, startDownload } from './download.js';
+import { type Download, download, forgetDownload, startDownload } from './download.js';
 import { snapshotPieces } from './pieces.js';
 
 /** Of this moment, without a directory. */
@@ -53,15 +53,9 @@ export function DownloadLine(): VNode | null {
   }
 }
 
-export function Progress({
-  label,
-  doneBytes,
-  totalBytes,
-}: {
-  readonly label: string;
-  readonly doneBytes: number;
-  readonly totalBytes: number;
-}): VNode {
+type ProgressProps = Pick<Download, 'doneBytes' | 'totalBytes'> & { readonly label: string };
+
+export function Progress({ label, doneBytes, totalBytes }: ProgressProps): VNode {
   const percent = percentOf(doneBytes, totalBytes);
   return <progress max={100} value={percent ?? undefined} aria-label={label} />;
 }

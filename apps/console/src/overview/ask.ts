@@ -48,7 +48,7 @@ export async function askSight(client: Client, signal: AbortSignal): Promise<Sig
       ),
     ),
     readFaultOf(client, signal),
-    allowed(async () => (await client.request(AuthService.authStatus, {}, options)).enabled),
+    allowed(client.request(AuthService.authStatus, {}, options).then(({ enabled }) => enabled)),
   ]);
   return sightOf({ startedMs, atMs: Date.now(), told, readFault, writeFault, authEnabled });
 }
@@ -62,8 +62,8 @@ async function answerOf<T>(asked: Promise<T>): Promise<T | ClientError> {
 }
 
 /** Null where we may not ask, or nobody answers. */
-async function allowed<T>(ask: () => Promise<T>): Promise<T | null> {
-  const answer = await answerOf(ask());
+async function allowed<T>(request: Promise<T>): Promise<T | null> {
+  const answer = await answerOf(request);
   return answer instanceof ClientError ? null : answer;
 }
 
@@ -108,7 +108,7 @@ export async function askLoad(
       // An empty list would select every metric.
       const metrics = ['process_start_time_seconds'];
       const request = { memberID, metrics, loadSinceMs: history.nextSinceMs(memberID) };
-      const report = await allowed(() => client.request(InsightService.report, request, options));
+      const report = await allowed(client.request(InsightService.report, request, options));
       if (report?.load) history.add(memberID, report.load, report.nowMs - Date.now());
     }),
   );
@@ -134,15 +134,14 @@ export async function askBackup(
 ): Promise<Backup | null> {
   const options = { signal, timeoutMs: ASK_MS };
   const found = await Promise.all(
-    members.map(async (memberID) => {
-      return allowed(async () => {
-        const { backups } = await client.request(InsightService.backups, { memberID }, options);
-        return backups.map(({ timeMs, bytes }) => ({ atMs: timeMs, bytes }));
-      });
-    }),
+    members.map((memberID) =>
+      allowed(client.request(InsightService.backups, { memberID }, options)),
+    ),
   );
-  const [newest] = found.flatMap((backups) => backups ?? []).toSorted((a, b) => b.atMs - a.atMs);
-  return newest ?? null;
+  const [newest] = found
+    .flatMap((one) => one?.backups ?? [])
+    .toSorted((a, b) => b.timeMs - a.timeMs);
+  return newest === undefined ? null : { atMs: newest.timeMs, bytes: newest.bytes };
 }
 
 export async function askLeases(client: Client, signal: AbortSignal): Promise<number> {

@@ -37,31 +37,22 @@ const PAGES: Partial<Record<Finding['code'], readonly [page: string, words: stri
   'slow-watches': ['slow', 'View top watches'],
 };
 
-export function Findings({
-  of,
-  facts,
-  isAdmin,
-  done,
-}: {
-  readonly of: readonly Finding[];
+interface FindingsProps<T> {
+  readonly of: T;
   readonly facts: ClusterFacts;
-  /** Others get no buttons that would be refused. */
+  /** Only administrators get buttons that change the cluster. */
   readonly isAdmin: boolean;
-  /** Something was done about one of them. */
+  /** Called after an action on a finding. */
   readonly done: () => void;
-}): VNode | null {
+}
+
+export function Findings({ of, ...props }: FindingsProps<readonly Finding[]>): VNode | null {
   if (of.length === 0) return null;
   return (
     <section class="card findings" aria-label="Health findings">
       <ul>
         {groupsOf(of).map((group, i, groups) => (
-          <FindingRow
-            key={keyOf(groups, i)}
-            of={group}
-            facts={facts}
-            isAdmin={isAdmin}
-            done={done}
-          />
+          <FindingRow key={keyOf(groups, i)} of={group} {...props} />
         ))}
       </ul>
     </section>
@@ -76,17 +67,8 @@ function keyOf(groups: readonly FindingGroup[], at: number): string {
 }
 
 /** Trouble is told whole; of the rest the first line, until somebody wants to know more. */
-function FindingRow({
-  of: { first: one, more },
-  facts,
-  isAdmin,
-  done,
-}: {
-  readonly of: FindingGroup;
-  readonly facts: ClusterFacts;
-  readonly isAdmin: boolean;
-  readonly done: () => void;
-}): VNode {
+function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): VNode {
+  const { first: one, more } = of;
   const parts = cureParts(one.cure);
   const command = parts.find(({ isCommand }) => isCommand)?.text;
   const page = PAGES[one.code];

@@ -2,7 +2,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { ClientError } from '@conclave/sdk';
 import type { Asked } from '../asked.js';
-import { reasonOf, session } from '../session.js';
+import { currentUser, reasonOf } from '../session.js';
 import { Notice } from './layout.js';
 
 export function Failure({
@@ -26,8 +26,7 @@ function wordsOf(
   error: ClientError,
   isRepeated: boolean,
 ): readonly ['quiet' | 'warn' | 'bad', string, string] {
-  const { value } = session;
-  const user = value.type === 'open' && value.user !== '' ? `User ${value.user}` : 'This client';
+  const user = currentUser() === '' ? 'This client' : `User ${currentUser()}`;
   switch (error.code) {
     case 'permission-denied':
       return [

@@ -17,10 +17,8 @@ const PATHS = {
   close: 'M6 6l12 12M18 6 6 18',
   theme: 'M12 3a9 9 0 1 0 0 18zM12 3a9 9 0 0 1 0 18',
   leave: 'M14 4H5v16h9M10 12h10M17 9l3 3-3 3',
-  folder: 'M3 6h6l2 2h10v11H3z',
   open: 'M9 6l6 6-6 6',
   search: 'M11 4a7 7 0 1 0 0 14 7 7 0 0 0 0-14M16.5 16.5 21 21',
-  more: 'M5 12h.01M12 12h.01M19 12h.01',
 } as const;
 
 export type IconName = keyof typeof PATHS;

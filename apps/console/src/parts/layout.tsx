@@ -87,11 +87,25 @@ export function Facts({
   return (
     <dl class="facts">
       {of.map(([name, value]) => (
-        <div key={name}>
-          <dt>{name}</dt>
-          <dd>{value}</dd>
-        </div>
+        <Fact key={name} name={name}>
+          {value}
+        </Fact>
       ))}
     </dl>
+  );
+}
+
+interface FactProps {
+  readonly name: ComponentChildren;
+  readonly children: ComponentChildren;
+}
+
+/** One entry of a `<dl>`. */
+export function Fact({ name, children }: FactProps): VNode {
+  return (
+    <div>
+      <dt>{name}</dt>
+      <dd>{children}</dd>
+    </div>
   );
 }

@@ -22,19 +22,18 @@ interface PlotProps {
   readonly lines: readonly PlotLine[];
   /** A value as people read it, with its unit. */
   readonly shown: (value: number) => string;
-  /** Milliseconds that the plot is wide at least, so that the first points do not race along. */
-  readonly spanMs?: number;
 }
 
 const HEIGHT = 130;
+/** The minimum time range, so that the first points do not move quickly across the chart. */
 const SPAN_MS = 120_000;
 const COLOURS = ['--link', '--muted'] as const;
 
-export function Plot({ title, times, lines, shown, spanMs = SPAN_MS }: PlotProps): VNode {
+export function Plot({ title, times, lines, shown }: PlotProps): VNode {
   const place = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
-  const latest = useRef({ times, lines, shown, spanMs });
-  latest.current = { times, lines, shown, spanMs };
+  const latest = useRef({ times, lines, shown });
+  latest.current = { times, lines, shown };
   const [at, setAt] = useState<number | null>(null);
   const { value: colours } = theme;
 
@@ -90,7 +89,7 @@ function valueText(value: number | null | undefined, shown: (value: number) => s
   return value === null || value === undefined ? '–' : shown(value);
 }
 
-type Latest = Required<Pick<PlotProps, 'times' | 'lines' | 'shown' | 'spanMs'>>;
+type Latest = Omit<PlotProps, 'title'>;
 
 function dataOf({ times, lines }: Latest): uPlot.AlignedData {
   const seconds = times.map((ms) => ms / 1_000);
@@ -98,9 +97,9 @@ function dataOf({ times, lines }: Latest): uPlot.AlignedData {
 }
 
 /** In seconds, also before there is a point. */
-function rangeOf({ times, spanMs }: Latest): [number, number] {
+function rangeOf({ times }: Latest): [number, number] {
   const last = times.at(-1) ?? Date.now();
-  return [Math.min(times[0] ?? last, last - spanMs) / 1_000, last / 1_000];
+  return [Math.min(times[0] ?? last, last - SPAN_MS) / 1_000, last / 1_000];
 }
 
 function optionsOf(

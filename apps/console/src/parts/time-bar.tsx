@@ -39,13 +39,12 @@ export function TimeBar(): VNode | null {
   );
 }
 
-function Now({
-  timeline,
-  revision,
-}: {
+interface TimelineProps {
   readonly timeline: Timeline;
   readonly revision: number;
-}): VNode {
+}
+
+function Now({ timeline, revision }: TimelineProps): VNode {
   const newest = timeline.moments[timeline.moments.length - 1] as Moment;
   return (
     <div class="row">
@@ -88,13 +87,7 @@ function MomentOf({ revision }: { readonly revision: number }): VNode {
   );
 }
 
-function Slider({
-  timeline,
-  revision,
-}: {
-  readonly timeline: Timeline;
-  readonly revision: number;
-}): VNode {
+function Slider({ timeline, revision }: TimelineProps): VNode {
   const { moments } = timeline;
   const last = moments.length - 1;
   const [moved, setMoved] = useState<number | null>(null);

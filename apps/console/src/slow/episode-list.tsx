@@ -68,19 +68,13 @@ function Row({ of: { slowest, others }, longestUs }: RowProps): VNode {
             {failure !== '' && <span class="bad-text"> {failure}.</span>}
           </span>
         </summary>
-        {isOpen && <Details of={slowest} others={others} />}
+        {isOpen && <Details slowest={slowest} others={others} />}
       </details>
     </li>
   );
 }
 
-function Details({
-  of,
-  others,
-}: {
-  readonly of: ToldCall;
-  readonly others: readonly ToldCall[];
-}): VNode {
+function Details({ slowest: of, others }: Episode): VNode {
   const { call, member, who, why } = of;
   return (
     <div class="details">

@@ -1,6 +1,7 @@
 /** Why was that slow? The slowest requests with what they waited for, and who asks for most just now. */
 import type { VNode } from 'preact';
 import { useAsked } from '../asked.js';
+import { Select } from '../parts/controls.js';
 import { Shown } from '../parts/failure.js';
 import { Notice, Page } from '../parts/layout.js';
 import { durationText } from '../parts/units.js';
@@ -82,6 +83,8 @@ interface ChoiceProps {
 }
 
 function Choice({ members, member, within, find }: ChoiceProps): VNode {
+  const options = members.map(({ id, name }) => [id, name] as const);
+  if (member !== '' && !members.some(({ id }) => id === member)) options.unshift([member, member]);
   return (
     <>
       <input
@@ -91,32 +94,18 @@ function Choice({ members, member, within, find }: ChoiceProps): VNode {
         value={find}
         onInput={(event) => goWith({ find: event.currentTarget.value, call: '' }, 'replace')}
       />
-      <select
-        aria-label="Time range"
+      <Select
+        label="Time range"
         value={within}
-        onChange={(event) => goWith({ within: event.currentTarget.value, call: '' })}
-      >
-        {SPANS.map(({ name, text }) => (
-          <option key={name} value={name}>
-            {text.charAt(0).toUpperCase() + text.slice(1)}
-          </option>
-        ))}
-      </select>
-      <select
-        aria-label="Member"
+        of={SPANS.map(({ name, text }) => [name, text.charAt(0).toUpperCase() + text.slice(1)])}
+        onChange={(value) => goWith({ within: value, call: '' })}
+      />
+      <Select
+        label="Member"
         value={member}
-        onChange={(event) => goWith({ member: event.currentTarget.value, call: '' })}
-      >
-        <option value="">All members</option>
-        {member !== '' && !members.some(({ id }) => id === member) && (
-          <option value={member}>{member}</option>
-        )}
-        {members.map(({ id, name }) => (
-          <option key={id} value={id}>
-            {name}
-          </option>
-        ))}
-      </select>
+        of={[['', 'All members'], ...options]}
+        onChange={(value) => goWith({ member: value, call: '' })}
+      />
     </>
   );
 }

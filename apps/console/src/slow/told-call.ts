@@ -1,7 +1,13 @@
 /** A slow request in words: what it was, who asked, what came of it, and why it took so long. */
-import { STATUS_NAMES, Status, shownBytes, shownText, toByteString } from '@conclave/base';
+import {
+  STATUS_NAMES,
+  Status,
+  prefixEnd,
+  shownBytes,
+  shownText,
+  toByteString,
+} from '@conclave/base';
 import { type Cause, type WhySlow, whySlow } from '@conclave/diagnostics';
-import { prefixEnd } from '@conclave/mvcc';
 import { AuthService, KvService, type SlowCall } from '@conclave/wire';
 
 export interface ToldCall {

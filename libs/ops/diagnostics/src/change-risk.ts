@@ -2,6 +2,7 @@
 import { type MemberFacts, nameOf } from './facts.js';
 import { isThere, leads } from './standing.js';
 import { type Survival, responded, survivalOf } from './survival.js';
+import { listOf } from './wording.js';
 
 export interface Risk {
   /** `some`: fault tolerance decreases. `quorum`: the cluster loses quorum. */
@@ -66,10 +67,4 @@ function outcomeText({ voters, there, quorum, spare, text }: Survival): string {
 
 function unreachableVoters(members: readonly MemberFacts[]): readonly string[] {
   return members.filter((one) => !one.member.isLearner && !responded(one)).map(nameOf);
-}
-
-/** `a`, `a and b`, `a, b and c` */
-function listOf(names: readonly string[]): string {
-  const last = names.at(-1) ?? '';
-  return names.length < 2 ? last : `${names.slice(0, -1).join(', ')} and ${last}`;
 }

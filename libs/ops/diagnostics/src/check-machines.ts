@@ -146,7 +146,7 @@ function checkBuilds(members: readonly MemberFacts[]): readonly Finding[] {
   ];
 }
 
-export function isLoopback(url: string): boolean {
+function isLoopback(url: string): boolean {
   const [, host = ''] = /^\w+:\/\/(\[[^\]]*\]|[^:/?#]*)/.exec(url) ?? [];
   return /^(localhost|127\.[\d.]+|\[::1\])$/i.test(host);
 }

@@ -12,7 +12,7 @@ export {
 } from './busiest.js';
 export { type Risk, changeFault, leadFault, promotionRisk, removalRisk } from './change-risk.js';
 export { type Space, isShortOfSpace, lastBackupOf, spaceOf } from './check-state.js';
-export { type CurePart, cureParts } from './cure-parts.js';
+export { cureParts } from './cure-parts.js';
 export {
   type Backup,
   type ClusterFacts,
@@ -27,21 +27,9 @@ export {
 export { LEVELS, findingsOf, levelLabel, writeOutageOf } from './findings.js';
 export { MetricsText } from './metrics-text.js';
 export { type NewcomerState, newcomerState } from './newcomer.js';
-export { type Replacement, newcomerOf, replaceFault } from './replace-check.js';
-export { isThere, lagOf, leads, quorumOf } from './standing.js';
-export {
-  type Restoration,
-  type Start,
-  joiningText,
-  restoringLines,
-  startingLines,
-} from './starting-text.js';
-export {
-  type Restart,
-  type RestartEvidence,
-  type Survival,
-  restartOf,
-  survivalOf,
-} from './survival.js';
+export { newcomerOf, replaceFault } from './replace-check.js';
+export { isThere, lagOf, leads } from './standing.js';
+export { type Start, joiningText, restoringLines, startingLines } from './starting-text.js';
+export { type Restart, type RestartEvidence, restartOf, survivalOf } from './survival.js';
 export { type Cause, type Wait, type WhySlow, whySlow } from './why-slow.js';
-export { plural } from './wording.js';
+export { listOf, plural } from './wording.js';

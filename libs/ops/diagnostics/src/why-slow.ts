@@ -5,18 +5,19 @@
 import { bytesText } from '@conclave/base';
 import { AuthService, MaintenanceService, type SlowCall } from '@conclave/wire';
 
+const PHASES = [
+  'propose',
+  'log write',
+  'replicate',
+  'apply',
+  'read index',
+  'apply wait',
+  'engine read',
+  'ask leader',
+] as const;
+
 /** A phase; `stalled`: the whole member stood still; `work`: nothing held it up, it only took that long. */
-export type Cause =
-  | 'propose'
-  | 'log write'
-  | 'replicate'
-  | 'apply'
-  | 'read index'
-  | 'apply wait'
-  | 'engine read'
-  | 'ask leader'
-  | 'stalled'
-  | 'work';
+export type Cause = (typeof PHASES)[number] | 'stalled' | 'work';
 
 export interface Wait {
   readonly cause: Cause;
@@ -70,20 +71,9 @@ function waitsOf({ phases, tookUs }: SlowCall): readonly Wait[] {
   return waits;
 }
 
-const PHASES: ReadonlySet<string> = new Set<Cause>([
-  'propose',
-  'log write',
-  'replicate',
-  'apply',
-  'read index',
-  'apply wait',
-  'engine read',
-  'ask leader',
-]);
-
 /** A newer member may know phases that this page does not. */
 function causeOf(name: string): Cause {
-  return PHASES.has(name) ? (name as Cause) : 'work';
+  return PHASES.find((phase) => phase === name) ?? 'work';
 }
 
 function wordsOf(cause: Cause, call: SlowCall, m: string): readonly [reason: string, cure: string] {

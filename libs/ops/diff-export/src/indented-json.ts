@@ -5,6 +5,7 @@
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
+const PUNCTUATION = new Set(Array.from('{}[],:', (character) => character.charCodeAt(0)));
 
 /** Null: it is no JSON object or list. */
 export function indentedJson(text: string): string | null {
@@ -75,7 +76,7 @@ function eachToken(text: string, take: (token: string) => void): void {
       continue;
     }
     const isBlank = code <= 0x20;
-    if (isBlank || isMark(code)) {
+    if (isBlank || PUNCTUATION.has(code)) {
       takeTo(at);
       if (!isBlank) take(text.charAt(at));
       from = at + 1;
@@ -83,18 +84,6 @@ function eachToken(text: string, take: (token: string) => void): void {
     at++;
   }
   takeTo(at);
-}
-
-/** `{}[],:` */
-function isMark(code: number): boolean {
-  return (
-    code === 0x7b ||
-    code === 0x7d ||
-    code === 0x5b ||
-    code === 0x5d ||
-    code === 0x2c ||
-    code === 0x3a
-  );
 }
 
 /** Behind its last quotation mark. */

@@ -2,7 +2,7 @@ export { decodeBase64, encodeBase64 } from './base64.js';
 export { type KeyChange, changesBetween, kindOf } from './changes.js';
 export { type EditForm, fromEdit, joined, toEdit } from './edited-value.js';
 export { bytesFields, valueFields } from './entry-json.js';
-export { type FileEntry, type FileHead, entryLine, headLine, safeJson } from './export-format.js';
+export { type FileEntry, entryLine, headLine, safeJson } from './export-format.js';
 export {
   type ImportEntry,
   type LinesFacts,
@@ -12,13 +12,7 @@ export {
   renamed,
   validateImportFile,
 } from './import-file.js';
-export {
-  type Fate,
-  ImportBatch,
-  type ImportRules,
-  isLarge,
-  unchangedSince,
-} from './import-batch.js';
+export { type ImportRules, isLarge, unchangedSince } from './import-batch.js';
 export {
   type OneLineForm,
   indentedJson,
@@ -27,5 +21,5 @@ export {
   oneLineJson,
 } from './indented-json.js';
 export { valueDiff } from './value-diff.js';
-export { type ImportPace, type ImportStore, Importer } from './importer.js';
+export { type ImportStore, Importer } from './importer.js';
 export { PageLimit } from './page-limit.js';

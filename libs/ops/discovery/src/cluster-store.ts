@@ -14,7 +14,7 @@
  * Differs from a `LocalStore` in two points: `set` keeps `createdIndex` (v3 cannot begin a row anew in
  * one transaction), and the bounds on numbers may be exceeded by as many as ask in the same moment.
  */
-import { type Clock, type Probe, timerMs } from '@conclave/base';
+import { type Clock, type Probe } from '@conclave/base';
 import {
   type Client,
   ClientError,
@@ -37,6 +37,7 @@ import {
   type TokenRecord,
   type TokenView,
 } from './registry-store.js';
+import { Sleeper } from './sleeper.js';
 
 export interface ClusterStorePorts {
   /** Closed with the store. */
@@ -64,8 +65,7 @@ export class ClusterStore implements RegistryStore {
   readonly #ports: ClusterStorePorts;
   readonly #hub = new ChangeHub();
   readonly #watching: Promise<void>;
-  #isClosed = false;
-  #wake: (() => void) | null = null;
+  readonly #sleeper = new Sleeper();
 
   /** `root` begins with `/` and ends without. Watches at once; a cluster that is not there is waited for. */
   constructor(root: string, limits: StoreLimits, ports: ClusterStorePorts) {
@@ -181,8 +181,7 @@ export class ClusterStore implements RegistryStore {
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true;
-    this.#wake?.();
+    this.#sleeper.close();
     this.#ports.client.close();
     await this.#watching;
   }
@@ -251,17 +250,17 @@ export class ClusterStore implements RegistryStore {
   async #followChanges(): Promise<void> {
     const { probe } = this.#ports;
     let failed = 0;
-    while (!this.#isClosed) {
+    while (!this.#sleeper.isClosed) {
       try {
         await this.#follow(() => (failed = 0));
       } catch (error) {
         if (!(error instanceof ClientError)) throw error;
-        if (this.#isClosed) return;
+        if (this.#sleeper.isClosed) return;
         const fields = { error: error.message };
         if (failed === 0) probe.log('warn', 'lost the watch on the backend', fields);
       }
-      if (this.#isClosed) return;
-      await this.#sleep(RETRY_MS[Math.min(failed++, RETRY_MS.length - 1)] ?? 0);
+      if (this.#sleeper.isClosed) return;
+      await this.#sleeper.sleep(RETRY_MS[Math.min(failed++, RETRY_MS.length - 1)] ?? 0);
     }
   }
 
@@ -276,17 +275,6 @@ export class ClusterStore implements RegistryStore {
       const tokens = events.map(({ entry }) => entry.key.slice(root.length).split('/')[0] ?? '');
       for (const token of new Set(tokens)) this.#hub.notify(token);
     }
-  }
-
-  #sleep(ms: number): Promise<void> {
-    if (this.#isClosed) return Promise.resolve();
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, timerMs(ms));
-      this.#wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
   }
 }
 

@@ -45,7 +45,7 @@ const REFUSALS: Readonly<Record<StoreRefusal, Refusal>> = {
   'registry-full': { status: 503, text: 'the registry is full (--max-registry-bytes)' },
 };
 
-export function sendJson(response: ServerResponse, status: number, body: unknown): void {
+function sendJson(response: ServerResponse, status: number, body: unknown): void {
   response.writeHead(status, {
     'Content-Type': 'application/json; charset=utf-8',
     'Cache-Control': 'no-store',
@@ -64,7 +64,7 @@ export function sendJsonError(
 }
 
 /** The cluster as people and programs want to see it. */
-export function clusterJson(view: TokenView, url: string): Record<string, unknown> | null {
+function clusterJson(view: TokenView, url: string): Record<string, unknown> | null {
   const { record, index } = view;
   if (record === null) return null;
   const members = record.members.map((member, i) => ({
@@ -159,8 +159,7 @@ export class JsonApi {
     const token = wanted.token ?? this.#options.newToken();
     const changed = await this.#store.createToken(token, size);
     if (!changed.ok) {
-      const { status, text } = REFUSALS[changed.code];
-      sendJsonError(response, status, changed.code, text);
+      sendRefusal(response, changed.code);
       return;
     }
     const view = await this.#store.read(token);
@@ -170,7 +169,7 @@ export class JsonApi {
   async #get(token: string, request: HttpRequest, response: ServerResponse): Promise<void> {
     const view = await this.#store.read(token);
     const cluster = clusterJson(view, this.#options.urlOf(token, request));
-    if (cluster === null) sendJsonError(response, 404, 'no-token', REFUSALS['no-token'].text);
+    if (cluster === null) sendRefusal(response, 'no-token');
     else sendJson(response, 200, cluster);
   }
 
@@ -184,15 +183,14 @@ export class JsonApi {
       response.end();
       return;
     }
-    const { status, text } = REFUSALS[changed.code];
-    sendJsonError(response, status, changed.code, text);
+    sendRefusal(response, changed.code);
   }
 
   /** One event now and one after each change; ends when the token goes. */
   async #events(token: string, request: HttpRequest, response: ServerResponse): Promise<void> {
     const first = await this.#store.read(token);
     if (first.record === null) {
-      sendJsonError(response, 404, 'no-token', REFUSALS['no-token'].text);
+      sendRefusal(response, 'no-token');
       return;
     }
     if (this.#waiting.isFull) {
@@ -227,6 +225,10 @@ export class JsonApi {
     });
     response.once('close', stop);
   }
+}
+
+function sendRefusal(response: ServerResponse, code: StoreRefusal): void {
+  sendJsonError(response, REFUSALS[code].status, code, REFUSALS[code].text);
 }
 
 function notAllowed(response: ServerResponse, allow: string): void {

@@ -11,6 +11,7 @@ import {
   type DiskFailure,
   type Engine,
   type EngineOp,
+  type EngineRow,
   assert,
   decodeUtf8,
   encodeUtf8,
@@ -82,7 +83,9 @@ export class LocalStore implements RegistryStore {
   /** Reads the whole registry. Rejects with a ConclaveError when it is corrupt or of another format. */
   static async open(limits: StoreLimits, ports: LocalStorePorts): Promise<LocalStore> {
     const store = new LocalStore(limits, ports);
-    const [meta] = await store.#get([META_KEY]);
+    const [meta] = await readEngine<readonly (Uint8Array | null)[]>((done) =>
+      ports.engine.get([META_KEY], done),
+    );
     if (meta) store.#index = decodeMeta(meta).index;
     await store.#scan('t/', 't0', (key, value) => {
       store.#tokens.set(key.slice(2), { row: decodeToken(key, value), members: new Map() });
@@ -305,15 +308,6 @@ export class LocalStore implements RegistryStore {
     });
   }
 
-  #get(keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | null)[]> {
-    return new Promise((resolve, reject) => {
-      this.#ports.engine.get(keys, (failure, values) => {
-        if (failure) reject(new StoreError(failure.message));
-        else resolve(values);
-      });
-    });
-  }
-
   async #scan(
     from: string,
     to: string,
@@ -323,13 +317,8 @@ export class LocalStore implements RegistryStore {
     const hi = encodeUtf8(to);
     for (;;) {
       const start = lo;
-      const rows = await new Promise<readonly { key: Uint8Array; value: Uint8Array }[]>(
-        (resolve, reject) => {
-          this.#ports.engine.scan(start, hi, SCAN_ROWS, (failure, found) => {
-            if (failure) reject(new StoreError(failure.message));
-            else resolve(found);
-          });
-        },
+      const rows = await readEngine<readonly EngineRow[]>((done) =>
+        this.#ports.engine.scan(start, hi, SCAN_ROWS, done),
       );
       for (const { key, value } of rows) each(decodeUtf8(key), value);
       const last = rows.at(-1);
@@ -337,4 +326,14 @@ export class LocalStore implements RegistryStore {
       lo = Uint8Array.of(...last.key, 0);
     }
   }
+}
+
+function readEngine<T>(
+  start: (done: (failure: DiskFailure | null, result: T) => void) => void,
+): Promise<T> {
+  return new Promise((resolve, reject) => {
+    start((failure, result) =>
+      failure ? reject(new StoreError(failure.message)) : resolve(result),
+    );
+  });
 }

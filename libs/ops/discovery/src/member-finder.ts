@@ -9,6 +9,7 @@
 import type { Probe } from '@conclave/base';
 import { DiscoveryError, DiscoveryUnavailable, type TokenClient } from './join.js';
 import { parseRegistration } from './names.js';
+import { Sleeper } from './sleeper.js';
 
 export interface MemberFinderPorts {
   readonly probe: Probe;
@@ -25,8 +26,7 @@ const REST_MS = 10_000;
 export class MemberFinder {
   readonly #client: TokenClient;
   readonly #ports: MemberFinderPorts;
-  #isClosed = false;
-  #wake: (() => void) | null = null;
+  readonly #sleeper = new Sleeper();
   #told = '';
 
   /** Begins at once. Closes `client` in the end. */
@@ -37,14 +37,13 @@ export class MemberFinder {
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.#wake?.();
+    this.#sleeper.close();
     this.#client.close();
   }
 
   async #find(): Promise<void> {
     let failed = 0;
-    while (!this.#isClosed) {
+    while (!this.#sleeper.isClosed) {
       try {
         const isComplete = await this.#look();
         failed = 0;
@@ -53,9 +52,9 @@ export class MemberFinder {
         if (!(error instanceof DiscoveryError) && !(error instanceof DiscoveryUnavailable)) {
           throw error;
         }
-        if (this.#isClosed) return;
+        if (this.#sleeper.isClosed) return;
         this.#tell('warn', 'failed to find members through discovery', error.message);
-        await this.#sleep(RETRY_MS[Math.min(failed++, RETRY_MS.length - 1)] ?? REST_MS);
+        await this.#sleeper.sleep(RETRY_MS[Math.min(failed++, RETRY_MS.length - 1)] ?? REST_MS);
       }
     }
   }
@@ -65,7 +64,7 @@ export class MemberFinder {
     const { size, members, index } = await this.#client.look();
     const founders = members.slice(0, size);
     const urls = founders.flatMap(({ value }) => parseRegistration(value)?.peerURLs ?? []);
-    if (this.#isClosed) return true;
+    if (this.#sleeper.isClosed) return true;
     if (urls.length > 0) {
       this.#tell('info', 'found members through discovery', urls.join(','));
       this.#ports.found(urls);
@@ -76,8 +75,8 @@ export class MemberFinder {
   }
 
   async #rest(): Promise<void> {
-    do await this.#sleep(REST_MS);
-    while (!this.#isClosed && this.#ports.isLinked());
+    do await this.#sleeper.sleep(REST_MS);
+    while (!this.#sleeper.isClosed && this.#ports.isLinked());
   }
 
   /** The same thing again is not told again. */
@@ -86,16 +85,5 @@ export class MemberFinder {
     if (told === this.#told) return;
     this.#told = told;
     this.#ports.probe.log(level, message, { [level === 'warn' ? 'error' : 'peer-urls']: detail });
-  }
-
-  #sleep(ms: number): Promise<void> {
-    if (this.#isClosed) return Promise.resolve();
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, ms);
-      this.#wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
   }
 }

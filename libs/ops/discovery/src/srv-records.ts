@@ -5,6 +5,7 @@
  * Each record becomes `name=scheme://target:port`. The one that shares an address with one of our own peer
  * URLs gets our name; the others are `0`, `1`, ..., as nobody can know their names.
  */
+import { addressOf } from './token-request.js';
 export interface SrvRecord {
   /** Host name, with or without the dot at its end. */
   readonly target: string;
@@ -40,9 +41,8 @@ export async function srvCluster(query: SrvQuery, ports: SrvPorts): Promise<SrvC
   const own = new Map<string, URL>();
   for (const text of query.ownPeerURLs) {
     const url = new URL(text);
-    for (const address of await ports.lookup(bare(url.hostname))) {
-      own.set(`${address}:${portOf(url)}`, url);
-    }
+    const { host, port } = addressOf(url);
+    for (const address of await ports.lookup(host)) own.set(`${address}:${port}`, url);
   }
   const faults: string[] = [];
   const parts: string[] = [];
@@ -82,7 +82,7 @@ async function partsOf(
       fault = error as Error;
       continue;
     }
-    const found = addresses.map((address) => own.get(`${address}:${port}`)).find(isThere);
+    const found = addresses.map((address) => own.get(`${address}:${port}`)).find(Boolean);
     const name = found === undefined ? String(unnamed++) : ownName;
     const url = `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`;
     if (found !== undefined && found.protocol !== `${scheme}:`) {
@@ -94,16 +94,4 @@ async function partsOf(
   }
   if (parts.length === 0 && fault !== null) throw fault;
   return parts;
-}
-
-function isThere(url: URL | undefined): url is URL {
-  return url !== undefined;
-}
-
-function bare(host: string): string {
-  return host.replace(/^\[|\]$/g, '');
-}
-
-function portOf(url: URL): number {
-  return url.port === '' ? (url.protocol === 'https:' ? 443 : 80) : Number(url.port);
 }

@@ -73,7 +73,7 @@ export function askToken(wanted: TokenRequest): Promise<TokenAnswer> {
   });
 }
 
-function addressOf(url: URL): { host: string; port: number } {
+export function addressOf(url: URL): { host: string; port: number } {
   const port = url.port === '' ? (url.protocol === 'https:' ? 443 : 80) : Number(url.port);
   return { host: url.hostname.replace(/^\[|\]$/g, ''), port };
 }

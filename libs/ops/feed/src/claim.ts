@@ -23,11 +23,14 @@ import {
   CompareResult,
   CompareTarget,
   type KeyValue,
+  KvService,
   LeaseGrantRequest,
   LeaseGrantResponse,
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
   LeaseRevokeRequest,
+  LeaseService,
+  PutRequest,
   RangeRequest,
   RangeResponse,
   TxnRequest,
@@ -53,12 +56,6 @@ export interface ClaimPorts {
   /** Who publishes, null: nobody; and the store's revision and cluster. */
   observed(owner: string | null, revision: number, cluster: bigint): void;
 }
-
-const RANGE = '/etcdserverpb.KV/Range';
-const TXN = '/etcdserverpb.KV/Txn';
-const GRANT = '/etcdserverpb.Lease/LeaseGrant';
-const REVOKE = '/etcdserverpb.Lease/LeaseRevoke';
-const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
 
 export class Claim {
   readonly #options: ClaimOptions;
@@ -122,7 +119,7 @@ export class Claim {
   #poll(now: number): void {
     this.#nextPollMs = now + this.#options.pollMs;
     const request = RangeRequest.encode({ ...RangeRequest.create(), key: this.#key });
-    this.#ask(RANGE, request, (code, _message, response) => {
+    this.#ask(KvService.range.path, request, (code, _message, response) => {
       if (code !== Status.OK || response === null) return;
       const { header, kvs } = RangeResponse.decode(response);
       const kv: KeyValue | undefined = kvs[0];
@@ -138,7 +135,7 @@ export class Claim {
   #grant(): void {
     const sentMs = this.#ports.nowMs();
     const request = LeaseGrantRequest.encode({ TTL: this.#options.ttlS, ID: 0n });
-    this.#ask(GRANT, request, (code, _message, response) => {
+    this.#ask(LeaseService.leaseGrant.path, request, (code, _message, response) => {
       if (code !== Status.OK || response === null) return;
       const { ID, TTL } = LeaseGrantResponse.decode(response);
       this.#lease = ID;
@@ -150,6 +147,8 @@ export class Claim {
   }
 
   #take(): void {
+    const value = encodeUtf8(this.#options.owner);
+    const requestPut = PutRequest.create({ key: this.#key, value, lease: this.#lease });
     const request = TxnRequest.encode({
       compare: [
         {
@@ -160,24 +159,10 @@ export class Claim {
           targetUnion: { $case: 'createRevision', createRevision: 0 },
         },
       ],
-      success: [
-        {
-          request: {
-            $case: 'requestPut',
-            requestPut: {
-              key: this.#key,
-              value: encodeUtf8(this.#options.owner),
-              lease: this.#lease,
-              prevKv: false,
-              ignoreValue: false,
-              ignoreLease: false,
-            },
-          },
-        },
-      ],
+      success: [{ request: { $case: 'requestPut', requestPut } }],
       failure: [],
     });
-    this.#ask(TXN, request, (code, _message, response) => {
+    this.#ask(KvService.txn.path, request, (code, _message, response) => {
       const taken =
         code === Status.OK && response !== null && TxnResponse.decode(response).succeeded;
       // Also when nobody knows: revoking the lease takes back whatever happened.
@@ -192,7 +177,7 @@ export class Claim {
     // An answer that never comes must not use up the lease: one more try fits in.
     this.#nextKeepMs = now + (this.#options.ttlS * 1_000) / 6;
     const request = LeaseKeepAliveRequest.encode({ ID: this.#lease });
-    this.#ask(KEEP_ALIVE, request, (code, _message, response) => {
+    this.#ask(LeaseService.leaseKeepAlive.path, request, (code, _message, response) => {
       if (code !== Status.OK || response === null || !this.#held) return;
       const { TTL } = LeaseKeepAliveResponse.decode(response);
       if (TTL <= 0) return this.#lose('the publisher lease no longer exists');
@@ -204,6 +189,8 @@ export class Claim {
   #revoke(done: () => void): void {
     const ID = this.#lease;
     this.#lease = 0n;
-    this.#ports.call(REVOKE, LeaseRevokeRequest.encode({ ID }), () => done());
+    this.#ports.call(LeaseService.leaseRevoke.path, LeaseRevokeRequest.encode({ ID }), () =>
+      done(),
+    );
   }
 }

@@ -17,14 +17,15 @@ import {
   type Probe,
   encodeUtf8,
   hexId,
+  prefixEnd,
 } from '@conclave/base';
-import { RangeRequest, RangeResponse } from '@conclave/wire';
+import { KvService, RangeRequest, RangeResponse } from '@conclave/wire';
 import { Claim } from './claim.js';
 import type { Change, FeedItem, FeedMessage } from './message.js';
 import type { NatsStream, PreparedStream } from './nats-stream.js';
 import { FEED_LIMITS, type FeedOptions, RESERVED_PREFIX } from './options.js';
 import { Session, type SessionEnd, type SessionOptions } from './session.js';
-import { StoreWatch, askStore, prefixEnd } from './store-calls.js';
+import { StoreWatch, askStore } from './store-calls.js';
 
 export interface FeedPorts {
   readonly handler: CallHandler;
@@ -35,7 +36,6 @@ export interface FeedPorts {
   readonly name: string;
 }
 
-const RANGE = '/etcdserverpb.KV/Range';
 const READ_MS = 5_000;
 /** Resigning must not hold up the end of the process. */
 const STOP_MS_MAX = 400;
@@ -267,11 +267,17 @@ export class Feed {
   #readRevision(): Promise<number> {
     const request = RangeRequest.encode({ ...RangeRequest.create(), key: this.#claimKey });
     return new Promise((resolve, reject) => {
-      askStore(this.#ports.handler, RANGE, request, READ_MS, (_code, message, response) => {
-        const header = response === null ? null : RangeResponse.decode(response).header;
-        if (header !== null) resolve(header.revision);
-        else reject(new Error(`cannot read the current revision: ${message}`));
-      });
+      askStore(
+        this.#ports.handler,
+        KvService.range.path,
+        request,
+        READ_MS,
+        (_code, message, response) => {
+          const header = response === null ? null : RangeResponse.decode(response).header;
+          if (header !== null) resolve(header.revision);
+          else reject(new Error(`cannot read the current revision: ${message}`));
+        },
+      );
     });
   }
 
@@ -317,7 +323,7 @@ export class Feed {
   #openWatch(session: Session, startRevision: number, turn: number): void {
     this.#watch?.close();
     const lo = this.#options.keyPrefix === '' ? '\0' : this.#options.keyPrefix;
-    const hi = prefixEnd(this.#options.keyPrefix);
+    const hi = prefixEnd(this.#options.keyPrefix) ?? '\0';
     const isOurs = (): boolean => turn === this.#turn;
     const watch = new StoreWatch(this.#ports.handler, { lo, hi }, startRevision, {
       changes: (changes: readonly Change[], isFragment, storeRevision) => {

@@ -150,12 +150,3 @@ function changesOf(response: WatchResponse): Change[] {
   }
   return changes;
 }
-
-/** The end of the range of keys that begin with `prefix`, as etcd writes it; `\0`: no end. */
-export function prefixEnd(prefix: ByteString): ByteString {
-  for (let i = prefix.length - 1; i >= 0; i--) {
-    const byte = prefix.charCodeAt(i);
-    if (byte < 0xff) return prefix.slice(0, i) + String.fromCharCode(byte + 1);
-  }
-  return '\0';
-}

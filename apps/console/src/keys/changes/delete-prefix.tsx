@@ -10,7 +10,7 @@ import { countOf } from '../../parts/units.js';
 import { goWith } from '../../place.js';
 import { openClient } from '../../session.js';
 import { say } from '../said.js';
-import { type FolderDialogProps, placeWords } from './folder-actions.js';
+import { type FolderDialogProps, placeWords } from './folder-dialog.js';
 import { Names } from '../../parts/names.js';
 import { type Deleted, deletePrefix } from './prefix-deletion.js';
 
@@ -56,7 +56,7 @@ export function DeletePrefix({ at, onClose }: FolderDialogProps): VNode {
             value={typed}
             inputmode="numeric"
             autocomplete="off"
-            onInput={(event) => setTyped((event.currentTarget as HTMLInputElement).value)}
+            onInput={(event) => setTyped(event.currentTarget.value)}
           />
         </label>
       )}

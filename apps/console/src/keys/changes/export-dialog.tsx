@@ -14,7 +14,7 @@ import { revisionOfPlace } from '../../place.js';
 import { openClient } from '../../session.js';
 import { say } from '../said.js';
 import { exportKeys } from './export-keys.js';
-import { type FolderDialogProps, placeWords } from './folder-actions.js';
+import { type FolderDialogProps, placeWords } from './folder-dialog.js';
 
 /** A browser makes the file in its memory. */
 const MANY_KEYS = 100_000;

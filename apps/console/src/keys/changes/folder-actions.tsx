@@ -1,7 +1,6 @@
 /** What can be done where one is in the tree: with all keys below it, or with one that is not there yet. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { shownBytes } from '@conclave/base';
 import { useWriteButton } from '../../access/own-rights.js';
 import { keysBelow } from '../../access/range-words.js';
 import { paramToKey } from '../../key-text.js';
@@ -17,12 +16,6 @@ const DIALOGS = {
   import: ImportKeys,
   delete: DeletePrefix,
 } as const;
-
-export interface FolderDialogProps {
-  /** As it stands in the address; empty: all keys. */
-  readonly at: string;
-  readonly onClose: () => void;
-}
 
 interface Question {
   readonly what: keyof typeof DIALOGS;
@@ -60,9 +53,4 @@ export function FolderActions(): VNode {
       {Asked !== null && asked !== null && <Asked at={asked.at} onClose={() => setAsked(null)} />}
     </>
   );
-}
-
-/** `below app/`, or where all keys are. */
-export function placeWords(at: string): string {
-  return at === '' ? 'in the cluster' : `with prefix ${shownBytes(paramToKey(at))}`;
 }

@@ -4,12 +4,13 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ClientError } from '@conclave/sdk';
 import type { LinesFacts } from '@conclave/diff-export';
 import { failureOf } from '../../asked.js';
+import { Checkbox } from '../../parts/controls.js';
 import { Dialog } from '../../parts/dialog.js';
 import { Failure } from '../../parts/failure.js';
 import { countOf } from '../../parts/units.js';
 import { openClient } from '../../session.js';
 import { say } from '../said.js';
-import type { FolderDialogProps } from './folder-actions.js';
+import type { FolderDialogProps } from './folder-dialog.js';
 import { type Imported, importKeys, readFile } from './import-keys.js';
 import { Names } from '../../parts/names.js';
 
@@ -94,23 +95,21 @@ export function ImportKeys({ onClose }: FolderDialogProps): VNode {
         type="file"
         aria-label="File to import"
         onChange={(event) => {
-          const chosen = (event.currentTarget as HTMLInputElement).files?.[0];
+          const chosen = event.currentTarget.files?.[0];
           if (chosen === undefined) return;
           setFile(chosen);
           void look(chosen, onlyAbsent);
         }}
       />
-      <label class="check">
-        <input
-          type="checkbox"
-          checked={onlyAbsent}
-          onChange={() => {
-            setOnlyAbsent(!onlyAbsent);
-            if (file !== null) void look(file, !onlyAbsent);
-          }}
-        />
+      <Checkbox
+        checked={onlyAbsent}
+        onChange={(checked) => {
+          setOnlyAbsent(checked);
+          if (file !== null) void look(file, checked);
+        }}
+      >
         Skip keys that already exist
-      </label>
+      </Checkbox>
       {state.type === 'reading' && <p role="status">Preparing the preview…</p>}
       {part > 0 && <progress value={part} aria-label="Import progress" />}
       {state.type === 'failed' && <Failure of={state.error} />}

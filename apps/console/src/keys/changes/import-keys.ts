@@ -1,5 +1,4 @@
 /** Reads the file of an export, and writes its keys: first as a trial, which changes nothing. */
-import type { KeyValue, TxnRequest, TxnResponse } from '@conclave/wire';
 import { type Client, KvService } from '@conclave/sdk';
 import {
   type ImportRules,
@@ -42,7 +41,11 @@ export async function importKeys(
 ): Promise<Imported> {
   const examples: Uint8Array[] = [];
   const pace = { txnOps: TXN_OPS, width: isSorted ? TOGETHER : 1 };
-  const importer = new Importer(new ClientStore(client), rules, pace, (key) => {
+  const store: ImportStore = {
+    commit: (request) => client.request(KvService.txn, request),
+    keyNow: async (key) => (await client.request(KvService.range, { key })).kvs[0] ?? null,
+  };
+  const importer = new Importer(store, rules, pace, (key) => {
     if (examples.length < EXAMPLES_MAX) examples.push(key);
   });
   for await (const entry of readImportFile(file.name, piecesOf(file))) {
@@ -52,22 +55,6 @@ export async function importKeys(
   }
   await importer.flush();
   return { ...importer.counts, examples };
-}
-
-class ClientStore implements ImportStore {
-  readonly #client: Client;
-
-  constructor(client: Client) {
-    this.#client = client;
-  }
-
-  commit(request: TxnRequest): Promise<TxnResponse> {
-    return this.#client.request(KvService.txn, request);
-  }
-
-  async keyNow(key: Uint8Array): Promise<KeyValue | null> {
-    return (await this.#client.request(KvService.range, { key })).kvs[0] ?? null;
-  }
 }
 
 async function* piecesOf(file: Blob): AsyncGenerator<Uint8Array, void> {

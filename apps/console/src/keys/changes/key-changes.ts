@@ -1,6 +1,16 @@
 /** What can be done with one key. Each only if the key is still as it was when somebody looked at it. */
 import { equalBytes, shownBytes } from '@conclave/base';
-import { type Client, ClientError, type Entry, del, get, list, put, when } from '@conclave/sdk';
+import {
+  type Client,
+  ClientError,
+  type Entry,
+  type Operation,
+  del,
+  get,
+  list,
+  put,
+  when,
+} from '@conclave/sdk';
 
 export type Saved =
   | { readonly isSaved: true; readonly revision: number }
@@ -30,55 +40,53 @@ export async function saveKey(client: Client, write: Write): Promise<Saved> {
   return isSame ? { isSaved: true, revision: theirs.revision } : { isSaved: false, theirs };
 }
 
-export async function deleteKey(client: Client, entry: Entry): Promise<number> {
-  const { keyBytes: key } = entry;
-  const done = await client.kv.txn({ if: [unchanged(entry)], do: [del(key)] });
-  if (!done.succeeded) throw changedMeanwhile(key);
-  return done.revision;
+export function deleteKey(client: Client, entry: Entry): Promise<number> {
+  return ifUnchanged(client, entry, del(entry.keyBytes));
 }
 
 /** `lease` 0n: it stays until it is deleted. */
-export async function changeLease(client: Client, entry: Entry, lease: bigint): Promise<number> {
-  const { keyBytes: key, value } = entry;
-  const done = await client.kv.txn({ if: [unchanged(entry)], do: [put(key, value, { lease })] });
-  if (!done.succeeded) throw changedMeanwhile(key);
-  return done.revision;
+export function changeLease(client: Client, entry: Entry, lease: bigint): Promise<number> {
+  return ifUnchanged(client, entry, put(entry.keyBytes, entry.value, { lease }));
 }
 
-export async function copyKey(
+export function copyKey(
   client: Client,
   entry: Entry,
   { to, keepsLease }: { readonly to: Uint8Array; readonly keepsLease: boolean },
 ): Promise<number> {
-  const done = await client.kv.txn({
-    if: [unchanged(entry), when(to).isMissing()],
-    do: [put(to, entry.value, { lease: keepsLease ? entry.lease : 0n })],
-    else: [list(to, { keysOnly: true })],
-  });
-  if (!done.succeeded) throw refusal(entry.keyBytes, to, done.results[0].entries.length > 0);
-  return done.revision;
+  const lease = keepsLease ? entry.lease : 0n;
+  return ifUnchangedAndFree(client, entry, to, [put(to, entry.value, { lease })]);
 }
 
 /** With its lease; its history stays where it was. */
-export async function moveKey(client: Client, entry: Entry, to: Uint8Array): Promise<number> {
+export function moveKey(client: Client, entry: Entry, to: Uint8Array): Promise<number> {
   const { keyBytes: key, value, lease } = entry;
-  const done = await client.kv.txn({
-    if: [unchanged(entry), when(to).isMissing()],
-    do: [put(to, value, { lease }), del(key)],
-    else: [list(to, { keysOnly: true })],
-  });
-  if (!done.succeeded) throw refusal(key, to, done.results[0].entries.length > 0);
+  return ifUnchangedAndFree(client, entry, to, [put(to, value, { lease }), del(key)]);
+}
+
+async function ifUnchanged(client: Client, entry: Entry, operation: Operation): Promise<number> {
+  const { keyBytes: key, revision } = entry;
+  const done = await client.kv.txn({ if: [when(key).revision.is(revision)], do: [operation] });
+  if (!done.succeeded) throw changedMeanwhile(key);
   return done.revision;
 }
 
-function unchanged({ keyBytes, revision }: Entry): ReturnType<ReturnType<typeof when>['exists']> {
-  return when(keyBytes).revision.is(revision);
-}
-
-function refusal(key: Uint8Array, to: Uint8Array, isTaken: boolean): ClientError {
-  if (!isTaken) return changedMeanwhile(key);
+/** Also requires that the key `to` does not exist. */
+async function ifUnchangedAndFree(
+  client: Client,
+  { keyBytes: key, revision }: Entry,
+  to: Uint8Array,
+  operations: Operation[],
+): Promise<number> {
+  const done = await client.kv.txn({
+    if: [when(key).revision.is(revision), when(to).isMissing()],
+    do: operations,
+    else: [list(to, { keysOnly: true })],
+  });
+  if (done.succeeded) return done.revision;
+  if (done.results[0].entries.length === 0) throw changedMeanwhile(key);
   const text = `Key ${shownBytes(to)} already exists. Choose another name, or delete that key first.`;
-  return new ClientError('failed-precondition', text);
+  throw new ClientError('failed-precondition', text);
 }
 
 function changedMeanwhile(key: Uint8Array): ClientError {

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import { equalBytes, shownBytes } from '@conclave/base';
 import type { Entry } from '@conclave/sdk';
 import { fieldToParam, keyToParam, paramToField, paramToKey } from '../../key-text.js';
+import { Checkbox } from '../../parts/controls.js';
 import { Dialog } from '../../parts/dialog.js';
 import { countText } from '../../parts/units.js';
 import { goWith } from '../../place.js';
@@ -36,10 +37,9 @@ export function CopyKey({ entry, onClose }: KeyDialogProps): VNode {
     >
       <NameField label="Destination key" name={name} onChange={setName} />
       {lease !== 0n && (
-        <label class="check">
-          <input type="checkbox" checked={keepsLease} onChange={() => setKeepsLease(!keepsLease)} />
+        <Checkbox checked={keepsLease} onChange={setKeepsLease}>
           Attach the copy to the same lease
-        </label>
+        </Checkbox>
       )}
     </Dialog>
   );

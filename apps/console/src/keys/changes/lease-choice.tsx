@@ -4,6 +4,7 @@ import { hexId } from '@conclave/base';
 import type { Client } from '@conclave/sdk';
 import { LeaseService } from '@conclave/wire';
 import { useAsked } from '../../asked.js';
+import { Select } from '../../parts/controls.js';
 
 export type LeaseWish =
   | { readonly type: 'none' }
@@ -22,6 +23,8 @@ interface LeaseChoiceProps {
 export function LeaseChoice({ wish, onChange }: LeaseChoiceProps): VNode {
   const { value: leases } = useAsked((client) => client.leases.list(), []);
   const shown = (leases ?? []).slice(0, LEASES_MAX);
+  if (wish.type === 'old' && !shown.includes(wish.id)) shown.unshift(wish.id);
+  const options = shown.map((id) => [String(id), `Lease ${hexId(id)}`] as const);
   const choose = (choice: string): void => {
     if (choice === 'none') onChange({ type: 'none' });
     else if (choice === 'new') onChange({ type: 'new', seconds: SECONDS });
@@ -31,21 +34,11 @@ export function LeaseChoice({ wish, onChange }: LeaseChoiceProps): VNode {
     <div class="row">
       <label class="check">
         Lease
-        <select
+        <Select
           value={wish.type === 'old' ? String(wish.id) : wish.type}
-          onChange={(event) => choose((event.currentTarget as HTMLSelectElement).value)}
-        >
-          <option value="none">None (never expires)</option>
-          <option value="new">New lease</option>
-          {wish.type === 'old' && !shown.includes(wish.id) && (
-            <option value={String(wish.id)}>Lease {hexId(wish.id)}</option>
-          )}
-          {shown.map((id) => (
-            <option key={id} value={String(id)}>
-              Lease {hexId(id)}
-            </option>
-          ))}
-        </select>
+          of={[['none', 'None (never expires)'], ['new', 'New lease'], ...options]}
+          onChange={choose}
+        />
       </label>
       {wish.type === 'new' && (
         <label class="check">
@@ -56,10 +49,9 @@ export function LeaseChoice({ wish, onChange }: LeaseChoiceProps): VNode {
             required
             aria-label="TTL in seconds"
             value={wish.seconds}
-            onInput={(event) => {
-              const { valueAsNumber } = event.currentTarget as HTMLInputElement;
-              onChange({ type: 'new', seconds: valueAsNumber });
-            }}
+            onInput={(event) =>
+              onChange({ type: 'new', seconds: event.currentTarget.valueAsNumber })
+            }
           />
           seconds (TTL)
         </label>

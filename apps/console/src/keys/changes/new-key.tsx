@@ -10,7 +10,7 @@ import { goWith } from '../../place.js';
 import { openClient } from '../../session.js';
 import { say } from '../said.js';
 import { Code } from '../value/code.js';
-import type { FolderDialogProps } from './folder-actions.js';
+import type { FolderDialogProps } from './folder-dialog.js';
 import { saveKey } from './key-changes.js';
 import { NameField } from './key-dialogs.js';
 import { faultOf, languageOf } from '../value/draft.js';
@@ -70,7 +70,7 @@ export function NewKey({ at, onClose }: FolderDialogProps): VNode {
         <input
           type="file"
           onChange={(event) => {
-            setFile((event.currentTarget as HTMLInputElement).files?.[0] ?? null);
+            setFile(event.currentTarget.files?.[0] ?? null);
           }}
         />
       </label>

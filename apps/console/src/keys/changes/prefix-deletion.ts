@@ -19,8 +19,6 @@ export interface Deleted {
   deleted: number;
   /** Written since, and left. */
   left: number;
-  /** Of the last transaction. */
-  revision: number;
 }
 
 /** Ends early, in good order, if `signal` says so. */
@@ -30,7 +28,7 @@ export async function deletePrefix(
   tell: (done: Deleted) => void,
   signal: AbortSignal,
 ): Promise<Deleted> {
-  const done: Deleted = { deleted: 0, left: 0, revision };
+  const done: Deleted = { deleted: 0, left: 0 };
   /** In order. Where a newer key is among them, in halves. */
   const remove = async (entries: readonly Entry[]): Promise<void> => {
     const [first, last] = [entries[0], entries.at(-1)];
@@ -40,10 +38,8 @@ export async function deletePrefix(
       if: [when(place).revision.isBelow(revision + 1)],
       do: [del(place)],
     });
-    if (answer.succeeded) {
-      done.deleted += answer.results[0].deleted;
-      done.revision = answer.revision;
-    } else if (first === last) done.left++;
+    if (answer.succeeded) done.deleted += answer.results[0].deleted;
+    else if (first === last) done.left++;
     else {
       const middle = entries.length >> 1;
       await remove(entries.slice(0, middle));

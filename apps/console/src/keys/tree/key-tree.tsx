@@ -4,7 +4,7 @@ import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { paramToKey } from '../../key-text.js';
 import { Icon } from '../../parts/icons.js';
 import { goWith, place, placeHref } from '../../place.js';
-import { isTyping } from '../../shortcuts.js';
+import { isTyping } from '../../parts/is-typing.js';
 import { KeyList } from './key-list.js';
 import { type Crumb, crumbsOf } from './tree-question.js';
 

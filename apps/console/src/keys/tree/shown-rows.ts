@@ -5,6 +5,7 @@
  * All of it is of one revision. `renewed` makes the same of another one, with the same folders open.
  */
 import { equalBytes, toByteString } from '@conclave/base';
+import { beginsWith } from '@conclave/diff-export';
 import type { TreeRequest, TreeResponse, TreeRow } from '@conclave/wire';
 
 /** Rows in one answer: some screens of them. */
@@ -169,7 +170,7 @@ export class ShownRows {
   /** Opens the folders around a key or folder, and answers where it stands; -1: it is not here. */
   async reveal(key: Uint8Array): Promise<number> {
     let level: Level | null = this.root;
-    while (level !== null && startsWith(key, level.prefix)) {
+    while (level !== null && beginsWith(key, level.prefix)) {
       const name = this.#nameIn(level, key);
       const number = await this.find(level, name);
       const row = level.rows.get(number) ?? null;
@@ -234,10 +235,6 @@ export class ShownRows {
     level.take(answer);
     return answer;
   }
-}
-
-export function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
-  return key.length >= prefix.length && equalBytes(key.subarray(0, prefix.length), prefix);
 }
 
 /** A name for lists: keys are bytes. */

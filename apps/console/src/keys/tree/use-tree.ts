@@ -4,7 +4,7 @@ import { InsightService } from '@conclave/wire';
 import { failureOf } from '../../asked.js';
 import { paramToKey } from '../../key-text.js';
 import { place, revisionOfPlace } from '../../place.js';
-import { session } from '../../session.js';
+import { currentClient } from '../../session.js';
 import { doneCount } from '../said.js';
 import { RecentRevisions } from './recent-revisions.js';
 import { TreeFollower } from './tree-follower.js';
@@ -28,8 +28,7 @@ export function useTree(moved: (rows: number) => void): {
 } {
   const { at = '', find = '', key = '' } = place.value.params;
   const revision = revisionOfPlace();
-  const { value: now } = session;
-  const client = now.type === 'open' ? now.client : null;
+  const client = currentClient();
   const about = JSON.stringify([at, find, revision]);
   const [shown, setShown] = useState<Shown>({ follower: null, about });
   const [, setChanges] = useState(0);

@@ -14,7 +14,6 @@ export interface Certificate {
   /** Milliseconds since 1970. */
   readonly fromMs: number;
   readonly untilMs: number;
-  readonly serial: string;
 }
 
 interface Part {
@@ -50,9 +49,9 @@ function readCertificate(der: Uint8Array): Certificate | null {
   const [whole] = partsOf(der);
   const [signed] = partsOf(whole?.bytes);
   const parts = partsOf(signed?.bytes).filter(({ tag }) => tag !== VERSION);
-  const [serial, , issuer, validity, subject] = parts;
+  const [, , issuer, validity, subject] = parts;
   const [from, until] = partsOf(validity?.bytes).map(timeOf);
-  if (signed?.tag !== SEQUENCE || serial === undefined || subject === undefined) return null;
+  if (signed?.tag !== SEQUENCE || subject === undefined) return null;
   if (from === undefined || until === undefined) return null;
   const extensions = parts.find(({ tag }) => tag === EXTENSIONS);
   return {
@@ -61,7 +60,6 @@ function readCertificate(der: Uint8Array): Certificate | null {
     names: alternativeNames(partsOf(extensions?.bytes)[0]),
     fromMs: from,
     untilMs: until,
-    serial: toHex(serial.bytes),
   };
 }
 

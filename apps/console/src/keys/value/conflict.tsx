@@ -2,13 +2,12 @@
 import type { VNode } from 'preact';
 import type { Entry } from '@conclave/sdk';
 import { joined } from '@conclave/diff-export';
-import { useAsked } from '../../asked.js';
 import { agoText, countText } from '../../parts/units.js';
+import { useAuthor } from '../../parts/use-author.js';
 import { ValueChange } from '../../parts/value-change.js';
 import { say } from '../said.js';
 import { textInForm } from './draft.js';
 import { type OpenDraft, setDraft } from './drafts.js';
-import { authorOf } from './key-facts.js';
 
 interface ConflictProps {
   readonly name: Uint8Array;
@@ -75,7 +74,7 @@ export function Conflict({ name, draft, theirs, mine, onChosen }: ConflictProps)
 
 function Theirs({ entry }: { readonly entry: Entry }): VNode {
   const { keyBytes, revision } = entry;
-  const { value } = useAsked((client) => authorOf(client, keyBytes, revision), [revision]);
+  const value = useAuthor(keyBytes, revision);
   const who = value === null || value.user === '' ? 'Their changes' : `Changes by ${value.user}`;
   const when = value === null || value.timeMs === 0 ? '' : `, ${agoText(value.timeMs)}`;
   return (

@@ -1,14 +1,15 @@
 /** What there is to say of a key beside its value. */
-import type { ComponentChildren, VNode } from 'preact';
+import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { hexId } from '@conclave/base';
-import type { Client, Entry } from '@conclave/sdk';
-import { type Author, LeaseService } from '@conclave/wire';
+import type { Entry } from '@conclave/sdk';
+import { LeaseService } from '@conclave/wire';
 import { useAsked } from '../../asked.js';
 import { keyToParam } from '../../key-text.js';
-import { askAuthors } from '../../parts/ask-authors.js';
+import { Fact } from '../../parts/layout.js';
 import { leftText } from '../../parts/left-text.js';
 import { agoText, bytesText, countOf, countText, timeText } from '../../parts/units.js';
+import { useAuthor } from '../../parts/use-author.js';
 import { placeHref } from '../../place.js';
 
 const LEASE_AGAIN_MS = 10_000;
@@ -40,27 +41,9 @@ export function KeyFacts({ entry }: { readonly entry: Entry }): VNode {
   );
 }
 
-function Fact({
-  name,
-  children,
-}: {
-  readonly name: string;
-  readonly children: ComponentChildren;
-}): VNode {
-  return (
-    <div>
-      <dt>{name}</dt>
-      <dd>{children}</dd>
-    </div>
-  );
-}
-
 /** Nothing where no member remembers. */
 function Changed({ entry: { keyBytes, revision } }: { readonly entry: Entry }): VNode | null {
-  const { value } = useAsked(
-    (client) => authorOf(client, keyBytes, revision),
-    [keyToParam(keyBytes), revision],
-  );
+  const value = useAuthor(keyBytes, revision);
   if (value === null || value.timeMs === 0) return null;
   const { timeMs, user, address } = value;
   return (
@@ -71,16 +54,6 @@ function Changed({ entry: { keyBytes, revision } }: { readonly entry: Entry }): 
       </span>
     </Fact>
   );
-}
-
-/** Null: no member remembers. */
-export async function authorOf(
-  client: Client,
-  key: Uint8Array,
-  revision: number,
-): Promise<Author | null> {
-  const { authors } = await askAuthors(client, { key, revisions: [revision] });
-  return authors.find((author) => author.revision === revision) ?? null;
 }
 
 /** Counts down by itself; a lease that is renewed is asked about again. */

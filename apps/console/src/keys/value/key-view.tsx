@@ -9,7 +9,7 @@ import { Shown } from '../../parts/failure.js';
 import { Notice } from '../../parts/layout.js';
 import { countText } from '../../parts/units.js';
 import { goWith, place, placeHref, revisionOfPlace } from '../../place.js';
-import { session } from '../../session.js';
+import { currentClient } from '../../session.js';
 import { drafts } from './drafts.js';
 import { EditValue } from './edit-value.js';
 import { KeyActions } from './key-actions.js';
@@ -102,8 +102,7 @@ function Missing(): VNode {
 
 /** Looks again as soon as somebody changes the key. */
 function useChanges(key: Uint8Array, isNow: boolean, again: () => void): void {
-  const { value: now } = session;
-  const client = now.type === 'open' ? now.client : null;
+  const client = currentClient();
   useEffect(() => {
     if (client === null || !isNow) return undefined;
     const end = new AbortController();

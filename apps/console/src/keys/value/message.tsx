@@ -2,6 +2,7 @@
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
+import { Select } from '../../parts/controls.js';
 import { Facts } from '../../parts/layout.js';
 import { bytesText } from '../../parts/units.js';
 import { goWith, place } from '../../place.js';
@@ -41,17 +42,11 @@ export function Message({ value }: { readonly value: Uint8Array }): VNode {
         {known !== null && (
           <label class="check">
             Message type
-            <select
+            <Select
               value={name}
-              onChange={(event) => {
-                goWith({ type: (event.currentTarget as HTMLSelectElement).value }, 'replace');
-              }}
-            >
-              <option value="">Unknown</option>
-              {known.names.map((one) => (
-                <option key={one}>{one}</option>
-              ))}
-            </select>
+              of={[['', 'Unknown'], ...known.names.map((one) => [one, one] as const)]}
+              onChange={(type) => goWith({ type }, 'replace')}
+            />
           </label>
         )}
         <BringTypes isFirst={known === null} />
@@ -82,7 +77,7 @@ function BringTypes({ isFirst }: { readonly isFirst: boolean }): VNode {
         <input
           type="file"
           onChange={(event) => {
-            const file = (event.currentTarget as HTMLInputElement).files?.[0];
+            const file = event.currentTarget.files?.[0];
             if (file !== undefined) void bring(file);
           }}
         />

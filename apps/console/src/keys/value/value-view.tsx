@@ -3,6 +3,7 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { decodeUtf8, shownBytes, textOf } from '@conclave/base';
 import { indentedJson } from '@conclave/diff-export';
+import { Select } from '../../parts/controls.js';
 import { bytesBlob, download } from '../../parts/download.js';
 import { bytesText } from '../../parts/units.js';
 import { goWith, place } from '../../place.js';
@@ -27,24 +28,17 @@ export function ValueView({ name, value }: ValueViewProps): VNode {
   const guess = useMemo(() => kindOfValue(value), [value]);
   const chosen = KINDS.find((kind) => kind === place.value.params['as']);
   const kind = chosen ?? guess;
+  const kinds = KINDS.map((one) => [one, KIND_NAMES[one]] as const);
   return (
     <div class="value">
       <div class="value-head">
         <label class="check">
           View as
-          <select
+          <Select
             value={chosen ?? ''}
-            onChange={(event) => {
-              goWith({ as: (event.currentTarget as HTMLSelectElement).value }, 'replace');
-            }}
-          >
-            <option value="">{KIND_NAMES[guess]} (detected)</option>
-            {KINDS.map((one) => (
-              <option key={one} value={one}>
-                {KIND_NAMES[one]}
-              </option>
-            ))}
-          </select>
+            of={[['', `${KIND_NAMES[guess]} (detected)`], ...kinds]}
+            onChange={(as) => goWith({ as }, 'replace')}
+          />
         </label>
         <button
           type="button"

@@ -1,0 +1,14 @@
+/** Shared by the dialogs that act on a key prefix. */
+import { shownBytes } from '@conclave/base';
+import { paramToKey } from '../../key-text.js';
+
+export interface FolderDialogProps {
+  /** The prefix, encoded as a URL parameter. Empty for all keys. */
+  readonly at: string;
+  readonly onClose: () => void;
+}
+
+/** Returns `with prefix app/`, or `in the cluster` for the empty prefix. */
+export function placeWords(at: string): string {
+  return at === '' ? 'in the cluster' : `with prefix ${shownBytes(paramToKey(at))}`;
+}
