@@ -8,116 +8,121 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { type Client, ClientError } from '@conclave/sdk';
 import {
   currentClient,
-  isLoginWanted,
-  isUnanswered,
-  loginAgain,
-  rightsVersion,
+  isLoginRequired,
+  isUnavailableError,
+  requireNewLogin,
+  permissionsVersion,
 } from './session.js';
 
-export interface Asked<T> {
+export interface QueryState<T> {
   readonly value: T | null;
   readonly failure: ClientError | null;
-  readonly isAsking: boolean;
+  readonly isLoading: boolean;
   /** Asks at once. */
-  again(): void;
+  refresh(): void;
 }
 
-interface Answer<T> extends Omit<Asked<T>, 'again'> {
+interface QueryResult<T> extends Omit<QueryState<T>, 'refresh'> {
   /** What it answers: an object of its own for each question. */
-  readonly topic: object;
+  readonly queryId: object;
 }
 
-const NOTHING = { value: null, failure: null, isAsking: true };
+const INITIAL_STATE = { value: null, failure: null, isLoading: true };
 const RETRY_MS = 3_000;
 
 /**
  * `about`: what the question depends on; if it changes, the old answer is dropped. `everyMs` 0: asked once.
  */
-export function useAsked<T>(
-  ask: (client: Client, signal: AbortSignal) => Promise<T>,
-  about: readonly (string | number | bigint | boolean)[],
-  everyMs = 0,
-): Asked<T> {
+export function useQuery<T>(
+  fetcher: (client: Client, signal: AbortSignal) => Promise<T>,
+  dependencies: readonly (string | number | bigint | boolean)[],
+  intervalMs = 0,
+): QueryState<T> {
   const wake = useRef<() => void>(() => undefined);
-  const question = useRef(ask);
-  question.current = ask;
+  const latestFetcher = useRef(fetcher);
+  latestFetcher.current = fetcher;
   const client = currentClient();
-  const topic = useMemo(() => ({}), [client, ...about]);
-  const [last, setAnswer] = useState<Answer<T>>({ ...NOTHING, topic });
+  const queryId = useMemo(() => ({}), [client, ...dependencies]);
+  const [last, setResult] = useState<QueryResult<T>>({ ...INITIAL_STATE, queryId });
   // The page is drawn once before the effect below: not with the answer to another question.
-  const { value, failure, isAsking } = last.topic === topic ? last : NOTHING;
+  const { value, failure, isLoading } = last.queryId === queryId ? last : INITIAL_STATE;
   useEffect(() => {
     if (client === null) return undefined;
     const end = new AbortController();
-    setAnswer({ ...NOTHING, topic });
-    void repeat(end.signal, everyMs, wake, async () => {
-      setAnswer((before) => ({ ...before, isAsking: true }));
-      const next = await answered(() => question.current(client, end.signal));
+    setResult({ ...INITIAL_STATE, queryId });
+    void pollLoop(end.signal, intervalMs, wake, async () => {
+      setResult((before) => ({ ...before, isLoading: true }));
+      const next = await settle(() => latestFetcher.current(client, end.signal));
       if (end.signal.aborted) return false;
       // What somebody may not see any more goes.
       const isDenied = next.failure?.code === 'permission-denied';
-      const kept = (old: T | null): T | null => (isDenied ? null : old);
-      setAnswer((before) => ({ topic, value: kept(before.value), ...next, isAsking: false }));
-      return next.failure !== null && isUnanswered(next.failure);
+      const retained = (old: T | null): T | null => (isDenied ? null : old);
+      setResult((before) => ({
+        queryId,
+        value: retained(before.value),
+        ...next,
+        isLoading: false,
+      }));
+      return next.failure !== null && isUnavailableError(next.failure);
     });
     return () => end.abort();
-  }, [topic, everyMs]);
-  const { value: rights } = rightsVersion;
-  const seenRights = useRef(rights);
+  }, [queryId, intervalMs]);
+  const { value: permissions } = permissionsVersion;
+  const seenPermissions = useRef(permissions);
   useEffect(() => {
-    if (seenRights.current === rights) return;
-    seenRights.current = rights;
+    if (seenPermissions.current === permissions) return;
+    seenPermissions.current = permissions;
     wake.current();
-  }, [rights]);
-  return { value, failure, isAsking, again: () => wake.current() };
+  }, [permissions]);
+  return { value, failure, isLoading, refresh: () => wake.current() };
 }
 
 /** `round` answers whether nobody answered. */
-async function repeat(
+async function pollLoop(
   signal: AbortSignal,
-  everyMs: number,
+  intervalMs: number,
   wake: { current: () => void },
-  round: () => Promise<boolean>,
+  fetchOnce: () => Promise<boolean>,
 ): Promise<void> {
   while (!signal.aborted) {
     // Who wants to know while a question is under way wants to know of what came after it.
-    const wanted = { again: false };
+    const pending = { refresh: false };
     wake.current = () => {
-      wanted.again = true;
+      pending.refresh = true;
     };
-    const isSilent = await round();
+    const isUnavailable = await fetchOnce();
     if (signal.aborted) return;
-    if (wanted.again) continue;
-    const pauseMs = everyMs === 0 && isSilent ? RETRY_MS : everyMs;
+    if (pending.refresh) continue;
+    const pauseMs = intervalMs === 0 && isUnavailable ? RETRY_MS : intervalMs;
     await new Promise<void>((resolve) => {
       const timer =
-        pauseMs === 0 ? undefined : setInterval(() => !document.hidden && go(), pauseMs);
-      const go = (): void => {
+        pauseMs === 0 ? undefined : setInterval(() => !document.hidden && resume(), pauseMs);
+      const resume = (): void => {
         clearInterval(timer);
-        signal.removeEventListener('abort', go);
+        signal.removeEventListener('abort', resume);
         resolve();
       };
-      wake.current = go;
-      signal.addEventListener('abort', go);
+      wake.current = resume;
+      signal.addEventListener('abort', resume);
     });
   }
 }
 
-async function answered<T>(
-  ask: () => Promise<T>,
+async function settle<T>(
+  fetcher: () => Promise<T>,
 ): Promise<{ readonly value: T; readonly failure: null } | { readonly failure: ClientError }> {
   try {
-    return { value: await ask(), failure: null };
+    return { value: await fetcher(), failure: null };
   } catch (error) {
-    return { failure: failureOf(error) };
+    return { failure: toClientError(error) };
   }
 }
 
 /** Also for what a page does by itself, such as a put: a login that no longer holds ends the session. */
-export function failureOf(error: unknown): ClientError {
+export function toClientError(error: unknown): ClientError {
   if (!(error instanceof ClientError)) {
     return new ClientError('internal', error instanceof Error ? error.message : String(error));
   }
-  if (isLoginWanted(error)) loginAgain(error);
+  if (isLoginRequired(error)) requireNewLogin(error);
   return error;
 }

@@ -1,8 +1,8 @@
 /** The console: a page in a browser that shows a cluster and changes it. Begins here. */
 import { render } from 'preact';
 import { App } from './app.js';
-import { entryOf } from './pages.js';
-import { place } from './place.js';
+import { findPage } from './pages.js';
+import { route } from './place.js';
 import { openSession } from './session.js';
 import './style/console.css';
 
@@ -12,7 +12,7 @@ if (root !== null) {
   render(<App />, root);
   void openSession();
   // On its way while we connect. Whoever shows it tells if it cannot be loaded.
-  entryOf(place.value)
+  findPage(route.value)
     ?.load()
     .catch(() => undefined);
 }

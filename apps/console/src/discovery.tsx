@@ -10,17 +10,17 @@ import { timeText } from './parts/units.js';
 import './style/discovery.css';
 
 /** As the service tells it. */
-interface FormingCluster {
+interface BootstrapCluster {
   readonly url: string;
   readonly size: number;
   readonly registered: number;
   readonly isComplete: boolean;
   readonly createdAt: string | null;
   readonly expiresAt: string | null;
-  readonly members: readonly FormingMember[];
+  readonly members: readonly BootstrapMember[];
 }
 
-interface FormingMember {
+interface BootstrapMember {
   readonly id: string;
   /** Null: what it registered is no `name=URL`. */
   readonly name: string | null;
@@ -33,7 +33,7 @@ const [, base = '/', token = ''] = /^(.*?\/)(?:ui\/([^/]+)\/?)?$/.exec(location.
 const api = `${base}v1/clusters`;
 
 function Discovery(): VNode {
-  const [trouble, setTrouble] = useState('');
+  const [errorText, setErrorText] = useState('');
   return (
     <main class="discovery">
       <h1>
@@ -42,29 +42,35 @@ function Discovery(): VNode {
           Conclave discovery
         </a>
       </h1>
-      <div id="trouble">{trouble !== '' && <Notice tone="bad" title={trouble} />}</div>
-      {token === '' ? <NewToken tell={setTrouble} /> : <Forming tell={setTrouble} />}
+      <div id="trouble">{errorText !== '' && <Notice tone="bad" title={errorText} />}</div>
+      {token === '' ? (
+        <NewToken onError={setErrorText} />
+      ) : (
+        <BootstrapProgress onError={setErrorText} />
+      )}
     </main>
   );
 }
 
-interface Told {
+interface ErrorProps {
   /** What is wrong; empty: nothing any more. */
-  readonly tell: (trouble: string) => void;
+  readonly onError: (errorText: string) => void;
 }
 
-function NewToken({ tell }: Told): VNode {
+function NewToken({ onError }: ErrorProps): VNode {
   const [size, setSize] = useState(3);
   const create = async (event: Event): Promise<void> => {
     event.preventDefault();
     try {
-      const answer = await fetch(api, { method: 'POST', body: JSON.stringify({ size }) });
-      const told = (await answer.json()) as { token: string; error?: { message: string } };
-      if (answer.ok) location.assign(`${base}ui/${told.token}`);
+      const response = await fetch(api, { method: 'POST', body: JSON.stringify({ size }) });
+      const body = (await response.json()) as { token: string; error?: { message: string } };
+      if (response.ok) location.assign(`${base}ui/${body.token}`);
       else
-        tell(told.error?.message ?? `The discovery service returned HTTP status ${answer.status}.`);
+        onError(
+          body.error?.message ?? `The discovery service returned HTTP status ${response.status}.`,
+        );
     } catch {
-      tell('The discovery service is unreachable.');
+      onError('The discovery service is unreachable.');
     }
   };
   return (
@@ -93,22 +99,22 @@ function NewToken({ tell }: Told): VNode {
   );
 }
 
-function Forming({ tell }: Told): VNode {
-  const [cluster, setCluster] = useState<FormingCluster | null>(null);
+function BootstrapProgress({ onError }: ErrorProps): VNode {
+  const [cluster, setCluster] = useState<BootstrapCluster | null>(null);
   useEffect(() => {
     const source = new EventSource(`${api}/${encodeURIComponent(token)}/events`);
     source.addEventListener('cluster', ({ data }: MessageEvent<string>) => {
-      tell('');
-      setCluster(JSON.parse(data) as FormingCluster);
+      onError('');
+      setCluster(JSON.parse(data) as BootstrapCluster);
     });
     source.addEventListener('gone', () => {
       source.close();
-      tell('This token was deleted or has expired.');
+      onError('This token was deleted or has expired.');
     });
     source.addEventListener('error', () => {
-      const isOver = source.readyState === EventSource.CLOSED;
-      tell(
-        isOver
+      const isClosed = source.readyState === EventSource.CLOSED;
+      onError(
+        isClosed
           ? 'Token not found. It may have expired.'
           : 'The discovery service is unreachable. Retrying…',
       );
@@ -118,12 +124,12 @@ function Forming({ tell }: Told): VNode {
   return cluster === null ? <p class="loading">Loading…</p> : <Cluster of={cluster} />;
 }
 
-function Cluster({ of }: { readonly of: FormingCluster }): VNode {
+function Cluster({ of }: { readonly of: BootstrapCluster }): VNode {
   const { size, members, isComplete } = of;
-  const here = Math.min(of.registered, size);
+  const registered = Math.min(of.registered, size);
   useEffect(() => {
-    document.title = `${here}/${size} – Conclave discovery`;
-  }, [here, size]);
+    document.title = `${registered}/${size} – Conclave discovery`;
+  }, [registered, size]);
   const open = Array.from({ length: Math.max(0, size - members.length) }, (_, i) => i);
   return (
     <>
@@ -131,9 +137,9 @@ function Cluster({ of }: { readonly of: FormingCluster }): VNode {
         <p id="state" aria-live="polite">
           {isComplete
             ? `Complete: ${size} of ${size} members have registered.`
-            : `${here} of ${size} members have registered.`}
+            : `${registered} of ${size} members have registered.`}
         </p>
-        <progress max={size} value={here} aria-label="Registered members" />
+        <progress max={size} value={registered} aria-label="Registered members" />
         <ol id="members">
           {members.map((member) => (
             <Member key={member.id} of={member} />
@@ -145,13 +151,13 @@ function Cluster({ of }: { readonly of: FormingCluster }): VNode {
           ))}
         </ol>
       </Card>
-      <Next of={of} />
+      <NextSteps of={of} />
     </>
   );
 }
 
 /** Whoever is drawn anew has just come. */
-function Member({ of }: { readonly of: FormingMember }): VNode {
+function Member({ of }: { readonly of: BootstrapMember }): VNode {
   return (
     <li class={of.isFounder ? 'here' : 'late'}>
       <strong>{of.name ?? of.id}</strong>
@@ -162,10 +168,10 @@ function Member({ of }: { readonly of: FormingMember }): VNode {
 }
 
 /** The token of a complete cluster takes nobody in. */
-function Next({
+function NextSteps({
   of: { isComplete, url, createdAt, expiresAt },
 }: {
-  readonly of: FormingCluster;
+  readonly of: BootstrapCluster;
 }): VNode {
   return (
     <Card title={isComplete ? 'Add another member' : 'Start each member'}>

@@ -5,55 +5,55 @@
  */
 import { useEffect } from 'preact/hooks';
 import { AuthService, type Client, ClientError } from '@conclave/sdk';
-import { currentClient, isCutOff, lookWhoAsks } from './session.js';
+import { currentClient, isDisconnected, refreshIdentity } from './session.js';
 
-const EVERY_MS = 2_000;
+const POLL_INTERVAL_MS = 2_000;
 /** Longer than an election. */
-const ANSWER_MS = 3_000;
+const REQUEST_TIMEOUT_MS = 3_000;
 
 export function useHeartbeat(): void {
   const client = currentClient();
   useEffect(() => {
     if (client === null) return undefined;
     const end = new AbortController();
-    void beat(client, end.signal);
+    void runHeartbeat(client, end.signal);
     return () => end.abort();
   }, [client]);
 }
 
-async function beat(client: Client, signal: AbortSignal): Promise<void> {
+async function runHeartbeat(client: Client, signal: AbortSignal): Promise<void> {
   let known = '';
   while (!signal.aborted) {
-    const users = document.hidden ? known : await usersNow(client, signal);
+    const authState = document.hidden ? known : await fetchAuthState(client, signal);
     if (signal.aborted) return;
-    isCutOff.value = users === null;
-    if (users !== null && known !== '' && users !== known) await lookWhoAsks();
-    known = users ?? known;
+    isDisconnected.value = authState === null;
+    if (authState !== null && known !== '' && authState !== known) await refreshIdentity();
+    known = authState ?? known;
     await pause(signal);
   }
 }
 
 /** Another text after each change of users and roles; null: no answer. */
-async function usersNow(client: Client, signal: AbortSignal): Promise<string | null> {
+async function fetchAuthState(client: Client, signal: AbortSignal): Promise<string | null> {
   try {
-    const options = { signal, timeoutMs: ANSWER_MS };
+    const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
     const { enabled, authRevision } = await client.request(AuthService.authStatus, {}, options);
     return `${enabled} ${authRevision}`;
   } catch (error) {
     // Whatever else it says: it answers.
-    const isSilent = error instanceof ClientError && /unavailable|timeout/.test(error.code);
-    return isSilent ? null : '';
+    const isUnavailable = error instanceof ClientError && /unavailable|timeout/.test(error.code);
+    return isUnavailable ? null : '';
   }
 }
 
 function pause(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
-    const go = (): void => {
+    const resume = (): void => {
       clearTimeout(timer);
-      signal.removeEventListener('abort', go);
+      signal.removeEventListener('abort', resume);
       resolve();
     };
-    const timer = setTimeout(go, EVERY_MS);
-    signal.addEventListener('abort', go);
+    const timer = setTimeout(resume, POLL_INTERVAL_MS);
+    signal.addEventListener('abort', resume);
   });
 }

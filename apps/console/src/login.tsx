@@ -1,13 +1,13 @@
 /** Who asks? With the users of the cluster; a certificate in the browser needs no login. */
 import type { VNode } from 'preact';
-import { textIn } from './parts/text-in.js';
+import { formText } from './parts/text-in.js';
 import { openSession } from './session.js';
 
 export function Login({ reason }: { readonly reason: string }): VNode {
   const submit = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = event.currentTarget as HTMLFormElement;
-    void openSession({ name: textIn(form, 'name'), password: textIn(form, 'password') });
+    void openSession({ name: formText(form, 'name'), password: formText(form, 'password') });
   };
   return (
     <main class="alone">

@@ -1,7 +1,7 @@
 /** The pages there are. Each is loaded when somebody goes there first. */
 import type { ComponentType } from 'preact';
 import type { IconName } from './parts/icons.js';
-import type { Place } from './place.js';
+import type { Route } from './place.js';
 
 export interface PageEntry {
   readonly name: string;
@@ -75,7 +75,7 @@ export const PAGES: readonly PageEntry[] = [
 ];
 
 /** What one sees there; undefined: there is no such page. */
-export function entryOf({ page, params }: Place): PageEntry | undefined {
+export function findPage({ page, params }: Route): PageEntry | undefined {
   const entries = PAGES.filter(({ name }) => name === page);
   return entries.find(({ view }) => view === params['view']) ?? entries[0];
 }

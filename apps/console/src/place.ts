@@ -7,23 +7,23 @@ import { keyToParam } from './key-text.js';
 
 export type Params = Readonly<Record<string, string>>;
 
-export interface Place {
+export interface Route {
   readonly page: string;
   readonly params: Params;
 }
 
-const START = 'overview';
+const DEFAULT_PAGE = 'overview';
 
-export function readPlace(hash: string): Place {
+export function parseRoute(hash: string): Route {
   const [path = '', query = ''] = hash.replace(/^#?\/?/, '').split('?', 2);
   return {
-    page: path === '' ? START : path,
+    page: path === '' ? DEFAULT_PAGE : path,
     params: Object.fromEntries(new URLSearchParams(query)),
   };
 }
 
 /** For links. Empty parameters are left out. */
-export function placeHref(page: string, params: Params = {}): string {
+export function routeHref(page: string, params: Params = {}): string {
   const query = Object.entries(params)
     .filter(([, value]) => value !== '')
     .map(([name, value]) => `${name}=${encodeURIComponent(value).replaceAll('%2F', '/')}`)
@@ -31,21 +31,21 @@ export function placeHref(page: string, params: Params = {}): string {
   return `#/${page}${query === '' ? '' : `?${query}`}`;
 }
 
-const here = signal(readPlace(location.hash));
-export const place: ReadonlySignal<Place> = here;
+const currentRoute = signal(parseRoute(location.hash));
+export const route: ReadonlySignal<Route> = currentRoute;
 
 addEventListener('hashchange', () => {
-  here.value = readPlace(location.hash);
+  currentRoute.value = parseRoute(location.hash);
 });
 
 /** At which keys are shown, by `rev`; 0: now. */
-export function revisionOfPlace(): number {
-  const revision = Number(here.value.params['rev'] ?? 0);
+export function routeRevision(): number {
+  const revision = Number(currentRoute.value.params['rev'] ?? 0);
   return Number.isSafeInteger(revision) && revision > 0 ? revision : 0;
 }
 
 /** Of the folder that a key is in, both as they stand in the address. */
-export function folderOf(key: string): string {
+export function parentFolder(key: string): string {
   return key.slice(0, key.lastIndexOf('/') + 1);
 }
 
@@ -53,22 +53,26 @@ export function folderOf(key: string): string {
 export function keyHref(name: Uint8Array, revision = 0): string {
   const key = keyToParam(name);
   const rev = revision === 0 ? '' : String(revision);
-  return placeHref('keys', { at: folderOf(key), key, rev });
+  return routeHref('keys', { at: parentFolder(key), key, rev });
 }
 
 /** `replace`: the way back leads past the place that is left, as while one is typing. */
-export function go(page: string, params: Params = {}, how: 'push' | 'replace' = 'push'): void {
-  const href = placeHref(page, params);
-  if (how === 'push') {
+export function navigate(
+  page: string,
+  params: Params = {},
+  mode: 'push' | 'replace' = 'push',
+): void {
+  const href = routeHref(page, params);
+  if (mode === 'push') {
     location.hash = href;
     return;
   }
   history.replaceState(null, '', href);
-  here.value = readPlace(href);
+  currentRoute.value = parseRoute(href);
 }
 
 /** The same page with some parameters changed; an empty one goes. */
-export function goWith(changes: Params, how: 'push' | 'replace' = 'push'): void {
-  const { page, params } = here.value;
-  go(page, { ...params, ...changes }, how);
+export function updateParams(changes: Params, mode: 'push' | 'replace' = 'push'): void {
+  const { page, params } = currentRoute.value;
+  navigate(page, { ...params, ...changes }, mode);
 }

@@ -17,14 +17,14 @@ export type Session =
   | { readonly type: 'unreachable'; readonly reason: string }
   | OpenSession;
 
-interface OpenSession extends Who {
+interface OpenSession extends Identity {
   readonly type: 'open';
   readonly client: Client;
   /** By a password, not by a certificate. */
   readonly hasLoggedIn: boolean;
 }
 
-interface Who {
+interface Identity {
   /** Empty: the cluster asks nobody for a name. */
   readonly user: string;
   /** May do everything: has role root, or nobody is asked for a name. */
@@ -33,9 +33,9 @@ interface Who {
   readonly certificateUser: string;
 }
 
-const AGAIN_MS = 2_000;
+const RECONNECT_MS = 2_000;
 /** What the cluster says, as a person would. */
-const REASONS: Readonly<Record<string, string>> = {
+const LOGIN_ERRORS: Readonly<Record<string, string>> = {
   'authentication failed, invalid user ID or password': 'Invalid username or password.',
   'auth: authentication failed, password was given for no password user':
     'This user has no password and must authenticate with a client certificate.',
@@ -48,7 +48,7 @@ const state = signal<Session>({ type: 'connecting' });
 export const session: ReadonlySignal<Session> = state;
 
 /** The cluster does not answer at the moment. */
-export const isCutOff = signal(false);
+export const isDisconnected = signal(false);
 
 /** Below the path of the page, so that a proxy may serve both somewhere else. */
 function socketUrl(): string {
@@ -56,60 +56,65 @@ function socketUrl(): string {
 }
 
 /** Grows when users or roles have changed: what was allowed may be refused now, and the other way round. */
-export const rightsVersion = signal(0);
+export const permissionsVersion = signal(0);
 
 /**
  * Without a user: as nobody, or as whom a certificate names. `meanwhile`: what is told until it is open.
  */
 export async function openSession(
   user: User | null = null,
-  meanwhile: Session = { type: 'connecting' },
+  pendingState: Session = { type: 'connecting' },
 ): Promise<void> {
   currentClient()?.close();
-  state.value = meanwhile;
+  state.value = pendingState;
   const client = new Client({ endpoints: [socketUrl()], user });
   try {
-    const who = await whoAsks(client);
+    const identity = await fetchIdentity(client);
     // Somebody else may have begun another one meanwhile.
-    if (state.value !== meanwhile) return client.close();
-    state.value = { type: 'open', client, hasLoggedIn: user !== null && who.user !== '', ...who };
-    isCutOff.value = false;
+    if (state.value !== pendingState) return client.close();
+    state.value = {
+      type: 'open',
+      client,
+      hasLoggedIn: user !== null && identity.user !== '',
+      ...identity,
+    };
+    isDisconnected.value = false;
   } catch (error) {
     client.close();
     if (!(error instanceof ClientError)) throw error;
-    if (state.value !== meanwhile) return;
-    if (isUnanswered(error)) return comeBack(user, reasonOf(error));
+    if (state.value !== pendingState) return;
+    if (isUnavailableError(error)) return scheduleReconnect(user, errorMessage(error));
     const isFirst = user === null && error.message === EtcdError.USER_EMPTY;
     state.value = { type: 'login', reason: isFirst ? '' : loginReason(error) };
   }
 }
 
 /** Who is logged in stays so for as long as the page is open. */
-function comeBack(user: User | null, reason: string): void {
+function scheduleReconnect(user: User | null, reason: string): void {
   const unreachable: Session = { type: 'unreachable', reason };
   state.value = unreachable;
   setTimeout(
     () => state.value === unreachable && void openSession(user, { ...unreachable }),
-    AGAIN_MS,
+    RECONNECT_MS,
   );
 }
 
 /** Users or roles have changed: who asks may be another by now, or may do less. */
-export async function lookWhoAsks(): Promise<void> {
+export async function refreshIdentity(): Promise<void> {
   const { value: before } = state;
   if (before.type !== 'open') return;
-  rightsVersion.value++;
+  permissionsVersion.value++;
   try {
-    const who = await whoAsks(before.client);
-    if (state.value === before) state.value = { ...before, ...who };
+    const identity = await fetchIdentity(before.client);
+    if (state.value === before) state.value = { ...before, ...identity };
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    if (state.value === before && !isUnanswered(error)) loginAgain(error);
+    if (state.value === before && !isUnavailableError(error)) requireNewLogin(error);
   }
 }
 
 /** For what is done on a click: whoever asks is logged in, or it is refused. */
-export function openClient(): Client {
+export function requireClient(): Client {
   const { value } = state;
   if (value.type === 'open') return value.client;
   throw new ClientError('closed', 'Your session has ended. Log in again.');
@@ -122,7 +127,7 @@ export function endSession(reason = ''): void {
 }
 
 /** Nobody answered: it may work again by itself. */
-export function isUnanswered({ code }: ClientError): boolean {
+export function isUnavailableError({ code }: ClientError): boolean {
   return code === 'unavailable' || code === 'timeout';
 }
 
@@ -136,12 +141,12 @@ export function currentUser(): string {
   return state.value.type === 'open' ? state.value.user : '';
 }
 
-export function isLoginWanted({ code, message }: ClientError): boolean {
+export function isLoginRequired({ code, message }: ClientError): boolean {
   return code === 'unauthenticated' || message === EtcdError.USER_EMPTY;
 }
 
 /** The cluster no longer takes what it was shown: a password was changed, a user deleted. */
-export function loginAgain(error: ClientError): void {
+export function requireNewLogin(error: ClientError): void {
   const { value } = state;
   // Several requests may hear of it; the first one has said it.
   if (value.type !== 'open') return;
@@ -150,18 +155,18 @@ export function loginAgain(error: ClientError): void {
 }
 
 function loginReason(error: ClientError): string {
-  const reason = reasonOf(error);
+  const reason = errorMessage(error);
   return reason === 'user name is empty'
     ? 'Authentication was enabled. Log in to continue.'
-    : (REASONS[reason] ?? reason);
+    : (LOGIN_ERRORS[reason] ?? reason);
 }
 
-async function whoAsks(client: Client): Promise<Who> {
+async function fetchIdentity(client: Client): Promise<Identity> {
   try {
     // All metrics are some 240 kB, and this answer comes before everything else.
-    const about = { metrics: ['process_start_time_seconds'] };
-    const told = await client.request(InsightService.report, about);
-    const { caller, callerIsAdmin, certificateUser } = told;
+    const request = { metrics: ['process_start_time_seconds'] };
+    const report = await client.request(InsightService.report, request);
+    const { caller, callerIsAdmin, certificateUser } = report;
     return { user: caller, isAdmin: callerIsAdmin, certificateUser };
   } catch (error) {
     // A member of an older release behind a newer gateway: the pages say what it cannot tell.
@@ -173,7 +178,7 @@ async function whoAsks(client: Client): Promise<Who> {
 }
 
 /** As etcd says it, without its prefix. */
-export function reasonOf(error: unknown): string {
+export function errorMessage(error: unknown): string {
   const text = error instanceof Error ? error.message : String(error);
   return text.replace(/^(etcdserver|conclave): /, '');
 }

@@ -2,11 +2,11 @@
 import type { ComponentType, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { useHeartbeat } from './heartbeat.js';
-import { PAGES, type PageEntry, entryOf } from './pages.js';
+import { PAGES, type PageEntry, findPage } from './pages.js';
 import { Icon } from './parts/icons.js';
 import { Notice } from './parts/layout.js';
-import { type Params, place, placeHref } from './place.js';
-import { endSession, isCutOff, session } from './session.js';
+import { type Params, route, routeHref } from './place.js';
+import { endSession, isDisconnected, session } from './session.js';
 import { ShortcutList, useShortcuts } from './shortcuts.js';
 import { nextTheme, theme } from './theme.js';
 
@@ -14,15 +14,15 @@ const THEME_NAMES = { auto: 'system', light: 'light', dark: 'dark' } as const;
 
 export function Shell(): VNode {
   const help = useShortcuts();
-  const { params } = place.value;
-  const entry = entryOf(place.value);
+  const { params } = route.value;
+  const entry = findPage(route.value);
   useEffect(() => {
     document.title = entry === undefined ? 'Conclave' : `${entry.title} – Conclave`;
   }, [entry]);
   useHeartbeat();
   const pages = useRef<HTMLUListElement>(null);
   useEffect(() => {
-    const show = (): void => showCurrent(pages.current);
+    const show = (): void => scrollToCurrent(pages.current);
     show();
     addEventListener('resize', show);
     return () => removeEventListener('resize', show);
@@ -33,7 +33,7 @@ export function Shell(): VNode {
         Skip to content
       </a>
       <nav aria-label="Main navigation">
-        <a class="brand" href={placeHref('overview')}>
+        <a class="brand" href={routeHref('overview')}>
           <img src="./icon.svg" alt="" width="22" height="22" />
           Conclave
         </a>
@@ -41,7 +41,7 @@ export function Shell(): VNode {
           {PAGES.map((page) => (
             <li key={page.title}>
               <a
-                href={placeHref(page.name, kept(page, params))}
+                href={routeHref(page.name, linkParams(page, params))}
                 aria-current={page === entry ? 'page' : undefined}
               >
                 <Icon name={page.icon} />
@@ -50,15 +50,15 @@ export function Shell(): VNode {
             </li>
           ))}
         </ul>
-        <Who onHelp={help.open} />
+        <UserMenu onHelp={help.open} />
       </nav>
       <main id="content" tabIndex={-1}>
-        {isCutOff.value && (
+        {isDisconnected.value && (
           <Notice tone="warn" title="The cluster is not responding">
             The data shown may be out of date. Retrying automatically.
           </Notice>
         )}
-        {entry === undefined ? <Unknown /> : <Loaded key={entry.name} entry={entry} />}
+        {entry === undefined ? <NotFound /> : <LazyPage key={entry.name} entry={entry} />}
       </main>
       {help.isOpen && <ShortcutList onClose={help.close} />}
     </div>
@@ -66,12 +66,12 @@ export function Shell(): VNode {
 }
 
 /** A revision that was chosen holds for the pages that show keys. */
-function kept({ name, view = '' }: PageEntry, { rev = '' }: Params): Params {
+function linkParams({ name, view = '' }: PageEntry, { rev = '' }: Params): Params {
   return { view, rev: name === 'keys' || name === 'history' ? rev : '' };
 }
 
 /** On a phone the pages are a bar that scrolls sideways. */
-function showCurrent(pages: HTMLElement | null): void {
+function scrollToCurrent(pages: HTMLElement | null): void {
   const current = pages?.querySelector<HTMLElement>('[aria-current]');
   if (pages === null || current == null) return;
   const middle = current.offsetLeft - pages.offsetLeft + current.offsetWidth / 2;
@@ -84,7 +84,7 @@ function focusContent(event: MouseEvent): void {
   document.getElementById('content')?.focus();
 }
 
-function Who({ onHelp }: { readonly onHelp: () => void }): VNode {
+function UserMenu({ onHelp }: { readonly onHelp: () => void }): VNode {
   const { value: now } = session;
   const user = now.type === 'open' ? now.user : '';
   const themeName = `Theme: ${THEME_NAMES[theme.value]}`;
@@ -111,7 +111,7 @@ function Who({ onHelp }: { readonly onHelp: () => void }): VNode {
   );
 }
 
-function Loaded({ entry }: { readonly entry: PageEntry }): VNode {
+function LazyPage({ entry }: { readonly entry: PageEntry }): VNode {
   const [page, setPage] = useState<{ readonly Component: ComponentType } | null>(null);
   const [isMissing, setMissing] = useState(false);
   useEffect(() => {
@@ -134,10 +134,10 @@ function Loaded({ entry }: { readonly entry: PageEntry }): VNode {
   return page === null ? <p class="loading">Loading…</p> : <page.Component />;
 }
 
-function Unknown(): VNode {
+function NotFound(): VNode {
   return (
     <Notice tone="quiet" title="Page not found">
-      <a href={placeHref('overview')}>Go to Overview</a>
+      <a href={routeHref('overview')}>Go to Overview</a>
     </Notice>
   );
 }

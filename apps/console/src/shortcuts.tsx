@@ -5,11 +5,11 @@ import { PAGES } from './pages.js';
 import { Dialog } from './parts/dialog.js';
 import { isTyping } from './parts/is-typing.js';
 import { Fact } from './parts/layout.js';
-import { go } from './place.js';
+import { navigate } from './place.js';
 
 /** Until the second key. */
-const WAIT_MS = 1_500;
-const MORE: readonly (readonly [keys: string, what: string])[] = [
+const SEQUENCE_TIMEOUT_MS = 1_500;
+const OTHER_SHORTCUTS: readonly (readonly [keys: string, what: string])[] = [
   ['/', 'Search keys'],
   ['?', 'Show keyboard shortcuts'],
   ['Esc', 'Close the dialog'],
@@ -27,25 +27,28 @@ export function useShortcuts(): Shortcuts {
   const [isOpen, setOpen] = useState(false);
   // Before anything is seen: who is quick with the keys finds them working.
   useLayoutEffect(() => {
-    let goneMs = Number.NEGATIVE_INFINITY;
-    const pressed = (event: KeyboardEvent): void => {
+    let prefixPressedMs = Number.NEGATIVE_INFINITY;
+    const onKeyDown = (event: KeyboardEvent): void => {
       if (event.ctrlKey || event.metaKey || event.altKey || isTyping(event)) return;
       if (document.querySelector('dialog[open]') !== null) return;
       const page = PAGES.find(({ key }) => key === event.key);
-      if (event.key === 'g') goneMs = event.timeStamp;
+      if (event.key === 'g') prefixPressedMs = event.timeStamp;
       else if (event.key === '?') setOpen(true);
-      else if (page !== undefined && event.timeStamp - goneMs < WAIT_MS)
-        go(page.name, { view: page.view ?? '' });
-      if (event.key !== 'g') goneMs = Number.NEGATIVE_INFINITY;
+      else if (page !== undefined && event.timeStamp - prefixPressedMs < SEQUENCE_TIMEOUT_MS)
+        navigate(page.name, { view: page.view ?? '' });
+      if (event.key !== 'g') prefixPressedMs = Number.NEGATIVE_INFINITY;
     };
-    addEventListener('keydown', pressed);
-    return () => removeEventListener('keydown', pressed);
+    addEventListener('keydown', onKeyDown);
+    return () => removeEventListener('keydown', onKeyDown);
   }, []);
   return { isOpen, open: () => setOpen(true), close: () => setOpen(false) };
 }
 
 export function ShortcutList({ onClose }: { readonly onClose: () => void }): VNode {
-  const rows = [...PAGES.map(({ key, title }) => [`g ${key}`, `Go to ${title}`] as const), ...MORE];
+  const rows = [
+    ...PAGES.map(({ key, title }) => [`g ${key}`, `Go to ${title}`] as const),
+    ...OTHER_SHORTCUTS,
+  ];
   return (
     <Dialog title="Keyboard shortcuts" onClose={onClose}>
       <dl class="facts">

@@ -1,51 +1,51 @@
 /** Who may do what: users, roles, and whether the cluster asks for them at all. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { useAsked } from '../asked.js';
-import { Shown } from '../parts/failure.js';
+import { useQuery } from '../asked.js';
+import { QueryView } from '../parts/failure.js';
 import { Card, Notice, Page } from '../parts/layout.js';
 import { currentUser } from '../session.js';
-import { askAccess } from './ask-access.js';
-import { IsOn, Standing } from './authentication.js';
-import { type Desk, DeskContext } from './parts.js';
+import { fetchAccessState } from './ask-access.js';
+import { AuthEnabledBadge, AuthNotice } from './authentication.js';
+import { type AccessPageContext, AccessContext } from './parts.js';
 import type { AccessState } from './rights.js';
 import { Roles } from './roles.js';
-import { TryOut } from './try-out.js';
-import { RoleWords, Users } from './users.js';
+import { PermissionChecker } from './try-out.js';
+import { RolePermissions, Users } from './users.js';
 
 export function AccessPage(): VNode {
   const me = currentUser();
-  const asked = useAsked((client) => askAccess(client, me), [me]);
-  const [draw, setDraw] = useState<(() => VNode) | null>(null);
-  const { value: state, again } = asked;
-  const desk: Desk | null = state && {
-    ...{ state, me, again },
-    open: (next) => setDraw(() => next),
-    close: () => setDraw(null),
+  const query = useQuery((client) => fetchAccessState(client, me), [me]);
+  const [dialog, setDialog] = useState<(() => VNode) | null>(null);
+  const { value: state, refresh } = query;
+  const access: AccessPageContext | null = state && {
+    ...{ state, me, refresh },
+    open: (next) => setDialog(() => next),
+    close: () => setDialog(null),
   };
   return (
-    <DeskContext.Provider value={desk}>
+    <AccessContext.Provider value={access}>
       <Page
         title="Access"
-        about="Manage users, roles and key permissions."
-        actions={desk && <IsOn />}
+        description="Manage users, roles and key permissions."
+        actions={access && <AuthEnabledBadge />}
       >
-        <Shown of={asked}>
-          {(told) => (
+        <QueryView query={query}>
+          {(loaded) => (
             <>
-              <Standing />
-              <TryOut />
-              {told.isWhole ? <Everybody of={told} /> : <Own of={told} />}
-              {draw?.()}
+              <AuthNotice />
+              <PermissionChecker />
+              {loaded.isComplete ? <AllUsersAndRoles of={loaded} /> : <OwnRoles of={loaded} />}
+              {dialog?.()}
             </>
           )}
-        </Shown>
+        </QueryView>
       </Page>
-    </DeskContext.Provider>
+    </AccessContext.Provider>
   );
 }
 
-function Everybody({ of: { unread } }: { readonly of: AccessState }): VNode {
+function AllUsersAndRoles({ of: { unread } }: { readonly of: AccessState }): VNode {
   return (
     <>
       {unread > 0 && (
@@ -62,7 +62,7 @@ function Everybody({ of: { unread } }: { readonly of: AccessState }): VNode {
   );
 }
 
-function Own({ of: { users } }: { readonly of: AccessState }): VNode {
+function OwnRoles({ of: { users } }: { readonly of: AccessState }): VNode {
   const roles = users[0]?.roles ?? [];
   return (
     <Card title="Your roles">
@@ -76,7 +76,7 @@ function Own({ of: { users } }: { readonly of: AccessState }): VNode {
         <div class="given" key={role}>
           <div>
             <strong>{role}</strong>
-            <RoleWords role={role} />
+            <RolePermissions role={role} />
           </div>
         </div>
       ))}

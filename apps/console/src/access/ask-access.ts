@@ -5,9 +5,9 @@ import type { AccessState } from './rights.js';
 
 /** Of users, and of roles: one question each. */
 const READ_MAX = 10_000;
-const AT_A_TIME = 500;
+const BATCH_SIZE = 500;
 /** Of what the cluster does not tell: a password is never shown, not even as a hash. */
-const UNTOLD = { password: new Uint8Array(0), noPassword: false };
+const PASSWORD_PLACEHOLDER = { password: new Uint8Array(0), noPassword: false };
 
 const METHODS = {
   enable: AuthService.authEnable,
@@ -24,57 +24,63 @@ const METHODS = {
 } as const;
 
 /** Of everybody, or of `me` alone if that is all that whoever asks may see. */
-export async function askAccess(client: Client, me: string): Promise<AccessState> {
+export async function fetchAccessState(client: Client, me: string): Promise<AccessState> {
   const enabled = await client.auth.isEnabled();
   const names = await client.auth.users().catch((error: unknown) => {
     if (error instanceof ClientError && error.code === 'permission-denied') return null;
     throw error;
   });
-  if (names === null) return { ...(await askOwn(client, me)), enabled };
+  if (names === null) return { ...(await fetchOwnAccess(client, me)), enabled };
   const roleNames = await client.auth.roles();
-  const users = await inTurn(names.slice(0, READ_MAX), (name) => askUser(client, name));
-  const roles = await inTurn(roleNames.slice(0, READ_MAX), (role) => askRole(client, role));
+  const users = await fetchInBatches(names.slice(0, READ_MAX), (name) => fetchUser(client, name));
+  const roles = await fetchInBatches(roleNames.slice(0, READ_MAX), (role) =>
+    fetchRole(client, role),
+  );
   const unread = Math.max(0, names.length - READ_MAX) + Math.max(0, roleNames.length - READ_MAX);
-  return { enabled, isWhole: true, users, roles, unread };
+  return { enabled, isComplete: true, users, roles, unread };
 }
 
 /** Of `me`, whom authentication lets ask for that much. */
-export async function askOwn(client: Client, me: string): Promise<AccessState> {
-  const users = await inTurn([me], (name) => askUser(client, name));
+export async function fetchOwnAccess(client: Client, me: string): Promise<AccessState> {
+  const users = await fetchInBatches([me], (name) => fetchUser(client, name));
   const held = (users[0]?.roles ?? []).filter((role) => role !== 'root');
-  const roles = await inTurn(held, (role) => askRole(client, role));
-  return { enabled: true, isWhole: false, users, roles, unread: 0 };
+  const roles = await fetchInBatches(held, (role) => fetchRole(client, role));
+  return { enabled: true, isComplete: false, users, roles, unread: 0 };
 }
 
-async function askUser(client: Client, name: string): Promise<UserRecord> {
-  return { ...UNTOLD, name, roles: await client.auth.rolesOf(name) };
+async function fetchUser(client: Client, name: string): Promise<UserRecord> {
+  return { ...PASSWORD_PLACEHOLDER, name, roles: await client.auth.rolesOf(name) };
 }
 
-async function askRole(client: Client, name: string): Promise<RoleRecord> {
+async function fetchRole(client: Client, name: string): Promise<RoleRecord> {
   const { perm } = await client.request(AuthService.roleGet, { role: name });
   return { name, permissions: perm };
 }
 
 /** Some at a time; those that have gone since are left out. */
-async function inTurn<T>(
+async function fetchInBatches<T>(
   names: readonly string[],
-  ask: (name: string) => Promise<T>,
+  fetchOne: (name: string) => Promise<T>,
 ): Promise<T[]> {
   const found: T[] = [];
-  for (let at = 0; at < names.length; at += AT_A_TIME) {
-    const answers = names.slice(at, at + AT_A_TIME).map((name) =>
-      ask(name).catch((error: unknown) => {
+  for (let at = 0; at < names.length; at += BATCH_SIZE) {
+    const responses = names.slice(at, at + BATCH_SIZE).map((name) =>
+      fetchOne(name).catch((error: unknown) => {
         if (error instanceof ClientError && error.message.endsWith('name not found')) return null;
         throw error;
       }),
     );
-    for (const answer of await Promise.all(answers)) if (answer !== null) found.push(answer);
+    for (const response of await Promise.all(responses))
+      if (response !== null) found.push(response);
   }
   return found;
 }
 
 /** One after the other; the first that is refused ends it. */
-export async function carryOut(client: Client, changes: readonly AuthChange[]): Promise<void> {
+export async function applyAuthChanges(
+  client: Client,
+  changes: readonly AuthChange[],
+): Promise<void> {
   for (const change of changes) {
     const request = 'request' in change ? change.request : {};
     await client.request<object, unknown>(METHODS[change.type], request);

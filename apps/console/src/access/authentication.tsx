@@ -9,28 +9,28 @@ import { type AuthChange, ROOT } from '@conclave/auth';
 import { AuthUserDeleteRequest } from '@conclave/wire';
 import { Dialog } from '../parts/dialog.js';
 import { Notice, Tag } from '../parts/layout.js';
-import { openClient, openSession, session } from '../session.js';
-import { carryOut } from './ask-access.js';
-import { Choice, Field, addUser, grantRole } from './dialogs.js';
-import { useDesk } from './parts.js';
-import { type AccessState, namesText, userOf } from './rights.js';
+import { requireClient, openSession, session } from '../session.js';
+import { applyAuthChanges } from './ask-access.js';
+import { LabeledSelect, Field, addUser, grantRole } from './dialogs.js';
+import { useAccess } from './parts.js';
+import { type AccessState, namesText, findUser } from './rights.js';
 
 /** Beside the title: nothing is wrong. */
-export function IsOn(): VNode | null {
-  const { state, open } = useDesk();
-  if (!state.enabled || !state.isWhole) return null;
+export function AuthEnabledBadge(): VNode | null {
+  const { state, open } = useAccess();
+  if (!state.enabled || !state.isComplete) return null;
   return (
     <>
       <Tag tone="good">Authentication enabled</Tag>
-      <button onClick={() => open(() => <SwitchOff />)}>Disable authentication</button>
+      <button onClick={() => open(() => <DisableAuthDialog />)}>Disable authentication</button>
     </>
   );
 }
 
 /** What whoever looks has to know first. */
-export function Standing(): VNode | null {
-  const { state, me, open } = useDesk();
-  if (!state.isWhole) {
+export function AuthNotice(): VNode | null {
+  const { state, me, open } = useAccess();
+  if (!state.isComplete) {
     return (
       <Notice tone="quiet" title={`Logged in as ${me}`}>
         This page shows only your own permissions. Managing users and roles requires the root role.
@@ -42,7 +42,9 @@ export function Standing(): VNode | null {
     <Notice
       tone="warn"
       title="Authentication is disabled"
-      action={<button onClick={() => open(() => <SwitchOn />)}>Enable authentication</button>}
+      action={
+        <button onClick={() => open(() => <EnableAuthDialog />)}>Enable authentication</button>
+      }
     >
       Any client that can connect has full access. Permissions are not enforced until you enable
       authentication.
@@ -50,24 +52,26 @@ export function Standing(): VNode | null {
   );
 }
 
-function SwitchOn(): VNode {
-  const { state, close, again } = useDesk();
+function EnableAuthDialog(): VNode {
+  const { state, close, refresh } = useAccess();
   const { value: now } = session;
-  const isKnown = now.type === 'open' && now.certificateUser === ROOT;
-  const [way, setWay] = useState<'password' | 'certificate'>(isKnown ? 'certificate' : 'password');
+  const hasRootCertificate = now.type === 'open' && now.certificateUser === ROOT;
+  const [method, setMethod] = useState<'password' | 'certificate'>(
+    hasRootCertificate ? 'certificate' : 'password',
+  );
   const [password, setPassword] = useState('');
   const [repeated, setRepeated] = useState('');
-  const chosen = way === 'password' ? password : null;
-  const isReady = chosen === null || (chosen !== '' && chosen === repeated);
+  const rootPassword = method === 'password' ? password : null;
+  const isReady = rootPassword === null || (rootPassword !== '' && rootPassword === repeated);
   const run = async (): Promise<void> => {
-    const client = openClient();
+    const client = requireClient();
     try {
-      await carryOut(client, rootChanges(state, chosen));
-      await carryOut(client, [{ type: 'enable' }]);
+      await applyAuthChanges(client, rootChanges(state, rootPassword));
+      await applyAuthChanges(client, [{ type: 'enable' }]);
     } finally {
-      again();
+      refresh();
     }
-    await openSession(chosen === null ? null : { name: ROOT, password: chosen });
+    await openSession(rootPassword === null ? null : { name: ROOT, password: rootPassword });
   };
   return (
     <Dialog
@@ -80,18 +84,18 @@ function SwitchOn(): VNode {
         Authentication requires a <code>root</code> user with the <code>root</code> role. The
         console sets up this user and then logs you in as root.
       </p>
-      {isKnown && (
-        <Choice
+      {hasRootCertificate && (
+        <LabeledSelect
           label="Authentication method"
-          value={way}
-          onChange={setWay}
-          of={[
+          value={method}
+          onChange={setMethod}
+          options={[
             ['certificate', 'This browser’s client certificate'],
             ['password', 'Password'],
           ]}
         />
       )}
-      {way === 'password' && (
+      {method === 'password' && (
         <>
           <Field label="Root password" isSecret value={password} onInput={setPassword} />
           <Field label="Confirm password" isSecret value={repeated} onInput={setRepeated} />
@@ -109,12 +113,14 @@ function SwitchOn(): VNode {
 
 function Consequences({ of: { users } }: { readonly of: AccessState }): VNode {
   const others = users.filter(({ name }) => name !== ROOT);
-  const idle = others.filter(({ roles }) => roles.length === 0).map(({ name }) => name);
+  const withoutRoles = others.filter(({ roles }) => roles.length === 0).map(({ name }) => name);
   return (
     <ul class="losses">
       <li>Clients without credentials will be rejected.</li>
       {others.length === 0 && <li>Only root will have access until you add users.</li>}
-      {idle.length > 0 && <li>Users without a role will have no access: {namesText(idle)}.</li>}
+      {withoutRoles.length > 0 && (
+        <li>Users without a role will have no access: {namesText(withoutRoles)}.</li>
+      )}
     </ul>
   );
 }
@@ -124,7 +130,7 @@ function Consequences({ of: { users } }: { readonly of: AccessState }): VNode {
  * without takes none. So it is added anew; while authentication is off, that takes nothing from anybody.
  */
 function rootChanges(state: AccessState, password: string | null): AuthChange[] {
-  const root = userOf(state, ROOT);
+  const root = findUser(state, ROOT);
   const isNew = root === undefined || password !== null;
   const changes: AuthChange[] = [];
   if (root !== undefined && isNew) {
@@ -138,17 +144,17 @@ function rootChanges(state: AccessState, password: string | null): AuthChange[] 
   return changes;
 }
 
-function SwitchOff(): VNode {
-  const { close } = useDesk();
+function DisableAuthDialog(): VNode {
+  const { close } = useAccess();
   const run = async (): Promise<void> => {
-    await carryOut(openClient(), [{ type: 'disable' }]);
+    await applyAuthChanges(requireClient(), [{ type: 'disable' }]);
     await openSession();
   };
   return (
     <Dialog
       title="Disable authentication?"
       onClose={close}
-      action={{ name: 'Disable', isRisky: true, run }}
+      action={{ name: 'Disable', isDestructive: true, run }}
     >
       <p>
         Any client that can connect will have full access without credentials. Users, roles and

@@ -12,11 +12,11 @@ import {
   PermissionType,
 } from '@conclave/wire';
 import { Select, type SelectProps } from '../parts/controls.js';
-import { goWith } from '../place.js';
+import { updateParams } from '../place.js';
 import { openSession, session } from '../session.js';
-import { ChangeDialog, useDesk } from './parts.js';
-import { typedRange } from './range-words.js';
-import { userOf } from './rights.js';
+import { AuthChangeDialog, useAccess } from './parts.js';
+import { parseRangeInput } from './range-words.js';
+import { findUser } from './rights.js';
 
 interface FieldProps {
   readonly label: string;
@@ -47,7 +47,10 @@ export function Field({ label, value, onInput, isSecret = false }: FieldProps): 
   );
 }
 
-export function Choice<T extends string>({ label, ...props }: Required<SelectProps<T>>): VNode {
+export function LabeledSelect<T extends string>({
+  label,
+  ...props
+}: Required<SelectProps<T>>): VNode {
   return (
     <label>
       {label}
@@ -58,26 +61,26 @@ export function Choice<T extends string>({ label, ...props }: Required<SelectPro
 
 export function AddUser(): VNode {
   const [name, setName] = useState('');
-  const [way, setWay] = useState<'password' | 'certificate'>('password');
+  const [method, setMethod] = useState<'password' | 'certificate'>('password');
   const [password, setPassword] = useState('');
   const [role, setRole] = useState('');
-  const noPassword = way === 'certificate';
+  const noPassword = method === 'certificate';
   const isReady = name !== '' && (noPassword || password !== '');
   const changes = [addUser(name, noPassword ? null : password)];
   if (role !== '') changes.push(grantRole(name, role));
   return (
-    <ChangeDialog
+    <AuthChangeDialog
       title="Add user"
       button="Add"
       changes={isReady ? changes : null}
-      then={() => goWith({ user: name, role: '' })}
+      then={() => updateParams({ user: name, role: '' })}
     >
       <Field label="Username" value={name} onInput={setName} />
-      <Choice
+      <LabeledSelect
         label="Authentication method"
-        value={way}
-        onChange={setWay}
-        of={[
+        value={method}
+        onChange={setMethod}
+        options={[
           ['password', 'Password'],
           ['certificate', 'Client certificate'],
         ]}
@@ -91,20 +94,20 @@ export function AddUser(): VNode {
         <Field label="Password" isSecret value={password} onInput={setPassword} />
       )}
       <RoleChoice value={role} onChange={setRole} held={[]} />
-    </ChangeDialog>
+    </AuthChangeDialog>
   );
 }
 
 export function ChangePassword({ user }: { readonly user: string }): VNode {
-  const { me, state } = useDesk();
+  const { me, state } = useAccess();
   const [password, setPassword] = useState('');
   const request = AuthUserChangePasswordRequest.create({ name: user, password });
   return (
-    <ChangeDialog
+    <AuthChangeDialog
       title={`Change password for ${user}`}
       button="Change"
       changes={password === '' ? null : [{ type: 'user-change-password', request }]}
-      then={() => proven(user, password, state.enabled, user === me)}
+      then={() => verifyPassword(user, password, state.enabled, user === me)}
     >
       <Field label="New password" isSecret value={password} onInput={setPassword} />
       <p class="muted">
@@ -112,15 +115,20 @@ export function ChangePassword({ user }: { readonly user: string }): VNode {
           ? 'This session stays logged in. Your other sessions must log in with the new password.'
           : `All clients of user ${user} must log in again with the new password.`}
       </p>
-    </ChangeDialog>
+    </AuthChangeDialog>
   );
 }
 
 /** Of a user who was added without a password, the cluster takes another one and forgets it. */
-async function proven(name: string, password: string, isOn: boolean, isMe: boolean): Promise<void> {
+async function verifyPassword(
+  name: string,
+  password: string,
+  isAuthEnabled: boolean,
+  isMe: boolean,
+): Promise<void> {
   const { value: now } = session;
   if (isMe && now.type === 'open' && now.hasLoggedIn) return openSession({ name, password });
-  if (!isOn || now.type !== 'open') return;
+  if (!isAuthEnabled || now.type !== 'open') return;
   await now.client.request(AuthService.authenticate, { name, password }).catch((error: unknown) => {
     if (!(error instanceof ClientError) || !error.message.includes('no password user')) throw error;
     const text = `User ${name} was created without a password. To set one, delete the user and add it again.`;
@@ -129,17 +137,17 @@ async function proven(name: string, password: string, isOn: boolean, isMe: boole
 }
 
 export function GrantRole({ user }: { readonly user: string }): VNode {
-  const { state } = useDesk();
+  const { state } = useAccess();
   const [role, setRole] = useState('');
-  const held = userOf(state, user)?.roles ?? [];
+  const held = findUser(state, user)?.roles ?? [];
   return (
-    <ChangeDialog
+    <AuthChangeDialog
       title={`Grant a role to ${user}`}
       button="Grant"
       changes={role === '' ? null : [grantRole(user, role)]}
     >
       <RoleChoice value={role} onChange={setRole} held={held} />
-    </ChangeDialog>
+    </AuthChangeDialog>
   );
 }
 
@@ -160,17 +168,17 @@ type RoleChoiceProps = Pick<SelectProps<string>, 'value' | 'onChange'> & {
 
 /** Offers every role that is not in `held`. */
 function RoleChoice({ held, ...props }: RoleChoiceProps): VNode {
-  const names = new Set(['root', ...useDesk().state.roles.map(({ name }) => name)]);
+  const names = new Set(['root', ...useAccess().state.roles.map(({ name }) => name)]);
   const text = (name: string): string => (name === 'root' ? 'root (full access)' : name);
   const roles = [...names]
     .filter((name) => !held.includes(name))
     .map((name) => [name, text(name)] as const);
-  return <Choice label="Role" {...props} of={[['', 'None'], ...roles]} />;
+  return <LabeledSelect label="Role" {...props} options={[['', 'None'], ...roles]} />;
 }
 
 type RangeKind = 'below' | 'one' | 'between' | 'all';
 
-const FIRST: Readonly<Record<RangeKind, string>> = {
+const KEY_LABELS: Readonly<Record<RangeKind, string>> = {
   below: 'Prefix',
   one: 'Key',
   between: 'Range start (inclusive)',
@@ -178,13 +186,13 @@ const FIRST: Readonly<Record<RangeKind, string>> = {
 };
 
 /** Role null: a new one. */
-export function Allow({ role }: { readonly role: string | null }): VNode {
+export function GrantPermissionDialog({ role }: { readonly role: string | null }): VNode {
   const [name, setName] = useState('');
   const [kind, setKind] = useState<RangeKind>('below');
   const [first, setFirst] = useState('');
   const [last, setLast] = useState('');
   const [access, setAccess] = useState<'0' | '1' | '2'>('2');
-  const range = typedRange(kind, first, last);
+  const range = parseRangeInput(kind, first, last);
   const target = role ?? name;
   const changes: AuthChange[] = [];
   if (role === null)
@@ -196,36 +204,36 @@ export function Allow({ role }: { readonly role: string | null }): VNode {
   }
   const isReady = target !== '' && (range !== null || (role === null && first === ''));
   return (
-    <ChangeDialog
+    <AuthChangeDialog
       title={role === null ? 'Add role' : `Grant a permission to role ${role}`}
       button={role === null ? 'Add' : 'Grant'}
       changes={isReady ? changes : null}
-      then={() => goWith({ role: target, user: '' })}
+      then={() => updateParams({ role: target, user: '' })}
     >
       {role === null && <Field label="Role name" value={name} onInput={setName} />}
-      <Choice
+      <LabeledSelect
         label="Permission"
         value={access}
         onChange={setAccess}
-        of={[
+        options={[
           [`${PermissionType.READWRITE}` as '2', 'Read and write'],
           [`${PermissionType.READ}` as '0', 'Read only'],
           [`${PermissionType.WRITE}` as '1', 'Write only'],
         ]}
       />
-      <Choice
+      <LabeledSelect
         label="Scope"
         value={kind}
         onChange={setKind}
-        of={[
+        options={[
           ['below', 'Key prefix'],
           ['one', 'Single key'],
           ['between', 'Key range'],
           ['all', 'All keys'],
         ]}
       />
-      {kind !== 'all' && <Field label={FIRST[kind]} value={first} onInput={setFirst} />}
+      {kind !== 'all' && <Field label={KEY_LABELS[kind]} value={first} onInput={setFirst} />}
       {kind === 'between' && <Field label="Range end (exclusive)" value={last} onInput={setLast} />}
-    </ChangeDialog>
+    </AuthChangeDialog>
   );
 }

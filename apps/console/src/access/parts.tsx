@@ -4,13 +4,13 @@ import { useContext, useState } from 'preact/hooks';
 import type { AuthChange, AuthErrorCode } from '@conclave/auth';
 import { Dialog } from '../parts/dialog.js';
 import { Notice } from '../parts/layout.js';
-import { openClient } from '../session.js';
-import { carryOut } from './ask-access.js';
-import { type Selection, rangeWords } from './range-words.js';
-import { type AccessState, outcomeOf } from './rights.js';
+import { requireClient } from '../session.js';
+import { applyAuthChanges } from './ask-access.js';
+import { type KeySelection, describeRange } from './range-words.js';
+import { type AccessState, previewChanges } from './rights.js';
 
-export function RangeName({ of }: { readonly of: Selection }): VNode {
-  const words = rangeWords(of);
+export function RangeName({ of }: { readonly of: KeySelection }): VNode {
+  const words = describeRange(of);
   return (
     <span class="range">
       {words.map((part, i) =>
@@ -20,26 +20,26 @@ export function RangeName({ of }: { readonly of: Selection }): VNode {
   );
 }
 
-export interface Desk {
+export interface AccessPageContext {
   readonly state: AccessState;
   /** Who looks; empty: the cluster asks nobody for a name. */
   readonly me: string;
   /** Opens a dialog in the place of the last one. */
-  open(draw: () => VNode): void;
+  open(render: () => VNode): void;
   /** Asks the cluster for users and roles anew. */
-  again(): void;
+  refresh(): void;
   close(): void;
 }
 
-export const DeskContext = createContext<Desk | null>(null);
+export const AccessContext = createContext<AccessPageContext | null>(null);
 
-export function useDesk(): Desk {
-  const desk = useContext(DeskContext);
-  if (desk === null) throw new Error('useDesk must be called within the Access page');
-  return desk;
+export function useAccess(): AccessPageContext {
+  const access = useContext(AccessContext);
+  if (access === null) throw new Error('useDesk must be called within the Access page');
+  return access;
 }
 
-const REFUSALS: Partial<Readonly<Record<AuthErrorCode, string>>> = {
+const REJECTION_MESSAGES: Partial<Readonly<Record<AuthErrorCode, string>>> = {
   'user-exists': 'A user with this name already exists.',
   'role-exists': 'A role with this name already exists.',
   'user-not-found': 'This user no longer exists.',
@@ -51,7 +51,7 @@ const REFUSALS: Partial<Readonly<Record<AuthErrorCode, string>>> = {
 };
 const LOSSES_MAX = 6;
 
-interface ChangeDialogProps {
+interface AuthChangeDialogProps {
   readonly title: string;
   readonly button: string;
   /** Null: something is not filled in yet. */
@@ -62,29 +62,42 @@ interface ChangeDialogProps {
 }
 
 /** Says what a change takes away before it is made, and why the cluster would refuse it. */
-export function ChangeDialog({ title, button, changes, children, then }: ChangeDialogProps): VNode {
-  const { state, again, close } = useDesk();
+export function AuthChangeDialog({
+  title,
+  button,
+  changes,
+  children,
+  then,
+}: AuthChangeDialogProps): VNode {
+  const { state, refresh, close } = useAccess();
   const [isRunning, setRunning] = useState(false);
-  const found = isRunning || changes === null ? null : outcomeOf(state, changes);
-  const { refusal = null, losses = [] } = found ?? {};
+  const found = isRunning || changes === null ? null : previewChanges(state, changes);
+  const { rejection = null, losses = [] } = found ?? {};
   const run = async (): Promise<void> => {
     if (changes === null) return;
-    const client = openClient();
+    const client = requireClient();
     setRunning(true);
     try {
-      await carryOut(client, changes);
+      await applyAuthChanges(client, changes);
       await then?.();
     } finally {
       setRunning(false);
-      again();
+      refresh();
     }
   };
-  const isReady = changes !== null && refusal === null;
-  const isRisky = losses.length > 0;
+  const isReady = changes !== null && rejection === null;
+  const isDestructive = losses.length > 0;
   return (
-    <Dialog title={title} onClose={close} isReady={isReady} action={{ name: button, isRisky, run }}>
+    <Dialog
+      title={title}
+      onClose={close}
+      isReady={isReady}
+      action={{ name: button, isDestructive, run }}
+    >
       {children}
-      {refusal !== null && <Notice tone="warn" title={REFUSALS[refusal] ?? refusal} />}
+      {rejection !== null && (
+        <Notice tone="warn" title={REJECTION_MESSAGES[rejection] ?? rejection} />
+      )}
       {losses.length > 0 && <Losses of={losses} />}
     </Dialog>
   );

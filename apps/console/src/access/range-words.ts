@@ -3,38 +3,38 @@ import { compareBytes, encodeUtf8, equalBytes, shownBytes } from '@conclave/base
 import { prefix } from '@conclave/sdk';
 
 /** As requests and permissions name keys. */
-export interface Selection {
+export interface KeySelection {
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;
 }
 
-export const NOTHING = new Uint8Array(0);
+export const NO_KEY = new Uint8Array(0);
 const ALL = prefix('');
 
-export function oneKey(key: Uint8Array): Selection {
-  return { key, rangeEnd: NOTHING };
+export function keySelection(key: Uint8Array): KeySelection {
+  return { key, rangeEnd: NO_KEY };
 }
 
-export function keysBelow(start: Uint8Array): Selection {
+export function prefixSelection(start: Uint8Array): KeySelection {
   const { key, end } = prefix(start);
   return { key, rangeEnd: end };
 }
 
 /** Whether a key can be in both. */
-export function haveCommon(one: Selection, other: Selection): boolean {
-  return beginsWithin(one, other) && beginsWithin(other, one);
+export function rangesOverlap(one: KeySelection, other: KeySelection): boolean {
+  return startsBeforeEnd(one, other) && startsBeforeEnd(other, one);
 }
 
 /** Or before it. */
-function beginsWithin({ key }: Selection, { key: first, rangeEnd }: Selection): boolean {
+function startsBeforeEnd({ key }: KeySelection, { key: first, rangeEnd }: KeySelection): boolean {
   if (rangeEnd.length === 0) return compareBytes(key, first) <= 0;
   return equalBytes(rangeEnd, ALL.end) || compareBytes(key, rangeEnd) < 0;
 }
 
 /** Parts that are keys, as they are shown, stand in a list of their own, so that they can look different. */
-export type RangeWords = readonly (string | { readonly key: string })[];
+export type RangeDescription = readonly (string | { readonly key: string })[];
 
-export function rangeWords({ key, rangeEnd }: Selection): RangeWords {
+export function describeRange({ key, rangeEnd }: KeySelection): RangeDescription {
   const name = { key: shownBytes(key) };
   if (rangeEnd.length === 0) return [name];
   const isOpen = equalBytes(rangeEnd, ALL.end);
@@ -44,22 +44,22 @@ export function rangeWords({ key, rangeEnd }: Selection): RangeWords {
   return ['keys in range [', name, ', ', { key: shownBytes(rangeEnd) }, ')'];
 }
 
-export function rangeText(range: Selection): string {
-  return rangeWords(range)
+export function rangeText(range: KeySelection): string {
+  return describeRange(range)
     .map((part) => (typeof part === 'string' ? part : part.key))
     .join('');
 }
 
 /** What somebody typed; null: nothing yet, or no range. */
-export function typedRange(
+export function parseRangeInput(
   kind: 'below' | 'one' | 'between' | 'all',
   first: string,
   last: string,
-): Selection | null {
-  if (kind === 'all') return keysBelow(NOTHING);
+): KeySelection | null {
+  if (kind === 'all') return prefixSelection(NO_KEY);
   if (first === '') return null;
   const key = encodeUtf8(first);
-  if (kind === 'below') return keysBelow(key);
-  if (kind === 'one') return oneKey(key);
+  if (kind === 'below') return prefixSelection(key);
+  if (kind === 'one') return keySelection(key);
   return last > first ? { key, rangeEnd: encodeUtf8(last) } : null;
 }

@@ -7,22 +7,28 @@ import {
   AuthUserRevokeRoleRequest,
   PermissionType,
 } from '@conclave/wire';
-import { type Selection, keysBelow, oneKey, rangeText, typedRange } from './range-words.js';
-import { type AccessState, outcomeOf, verdictOf, whyNotWrite } from './rights.js';
+import {
+  type KeySelection,
+  prefixSelection,
+  keySelection,
+  rangeText,
+  parseRangeInput,
+} from './range-words.js';
+import { type AccessState, previewChanges, checkPermission, writeDenialReason } from './rights.js';
 
 const { READ, WRITE, READWRITE } = PermissionType;
 
-const below = (start: string): Selection => keysBelow(encodeUtf8(start));
-const one = (key: string): Selection => oneKey(encodeUtf8(key));
+const below = (start: string): KeySelection => prefixSelection(encodeUtf8(start));
+const one = (key: string): KeySelection => keySelection(encodeUtf8(key));
 const user = (name: string, ...roles: string[]): UserRecord => {
   return { name, roles, password: new Uint8Array(0), noPassword: false };
 };
-const role = (name: string, ...given: (readonly [PermissionType, Selection])[]): RoleRecord => {
+const role = (name: string, ...given: (readonly [PermissionType, KeySelection])[]): RoleRecord => {
   return { name, permissions: given.map(([permType, range]) => ({ permType, ...range })) };
 };
 
 const STATE: AccessState = {
-  ...{ enabled: true, isWhole: true, unread: 0 },
+  ...{ enabled: true, isComplete: true, unread: 0 },
   users: [
     user('ann', 'app'),
     user('bob', 'app', 'web'),
@@ -32,8 +38,8 @@ const STATE: AccessState = {
   ],
   roles: [
     role('app', [READWRITE, below('app/')]),
-    role('halves', [READ, typedRange('between', 'h/a', 'h/m') as Selection]),
-    role('other', [READ, typedRange('between', 'h/m', 'h/z') as Selection]),
+    role('halves', [READ, parseRangeInput('between', 'h/a', 'h/m') as KeySelection]),
+    role('other', [READ, parseRangeInput('between', 'h/m', 'h/z') as KeySelection]),
     role('web', [READ, below('web/')], [WRITE, one('web/port')]),
   ],
 };
@@ -43,11 +49,11 @@ test.each([
   [one('app/x'), 'app/x'],
   [below(''), 'all keys'],
   [{ key: new Uint8Array(0), rangeEnd: new Uint8Array(1) }, 'all keys'],
-  [typedRange('between', 'a', 'c'), 'keys in range [a, c)'],
+  [parseRangeInput('between', 'a', 'c'), 'keys in range [a, c)'],
   [{ key: encodeUtf8('b'), rangeEnd: new Uint8Array(1) }, 'keys from b onward'],
-  [oneKey(Uint8Array.of(0x61, 0xff, 10)), 'a\\xff\\x0a'],
+  [keySelection(Uint8Array.of(0x61, 0xff, 10)), 'a\\xff\\x0a'],
 ])('a range is said as people say it: %#', (range, text) => {
-  expect(rangeText(range as Selection)).toBe(text);
+  expect(rangeText(range as KeySelection)).toBe(text);
 });
 
 test.each([
@@ -60,30 +66,33 @@ test.each([
   [
     'kim',
     'read',
-    typedRange('between', 'h/b', 'h/y'),
+    parseRangeInput('between', 'h/b', 'h/y'),
     true,
     'the combined permissions of roles halves and other cover this range',
   ],
   ['eve', 'read', one('app/x'), false, 'eve has no roles'],
   ['root', 'write', below(''), true, 'the root role has full access'],
   ['joe', 'read', one('a'), false, 'user joe does not exist'],
-] as const)('may %s %s? %#', (name, deed, range, isAllowed, reason) => {
-  expect(verdictOf(STATE, name, deed, range as Selection)).toEqual({ isAllowed, reason });
+] as const)('may %s %s? %#', (name, operation, range, isAllowed, reason) => {
+  expect(checkPermission(STATE, name, operation, range as KeySelection)).toEqual({
+    isAllowed,
+    reason,
+  });
 });
 
 test('what a change takes away is told with whom it hits, and what other roles still allow is not', () => {
   const deleted = AuthRoleDeleteRequest.create({ role: 'app' });
-  expect(outcomeOf(STATE, [{ type: 'role-delete', request: deleted }])).toEqual({
-    refusal: null,
+  expect(previewChanges(STATE, [{ type: 'role-delete', request: deleted }])).toEqual({
+    rejection: null,
     losses: ['ann and bob will no longer be able to read or write keys with prefix app/'],
   });
   const revoked = AuthUserRevokeRoleRequest.create({ name: 'bob', role: 'web' });
-  expect(outcomeOf(STATE, [{ type: 'user-revoke-role', request: revoked }]).losses).toEqual([
+  expect(previewChanges(STATE, [{ type: 'user-revoke-role', request: revoked }]).losses).toEqual([
     'bob will no longer be able to read keys with prefix web/',
     'bob will no longer be able to write web/port',
   ]);
   const gone = AuthUserDeleteRequest.create({ name: 'ann' });
-  expect(outcomeOf(STATE, [{ type: 'user-delete', request: gone }]).losses).toEqual([
+  expect(previewChanges(STATE, [{ type: 'user-delete', request: gone }]).losses).toEqual([
     'ann will no longer be able to log in',
     'ann will no longer be able to read or write keys with prefix app/',
   ]);
@@ -92,7 +101,7 @@ test('what a change takes away is told with whom it hits, and what other roles s
 test('a permission that takes the place of a wider one takes something away, too', () => {
   const perm = { permType: READ, ...below('app/') };
   const request = AuthRoleGrantPermissionRequest.create({ name: 'app', perm });
-  expect(outcomeOf(STATE, [{ type: 'role-grant-permission', request }]).losses).toEqual([
+  expect(previewChanges(STATE, [{ type: 'role-grant-permission', request }]).losses).toEqual([
     'ann and bob will no longer be able to write keys with prefix app/',
   ]);
 });
@@ -100,17 +109,17 @@ test('a permission that takes the place of a wider one takes something away, too
 test('what the cluster would refuse is known before: root stays an administrator', () => {
   const request = AuthUserRevokeRoleRequest.create({ name: 'root', role: 'root' });
   const change = { type: 'user-revoke-role', request } as const;
-  expect(outcomeOf(STATE, [change]).refusal).toBe('bad-auth-management');
-  expect(outcomeOf({ ...STATE, enabled: false }, [change])).toEqual({
-    refusal: null,
+  expect(previewChanges(STATE, [change]).rejection).toBe('bad-auth-management');
+  expect(previewChanges({ ...STATE, enabled: false }, [change])).toEqual({
+    rejection: null,
     losses: ['root will no longer be able to administer the cluster'],
   });
 });
 
 test('a role that went between two answers harms nothing', () => {
   const state = { ...STATE, users: [user('ann', 'gone')] };
-  expect(verdictOf(state, 'ann', 'read', one('a')).reason).toBe('ann has no roles');
-  expect(outcomeOf(state, []).losses).toEqual([]);
+  expect(checkPermission(state, 'ann', 'read', one('a')).reason).toBe('ann has no roles');
+  expect(previewChanges(state, []).losses).toEqual([]);
 });
 
 test.each([
@@ -126,5 +135,5 @@ test.each([
   ['eve', one('app/x'), 'eve has no roles'],
   ['root', below(''), null],
 ])('of %s it is known whether a change can be offered: %#', (name, range, why) => {
-  expect(whyNotWrite(STATE, name, range)).toBe(why);
+  expect(writeDenialReason(STATE, name, range)).toBe(why);
 });

@@ -3,37 +3,39 @@ import type { VNode } from 'preact';
 import type { RoleRecord } from '@conclave/auth';
 import { AuthRoleDeleteRequest, AuthRoleRevokePermissionRequest } from '@conclave/wire';
 import { Card } from '../parts/layout.js';
-import { place, placeHref } from '../place.js';
-import { Allow } from './dialogs.js';
-import { NameRows, foundNames } from './finder.js';
-import { ChangeDialog, RangeName, useDesk } from './parts.js';
-import { type Selection, rangeText } from './range-words.js';
-import { deedsOf, namesText } from './rights.js';
-import { RoleWords } from './users.js';
+import { route, routeHref } from '../place.js';
+import { GrantPermissionDialog } from './dialogs.js';
+import { NameRows, filterByName } from './finder.js';
+import { AuthChangeDialog, RangeName, useAccess } from './parts.js';
+import { type KeySelection, rangeText } from './range-words.js';
+import { allowedOperations, namesText } from './rights.js';
+import { RolePermissions } from './users.js';
 
 export function Roles(): VNode {
-  const { state, open } = useDesk();
-  const { role: chosen = '', find = '' } = place.value.params;
+  const { state, open } = useAccess();
+  const { role: selected = '', find = '' } = route.value.params;
   const roles = state.roles.filter(({ name }) => name !== 'root');
-  const found = foundNames(roles, find, chosen);
+  const found = filterByName(roles, find, selected);
   return (
     <Card
       title="Roles"
-      actions={<button onClick={() => open(() => <Allow role={null} />)}>Add role</button>}
+      actions={
+        <button onClick={() => open(() => <GrantPermissionDialog role={null} />)}>Add role</button>
+      }
     >
       <ul class="people">
-        <NameRows of={found} chosen={chosen}>
-          {(role, isChosen) => (
+        <NameRows of={found} selected={selected}>
+          {(role, isSelected) => (
             <>
-              <RoleLine of={role} isChosen={isChosen} />
-              {isChosen && <RoleDetails of={role} />}
+              <RoleLine of={role} isSelected={isSelected} />
+              {isSelected && <RoleDetails of={role} />}
             </>
           )}
         </NameRows>
-        <li class={chosen === 'root' ? 'chosen' : ''}>
+        <li class={selected === 'root' ? 'chosen' : ''}>
           <div class="line">
             <strong>root</strong>
-            <RoleWords role="root" />
+            <RolePermissions role="root" />
           </div>
         </li>
       </ul>
@@ -41,31 +43,31 @@ export function Roles(): VNode {
   );
 }
 
-interface OneRole {
+interface RoleProps {
   readonly of: RoleRecord;
-  readonly isChosen?: boolean;
+  readonly isSelected?: boolean;
 }
 
-function RoleLine({ of: { name }, isChosen = false }: OneRole): VNode {
-  const { find = '' } = place.value.params;
+function RoleLine({ of: { name }, isSelected = false }: RoleProps): VNode {
+  const { find = '' } = route.value.params;
   return (
     <a
       class="line"
-      href={placeHref('access', isChosen ? { find } : { role: name, find })}
-      aria-expanded={isChosen}
+      href={routeHref('access', isSelected ? { find } : { role: name, find })}
+      aria-expanded={isSelected}
     >
       <strong>{name}</strong>
-      {!isChosen && (
+      {!isSelected && (
         <span>
-          <RoleWords role={name} />
+          <RolePermissions role={name} />
         </span>
       )}
     </a>
   );
 }
 
-function RoleDetails({ of: { name, permissions } }: OneRole): VNode {
-  const { state, open } = useDesk();
+function RoleDetails({ of: { name, permissions } }: RoleProps): VNode {
+  const { state, open } = useAccess();
   const users = state.users.filter(({ roles }) => roles.includes(name));
   return (
     <div class="details">
@@ -73,11 +75,11 @@ function RoleDetails({ of: { name, permissions } }: OneRole): VNode {
       {permissions.map((permission, i) => (
         <div class="given" key={i}>
           <div>
-            {deedsOf(permission.permType).join(' and ')} <RangeName of={permission} />
+            {allowedOperations(permission.permType).join(' and ')} <RangeName of={permission} />
           </div>
           <button
             class="small"
-            onClick={() => open(() => <Forbid role={name} range={permission} />)}
+            onClick={() => open(() => <RevokePermissionDialog role={name} range={permission} />)}
           >
             Revoke
           </button>
@@ -89,36 +91,44 @@ function RoleDetails({ of: { name, permissions } }: OneRole): VNode {
           : `Granted to ${namesText(users.map((user) => user.name))}.`}
       </p>
       <div class="actions">
-        <button onClick={() => open(() => <Allow role={name} />)}>Grant permission</button>
+        <button onClick={() => open(() => <GrantPermissionDialog role={name} />)}>
+          Grant permission
+        </button>
         <button onClick={() => open(() => <DeleteRole role={name} />)}>Delete</button>
       </div>
     </div>
   );
 }
 
-function Forbid({ role, range }: { readonly role: string; readonly range: Selection }): VNode {
+function RevokePermissionDialog({
+  role,
+  range,
+}: {
+  readonly role: string;
+  readonly range: KeySelection;
+}): VNode {
   const { key, rangeEnd } = range;
   const request = AuthRoleRevokePermissionRequest.create({ role, key, rangeEnd });
   return (
-    <ChangeDialog
+    <AuthChangeDialog
       title={`Revoke access to ${rangeText(range)} from role ${role}?`}
       button="Revoke"
       changes={[{ type: 'role-revoke-permission', request }]}
     >
       <p>Stored keys are not affected.</p>
-    </ChangeDialog>
+    </AuthChangeDialog>
   );
 }
 
 function DeleteRole({ role }: { readonly role: string }): VNode {
   const request = AuthRoleDeleteRequest.create({ role });
   return (
-    <ChangeDialog
+    <AuthChangeDialog
       title={`Delete role ${role}?`}
       button="Delete"
       changes={[{ type: 'role-delete', request }]}
     >
       <p>The role is revoked from all users. Stored keys are not affected.</p>
-    </ChangeDialog>
+    </AuthChangeDialog>
   );
 }

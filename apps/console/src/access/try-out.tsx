@@ -3,28 +3,33 @@ import type { VNode } from 'preact';
 import { fieldToParam, paramToField, paramToKey } from '../key-text.js';
 import { Checkbox } from '../parts/controls.js';
 import { Card } from '../parts/layout.js';
-import { goWith, place } from '../place.js';
-import { useDesk } from './parts.js';
-import { keysBelow, oneKey } from './range-words.js';
-import { type Deed, type Verdict, verdictOf } from './rights.js';
+import { updateParams, route } from '../place.js';
+import { useAccess } from './parts.js';
+import { prefixSelection, keySelection } from './range-words.js';
+import { type KeyOperation, type PermissionDecision, checkPermission } from './rights.js';
 
 /** A browser shows no more of them well. */
 const NAMES_MAX = 500;
 
-export function TryOut(): VNode {
-  const { state, me } = useDesk();
-  const { params } = place.value;
+export function PermissionChecker(): VNode {
+  const { state, me } = useAccess();
+  const { params } = route.value;
   // As everywhere: `key` is one key, `at` all that begin with it.
   const { at = '', key = at, may = 'read', user = '', who = user || me } = params;
-  const isBelow = at !== '';
+  const isPrefix = at !== '';
   const bytes = paramToKey(key);
-  const deed: Deed = may === 'write' ? 'write' : 'read';
-  const ask = (param: string, below: boolean): void => {
-    goWith(below ? { at: param, key: '' } : { key: param, at: '' }, 'replace');
+  const operation: KeyOperation = may === 'write' ? 'write' : 'read';
+  const setKey = (param: string, asPrefix: boolean): void => {
+    updateParams(asPrefix ? { at: param, key: '' } : { key: param, at: '' }, 'replace');
   };
-  const isAsked = who !== '' && bytes.length > 0;
-  const verdict = isAsked
-    ? verdictOf(state, who, deed, isBelow ? keysBelow(bytes) : oneKey(bytes))
+  const hasInput = who !== '' && bytes.length > 0;
+  const decision = hasInput
+    ? checkPermission(
+        state,
+        who,
+        operation,
+        isPrefix ? prefixSelection(bytes) : keySelection(bytes),
+      )
     : null;
   return (
     <Card title="Check permissions">
@@ -37,8 +42,8 @@ export function TryOut(): VNode {
           autocomplete="off"
           autocapitalize="none"
           value={who}
-          disabled={!state.isWhole}
-          onInput={({ currentTarget }) => goWith({ who: currentTarget.value }, 'replace')}
+          disabled={!state.isComplete}
+          onInput={({ currentTarget }) => updateParams({ who: currentTarget.value }, 'replace')}
         />
         <datalist id="access-users">
           {state.users.slice(0, NAMES_MAX).map(({ name }) => (
@@ -47,8 +52,8 @@ export function TryOut(): VNode {
         </datalist>
         <select
           aria-label="Operation"
-          value={deed}
-          onChange={({ currentTarget }) => goWith({ may: currentTarget.value }, 'replace')}
+          value={operation}
+          onChange={({ currentTarget }) => updateParams({ may: currentTarget.value }, 'replace')}
         >
           <option value="read">read</option>
           <option value="write">write</option>
@@ -61,29 +66,39 @@ export function TryOut(): VNode {
           autocapitalize="none"
           spellcheck={false}
           value={paramToField(key)}
-          onInput={({ currentTarget: { value } }) => ask(fieldToParam(value, key), isBelow)}
+          onInput={({ currentTarget: { value } }) => setKey(fieldToParam(value, key), isPrefix)}
         />
-        <Checkbox checked={isBelow} disabled={key === ''} onChange={(checked) => ask(key, checked)}>
+        <Checkbox
+          checked={isPrefix}
+          disabled={key === ''}
+          onChange={(checked) => setKey(key, checked)}
+        >
           Treat as prefix
         </Checkbox>
       </form>
-      {verdict === null ? (
+      {decision === null ? (
         <p class="verdict muted">{who === '' ? 'Enter a user and a key.' : 'Enter a key.'}</p>
       ) : (
-        <Answer of={verdict} isOn={state.enabled} />
+        <Decision of={decision} isAuthEnabled={state.enabled} />
       )}
     </Card>
   );
 }
 
-function Answer({ of, isOn }: { readonly of: Verdict; readonly isOn: boolean }): VNode {
+function Decision({
+  of,
+  isAuthEnabled,
+}: {
+  readonly of: PermissionDecision;
+  readonly isAuthEnabled: boolean;
+}): VNode {
   return (
     <p class="verdict" role="status">
       <strong class={of.isAllowed ? 'good-text' : 'bad-text'}>
         {of.isAllowed ? 'Allowed' : 'Denied'}
       </strong>
       : {of.reason}.
-      {!isOn && (
+      {!isAuthEnabled && (
         <span class="muted"> Permissions are not enforced while authentication is disabled.</span>
       )}
     </p>

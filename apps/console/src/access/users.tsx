@@ -3,25 +3,25 @@ import type { VNode } from 'preact';
 import { AuthUserDeleteRequest, AuthUserRevokeRoleRequest } from '@conclave/wire';
 import type { UserRecord } from '@conclave/auth';
 import { Card, Tag } from '../parts/layout.js';
-import { place, placeHref } from '../place.js';
+import { route, routeHref } from '../place.js';
 import { AddUser, ChangePassword, GrantRole } from './dialogs.js';
-import { ChangeDialog, RangeName, useDesk } from './parts.js';
-import { Finder, NameRows, foundNames } from './finder.js';
-import { deedsOf, roleOf } from './rights.js';
+import { AuthChangeDialog, RangeName, useAccess } from './parts.js';
+import { NameSearch, NameRows, filterByName } from './finder.js';
+import { allowedOperations, findRole } from './rights.js';
 
 export function Users(): VNode {
-  const { state, open } = useDesk();
-  const { user: chosen = '', find = '' } = place.value.params;
-  const found = foundNames(state.users, find, chosen);
+  const { state, open } = useAccess();
+  const { user: selected = '', find = '' } = route.value.params;
+  const found = filterByName(state.users, find, selected);
   return (
     <Card title="Users" actions={<button onClick={() => open(() => <AddUser />)}>Add user</button>}>
-      <Finder count={state.users.length} />
+      <NameSearch count={state.users.length} />
       <ul class="people">
-        <NameRows of={found} chosen={chosen}>
-          {(user, isChosen) => (
+        <NameRows of={found} selected={selected}>
+          {(user, isSelected) => (
             <>
-              <UserLine of={user} isChosen={isChosen} />
-              {isChosen && <UserDetails of={user} />}
+              <UserLine of={user} isSelected={isSelected} />
+              {isSelected && <UserDetails of={user} />}
             </>
           )}
         </NameRows>
@@ -33,19 +33,19 @@ export function Users(): VNode {
   );
 }
 
-interface OneUser {
+interface UserProps {
   readonly of: UserRecord;
-  readonly isChosen?: boolean;
+  readonly isSelected?: boolean;
 }
 
-function UserLine({ of: { name, roles }, isChosen = false }: OneUser): VNode {
-  const { me } = useDesk();
-  const { find = '' } = place.value.params;
+function UserLine({ of: { name, roles }, isSelected = false }: UserProps): VNode {
+  const { me } = useAccess();
+  const { find = '' } = route.value.params;
   // Opened, it lists them below.
-  const shown = isChosen ? [] : roles;
-  const href = placeHref('access', isChosen ? { find } : { user: name, find });
+  const shown = isSelected ? [] : roles;
+  const href = routeHref('access', isSelected ? { find } : { user: name, find });
   return (
-    <a class="line" href={href} aria-expanded={isChosen}>
+    <a class="line" href={href} aria-expanded={isSelected}>
       <strong>{name}</strong>
       {name === me && <span class="muted">(you)</span>}
       <span class="roles">
@@ -60,15 +60,15 @@ function UserLine({ of: { name, roles }, isChosen = false }: OneUser): VNode {
   );
 }
 
-function UserDetails({ of: { name, roles } }: OneUser): VNode {
-  const { open } = useDesk();
+function UserDetails({ of: { name, roles } }: UserProps): VNode {
+  const { open } = useAccess();
   return (
     <div class="details">
       {roles.map((role) => (
         <div class="given" key={role}>
           <div>
-            <a href={placeHref('access', { role })}>{role}</a>
-            <RoleWords role={role} />
+            <a href={routeHref('access', { role })}>{role}</a>
+            <RolePermissions role={role} />
           </div>
           <button class="small" onClick={() => open(() => <RevokeRole user={name} role={role} />)}>
             Revoke
@@ -85,16 +85,16 @@ function UserDetails({ of: { name, roles } }: OneUser): VNode {
 }
 
 /** What a role allows, a line for each range. */
-export function RoleWords({ role: name }: { readonly role: string }): VNode {
-  const { state } = useDesk();
+export function RolePermissions({ role: name }: { readonly role: string }): VNode {
+  const { state } = useAccess();
   if (name === 'root') return <p>full access, including cluster administration</p>;
-  const permissions = roleOf(state, name)?.permissions ?? [];
+  const permissions = findRole(state, name)?.permissions ?? [];
   if (permissions.length === 0) return <p class="muted">no permissions</p>;
   return (
     <>
       {permissions.map((permission, i) => (
         <p key={i}>
-          {deedsOf(permission.permType).join(' and ')} <RangeName of={permission} />
+          {allowedOperations(permission.permType).join(' and ')} <RangeName of={permission} />
         </p>
       ))}
     </>
@@ -104,38 +104,38 @@ export function RoleWords({ role: name }: { readonly role: string }): VNode {
 function RevokeRole({ user, role }: { readonly user: string; readonly role: string }): VNode {
   const request = AuthUserRevokeRoleRequest.create({ name: user, role });
   return (
-    <ChangeDialog
+    <AuthChangeDialog
       title={`Revoke role ${role} from ${user}?`}
       button="Revoke"
       changes={[{ type: 'user-revoke-role', request }]}
     >
-      <SelfHarm user={user} isAdminGone={role === 'root'} />
-    </ChangeDialog>
+      <LockoutWarning user={user} losesAdmin={role === 'root'} />
+    </AuthChangeDialog>
   );
 }
 
 function DeleteUser({ user }: { readonly user: string }): VNode {
   const request = AuthUserDeleteRequest.create({ name: user });
   return (
-    <ChangeDialog
+    <AuthChangeDialog
       title={`Delete user ${user}?`}
       button="Delete"
       changes={[{ type: 'user-delete', request }]}
     >
-      <SelfHarm user={user} isAdminGone />
-    </ChangeDialog>
+      <LockoutWarning user={user} losesAdmin />
+    </AuthChangeDialog>
   );
 }
 
-function SelfHarm({
+function LockoutWarning({
   user,
-  isAdminGone,
+  losesAdmin,
 }: {
   readonly user: string;
-  readonly isAdminGone: boolean;
+  readonly losesAdmin: boolean;
 }): VNode {
-  const { me } = useDesk();
-  if (me !== user || !isAdminGone) return <p>Stored keys are not affected.</p>;
+  const { me } = useAccess();
+  if (me !== user || !losesAdmin) return <p>Stored keys are not affected.</p>;
   return (
     <p class="fault">
       You are logged in as this user. Only another administrator can restore your access.

@@ -4,36 +4,36 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { Icon } from '../parts/icons.js';
 import { Notice } from '../parts/layout.js';
-import { type Place, place, readPlace } from '../place.js';
+import { type Route, route, parseRoute } from '../place.js';
 
-interface Saying {
+interface ActionMessage {
   readonly text: string;
-  readonly more: ComponentChildren;
+  readonly details: ComponentChildren;
   /** The view that it is told in. */
   readonly view: string;
 }
 
-const saying = signal<Saying | null>(null);
-const done = signal(0);
+const currentMessage = signal<ActionMessage | null>(null);
+const completed = signal(0);
 /** Grows with each thing that was done: whoever shows keys looks again. */
-export const doneCount: ReadonlySignal<number> = done;
+export const completedActions: ReadonlySignal<number> = completed;
 
 /** After one has gone where the result is seen, if one goes. */
-export function say(text: string, more: ComponentChildren = null): void {
+export function notifySuccess(text: string, details: ComponentChildren = null): void {
   // The address has changed already; the page follows it a moment later.
-  saying.value = { text, more, view: viewOf(readPlace(location.hash)) };
-  done.value++;
+  currentMessage.value = { text, details, view: viewOf(parseRoute(location.hash)) };
+  completed.value++;
 }
 
-function viewOf({ params: { at = '', key = '' } }: Place): string {
+function viewOf({ params: { at = '', key = '' } }: Route): string {
   return `${at} ${key}`;
 }
 
-export function Said(): VNode {
-  const { value } = saying;
-  const view = viewOf(place.value);
+export function ActionNotice(): VNode {
+  const { value } = currentMessage;
+  const view = viewOf(route.value);
   useEffect(() => {
-    if (saying.value?.view !== view) saying.value = null;
+    if (currentMessage.value?.view !== view) currentMessage.value = null;
   }, [view]);
   return (
     <div aria-live="polite">
@@ -46,13 +46,13 @@ export function Said(): VNode {
               type="button"
               class="icon-only"
               aria-label="Dismiss"
-              onClick={() => (saying.value = null)}
+              onClick={() => (currentMessage.value = null)}
             >
               <Icon name="close" />
             </button>
           }
         >
-          {value.more ?? undefined}
+          {value.details ?? undefined}
         </Notice>
       )}
     </div>

@@ -1,8 +1,8 @@
 import { encodeUtf8 } from '@conclave/base';
 import type { WatchBatch } from '@conclave/sdk';
-import { ChangeFeed, type Source } from './change-feed.js';
+import { ChangeFeed, type ChangeSource } from './change-feed.js';
 import { ROWS_MAX } from './change-log.js';
-import { PastTimes } from './past-times.js';
+import { RevisionTimes } from './past-times.js';
 
 const NOW = 99_000;
 
@@ -12,9 +12,9 @@ function batch(revision: number): WatchBatch {
 }
 
 /** Gives `count` revisions, and notes how many were taken. */
-class Revisions implements Source {
+class Revisions implements ChangeSource {
   taken = 0;
-  readonly asked: number[] = [];
+  readonly requested: number[] = [];
   readonly #count: number;
 
   constructor(count: number) {
@@ -22,20 +22,20 @@ class Revisions implements Source {
   }
 
   get batches(): AsyncIterable<WatchBatch> {
-    return this.#give();
+    return this.#generate();
   }
 
-  async *#give(): AsyncGenerator<WatchBatch> {
+  async *#generate(): AsyncGenerator<WatchBatch> {
     while (this.taken < this.#count) yield Promise.resolve(batch(++this.taken));
   }
 
-  times(revision: number): Promise<PastTimes> {
-    this.asked.push(revision);
+  times(revision: number): Promise<RevisionTimes> {
+    this.requested.push(revision);
     const moments = [
       { revision: 1, timeMs: 1_000 },
       { revision: 3, timeMs: 5_000 },
     ];
-    return Promise.resolve(new PastTimes(moments, 4));
+    return Promise.resolve(new RevisionTimes(moments, 4));
   }
 }
 
@@ -46,7 +46,7 @@ test('during a pause the rows stand still, and nothing that came is lost', async
   feed.pause();
   const source = new Revisions(ROWS_MAX - 1);
   await feed.read(source);
-  expect([feed.rows(9), feed.heldCount, feed.isFull]).toEqual([[], ROWS_MAX - 1, false]);
+  expect([feed.rows(9), feed.bufferedCount, feed.isFull]).toEqual([[], ROWS_MAX - 1, false]);
   feed.resume();
   expect(feed.rows(ROWS_MAX).map(({ revision }) => revision)).toEqual(
     Array.from({ length: ROWS_MAX - 1 }, (_, i) => ROWS_MAX - 1 - i),
@@ -60,11 +60,11 @@ test('what is more than can be held waits at the cluster until one goes on', asy
   const done = feed.read(source);
   while (!feed.isFull) await settled();
   await settled();
-  expect([source.taken, feed.heldCount]).toEqual([ROWS_MAX, ROWS_MAX]);
+  expect([source.taken, feed.bufferedCount]).toEqual([ROWS_MAX, ROWS_MAX]);
   feed.resume();
   await done;
-  expect([feed.log.count, feed.heldCount]).toEqual([ROWS_MAX + 500, 0]);
-  expect(source.asked).toEqual([0, ROWS_MAX]);
+  expect([feed.log.count, feed.bufferedCount]).toEqual([ROWS_MAX + 500, 0]);
+  expect(source.requested).toEqual([0, ROWS_MAX]);
 });
 
 test('changes of the past have the time of their revision, new ones that of now', async () => {
@@ -76,6 +76,6 @@ test('changes of the past have the time of their revision, new ones that of now'
 test('a fault of the source is told', async () => {
   const failed = jest.fn();
   const source = { ...new Revisions(1), times: () => Promise.reject(new Error('gone')) };
-  await new ChangeFeed({ changed() {}, failed }).read(source as unknown as Source);
+  await new ChangeFeed({ changed() {}, failed }).read(source as unknown as ChangeSource);
   expect(failed).toHaveBeenCalledWith(new Error('gone'));
 });

@@ -4,16 +4,16 @@
  * cluster.
  */
 import type { WatchBatch } from '@conclave/sdk';
-import { type Change, ChangeLog, type LogMark, ROWS_MAX } from './change-log.js';
-import type { PastTimes } from './past-times.js';
+import { type LoggedChange, ChangeLog, type LogMark, ROWS_MAX } from './change-log.js';
+import type { RevisionTimes } from './past-times.js';
 
-export interface Source {
+export interface ChangeSource {
   readonly batches: AsyncIterable<WatchBatch>;
   /** When the revisions behind this one came to be that are there already; 0: behind its beginning. */
-  times(revision: number): Promise<PastTimes>;
+  times(revision: number): Promise<RevisionTimes>;
 }
 
-export interface FeedEvents {
+export interface ChangeFeedEvents {
   /** There is something new to look at. */
   changed(): void;
   /** It has ended by this fault. */
@@ -21,18 +21,18 @@ export interface FeedEvents {
 }
 
 interface Pause {
-  readonly rows: readonly Change[];
+  readonly rows: readonly LoggedChange[];
   readonly since: LogMark;
 }
 
 export class ChangeFeed {
   readonly log = new ChangeLog();
-  readonly #events: FeedEvents;
+  readonly #events: ChangeFeedEvents;
   readonly #now: () => number;
   #pause: Pause | null = null;
-  #goOn: (() => void) | null = null;
+  #resume: (() => void) | null = null;
 
-  constructor(events: FeedEvents, now: () => number = Date.now) {
+  constructor(events: ChangeFeedEvents, now: () => number = Date.now) {
     this.#events = events;
     this.#now = now;
   }
@@ -42,7 +42,7 @@ export class ChangeFeed {
   }
 
   /** Changes that came during this pause. */
-  get heldCount(): number {
+  get bufferedCount(): number {
     return this.#pause === null ? 0 : this.log.count - this.#pause.since.count;
   }
 
@@ -52,12 +52,12 @@ export class ChangeFeed {
   }
 
   /** What is to be seen, the newest first. */
-  rows(limit: number): readonly Change[] {
+  rows(limit: number): readonly LoggedChange[] {
     return this.#pause?.rows.slice(0, limit) ?? this.log.newest(limit);
   }
 
   /** Until the source ends. Never rejects. */
-  async read(source: Source): Promise<void> {
+  async read(source: ChangeSource): Promise<void> {
     try {
       let times = await source.times(0);
       for await (const { revision, events } of source.batches) {
@@ -66,7 +66,7 @@ export class ChangeFeed {
         for (const event of events) this.log.add(event, timeMs, nowMs);
         this.#events.changed();
         if (!this.isFull) continue;
-        await new Promise<void>((resolve) => (this.#goOn = resolve));
+        await new Promise<void>((resolve) => (this.#resume = resolve));
         // What has waited is older than its arrival says.
         times = await source.times(revision);
       }
@@ -82,8 +82,8 @@ export class ChangeFeed {
 
   resume(): void {
     this.#pause = null;
-    this.#goOn?.();
-    this.#goOn = null;
+    this.#resume?.();
+    this.#resume = null;
     this.#events.changed();
   }
 }

@@ -26,7 +26,7 @@ test('large values are cut, and many of them push out the older ones', () => {
   const mark = log.mark();
   for (let i = 0; i < 1_000; i++) log.add(event(`k${i}`, large, 2), 1, 1);
   const rows = log.newest(ROWS_MAX);
-  expect(rows[0]).toMatchObject({ id: 999, kind: 'changed', isCut: true });
+  expect(rows[0]).toMatchObject({ id: 999, kind: 'changed', isTruncated: true });
   expect(rows[0]?.after).toHaveLength(VALUE_BYTES_MAX);
   expect(rows.length).toBeGreaterThan(100);
   expect(rows.length).toBeLessThan(300);

@@ -4,7 +4,7 @@
  */
 import type { WatchEvent } from '@conclave/sdk';
 
-export interface Change {
+export interface LoggedChange {
   /** Counts the changes of this log. */
   readonly id: number;
   readonly kind: 'created' | 'changed' | 'deleted';
@@ -13,7 +13,7 @@ export interface Change {
   readonly before: Uint8Array | null;
   readonly after: Uint8Array | null;
   /** Only the beginning of the values is here. */
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
   readonly revision: number;
   /** Milliseconds since 1970; 0: not known. */
   readonly timeMs: number;
@@ -34,9 +34,9 @@ export const RATE_SECONDS = 60;
 export class ChangeLog {
   /** All that came. */
   count = 0;
-  #bytesEver = 0;
+  #bytesTotal = 0;
   /** The newest last; longer than it need be, so that not each change moves all of them. */
-  #rows: Change[] = [];
+  #rows: LoggedChange[] = [];
   #bytes = 0;
   /** Changes in each of the last seconds, by their number modulo the length. */
   readonly #rates = new Uint32Array(RATE_SECONDS + 1);
@@ -44,28 +44,28 @@ export class ChangeLog {
 
   /** `timeMs`: when it was changed; `nowMs`: when it was heard of. */
   add(event: WatchEvent, timeMs: number, nowMs: number): void {
-    const change = changeOf(event, this.count++, timeMs);
+    const change = toLoggedChange(event, this.count++, timeMs);
     this.#rows.push(change);
     const bytes = sizeOf(change);
     this.#bytes += bytes;
-    this.#bytesEver += bytes;
-    if (this.#rows.length >= 2 * ROWS_MAX || this.#bytes > BYTES_MAX) this.#forget();
-    this.#turnTo(nowMs);
+    this.#bytesTotal += bytes;
+    if (this.#rows.length >= 2 * ROWS_MAX || this.#bytes > BYTES_MAX) this.#evict();
+    this.#advanceTo(nowMs);
     const at = this.#second % this.#rates.length;
     this.#rates[at] = (this.#rates[at] ?? 0) + 1;
   }
 
   /** To ask later whether what came since then is as much as is certainly kept. */
   mark(): LogMark {
-    return { count: this.count, bytes: this.#bytesEver };
+    return { count: this.count, bytes: this.#bytesTotal };
   }
 
   isFullSince({ count, bytes }: LogMark): boolean {
-    return this.count - count >= ROWS_MAX || this.#bytesEver - bytes >= BYTES_MAX / 2;
+    return this.count - count >= ROWS_MAX || this.#bytesTotal - bytes >= BYTES_MAX / 2;
   }
 
   /** The newest first. */
-  newest(limit: number): readonly Change[] {
+  newest(limit: number): readonly LoggedChange[] {
     return this.#rows.slice(-Math.min(limit, ROWS_MAX)).reverse();
   }
 
@@ -76,7 +76,7 @@ export class ChangeLog {
 
   /** Changes in each of the last seconds, the present one left out: it is not over. */
   rates(nowMs: number): readonly number[] {
-    this.#turnTo(nowMs);
+    this.#advanceTo(nowMs);
     const { length } = this.#rates;
     return Array.from(
       { length: RATE_SECONDS },
@@ -84,7 +84,7 @@ export class ChangeLog {
     );
   }
 
-  #turnTo(nowMs: number): void {
+  #advanceTo(nowMs: number): void {
     const second = Math.floor(nowMs / 1_000);
     const { length } = this.#rates;
     const from = Math.max(this.#second + 1, second - length + 1);
@@ -92,22 +92,26 @@ export class ChangeLog {
     this.#second = Math.max(this.#second, second);
   }
 
-  #forget(): void {
-    let kept = Math.min(this.#rows.length, ROWS_MAX);
+  #evict(): void {
+    let retained = Math.min(this.#rows.length, ROWS_MAX);
     let bytes = 0;
-    for (let i = 1; i <= kept; i++) {
-      bytes += sizeOf(this.#rows[this.#rows.length - i] as Change);
+    for (let i = 1; i <= retained; i++) {
+      bytes += sizeOf(this.#rows[this.#rows.length - i] as LoggedChange);
       // One row stays, however large.
-      if (bytes > BYTES_MAX / 2 && i > 1) kept = i - 1;
+      if (bytes > BYTES_MAX / 2 && i > 1) retained = i - 1;
     }
-    this.#rows = this.#rows.slice(-kept);
+    this.#rows = this.#rows.slice(-retained);
     this.#bytes = this.#rows.reduce((sum, row) => sum + sizeOf(row), 0);
   }
 }
 
-function changeOf({ type, entry, previous, revision }: WatchEvent, id: number, timeMs: number) {
+function toLoggedChange(
+  { type, entry, previous, revision }: WatchEvent,
+  id: number,
+  timeMs: number,
+) {
   const isDeleted = type === 'delete';
-  const isCut = [entry, previous].some((one) => (one?.value.length ?? 0) > VALUE_BYTES_MAX);
+  const isTruncated = [entry, previous].some((one) => (one?.value.length ?? 0) > VALUE_BYTES_MAX);
   return {
     id,
     kind: isDeleted ? 'deleted' : entry.version === 1 ? 'created' : 'changed',
@@ -115,12 +119,12 @@ function changeOf({ type, entry, previous, revision }: WatchEvent, id: number, t
     key: entry.keyBytes.slice(),
     before: previous?.value.slice(0, VALUE_BYTES_MAX) ?? null,
     after: isDeleted ? null : entry.value.slice(0, VALUE_BYTES_MAX),
-    isCut,
+    isTruncated,
     revision,
     timeMs,
   } as const;
 }
 
-function sizeOf({ key, before, after }: Change): number {
+function sizeOf({ key, before, after }: LoggedChange): number {
   return 200 + key.length + (before?.length ?? 0) + (after?.length ?? 0);
 }

@@ -6,13 +6,13 @@ import { keyToParam } from '../key-text.js';
 import { Tag, type Tone } from '../parts/layout.js';
 import { bytesText, countText, timeText } from '../parts/units.js';
 import { useAuthor } from '../parts/use-author.js';
-import { keyHref, placeHref } from '../place.js';
-import { nameOf, whereOf } from '../parts/author-words.js';
-import { ValueChange } from '../parts/value-change.js';
-import { type Change, VALUE_BYTES_MAX } from './change-log.js';
-import { shortChange, shortValue } from './short-change.js';
+import { keyHref, routeHref } from '../place.js';
+import { authorName, authorAddress } from '../parts/author-words.js';
+import { ValueDiff } from '../parts/value-change.js';
+import { type LoggedChange, VALUE_BYTES_MAX } from './change-log.js';
+import { summarizeChange, summarizeValue } from './short-change.js';
 
-const TONES: Readonly<Record<Change['kind'], Tone>> = {
+const TONES: Readonly<Record<LoggedChange['kind'], Tone>> = {
   created: 'good',
   changed: 'quiet',
   deleted: 'bad',
@@ -21,7 +21,7 @@ const TONES: Readonly<Record<Change['kind'], Tone>> = {
 const NOTHING = { parts: [], more: false };
 
 interface RowProps {
-  readonly change: Change;
+  readonly change: LoggedChange;
   readonly isOpen: boolean;
   readonly onToggle: (isOpen: boolean) => void;
 }
@@ -38,7 +38,7 @@ export function ChangeRow({ change, isOpen, onToggle }: RowProps): VNode {
           <time title={timeMs === 0 ? 'Time unknown' : timeText(timeMs)}>{clockText(timeMs)}</time>
           <Tag tone={TONES[kind]}>{kind}</Tag>
           <code class="key">{shownBytes(key)}</code>
-          <Short change={change} />
+          <ChangeSummary change={change} />
           <span class="muted revision" title="Revision">
             {countText(revision)}
           </span>
@@ -59,14 +59,14 @@ function clockText(timeMs: number): string {
     : time.toLocaleString(undefined, { dateStyle: 'short', timeStyle: 'short', hourCycle: 'h23' });
 }
 
-function Short({ change }: { readonly change: Change }): VNode {
+function ChangeSummary({ change }: { readonly change: LoggedChange }): VNode {
   const { before, after } = change;
   const { parts, more } = useMemo(
-    () => (before === null || after === null ? NOTHING : shortChange(before, after)),
+    () => (before === null || after === null ? NOTHING : summarizeChange(before, after)),
     [before, after],
   );
-  if (after === null) return <del class="short">{before !== null && shortValue(before)}</del>;
-  if (before === null) return <span class="short">{shortValue(after)}</span>;
+  if (after === null) return <del class="short">{before !== null && summarizeValue(before)}</del>;
+  if (before === null) return <span class="short">{summarizeValue(after)}</span>;
   if (parts.length === 0) return <span class="short muted">value unchanged</span>;
   return (
     <span class="short">
@@ -83,24 +83,26 @@ function Short({ change }: { readonly change: Change }): VNode {
   );
 }
 
-function Detail({ change }: { readonly change: Change }): VNode {
-  const { key, before, after, isCut, kind, revision } = change;
+function Detail({ change }: { readonly change: LoggedChange }): VNode {
+  const { key, before, after, isTruncated, kind, revision } = change;
   const name = keyToParam(key);
   const rev = String(revision);
   return (
     <div class="stack">
-      <By of={change} />
+      <ChangeAuthor of={change} />
       {kind !== 'created' && before === null ? (
         <p class="muted">The previous value has been compacted.</p>
       ) : (
-        <ValueChange before={before} after={after} />
+        <ValueDiff before={before} after={after} />
       )}
-      {isCut && <p class="muted">Only the first {bytesText(VALUE_BYTES_MAX)} are compared.</p>}
+      {isTruncated && (
+        <p class="muted">Only the first {bytesText(VALUE_BYTES_MAX)} are compared.</p>
+      )}
       <div class="actions">
         <a class="button" href={keyHref(key)}>
           View key
         </a>
-        <a class="button" href={placeHref('history', { key: name, rev })}>
+        <a class="button" href={routeHref('history', { key: name, rev })}>
           View history
         </a>
       </div>
@@ -109,12 +111,13 @@ function Detail({ change }: { readonly change: Change }): VNode {
 }
 
 /** Who did it, if a member remembers. */
-function By({ of: { key, revision } }: { readonly of: Change }): VNode | null {
+function ChangeAuthor({ of: { key, revision } }: { readonly of: LoggedChange }): VNode | null {
   const author = useAuthor(key, revision);
   if (author === null || author.timeMs === 0) return null;
   return (
     <p>
-      Changed by <strong>{nameOf(author)}</strong> <span class="muted">{whereOf(author)}</span>
+      Changed by <strong>{authorName(author)}</strong>{' '}
+      <span class="muted">{authorAddress(author)}</span>
     </p>
   );
 }

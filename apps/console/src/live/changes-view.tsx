@@ -4,74 +4,74 @@ import type { VNode } from 'preact';
 import { shownBytes } from '@conclave/base';
 import type { ClientError } from '@conclave/sdk';
 import { fieldToParam, paramToField, paramToKey } from '../key-text.js';
-import { Failure } from '../parts/failure.js';
-import { LateInput } from '../parts/late-input.js';
+import { ErrorNotice } from '../parts/failure.js';
+import { CommitInput } from '../parts/late-input.js';
 import { Card, Notice } from '../parts/layout.js';
 import { countOf, countText } from '../parts/units.js';
-import { goWith, place, placeHref, revisionOfPlace } from '../place.js';
+import { updateParams, route, routeHref, routeRevision } from '../place.js';
 import type { ChangeFeed } from './change-feed.js';
 import { ROWS_MAX } from './change-log.js';
 import { ChangeRow } from './change-row.js';
 import { Rate } from './rate.js';
-import { type Feed, type Followed, useFeed } from './use-feed.js';
+import { type ChangeFeedState, type WatchFilter, useFeed } from './use-feed.js';
 
 const ROWS = 100;
 
 export function ChangesView(): VNode {
-  const followed = followedOf(place.value.params);
-  const state = useFeed(followed);
+  const filter = filterFromParams(route.value.params);
+  const state = useFeed(filter);
   return (
     <>
-      <Question of={followed} />
-      {state?.failure != null && <Ended by={state.failure} again={state.again} />}
-      {state !== null && hasRows(state) && <Rows of={state} where={whereOf(followed)} />}
+      <FilterForm of={filter} />
+      {state?.failure != null && <WatchFailure by={state.failure} refresh={state.refresh} />}
+      {state !== null && hasRows(state) && <Rows of={state} where={describeFilter(filter)} />}
     </>
   );
 }
 
 /** What was refused has none, and never will. */
-function hasRows({ feed, failure }: Feed): boolean {
+function hasRows({ feed, failure }: ChangeFeedState): boolean {
   return failure === null || feed.log.count > 0;
 }
 
-function followedOf(params: Readonly<Record<string, string>>): Followed {
+function filterFromParams(params: Readonly<Record<string, string>>): WatchFilter {
   const { at = '', find = '', only } = params;
   return {
     at,
     pattern: find,
     only: only === 'put' || only === 'delete' ? only : undefined,
-    revision: revisionOfPlace(),
+    revision: routeRevision(),
   };
 }
 
-function whereOf({ at, pattern }: Followed): string {
+function describeFilter({ at, pattern }: WatchFilter): string {
   if (pattern !== '') return `keys that match ${pattern}`;
   return at === '' ? 'all keys' : `keys with prefix ${shownBytes(paramToKey(at))}`;
 }
 
 /** A star makes a pattern of what is typed. */
-function askFor(text: string, before: string): void {
+function applyFilterText(text: string, before: string): void {
   const isPattern = text.includes('*');
-  goWith({ at: isPattern ? '' : fieldToParam(text, before), find: isPattern ? text : '' });
+  updateParams({ at: isPattern ? '' : fieldToParam(text, before), find: isPattern ? text : '' });
 }
 
-function Question({ of: { at, pattern, only, revision } }: { readonly of: Followed }): VNode {
+function FilterForm({ of: { at, pattern, only, revision } }: { readonly of: WatchFilter }): VNode {
   return (
     <form class="row question-live" onSubmit={(event) => event.preventDefault()}>
       <label class="keys-asked">
         Prefix or glob
-        <LateInput
+        <CommitInput
           type="search"
           value={pattern === '' ? paramToField(at) : pattern}
           placeholder="app/ or app/*/config"
-          onDone={(text) => askFor(text, at)}
+          onCommit={(text) => applyFilterText(text, at)}
         />
       </label>
       <label>
         Event type
         <select
           value={only ?? ''}
-          onChange={({ currentTarget: { value } }) => goWith({ only: value })}
+          onChange={({ currentTarget: { value } }) => updateParams({ only: value })}
         >
           <option value="">All</option>
           <option value="put">Put</option>
@@ -80,28 +80,34 @@ function Question({ of: { at, pattern, only, revision } }: { readonly of: Follow
       </label>
       <label>
         Start revision
-        <LateInput
+        <CommitInput
           type="number"
           min={1}
           placeholder="latest"
           value={revision === 0 ? '' : String(revision)}
-          onDone={(rev) => goWith({ rev })}
+          onCommit={(rev) => updateParams({ rev })}
         />
       </label>
     </form>
   );
 }
 
-function Ended({ by, again }: { readonly by: ClientError; readonly again: () => void }): VNode {
+function WatchFailure({
+  by,
+  refresh,
+}: {
+  readonly by: ClientError;
+  readonly refresh: () => void;
+}): VNode {
   if (by.code === 'permission-denied') {
     return (
       <Notice tone="quiet" title="Permission denied for some of these keys">
         Enter a prefix that you have permission to read.{' '}
-        <a href={placeHref('access')}>View your permissions</a>
+        <a href={routeHref('access')}>View your permissions</a>
       </Notice>
     );
   }
-  if (by.code !== 'compacted') return <Failure of={by} again={again} />;
+  if (by.code !== 'compacted') return <ErrorNotice error={by} refresh={refresh} />;
   const oldest = by.compactRevision ?? 1;
   return (
     <Notice
@@ -109,10 +115,10 @@ function Ended({ by, again }: { readonly by: ClientError; readonly again: () => 
       title="The start revision has been compacted"
       action={
         <>
-          <button onClick={() => goWith({ rev: String(oldest) })}>
+          <button onClick={() => updateParams({ rev: String(oldest) })}>
             Watch from revision {countText(oldest)}
           </button>
-          <button onClick={() => goWith({ rev: '' })}>Watch from latest</button>
+          <button onClick={() => updateParams({ rev: '' })}>Watch from latest</button>
         </>
       }
     >
@@ -121,22 +127,22 @@ function Ended({ by, again }: { readonly by: ClientError; readonly again: () => 
   );
 }
 
-function Rows({ of, where }: { readonly of: Feed; readonly where: string }): VNode {
-  const { feed, isOn, failure } = of;
+function Rows({ of, where }: { readonly of: ChangeFeedState; readonly where: string }): VNode {
+  const { feed, isStarted, failure } = of;
   const [limit, setLimit] = useState(ROWS);
   const [open, setOpen] = useState(-1);
   useEffect(() => setOpen(-1), [feed]);
   const rows = feed.rows(limit);
-  const all = Math.min(feed.log.count - feed.heldCount, ROWS_MAX);
-  const gone = feed.log.count - feed.heldCount - rows.length;
+  const all = Math.min(feed.log.count - feed.bufferedCount, ROWS_MAX);
+  const hiddenCount = feed.log.count - feed.bufferedCount - rows.length;
   return (
     <Card class="feed">
       <header>
-        <State feed={feed} isOn={isOn} hasEnded={failure !== null} />
+        <WatchStatus feed={feed} isStarted={isStarted} hasEnded={failure !== null} />
         <Rate log={feed.log} />
       </header>
       {rows.length === 0 && failure === null && (
-        <p class="muted nothing">{isOn ? `No changes yet. Watching ${where}.` : ''}</p>
+        <p class="muted nothing">{isStarted ? `No changes yet. Watching ${where}.` : ''}</p>
       )}
       <ol>
         {rows.map((change) => (
@@ -152,9 +158,9 @@ function Rows({ of, where }: { readonly of: Feed; readonly where: string }): VNo
           />
         ))}
       </ol>
-      {gone > 0 && (
+      {hiddenCount > 0 && (
         <footer class="row muted">
-          {countOf(gone, 'older change')} not shown
+          {countOf(hiddenCount, 'older change')} not shown
           {rows.length < all && (
             <button class="small" onClick={() => setLimit(limit * 3)}>
               Show more
@@ -166,15 +172,15 @@ function Rows({ of, where }: { readonly of: Feed; readonly where: string }): VNo
   );
 }
 
-interface StateProps {
+interface WatchStatusProps {
   readonly feed: ChangeFeed;
-  readonly isOn: boolean;
+  readonly isStarted: boolean;
   readonly hasEnded: boolean;
 }
 
-function State({ feed, isOn, hasEnded }: StateProps): VNode {
+function WatchStatus({ feed, isStarted, hasEnded }: WatchStatusProps): VNode {
   if (hasEnded) return <strong>Stopped</strong>;
-  if (!isOn) return <strong class="muted">Connecting…</strong>;
+  if (!isStarted) return <strong class="muted">Connecting…</strong>;
   if (!feed.isPaused) {
     return (
       <div class="row">
@@ -185,7 +191,7 @@ function State({ feed, isOn, hasEnded }: StateProps): VNode {
       </div>
     );
   }
-  const { heldCount, isFull } = feed;
+  const { bufferedCount, isFull } = feed;
   return (
     <div class="row" role="status">
       <strong>Paused</strong>
@@ -193,7 +199,7 @@ function State({ feed, isOn, hasEnded }: StateProps): VNode {
         Resume
       </button>
       <span class="muted">
-        {countOf(heldCount, 'new change')}
+        {countOf(bufferedCount, 'new change')}
         {isFull && '. The buffer is full; later changes load when you resume.'}
       </span>
     </div>

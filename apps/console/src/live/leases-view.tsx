@@ -3,60 +3,66 @@ import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { encodeUtf8, hexId, shownBytes } from '@conclave/base';
 import { InsightService, type LeaseRow, type LeasesResponse } from '@conclave/wire';
-import { useAsked } from '../asked.js';
-import { Shown } from '../parts/failure.js';
-import { FindField } from '../parts/find-field.js';
+import { useQuery } from '../asked.js';
+import { QueryView } from '../parts/failure.js';
+import { SearchField } from '../parts/find-field.js';
 import { Card, Notice } from '../parts/layout.js';
 import { countOf, countText } from '../parts/units.js';
-import { keyHref, place } from '../place.js';
-import { leftText } from '../parts/left-text.js';
-import { PaceNote, usePace } from './pace.js';
+import { keyHref, route } from '../place.js';
+import { countdownText } from '../parts/left-text.js';
+import { PollIntervalNote, useLeasePolling } from './pace.js';
 import { useTick } from './rate.js';
-import { Revoke } from './revoke.js';
+import { RevokeLeaseDialog } from './revoke.js';
 
-const AGAIN_MS = 2_000;
+const REFRESH_MS = 2_000;
 
-interface Seen extends LeasesResponse {
+interface LeaseListing extends LeasesResponse {
   /** By this page's clock. */
-  readonly seenMs: number;
+  readonly receivedMs: number;
 }
 
 export function LeasesView(): VNode {
-  const { find = '' } = place.value.params;
-  const pace = usePace();
-  const [ending, setEnding] = useState(0n);
-  const asked = useAsked<Seen>(
+  const { find = '' } = route.value.params;
+  const polling = useLeasePolling();
+  const [revoking, setRevoking] = useState(0n);
+  const query = useQuery<LeaseListing>(
     async (client) => {
-      const answer = await client.request(InsightService.leases, { find: encodeUtf8(find) });
-      pace.learn(answer.leaseCount);
-      return { ...answer, seenMs: performance.now() };
+      const response = await client.request(InsightService.leases, { find: encodeUtf8(find) });
+      polling.setLeaseCount(response.leaseCount);
+      return { ...response, receivedMs: performance.now() };
     },
     [find],
     // The first ones are found at once.
-    find === '' ? AGAIN_MS : pace.everyMs,
+    find === '' ? REFRESH_MS : polling.intervalMs,
   );
   return (
     <>
-      <FindField label="Search by lease ID or key" />
-      {find !== '' && <PaceNote of={pace} again={asked.again} />}
-      <Shown of={asked}>{(seen) => <Leases seen={seen} find={find} onEnd={setEnding} />}</Shown>
-      {ending !== 0n && (
-        <Revoke lease={ending} onClose={() => setEnding(0n)} onDone={asked.again} />
+      <SearchField label="Search by lease ID or key" />
+      {find !== '' && <PollIntervalNote of={polling} refresh={query.refresh} />}
+      <QueryView query={query}>
+        {(listing) => <Leases listing={listing} find={find} onRevoke={setRevoking} />}
+      </QueryView>
+      {revoking !== 0n && (
+        <RevokeLeaseDialog
+          lease={revoking}
+          onClose={() => setRevoking(0n)}
+          onDone={query.refresh}
+        />
       )}
     </>
   );
 }
 
 interface LeasesProps {
-  readonly seen: Seen;
+  readonly listing: LeaseListing;
   readonly find: string;
-  readonly onEnd: (lease: bigint) => void;
+  readonly onRevoke: (lease: bigint) => void;
 }
 
-function Leases({ seen, find, onEnd }: LeasesProps): VNode {
+function Leases({ listing, find, onRevoke }: LeasesProps): VNode {
   useTick(1_000);
-  const { leases, more, leaseCount, hidesSome, seenMs } = seen;
-  const passed = Math.floor((performance.now() - seenMs) / 1_000);
+  const { leases, more, leaseCount, hidesSome, receivedMs } = listing;
+  const elapsed = Math.floor((performance.now() - receivedMs) / 1_000);
   if (leases.length === 0) {
     const none = hidesSome ? 'No leases that you have permission to view' : 'No active leases';
     const title = find === '' ? none : `No leases match “${find}”`;
@@ -76,7 +82,7 @@ function Leases({ seen, find, onEnd }: LeasesProps): VNode {
           </thead>
           <tbody>
             {leases.map((row) => (
-              <Row key={hexId(row.lease)} row={row} left={row.ttl - passed} onEnd={onEnd} />
+              <Row key={hexId(row.lease)} row={row} left={row.ttl - elapsed} onRevoke={onRevoke} />
             ))}
           </tbody>
         </table>
@@ -95,10 +101,10 @@ function Leases({ seen, find, onEnd }: LeasesProps): VNode {
 interface RowProps {
   readonly row: LeaseRow;
   readonly left: number;
-  readonly onEnd: (lease: bigint) => void;
+  readonly onRevoke: (lease: bigint) => void;
 }
 
-function Row({ row, left, onEnd }: RowProps): VNode {
+function Row({ row, left, onRevoke }: RowProps): VNode {
   const { lease, grantedTtl, keys, keyCount } = row;
   const id = hexId(lease);
   return (
@@ -109,15 +115,15 @@ function Row({ row, left, onEnd }: RowProps): VNode {
       <td class="countdown">
         <meter min={0} max={grantedTtl} value={Math.max(0, left)} aria-label="Remaining TTL" />
         <span>
-          {left > 0 ? leftText(left) : 'expiring'}
-          <span class="muted"> of {leftText(grantedTtl)}</span>
+          {left > 0 ? countdownText(left) : 'expiring'}
+          <span class="muted"> of {countdownText(grantedTtl)}</span>
         </span>
       </td>
       <td>
         <Keys keys={keys} keyCount={keyCount} />
       </td>
       <td class="number">
-        <button class="small" aria-label={`Revoke ${id}`} onClick={() => onEnd(lease)}>
+        <button class="small" aria-label={`Revoke ${id}`} onClick={() => onRevoke(lease)}>
           Revoke
         </button>
       </td>

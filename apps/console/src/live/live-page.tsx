@@ -1,7 +1,7 @@
 /** What goes on at this moment: changes as they come, locks and who waits for them, leases. */
 import type { ComponentType, VNode } from 'preact';
 import { Page } from '../parts/layout.js';
-import { place, placeHref } from '../place.js';
+import { route, routeHref } from '../place.js';
 import { ChangesView } from './changes-view.js';
 import { LeasesView } from './leases-view.js';
 import { LocksView } from './locks-view.js';
@@ -36,11 +36,11 @@ const VIEWS: readonly View[] = [
 ];
 
 export function LivePage(): VNode {
-  const view = VIEWS.find(({ name }) => name === place.value.params['view']) ?? CHANGES;
+  const view = VIEWS.find(({ name }) => name === route.value.params['view']) ?? CHANGES;
   const links = VIEWS.map(({ name, title }) => (
     <a
       key={name}
-      href={placeHref('live', { view: name })}
+      href={routeHref('live', { view: name })}
       aria-current={name === view.name ? 'page' : undefined}
     >
       {title}
@@ -49,7 +49,7 @@ export function LivePage(): VNode {
   return (
     <Page
       title={view === CHANGES ? 'Live changes' : view.title}
-      about={view.about}
+      description={view.about}
       actions={
         <nav class="views" aria-label="Views">
           {links}

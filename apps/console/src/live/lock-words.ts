@@ -4,7 +4,7 @@ import type { Author, LockPlace, LockQueue } from '@conclave/wire';
 import { countText } from '../parts/units.js';
 
 /** What its owner says of itself, else who put the key, else the lease. */
-export function ownerOf({ value, lease }: LockPlace, author: Author | null): string {
+export function describeOwner({ value, lease }: LockPlace, author: Author | null): string {
   if (value.length > 0) return shownBytes(value);
   const { user = '', address = '' } = author ?? {};
   if (user !== '' || address !== '')
@@ -15,20 +15,20 @@ export function ownerOf({ value, lease }: LockPlace, author: Author | null): str
 /**
  * Clients renew a lease three times within its time. Who has let half of it pass is dead, or cut off.
  */
-export function isQuiet({ lease, ttl, grantedTtl }: LockPlace): boolean {
+export function isLeaseOverdue({ lease, ttl, grantedTtl }: LockPlace): boolean {
   return lease !== 0n && ttl < grantedTtl / 2;
 }
 
 /** The key is not `name/<its lease>`: somebody keeps data where a queue is. */
-export function isStranger({ name }: LockQueue, { key, lease }: LockPlace): boolean {
+export function isForeignKey({ name }: LockQueue, { key, lease }: LockPlace): boolean {
   const text = textOf(key);
   return text === null || text !== `${decodeUtf8(name)}/${lease.toString(16)}`;
 }
 
-export type PlaceState = 'holding' | 'waiting' | 'unknown';
+export type QueueEntryState = 'holding' | 'waiting' | 'unknown';
 
 /** The first place always holds the lock. The others depend on the number of holders that it admits. */
-export function placeState({ maxHolders }: LockQueue, index: number): PlaceState {
+export function queueEntryState({ maxHolders }: LockQueue, index: number): QueueEntryState {
   if (index < Math.max(1, maxHolders)) return 'holding';
   return maxHolders === 0 ? 'unknown' : 'waiting';
 }
@@ -42,10 +42,10 @@ export function queueSummary({ placeCount, maxHolders }: LockQueue): string {
 }
 
 /** Who had which lock when the page looked first, and who has come to have one since. */
-export class Turns {
+export class HolderTracker {
   readonly #holders = new Map<string, { readonly revision: number; readonly sinceMs: number }>();
 
-  see(locks: readonly LockQueue[], nowMs: number): void {
+  update(locks: readonly LockQueue[], nowMs: number): void {
     const isFirst = this.#holders.size === 0;
     const names = new Set<string>();
     for (const { name, places, maxHolders } of locks) {

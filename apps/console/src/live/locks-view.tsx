@@ -3,83 +3,83 @@ import { useMemo, useRef, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { encodeUtf8, hexId, shownBytes } from '@conclave/base';
 import { InsightService, type LockPlace, type LockQueue, type LocksResponse } from '@conclave/wire';
-import { useAsked } from '../asked.js';
+import { useQuery } from '../asked.js';
 import { Command } from '../parts/command.js';
-import { Shown } from '../parts/failure.js';
-import { FindField } from '../parts/find-field.js';
+import { QueryView } from '../parts/failure.js';
+import { SearchField } from '../parts/find-field.js';
 import { Card, Notice, Tag } from '../parts/layout.js';
-import { leftText } from '../parts/left-text.js';
+import { countdownText } from '../parts/left-text.js';
 import { agoText, countOf, countText, timeText } from '../parts/units.js';
-import { place as here, keyHref, placeHref } from '../place.js';
+import { route as here, keyHref, routeHref } from '../place.js';
 import {
-  type PlaceState,
-  isQuiet,
-  isStranger,
-  ownerOf,
-  placeState,
+  type QueueEntryState,
+  isLeaseOverdue,
+  isForeignKey,
+  describeOwner,
+  queueEntryState,
   queueSummary,
-  Turns,
+  HolderTracker,
 } from './lock-words.js';
-import { PaceNote, usePace } from './pace.js';
-import { Revoke } from './revoke.js';
-import { type AuthorOf, useAuthors } from './use-authors.js';
+import { PollIntervalNote, useLeasePolling } from './pace.js';
+import { RevokeLeaseDialog } from './revoke.js';
+import { type AuthorLookup, useAuthors } from './use-authors.js';
 
-interface Ending {
+interface RevokeTarget {
   readonly lease: bigint;
   readonly owner: string;
 }
 
 export function LocksView(): VNode {
   const { find = '' } = here.value.params;
-  const pace = usePace();
-  const [ending, setEnding] = useState<Ending | null>(null);
-  const asked = useAsked(
+  const polling = useLeasePolling();
+  const [revoking, setRevoking] = useState<RevokeTarget | null>(null);
+  const query = useQuery(
     async (client) => {
-      const answer = await client.request(InsightService.locks, { find: encodeUtf8(find) });
-      pace.learn(answer.leaseCount);
-      return answer;
+      const response = await client.request(InsightService.locks, { find: encodeUtf8(find) });
+      polling.setLeaseCount(response.leaseCount);
+      return response;
     },
     [find],
-    pace.everyMs,
+    polling.intervalMs,
   );
   return (
     <>
-      <FindField label="Search by lock name" />
-      <PaceNote of={pace} again={asked.again} />
-      <Shown of={asked}>
-        {(answer) => <Locks answer={answer} find={find} onEnd={setEnding} />}
-      </Shown>
-      {ending !== null && (
-        <Revoke {...ending} onClose={() => setEnding(null)} onDone={asked.again} />
+      <SearchField label="Search by lock name" />
+      <PollIntervalNote of={polling} refresh={query.refresh} />
+      <QueryView query={query}>
+        {(response) => <Locks response={response} find={find} onRevoke={setRevoking} />}
+      </QueryView>
+      {revoking !== null && (
+        <RevokeLeaseDialog {...revoking} onClose={() => setRevoking(null)} onDone={query.refresh} />
       )}
     </>
   );
 }
 
 interface LocksProps {
-  readonly answer: LocksResponse;
+  readonly response: LocksResponse;
   readonly find: string;
-  readonly onEnd: (ending: Ending) => void;
+  readonly onRevoke: (revoking: RevokeTarget) => void;
 }
 
-function Locks({ answer, find, onEnd }: LocksProps): VNode {
-  const { locks, lockCount, hidesSome } = answer;
-  const turns = useRef(new Turns()).current;
-  useMemo(() => turns.see(locks, Date.now()), [locks]);
+function Locks({ response, find, onRevoke }: LocksProps): VNode {
+  const { locks, lockCount, hidesSome } = response;
+  const tracker = useRef(new HolderTracker()).current;
+  useMemo(() => tracker.update(locks, Date.now()), [locks]);
   const places = useMemo(() => locks.flatMap((lock) => lock.places), [locks]);
-  const authorOf = useAuthors(places);
+  const findAuthor = useAuthors(places);
   return (
     <>
       {locks.map((lock) => (
         <Lock
           key={shownBytes(lock.name)}
           lock={lock}
-          sinceMs={turns.since(lock)}
-          authorOf={authorOf}
-          onEnd={onEnd}
+          sinceMs={tracker.since(lock)}
+          findAuthor={findAuthor}
+          onRevoke={onRevoke}
         />
       ))}
-      {locks.length === 0 && <Nothing find={find} hidesSome={hidesSome} />}
+      {locks.length === 0 && <EmptyState find={find} hidesSome={hidesSome} />}
       {lockCount > locks.length && (
         <p class="muted">
           Showing {countText(locks.length)} of {countOf(lockCount, 'lock')}, longest queues first.
@@ -99,16 +99,16 @@ function Locks({ answer, find, onEnd }: LocksProps): VNode {
   );
 }
 
-interface NothingProps {
+interface EmptyStateProps {
   readonly find: string;
   readonly hidesSome: boolean;
 }
 
-function Nothing({ find, hidesSome }: NothingProps): VNode {
+function EmptyState({ find, hidesSome }: EmptyStateProps): VNode {
   if (find === '' && hidesSome) {
     return (
       <Notice tone="quiet" title="No locks that you have permission to view">
-        <a href={placeHref('access')}>View your permissions</a>
+        <a href={routeHref('access')}>View your permissions</a>
       </Notice>
     );
   }
@@ -129,11 +129,11 @@ interface LockProps {
   readonly lock: LockQueue;
   /** When somebody else has got it while one looked; 0: nobody has. */
   readonly sinceMs: number;
-  readonly authorOf: AuthorOf;
-  readonly onEnd: (ending: Ending) => void;
+  readonly findAuthor: AuthorLookup;
+  readonly onRevoke: (revoking: RevokeTarget) => void;
 }
 
-function Lock({ lock, sinceMs, authorOf, onEnd }: LockProps): VNode {
+function Lock({ lock, sinceMs, findAuthor, onRevoke }: LockProps): VNode {
   const { name, places, placeCount } = lock;
   const more = placeCount - places.length;
   return (
@@ -145,15 +145,15 @@ function Lock({ lock, sinceMs, authorOf, onEnd }: LockProps): VNode {
         <span class="muted">{queueSummary(lock)}</span>
       </header>
       <ol>
-        {places.map((place, at) => (
-          <Place
-            key={place.createRevision}
+        {places.map((entry, at) => (
+          <QueueEntry
+            key={entry.createRevision}
             lock={lock}
-            place={place}
-            state={placeState(lock, at)}
+            entry={entry}
+            state={queueEntryState(lock, at)}
             sinceMs={at === 0 ? sinceMs : 0}
-            authorOf={authorOf}
-            onEnd={onEnd}
+            findAuthor={findAuthor}
+            onRevoke={onRevoke}
           />
         ))}
       </ol>
@@ -162,34 +162,34 @@ function Lock({ lock, sinceMs, authorOf, onEnd }: LockProps): VNode {
   );
 }
 
-interface PlaceProps extends LockProps {
-  readonly place: LockPlace;
-  readonly state: PlaceState;
+interface QueueEntryProps extends LockProps {
+  readonly entry: LockPlace;
+  readonly state: QueueEntryState;
 }
 
-function Place({ lock, place, state, sinceMs, authorOf, onEnd }: PlaceProps): VNode {
+function QueueEntry({ lock, entry, state, sinceMs, findAuthor, onRevoke }: QueueEntryProps): VNode {
   const isHolder = state === 'holding';
-  const author = authorOf(place);
-  const owner = ownerOf(place, author);
-  const { key, lease, createRevision } = place;
-  const cameMs = author?.timeMs ?? 0;
+  const author = findAuthor(entry);
+  const owner = describeOwner(entry, author);
+  const { key, lease, createRevision } = entry;
+  const requestedMs = author?.timeMs ?? 0;
   return (
     <li class={sinceMs > 0 ? 'place taken' : 'place'}>
       <Tag tone={isHolder ? 'good' : 'quiet'}>{state}</Tag>
       <div class="owner">
         <strong>{owner}</strong>
-        {place.value.length > 0 && author !== null && (
+        {entry.value.length > 0 && author !== null && (
           <span class="muted">
             {[author.user, author.address].filter((part) => part !== '').join(' at ')}
           </span>
         )}
-        <span class="muted" title={cameMs === 0 ? undefined : timeText(cameMs)}>
+        <span class="muted" title={requestedMs === 0 ? undefined : timeText(requestedMs)}>
           {sinceMs > 0
             ? `acquired ${agoText(sinceMs)}`
-            : cameMs > 0 && `requested ${agoText(cameMs)}`}
+            : requestedMs > 0 && `requested ${agoText(requestedMs)}`}
         </span>
       </div>
-      <Left of={place} />
+      <RemainingTtl of={entry} />
       <a class="muted token" href={keyHref(key)} title="The create revision of this key">
         fencing token {countText(createRevision)}
       </a>
@@ -198,12 +198,12 @@ function Place({ lock, place, state, sinceMs, authorOf, onEnd }: PlaceProps): VN
           class="small"
           title={`Revoke lease ${hexId(lease)}`}
           aria-label={`${isHolder ? 'Release' : 'Remove'} ${owner}`}
-          onClick={() => onEnd({ lease, owner })}
+          onClick={() => onRevoke({ lease, owner })}
         >
           {isHolder ? 'Release' : 'Remove'}
         </button>
       )}
-      {isStranger(lock, place) && lease === 0n && (
+      {isForeignKey(lock, entry) && lease === 0n && (
         <p class="warn-text">
           This key has no lease, so it never expires and blocks all later waiters. Delete it if it
           is not part of the lock.
@@ -213,12 +213,12 @@ function Place({ lock, place, state, sinceMs, authorOf, onEnd }: PlaceProps): VN
   );
 }
 
-function Left({ of }: { readonly of: LockPlace }): VNode {
+function RemainingTtl({ of }: { readonly of: LockPlace }): VNode {
   const { lease, ttl, grantedTtl } = of;
   if (lease === 0n) return <span class="left" />;
-  const text = `TTL ${leftText(ttl)} of ${leftText(grantedTtl)}`;
-  if (!isQuiet(of)) return <span class="left muted">{text}</span>;
-  const end = ttl > 0 ? `in ${leftText(ttl)}` : 'now';
+  const text = `TTL ${countdownText(ttl)} of ${countdownText(grantedTtl)}`;
+  if (!isLeaseOverdue(of)) return <span class="left muted">{text}</span>;
+  const end = ttl > 0 ? `in ${countdownText(ttl)}` : 'now';
   return (
     <span class="left warn-text" title={text}>
       lease not renewed, expires {end}

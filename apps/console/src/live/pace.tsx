@@ -10,27 +10,33 @@ const STEPS: readonly (readonly [leases: number, everyMs: number])[] = [
 ];
 const SLOWEST_MS = 60_000;
 
-export interface Pace {
-  readonly everyMs: number;
+export interface LeasePolling {
+  readonly intervalMs: number;
   readonly leaseCount: number;
   /** Told with each answer. */
-  learn(leaseCount: number): void;
+  setLeaseCount(leaseCount: number): void;
 }
 
-export function usePace(): Pace {
-  const [leaseCount, learn] = useState(0);
+export function useLeasePolling(): LeasePolling {
+  const [leaseCount, setLeaseCount] = useState(0);
   const step = STEPS.find(([leases]) => leaseCount <= leases);
-  return { everyMs: step?.[1] ?? SLOWEST_MS, leaseCount, learn };
+  return { intervalMs: step?.[1] ?? SLOWEST_MS, leaseCount, setLeaseCount };
 }
 
-export function PaceNote({ of, again }: { readonly of: Pace; readonly again: () => void }): VNode {
-  const { everyMs, leaseCount } = of;
-  if (everyMs === STEPS[0]?.[1]) return <></>;
+export function PollIntervalNote({
+  of,
+  refresh,
+}: {
+  readonly of: LeasePolling;
+  readonly refresh: () => void;
+}): VNode {
+  const { intervalMs, leaseCount } = of;
+  if (intervalMs === STEPS[0]?.[1]) return <></>;
   return (
     <p class="row muted pace">
-      The cluster has {countOf(leaseCount, 'lease')}, so the refresh interval is {spanText(everyMs)}
-      .
-      <button class="small" onClick={again}>
+      The cluster has {countOf(leaseCount, 'lease')}, so the refresh interval is{' '}
+      {spanText(intervalMs)}.
+      <button class="small" onClick={refresh}>
         Refresh
       </button>
     </p>

@@ -1,7 +1,7 @@
 /** When revisions came to be that are there already, by the moments that the members remember. */
 import type { Moment } from '@conclave/wire';
 
-export class PastTimes {
+export class RevisionTimes {
   readonly #moments: readonly Moment[];
   readonly #newest: number;
 
@@ -21,7 +21,7 @@ export class PastTimes {
     const last = this.#moments[after - 1];
     if (last === undefined) return 0;
     // In between, as if they had come evenly.
-    const part = (revision - last.revision) / (next.revision - last.revision);
-    return last.timeMs + part * (next.timeMs - last.timeMs);
+    const fraction = (revision - last.revision) / (next.revision - last.revision);
+    return last.timeMs + fraction * (next.timeMs - last.timeMs);
   }
 }

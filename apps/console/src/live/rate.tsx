@@ -7,12 +7,12 @@ import { type ChangeLog, RATE_SECONDS } from './change-log.js';
 const HEIGHT = 24;
 const BAR = 3;
 
-export function useTick(everyMs: number): void {
+export function useTick(intervalMs: number): void {
   const [, setTick] = useState(0);
   useEffect(() => {
-    const timer = setInterval(() => !document.hidden && setTick((tick) => tick + 1), everyMs);
+    const timer = setInterval(() => !document.hidden && setTick((tick) => tick + 1), intervalMs);
     return () => clearInterval(timer);
-  }, [everyMs]);
+  }, [intervalMs]);
 }
 
 export function Rate({ log }: { readonly log: ChangeLog }): VNode {

@@ -2,13 +2,13 @@
 import type { VNode } from 'preact';
 import { hexId } from '@conclave/base';
 import { type LeaseInfo } from '@conclave/sdk';
-import { useAsked } from '../asked.js';
+import { useQuery } from '../asked.js';
 import { Dialog } from '../parts/dialog.js';
-import { Shown } from '../parts/failure.js';
+import { QueryView } from '../parts/failure.js';
 import { Notice } from '../parts/layout.js';
-import { Names } from '../parts/names.js';
+import { KeyNames } from '../parts/names.js';
 import { countOf } from '../parts/units.js';
-import { openClient } from '../session.js';
+import { requireClient } from '../session.js';
 
 const KEYS_MAX = 50;
 
@@ -20,10 +20,10 @@ interface RevokeProps {
   readonly onDone: () => void;
 }
 
-export function Revoke({ lease, owner, onClose, onDone }: RevokeProps): VNode {
-  const asked = useAsked((client) => client.leases.info(lease), [lease]);
+export function RevokeLeaseDialog({ lease, owner, onClose, onDone }: RevokeProps): VNode {
+  const query = useQuery((client) => client.leases.info(lease), [lease]);
   const run = async (): Promise<void> => {
-    await openClient().leases.revoke(lease);
+    await requireClient().leases.revoke(lease);
     onDone();
   };
   return (
@@ -32,30 +32,30 @@ export function Revoke({ lease, owner, onClose, onDone }: RevokeProps): VNode {
         owner === undefined ? `Revoke lease ${hexId(lease)}?` : `Revoke the lease of ${owner}?`
       }
       onClose={onClose}
-      isReady={asked.value !== null}
-      action={{ name: 'Revoke lease', isRisky: true, run }}
+      isReady={query.value !== null}
+      action={{ name: 'Revoke lease', isDestructive: true, run }}
     >
       <p>
         The lease {owner !== undefined && <code>{hexId(lease)}</code>} is revoked immediately. Its
         client may continue to run, and may not detect the revocation until its next keepalive.
       </p>
-      {asked.value === null && asked.failure === null && !asked.isAsking ? (
+      {query.value === null && query.failure === null && !query.isLoading ? (
         <Notice tone="quiet" title="This lease has already expired or been revoked" />
       ) : (
-        <Shown of={asked}>{(info) => info !== null && <Going of={info} />}</Shown>
+        <QueryView query={query}>{(info) => info !== null && <AttachedKeys of={info} />}</QueryView>
       )}
     </Dialog>
   );
 }
 
-function Going({ of: { keys } }: { readonly of: LeaseInfo }): VNode {
+function AttachedKeys({ of: { keys } }: { readonly of: LeaseInfo }): VNode {
   if (keys.length === 0) return <p>No keys are attached to this lease.</p>;
   return (
     <div>
       <p>
         <strong>{countOf(keys.length, 'key')}</strong> will be deleted:
       </p>
-      <Names of={keys.slice(0, KEYS_MAX)} count={keys.length} />
+      <KeyNames of={keys.slice(0, KEYS_MAX)} count={keys.length} />
     </div>
   );
 }

@@ -1,12 +1,12 @@
 import { encodeUtf8 } from '@conclave/base';
-import { shortChange, shortValue } from './short-change.js';
+import { summarizeChange, summarizeValue } from './short-change.js';
 
 /** `where: before -> after` */
-function told(before: string | Uint8Array, after: string | Uint8Array): string {
+function summary(before: string | Uint8Array, after: string | Uint8Array): string {
   const [old, now] = [before, after].map((value) => {
     return typeof value === 'string' ? encodeUtf8(value) : value;
   }) as [Uint8Array, Uint8Array];
-  const { parts, more } = shortChange(old, now);
+  const { parts, more } = summarizeChange(old, now);
   const texts = parts.map((part) => `${part.where}: ${part.before} -> ${part.after}`);
   return texts.join('; ') + (more ? '; …' : '');
 }
@@ -19,31 +19,34 @@ test.each([
   ['what is behind', 'one', 'one two', 'one: null ->  two'],
   ['nothing', 'same', 'same', ''],
 ])('of two values it tells %s', (_name, before, after, expected) => {
-  expect(told(before, after)).toBe(expected);
+  expect(summary(before, after)).toBe(expected);
 });
 
 test('JSON that is only laid out anew is told as text', () => {
-  expect(told('{"a":1}', '{ "a":1}')).toBe('{: null ->  ');
+  expect(summary('{"a":1}', '{ "a":1}')).toBe('{: null ->  ');
 });
 
 test('many fields are cut, and so are long ones', () => {
   const of = (value: string): string => JSON.stringify({ a: value, b: value, c: value, d: value });
-  expect(told(of('1'), of('2'))).toBe('a: 1 -> 2; b: 1 -> 2; c: 1 -> 2; …');
-  const [part] = shortChange(encodeUtf8('{"a":0}'), encodeUtf8(`{"a":"${'x'.repeat(999)}"}`)).parts;
+  expect(summary(of('1'), of('2'))).toBe('a: 1 -> 2; b: 1 -> 2; c: 1 -> 2; …');
+  const [part] = summarizeChange(
+    encodeUtf8('{"a":0}'),
+    encodeUtf8(`{"a":"${'x'.repeat(999)}"}`),
+  ).parts;
   expect(part?.after).toHaveLength(40);
 });
 
 test('a difference far inside a long value is found, with what stands before it', () => {
   const long = 'ä '.repeat(50_000);
-  expect(told(`${long}old end`, `${long}new end`)).toMatch(/^…[ä ]+: old -> new$/);
+  expect(summary(`${long}old end`, `${long}new end`)).toMatch(/^…[ä ]+: old -> new$/);
 });
 
 test('a value that was cut within a character is still text', () => {
-  expect(shortValue(encodeUtf8(`a${'ä'.repeat(1_000)}`))).toBe(`a${'ä'.repeat(98)}…`);
-  expect(shortValue(Uint8Array.of(0xff, 0x61))).toBe('\\xffa');
+  expect(summarizeValue(encodeUtf8(`a${'ä'.repeat(1_000)}`))).toBe(`a${'ä'.repeat(98)}…`);
+  expect(summarizeValue(Uint8Array.of(0xff, 0x61))).toBe('\\xffa');
 });
 
 test('a number beyond 2^53 keeps all of its digits', () => {
   const [before, after] = ['{"id":9007199254740993}', '{"id":9007199254740995}'];
-  expect(told(before, after)).toContain('9007199254740993 -> 9007199254740995');
+  expect(summary(before, after)).toContain('9007199254740993 -> 9007199254740995');
 });

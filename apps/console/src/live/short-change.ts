@@ -4,7 +4,7 @@
  */
 import { cutText, equalBytes, shownBytes, shownText, textOf } from '@conclave/base';
 
-export interface ShortChange {
+export interface ChangeSummaryPart {
   /** The field, or the words before the part; may be empty. */
   readonly where: string;
   /** Null: it was not there. */
@@ -14,8 +14,8 @@ export interface ShortChange {
 
 const FIELDS_MAX = 3;
 const PART_MAX = 40;
-const WHOLE_MAX = 100;
-const BEFORE_MAX = 16;
+const VALUE_CHARS_MAX = 100;
+const CONTEXT_CHARS_MAX = 16;
 /** Larger values are not read as JSON: a page may show hundreds of them a second. */
 const JSON_BYTES_MAX = 4_096;
 const TEXT_BYTES_MAX = 1_024;
@@ -24,19 +24,19 @@ const DEPTH_MAX = 8;
 const LONG_NUMBER = /[:[,]\s*-?[\d.]{16}/;
 
 /** A value by itself, for a line. */
-export function shortValue(value: Uint8Array): string {
-  return cutText(shownBytes(piece(value, 0, WHOLE_MAX * 4)), WHOLE_MAX);
+export function summarizeValue(value: Uint8Array): string {
+  return cutText(shownBytes(sliceUtf8(value, 0, VALUE_CHARS_MAX * 4)), VALUE_CHARS_MAX);
 }
 
 /** Empty: the same value again. `more`: there are other fields. */
-export function shortChange(
+export function summarizeChange(
   before: Uint8Array,
   after: Uint8Array,
-): { readonly parts: readonly ShortChange[]; readonly more: boolean } {
+): { readonly parts: readonly ChangeSummaryPart[]; readonly more: boolean } {
   if (equalBytes(before, after)) return { parts: [], more: false };
-  const [old, now] = [jsonOf(before), jsonOf(after)];
+  const [old, now] = [parseJson(before), parseJson(after)];
   if (old !== undefined && now !== undefined) {
-    const parts: ShortChange[] = [];
+    const parts: ChangeSummaryPart[] = [];
     compare(old, now, '', parts);
     const more = parts.length > FIELDS_MAX;
     if (parts.length > 0) return { parts: parts.slice(0, FIELDS_MAX), more };
@@ -45,7 +45,7 @@ export function shortChange(
 }
 
 /** Undefined: it is no object, so there are no fields. */
-function jsonOf(value: Uint8Array): object | undefined {
+function parseJson(value: Uint8Array): object | undefined {
   const isLikely = value[0] === 0x7b || value[0] === 0x5b;
   if (!isLikely || value.length > JSON_BYTES_MAX) return undefined;
   const text = textOf(value) ?? '';
@@ -57,7 +57,7 @@ function jsonOf(value: Uint8Array): object | undefined {
   }
 }
 
-function compare(before: unknown, after: unknown, where: string, parts: ShortChange[]): void {
+function compare(before: unknown, after: unknown, where: string, parts: ChangeSummaryPart[]): void {
   if (parts.length > FIELDS_MAX || Object.is(before, after)) return;
   const depth = where.split('.').length;
   if (!isObject(before) || !isObject(after) || depth > DEPTH_MAX) {
@@ -87,44 +87,48 @@ function fieldText(value: unknown): string | null {
   return cutText(shownText(text), PART_MAX);
 }
 
-function textChange(before: Uint8Array, after: Uint8Array): ShortChange {
+function textChange(before: Uint8Array, after: Uint8Array): ChangeSummaryPart {
   let start = 0;
   while (start < before.length && before[start] === after[start]) start++;
   // Of long values the part where they begin to differ.
-  const from = Math.max(0, start - BEFORE_MAX * 4);
-  const old = [...shownBytes(piece(before, from, TEXT_BYTES_MAX))];
-  const now = [...shownBytes(piece(after, from, TEXT_BYTES_MAX))];
+  const from = Math.max(0, start - CONTEXT_CHARS_MAX * 4);
+  const old = [...shownBytes(sliceUtf8(before, from, TEXT_BYTES_MAX))];
+  const now = [...shownBytes(sliceUtf8(after, from, TEXT_BYTES_MAX))];
   let same = 0;
   while (same < old.length && old[same] === now[same]) same++;
   // Whole words say more than the letters that differ.
-  const splitsHead = isOfWord(old[same]) || isOfWord(now[same]);
-  while (splitsHead && same > 0 && isOfWord(old[same - 1])) same--;
+  const splitsHead = isWordCharacter(old[same]) || isWordCharacter(now[same]);
+  while (splitsHead && same > 0 && isWordCharacter(old[same - 1])) same--;
   let tail = 0;
-  const room = Math.min(old.length, now.length) - same;
-  while (tail < room && old.at(-1 - tail) === now.at(-1 - tail)) tail++;
-  const splitsTail = isOfWord(old.at(-1 - tail)) || isOfWord(now.at(-1 - tail));
-  while (splitsTail && tail > 0 && isOfWord(old.at(-tail))) tail--;
+  const tailMax = Math.min(old.length, now.length) - same;
+  while (tail < tailMax && old.at(-1 - tail) === now.at(-1 - tail)) tail++;
+  const splitsTail = isWordCharacter(old.at(-1 - tail)) || isWordCharacter(now.at(-1 - tail));
+  while (splitsTail && tail > 0 && isWordCharacter(old.at(-tail))) tail--;
   const part = (text: readonly string[]): string | null => {
     const found = text.slice(same, text.length - tail).join('');
     return found === '' ? null : cutText(found, PART_MAX);
   };
-  const context = old.slice(Math.max(0, same - BEFORE_MAX), same).join('');
-  const where = from > 0 || same > BEFORE_MAX ? `…${context}` : context;
+  const context = old.slice(Math.max(0, same - CONTEXT_CHARS_MAX), same).join('');
+  const where = from > 0 || same > CONTEXT_CHARS_MAX ? `…${context}` : context;
   return { where, before: part(old), after: part(now) };
 }
 
-function isOfWord(character: string | undefined): boolean {
+function isWordCharacter(character: string | undefined): boolean {
   return /[\p{L}\p{N}_]/u.test(character ?? '');
 }
 
 /** Some bytes of a value; a character in UTF-8 is there or not. */
-function piece(value: Uint8Array, from: number, length: number): Uint8Array {
-  const isInside = (at: number): boolean => at < value.length && ((value[at] ?? 0) & 0xc0) === 0x80;
-  const beginOf = (place: number): number => {
-    let at = place;
+function sliceUtf8(value: Uint8Array, from: number, length: number): Uint8Array {
+  const isContinuation = (at: number): boolean =>
+    at < value.length && ((value[at] ?? 0) & 0xc0) === 0x80;
+  const characterStart = (offset: number): number => {
+    let at = offset;
     // No character has more than four bytes; what goes on is no text.
-    while (at > 0 && place - at < 4 && isInside(at)) at--;
+    while (at > 0 && offset - at < 4 && isContinuation(at)) at--;
     return at;
   };
-  return value.subarray(beginOf(from), beginOf(Math.min(value.length, from + length)));
+  return value.subarray(
+    characterStart(from),
+    characterStart(Math.min(value.length, from + length)),
+  );
 }

@@ -1,8 +1,14 @@
 import { ClientError } from '@conclave/sdk';
 import { Backup, BackupCheck, BackupWork, BackupsResponse, Member } from '@conclave/wire';
-import { type Kept, backupRows, percentOf, scheduleOf, underWay } from './backup-rows.js';
+import {
+  type MemberBackups,
+  backupRows,
+  percentOf,
+  backupSchedule,
+  tasksInProgress,
+} from './backup-rows.js';
 
-const AWAY = new ClientError('unavailable', 'away');
+const UNAVAILABLE = new ClientError('unavailable', 'away');
 
 function backup(revision: number, check: number | null = null): Backup {
   return Backup.create({
@@ -13,17 +19,17 @@ function backup(revision: number, check: number | null = null): Backup {
   });
 }
 
-function kept(n: number, answer: Partial<BackupsResponse> | ClientError): Kept {
+function listing(n: number, response: Partial<BackupsResponse> | ClientError): MemberBackups {
   const member = Member.create({ ID: BigInt(n), name: `n${n}` });
-  if (answer instanceof Error) return { member, answer };
-  return { member, answer: BackupsResponse.create({ directory: '/b', ...answer }) };
+  if (response instanceof Error) return { member, response };
+  return { member, response: BackupsResponse.create({ directory: '/b', ...response }) };
 }
 
 test('a file that several members have is one row, with the newest check of it', () => {
   const rows = backupRows([
-    kept(1, { backups: [backup(5, 50), backup(3)] }),
-    kept(2, { backups: [backup(5, 70)] }),
-    kept(3, AWAY),
+    listing(1, { backups: [backup(5, 50), backup(3)] }),
+    listing(2, { backups: [backup(5, 70)] }),
+    listing(3, UNAVAILABLE),
   ]);
   expect(rows.map(({ name, at }) => [name, at.map((one) => one.name)])).toEqual([
     ['r5', ['n1', 'n2']],
@@ -34,18 +40,18 @@ test('a file that several members have is one row, with the newest check of it',
 
 test('the schedule is that of those who keep backups; who has no directory is told apart from who is away', () => {
   const all = [
-    kept(1, { directory: '' }),
-    kept(2, { intervalMs: 3_600_000, retention: 24, taking: BackupWork.create({}) }),
-    kept(3, AWAY),
+    listing(1, { directory: '' }),
+    listing(2, { intervalMs: 3_600_000, retention: 24, taking: BackupWork.create({}) }),
+    listing(3, UNAVAILABLE),
   ];
-  expect(scheduleOf(all)).toMatchObject({
-    keepers: [{ name: 'n2' }],
-    without: [{ name: 'n1' }],
+  expect(backupSchedule(all)).toMatchObject({
+    configured: [{ name: 'n2' }],
+    unconfigured: [{ name: 'n1' }],
     intervalMs: 3_600_000,
     retention: 24,
   });
-  expect(underWay(all, 'taking').map(({ member }) => member.name)).toEqual(['n2']);
-  expect(scheduleOf([kept(1, { directory: '' })])).toBeNull();
+  expect(tasksInProgress(all, 'taking').map(({ member }) => member.name)).toEqual(['n2']);
+  expect(backupSchedule([listing(1, { directory: '' })])).toBeNull();
 });
 
 test('a percentage is unknown before the size is, and never above 100', () => {

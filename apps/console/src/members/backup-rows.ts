@@ -6,9 +6,9 @@ import type { ClientError } from '@conclave/sdk';
 import type { Backup, BackupWork, BackupsResponse, Member } from '@conclave/wire';
 
 /** What each member answered, or why it did not. */
-export interface Kept {
+export interface MemberBackups {
   readonly member: Member;
-  readonly answer: BackupsResponse | ClientError;
+  readonly response: BackupsResponse | ClientError;
 }
 
 export interface BackupRow extends Backup {
@@ -16,29 +16,29 @@ export interface BackupRow extends Backup {
   readonly at: readonly Member[];
 }
 
-export interface Work {
+export interface BackupTask {
   readonly member: Member;
   readonly work: BackupWork;
 }
 
-export interface Schedule {
-  readonly keepers: readonly Member[];
+export interface BackupSchedule {
+  readonly configured: readonly Member[];
   /** They answered, and have no directory. */
-  readonly without: readonly Member[];
+  readonly unconfigured: readonly Member[];
   /** Of the first keeper; members are started alike. */
   readonly intervalMs: number;
   readonly retention: number;
 }
 
-export function keptBy({ answer }: Kept): BackupsResponse | null {
-  return answer instanceof Error || answer.directory === '' ? null : answer;
+export function configuredBackups({ response }: MemberBackups): BackupsResponse | null {
+  return response instanceof Error || response.directory === '' ? null : response;
 }
 
 /** The newest first. */
-export function backupRows(kept: readonly Kept[]): readonly BackupRow[] {
+export function backupRows(listings: readonly MemberBackups[]): readonly BackupRow[] {
   const rows = new Map<string, BackupRow>();
-  for (const one of kept) {
-    for (const backup of keptBy(one)?.backups ?? []) {
+  for (const one of listings) {
+    for (const backup of configuredBackups(one)?.backups ?? []) {
       const known = rows.get(backup.name);
       const at = [...(known?.at ?? []), one.member];
       const checks = [known?.check ?? null, backup.check].filter((check) => check !== null);
@@ -49,24 +49,27 @@ export function backupRows(kept: readonly Kept[]): readonly BackupRow[] {
   return [...rows.values()].sort((a, b) => b.timeMs - a.timeMs || b.revision - a.revision);
 }
 
-export function underWay(kept: readonly Kept[], what: 'taking' | 'checking'): readonly Work[] {
-  return kept.flatMap((one) => {
-    const work = keptBy(one)?.[what] ?? null;
+export function tasksInProgress(
+  listings: readonly MemberBackups[],
+  what: 'taking' | 'checking',
+): readonly BackupTask[] {
+  return listings.flatMap((one) => {
+    const work = configuredBackups(one)?.[what] ?? null;
     return work === null ? [] : [{ member: one.member, work }];
   });
 }
 
 /** Null: nobody has a directory. */
-export function scheduleOf(kept: readonly Kept[]): Schedule | null {
-  const keepers = kept.filter((one) => keptBy(one) !== null);
-  const [first] = keepers.map(keptBy);
+export function backupSchedule(listings: readonly MemberBackups[]): BackupSchedule | null {
+  const configured = listings.filter((one) => configuredBackups(one) !== null);
+  const [first] = configured.map(configuredBackups);
   if (first === undefined || first === null) return null;
-  const without = kept.filter(
-    ({ answer }) => !(answer instanceof Error) && answer.directory === '',
+  const unconfigured = listings.filter(
+    ({ response }) => !(response instanceof Error) && response.directory === '',
   );
   return {
-    keepers: keepers.map(({ member }) => member),
-    without: without.map(({ member }) => member),
+    configured: configured.map(({ member }) => member),
+    unconfigured: unconfigured.map(({ member }) => member),
     intervalMs: first.intervalMs,
     retention: first.retention,
   };

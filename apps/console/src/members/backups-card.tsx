@@ -5,29 +5,29 @@ import { useState } from 'preact/hooks';
 import { hexId, shownText } from '@conclave/base';
 import { ClientError, type Client } from '@conclave/sdk';
 import { InsightService, type Member } from '@conclave/wire';
-import { failureOf, useAsked } from '../asked.js';
+import { toClientError, useQuery } from '../asked.js';
 import { Select } from '../parts/controls.js';
-import { Failure, Shown } from '../parts/failure.js';
+import { ErrorNotice, QueryView } from '../parts/failure.js';
 import { Card, Notice, Tag } from '../parts/layout.js';
 import { agoText, bytesText, countOf, countText, spanText, timeText } from '../parts/units.js';
 import { session } from '../session.js';
 import {
   type BackupRow,
-  type Kept,
-  type Schedule,
-  type Work,
+  type MemberBackups,
+  type BackupSchedule,
+  type BackupTask,
   backupRows,
-  keptBy,
-  scheduleOf,
-  underWay,
+  configuredBackups,
+  backupSchedule,
+  tasksInProgress,
 } from './backup-rows.js';
 import { download, startDownload } from './download.js';
-import { backupPieces } from './pieces.js';
+import { backupChunks } from './pieces.js';
 import { HowToRestore } from './restoring.js';
-import { DownloadLine, Progress, SaveNow } from './saving.js';
+import { DownloadStatus, Progress, DownloadSnapshotButton } from './saving.js';
 
-const LOOK_MS = 2_000;
-const ASK_MS = 4_000;
+const POLL_INTERVAL_MS = 2_000;
+const REQUEST_TIMEOUT_MS = 4_000;
 /** Before somebody wants to see them all. */
 const ROWS_SHOWN = 5;
 
@@ -38,67 +38,73 @@ interface CardProps {
 }
 
 export function BackupsCard({ members, isAdmin }: CardProps): VNode {
-  const everyMs = isAdmin ? LOOK_MS : 0;
+  const intervalMs = isAdmin ? POLL_INTERVAL_MS : 0;
   const ids = members.map(({ ID }) => hexId(ID)).join();
-  const kept = useAsked((client, signal) => askBackups(client, signal, members), [ids], everyMs);
+  const listings = useQuery(
+    (client, signal) => fetchBackups(client, signal, members),
+    [ids],
+    intervalMs,
+  );
   const [failure, setFailure] = useState<ClientError | null>(null);
   /** What is begun here shows in the next answer. */
-  const begin = (ask: (client: Client) => Promise<unknown>): void => {
+  const start = (send: (client: Client) => Promise<unknown>): void => {
     const { value: now } = session;
     if (now.type !== 'open') return;
     setFailure(null);
-    ask(now.client).then(kept.again, (error: unknown) => setFailure(failureOf(error)));
+    send(now.client).then(listings.refresh, (error: unknown) => setFailure(toClientError(error)));
   };
   return (
-    <Card title="Backups" actions={isAdmin && <SaveNow />}>
-      {failure !== null && <Failure of={failure} />}
-      <DownloadLine />
-      <Shown of={kept}>{(value) => <Backups of={value} members={members} begin={begin} />}</Shown>
+    <Card title="Backups" actions={isAdmin && <DownloadSnapshotButton />}>
+      {failure !== null && <ErrorNotice error={failure} />}
+      <DownloadStatus />
+      <QueryView query={listings}>
+        {(value) => <Backups of={value} members={members} start={start} />}
+      </QueryView>
     </Card>
   );
 }
 
-async function askBackups(
+async function fetchBackups(
   client: Client,
   signal: AbortSignal,
   members: readonly Member[],
-): Promise<readonly Kept[]> {
+): Promise<readonly MemberBackups[]> {
   return Promise.all(
     members.map(async (member) => {
       try {
-        const about = { memberID: member.ID };
-        const options = { signal, timeoutMs: ASK_MS };
-        const answer = await client.request(InsightService.backups, about, options);
-        return { member, answer };
+        const request = { memberID: member.ID };
+        const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
+        const response = await client.request(InsightService.backups, request, options);
+        return { member, response };
       } catch (error) {
         // Who may not ask one may ask none.
         if (!(error instanceof ClientError) || error.code === 'permission-denied') throw error;
-        return { member, answer: error };
+        return { member, response: error };
       }
     }),
   );
 }
 
 interface BackupsProps {
-  readonly of: readonly Kept[];
+  readonly of: readonly MemberBackups[];
   readonly members: readonly Member[];
-  readonly begin: (ask: (client: Client) => Promise<unknown>) => void;
+  readonly start: (send: (client: Client) => Promise<unknown>) => void;
 }
 
-function Backups({ of, members, begin }: BackupsProps): VNode {
-  const [isWhole, setWhole] = useState(false);
-  const schedule = scheduleOf(of);
+function Backups({ of, members, start }: BackupsProps): VNode {
+  const [showsAll, setShowAll] = useState(false);
+  const schedule = backupSchedule(of);
   if (schedule === null) return <NoDirectory members={members} />;
   const rows = backupRows(of);
-  const taking = underWay(of, 'taking');
-  const checking = underWay(of, 'checking');
+  const taking = tasksInProgress(of, 'taking');
+  const checking = tasksInProgress(of, 'checking');
   return (
     <>
       <div class="backup-head">
         <p class="muted">{scheduleText(schedule)}</p>
-        <TakeOne schedule={schedule} isTaking={taking.length > 0} begin={begin} />
+        <BackUpNow schedule={schedule} isTaking={taking.length > 0} start={start} />
       </div>
-      <Faults of={of} />
+      <BackupFailures of={of} />
       <ul class="safety-rows">
         {taking.map(({ member, work }) => (
           <li key={`taking ${member.ID}`}>
@@ -106,13 +112,13 @@ function Backups({ of, members, begin }: BackupsProps): VNode {
             <Progress label="Backup progress" {...work} />
           </li>
         ))}
-        {(isWhole ? rows : rows.slice(0, ROWS_SHOWN)).map((row) => (
-          <Row key={row.name} of={row} checking={checking} begin={begin} />
+        {(showsAll ? rows : rows.slice(0, ROWS_SHOWN)).map((row) => (
+          <Row key={row.name} of={row} checking={checking} start={start} />
         ))}
       </ul>
       {rows.length === 0 && taking.length === 0 && <p>No backups yet.</p>}
-      {rows.length > ROWS_SHOWN && !isWhole && (
-        <button class="plain" onClick={() => setWhole(true)}>
+      {rows.length > ROWS_SHOWN && !showsAll && (
+        <button class="plain" onClick={() => setShowAll(true)}>
           Show all {countText(rows.length)}
         </button>
       )}
@@ -121,64 +127,66 @@ function Backups({ of, members, begin }: BackupsProps): VNode {
   );
 }
 
-function scheduleText({ keepers, without, intervalMs, retention }: Schedule): string {
+function scheduleText({ configured, unconfigured, intervalMs, retention }: BackupSchedule): string {
   const every = spanText(intervalMs).replace(/^1 /, '');
-  const who = keepers.length === 1 ? `While ${namesOf(keepers)} is the leader, it` : 'The leader';
-  const kept = `Retention: ${countOf(retention, 'backup')}.`;
-  const none = without.length === 0 ? '' : ` Backups are not configured on ${namesOf(without)}.`;
-  return `${who} takes a backup every ${every}. ${kept}${none}`;
+  const subject =
+    configured.length === 1 ? `While ${namesOf(configured)} is the leader, it` : 'The leader';
+  const retentionText = `Retention: ${countOf(retention, 'backup')}.`;
+  const none =
+    unconfigured.length === 0 ? '' : ` Backups are not configured on ${namesOf(unconfigured)}.`;
+  return `${subject} takes a backup every ${every}. ${retentionText}${none}`;
 }
 
 function namesOf(members: readonly Member[]): string {
   return members.map((member) => nameOf({ member })).join(', ');
 }
 
-function Faults({ of }: { readonly of: readonly Kept[] }): VNode {
+function BackupFailures({ of }: { readonly of: readonly MemberBackups[] }): VNode {
   const failed = of.flatMap((one) => {
-    const answer = keptBy(one);
-    return answer === null || answer.fault === '' ? [] : [{ member: one.member, answer }];
+    const response = configuredBackups(one);
+    return response === null || response.fault === '' ? [] : [{ member: one.member, response }];
   });
   return (
     <>
-      {failed.map(({ member, answer }) => (
+      {failed.map(({ member, response }) => (
         <Notice
           key={member.ID}
           tone="bad"
-          title={`The last backup on ${nameOf({ member })} failed ${agoText(answer.faultMs)}`}
+          title={`The last backup on ${nameOf({ member })} failed ${agoText(response.faultMs)}`}
         >
-          {shownText(answer.fault)}
+          {shownText(response.fault)}
         </Notice>
       ))}
     </>
   );
 }
 
-function TakeOne({
-  schedule: { keepers },
+function BackUpNow({
+  schedule: { configured },
   isTaking,
-  begin,
+  start,
 }: {
-  readonly schedule: Schedule;
+  readonly schedule: BackupSchedule;
   readonly isTaking: boolean;
-  readonly begin: BackupsProps['begin'];
+  readonly start: BackupsProps['start'];
 }): VNode {
-  const [chosen, setChosen] = useState('');
-  const member = keepers.find(({ ID }) => hexId(ID) === chosen) ?? keepers[0];
+  const [selected, setChosen] = useState('');
+  const member = configured.find(({ ID }) => hexId(ID) === selected) ?? configured[0];
   return (
     <div class="actions">
-      {keepers.length > 1 && (
+      {configured.length > 1 && (
         <Select
           label="Member to back up"
           value={member === undefined ? '' : hexId(member.ID)}
-          of={keepers.map((one) => [hexId(one.ID), nameOf({ member: one })])}
+          options={configured.map((one) => [hexId(one.ID), nameOf({ member: one })])}
           onChange={setChosen}
         />
       )}
       <button
         disabled={isTaking || member === undefined}
         onClick={() => {
-          const about = { memberID: member?.ID ?? 0n };
-          begin((client) => client.request(InsightService.takeBackup, about));
+          const request = { memberID: member?.ID ?? 0n };
+          start((client) => client.request(InsightService.takeBackup, request));
         }}
       >
         Back up now
@@ -189,15 +197,15 @@ function TakeOne({
 
 interface RowProps {
   readonly of: BackupRow;
-  readonly checking: readonly Work[];
-  readonly begin: BackupsProps['begin'];
+  readonly checking: readonly BackupTask[];
+  readonly start: BackupsProps['start'];
 }
 
-function Row({ of, checking, begin }: RowProps): VNode {
+function Row({ of, checking, start }: RowProps): VNode {
   const [holder] = of.at;
-  const about = { memberID: holder?.ID ?? 0n, name: of.name };
+  const request = { memberID: holder?.ID ?? 0n, name: of.name };
   const work = checking.find((one) => one.work.name === of.name)?.work;
-  const isComing = download.value?.state === 'coming';
+  const isDownloading = download.value?.state === 'downloading';
   const when = agoText(of.timeMs);
   return (
     <li>
@@ -206,7 +214,7 @@ function Row({ of, checking, begin }: RowProps): VNode {
           <time dateTime={new Date(of.timeMs).toISOString()} title={timeText(of.timeMs)}>
             {when}
           </time>{' '}
-          <Found of={of} />
+          <VerificationTag of={of} />
         </h3>
         <p class="muted">
           Revision {countText(of.revision)} · {bytesText(of.bytes)} on {namesOf(of.at)}
@@ -218,18 +226,18 @@ function Row({ of, checking, begin }: RowProps): VNode {
           class="small"
           aria-label={`Verify the backup from ${when}`}
           disabled={checking.length > 0}
-          onClick={() => begin((client) => client.request(InsightService.checkBackup, about))}
+          onClick={() => start((client) => client.request(InsightService.checkBackup, request))}
         >
           Verify
         </button>
         <button
           class="small"
           aria-label={`Download the backup from ${when}`}
-          disabled={isComing}
+          disabled={isDownloading}
           onClick={() => {
             const { value: now } = session;
             if (now.type !== 'open') return;
-            void startDownload(of.name, (signal) => backupPieces(now.client, about, signal));
+            void startDownload(of.name, (signal) => backupChunks(now.client, request, signal));
           }}
         >
           Download
@@ -239,7 +247,7 @@ function Row({ of, checking, begin }: RowProps): VNode {
   );
 }
 
-function Found({ of: { check } }: { readonly of: BackupRow }): VNode | null {
+function VerificationTag({ of: { check } }: { readonly of: BackupRow }): VNode | null {
   if (check === null) return null;
   if (check.fault !== '') return <Tag tone="bad">corrupt: {shownText(check.fault)}</Tag>;
   const title = `Verified ${agoText(check.timeMs)}: ${countOf(check.versions, 'key version')}`;

@@ -2,38 +2,38 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { MetricsText, nameOf } from '@conclave/diagnostics';
-import type { Sight } from '../overview/sight.js';
+import type { ClusterSnapshot } from '../overview/sight.js';
 import { Command } from '../parts/command.js';
 import { Card, Tag } from '../parts/layout.js';
 import { timeText } from '../parts/units.js';
-import { type Ending, endingsOf } from './certificates.js';
+import { type CertificateExpiry, certificateExpiries } from './certificates.js';
 
-interface Shower {
+interface CertificateHolder {
   readonly name: string;
-  readonly endings: readonly Ending[];
+  readonly expiries: readonly CertificateExpiry[];
 }
 
-export function CertificatesCard({ of: { cluster } }: { readonly of: Sight }): VNode {
-  const gateway = useGateway();
-  const showers: Shower[] = cluster.members.map((one) => ({
+export function CertificatesCard({ of: { cluster } }: { readonly of: ClusterSnapshot }): VNode {
+  const gateway = useGatewayMetrics();
+  const holders: CertificateHolder[] = cluster.members.map((one) => ({
     name: nameOf(one),
-    endings: endingsOf(one.metrics, cluster.nowMs),
+    expiries: certificateExpiries(one.metrics, cluster.nowMs),
   }));
   if (gateway !== null) {
-    showers.push({ name: 'This gateway', endings: endingsOf(gateway, cluster.nowMs) });
+    holders.push({ name: 'This gateway', expiries: certificateExpiries(gateway, cluster.nowMs) });
   }
-  const secured = showers.filter(({ endings }) => endings.length > 0);
+  const secured = holders.filter(({ expiries }) => expiries.length > 0);
   return (
     <Card title="TLS certificates">
       {secured.length === 0 ? (
         <p class="muted">No TLS certificates reported. Without TLS, traffic is not encrypted.</p>
       ) : (
         <ul class="safety-rows">
-          {secured.map(({ name, endings }) => (
+          {secured.map(({ name, expiries }) => (
             <li key={name}>
               <h3>{name}</h3>
               <p class="row">
-                {endings.map(({ to, text, tone, endMs }) => (
+                {expiries.map(({ to, text, tone, endMs }) => (
                   <span key={to} title={timeText(endMs)}>
                     for {to} <Tag tone={tone}>{text}</Tag>
                   </span>
@@ -47,13 +47,13 @@ export function CertificatesCard({ of: { cluster } }: { readonly of: Sight }): V
         <summary>
           {secured.length === 0 ? 'How to create certificates' : 'How to renew certificates'}
         </summary>
-        <div class="stack">{secured.length === 0 ? <Make /> : <Renew />}</div>
+        <div class="stack">{secured.length === 0 ? <CreateHelp /> : <RenewHelp />}</div>
       </details>
     </Card>
   );
 }
 
-function Renew(): VNode {
+function RenewHelp(): VNode {
   return (
     <>
       <Command>conclavectl certs renew certs</Command>
@@ -65,7 +65,7 @@ function Renew(): VNode {
   );
 }
 
-function Make(): VNode {
+function CreateHelp(): VNode {
   return (
     <>
       <Command>conclavectl certs init certs --hosts HOST1,HOST2,HOST3 --users root</Command>
@@ -75,13 +75,13 @@ function Make(): VNode {
 }
 
 /** A gateway is no member, so only one that serves this page can be asked, by its page of metrics. */
-function useGateway(): MetricsText | null {
+function useGatewayMetrics(): MetricsText | null {
   const [metrics, setMetrics] = useState<MetricsText | null>(null);
   useEffect(() => {
     const end = new AbortController();
     fetch(new URL('../metrics', document.baseURI), { signal: end.signal })
-      .then(async (answer) => {
-        const found = new MetricsText(answer.ok ? await answer.text() : '');
+      .then(async (response) => {
+        const found = new MetricsText(response.ok ? await response.text() : '');
         const isMember = found.all('etcd_server_id').length > 0;
         setMetrics(isMember ? null : found);
       })

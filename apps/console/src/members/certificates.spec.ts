@@ -1,5 +1,5 @@
 import { MetricsText } from '@conclave/diagnostics';
-import { endingsOf } from './certificates.js';
+import { certificateExpiries } from './certificates.js';
 
 const NOW_MS = Date.parse('2026-06-01T12:00:00Z');
 const DAY_MS = 86_400_000;
@@ -12,7 +12,9 @@ test.each([
 ])('a certificate that ends in %d days is %s: %s', (days, tone, text) => {
   const seconds = (NOW_MS + days * DAY_MS) / 1_000;
   const page = `conclave_tls_certificate_expiry_seconds{port="clients"} ${seconds}`;
-  expect(endingsOf(new MetricsText(page), NOW_MS)).toMatchObject([{ to: 'clients', tone, text }]);
+  expect(certificateExpiries(new MetricsText(page), NOW_MS)).toMatchObject([
+    { to: 'clients', tone, text },
+  ]);
 });
 
 test('the one that ends first comes first, and without TLS there is none', () => {
@@ -20,9 +22,9 @@ test('the one that ends first comes first, and without TLS there is none', () =>
     `conclave_tls_certificate_expiry_seconds{port="clients"} ${NOW_MS / 1_000 + 9}`,
     `conclave_tls_certificate_expiry_seconds{port="peers"} ${NOW_MS / 1_000 + 5}`,
   ].join('\n');
-  expect(endingsOf(new MetricsText(page), NOW_MS).map(({ to }) => to)).toEqual([
+  expect(certificateExpiries(new MetricsText(page), NOW_MS).map(({ to }) => to)).toEqual([
     'peers',
     'clients',
   ]);
-  expect(endingsOf(null, NOW_MS)).toEqual([]);
+  expect(certificateExpiries(null, NOW_MS)).toEqual([]);
 });

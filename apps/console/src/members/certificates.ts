@@ -7,7 +7,7 @@ const DAY_MS = 86_400_000;
 const SOON_DAYS = 30;
 const VERY_SOON_DAYS = 7;
 
-export interface Ending {
+export interface CertificateExpiry {
   /** Whom it is shown to: `clients` or `peers`. */
   readonly to: string;
   readonly endMs: number;
@@ -16,14 +16,17 @@ export interface Ending {
 }
 
 /** The first to end first; empty: it serves without certificates, or does not tell. */
-export function endingsOf(metrics: MetricsText | null, nowMs: number): readonly Ending[] {
+export function certificateExpiries(
+  metrics: MetricsText | null,
+  nowMs: number,
+): readonly CertificateExpiry[] {
   return (metrics?.all(METRIC) ?? [])
     .filter(({ value }) => value > 0)
-    .map(({ labels, value }) => endingOf(labels['port'] ?? '', value * 1_000, nowMs))
+    .map(({ labels, value }) => describeExpiry(labels['port'] ?? '', value * 1_000, nowMs))
     .sort((a, b) => a.endMs - b.endMs);
 }
 
-function endingOf(to: string, endMs: number, nowMs: number): Ending {
+function describeExpiry(to: string, endMs: number, nowMs: number): CertificateExpiry {
   const days = Math.floor((endMs - nowMs) / DAY_MS);
   if (days < 0) return { to, endMs, tone: 'bad', text: 'expired' };
   const tone = days < VERY_SOON_DAYS ? 'bad' : days < SOON_DAYS ? 'warn' : 'good';

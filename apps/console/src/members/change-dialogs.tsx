@@ -4,46 +4,46 @@ import { useRef, useState } from 'preact/hooks';
 import { hexId, parsePeerUrls, shownText } from '@conclave/base';
 import {
   type MemberFacts,
-  type Risk,
-  changeFault,
+  type MembershipRisk,
+  membershipChangeBlocker,
   nameOf,
   removalRisk,
   replaceFault,
 } from '@conclave/diagnostics';
 import { InsightService } from '@conclave/wire';
-import type { Sight } from '../overview/sight.js';
+import type { ClusterSnapshot } from '../overview/sight.js';
 import { Checkbox } from '../parts/controls.js';
 import { Dialog } from '../parts/dialog.js';
 import { Notice } from '../parts/layout.js';
-import { goWith, place } from '../place.js';
-import { openClient } from '../session.js';
+import { updateParams, route } from '../place.js';
+import { requireClient } from '../session.js';
 import { addLearner, clientUrlFor, removeMember } from './changes.js';
 
-export type Change =
+export type MembershipChange =
   | { readonly what: 'add' }
   | { readonly what: 'lead' | 'replace' | 'remove'; readonly of: MemberFacts };
 
 interface ChangeProps {
-  readonly sight: Sight;
+  readonly snapshot: ClusterSnapshot;
   readonly onClose: () => void;
   /** How it ended, in a sentence. */
   readonly onDone: (text: string) => void;
 }
 
-export function ChangeDialog({
+export function MembershipDialog({
   change,
   ...props
-}: ChangeProps & { readonly change: Change }): VNode {
+}: ChangeProps & { readonly change: MembershipChange }): VNode {
   // As it was when the question was asked: a dialog that is at work does not give way.
-  const [fault] = useState(() => changeFault(props.sight.cluster.members));
-  if (fault !== null) return <NoQuorum fault={fault} onClose={props.onClose} />;
+  const [problem] = useState(() => membershipChangeBlocker(props.snapshot.cluster.members));
+  if (problem !== null) return <NoQuorum problem={problem} onClose={props.onClose} />;
   if (change.what === 'add') return <AddDialog {...props} />;
   const { ID } = change.of.member;
   // As it is by now, for the list goes on behind the question.
-  const of = props.sight.cluster.members.find(({ member }) => member.ID === ID) ?? change.of;
+  const of = props.snapshot.cluster.members.find(({ member }) => member.ID === ID) ?? change.of;
   switch (change.what) {
     case 'lead':
-      return <LeadDialog {...props} of={of} />;
+      return <TransferLeadershipDialog {...props} of={of} />;
     case 'replace':
       return <ReplaceDialog {...props} of={of} />;
     case 'remove':
@@ -52,16 +52,16 @@ export function ChangeDialog({
 }
 
 function NoQuorum({
-  fault,
+  problem,
   onClose,
 }: {
-  readonly fault: string;
+  readonly problem: string;
   readonly onClose: () => void;
 }): VNode {
   return (
     <Dialog title="Cannot change membership" onClose={onClose}>
       <Notice tone="bad" title="Quorum is lost">
-        {fault}
+        {problem}
       </Notice>
       <p>
         If a majority of members is permanently lost, restart one surviving member with{' '}
@@ -72,15 +72,15 @@ function NoQuorum({
   );
 }
 
-interface Newcomer {
+interface NewMember {
   readonly name: string;
   readonly peer: string;
   /** Empty: beside the peer URL. */
   readonly client: string;
 }
 
-function follow(id: bigint, { name, peer, client }: Newcomer, stays = false): void {
-  goWith({
+function showJoinProgress(id: bigint, { name, peer, client }: NewMember, stays = false): void {
+  updateParams({
     join: hexId(id),
     name: name.trim(),
     client: client.trim() || clientUrlFor(peer),
@@ -88,27 +88,31 @@ function follow(id: bigint, { name, peer, client }: Newcomer, stays = false): vo
   });
 }
 
-export function stopFollowing(): void {
-  goWith({ join: '', name: '', client: '', stays: '' });
+export function hideJoinProgress(): void {
+  updateParams({ join: '', name: '', client: '', stays: '' });
 }
 
-function isComplete({ name, peer }: Newcomer): boolean {
+function isComplete({ name, peer }: NewMember): boolean {
   return name.trim() !== '' && parsePeerUrls([peer]) !== null;
 }
 
-function AddDialog({ sight, onClose }: ChangeProps): VNode {
-  const [newcomer, setNewcomer] = useState<Newcomer>({ name: '', peer: '', client: '' });
+function AddDialog({ snapshot, onClose }: ChangeProps): VNode {
+  const [newMember, setNewMember] = useState<NewMember>({ name: '', peer: '', client: '' });
   const [stays, setStays] = useState(false);
-  const other = sight.cluster.members.find(({ member }) => member.isLearner);
+  const other = snapshot.cluster.members.find(({ member }) => member.isLearner);
   return (
     <Dialog
       title="Add member"
       onClose={onClose}
-      isReady={isComplete(newcomer)}
+      isReady={isComplete(newMember)}
       action={{
         name: 'Add',
         run: async () =>
-          follow(await addLearner(openClient(), [newcomer.peer.trim()]), newcomer, stays),
+          showJoinProgress(
+            await addLearner(requireClient(), [newMember.peer.trim()]),
+            newMember,
+            stays,
+          ),
       }}
     >
       <p>
@@ -120,7 +124,7 @@ function AddDialog({ sight, onClose }: ChangeProps): VNode {
           By default, a cluster allows only one learner. Promote or remove it first.
         </Notice>
       )}
-      <NewcomerFields of={newcomer} onInput={setNewcomer} />
+      <NewMemberFields of={newMember} onInput={setNewMember} />
       <Checkbox checked={!stays} onChange={(checked) => setStays(!checked)}>
         Promote to voting member once it has caught up
       </Checkbox>
@@ -128,12 +132,12 @@ function AddDialog({ sight, onClose }: ChangeProps): VNode {
   );
 }
 
-function NewcomerFields({
+function NewMemberFields({
   of,
   onInput,
 }: {
-  readonly of: Newcomer;
-  readonly onInput: (newcomer: Newcomer) => void;
+  readonly of: NewMember;
+  readonly onInput: (newMember: NewMember) => void;
 }): VNode {
   return (
     <>
@@ -175,9 +179,9 @@ function NewcomerFields({
   );
 }
 
-type OfOne = ChangeProps & { readonly of: MemberFacts };
+type MemberChangeProps = ChangeProps & { readonly of: MemberFacts };
 
-function LeadDialog({ of, onClose, onDone }: OfOne): VNode {
+function TransferLeadershipDialog({ of, onClose, onDone }: MemberChangeProps): VNode {
   const name = nameOf(of);
   return (
     <Dialog
@@ -186,7 +190,7 @@ function LeadDialog({ of, onClose, onDone }: OfOne): VNode {
       action={{
         name: 'Transfer leadership',
         run: async () => {
-          await openClient().request(InsightService.moveLeader, { targetID: of.member.ID });
+          await requireClient().request(InsightService.moveLeader, { targetID: of.member.ID });
           onDone(`${name} is now the leader`);
         },
       }}
@@ -196,30 +200,30 @@ function LeadDialog({ of, onClose, onDone }: OfOne): VNode {
   );
 }
 
-function ReplaceDialog({ of, sight, onClose }: OfOne): VNode {
+function ReplaceDialog({ of, snapshot, onClose }: MemberChangeProps): VNode {
   const { member } = of;
   const start = { name: member.name, peer: member.peerURLs[0] ?? '', client: '' };
-  const [newcomer, setNewcomer] = useState<Newcomer>({
+  const [newMember, setNewMember] = useState<NewMember>({
     ...start,
     client: member.clientURLs[0] ?? '',
   });
   // The dialog stays as it was asked for, also while the list changes behind it.
   const removed = useRef(false);
-  const peerURLs = [newcomer.peer.trim()];
+  const peerURLs = [newMember.peer.trim()];
   const wanted = { id: member.ID, peerURLs, force: false };
-  const fault = removed.current ? null : replaceFault(wanted, sight.cluster.members);
+  const problem = removed.current ? null : replaceFault(wanted, snapshot.cluster.members);
   return (
     <Dialog
       title={`Replace ${nameOf(of)}`}
       onClose={onClose}
-      isReady={fault === null && isComplete(newcomer)}
+      isReady={problem === null && isComplete(newMember)}
       action={{
         name: 'Replace',
-        isRisky: true,
+        isDestructive: true,
         run: async () => {
-          if (!removed.current) await removeMember(openClient(), member.ID);
+          if (!removed.current) await removeMember(requireClient(), member.ID);
           removed.current = true;
-          follow(await addLearner(openClient(), peerURLs), newcomer);
+          showJoinProgress(await addLearner(requireClient(), peerURLs), newMember);
         },
       }}
     >
@@ -227,39 +231,39 @@ function ReplaceDialog({ of, sight, onClose }: OfOne): VNode {
         Replace a member if its host or data is permanently lost. The failed member is removed
         first. The new member then joins as a learner and is promoted once it has caught up.
       </p>
-      <NewcomerFields of={newcomer} onInput={setNewcomer} />
-      {fault !== null && (
+      <NewMemberFields of={newMember} onInput={setNewMember} />
+      {problem !== null && (
         <Notice tone="warn" title="Cannot replace this member">
-          {shownText(fault)}
+          {shownText(problem)}
         </Notice>
       )}
     </Dialog>
   );
 }
 
-function RemoveDialog({ of, sight, onClose, onDone }: OfOne): VNode {
-  const [isSure, setSure] = useState(false);
+function RemoveDialog({ of, snapshot, onClose, onDone }: MemberChangeProps): VNode {
+  const [isConfirmed, setConfirmed] = useState(false);
   const name = nameOf(of);
-  const risk = removalRisk(of, sight.cluster.members);
+  const risk = removalRisk(of, snapshot.cluster.members);
   const isServing = of.member.clientURLs.some((url) => url.startsWith(location.origin));
   return (
     <Dialog
       title={`Remove ${name}`}
       onClose={onClose}
-      isReady={risk.level !== 'quorum' || isSure}
+      isReady={risk.level !== 'quorum' || isConfirmed}
       action={{
         name: 'Remove',
-        isRisky: true,
+        isDestructive: true,
         run: async () => {
-          await removeMember(openClient(), of.member.ID);
-          if (place.value.params['join'] === hexId(of.member.ID)) stopFollowing();
+          await removeMember(requireClient(), of.member.ID);
+          if (route.value.params['join'] === hexId(of.member.ID)) hideJoinProgress();
           onDone(`${name} was removed. If its process is running, it exits automatically.`);
         },
       }}
     >
       <RiskNotice of={risk} />
       {risk.level === 'quorum' && (
-        <Checkbox checked={isSure} onChange={setSure}>
+        <Checkbox checked={isConfirmed} onChange={setConfirmed}>
           I understand that the cluster will become unavailable
         </Checkbox>
       )}
@@ -273,7 +277,7 @@ function RemoveDialog({ of, sight, onClose, onDone }: OfOne): VNode {
   );
 }
 
-function RiskNotice({ of: { level, text } }: { readonly of: Risk }): VNode {
+function RiskNotice({ of: { level, text } }: { readonly of: MembershipRisk }): VNode {
   if (level === 'none') return <p>{text}</p>;
   const [tone, title] =
     level === 'quorum'

@@ -11,45 +11,45 @@ beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
 
 /** Answers by script: an error is thrown. */
-function clientThat(...answers: readonly unknown[]): {
+function scriptedClient(...responses: readonly unknown[]): {
   readonly client: Pick<Client, 'request'>;
-  readonly asked: unknown[];
+  readonly methods: unknown[];
 } {
-  const left = [...answers];
-  const asked: unknown[] = [];
+  const left = [...responses];
+  const methods: unknown[] = [];
   const request = (method: unknown): Promise<unknown> => {
-    asked.push(method);
-    const answer = left.shift();
-    return answer instanceof Error ? Promise.reject(answer) : Promise.resolve(answer);
+    methods.push(method);
+    const response = left.shift();
+    return response instanceof Error ? Promise.reject(response) : Promise.resolve(response);
   };
-  return { client: { request } as unknown as Pick<Client, 'request'>, asked };
+  return { client: { request } as unknown as Pick<Client, 'request'>, methods };
 }
 
 test('a member whose addition was not answered is found, and not added twice', async () => {
   const member = Member.create({ ID: 7n, peerURLs: URLS, isLearner: true });
-  const { client, asked } = clientThat(TIMED_OUT, { members: [member] });
+  const { client, methods } = scriptedClient(TIMED_OUT, { members: [member] });
   const added = addLearner(client, URLS);
   await jest.runAllTimersAsync();
   expect(await added).toBe(7n);
-  expect(asked).toEqual([ClusterService.memberAdd, ClusterService.memberList]);
+  expect(methods).toEqual([ClusterService.memberAdd, ClusterService.memberList]);
 });
 
 test('one that is gone after a removal without an answer was removed; other refusals are told', async () => {
-  const { client } = clientThat(TIMED_OUT, { members: [] });
+  const { client } = scriptedClient(TIMED_OUT, { members: [] });
   const removed = removeMember(client, 7n);
   await jest.runAllTimersAsync();
   await expect(removed).resolves.toBeUndefined();
   const denied = failed('permission-denied', 'etcdserver: permission denied');
-  await expect(removeMember(clientThat(denied).client, 7n)).rejects.toBe(denied);
+  await expect(removeMember(scriptedClient(denied).client, 7n)).rejects.toBe(denied);
 });
 
 test('a learner that has not caught up is promoted later; what is wrong for good is told', async () => {
   const early = 'etcdserver: can only promote a learner member which is in sync with leader';
-  const told = clientThat(failed('failed-precondition', early), {});
-  expect(await promoteMember(told.client, 7n)).toBe(false);
-  expect(await promoteMember(told.client, 7n)).toBe(true);
+  const scripted = scriptedClient(failed('failed-precondition', early), {});
+  expect(await promoteMember(scripted.client, 7n)).toBe(false);
+  expect(await promoteMember(scripted.client, 7n)).toBe(true);
   const gone = failed('not-found', 'etcdserver: member not found');
-  await expect(promoteMember(clientThat(gone).client, 7n)).rejects.toBe(gone);
+  await expect(promoteMember(scriptedClient(gone).client, 7n)).rejects.toBe(gone);
 });
 
 test('the client URL that is proposed stands beside the peer URL', () => {

@@ -6,7 +6,7 @@ import { newcomerOf } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import { EtcdError, ClusterService, type Member } from '@conclave/wire';
 
-const PASSING = [
+const TRANSIENT_ERRORS = [
   // Links count as healthy after five seconds.
   EtcdError.UNHEALTHY_CLUSTER,
   EtcdError.LEADER_CHANGED,
@@ -16,39 +16,39 @@ const PASSING = [
 const TRIES_MAX = 15;
 const PAUSE_MS = 1_000;
 
-type Asking = Pick<Client, 'request'>;
+type RequestClient = Pick<Client, 'request'>;
 
-async function patiently<T>(ask: (isRepeated: boolean) => Promise<T>): Promise<T> {
+async function withRetries<T>(attempt: (isRetry: boolean) => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++) {
     try {
-      return await ask(tries > 1);
+      return await attempt(tries > 1);
     } catch (error) {
-      const isPassing = error instanceof ClientError && PASSING.includes(error.message);
-      if (!isPassing || tries === TRIES_MAX) throw error;
+      const isTransient = error instanceof ClientError && TRANSIENT_ERRORS.includes(error.message);
+      if (!isTransient || tries === TRIES_MAX) throw error;
       await new Promise((resolve) => void setTimeout(resolve, PAUSE_MS));
     }
   }
 }
 
-export function addLearner(client: Asking, peerURLs: readonly string[]): Promise<bigint> {
-  return patiently(async (isRepeated) => {
+export function addLearner(client: RequestClient, peerURLs: readonly string[]): Promise<bigint> {
+  return withRetries(async (isRetry) => {
     const addition = { id: 0n, peerURLs, force: false };
-    const known = isRepeated ? newcomerOf(addition, await listed(client)) : undefined;
+    const known = isRetry ? newcomerOf(addition, await listMembers(client)) : undefined;
     if (known !== undefined) return known.ID;
     const request = { peerURLs: [...peerURLs], isLearner: true };
     return (await client.request(ClusterService.memberAdd, request)).member?.ID ?? 0n;
   });
 }
 
-export function removeMember(client: Asking, ID: bigint): Promise<void> {
-  return patiently(async (isRepeated) => {
-    if (isRepeated && !(await listed(client)).some((member) => member.ID === ID)) return;
+export function removeMember(client: RequestClient, ID: bigint): Promise<void> {
+  return withRetries(async (isRetry) => {
+    if (isRetry && !(await listMembers(client)).some((member) => member.ID === ID)) return;
     await client.request(ClusterService.memberRemove, { ID });
   });
 }
 
 /** False: the leader says that it has not caught up yet, or nobody leads: to be asked again. */
-export async function promoteMember(client: Asking, ID: bigint): Promise<boolean> {
+export async function promoteMember(client: RequestClient, ID: bigint): Promise<boolean> {
   try {
     await client.request(ClusterService.memberPromote, { ID });
     return true;
@@ -56,7 +56,7 @@ export async function promoteMember(client: Asking, ID: bigint): Promise<boolean
     if (!(error instanceof ClientError)) throw error;
     const isNotYet =
       error.message.includes('in sync with leader') ||
-      PASSING.includes(error.message) ||
+      TRANSIENT_ERRORS.includes(error.message) ||
       error.code === 'unavailable' ||
       error.code === 'timeout';
     if (!isNotYet) throw error;
@@ -64,7 +64,7 @@ export async function promoteMember(client: Asking, ID: bigint): Promise<boolean
   }
 }
 
-async function listed(client: Asking): Promise<readonly Member[]> {
+async function listMembers(client: RequestClient): Promise<readonly Member[]> {
   return (await client.request(ClusterService.memberList, { linearizable: true })).members;
 }
 

@@ -4,16 +4,16 @@
  */
 import { type ReadonlySignal, signal } from '@preact/signals';
 import type { ClientError } from '@conclave/sdk';
-import { failureOf } from '../asked.js';
+import { toClientError } from '../asked.js';
 import { saveFile } from '../parts/download.js';
-import type { Piece } from './pieces.js';
+import type { BackupChunk } from './pieces.js';
 
 export interface Download {
   readonly name: string;
   readonly doneBytes: number;
   /** 0: not known yet. */
   readonly totalBytes: number;
-  readonly state: 'coming' | 'saved' | 'failed';
+  readonly state: 'downloading' | 'saved' | 'failed';
   readonly failure: ClientError | null;
   cancel(): void;
 }
@@ -21,31 +21,31 @@ export interface Download {
 const current = signal<Download | null>(null);
 export const download: ReadonlySignal<Download | null> = current;
 
-export function forgetDownload(): void {
+export function dismissDownload(): void {
   current.value?.cancel();
   current.value = null;
 }
 
 export async function startDownload(
   name: string,
-  pieces: (signal: AbortSignal) => AsyncIterable<Piece>,
+  chunks: (signal: AbortSignal) => AsyncIterable<BackupChunk>,
 ): Promise<void> {
-  if (current.value?.state === 'coming') return;
+  if (current.value?.state === 'downloading') return;
   const end = new AbortController();
   const cancel = (): void => end.abort();
-  const begun: Download = {
+  const initial: Download = {
     ...{ name, doneBytes: 0, totalBytes: 0, cancel },
-    ...{ state: 'coming', failure: null },
+    ...{ state: 'downloading', failure: null },
   };
   const show = (changes: Partial<Download>): void => {
-    if (!end.signal.aborted) current.value = { ...(current.value ?? begun), ...changes };
+    if (!end.signal.aborted) current.value = { ...(current.value ?? initial), ...changes };
   };
-  current.value = begun;
+  current.value = initial;
   // The browser keeps blobs outside of the page's memory, on the disk if they are large.
   const parts: Blob[] = [];
   let doneBytes = 0;
   try {
-    for await (const { bytes, totalBytes } of pieces(end.signal)) {
+    for await (const { bytes, totalBytes } of chunks(end.signal)) {
       parts.push(new Blob([bytes]));
       doneBytes += bytes.length;
       show({ doneBytes, totalBytes });
@@ -54,6 +54,6 @@ export async function startDownload(
     saveFile(name, new Blob(parts, { type: 'application/octet-stream' }));
     show({ state: 'saved', totalBytes: doneBytes });
   } catch (error) {
-    if (!end.signal.aborted) show({ state: 'failed', failure: failureOf(error) });
+    if (!end.signal.aborted) show({ state: 'failed', failure: toClientError(error) });
   }
 }

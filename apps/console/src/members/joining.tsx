@@ -7,50 +7,50 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { hexId, shownText } from '@conclave/base';
 import {
   type MemberFacts,
-  type NewcomerState,
+  type LearnerProgress,
   newcomerState,
   promotionRisk,
   startingLines,
-  survivalOf,
+  faultTolerance,
 } from '@conclave/diagnostics';
 import type { ClientError } from '@conclave/sdk';
-import { failureOf } from '../asked.js';
-import type { Sight } from '../overview/sight.js';
+import { toClientError } from '../asked.js';
+import type { ClusterSnapshot } from '../overview/sight.js';
 import { Command } from '../parts/command.js';
-import { Failure } from '../parts/failure.js';
+import { ErrorNotice } from '../parts/failure.js';
 import { Card, Notice } from '../parts/layout.js';
-import { place } from '../place.js';
+import { route } from '../place.js';
 import { session } from '../session.js';
-import { stopFollowing } from './change-dialogs.js';
+import { hideJoinProgress } from './change-dialogs.js';
 import { promoteMember } from './changes.js';
 
-interface JoiningProps {
+interface JoinProgressProps {
   /** In hex. */
   readonly id: string;
-  readonly sight: Sight;
+  readonly snapshot: ClusterSnapshot;
   readonly mayPromote: boolean;
 }
 
-export function Joining({ id, sight, mayPromote }: JoiningProps): VNode {
-  const { params } = place.value;
-  const all = sight.cluster.members;
+export function JoinProgress({ id, snapshot, mayPromote }: JoinProgressProps): VNode {
+  const { params } = route.value;
+  const all = snapshot.cluster.members;
   const one = all.find(({ member }) => hexId(member.ID) === id);
-  const state: NewcomerState =
+  const state: LearnerProgress =
     one === undefined ? { type: 'removed' } : newcomerState(one.member.ID, all);
   const stays = params['stays'] === 'learner';
   const failure = usePromotion(
     mayPromote && !stays && state.type === 'ready' ? one : undefined,
-    sight,
+    snapshot,
   );
   const name = shownText(one?.member.name || params['name'] || 'new member');
-  const close = <button onClick={stopFollowing}>Close</button>;
+  const close = <button onClick={hideJoinProgress}>Close</button>;
   if (one === undefined || state.type === 'removed') {
     return <Notice tone="quiet" title="This member is not in the cluster" action={close} />;
   }
   if (state.type === 'voter') {
     return (
       <Notice tone="good" title={`${name} is now a voting member`} action={close}>
-        {survivalOf(all).text}.
+        {faultTolerance(all).text}.
       </Notice>
     );
   }
@@ -60,10 +60,14 @@ export function Joining({ id, sight, mayPromote }: JoiningProps): VNode {
       <ol class="steps">
         <Step state="done">Added as a learner. Quorum is not affected.</Step>
         <Step state={isStarted ? 'done' : 'now'}>
-          {isStarted ? 'Started.' : <StartIt one={one} sight={sight} />}
+          {isStarted ? 'Started.' : <StartCommand one={one} snapshot={snapshot} />}
         </Step>
         <Step state={isStarted ? 'now' : 'next'}>
-          {isStarted ? <Copying state={state} /> : 'The learner catches up with the leader.'}
+          {isStarted ? (
+            <CatchUpProgress state={state} />
+          ) : (
+            'The learner catches up with the leader.'
+          )}
         </Step>
         {!stays && (
           <Step state="next">
@@ -74,38 +78,44 @@ export function Joining({ id, sight, mayPromote }: JoiningProps): VNode {
           </Step>
         )}
       </ol>
-      {failure !== null && <Failure of={failure} />}
+      {failure !== null && <ErrorNotice error={failure} />}
     </Card>
   );
 }
 
 /** Promotes it, as often as the cluster was looked at. Answers why that cannot be. */
-function usePromotion(one: MemberFacts | undefined, { atMs }: Sight): ClientError | null {
+function usePromotion(one: MemberFacts | undefined, { atMs }: ClusterSnapshot): ClientError | null {
   const [failure, setFailure] = useState<ClientError | null>(null);
-  const isAsking = useRef(false);
+  const isLoading = useRef(false);
   useEffect(() => {
     const { value: now } = session;
-    if (one === undefined || now.type !== 'open' || isAsking.current) return;
-    isAsking.current = true;
+    if (one === undefined || now.type !== 'open' || isLoading.current) return;
+    isLoading.current = true;
     promoteMember(now.client, one.member.ID)
       .then(
         () => setFailure(null),
-        (error: unknown) => setFailure(failureOf(error)),
+        (error: unknown) => setFailure(toClientError(error)),
       )
-      .finally(() => (isAsking.current = false));
+      .finally(() => (isLoading.current = false));
   }, [atMs, one === undefined]);
   return failure;
 }
 
-function StartIt({ one, sight }: { readonly one: MemberFacts; readonly sight: Sight }): VNode {
-  const { params } = place.value;
+function StartCommand({
+  one,
+  snapshot,
+}: {
+  readonly one: MemberFacts;
+  readonly snapshot: ClusterSnapshot;
+}): VNode {
+  const { params } = route.value;
   const name = params['name'] || 'NAME';
   const start = {
     name,
     dataDirectory: `${name}.etcd`,
     clientURLs: params['client'] || 'CLIENT_URL',
   };
-  const members = sight.cluster.members.map(({ member }) => member);
+  const members = snapshot.cluster.members.map(({ member }) => member);
   const isSecure = one.member.peerURLs.some((url) => url.startsWith('https'));
   return (
     <div class="stack">
@@ -119,7 +129,7 @@ function StartIt({ one, sight }: { readonly one: MemberFacts; readonly sight: Si
   );
 }
 
-function Copying({ state }: { readonly state: NewcomerState }): VNode {
+function CatchUpProgress({ state }: { readonly state: LearnerProgress }): VNode {
   const percent = 'percent' in state ? state.percent : null;
   const text = 'text' in state ? state.text : '';
   return (

@@ -5,24 +5,24 @@ import { hexId, shownText } from '@conclave/base';
 import {
   type MemberFacts,
   type RestartEvidence,
-  isThere,
-  leadFault,
-  leads,
+  isMemberUp,
+  leadershipBlocker,
+  reportsLeadership,
   nameOf,
 } from '@conclave/diagnostics';
-import type { MemberSight, Sight } from '../overview/sight.js';
+import type { MemberSnapshot, ClusterSnapshot } from '../overview/sight.js';
 import { useEvidence } from '../overview/use-evidence.js';
 import { Card } from '../parts/layout.js';
-import { MayRestart, MemberRole, lagText } from '../parts/member-state.js';
+import { RestartSafety, MemberRole, lagText } from '../parts/member-state.js';
 import { spanText } from '../parts/units.js';
-import { goWith, place } from '../place.js';
-import type { Change } from './change-dialogs.js';
+import { updateParams, route } from '../place.js';
+import type { MembershipChange } from './change-dialogs.js';
 
 interface ListProps {
-  readonly of: Sight;
+  readonly of: ClusterSnapshot;
   readonly hasPollFailed: boolean;
   /** Null: who looks may not change anything. */
-  readonly onChange: ((change: Change) => void) | null;
+  readonly onChange: ((change: MembershipChange) => void) | null;
 }
 
 export function MemberList({ of, hasPollFailed, onChange }: ListProps): VNode {
@@ -38,7 +38,7 @@ export function MemberList({ of, hasPollFailed, onChange }: ListProps): VNode {
             all={cluster.members}
             evidence={evidence}
             onChange={onChange}
-            isMeant={place.value.params['member'] === hexId(one.facts.member.ID)}
+            isHighlighted={route.value.params['member'] === hexId(one.facts.member.ID)}
           />
         ))}
       </ul>
@@ -52,35 +52,35 @@ export function MemberList({ of, hasPollFailed, onChange }: ListProps): VNode {
 }
 
 interface RowProps {
-  readonly one: MemberSight;
+  readonly one: MemberSnapshot;
   readonly all: readonly MemberFacts[];
   readonly evidence: RestartEvidence;
   readonly onChange: ListProps['onChange'];
   /** The address names it. */
-  readonly isMeant: boolean;
+  readonly isHighlighted: boolean;
 }
 
-function Row({ one, all, evidence, onChange, isMeant }: RowProps): VNode {
+function Row({ one, all, evidence, onChange, isHighlighted }: RowProps): VNode {
   const { facts } = one;
   const row = useRef<HTMLLIElement>(null);
   useEffect(() => {
-    if (isMeant) row.current?.scrollIntoView({ block: 'nearest' });
-  }, [isMeant]);
+    if (isHighlighted) row.current?.scrollIntoView({ block: 'nearest' });
+  }, [isHighlighted]);
   return (
-    <li ref={row} class={isMeant ? 'meant' : ''}>
+    <li ref={row} class={isHighlighted ? 'meant' : ''}>
       <div>
         <h2>
           {nameOf(facts)} <MemberRole of={facts} all={all} />
         </h2>
         <p class="muted">{stateText(one, all)}</p>
       </div>
-      <MayRestart of={facts} all={all} evidence={evidence} />
+      <RestartSafety of={facts} all={all} evidence={evidence} />
       {onChange !== null && <Actions of={facts} all={all} onChange={onChange} />}
     </li>
   );
 }
 
-function stateText({ facts, report }: MemberSight, all: RowProps['all']): string {
+function stateText({ facts, report }: MemberSnapshot, all: RowProps['all']): string {
   const { member, faults } = facts;
   const url = member.clientURLs[0] ?? member.peerURLs[0] ?? '';
   const parts = [shownText(url)];
@@ -96,32 +96,34 @@ function stateText({ facts, report }: MemberSight, all: RowProps['all']): string
 interface ActionsProps {
   readonly of: MemberFacts;
   readonly all: RowProps['all'];
-  readonly onChange: (change: Change) => void;
+  readonly onChange: (change: MembershipChange) => void;
 }
 
 function Actions({ of, all, onChange }: ActionsProps): VNode {
   const { member } = of;
   const name = nameOf(of);
-  const isDown = !isThere(of, all) && !member.isLearner;
-  const offer = (what: 'lead' | 'replace' | 'remove', text: string): VNode => (
+  const isDown = !isMemberUp(of, all) && !member.isLearner;
+  const actionButton = (what: 'lead' | 'replace' | 'remove', text: string): VNode => (
     <button class="small" aria-label={`${text} ${name}`} onClick={() => onChange({ what, of })}>
       {text}
     </button>
   );
   return (
     <div class="actions">
-      {leadFault(of, all) === null && !leads(of) && offer('lead', 'Make leader')}
+      {leadershipBlocker(of, all) === null &&
+        !reportsLeadership(of) &&
+        actionButton('lead', 'Make leader')}
       {member.isLearner && (
         <button
           class="small"
           aria-label={`Promote ${name}`}
-          onClick={() => goWith({ join: hexId(member.ID), stays: '' })}
+          onClick={() => updateParams({ join: hexId(member.ID), stays: '' })}
         >
           Promote
         </button>
       )}
-      {isDown && offer('replace', 'Replace')}
-      {offer('remove', 'Remove')}
+      {isDown && actionButton('replace', 'Replace')}
+      {actionButton('remove', 'Remove')}
     </div>
   );
 }

@@ -4,33 +4,33 @@
  */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { findingsOf, survivalOf, writeOutageOf } from '@conclave/diagnostics';
-import { useAsked } from '../asked.js';
-import { askSight } from '../overview/ask.js';
-import { POLL_INTERVAL_MS, type Sight } from '../overview/sight.js';
-import { Shown } from '../parts/failure.js';
+import { findingsOf, faultTolerance, writeOutageOf } from '@conclave/diagnostics';
+import { useQuery } from '../asked.js';
+import { fetchSnapshot } from '../overview/ask.js';
+import { POLL_INTERVAL_MS, type ClusterSnapshot } from '../overview/sight.js';
+import { QueryView } from '../parts/failure.js';
 import { Notice, Page } from '../parts/layout.js';
 import { countOf } from '../parts/units.js';
-import { place } from '../place.js';
+import { route } from '../place.js';
 import { BackupsCard } from './backups-card.js';
 import { CertificatesCard } from './certificates-card.js';
-import { type Change, ChangeDialog } from './change-dialogs.js';
-import { Joining } from './joining.js';
+import { type MembershipChange, MembershipDialog } from './change-dialogs.js';
+import { JoinProgress } from './joining.js';
 import { MemberList } from './member-list.js';
 
 export function MembersPage(): VNode {
-  const sight = useAsked(askSight, [], POLL_INTERVAL_MS);
-  const [change, setChange] = useState<Change | null>(null);
+  const snapshot = useQuery(fetchSnapshot, [], POLL_INTERVAL_MS);
+  const [change, setChange] = useState<MembershipChange | null>(null);
   const [done, setDone] = useState('');
-  const { params } = place.value;
+  const { params } = route.value;
   const joins = params['join'] ?? '';
-  const mayChange = sight.value !== null && isAdmin(sight.value);
+  const canChange = snapshot.value !== null && isAdmin(snapshot.value);
   return (
     <Page
       title="Members"
-      about={sight.value === null ? undefined : aboutText(sight.value)}
+      description={snapshot.value === null ? undefined : aboutText(snapshot.value)}
       actions={
-        mayChange && (
+        canChange && (
           <button class="main" onClick={() => setChange({ what: 'add' })}>
             Add member
           </button>
@@ -40,32 +40,32 @@ export function MembersPage(): VNode {
       {done !== '' && (
         <Notice tone="good" title={done} action={<button onClick={() => setDone('')}>OK</button>} />
       )}
-      <Shown of={sight}>
+      <QueryView query={snapshot}>
         {(value) => (
           <>
             {joins !== '' && (
-              <Joining key={joins} id={joins} sight={value} mayPromote={mayChange} />
+              <JoinProgress key={joins} id={joins} snapshot={value} mayPromote={canChange} />
             )}
             <MemberList
               of={value}
-              hasPollFailed={sight.failure !== null}
-              onChange={mayChange ? setChange : null}
+              hasPollFailed={snapshot.failure !== null}
+              onChange={canChange ? setChange : null}
             />
             <BackupsCard
               members={value.cluster.members.map(({ member }) => member)}
-              isAdmin={mayChange}
+              isAdmin={canChange}
             />
             <CertificatesCard of={value} />
           </>
         )}
-      </Shown>
-      {change !== null && sight.value !== null && (
-        <ChangeDialog
+      </QueryView>
+      {change !== null && snapshot.value !== null && (
+        <MembershipDialog
           change={change}
-          sight={sight.value}
+          snapshot={snapshot.value}
           onClose={() => {
             setChange(null);
-            sight.again();
+            snapshot.refresh();
           }}
           onDone={setDone}
         />
@@ -74,15 +74,17 @@ export function MembersPage(): VNode {
   );
 }
 
-function aboutText({ cluster, isBlind }: Sight): string {
-  const { text, voters, quorum } = survivalOf(cluster.members);
+function aboutText({ cluster, lacksReports }: ClusterSnapshot): string {
+  const { text, voters, quorum } = faultTolerance(cluster.members);
   const size = `${countOf(voters, 'voting member')}; quorum requires ${quorum}.`;
-  if (isBlind) return size;
+  if (lacksReports) return size;
   const outage = writeOutageOf(findingsOf(cluster));
   return `${outage === null ? text : `Critical: ${outage}`}. ${size}`;
 }
 
 /** As far as anybody can tell: the cluster judges each change itself. */
-function isAdmin({ members }: Sight): boolean {
-  return members.some(({ report, isOlder }) => isOlder || report?.callerIsAdmin === true);
+function isAdmin({ members }: ClusterSnapshot): boolean {
+  return members.some(
+    ({ report, isOlderRelease }) => isOlderRelease || report?.callerIsAdmin === true,
+  );
 }

@@ -1,6 +1,6 @@
 /** How a backup becomes a cluster again: the commands, ready to be copied. */
 import type { VNode } from 'preact';
-import { restoringLines } from '@conclave/diagnostics';
+import { restoreCommandLines } from '@conclave/diagnostics';
 import type { Member } from '@conclave/wire';
 import { Command } from '../parts/command.js';
 
@@ -23,7 +23,7 @@ export function HowToRestore({
         </p>
         {voters.map((member) => (
           <Command key={member.ID}>
-            {restoringLines({ file, token, members: voters }, member).join('\n')}
+            {restoreCommandLines({ file, token, members: voters }, member).join('\n')}
           </Command>
         ))}
         <p>

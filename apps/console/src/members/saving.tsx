@@ -4,29 +4,29 @@ import { Notice } from '../parts/layout.js';
 import { bytesText } from '../parts/units.js';
 import { session } from '../session.js';
 import { percentOf } from './backup-rows.js';
-import { type Download, download, forgetDownload, startDownload } from './download.js';
-import { snapshotPieces } from './pieces.js';
+import { type Download, download, dismissDownload, startDownload } from './download.js';
+import { snapshotChunks } from './pieces.js';
 
 /** Of this moment, without a directory. */
-export function SaveNow(): VNode {
+export function DownloadSnapshotButton(): VNode {
   const save = (): void => {
     const { value: now } = session;
     if (now.type !== 'open') return;
     const stamp = new Date().toISOString().slice(0, 19).replaceAll(/[-:]/g, '');
-    void startDownload(`conclave-${stamp}Z.backup`, (signal) => snapshotPieces(now.client, signal));
+    void startDownload(`conclave-${stamp}Z.backup`, (signal) => snapshotChunks(now.client, signal));
   };
   return (
-    <button disabled={download.value?.state === 'coming'} onClick={save}>
+    <button disabled={download.value?.state === 'downloading'} onClick={save}>
       Download snapshot
     </button>
   );
 }
 
-export function DownloadLine(): VNode | null {
+export function DownloadStatus(): VNode | null {
   const { value: now } = download;
   if (now === null) return null;
   const close = (
-    <button onClick={forgetDownload}>{now.state === 'coming' ? 'Cancel' : 'OK'}</button>
+    <button onClick={dismissDownload}>{now.state === 'downloading' ? 'Cancel' : 'OK'}</button>
   );
   const size = `${bytesText(now.doneBytes)}${now.totalBytes > now.doneBytes ? ` of ${bytesText(now.totalBytes)}` : ''}`;
   switch (now.state) {
@@ -42,7 +42,7 @@ export function DownloadLine(): VNode | null {
           {size}. To verify the file, run <code>conclavectl snapshot status {now.name}</code>
         </Notice>
       );
-    case 'coming':
+    case 'downloading':
       return (
         <Notice tone="quiet" title={`Downloading ${now.name}`} action={close}>
           <div class="row">

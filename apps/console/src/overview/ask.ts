@@ -1,5 +1,5 @@
 /** What the overview asks: how each member is, again and again; what fills them, now and then. */
-import type { Backup } from '@conclave/diagnostics';
+import type { BackupFacts } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import {
   AlarmAction,
@@ -9,22 +9,22 @@ import {
   LeaseService,
   MaintenanceService,
 } from '@conclave/wire';
-import { failureOf } from '../asked.js';
-import { reasonOf } from '../session.js';
-import { METRICS_READ, type Sight, sightOf, type Told } from './sight.js';
+import { toClientError } from '../asked.js';
+import { errorMessage } from '../session.js';
+import { METRICS_READ, type ClusterSnapshot, buildSnapshot, type ReportResult } from './sight.js';
 import type { LoadHistory } from './load.js';
-import { type Filling, fillingOf } from './filling.js';
+import { type KeyspaceUsage, parseKeyspaceUsage } from './filling.js';
 import { WriteProbe } from './write-probe.js';
 
-const ASK_MS = 4_000;
-const FILL_MS = 30_000;
+const REQUEST_TIMEOUT_MS = 4_000;
+const USAGE_TIMEOUT_MS = 30_000;
 /** Paths are told apart by so many parts, and rows come in the order of their keys, not of their size. */
 const DEPTH = 2;
 const ROWS_MAX = 1_000;
 
-export async function askSight(client: Client, signal: AbortSignal): Promise<Sight> {
+export async function fetchSnapshot(client: Client, signal: AbortSignal): Promise<ClusterSnapshot> {
   const startedMs = Date.now();
-  const options = { signal, timeoutMs: ASK_MS };
+  const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
   // A serializable request, so that it succeeds without a quorum.
   const { members } = await client.request(
     ClusterService.memberList,
@@ -33,50 +33,61 @@ export async function askSight(client: Client, signal: AbortSignal): Promise<Sig
   );
   const reports = Promise.all(
     members.map(async (member) => {
-      const about = { memberID: member.ID, metrics: [...METRICS_READ] };
-      const answer: Told = await answerOf(client.request(InsightService.report, about, options));
-      return { member, answer, receivedMs: Date.now() };
+      const request = { memberID: member.ID, metrics: [...METRICS_READ] };
+      const response: ReportResult = await resultOrError(
+        client.request(InsightService.report, request, options),
+      );
+      return { member, response, receivedMs: Date.now() };
     }),
   );
-  const [told, writeFault, readFault, authEnabled] = await Promise.all([
+  const [results, writeFault, readFault, authEnabled] = await Promise.all([
     reports,
     reports.then((all) =>
       probeWrites(
         client,
         signal,
-        all.map(({ answer }) => answer),
+        all.map(({ response }) => response),
       ),
     ),
-    readFaultOf(client, signal),
-    allowed(client.request(AuthService.authStatus, {}, options).then(({ enabled }) => enabled)),
+    probeReads(client, signal),
+    resultOrNull(
+      client.request(AuthService.authStatus, {}, options).then(({ enabled }) => enabled),
+    ),
   ]);
-  return sightOf({ startedMs, atMs: Date.now(), told, readFault, writeFault, authEnabled });
+  return buildSnapshot({
+    startedMs,
+    atMs: Date.now(),
+    results,
+    readFault,
+    writeFault,
+    authEnabled,
+  });
 }
 
-async function answerOf<T>(asked: Promise<T>): Promise<T | ClientError> {
+async function resultOrError<T>(pending: Promise<T>): Promise<T | ClientError> {
   try {
-    return await asked;
+    return await pending;
   } catch (error) {
-    return error instanceof ClientError ? error : failureOf(error);
+    return error instanceof ClientError ? error : toClientError(error);
   }
 }
 
 /** Null where we may not ask, or nobody answers. */
-async function allowed<T>(request: Promise<T>): Promise<T | null> {
-  const answer = await answerOf(request);
-  return answer instanceof ClientError ? null : answer;
+async function resultOrNull<T>(request: Promise<T>): Promise<T | null> {
+  const response = await resultOrError(request);
+  return response instanceof ClientError ? null : response;
 }
 
 /**
  * Whether a quorum answers. The list of members is read as keys are, and does not count as a read of
  * them.
  */
-async function readFaultOf(client: Client, signal: AbortSignal): Promise<string | null> {
-  const options = { signal, timeoutMs: ASK_MS };
+async function probeReads(client: Client, signal: AbortSignal): Promise<string | null> {
+  const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
   const request = { linearizable: true };
-  const answer = await answerOf(client.request(ClusterService.memberList, request, options));
-  if (!(answer instanceof ClientError)) return '';
-  return answer.code === 'permission-denied' ? null : reasonOf(answer);
+  const response = await resultOrError(client.request(ClusterService.memberList, request, options));
+  if (!(response instanceof ClientError)) return '';
+  return response.code === 'permission-denied' ? null : errorMessage(response);
 }
 
 const writeProbe = new WriteProbe();
@@ -85,57 +96,62 @@ const writeProbe = new WriteProbe();
 function probeWrites(
   client: Client,
   signal: AbortSignal,
-  answers: readonly Told[],
+  responses: readonly ReportResult[],
 ): Promise<string | null> {
-  return writeProbe.run(answers, async () => {
-    const [request, options] = [{ action: AlarmAction.GET }, { signal, timeoutMs: ASK_MS }];
-    const answer = await answerOf(client.request(MaintenanceService.alarm, request, options));
-    const isFailure = answer instanceof ClientError && answer.code !== 'permission-denied';
-    return isFailure ? reasonOf(answer) : '';
+  return writeProbe.run(responses, async () => {
+    const [request, options] = [
+      { action: AlarmAction.GET },
+      { signal, timeoutMs: REQUEST_TIMEOUT_MS },
+    ];
+    const response = await resultOrError(
+      client.request(MaintenanceService.alarm, request, options),
+    );
+    const isFailure = response instanceof ClientError && response.code !== 'permission-denied';
+    return isFailure ? errorMessage(response) : '';
   });
 }
 
 /** Adds the samples that each member has recorded since the previous call to `history`. */
-export async function askLoad(
+export async function fetchLoad(
   client: Client,
   signal: AbortSignal,
   members: readonly bigint[],
   history: LoadHistory,
 ): Promise<void> {
-  const options = { signal, timeoutMs: ASK_MS };
+  const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
   await Promise.all(
     members.map(async (memberID) => {
       // An empty list would select every metric.
       const metrics = ['process_start_time_seconds'];
       const request = { memberID, metrics, loadSinceMs: history.nextSinceMs(memberID) };
-      const report = await allowed(client.request(InsightService.report, request, options));
+      const report = await resultOrNull(client.request(InsightService.report, request, options));
       if (report?.load) history.add(memberID, report.load, report.nowMs - Date.now());
     }),
   );
 }
 
 /** `memberID`: always the same one, which keeps its answer for a while. */
-export async function askFilling(
+export async function fetchKeyspaceUsage(
   client: Client,
   signal: AbortSignal,
   memberID: bigint,
-): Promise<Filling> {
-  const options = { signal, timeoutMs: FILL_MS };
-  const about = { memberID, depth: DEPTH, limit: ROWS_MAX };
-  const { json } = await client.request(InsightService.top, about, options);
-  return fillingOf(json);
+): Promise<KeyspaceUsage> {
+  const options = { signal, timeoutMs: USAGE_TIMEOUT_MS };
+  const request = { memberID, depth: DEPTH, limit: ROWS_MAX };
+  const { json } = await client.request(InsightService.top, request, options);
+  return parseKeyspaceUsage(json);
 }
 
 /** The newest in the directories of all members that tell; null: there is none. */
-export async function askBackup(
+export async function fetchLatestBackup(
   client: Client,
   signal: AbortSignal,
   members: readonly bigint[],
-): Promise<Backup | null> {
-  const options = { signal, timeoutMs: ASK_MS };
+): Promise<BackupFacts | null> {
+  const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
   const found = await Promise.all(
     members.map((memberID) =>
-      allowed(client.request(InsightService.backups, { memberID }, options)),
+      resultOrNull(client.request(InsightService.backups, { memberID }, options)),
     ),
   );
   const [newest] = found
@@ -144,6 +160,6 @@ export async function askBackup(
   return newest === undefined ? null : { atMs: newest.timeMs, bytes: newest.bytes };
 }
 
-export async function askLeases(client: Client, signal: AbortSignal): Promise<number> {
+export async function fetchLeaseCount(client: Client, signal: AbortSignal): Promise<number> {
   return (await client.request(LeaseService.leaseLeases, {}, { signal })).leases.length;
 }

@@ -1,35 +1,35 @@
 import type { ComponentChildren, VNode } from 'preact';
-import { type ClusterFacts, lastBackupOf } from '@conclave/diagnostics';
+import { type ClusterFacts, latestBackup } from '@conclave/diagnostics';
 import type { ReportResponse } from '@conclave/wire';
 import { Card, Facts } from '../parts/layout.js';
 import { agoText, bytesText, countText } from '../parts/units.js';
-import { placeHref } from '../place.js';
-import type { Filling } from './filling.js';
+import { routeHref } from '../place.js';
+import type { KeyspaceUsage } from './filling.js';
 
 /** The few numbers that belong to the cluster as a whole. */
 export function ClusterCard({
   facts,
   reports,
-  filling,
+  usage,
 }: {
   readonly facts: ClusterFacts;
   readonly reports: readonly ReportResponse[];
-  readonly filling: Filling | null;
+  readonly usage: KeyspaceUsage | null;
 }): VNode {
   const revision = Math.max(0, ...reports.map(({ header }) => header?.revision ?? 0));
   const watches = facts.members.reduce((sum, { metrics }) => {
     return sum + (metrics?.value('etcd_debugging_mvcc_watcher_total') ?? 0);
   }, 0);
-  const keys = filling?.keys ?? keysOf(facts.members);
+  const keys = usage?.keys ?? keysOf(facts.members);
   const known = (value: number | null): string => (value === null ? 'unknown' : countText(value));
   return (
     <Card title="Cluster">
       <Facts
         of={[
           ['Last backup', backupText(facts)],
-          ['Keys', <a href={placeHref('keys')}>{known(keys)}</a>],
-          ['Revision', <a href={placeHref('history')}>{countText(revision)}</a>],
-          ['Leases', <a href={placeHref('live', { view: 'leases' })}>{known(facts.leases)}</a>],
+          ['Keys', <a href={routeHref('keys')}>{known(keys)}</a>],
+          ['Revision', <a href={routeHref('history')}>{countText(revision)}</a>],
+          ['Leases', <a href={routeHref('live', { view: 'leases' })}>{known(facts.leases)}</a>],
           ['Watches', countText(watches)],
           ['Authentication', accessText(facts.authEnabled)],
           ['etcd API version', reports[0]?.status?.version ?? 'unknown'],
@@ -47,15 +47,15 @@ function keysOf(members: ClusterFacts['members']): number | null {
 }
 
 function backupText(facts: ClusterFacts): ComponentChildren {
-  const last = lastBackupOf(facts);
+  const last = latestBackup(facts);
   const words =
     last === null
       ? 'none recorded'
       : `${agoText(last.atMs, facts.nowMs)}, ${bytesText(last.bytes)}`;
-  return <a href={placeHref('members')}>{words}</a>;
+  return <a href={routeHref('members')}>{words}</a>;
 }
 
 function accessText(isOn: boolean | null): ComponentChildren {
   if (isOn === null) return 'unknown';
-  return <a href={placeHref('access')}>{isOn ? 'enabled' : 'disabled'}</a>;
+  return <a href={routeHref('access')}>{isOn ? 'enabled' : 'disabled'}</a>;
 }

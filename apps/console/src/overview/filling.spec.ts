@@ -1,4 +1,4 @@
-import { fillingOf } from './filling.js';
+import { parseKeyspaceUsage } from './filling.js';
 
 test('the largest comes first, with what its old versions take', () => {
   const prefixes = [
@@ -7,12 +7,12 @@ test('the largest comes first, with what its old versions take', () => {
     { prefix: 'changed/', keys: 10, versions: 110, bytesEstimate: 5_000 },
     { prefix: 'unknown/', keys: 1, versions: 1, bytesEstimate: null },
   ];
-  const filling = fillingOf(JSON.stringify({ keys: 1_021, prefixes }));
-  expect(filling.prefixes.map(({ prefix }) => prefix)).toEqual([
+  const usage = parseKeyspaceUsage(JSON.stringify({ keys: 1_021, prefixes }));
+  expect(usage.prefixes.map(({ prefix }) => prefix)).toEqual([
     'changed/',
     'large/',
     'many/',
     'unknown/',
   ]);
-  expect(filling).toMatchObject({ keys: 1_021, oldBytes: 50_000 });
+  expect(usage).toMatchObject({ keys: 1_021, historyBytes: 50_000 });
 });

@@ -1,17 +1,17 @@
 /** What fills the quota, from what Insight.Top answers. */
 import type { PrefixFacts } from '@conclave/diagnostics';
 
-export interface Prefix extends PrefixFacts {
+export interface PrefixUsage extends PrefixFacts {
   /** What old versions of its keys take besides. */
-  readonly oldBytes: number;
+  readonly historyBytes: number;
 }
 
-export interface Filling {
+export interface KeyspaceUsage {
   /** The largest first. */
-  readonly prefixes: readonly Prefix[];
+  readonly prefixes: readonly PrefixUsage[];
   readonly keys: number;
   /** What a compaction would give back, about. */
-  readonly oldBytes: number;
+  readonly historyBytes: number;
 }
 
 interface TopPage {
@@ -24,22 +24,22 @@ interface TopPage {
   }[];
 }
 
-export function fillingOf(json: string): Filling {
+export function parseKeyspaceUsage(json: string): KeyspaceUsage {
   const { keys = 0, prefixes = [] } = JSON.parse(json) as TopPage;
-  const sized = prefixes.map((one): Prefix => {
+  const sized = prefixes.map((one): PrefixUsage => {
     const bytesEstimate = one.bytesEstimate ?? 0;
     // Old versions are as large as new ones, as far as anybody knows.
     const each = one.keys === 0 ? 0 : bytesEstimate / one.keys;
-    const oldBytes = Math.max(0, one.versions - one.keys) * each;
-    return { prefix: one.prefix, keys: one.keys, bytesEstimate, oldBytes };
+    const historyBytes = Math.max(0, one.versions - one.keys) * each;
+    return { prefix: one.prefix, keys: one.keys, bytesEstimate, historyBytes };
   });
   return {
     keys,
-    prefixes: sized.toSorted((a, b) => sizeOf(b) - sizeOf(a)),
-    oldBytes: sized.reduce((sum, one) => sum + one.oldBytes, 0),
+    prefixes: sized.toSorted((a, b) => totalBytes(b) - totalBytes(a)),
+    historyBytes: sized.reduce((sum, one) => sum + one.historyBytes, 0),
   };
 }
 
-export function sizeOf({ bytesEstimate, oldBytes }: Prefix): number {
-  return bytesEstimate + oldBytes;
+export function totalBytes({ bytesEstimate, historyBytes }: PrefixUsage): number {
+  return bytesEstimate + historyBytes;
 }

@@ -1,5 +1,5 @@
 import type { Finding } from '@conclave/diagnostics';
-import { groupsOf } from './finding-groups.js';
+import { groupFindings } from './finding-groups.js';
 
 const found = (level: Finding['level'], code: Finding['code'], what: string): Finding => {
   return { level, code, what, why: '', cure: '' };
@@ -13,7 +13,7 @@ test('warnings of one kind are one row, troubles are not', () => {
     found('warning', 'few-files', 'a'),
     found('warning', 'slow-disk', 'b is slow'),
   ];
-  const rows = groupsOf(findings).map(({ first, more }) => [first.what, more.length]);
+  const rows = groupFindings(findings).map(({ first, similar }) => [first.what, similar.length]);
   expect(rows).toEqual([
     ['a is down', 0],
     ['b is down', 0],

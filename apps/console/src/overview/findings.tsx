@@ -3,14 +3,14 @@ import type { VNode } from 'preact';
 import {
   type ClusterFacts,
   type Finding,
-  cureParts,
+  splitAdvice,
   levelLabel,
   nameOf,
 } from '@conclave/diagnostics';
 import { CopyButton } from '../parts/command.js';
 import { Tag, type Tone } from '../parts/layout.js';
-import { placeHref } from '../place.js';
-import { type FindingGroup, groupsOf } from './finding-groups.js';
+import { routeHref } from '../place.js';
+import { type FindingGroup, groupFindings } from './finding-groups.js';
 import { SpaceButton } from './space-dialog.js';
 
 const TONES: Readonly<Record<Finding['level'], Tone>> = {
@@ -51,7 +51,7 @@ export function Findings({ of, ...props }: FindingsProps<readonly Finding[]>): V
   return (
     <section class="card findings" aria-label="Health findings">
       <ul>
-        {groupsOf(of).map((group, i, groups) => (
+        {groupFindings(of).map((group, i, groups) => (
           <FindingRow key={keyOf(groups, i)} of={group} {...props} />
         ))}
       </ul>
@@ -68,8 +68,8 @@ function keyOf(groups: readonly FindingGroup[], at: number): string {
 
 /** Trouble is told whole; of the rest the first line, until somebody wants to know more. */
 function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): VNode {
-  const { first: one, more } = of;
-  const parts = cureParts(one.cure);
+  const { first: one, similar } = of;
+  const parts = splitAdvice(one.cure);
   const command = parts.find(({ isCommand }) => isCommand)?.text;
   const page = PAGES[one.code];
   const isAboutSpace = one.code === 'no-space' || one.code === 'quota-near';
@@ -79,9 +79,9 @@ function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): 
       <details open={one.level === 'trouble'}>
         <summary>
           {sentence(one.what, facts)}
-          {more.length > 0 && <span class="muted"> (+{more.length} similar)</span>}
+          {similar.length > 0 && <span class="muted"> (+{similar.length} similar)</span>}
         </summary>
-        {more.map(({ what }) => (
+        {similar.map(({ what }) => (
           <p key={what}>{sentence(what, facts)}</p>
         ))}
         <p class="muted">{sentence(one.why, facts)}.</p>
@@ -96,7 +96,7 @@ function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): 
       <div class="actions">
         {isAboutSpace && isAdmin && <SpaceButton facts={facts} done={done} />}
         {page !== undefined && (
-          <a class="button" href={placeHref(page[0])}>
+          <a class="button" href={routeHref(page[0])}>
             {page[1]}
           </a>
         )}

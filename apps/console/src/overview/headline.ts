@@ -1,17 +1,22 @@
-import { type Finding, type MemberFacts, survivalOf, writeOutageOf } from '@conclave/diagnostics';
+import {
+  type Finding,
+  type MemberFacts,
+  faultTolerance,
+  writeOutageOf,
+} from '@conclave/diagnostics';
 
-export interface Headline {
+export interface HealthHeadline {
   readonly tone: 'good' | 'warn' | 'bad';
   readonly title: string;
 }
 
 /** The one-line cluster status. Stale facts can still show a failure, but never health. */
-export function headlineOf(
+export function healthHeadline(
   members: readonly MemberFacts[],
   findings: readonly Finding[],
   isFresh: boolean,
-): Headline {
-  const { text, spare } = survivalOf(members);
+): HealthHeadline {
+  const { text, spare } = faultTolerance(members);
   const outage = writeOutageOf(findings);
   if (outage !== null) return { tone: 'bad', title: `Critical: ${outage}.` };
   const worst = findings[0]?.level ?? 'note';

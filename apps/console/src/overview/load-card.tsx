@@ -1,10 +1,10 @@
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { type MemberFacts, nameOf } from '@conclave/diagnostics';
-import { useAsked } from '../asked.js';
+import { useQuery } from '../asked.js';
 import { Plot } from '../parts/plot.js';
 import { countText, durationText } from '../parts/units.js';
-import { askLoad } from './ask.js';
+import { fetchLoad } from './ask.js';
 import { LoadHistory, type LoadPoint } from './load.js';
 
 const POLL_MS = 5_000;
@@ -13,9 +13,9 @@ const POLL_MS = 5_000;
 export function LoadCard({ members }: { readonly members: readonly MemberFacts[] }): VNode {
   const ids = members.map(({ member }) => member.ID);
   const history = useMemo(() => new LoadHistory(), []);
-  const { value: load } = useAsked(
+  const { value: load } = useQuery(
     async (client, signal) => {
-      await askLoad(client, signal, ids, history);
+      await fetchLoad(client, signal, ids, history);
       return history.merge(ids);
     },
     [ids.join()],
@@ -33,19 +33,19 @@ export function LoadCard({ members }: { readonly members: readonly MemberFacts[]
         title="Request rate"
         times={times}
         lines={[line('reads', 'reads'), line('writes', 'writes')]}
-        shown={(value) => `${countText(value)}/s`}
+        format={(value) => `${countText(value)}/s`}
       />
       <Plot
         title="Request latency (p99)"
         times={times}
         lines={[line('reads', 'readMs'), line('writes', 'writeMs')]}
-        shown={durationText}
+        format={durationText}
       />
       <Plot
         title="WAL fsync latency (p99)"
         times={times}
         lines={[line('slowest member', 'diskMs')]}
-        shown={durationText}
+        format={durationText}
       />
       {incomplete.length > 0 && (
         <p class="muted">

@@ -3,16 +3,16 @@ import type { VNode } from 'preact';
 import { hexId } from '@conclave/base';
 import { type RestartEvidence, nameOf } from '@conclave/diagnostics';
 import { Facts } from '../parts/layout.js';
-import { MayRestart, MemberRole, lagText } from '../parts/member-state.js';
+import { RestartSafety, MemberRole, lagText } from '../parts/member-state.js';
 import { bytesText, spanText } from '../parts/units.js';
-import { placeHref } from '../place.js';
-import type { MemberSight } from './sight.js';
+import { routeHref } from '../place.js';
+import type { MemberSnapshot } from './sight.js';
 
-export function Members({
+export function MemberCards({
   of,
   evidence,
 }: {
-  readonly of: readonly MemberSight[];
+  readonly of: readonly MemberSnapshot[];
   readonly evidence: RestartEvidence;
 }): VNode {
   return (
@@ -29,31 +29,31 @@ function MemberCard({
   all,
   evidence,
 }: {
-  readonly one: MemberSight;
-  readonly all: readonly MemberSight[];
+  readonly one: MemberSnapshot;
+  readonly all: readonly MemberSnapshot[];
   readonly evidence: RestartEvidence;
 }): VNode {
   const { facts, report } = one;
-  const everybody = all.map((other) => other.facts);
+  const allFacts = all.map((other) => other.facts);
   const name = nameOf(facts);
   return (
     <li class="card">
       <header>
         <h2>
-          <a href={placeHref('members', { member: hexId(facts.member.ID) })}>{name}</a>
+          <a href={routeHref('members', { member: hexId(facts.member.ID) })}>{name}</a>
         </h2>
-        <MemberRole of={facts} all={everybody} />
+        <MemberRole of={facts} all={allFacts} />
       </header>
       {report === null ? (
         <p class="muted">
-          {one.isOlder
+          {one.isOlderRelease
             ? 'This member runs an older release that does not report status.'
             : facts.faults.join('; ')}
         </p>
       ) : (
         <Facts
           of={[
-            ['Raft log', lagText(facts, everybody)],
+            ['Raft log', lagText(facts, allFacts)],
             ['Disk', diskText(report.diskFreeBytes, report.diskTotalBytes)],
             ['Version', report.version],
             ['Uptime', spanText(report.nowMs - report.startedMs)],
@@ -61,7 +61,7 @@ function MemberCard({
         />
       )}
       <div class="restart">
-        <MayRestart of={facts} all={everybody} evidence={evidence} />
+        <RestartSafety of={facts} all={allFacts} evidence={evidence} />
       </div>
     </li>
   );

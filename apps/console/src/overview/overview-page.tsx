@@ -1,107 +1,111 @@
 /** Cluster health, restart safety, load and quota usage on one page. */
 import type { VNode } from 'preact';
-import { type Finding, findingsOf, survivalOf } from '@conclave/diagnostics';
-import { useAsked } from '../asked.js';
-import { Shown } from '../parts/failure.js';
+import { type Finding, findingsOf, faultTolerance } from '@conclave/diagnostics';
+import { useQuery } from '../asked.js';
+import { QueryView } from '../parts/failure.js';
 import { Notice, Page } from '../parts/layout.js';
 import { countOf, timeText } from '../parts/units.js';
-import { askBackup, askFilling, askLeases, askSight } from './ask.js';
+import { fetchLatestBackup, fetchKeyspaceUsage, fetchLeaseCount, fetchSnapshot } from './ask.js';
 import { ClusterCard } from './cluster-card.js';
 import { Findings } from './findings.js';
-import { headlineOf } from './headline.js';
+import { healthHeadline } from './headline.js';
 import { LoadCard } from './load-card.js';
-import { Members } from './members.js';
+import { MemberCards } from './members.js';
 import { QuotaCard } from './quota-card.js';
-import { POLL_INTERVAL_MS, type Sight } from './sight.js';
+import { POLL_INTERVAL_MS, type ClusterSnapshot } from './sight.js';
 import { useEvidence } from './use-evidence.js';
 
-const FILLING_MS = 20_000;
-const SELDOM_MS = 60_000;
+const USAGE_POLL_MS = 20_000;
+const SLOW_POLL_MS = 60_000;
 
 export function OverviewPage(): VNode {
-  const sight = useAsked(askSight, [], POLL_INTERVAL_MS);
+  const snapshot = useQuery(fetchSnapshot, [], POLL_INTERVAL_MS);
   return (
     <Page title="Overview">
-      {sight.value === null ? (
-        <Shown of={sight}>{() => null}</Shown>
+      {snapshot.value === null ? (
+        <QueryView query={snapshot}>{() => null}</QueryView>
       ) : (
-        <Seen sight={sight.value} hasPollFailed={sight.failure !== null} again={sight.again} />
+        <Overview
+          snapshot={snapshot.value}
+          hasPollFailed={snapshot.failure !== null}
+          refresh={snapshot.refresh}
+        />
       )}
     </Page>
   );
 }
 
-interface SeenProps {
-  readonly sight: Sight;
+interface OverviewProps {
+  readonly snapshot: ClusterSnapshot;
   readonly hasPollFailed: boolean;
-  readonly again: () => void;
+  readonly refresh: () => void;
 }
 
-function Seen({ sight, hasPollFailed, again }: SeenProps): VNode {
-  const evidence = useEvidence(sight, hasPollFailed);
-  const surveyed = surveyedOf(sight);
-  const filling = useAsked(
-    (client, signal) => askFilling(client, signal, surveyed),
-    [surveyed],
-    FILLING_MS,
+function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
+  const evidence = useEvidence(snapshot, hasPollFailed);
+  const scanMember = chooseScanMember(snapshot);
+  const usage = useQuery(
+    (client, signal) => fetchKeyspaceUsage(client, signal, scanMember),
+    [scanMember],
+    USAGE_POLL_MS,
   );
-  const leases = useAsked(askLeases, [], SELDOM_MS);
-  const telling = sight.reports.map(({ header }) => header?.memberId ?? 0n);
-  const backup = useAsked(
-    (client, signal) => askBackup(client, signal, telling),
-    [telling.length],
-    SELDOM_MS,
+  const leases = useQuery(fetchLeaseCount, [], SLOW_POLL_MS);
+  const reporting = snapshot.reports.map(({ header }) => header?.memberId ?? 0n);
+  const backup = useQuery(
+    (client, signal) => fetchLatestBackup(client, signal, reporting),
+    [reporting.length],
+    SLOW_POLL_MS,
   );
   const facts = {
-    ...sight.cluster,
+    ...snapshot.cluster,
     leases: leases.value,
-    prefixes: filling.value?.prefixes ?? null,
+    prefixes: usage.value?.prefixes ?? null,
     backup: backup.value,
   };
-  const findings = sight.isBlind ? [] : findingsOf(facts);
+  const findings = snapshot.lacksReports ? [] : findingsOf(facts);
   return (
     <>
-      <Headline sight={sight} findings={findings} isFresh={evidence.isFresh} />
-      <Findings of={findings} facts={facts} isAdmin={sight.isAdmin} done={again} />
-      <Members of={sight.members} evidence={evidence} />
+      <Headline snapshot={snapshot} findings={findings} isFresh={evidence.isFresh} />
+      <Findings of={findings} facts={facts} isAdmin={snapshot.isAdmin} done={refresh} />
+      <MemberCards of={snapshot.members} evidence={evidence} />
       <LoadCard members={facts.members} />
       <div class="halves">
-        <QuotaCard facts={facts} filling={filling} />
-        <ClusterCard facts={facts} reports={sight.reports} filling={filling.value} />
+        <QuotaCard facts={facts} usage={usage} />
+        <ClusterCard facts={facts} reports={snapshot.reports} usage={usage.value} />
       </div>
     </>
   );
 }
 
 /** Who is to look through its keys: a follower that answers, always the same one. */
-function surveyedOf({ members }: Sight): bigint {
-  const able = members.filter(({ report }) => report !== null).map(({ facts }) => facts);
-  const follower = able.find(({ member, status }) => status?.leader !== member.ID);
-  return (follower ?? able[0])?.member.ID ?? 0n;
+function chooseScanMember({ members }: ClusterSnapshot): bigint {
+  const candidates = members.filter(({ report }) => report !== null).map(({ facts }) => facts);
+  const follower = candidates.find(({ member, status }) => status?.leader !== member.ID);
+  return (follower ?? candidates[0])?.member.ID ?? 0n;
 }
 
 function Headline({
-  sight,
+  snapshot,
   findings,
   isFresh,
 }: {
-  readonly sight: Sight;
+  readonly snapshot: ClusterSnapshot;
   readonly findings: readonly Finding[];
   readonly isFresh: boolean;
 }): VNode {
-  if (sight.isBlind) {
+  if (snapshot.lacksReports) {
     return (
       <Notice tone="quiet" title="This member runs an older release that does not report status">
         Open the console on another member, or finish the upgrade.
       </Notice>
     );
   }
-  const { members } = sight.cluster;
-  const { there, voters, quorum } = survivalOf(members);
+  const { members } = snapshot.cluster;
+  const { available, voters, quorum } = faultTolerance(members);
   return (
-    <Notice {...headlineOf(members, findings, isFresh)}>
-      {there} of {countOf(voters, 'voting member')} available; quorum requires {quorum}.
-      {!isFresh && ` Last updated ${timeText(sight.atMs)}.`}
+    <Notice {...healthHeadline(members, findings, isFresh)}>
+      {available} of {countOf(voters, 'voting member')} available; quorum requires {quorum}.
+      {!isFresh && ` Last updated ${timeText(snapshot.atMs)}.`}
     </Notice>
   );
 }

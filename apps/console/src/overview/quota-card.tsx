@@ -1,26 +1,26 @@
 /** What fills the quota: how much there is, and the prefixes that take it, each a way to its keys. */
 import type { VNode } from 'preact';
-import { type ClusterFacts, nameOf, spaceOf } from '@conclave/diagnostics';
-import type { Asked } from '../asked.js';
-import { Shown } from '../parts/failure.js';
+import { type ClusterFacts, nameOf, highestQuotaUsage } from '@conclave/diagnostics';
+import type { QueryState } from '../asked.js';
+import { QueryView } from '../parts/failure.js';
 import { Card } from '../parts/layout.js';
 import { PrefixLink } from '../parts/prefix-link.js';
 import { bytesText, countOf } from '../parts/units.js';
-import { type Filling, type Prefix, sizeOf } from './filling.js';
-import { RoomButton } from './space-dialog.js';
+import { type KeyspaceUsage, type PrefixUsage, totalBytes } from './filling.js';
+import { ReclaimSpaceButton } from './space-dialog.js';
 
 const ROWS = 8;
 /** A part of what is used that is worth a word. */
-const OLD_PART = 0.2;
+const HISTORY_FRACTION_MIN = 0.2;
 
 export function QuotaCard({
   facts,
-  filling,
+  usage,
 }: {
   readonly facts: ClusterFacts;
-  readonly filling: Asked<Filling>;
+  readonly usage: QueryState<KeyspaceUsage>;
 }): VNode {
-  const space = spaceOf(facts.members);
+  const space = highestQuotaUsage(facts.members);
   return (
     <Card title="Storage usage">
       {space !== null && (
@@ -35,30 +35,30 @@ export function QuotaCard({
             aria-label="Quota usage"
           />
           <strong>{bytesText(space.used)}</strong> of {bytesText(space.quota)} quota (
-          {partText(space.used / space.quota)}) on {nameOf(space.one)}
+          {percentText(space.used / space.quota)}) on {nameOf(space.one)}
         </p>
       )}
-      <Shown of={filling}>
+      <QueryView query={usage}>
         {(value) => (
           <>
             <Prefixes of={value} />
-            {value.oldBytes > OLD_PART * allOf(value) && (
+            {value.historyBytes > HISTORY_FRACTION_MIN * usedBytes(value) && (
               <div class="row">
-                <p class="muted">Key history uses about {bytesText(value.oldBytes)}.</p>
-                <RoomButton facts={facts} done={filling.again} />
+                <p class="muted">Key history uses about {bytesText(value.historyBytes)}.</p>
+                <ReclaimSpaceButton facts={facts} done={usage.refresh} />
               </div>
             )}
           </>
         )}
-      </Shown>
+      </QueryView>
     </Card>
   );
 }
 
-function Prefixes({ of }: { readonly of: Filling }): VNode {
+function Prefixes({ of }: { readonly of: KeyspaceUsage }): VNode {
   if (of.keys === 0) return <p class="muted">The cluster has no keys.</p>;
   const shown = of.prefixes.slice(0, ROWS);
-  const all = allOf(of);
+  const all = usedBytes(of);
   const rest = of.prefixes.slice(ROWS);
   return (
     <>
@@ -70,32 +70,32 @@ function Prefixes({ of }: { readonly of: Filling }): VNode {
       {rest.length > 0 && (
         <p class="muted">
           {countOf(rest.length, 'more prefix', 'more prefixes')}:{' '}
-          {bytesText(rest.reduce((sum, one) => sum + sizeOf(one), 0))}.
+          {bytesText(rest.reduce((sum, one) => sum + totalBytes(one), 0))}.
         </p>
       )}
     </>
   );
 }
 
-function allOf({ prefixes }: Filling): number {
-  return prefixes.reduce((sum, one) => sum + sizeOf(one), 0);
+function usedBytes({ prefixes }: KeyspaceUsage): number {
+  return prefixes.reduce((sum, one) => sum + totalBytes(one), 0);
 }
 
-function PrefixRow({ one, all }: { readonly one: Prefix; readonly all: number }): VNode {
-  const part = all === 0 ? 0 : sizeOf(one) / all;
+function PrefixRow({ one, all }: { readonly one: PrefixUsage; readonly all: number }): VNode {
+  const fraction = all === 0 ? 0 : totalBytes(one) / all;
   return (
     <li>
       <PrefixLink of={one.prefix} />
       <span class="size">
-        {bytesText(sizeOf(one))} <span class="muted">in {countOf(one.keys, 'key')}</span>
+        {bytesText(totalBytes(one))} <span class="muted">in {countOf(one.keys, 'key')}</span>
       </span>
       <span class="bar" aria-hidden="true">
-        <span style={{ width: partText(part) }} />
+        <span style={{ width: percentText(fraction) }} />
       </span>
     </li>
   );
 }
 
-function partText(part: number): string {
-  return `${(part * 100).toFixed(part < 0.0995 ? 1 : 0)}%`;
+function percentText(fraction: number): string {
+  return `${(fraction * 100).toFixed(fraction < 0.0995 ? 1 : 0)}%`;
 }

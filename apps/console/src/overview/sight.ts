@@ -36,21 +36,21 @@ export const METRICS_READ = [
 ];
 
 /** What a member answered, or why it did not. */
-export type Told = ReportResponse | ClientError;
+export type ReportResult = ReportResponse | ClientError;
 
-export interface MemberSight {
+export interface MemberSnapshot {
   readonly facts: MemberFacts;
   /** Null: it is down, or of a release that cannot tell. */
   readonly report: ReportResponse | null;
-  readonly isOlder: boolean;
+  readonly isOlderRelease: boolean;
 }
 
-export interface Sight {
+export interface ClusterSnapshot {
   /** When the poll began, by the browser's clock. No fact is older than this. */
   readonly startedMs: number;
   /** By our clock. */
   readonly atMs: number;
-  readonly members: readonly MemberSight[];
+  readonly members: readonly MemberSnapshot[];
   /** Of those that tell. */
   readonly reports: readonly ReportResponse[];
   /** Without leases, prefixes and backups, which are asked for less often. */
@@ -58,15 +58,15 @@ export interface Sight {
   /** Whoever looks may change what is wrong. */
   readonly isAdmin: boolean;
   /** Nobody tells how members are: whoever is asked runs an older release. */
-  readonly isBlind: boolean;
+  readonly lacksReports: boolean;
 }
 
-export interface Answers {
+export interface PollResults {
   readonly startedMs: number;
   readonly atMs: number;
-  readonly told: readonly {
+  readonly results: readonly {
     readonly member: Member;
-    readonly answer: Told;
+    readonly response: ReportResult;
     readonly receivedMs: number;
   }[];
   readonly readFault: string | null;
@@ -79,8 +79,8 @@ export const POLL_INTERVAL_MS = 2_000;
 const FRESH_MS = 7_000;
 
 /** `hasFailed`: a request has failed since the poll, so the cluster may have changed unobserved. */
-export function evidenceOf(
-  { startedMs, cluster }: Sight,
+export function restartEvidence(
+  { startedMs, cluster }: ClusterSnapshot,
   hasFailed: boolean,
   nowMs: number,
 ): RestartEvidence {
@@ -96,9 +96,9 @@ function newest(reports: readonly ReportResponse[]): ReportResponse | null {
   return reports.toSorted((a, b) => appliedIn(b) - appliedIn(a))[0] ?? null;
 }
 
-export function sightOf({ startedMs, atMs, told, ...rest }: Answers): Sight {
-  const members = told
-    .map(({ member, answer, receivedMs }) => memberSight(member, answer, receivedMs))
+export function buildSnapshot({ startedMs, atMs, results, ...rest }: PollResults): ClusterSnapshot {
+  const members = results
+    .map(({ member, response, receivedMs }) => memberSnapshot(member, response, receivedMs))
     .toSorted((a, b) => byName(a.facts, b.facts));
   const reports = members.flatMap(({ report }) => report ?? []);
   return {
@@ -119,36 +119,40 @@ export function sightOf({ startedMs, atMs, told, ...rest }: Answers): Sight {
       nowMs: Math.max(...reports.map(({ nowMs }) => nowMs), reports.length === 0 ? atMs : 0),
     },
     isAdmin: reports.some(({ callerIsAdmin }) => callerIsAdmin),
-    isBlind: members.every(({ isOlder }) => isOlder),
+    lacksReports: members.every(({ isOlderRelease }) => isOlderRelease),
   };
 }
 
-function memberSight(member: Member, answer: Told, receivedMs: number): MemberSight {
+function memberSnapshot(
+  member: Member,
+  response: ReportResult,
+  receivedMs: number,
+): MemberSnapshot {
   const nothing = { hash: null, certificateEndMs: null, faults: [] };
   const url = member.clientURLs[0] ?? 'nowhere';
-  if (!(answer instanceof Error)) {
-    const { status, header, metrics, nowMs } = answer;
+  if (!(response instanceof Error)) {
+    const { status, header, metrics, nowMs } = response;
     const facts: MemberFacts = {
       ...{ ...nothing, member, url },
       status: status === null ? null : { ...status, header },
       metrics: new MetricsText(metrics),
       clockMs: nowMs - receivedMs,
     };
-    return { facts, report: answer, isOlder: false };
+    return { facts, report: response, isOlderRelease: false };
   }
   const unknown = { ...nothing, member, status: null, metrics: null, clockMs: null };
-  const isOlder = answer.code === 'unimplemented';
+  const isOlderRelease = response.code === 'unimplemented';
   // Whoever does not know the question has answered.
-  if (isOlder) return { facts: { ...unknown, url }, report: null, isOlder };
+  if (isOlderRelease) return { facts: { ...unknown, url }, report: null, isOlderRelease };
   return {
-    facts: { ...unknown, url: null, faults: [reasonIn(answer.message, member.name)] },
+    facts: { ...unknown, url: null, faults: [shortReason(response.message, member.name)] },
     report: null,
-    isOlder,
+    isOlderRelease,
   };
 }
 
 /** The name stands before it already. */
-function reasonIn(message: string, name: string): string {
+function shortReason(message: string, name: string): string {
   const text = message.replace(/^\w+: /, '');
   const start = `member ${name} `;
   return text.startsWith(start) ? text.slice(start.length).replace(/^is /, '') : text;

@@ -5,7 +5,7 @@ import { type ClusterFacts, isShortOfSpace } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import { Dialog } from '../parts/dialog.js';
 import { countText } from '../parts/units.js';
-import { openClient } from '../session.js';
+import { requireClient } from '../session.js';
 
 interface SpaceProps {
   readonly facts: ClusterFacts;
@@ -16,7 +16,8 @@ interface SpaceProps {
 /** Ends an alarm, which stays also where there is room again; where there is none, makes room first. */
 export function SpaceButton({ facts, done }: SpaceProps): VNode {
   const [isOpen, open, close] = useOpen(done);
-  if (!isOpen && isShortOfSpace(facts.members, [])) return <RoomButton facts={facts} done={done} />;
+  if (!isOpen && isShortOfSpace(facts.members, []))
+    return <ReclaimSpaceButton facts={facts} done={done} />;
   return (
     <>
       <button class="small main" onClick={open}>
@@ -27,14 +28,14 @@ export function SpaceButton({ facts, done }: SpaceProps): VNode {
   );
 }
 
-export function RoomButton({ facts, done }: SpaceProps): VNode {
+export function ReclaimSpaceButton({ facts, done }: SpaceProps): VNode {
   const [isOpen, open, close] = useOpen(done);
   return (
     <>
       <button class="small" onClick={open}>
         Reclaim space
       </button>
-      {isOpen && <RoomDialog facts={facts} done={close} />}
+      {isOpen && <ReclaimSpaceDialog facts={facts} done={close} />}
     </>
   );
 }
@@ -49,7 +50,7 @@ function useOpen(done: () => void): [isOpen: boolean, open: () => void, close: (
 }
 
 function AlarmDialog({ done }: Pick<SpaceProps, 'done'>): VNode {
-  const run = (): Promise<void> => disarm(openClient());
+  const run = (): Promise<void> => disarm(requireClient());
   return (
     <Dialog title="Disarm the NOSPACE alarm" onClose={done} action={{ name: 'Disarm alarm', run }}>
       <p>
@@ -59,14 +60,14 @@ function AlarmDialog({ done }: Pick<SpaceProps, 'done'>): VNode {
   );
 }
 
-function RoomDialog({ facts, done }: SpaceProps): VNode {
+function ReclaimSpaceDialog({ facts, done }: SpaceProps): VNode {
   const revision = Math.max(...facts.members.map(({ status }) => status?.header?.revision ?? 0));
-  const run = (): Promise<void> => makeRoom(openClient(), revision);
+  const run = (): Promise<void> => reclaimSpace(requireClient(), revision);
   return (
     <Dialog
       title="Compact and defragment"
       onClose={done}
-      action={{ name: 'Compact and defragment', isRisky: true, run }}
+      action={{ name: 'Compact and defragment', isDestructive: true, run }}
     >
       <p>
         This compacts the keyspace to the current revision ({countText(revision)}), defragments
@@ -84,7 +85,7 @@ function RoomDialog({ facts, done }: SpaceProps): VNode {
   );
 }
 
-async function makeRoom(client: Client, revision: number): Promise<void> {
+async function reclaimSpace(client: Client, revision: number): Promise<void> {
   try {
     await client.kv.compact(revision, { physical: true, timeoutMs: 60_000 });
   } catch (error) {

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { RestartEvidence } from '@conclave/diagnostics';
-import { isCutOff } from '../session.js';
-import { type Sight, evidenceOf } from './sight.js';
+import { isDisconnected } from '../session.js';
+import { type ClusterSnapshot, restartEvidence } from './sight.js';
 
 const CHECK_MS = 500;
 
@@ -9,13 +9,13 @@ const CHECK_MS = 500;
  * Renders again when `sight` becomes stale, even if no poll completes. The age is checked on an interval
  * because a single timeout would not account for the time that a computer spends asleep.
  */
-export function useEvidence(sight: Sight, hasPollFailed: boolean): RestartEvidence {
-  const [, setExpired] = useState<Sight | null>(null);
+export function useEvidence(snapshot: ClusterSnapshot, hasPollFailed: boolean): RestartEvidence {
+  const [, setExpired] = useState<ClusterSnapshot | null>(null);
   useEffect(() => {
     const timer = setInterval(() => {
-      if (!evidenceOf(sight, false, Date.now()).isFresh) setExpired(sight);
+      if (!restartEvidence(snapshot, false, Date.now()).isFresh) setExpired(snapshot);
     }, CHECK_MS);
     return () => clearInterval(timer);
-  }, [sight]);
-  return evidenceOf(sight, hasPollFailed || isCutOff.value, Date.now());
+  }, [snapshot]);
+  return restartEvidence(snapshot, hasPollFailed || isDisconnected.value, Date.now());
 }

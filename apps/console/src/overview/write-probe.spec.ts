@@ -3,9 +3,9 @@ import { WriteProbe } from './write-probe.js';
 
 test('the write path is tested only while proposals are pending, or until it works again', async () => {
   const probe = new WriteProbe();
-  const poll = (pending: number, fault: string): Promise<string | null> => {
+  const poll = (pending: number, problem: string): Promise<string | null> => {
     const report = ReportResponse.create({ metrics: `etcd_server_proposals_pending ${pending}` });
-    return probe.run([report], () => Promise.resolve(fault));
+    return probe.run([report], () => Promise.resolve(problem));
   };
   expect(await poll(0, '')).toBeNull();
   expect(await poll(3, 'timed out')).toBe('timed out');

@@ -1,5 +1,5 @@
 import { MetricsText } from '@conclave/diagnostics';
-import type { Told } from './sight.js';
+import type { ReportResult } from './sight.js';
 
 /**
  * Decides when to test the write path: only while proposals are pending or after a failed test, so that
@@ -9,15 +9,18 @@ export class WriteProbe {
   #didFail = false;
 
   /** `write` returns why it failed, or '' on success. Returns null if no test was needed. */
-  async run(reports: readonly Told[], write: () => Promise<string>): Promise<string | null> {
+  async run(
+    reports: readonly ReportResult[],
+    write: () => Promise<string>,
+  ): Promise<string | null> {
     if (!this.#didFail && !reports.some(hasPendingProposals)) return null;
-    const fault = await write();
-    this.#didFail = fault !== '';
-    return fault;
+    const problem = await write();
+    this.#didFail = problem !== '';
+    return problem;
   }
 }
 
-function hasPendingProposals(report: Told): boolean {
+function hasPendingProposals(report: ReportResult): boolean {
   if (report instanceof Error) return false;
   return (new MetricsText(report.metrics).value('etcd_server_proposals_pending') ?? 0) > 0;
 }

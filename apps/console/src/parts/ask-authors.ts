@@ -6,10 +6,10 @@ import { type AuthorsRequest, type AuthorsResponse, InsightService } from '@conc
  * Asks once more where a member did not answer in time: where a client is only the member knows
  * that it asked.
  */
-export async function askAuthors(
+export async function fetchAuthors(
   client: Pick<Client, 'request'>,
-  question: Partial<AuthorsRequest>,
+  request: Partial<AuthorsRequest>,
 ): Promise<AuthorsResponse> {
-  const answer = await client.request(InsightService.authors, question);
-  return answer.partial ? client.request(InsightService.authors, question) : answer;
+  const response = await client.request(InsightService.authors, request);
+  return response.partial ? client.request(InsightService.authors, request) : response;
 }

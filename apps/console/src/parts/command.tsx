@@ -13,21 +13,21 @@ export function Command({ children }: { readonly children: string }): VNode {
 }
 
 export function CopyButton({ text }: { readonly text: string }): VNode {
-  const [said, setSaid] = useState('Copy');
+  const [label, setLabel] = useState('Copy');
   const copy = async (): Promise<void> => {
-    setSaid((await copied(text)) ? 'Copied' : 'Copy failed; select the text');
-    setTimeout(() => setSaid('Copy'), 2_000);
+    setLabel((await copyToClipboard(text)) ? 'Copied' : 'Copy failed; select the text');
+    setTimeout(() => setLabel('Copy'), 2_000);
   };
   return (
     <button type="button" class="small" onClick={() => void copy()}>
       <Icon name="copy" />
-      <span aria-live="polite">{said}</span>
+      <span aria-live="polite">{label}</span>
     </button>
   );
 }
 
 /** Browsers give pages the clipboard only over https or on the same machine. */
-async function copied(text: string): Promise<boolean> {
+async function copyToClipboard(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text);
     return true;

@@ -3,20 +3,25 @@ import type { VNode } from 'preact';
 
 export interface SelectProps<T extends string> {
   readonly value: T;
-  readonly of: readonly (readonly [value: T, text: string])[];
+  readonly options: readonly (readonly [value: T, text: string])[];
   readonly onChange: (value: T) => void;
   /** The accessible name. Required unless the control is inside a `<label>`. */
   readonly label?: string;
 }
 
-export function Select<T extends string>({ value, of, onChange, label }: SelectProps<T>): VNode {
+export function Select<T extends string>({
+  value,
+  options,
+  onChange,
+  label,
+}: SelectProps<T>): VNode {
   return (
     <select
       aria-label={label}
       value={value}
       onChange={({ currentTarget }) => onChange(currentTarget.value as T)}
     >
-      {of.map(([option, text]) => (
+      {options.map(([option, text]) => (
         <option key={option} value={option}>
           {text}
         </option>

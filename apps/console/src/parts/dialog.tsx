@@ -5,15 +5,19 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ClientError } from '@conclave/sdk';
-import { failureOf } from '../asked.js';
-import { Failure } from './failure.js';
+import { toClientError } from '../asked.js';
+import { ErrorNotice } from './failure.js';
 
 interface DialogProps {
   readonly title: string;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
   /** What is done on the button's word, and then the dialog closes; a failure is shown in it. */
-  readonly action?: { readonly name: string; readonly isRisky?: boolean; run(): Promise<unknown> };
+  readonly action?: {
+    readonly name: string;
+    readonly isDestructive?: boolean;
+    run(): Promise<unknown>;
+  };
   /** The button is off while something is missing. */
   readonly isReady?: boolean;
   readonly isWide?: boolean;
@@ -26,16 +30,16 @@ export function Dialog(props: DialogProps): VNode {
   const [isBusy, setBusy] = useState(false);
   // At once: the next click or key is for the dialog already, not for what is behind it.
   useLayoutEffect(() => element.current?.showModal(), []);
-  const isOver = useRef(false);
+  const isClosed = useRef(false);
   // The browser tells of the end a moment later, when the next dialog may be open: that one must stay.
-  const ended = (): void => {
-    if (isOver.current) return;
-    isOver.current = true;
+  const notifyClosed = (): void => {
+    if (isClosed.current) return;
+    isClosed.current = true;
     onClose();
   };
   const close = (): void => {
     element.current?.close();
-    ended();
+    notifyClosed();
   };
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
@@ -46,23 +50,23 @@ export function Dialog(props: DialogProps): VNode {
       await action.run();
       close();
     } catch (error) {
-      setFailure(failureOf(error));
+      setFailure(toClientError(error));
       setBusy(false);
     }
   };
   return (
-    <dialog ref={element} class={isWide ? 'wide' : ''} aria-label={title} onClose={ended}>
+    <dialog ref={element} class={isWide ? 'wide' : ''} aria-label={title} onClose={notifyClosed}>
       <form onSubmit={(event) => void submit(event)}>
         <h2>{title}</h2>
         {children}
-        {failure !== null && <Failure of={failure} />}
+        {failure !== null && <ErrorNotice error={failure} />}
         <div class="actions">
           <button type="button" onClick={close}>
             {action === undefined ? 'Close' : 'Cancel'}
           </button>
           {action !== undefined && (
             <button
-              class={action.isRisky === true ? 'risky' : 'main'}
+              class={action.isDestructive === true ? 'risky' : 'main'}
               disabled={!isReady || isBusy}
             >
               {isBusy ? 'Working…' : action.name}

@@ -1,9 +1,9 @@
 /** Hands a file to the browser, to be kept on the reader's machine. */
 
 /** `name`: of a key or prefix; what no file system likes is left out. */
-export function download(name: string, ending: string, content: Blob): void {
+export function downloadAs(name: string, extension: string, content: Blob): void {
   const safe = name.replace(/[^\w.-]+/g, '_').replace(/^_+|_+$/g, '');
-  saveFile(`${safe === '' ? 'keys' : safe.slice(-100)}${ending}`, content);
+  saveFile(`${safe === '' ? 'keys' : safe.slice(-100)}${extension}`, content);
 }
 
 export function saveFile(name: string, content: Blob): void {

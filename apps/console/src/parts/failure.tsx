@@ -1,30 +1,34 @@
 /** Why something is not shown, in the place where it would be. */
 import type { ComponentChildren, VNode } from 'preact';
 import type { ClientError } from '@conclave/sdk';
-import type { Asked } from '../asked.js';
-import { currentUser, reasonOf } from '../session.js';
+import type { QueryState } from '../asked.js';
+import { currentUser, errorMessage } from '../session.js';
 import { Notice } from './layout.js';
 
-export function Failure({
-  of,
-  again,
+export function ErrorNotice({
+  error,
+  refresh,
 }: {
-  readonly of: ClientError;
-  readonly again?: () => void;
+  readonly error: ClientError;
+  readonly refresh?: () => void;
 }): VNode {
-  const [tone, title, text] = wordsOf(of, again !== undefined);
-  const button = again === undefined ? undefined : <button onClick={again}>Try again</button>;
+  const [tone, title, text] = describeError(error, refresh !== undefined);
+  const button = refresh === undefined ? undefined : <button onClick={refresh}>Try again</button>;
   return (
-    <Notice tone={tone} title={title} action={of.code === 'permission-denied' ? undefined : button}>
+    <Notice
+      tone={tone}
+      title={title}
+      action={error.code === 'permission-denied' ? undefined : button}
+    >
       {text}
     </Notice>
   );
 }
 
 /** `isRepeated`: it was a question, which is asked again by itself. */
-function wordsOf(
+function describeError(
   error: ClientError,
-  isRepeated: boolean,
+  isRetried: boolean,
 ): readonly ['quiet' | 'warn' | 'bad', string, string] {
   const user = currentUser() === '' ? 'This client' : `User ${currentUser()}`;
   switch (error.code) {
@@ -38,29 +42,29 @@ function wordsOf(
       return ['quiet', 'Not supported by this member', 'Upgrade the member to use this feature.'];
     case 'unavailable':
     case 'timeout': {
-      const then = isRepeated
+      const then = isRetried
         ? 'Retrying automatically.'
         : 'The operation may still have succeeded. Check before you try again.';
-      return ['warn', 'No response from the cluster', `${reasonOf(error)}. ${then}`];
+      return ['warn', 'No response from the cluster', `${errorMessage(error)}. ${then}`];
     }
     case 'compacted':
       return ['warn', 'This revision has been compacted', 'Select a later revision.'];
     default:
-      return ['bad', 'Operation failed', reasonOf(error)];
+      return ['bad', 'Operation failed', errorMessage(error)];
   }
 }
 
-interface ShownProps<T> {
-  readonly of: Asked<T>;
+interface QueryViewProps<T> {
+  readonly query: QueryState<T>;
   readonly children: (value: T) => ComponentChildren;
 }
 
 /** An answer once it is there; a failure beside the last good answer. */
-export function Shown<T>({ of, children }: ShownProps<T>): VNode {
-  const { value, failure, again } = of;
+export function QueryView<T>({ query, children }: QueryViewProps<T>): VNode {
+  const { value, failure, refresh } = query;
   return (
     <>
-      {failure !== null && <Failure of={failure} again={again} />}
+      {failure !== null && <ErrorNotice error={failure} refresh={refresh} />}
       {value !== null && children(value)}
       {value === null && failure === null && <p class="loading">Loading…</p>}
     </>

@@ -1,11 +1,11 @@
 /** Searches while one types; what is searched stands in the address. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import { goWith, place } from '../place.js';
+import { updateParams, route } from '../place.js';
 
-const REST_MS = 250;
+const DEBOUNCE_MS = 250;
 
-export function FindField({ label }: { readonly label: string }): VNode {
+export function SearchField({ label }: { readonly label: string }): VNode {
   /** Not yet in the address. */
   const [typed, setTyped] = useState<string | null>(null);
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
@@ -16,14 +16,14 @@ export function FindField({ label }: { readonly label: string }): VNode {
       class="find"
       aria-label={label}
       placeholder={label}
-      value={typed ?? place.value.params['find'] ?? ''}
+      value={typed ?? route.value.params['find'] ?? ''}
       onInput={({ currentTarget: { value } }) => {
         clearTimeout(timer.current);
         setTyped(value);
         timer.current = setTimeout(() => {
-          goWith({ find: value }, 'replace');
+          updateParams({ find: value }, 'replace');
           setTyped(null);
-        }, REST_MS);
+        }, DEBOUNCE_MS);
       }}
     />
   );

@@ -5,17 +5,17 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
-interface LateInputProps {
+interface CommitInputProps {
   readonly type: 'search' | 'number';
   readonly value: string;
-  readonly onDone: (text: string) => void;
+  readonly onCommit: (text: string) => void;
   readonly placeholder?: string;
   /** Of a number. */
   readonly min?: number;
   readonly max?: number;
 }
 
-export function LateInput({ type, value, onDone, ...rest }: LateInputProps): VNode {
+export function CommitInput({ type, value, onCommit, ...rest }: CommitInputProps): VNode {
   const [typed, setTyped] = useState<string | null>(null);
   const all = {
     ...rest,
@@ -25,7 +25,7 @@ export function LateInput({ type, value, onDone, ...rest }: LateInputProps): VNo
     },
     onChange: (event: { readonly currentTarget: HTMLInputElement }) => {
       setTyped(null);
-      onDone(event.currentTarget.value);
+      onCommit(event.currentTarget.value);
     },
   };
   if (type === 'number') return <input type="number" {...all} />;

@@ -4,18 +4,18 @@ import type { ComponentChildren, VNode } from 'preact';
 interface PageProps {
   readonly title: string;
   /** A sentence below it. */
-  readonly about?: ComponentChildren;
+  readonly description?: ComponentChildren;
   readonly actions?: ComponentChildren;
   readonly children: ComponentChildren;
 }
 
-export function Page({ title, about, actions, children }: PageProps): VNode {
+export function Page({ title, description, actions, children }: PageProps): VNode {
   return (
     <>
       <header class="page-head">
         <div>
           <h1>{title}</h1>
-          {about !== undefined && <p>{about}</p>}
+          {description !== undefined && <p>{description}</p>}
         </div>
         {actions !== undefined && <div class="actions">{actions}</div>}
       </header>

@@ -6,7 +6,7 @@ const UNITS: readonly (readonly [seconds: number, unit: string])[] = [
   [1, 's'],
 ];
 
-export function leftText(seconds: number): string {
+export function countdownText(seconds: number): string {
   const first = UNITS.findIndex(([size]) => seconds >= size);
   if (first === -1) return '0 s';
   let rest = Math.floor(seconds);

@@ -3,16 +3,16 @@ import type { VNode } from 'preact';
 import {
   type MemberFacts,
   type RestartEvidence,
-  isThere,
-  lagOf,
-  leads,
-  restartOf,
+  isMemberUp,
+  applyLag,
+  reportsLeadership,
+  assessRestart,
 } from '@conclave/diagnostics';
 import { Tag } from './layout.js';
 import { countOf } from './units.js';
 
 /** Fewer entries are on their way at any moment. */
-const LAG_TOLD = 100;
+const LAG_SHOWN_MIN = 100;
 
 interface MemberProps {
   readonly of: MemberFacts;
@@ -22,20 +22,20 @@ interface MemberProps {
 
 export function MemberRole({ of, all }: MemberProps): VNode {
   if (of.member.isLearner) return <Tag tone="warn">learner</Tag>;
-  if (!isThere(of, all)) return <Tag tone="bad">down</Tag>;
+  if (!isMemberUp(of, all)) return <Tag tone="bad">down</Tag>;
   if (of.url === null) return <Tag tone="warn">unreachable</Tag>;
   if (of.status?.leader === 0n) return <Tag tone="bad">no leader</Tag>;
-  return leads(of) ? <Tag tone="good">leader</Tag> : <Tag tone="quiet">follower</Tag>;
+  return reportsLeadership(of) ? <Tag tone="good">leader</Tag> : <Tag tone="quiet">follower</Tag>;
 }
 
 const VERDICTS = { yes: 'Yes', no: 'No', unknown: 'Unknown' } as const;
 
-export function MayRestart({
+export function RestartSafety({
   of,
   all,
   evidence,
 }: MemberProps & { readonly evidence: RestartEvidence }): VNode {
-  const { may, because } = restartOf(of, all, evidence);
+  const { may, because } = assessRestart(of, all, evidence);
   if (of.member.name === '') return <p class="muted">Not started yet</p>;
   if (may === 'down') return <p class="muted">Restart or replace this member.</p>;
   return (
@@ -48,6 +48,6 @@ export function MayRestart({
 
 /** `up to date`, `2,000 entries behind` */
 export function lagText(of: MemberFacts, all: readonly MemberFacts[]): string {
-  const lag = lagOf(of, all);
-  return lag < LAG_TOLD ? 'up to date' : `${countOf(lag, 'entry', 'entries')} behind`;
+  const lag = applyLag(of, all);
+  return lag < LAG_SHOWN_MIN ? 'up to date' : `${countOf(lag, 'entry', 'entries')} behind`;
 }

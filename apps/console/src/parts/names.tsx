@@ -3,13 +3,13 @@ import type { VNode } from 'preact';
 import { shownBytes } from '@conclave/base';
 import { countText } from './units.js';
 
-interface NamesProps {
+interface KeyNamesProps {
   readonly of: readonly Uint8Array[];
   /** Of all, those that are named included. */
   readonly count: number;
 }
 
-export function Names({ of: keys, count }: NamesProps): VNode {
+export function KeyNames({ of: keys, count }: KeyNamesProps): VNode {
   const more = count - keys.length;
   return (
     <ul class="names" tabIndex={0} aria-label="Affected keys">

@@ -21,7 +21,7 @@ interface PlotProps {
   /** Two at most: the first is blue, the second grey. */
   readonly lines: readonly PlotLine[];
   /** A value as people read it, with its unit. */
-  readonly shown: (value: number) => string;
+  readonly format: (value: number) => string;
 }
 
 const HEIGHT = 130;
@@ -29,24 +29,24 @@ const HEIGHT = 130;
 const SPAN_MS = 120_000;
 const COLOURS = ['--link', '--muted'] as const;
 
-export function Plot({ title, times, lines, shown }: PlotProps): VNode {
-  const place = useRef<HTMLDivElement>(null);
+export function Plot({ title, times, lines, format }: PlotProps): VNode {
+  const container = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
-  const latest = useRef({ times, lines, shown });
-  latest.current = { times, lines, shown };
+  const latest = useRef({ times, lines, format });
+  latest.current = { times, lines, format };
   const [at, setAt] = useState<number | null>(null);
   const { value: colours } = theme;
 
   useEffect(() => {
-    const element = place.current;
+    const element = container.current;
     if (element === null) return undefined;
-    let isGone = false;
+    let isUnmounted = false;
     const draw = async (): Promise<void> => {
       const { default: UPlot } = await import('uplot');
-      if (isGone) return;
+      if (isUnmounted) return;
       plot.current?.destroy();
-      const options = optionsOf(element, lines.length, () => latest.current, setAt);
-      plot.current = new UPlot(options, dataOf(latest.current), element);
+      const options = plotOptions(element, lines.length, () => latest.current, setAt);
+      plot.current = new UPlot(options, plotData(latest.current), element);
     };
     void draw();
     const resized = new ResizeObserver(() => {
@@ -57,7 +57,7 @@ export function Plot({ title, times, lines, shown }: PlotProps): VNode {
     const redraw = (): void => void draw();
     dark.addEventListener('change', redraw);
     return () => {
-      isGone = true;
+      isUnmounted = true;
       resized.disconnect();
       dark.removeEventListener('change', redraw);
       plot.current?.destroy();
@@ -65,7 +65,7 @@ export function Plot({ title, times, lines, shown }: PlotProps): VNode {
     };
   }, [colours, lines.length]);
 
-  useEffect(() => plot.current?.setData(dataOf(latest.current)), [times, lines]);
+  useEffect(() => plot.current?.setData(plotData(latest.current)), [times, lines]);
 
   const index = at !== null && at < times.length ? at : times.length - 1;
   return (
@@ -75,38 +75,38 @@ export function Plot({ title, times, lines, shown }: PlotProps): VNode {
         <ul>
           {lines.map(({ name, values }, i) => (
             <li key={name} class={i === 0 ? 'first' : 'second'}>
-              {name} <strong>{valueText(values[index], shown)}</strong>
+              {name} <strong>{valueText(values[index], format)}</strong>
             </li>
           ))}
         </ul>
       </figcaption>
-      <div ref={place} class="canvas" aria-hidden="true" />
+      <div ref={container} class="canvas" aria-hidden="true" />
     </figure>
   );
 }
 
-function valueText(value: number | null | undefined, shown: (value: number) => string): string {
-  return value === null || value === undefined ? '–' : shown(value);
+function valueText(value: number | null | undefined, format: (value: number) => string): string {
+  return value === null || value === undefined ? '–' : format(value);
 }
 
 type Latest = Omit<PlotProps, 'title'>;
 
-function dataOf({ times, lines }: Latest): uPlot.AlignedData {
+function plotData({ times, lines }: Latest): uPlot.AlignedData {
   const seconds = times.map((ms) => ms / 1_000);
   return [seconds, ...lines.map(({ values }) => [...values])];
 }
 
 /** In seconds, also before there is a point. */
-function rangeOf({ times }: Latest): [number, number] {
+function timeRange({ times }: Latest): [number, number] {
   const last = times.at(-1) ?? Date.now();
   return [Math.min(times[0] ?? last, last - SPAN_MS) / 1_000, last / 1_000];
 }
 
-function optionsOf(
+function plotOptions(
   element: HTMLElement,
   lineCount: number,
   latest: () => Latest,
-  pointed: (index: number | null) => void,
+  onCursor: (index: number | null) => void,
 ): uPlot.Options {
   const styles = getComputedStyle(element);
   const colour = (name: string): string => styles.getPropertyValue(name);
@@ -123,16 +123,16 @@ function optionsOf(
     padding: [8, 24, 0, 0],
     cursor: { y: false, drag: { x: false, y: false }, points: { size: 5 } },
     scales: {
-      x: { range: () => rangeOf(latest()) },
+      x: { range: () => timeRange(latest()) },
       y: { range: (_, __, max) => [0, Math.max(1, max * 1.1)] },
     },
     axes: [
-      { ...axis, grid: { show: false }, size: 22, space: 70, values: timesOf },
+      { ...axis, grid: { show: false }, size: 22, space: 70, values: formatTicks },
       {
         ...axis,
         size: 62,
         space: 32,
-        values: (_, splits) => splits.map((value) => latest().shown(value)),
+        values: (_, splits) => splits.map((value) => latest().format(value)),
       },
     ],
     series: [
@@ -145,16 +145,16 @@ function optionsOf(
         points: {
           show: true,
           size: 4,
-          filter: (plot: uPlot, line: number) => alone(plot.data[line] ?? []),
+          filter: (plot: uPlot, line: number) => isolatedPoints(plot.data[line] ?? []),
         },
       })),
     ],
-    hooks: { setCursor: [({ cursor }) => pointed(cursor.idx ?? null)] },
+    hooks: { setCursor: [({ cursor }) => onCursor(cursor.idx ?? null)] },
   };
 }
 
 /** Where the values on both sides are missing no line shows this one: it gets a point. */
-function alone(values: ArrayLike<number | null | undefined>): number[] {
+function isolatedPoints(values: ArrayLike<number | null | undefined>): number[] {
   return Array.from(values, (value, i) => {
     const isAlone = (values[i - 1] ?? null) === null && (values[i + 1] ?? null) === null;
     return (value ?? null) !== null && isAlone ? i : -1;
@@ -162,11 +162,11 @@ function alone(values: ArrayLike<number | null | undefined>): number[] {
 }
 
 /** Hours and minutes as the reader's clock has them. */
-function timesOf(_: uPlot, splits: readonly number[]): string[] {
+function formatTicks(_: uPlot, splits: readonly number[]): string[] {
   return splits.map((seconds) => {
     const time = new Date(seconds * 1_000);
-    const isWhole = seconds % 60 === 0;
+    const isFullMinute = seconds % 60 === 0;
     const style = { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' } as const;
-    return time.toLocaleTimeString([], isWhole ? style : { ...style, second: '2-digit' });
+    return time.toLocaleTimeString([], isFullMinute ? style : { ...style, second: '2-digit' });
   });
 }

@@ -2,12 +2,12 @@
 import type { VNode } from 'preact';
 import { encodeUtf8, shownText } from '@conclave/base';
 import { keyToParam } from '../key-text.js';
-import { folderOf, placeHref } from '../place.js';
+import { parentFolder, routeHref } from '../place.js';
 
 export function PrefixLink({ of }: { readonly of: string }): VNode {
   const name = <code>{of === '' ? '(no prefix)' : shownText(of)}</code>;
   if (/[\\\ufffd]/.test(of)) return <code>{of}</code>;
   const param = keyToParam(encodeUtf8(of));
-  const at = folderOf(param);
-  return <a href={placeHref('keys', at === param ? { at } : { at, key: param })}>{name}</a>;
+  const at = parentFolder(param);
+  return <a href={routeHref('keys', at === param ? { at } : { at, key: param })}>{name}</a>;
 }

@@ -1,8 +1,8 @@
-import { shownLines } from './shown-lines.js';
+import { toDiffLines } from './shown-lines.js';
 
 test('parts are told by their first line, the first of all by nothing', () => {
   const lines = ['@@ -1,2 +1,2 @@', ' a', '-b', '+c', '@@ -30,1 +31,2 @@', '+@@ -1,2 +1,2 @@'];
-  expect(shownLines(lines).map(({ kind, text }) => `${kind}: ${text}`)).toEqual([
+  expect(toDiffLines(lines).map(({ kind, text }) => `${kind}: ${text}`)).toEqual([
     'same:  a',
     'removed: -b',
     'added: +c',

@@ -1,5 +1,5 @@
 /** What was typed into the field `name`. */
-export function textIn(form: HTMLFormElement, name: string): string {
+export function formText(form: HTMLFormElement, name: string): string {
   const value = new FormData(form).get(name);
   return typeof value === 'string' ? value : '';
 }

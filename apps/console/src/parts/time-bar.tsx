@@ -5,35 +5,42 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { type MomentsResponse, InsightService } from '@conclave/wire';
-import { type Asked, useAsked } from '../asked.js';
-import { goWith, revisionOfPlace } from '../place.js';
-import { type Moment, type Timeline, marksOf, shortTime, stepOf, timelineOf } from './timeline.js';
+import { type QueryState, useQuery } from '../asked.js';
+import { updateParams, routeRevision } from '../place.js';
+import {
+  type Moment,
+  type Timeline,
+  sliderMarks,
+  shortTime,
+  stepOf,
+  buildTimeline,
+} from './timeline.js';
 import { Icon } from './icons.js';
-import { LateInput } from './late-input.js';
+import { CommitInput } from './late-input.js';
 import { agoText, countText, timeText } from './units.js';
 
 const STEPS = 200;
-const AGAIN_MS = 15_000;
+const REFRESH_MS = 15_000;
 /** While the slider moves the page follows as soon as it rests. */
-const REST_MS = 120;
+const DEBOUNCE_MS = 120;
 
 /** When revisions came to be; the same for all parts of a page. */
-export function useTimeline(): Asked<MomentsResponse> {
-  return useAsked(
+export function useTimeline(): QueryState<MomentsResponse> {
+  return useQuery(
     (client) => client.request(InsightService.moments, { limit: STEPS }),
     [],
-    AGAIN_MS,
+    REFRESH_MS,
   );
 }
 
 export function TimeBar(): VNode | null {
   const { value } = useTimeline();
-  const revision = revisionOfPlace();
+  const revision = routeRevision();
   if (value === null) return null;
-  const timeline = timelineOf(value);
+  const timeline = buildTimeline(value);
   return (
     <section class="time-bar" aria-label="Revision selector">
-      <Now timeline={timeline} revision={revision} />
+      <SelectedRevision timeline={timeline} revision={revision} />
       {timeline.moments.length > 1 && <Slider timeline={timeline} revision={revision} />}
     </section>
   );
@@ -44,24 +51,24 @@ interface TimelineProps {
   readonly revision: number;
 }
 
-function Now({ timeline, revision }: TimelineProps): VNode {
+function SelectedRevision({ timeline, revision }: TimelineProps): VNode {
   const newest = timeline.moments[timeline.moments.length - 1] as Moment;
   return (
     <div class="row">
       <Icon name="time" />
-      {revision === 0 ? <strong>Latest</strong> : <MomentOf revision={revision} />}
+      {revision === 0 ? <strong>Latest</strong> : <RevisionTime revision={revision} />}
       <label class="revision">
         <span class="muted">revision</span>
-        <LateInput
+        <CommitInput
           type="number"
           min={timeline.moments[0]?.revision ?? 1}
           max={newest.revision}
           value={String(revision === 0 ? newest.revision : revision)}
-          onDone={(rev) => goWith({ rev })}
+          onCommit={(rev) => updateParams({ rev })}
         />
       </label>
       {revision !== 0 && (
-        <button type="button" class="small" onClick={() => goWith({ rev: '' })}>
+        <button type="button" class="small" onClick={() => updateParams({ rev: '' })}>
           Back to latest
         </button>
       )}
@@ -70,15 +77,15 @@ function Now({ timeline, revision }: TimelineProps): VNode {
 }
 
 /** Exactly when it came to be, also between two steps. */
-function MomentOf({ revision }: { readonly revision: number }): VNode {
-  const asked = useAsked(
+function RevisionTime({ revision }: { readonly revision: number }): VNode {
+  const query = useQuery(
     (client) => {
       const range = { minRevision: revision, maxRevision: revision };
       return client.request(InsightService.moments, range);
     },
     [revision],
   );
-  const timeMs = asked.value?.moments[0]?.timeMs ?? 0;
+  const timeMs = query.value?.moments[0]?.timeMs ?? 0;
   if (timeMs === 0) return <strong>Revision {countText(revision)}</strong>;
   return (
     <span>
@@ -91,38 +98,38 @@ function Slider({ timeline, revision }: TimelineProps): VNode {
   const { moments } = timeline;
   const last = moments.length - 1;
   const [moved, setMoved] = useState<number | null>(null);
-  const rest = useRef<ReturnType<typeof setTimeout>>(undefined);
-  useEffect(() => () => clearTimeout(rest.current), []);
+  const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
+  useEffect(() => () => clearTimeout(timer.current), []);
   const step = moved ?? (revision === 0 ? last : stepOf(timeline, revision));
   const move = (to: number): void => {
     setMoved(to);
-    clearTimeout(rest.current);
-    rest.current = setTimeout(() => {
-      goWith({ rev: to === last ? '' : String(moments[to]?.revision ?? '') }, 'replace');
+    clearTimeout(timer.current);
+    timer.current = setTimeout(() => {
+      updateParams({ rev: to === last ? '' : String(moments[to]?.revision ?? '') }, 'replace');
       setMoved(null);
-    }, REST_MS);
+    }, DEBOUNCE_MS);
   };
   const { timeMs = 0, revision: at = 0 } = moments[step] ?? {};
-  const said = timeMs === 0 ? `revision ${at}` : shortTime(timeMs, Date.now());
+  const label = timeMs === 0 ? `revision ${at}` : shortTime(timeMs, Date.now());
   return (
     <div class="slider">
       <input
         type="range"
         aria-label="Point in time"
-        aria-valuetext={step === last ? 'now' : said}
+        aria-valuetext={step === last ? 'now' : label}
         min={0}
         max={last}
         value={step}
         onInput={({ currentTarget }) => move(Number(currentTarget.value))}
       />
       <div class="marks" aria-hidden="true">
-        {marksOf(timeline, 5, Date.now()).map(({ percent, text }) => (
+        {sliderMarks(timeline, 5, Date.now()).map(({ percent, text }) => (
           <span key={percent} style={{ '--at': `${percent}%` }}>
             {text}
           </span>
         ))}
       </div>
-      {timeline.isCut && (
+      {timeline.isCompacted && (
         <p class="muted">
           History before revision {countText(moments[0]?.revision ?? 0)} has been compacted.
         </p>

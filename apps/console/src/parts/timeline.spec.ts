@@ -1,5 +1,5 @@
 import { MomentsResponse } from '@conclave/wire';
-import { marksOf, revisionAt, shortTime, stepOf, timelineOf } from './timeline.js';
+import { sliderMarks, revisionAt, shortTime, stepOf, buildTimeline } from './timeline.js';
 
 const NOON = new Date(2026, 11, 24, 12).getTime();
 const MINUTE = 60_000;
@@ -17,7 +17,7 @@ function response(
 }
 
 test('a timeline reaches from the oldest kept revision to the newest, also where nobody remembers', () => {
-  const { moments, isCut } = timelineOf(
+  const { moments, isCompacted } = buildTimeline(
     response(50, 0, [
       [10, -30],
       [40, -5],
@@ -29,12 +29,12 @@ test('a timeline reaches from the oldest kept revision to the newest, also where
     { revision: 40, timeMs: NOON - 5 * MINUTE },
     { revision: 50, timeMs: 0 },
   ]);
-  expect(isCut).toBe(false);
-  expect(timelineOf(response(1, 0, [])).moments).toEqual([{ revision: 1, timeMs: 0 }]);
+  expect(isCompacted).toBe(false);
+  expect(buildTimeline(response(1, 0, [])).moments).toEqual([{ revision: 1, timeMs: 0 }]);
 });
 
 test('what is compacted is no step, and the oldest that is left has its time', () => {
-  const { moments, isCut } = timelineOf(
+  const { moments, isCompacted } = buildTimeline(
     response(40, 20, [
       [10, -30],
       [30, -9],
@@ -43,11 +43,11 @@ test('what is compacted is no step, and the oldest that is left has its time', (
   );
   expect(moments.map(({ revision }) => revision)).toEqual([20, 30, 40]);
   expect(moments[0]?.timeMs).toBe(NOON - 30 * MINUTE);
-  expect(isCut).toBe(true);
+  expect(isCompacted).toBe(true);
 });
 
 test('revisions and times find their step', () => {
-  const timeline = timelineOf(
+  const timeline = buildTimeline(
     response(40, 0, [
       [10, -30],
       [20, -20],
@@ -70,7 +70,7 @@ test('times are told as shortly as they are clear', () => {
 });
 
 test('marks stand where their moments are, and none twice', () => {
-  const timeline = timelineOf(
+  const timeline = buildTimeline(
     response(4, 0, [
       [1, -60],
       [2, -60],
@@ -78,10 +78,10 @@ test('marks stand where their moments are, and none twice', () => {
       [4, -1],
     ]),
   );
-  expect(marksOf(timeline, 4, NOON)).toEqual([
+  expect(sliderMarks(timeline, 4, NOON)).toEqual([
     { percent: 0, text: '11:00' },
     { percent: 200 / 3, text: '11:30' },
     { percent: 100, text: 'now' },
   ]);
-  expect(marksOf(timelineOf(response(1, 0, [])), 4, NOON)).toEqual([]);
+  expect(sliderMarks(buildTimeline(response(1, 0, [])), 4, NOON)).toEqual([]);
 });

@@ -15,17 +15,17 @@ export interface Timeline {
   /** From the oldest revision that is kept to the newest; one at least. */
   readonly moments: readonly Moment[];
   /** Something was compacted before the first of them. */
-  readonly isCut: boolean;
+  readonly isCompacted: boolean;
 }
 
-export function timelineOf({ header, moments, compactRevision }: MomentsResponse): Timeline {
+export function buildTimeline({ header, moments, compactRevision }: MomentsResponse): Timeline {
   const newest = header?.revision ?? 1;
   const oldest = Math.max(1, compactRevision);
-  const kept = moments.filter(({ revision }) => revision > oldest && revision <= newest);
+  const retained = moments.filter(({ revision }) => revision > oldest && revision <= newest);
   const first = moments.findLast(({ revision }) => revision <= oldest);
-  const all = [{ revision: oldest, timeMs: first?.timeMs ?? 0 }, ...kept];
+  const all = [{ revision: oldest, timeMs: first?.timeMs ?? 0 }, ...retained];
   if (all[all.length - 1]?.revision !== newest) all.push({ revision: newest, timeMs: 0 });
-  return { moments: all, isCut: compactRevision > 1 };
+  return { moments: all, isCompacted: compactRevision > 1 };
 }
 
 /** The step that a revision belongs to: the last one that is not after it. */
@@ -56,17 +56,21 @@ export function shortTime(timeMs: number, nowMs: number): string {
   return `${day} ${clock}`;
 }
 
-export interface Mark {
+export interface SliderMark {
   /** Of the whole width. */
   readonly percent: number;
   readonly text: string;
 }
 
 /** Names below the slider, `count` at most; two that are the same are one. */
-export function marksOf({ moments }: Timeline, count: number, nowMs: number): readonly Mark[] {
+export function sliderMarks(
+  { moments }: Timeline,
+  count: number,
+  nowMs: number,
+): readonly SliderMark[] {
   const last = moments.length - 1;
   if (last === 0) return [];
-  const marks: Mark[] = [];
+  const marks: SliderMark[] = [];
   for (let i = 0; i < count; i++) {
     const at = Math.round((i * last) / (count - 1));
     const { timeMs, revision } = moments[at] as Moment;

@@ -1,12 +1,12 @@
 import type { Author } from '@conclave/wire';
-import { useAsked } from '../asked.js';
+import { useQuery } from '../asked.js';
 import { keyToParam } from '../key-text.js';
-import { askAuthors } from './ask-authors.js';
+import { fetchAuthors } from './ask-authors.js';
 
 /** Returns the author of a change. Returns null while loading, or if no member has a record of it. */
 export function useAuthor(key: Uint8Array, revision: number): Author | null {
-  const { value } = useAsked(
-    (client) => askAuthors(client, { key, revisions: [revision] }),
+  const { value } = useQuery(
+    (client) => fetchAuthors(client, { key, revisions: [revision] }),
     [keyToParam(key), revision],
   );
   return value?.authors.find((author) => author.revision === revision) ?? null;

@@ -2,22 +2,22 @@
 import { useMemo, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { valueDiff } from '@conclave/diff-export';
-import { shownLines } from './shown-lines.js';
+import { toDiffLines } from './shown-lines.js';
 
 /** More are shown when asked for. */
 const LINES = 60;
 
-interface ValueChangeProps {
+interface ValueDiffProps {
   /** Null: there was, or is, no such key. */
   readonly before: Uint8Array | null;
   readonly after: Uint8Array | null;
 }
 
-export function ValueChange({ before, after }: ValueChangeProps): VNode {
-  const lines = useMemo(() => shownLines(valueDiff(before, after)), [before, after]);
-  const [isWhole, setWhole] = useState(false);
+export function ValueDiff({ before, after }: ValueDiffProps): VNode {
+  const lines = useMemo(() => toDiffLines(valueDiff(before, after)), [before, after]);
+  const [showsAll, setShowAll] = useState(false);
   if (lines.length === 0) return <p class="muted">{sameText(before, after)}</p>;
-  const shown = isWhole ? lines : lines.slice(0, LINES);
+  const shown = showsAll ? lines : lines.slice(0, LINES);
   return (
     <div class="value-change">
       <pre tabIndex={0} aria-label="Value diff">
@@ -26,7 +26,7 @@ export function ValueChange({ before, after }: ValueChangeProps): VNode {
         ))}
       </pre>
       {shown.length < lines.length && (
-        <button type="button" class="small" onClick={() => setWhole(true)}>
+        <button type="button" class="small" onClick={() => setShowAll(true)}>
           Show all {lines.length} lines
         </button>
       )}

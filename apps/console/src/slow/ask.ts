@@ -12,15 +12,15 @@ import {
 } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import { ClusterService, InsightService } from '@conclave/wire';
-import { failureOf } from '../asked.js';
-import { reasonOf } from '../session.js';
-import { type ToldCall, toldCall } from './told-call.js';
+import { toClientError } from '../asked.js';
+import { errorMessage } from '../session.js';
+import { type SlowRequest, describeSlowCall } from './told-call.js';
 
-const ASK_MS = 5_000;
+const REQUEST_TIMEOUT_MS = 5_000;
 const CALLS_MAX = 1_000;
 const ROWS_MAX = 100;
 /** What was counted for less tells nothing. */
-const COUNT_MS = 3_000;
+const WARM_UP_MS = 3_000;
 
 export interface MemberName {
   /** In hex, as addresses of pages have it. */
@@ -28,22 +28,22 @@ export interface MemberName {
   readonly name: string;
 }
 
-export interface SlowSight {
+export interface SlowRequestListing {
   readonly members: readonly MemberName[];
-  readonly calls: readonly ToldCall[];
+  readonly calls: readonly SlowRequest[];
   /** Members that did not tell, and why. */
-  readonly silent: readonly string[];
+  readonly unreachable: readonly string[];
 }
 
 /** `member`: id in hex, '' for all; `withinMs`: how long ago at most. */
-export async function askSlow(
+export async function fetchSlowRequests(
   client: Client,
   signal: AbortSignal,
   member: string,
   withinMs: number,
-): Promise<SlowSight> {
+): Promise<SlowRequestListing> {
   const minTimeMs = Date.now() - withinMs;
-  const { members, answers, silent } = await askEach(
+  const { members, responses, unreachable } = await fetchFromMembers(
     client,
     signal,
     member,
@@ -51,41 +51,41 @@ export async function askSlow(
       const memberID = BigInt(`0x${one.id}`);
       const request = { memberID, minTimeMs, limit: CALLS_MAX };
       const { calls } = await client.request(InsightService.slow, request, options);
-      return calls.map((call) => toldCall(call, one.name));
+      return calls.map((call) => describeSlowCall(call, one.name));
     },
   );
-  return { members, calls: answers.flat(), silent };
+  return { members, calls: responses.flat(), unreachable };
 }
 
-export interface Busiest {
+export interface TopUsage {
   /** Members count only while somebody looks, and have just begun. */
-  readonly isNew: boolean;
-  readonly looks: readonly TopLook[];
+  readonly isWarmingUp: boolean;
+  readonly samples: readonly TopLook[];
   readonly clients: readonly ClientRow[];
   readonly prefixes: readonly PrefixRow[];
   readonly watches: readonly WatchRow[];
 }
 
 /** `before`: the answer before this one, for events are told as sums. */
-export async function askBusiest(
+export async function fetchTopUsage(
   client: Client,
   signal: AbortSignal,
   member: string,
-  before: Busiest | null,
-): Promise<Busiest> {
-  const { answers } = await askEach(client, signal, member, async (one, options) => {
+  before: TopUsage | null,
+): Promise<TopUsage> {
+  const { responses } = await fetchFromMembers(client, signal, member, async (one, options) => {
     const request = { memberID: BigInt(`0x${one.id}`), limit: ROWS_MAX };
     const { json, countedMs } = await client.request(InsightService.top, request, options);
     const page = JSON.parse(json) as TopPage;
     return { member: one.id, atMs: performance.now(), page, countedMs };
   });
-  const pages = answers.map(({ page }) => page);
+  const pages = responses.map(({ page }) => page);
   return {
-    looks: answers,
-    isNew: answers.some(({ countedMs }) => countedMs < COUNT_MS),
+    samples: responses,
+    isWarmingUp: responses.some(({ countedMs }) => countedMs < WARM_UP_MS),
     clients: busiestClients(pages).filter(({ calls }) => calls > 0),
     prefixes: busiestPrefixes(pages).filter(({ reads, writes }) => reads + writes > 0),
-    watches: busiestWatches(answers, before?.looks ?? []),
+    watches: busiestWatches(responses, before?.samples ?? []),
   };
 }
 
@@ -95,39 +95,39 @@ interface Options {
 }
 
 /** Asks each member, or the one. Throws if none of them answers. */
-async function askEach<T>(
+async function fetchFromMembers<T>(
   client: Client,
   signal: AbortSignal,
   member: string,
-  ask: (member: MemberName, options: Options) => Promise<T>,
+  fetchOne: (member: MemberName, options: Options) => Promise<T>,
 ): Promise<{
   readonly members: readonly MemberName[];
-  readonly answers: readonly T[];
-  readonly silent: readonly string[];
+  readonly responses: readonly T[];
+  readonly unreachable: readonly string[];
 }> {
-  const options = { signal, timeoutMs: ASK_MS };
+  const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
   const request = { linearizable: false };
   const listed = await client.request(ClusterService.memberList, request, options);
   const members = listed.members.map(({ ID, name }) => ({
     id: hexId(ID),
     name: name || hexId(ID),
   }));
-  const asked = members.filter(({ id }) => member === '' || id === member);
-  const answers: T[] = [];
-  const faults: ClientError[] = [];
-  const silent: string[] = [];
+  const targets = members.filter(({ id }) => member === '' || id === member);
+  const responses: T[] = [];
+  const errors: ClientError[] = [];
+  const unreachable: string[] = [];
   await Promise.all(
-    asked.map(async (one) => {
+    targets.map(async (one) => {
       try {
-        answers.push(await ask(one, options));
+        responses.push(await fetchOne(one, options));
       } catch (error) {
-        const fault = error instanceof ClientError ? error : failureOf(error);
-        faults.push(fault);
-        silent.push(`${one.name}: ${reasonOf(fault)}`);
+        const problem = error instanceof ClientError ? error : toClientError(error);
+        errors.push(problem);
+        unreachable.push(`${one.name}: ${errorMessage(problem)}`);
       }
     }),
   );
-  const [fault] = faults;
-  if (answers.length === 0 && fault !== undefined) throw fault;
-  return { members, answers, silent: silent.toSorted() };
+  const [problem] = errors;
+  if (responses.length === 0 && problem !== undefined) throw problem;
+  return { members, responses, unreachable: unreachable.toSorted() };
 }

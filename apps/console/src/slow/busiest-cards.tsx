@@ -1,37 +1,37 @@
 /** Who asks for most just now, for which keys, and what is watched. */
 import type { ComponentChildren, VNode } from 'preact';
 import { useRef } from 'preact/hooks';
-import { useAsked } from '../asked.js';
-import { Shown } from '../parts/failure.js';
+import { useQuery } from '../asked.js';
+import { QueryView } from '../parts/failure.js';
 import { Card } from '../parts/layout.js';
 import { PrefixLink } from '../parts/prefix-link.js';
 import { bytesText, countText } from '../parts/units.js';
-import { type Busiest, askBusiest } from './ask.js';
+import { type TopUsage, fetchTopUsage } from './ask.js';
 
-const EVERY_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 const ROWS_MAX = 8;
 const COUNTING = 'Collecting data…';
 
 export function BusiestCards({ member }: { readonly member: string }): VNode {
-  const before = useRef<Busiest | null>(null);
-  const asked = useAsked(
+  const before = useRef<TopUsage | null>(null);
+  const query = useQuery(
     async (client, signal) => {
-      before.current = await askBusiest(client, signal, member, before.current);
+      before.current = await fetchTopUsage(client, signal, member, before.current);
       return before.current;
     },
     [member],
-    EVERY_MS,
+    POLL_INTERVAL_MS,
   );
   return (
     <>
       <h2>Top clients, prefixes and watches</h2>
-      <Shown of={asked}>
-        {({ clients, prefixes, watches, isNew }) => (
+      <QueryView query={query}>
+        {({ clients, prefixes, watches, isWarmingUp }) => (
           <div class="busiest">
             <Top
               title="Clients"
-              heads={['Requests', 'Bytes in', 'Bytes out']}
-              none={isNew ? COUNTING : 'No active clients.'}
+              columns={['Requests', 'Bytes in', 'Bytes out']}
+              emptyText={isWarmingUp ? COUNTING : 'No active clients.'}
             >
               {clients.slice(0, ROWS_MAX).map((row) => (
                 <Line key={row.client} title={row.client} name={row.client}>
@@ -43,8 +43,8 @@ export function BusiestCards({ member }: { readonly member: string }): VNode {
             </Top>
             <Top
               title="Prefixes"
-              heads={['Writes', 'Reads']}
-              none={isNew ? COUNTING : 'No recent reads or writes.'}
+              columns={['Writes', 'Reads']}
+              emptyText={isWarmingUp ? COUNTING : 'No recent reads or writes.'}
             >
               {prefixes.slice(0, ROWS_MAX).map((row) => (
                 <Line key={row.prefix} title={row.prefix} name={<PrefixLink of={row.prefix} />}>
@@ -55,8 +55,8 @@ export function BusiestCards({ member }: { readonly member: string }): VNode {
             </Top>
             <Top
               title="Watches"
-              heads={['Watchers', 'Events', 'Lagging']}
-              none="No active watches."
+              columns={['Watchers', 'Events', 'Lagging']}
+              emptyText="No active watches."
             >
               {watches.slice(0, ROWS_MAX).map((row) => (
                 <Line key={row.range} title={row.range} name={<code>{row.range}</code>}>
@@ -68,24 +68,24 @@ export function BusiestCards({ member }: { readonly member: string }): VNode {
             </Top>
           </div>
         )}
-      </Shown>
+      </QueryView>
     </>
   );
 }
 
 interface TopProps {
   readonly title: string;
-  readonly heads: readonly string[];
+  readonly columns: readonly string[];
   /** Where there is no row. */
-  readonly none: string;
+  readonly emptyText: string;
   readonly children: readonly VNode[];
 }
 
-function Top({ title, heads, none, children }: TopProps): VNode {
+function Top({ title, columns, emptyText, children }: TopProps): VNode {
   if (children.length === 0) {
     return (
       <Card title={title}>
-        <p class="muted">{none}</p>
+        <p class="muted">{emptyText}</p>
       </Card>
     );
   }
@@ -96,9 +96,9 @@ function Top({ title, heads, none, children }: TopProps): VNode {
           <thead>
             <tr>
               <th>{title}</th>
-              {heads.map((head) => (
-                <th key={head} class="number">
-                  {head}
+              {columns.map((column) => (
+                <th key={column} class="number">
+                  {column}
                 </th>
               ))}
             </tr>

@@ -3,19 +3,19 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { Card, Facts } from '../parts/layout.js';
 import { agoText, bytesText, durationText, timeText } from '../parts/units.js';
-import { goWith, place, placeHref } from '../place.js';
+import { updateParams, route, routeHref } from '../place.js';
 import { keyToParam } from '../key-text.js';
-import type { Episode } from './episodes.js';
-import { type ToldCall, causeText } from './told-call.js';
+import type { SlowEpisode } from './episodes.js';
+import { type SlowRequest, causeText } from './told-call.js';
 
 const SHOWN_FIRST = 10;
 /** From here on a request wants a look. */
 const SLOW_US = 100_000;
-const MOST = 0.95;
+const DOMINANT_FRACTION = 0.95;
 
-export function EpisodeList({ of }: { readonly of: readonly Episode[] }): VNode {
-  const [isWhole, setWhole] = useState(false);
-  const shown = isWhole ? of : of.slice(0, SHOWN_FIRST);
+export function EpisodeList({ of }: { readonly of: readonly SlowEpisode[] }): VNode {
+  const [showsAll, setShowAll] = useState(false);
+  const shown = showsAll ? of : of.slice(0, SHOWN_FIRST);
   const longestUs = of[0]?.slowest.call.tookUs ?? 0;
   return (
     <Card class="slowest">
@@ -25,7 +25,7 @@ export function EpisodeList({ of }: { readonly of: readonly Episode[] }): VNode 
         ))}
       </ol>
       {shown.length < of.length && (
-        <button type="button" onClick={() => setWhole(true)}>
+        <button type="button" onClick={() => setShowAll(true)}>
           Show {of.length - shown.length} more
         </button>
       )}
@@ -34,24 +34,24 @@ export function EpisodeList({ of }: { readonly of: readonly Episode[] }): VNode 
 }
 
 interface RowProps {
-  readonly of: Episode;
+  readonly of: SlowEpisode;
   /** All bars are to one scale. */
   readonly longestUs: number;
 }
 
 function Row({ of: { slowest, others }, longestUs }: RowProps): VNode {
-  const { id, call, what, keys, why, failure } = slowest;
-  const isOpen = place.value.params['call'] === id;
+  const { id, call, operation, keys, why, failure } = slowest;
+  const isOpen = route.value.params['call'] === id;
   const toggle = (event: Event): void => {
     event.preventDefault();
-    goWith({ call: isOpen ? '' : id }, 'replace');
+    updateParams({ call: isOpen ? '' : id }, 'replace');
   };
   return (
     <li>
       <details open={isOpen}>
         <summary onClick={toggle}>
           <span class="asked">
-            {what} {keys !== '' && <code>{keys}</code>}
+            {operation} {keys !== '' && <code>{keys}</code>}
             {others.length > 0 && <span class="muted"> (+{others.length} similar)</span>}
           </span>
           <span class={`took ${call.tookUs >= SLOW_US ? 'warn-text' : ''}`}>
@@ -74,31 +74,31 @@ function Row({ of: { slowest, others }, longestUs }: RowProps): VNode {
   );
 }
 
-function Details({ slowest: of, others }: Episode): VNode {
-  const { call, member, who, why } = of;
+function Details({ slowest: of, others }: SlowEpisode): VNode {
+  const { call, member, client, why } = of;
   return (
     <div class="details">
-      <p>{why.cure}</p>
-      <Course of={of} />
+      <p>{why.advice}</p>
+      <PhaseTable of={of} />
       <Facts
         of={[
           ['Time', timeText(call.timeMs)],
-          ['Client', who === '' ? 'internal request' : who],
-          ['Member', <a href={placeHref('members', {})}>{member}</a>],
+          ['Client', client === '' ? 'internal request' : client],
+          ['Member', <a href={routeHref('members', {})}>{member}</a>],
           ['Request', `${call.method}, ${bytesText(call.requestBytes)}`],
           ['Response', bytesText(call.answerBytes)],
           ...keyLink(of),
         ]}
       />
-      {others.length > 0 && <Others of={others} />}
+      {others.length > 0 && <SimilarRequests of={others} />}
     </div>
   );
 }
 
-function keyLink({ call, keys }: ToldCall): [string, VNode][] {
+function keyLink({ call, keys }: SlowRequest): [string, VNode][] {
   if (call.key.length === 0 || call.rangeEnd.length > 0) return [];
   const key = keyToParam(call.key);
-  return [['Key', <a href={placeHref('history', { key })}>History of {keys}</a>]];
+  return [['Key', <a href={routeHref('history', { key })}>History of {keys}</a>]];
 }
 
 /** What it waited for, one thing after the other. */
@@ -120,12 +120,12 @@ function Bar({ of: { why, call }, longestUs }: BarProps): VNode {
 }
 
 interface BarProps {
-  readonly of: ToldCall;
+  readonly of: SlowRequest;
   readonly longestUs: number;
 }
 
 /** The same with words. */
-function Course({ of: { why, call, member } }: { readonly of: ToldCall }): VNode {
+function PhaseTable({ of: { why, call, member } }: { readonly of: SlowRequest }): VNode {
   let atUs = 0;
   const rows = why.waits.map((wait) => {
     const fromUs = atUs;
@@ -154,15 +154,15 @@ function Course({ of: { why, call, member } }: { readonly of: ToldCall }): VNode
   );
 }
 
-function Others({ of }: { readonly of: readonly ToldCall[] }): VNode {
+function SimilarRequests({ of }: { readonly of: readonly SlowRequest[] }): VNode {
   return (
     <>
       <h3>Similar requests at that time</h3>
       <ul class="others">
         {of.slice(0, SHOWN_FIRST).map((one, i) => (
           <li key={i}>
-            <span class="number">{msText(one.call.tookUs)}</span> {one.what}{' '}
-            {one.keys !== '' && <code>{one.keys}</code>} <span class="muted">{one.who}</span>
+            <span class="number">{msText(one.call.tookUs)}</span> {one.operation}{' '}
+            {one.keys !== '' && <code>{one.keys}</code>} <span class="muted">{one.client}</span>
           </li>
         ))}
         {of.length > SHOWN_FIRST && <li class="muted">and {of.length - SHOWN_FIRST} more</li>}
@@ -172,7 +172,7 @@ function Others({ of }: { readonly of: readonly ToldCall[] }): VNode {
 }
 
 function partText(us: number, ofUs: number): string {
-  return us >= MOST * ofUs ? '' : ` (${msText(us)} of ${msText(ofUs)})`;
+  return us >= DOMINANT_FRACTION * ofUs ? '' : ` (${msText(us)} of ${msText(ofUs)})`;
 }
 
 function msText(us: number): string {

@@ -1,16 +1,22 @@
 import { encodeUtf8 } from '@conclave/base';
 import { SlowCall } from '@conclave/wire';
-import { episodesOf, found } from './episodes.js';
-import { type ToldCall, toldCall } from './told-call.js';
+import { groupEpisodes, filterRequests } from './episodes.js';
+import { type SlowRequest, describeSlowCall } from './told-call.js';
 
-function slow(key: string, timeMs: number, tookMs: number, phase: string, member = 'm1'): ToldCall {
+function slow(
+  key: string,
+  timeMs: number,
+  tookMs: number,
+  phase: string,
+  member = 'm1',
+): SlowRequest {
   const tookUs = tookMs * 1_000;
   const fields = { method: '/etcdserverpb.KV/Put', key: encodeUtf8(key), address: '10.0.0.7:1' };
   const phases = [{ name: phase, fromUs: 0, tookUs }];
-  return toldCall(SlowCall.create({ ...fields, timeMs, tookUs, phases }), member);
+  return describeSlowCall(SlowCall.create({ ...fields, timeMs, tookUs, phases }), member);
 }
 
-const keysOf = (calls: readonly ToldCall[]): string => calls.map(({ keys }) => keys).join(' ');
+const keysOf = (calls: readonly SlowRequest[]): string => calls.map(({ keys }) => keys).join(' ');
 
 test('requests held up by the same thing at the same time are one episode', () => {
   const calls = [
@@ -21,14 +27,14 @@ test('requests held up by the same thing at the same time are one episode', () =
     slow('other', 1_100, 300, 'replicate'),
     slow('later', 60_000, 400, 'log write'),
   ];
-  const told = episodesOf(calls).map(({ slowest, others }) => keysOf([slowest, ...others]));
-  expect(told).toEqual(['b a c', 'elsewhere', 'later', 'other']);
+  const groups = groupEpisodes(calls).map(({ slowest, others }) => keysOf([slowest, ...others]));
+  expect(groups).toEqual(['b a c', 'elsewhere', 'later', 'other']);
 });
 
 test('a request is found by parts of its key and of who asked', () => {
   const calls = [slow('app/x', 0, 1, 'apply'), slow('app/y', 0, 1, 'apply')];
-  expect(keysOf(found(calls, ' PUT x '))).toBe('app/x');
-  expect(keysOf(found(calls, '10.0.0.7'))).toBe('app/x app/y');
-  expect(found(calls, 'x y')).toEqual([]);
-  expect(found(calls, '')).toHaveLength(2);
+  expect(keysOf(filterRequests(calls, ' PUT x '))).toBe('app/x');
+  expect(keysOf(filterRequests(calls, '10.0.0.7'))).toBe('app/x app/y');
+  expect(filterRequests(calls, 'x y')).toEqual([]);
+  expect(filterRequests(calls, '')).toHaveLength(2);
 });

@@ -1,17 +1,17 @@
 /** Why was that slow? The slowest requests with what they waited for, and who asks for most just now. */
 import type { VNode } from 'preact';
-import { useAsked } from '../asked.js';
+import { useQuery } from '../asked.js';
 import { Select } from '../parts/controls.js';
-import { Shown } from '../parts/failure.js';
+import { QueryView } from '../parts/failure.js';
 import { Notice, Page } from '../parts/layout.js';
 import { durationText } from '../parts/units.js';
-import { goWith, place } from '../place.js';
-import { type MemberName, type SlowSight, askSlow } from './ask.js';
+import { updateParams, route } from '../place.js';
+import { type MemberName, type SlowRequestListing, fetchSlowRequests } from './ask.js';
 import { BusiestCards } from './busiest-cards.js';
-import { episodesOf, found } from './episodes.js';
+import { groupEpisodes, filterRequests } from './episodes.js';
 import { EpisodeList } from './episode-list.js';
 
-const EVERY_MS = 10_000;
+const POLL_INTERVAL_MS = 10_000;
 /** By the parameter `within`; the first is where none is named. */
 const SPANS = [
   { name: '', ms: 86_400_000, text: 'last 24 hours' },
@@ -22,40 +22,42 @@ const SPANS = [
 const QUICK_US = 50_000;
 
 export function SlowPage(): VNode {
-  const { member = '', within = '', find = '' } = place.value.params;
+  const { member = '', within = '', find = '' } = route.value.params;
   const span = SPANS.find(({ name }) => name === within) ?? SPANS[0];
-  const asked = useAsked(
-    (client, signal) => askSlow(client, signal, member, span.ms),
+  const query = useQuery(
+    (client, signal) => fetchSlowRequests(client, signal, member, span.ms),
     [member, span.ms],
-    EVERY_MS,
+    POLL_INTERVAL_MS,
   );
-  const members = asked.value?.members ?? [];
+  const members = query.value?.members ?? [];
   return (
     <Page
       title="Performance"
-      about="The slowest requests, with a latency breakdown for each."
-      actions={<Choice members={members} member={member} within={span.name} find={find} />}
+      description="The slowest requests, with a latency breakdown for each."
+      actions={<Filters members={members} member={member} within={span.name} find={find} />}
     >
-      <Shown of={asked}>{(sight) => <Slowest of={sight} find={find} span={span.text} />}</Shown>
+      <QueryView query={query}>
+        {(listing) => <Slowest of={listing} find={find} span={span.text} />}
+      </QueryView>
       <BusiestCards key={member} member={member} />
     </Page>
   );
 }
 
 interface SlowestProps {
-  readonly of: SlowSight;
+  readonly of: SlowRequestListing;
   readonly find: string;
   readonly span: string;
 }
 
-function Slowest({ of: { calls, silent }, find, span }: SlowestProps): VNode {
-  const episodes = episodesOf(found(calls, find));
+function Slowest({ of: { calls, unreachable }, find, span }: SlowestProps): VNode {
+  const episodes = groupEpisodes(filterRequests(calls, find));
   const tookUs = episodes[0]?.slowest.call.tookUs ?? 0;
   return (
     <>
-      {silent.length > 0 && (
+      {unreachable.length > 0 && (
         <Notice tone="warn" title="No data from some members">
-          {silent.join('; ')}
+          {unreachable.join('; ')}
         </Notice>
       )}
       {find === '' && tookUs < QUICK_US && (
@@ -75,14 +77,14 @@ function Slowest({ of: { calls, silent }, find, span }: SlowestProps): VNode {
   );
 }
 
-interface ChoiceProps {
+interface FiltersProps {
   readonly members: readonly MemberName[];
   readonly member: string;
   readonly within: string;
   readonly find: string;
 }
 
-function Choice({ members, member, within, find }: ChoiceProps): VNode {
+function Filters({ members, member, within, find }: FiltersProps): VNode {
   const options = members.map(({ id, name }) => [id, name] as const);
   if (member !== '' && !members.some(({ id }) => id === member)) options.unshift([member, member]);
   return (
@@ -92,19 +94,22 @@ function Choice({ members, member, within, find }: ChoiceProps): VNode {
         aria-label="Key, user or client"
         placeholder="Key, user or client"
         value={find}
-        onInput={(event) => goWith({ find: event.currentTarget.value, call: '' }, 'replace')}
+        onInput={(event) => updateParams({ find: event.currentTarget.value, call: '' }, 'replace')}
       />
       <Select
         label="Time range"
         value={within}
-        of={SPANS.map(({ name, text }) => [name, text.charAt(0).toUpperCase() + text.slice(1)])}
-        onChange={(value) => goWith({ within: value, call: '' })}
+        options={SPANS.map(({ name, text }) => [
+          name,
+          text.charAt(0).toUpperCase() + text.slice(1),
+        ])}
+        onChange={(value) => updateParams({ within: value, call: '' })}
       />
       <Select
         label="Member"
         value={member}
-        of={[['', 'All members'], ...options]}
-        onChange={(value) => goWith({ member: value, call: '' })}
+        options={[['', 'All members'], ...options]}
+        onChange={(value) => updateParams({ member: value, call: '' })}
       />
     </>
   );

@@ -1,10 +1,10 @@
 import { encodeUtf8 } from '@conclave/base';
 import { SlowCall } from '@conclave/wire';
-import { rangeText, toldCall } from './told-call.js';
+import { rangeText, describeSlowCall } from './told-call.js';
 
 const b = encodeUtf8;
-const told = (fields: Partial<SlowCall>): ReturnType<typeof toldCall> =>
-  toldCall(SlowCall.create(fields), 'm1');
+const described = (fields: Partial<SlowCall>): ReturnType<typeof describeSlowCall> =>
+  describeSlowCall(SlowCall.create(fields), 'm1');
 
 test.each([
   ['app/x', '', 'app/x'],
@@ -25,16 +25,16 @@ test.each([
   [{ address: '[::1]:5123' }, '[::1]'],
   [{ address: 'edge' }, ''],
 ])('who asked is told from %j', (fields, text) => {
-  expect(told(fields).who).toBe(text);
+  expect(described(fields).client).toBe(text);
 });
 
 test('a request has a name that people know, and says how it failed', () => {
-  expect(told({ method: '/etcdserverpb.KV/Range' }).what).toBe('Read');
+  expect(described({ method: '/etcdserverpb.KV/Range' }).operation).toBe('Read');
   const method = '/etcdserverpb.Auth/Authenticate';
-  expect(told({ method }).what).toBe('Login');
-  expect(told({ method, user: 'ann' }).what).toBe('Login as ann');
-  expect(told({ method: '/etcdserverpb.Lease/LeaseGrant' }).what).toBe('Lease grant');
-  expect(told({ code: 0 }).failure).toBe('');
-  expect(told({ code: 4 }).failure).toBe('Its deadline was exceeded');
-  expect(told({ code: 14 }).failure).toBe('It failed with Unavailable');
+  expect(described({ method }).operation).toBe('Login');
+  expect(described({ method, user: 'ann' }).operation).toBe('Login as ann');
+  expect(described({ method: '/etcdserverpb.Lease/LeaseGrant' }).operation).toBe('Lease grant');
+  expect(described({ code: 0 }).failure).toBe('');
+  expect(described({ code: 4 }).failure).toBe('Its deadline was exceeded');
+  expect(described({ code: 14 }).failure).toBe('It failed with Unavailable');
 });

@@ -7,26 +7,30 @@ import {
   shownText,
   toByteString,
 } from '@conclave/base';
-import { type Cause, type WhySlow, whySlow } from '@conclave/diagnostics';
+import {
+  type LatencyCause,
+  type SlowCallExplanation,
+  explainSlowCall,
+} from '@conclave/diagnostics';
 import { AuthService, KvService, type SlowCall } from '@conclave/wire';
 
-export interface ToldCall {
+export interface SlowRequest {
   readonly id: string;
   /** Name of the member that was asked. */
   readonly member: string;
   readonly call: SlowCall;
   /** `Put`, `Read`. */
-  readonly what: string;
+  readonly operation: string;
   /** Which keys; '' for none. */
   readonly keys: string;
-  readonly who: string;
+  readonly client: string;
   /** Why it failed; '' if it did not. */
   readonly failure: string;
-  readonly why: WhySlow;
+  readonly why: SlowCallExplanation;
 }
 
 /** The address of a member that looks after its own health. */
-const OURSELVES = 'edge';
+const INTERNAL_ADDRESS = 'edge';
 
 const LOGIN = AuthService.authenticate.path;
 /** What people call the requests that there are most of; the others have the name of their method. */
@@ -37,23 +41,25 @@ const NAMES: ReadonlyMap<string, string> = new Map([
   [LOGIN, 'Login'],
 ]);
 
-export function toldCall(call: SlowCall, member: string): ToldCall {
+export function describeSlowCall(call: SlowCall, member: string): SlowRequest {
   const { method, timeMs, tookUs, key, rangeEnd } = call;
   return {
     id: `${member}-${timeMs}-${tookUs}`,
     member,
     call,
-    what:
-      method === LOGIN && call.user !== '' ? `Login as ${shownText(call.user)}` : whatOf(method),
+    operation:
+      method === LOGIN && call.user !== ''
+        ? `Login as ${shownText(call.user)}`
+        : operationName(method),
     keys: rangeText(key, rangeEnd),
-    who: whoText(call),
+    client: clientText(call),
     failure: failureText(call.code),
-    why: whySlow(call, member),
+    why: explainSlowCall(call, member),
   };
 }
 
 /** `/etcdserverpb.Lease/LeaseGrant` is `Lease grant`. */
-function whatOf(method: string): string {
+function operationName(method: string): string {
   const known = NAMES.get(method);
   if (known !== undefined) return known;
   const name = method.slice(method.lastIndexOf('/') + 1);
@@ -73,9 +79,9 @@ export function rangeText(key: Uint8Array, end: Uint8Array): string {
 }
 
 /** `ann at 10.0.0.7 through gateway g1` */
-function whoText({ user, address }: SlowCall): string {
+function clientText({ user, address }: SlowCall): string {
   const [client = '', gateway] = address.split(/(?:^| )gateway /, 2);
-  const host = client === OURSELVES ? '' : client.replace(/:\d+$/, '');
+  const host = client === INTERNAL_ADDRESS ? '' : client.replace(/:\d+$/, '');
   const parts = [
     shownText(user),
     host === '' ? '' : `${user === '' ? '' : 'at '}${shownText(host)}`,
@@ -92,7 +98,7 @@ function failureText(code: number): string {
 }
 
 /** Behind `until`: what ended a phase. */
-export function causeText(cause: Cause, member: string): string {
+export function causeText(cause: LatencyCause, member: string): string {
   switch (cause) {
     case 'propose':
       return 'Proposal';

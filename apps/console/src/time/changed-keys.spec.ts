@@ -1,38 +1,38 @@
 import { encodeUtf8 } from '@conclave/base';
 import type { Client } from '@conclave/sdk';
 import { ChangesRequest, ChangesResponse, KeyChange } from '@conclave/wire';
-import { changedKeys, kindOf } from './changed-keys.js';
+import { fetchChangedKeys, describeKeyChange } from './changed-keys.js';
 
 const ALL = { prefix: encodeUtf8('a/'), fromRevision: 5, toRevision: 0 };
 
 /** Answers page after page, and notes what it was asked. */
 function fake(pages: readonly (readonly [keys: number, next: string])[]): {
   readonly client: Pick<Client, 'request'>;
-  readonly asked: ChangesRequest[];
+  readonly requests: ChangesRequest[];
 } {
-  const asked: ChangesRequest[] = [];
+  const requests: ChangesRequest[] = [];
   const request = (_method: unknown, fields: Partial<ChangesRequest>): Promise<unknown> => {
-    const [keys, next] = pages[asked.length] ?? [0, ''];
-    asked.push(ChangesRequest.create(fields));
+    const [keys, next] = pages[requests.length] ?? [0, ''];
+    requests.push(ChangesRequest.create(fields));
     const changes = Array.from({ length: keys }, () => KeyChange.create());
     return Promise.resolve(
       ChangesResponse.create({ changes, next: encodeUtf8(next), toRevision: 9 }),
     );
   };
-  return { client: { request } as Pick<Client, 'request'>, asked };
+  return { client: { request } as Pick<Client, 'request'>, requests };
 }
 
 const { signal } = new AbortController();
 
 test('pages without a change are passed over, and all are of one moment', async () => {
-  const { client, asked } = fake([
+  const { client, requests } = fake([
     [0, 'k1'],
     [2, 'k2'],
     [1, ''],
   ]);
-  const found = await changedKeys(client, ALL, 10, signal);
+  const found = await fetchChangedKeys(client, ALL, 10, signal);
   expect([found.changes.length, found.hasMore]).toEqual([3, false]);
-  expect(asked.map(({ toRevision, limit }) => [toRevision, limit])).toEqual([
+  expect(requests.map(({ toRevision, limit }) => [toRevision, limit])).toEqual([
     [0, 10],
     [9, 10],
     [9, 8],
@@ -40,16 +40,17 @@ test('pages without a change are passed over, and all are of one moment', async 
 });
 
 test('no more are asked for than are shown', async () => {
-  const { client, asked } = fake([
+  const { client, requests } = fake([
     [3, 'k1'],
     [3, 'k2'],
   ]);
-  const found = await changedKeys(client, ALL, 3, signal);
-  expect([found.changes.length, found.hasMore, asked.length]).toEqual([3, true, 1]);
+  const found = await fetchChangedKeys(client, ALL, 3, signal);
+  expect([found.changes.length, found.hasMore, requests.length]).toEqual([3, true, 1]);
 });
 
 test('changes are told by what there was and is', () => {
-  const kind = (fields: Partial<KeyChange>): string => kindOf(KeyChange.create(fields))[0];
+  const kind = (fields: Partial<KeyChange>): string =>
+    describeKeyChange(KeyChange.create(fields))[0];
   expect(kind({ toRevision: 7 })).toBe('created');
   expect(kind({ fromRevision: 3 })).toBe('deleted');
   expect(kind({ fromRevision: 3, toRevision: 7 })).toBe('changed');

@@ -1,13 +1,13 @@
 /** Keys that are not the same at two revisions, gathered page by page. */
 import type { Client } from '@conclave/sdk';
 import { InsightService, type KeyChange } from '@conclave/wire';
-import type { DeedTone } from '../parts/author-words.js';
+import type { ChangeTone } from '../parts/author-words.js';
 
 const PAGE = 1_000;
 /** Each looks at some 20,000 keys: so many that nobody waits for more. */
-const QUESTIONS_MAX = 500;
+const REQUESTS_MAX = 500;
 
-export interface Comparison {
+export interface RevisionComparison {
   readonly prefix: Uint8Array;
   readonly fromRevision: number;
   /** 0: now. */
@@ -22,16 +22,16 @@ export interface ChangedKeys {
 }
 
 /** The first `limit` of them. */
-export async function changedKeys(
+export async function fetchChangedKeys(
   client: Pick<Client, 'request'>,
-  { prefix, fromRevision, toRevision }: Comparison,
+  { prefix, fromRevision, toRevision }: RevisionComparison,
   limit: number,
   signal: AbortSignal,
 ): Promise<ChangedKeys> {
   const changes: KeyChange[] = [];
   let from = new Uint8Array(0);
   let to = toRevision;
-  for (let asked = 0; ; asked++) {
+  for (let requests = 0; ; requests++) {
     const rows = Math.min(PAGE, limit - changes.length);
     const page = await client.request(
       InsightService.changes,
@@ -43,17 +43,17 @@ export async function changedKeys(
     to = page.toRevision;
     from = new Uint8Array(page.next);
     const hasMore = from.length > 0;
-    if (!hasMore || changes.length >= limit || asked === QUESTIONS_MAX) {
+    if (!hasMore || changes.length >= limit || requests === REQUESTS_MAX) {
       return { changes, toRevision: to, hasMore, hidesSome: page.hidesSome };
     }
   }
 }
 
-export function kindOf({
+export function describeKeyChange({
   fromRevision,
   toRevision,
   recreated,
-}: KeyChange): readonly [word: string, tone: DeedTone] {
+}: KeyChange): readonly [word: string, tone: ChangeTone] {
   if (fromRevision === 0) return ['created', 'good'];
   if (toRevision === 0) return ['deleted', 'bad'];
   return [recreated ? 'recreated' : 'changed', 'quiet'];

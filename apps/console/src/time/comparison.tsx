@@ -3,20 +3,20 @@ import { useMemo, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { shownBytes } from '@conclave/base';
 import type { KeyChange } from '@conclave/wire';
-import { useAsked } from '../asked.js';
+import { useQuery } from '../asked.js';
 import { fieldToParam, keyToParam, paramToField, paramToKey } from '../key-text.js';
-import { Shown } from '../parts/failure.js';
+import { QueryView } from '../parts/failure.js';
 import { Icon } from '../parts/icons.js';
 import { Card, Notice, Tag } from '../parts/layout.js';
 import { useTimeline } from '../parts/time-bar.js';
 import { agoText, countOf, countText } from '../parts/units.js';
-import { goWith, place, placeHref, revisionOfPlace } from '../place.js';
-import { askAuthors } from '../parts/ask-authors.js';
-import { nameOf, whereOf } from '../parts/author-words.js';
-import { type ChangedKeys, changedKeys, kindOf } from './changed-keys.js';
-import { textIn } from '../parts/text-in.js';
-import { type Timeline, revisionAt, shortTime, stepOf, timelineOf } from '../parts/timeline.js';
-import { ValueChange } from '../parts/value-change.js';
+import { updateParams, route, routeHref, routeRevision } from '../place.js';
+import { fetchAuthors } from '../parts/ask-authors.js';
+import { authorName, authorAddress } from '../parts/author-words.js';
+import { type ChangedKeys, fetchChangedKeys, describeKeyChange } from './changed-keys.js';
+import { formText } from '../parts/text-in.js';
+import { type Timeline, revisionAt, shortTime, stepOf, buildTimeline } from '../parts/timeline.js';
+import { ValueDiff } from '../parts/value-change.js';
 
 const ROWS = 100;
 const ROWS_MAX = 5_000;
@@ -32,35 +32,44 @@ const SPANS: Readonly<Record<string, readonly [text: string, ms: number]>> = {
 const SPAN = '1h';
 
 export function Comparison(): VNode {
-  const asked = useTimeline();
-  return <Shown of={asked}>{(value) => <Chosen timeline={timelineOf(value)} />}</Shown>;
+  const query = useTimeline();
+  return (
+    <QueryView query={query}>
+      {(value) => <ComparisonCard timeline={buildTimeline(value)} />}
+    </QueryView>
+  );
 }
 
-interface Moments {
+interface RevisionRange {
   readonly from: number;
   /** 0: now. */
   readonly to: number;
 }
 
-function Chosen({ timeline }: { readonly timeline: Timeline }): VNode {
-  const { at = '', from: since = '', span = since === '' ? SPAN : '' } = place.value.params;
-  const moment = revisionOfPlace();
-  const [looks, setLooks] = useState(0);
+function ComparisonCard({ timeline }: { readonly timeline: Timeline }): VNode {
+  const { at = '', from: since = '', span = since === '' ? SPAN : '' } = route.value.params;
+  const moment = routeRevision();
+  const [refreshCount, setRefreshCount] = useState(0);
   // Time goes on, but not under what somebody reads.
   const other = useMemo(
-    () => Number(since) || before(timeline, moment, SPANS[span]?.[1] ?? 0),
-    [since, span, moment, looks],
+    () => Number(since) || revisionBefore(timeline, moment, SPANS[span]?.[1] ?? 0),
+    [since, span, moment, refreshCount],
   );
   // Whichever was first.
-  const isBehind = moment !== 0 && moment < other;
-  const [from, to] = isBehind ? [moment, other] : [other, moment];
+  const isReversed = moment !== 0 && moment < other;
+  const [from, to] = isReversed ? [moment, other] : [other, moment];
   const end = to === 0 ? 'now' : momentText(timeline, to);
   return (
     <Card title="Compare revisions">
       <div class="stack">
-        <Question from={from} span={span} isNow={moment === 0} onAsk={() => setLooks(looks + 1)} />
-        <Answer
-          key={`${at} ${from} ${to} ${looks}`}
+        <ComparisonForm
+          from={from}
+          span={span}
+          isLatest={moment === 0}
+          onSubmit={() => setRefreshCount(refreshCount + 1)}
+        />
+        <ComparisonResult
+          key={`${at} ${from} ${to} ${refreshCount}`}
           {...{ at, from, to }}
           between={`Between ${momentText(timeline, from)} and ${end}`}
         />
@@ -69,26 +78,26 @@ function Chosen({ timeline }: { readonly timeline: Timeline }): VNode {
   );
 }
 
-interface QuestionProps {
+interface ComparisonFormProps {
   readonly from: number;
   readonly span: string;
-  readonly isNow: boolean;
+  readonly isLatest: boolean;
   /** Also when it is the same question. */
-  readonly onAsk: () => void;
+  readonly onSubmit: () => void;
 }
 
-function Question({ from, span, isNow, onAsk }: QuestionProps): VNode {
-  const { at = '' } = place.value.params;
+function ComparisonForm({ from, span, isLatest, onSubmit }: ComparisonFormProps): VNode {
+  const { at = '' } = route.value.params;
   return (
     <form
       class="row question"
       onSubmit={(event) => {
         event.preventDefault();
-        const since = textIn(event.currentTarget, 'from');
+        const since = formText(event.currentTarget, 'from');
         const isNew = since !== String(from);
-        const prefix = fieldToParam(textIn(event.currentTarget, 'at'), at);
-        goWith({ at: prefix, ...(isNew ? { from: since, span: '' } : {}) });
-        onAsk();
+        const prefix = fieldToParam(formText(event.currentTarget, 'at'), at);
+        updateParams({ at: prefix, ...(isNew ? { from: since, span: '' } : {}) });
+        onSubmit();
       }}
     >
       <label>
@@ -101,15 +110,15 @@ function Question({ from, span, isNow, onAsk }: QuestionProps): VNode {
       </label>
       <button>Compare</button>
       <fieldset class="spans">
-        <legend>{isNow ? 'Time range' : 'Time range before the selected revision'}</legend>
+        <legend>{isLatest ? 'Time range' : 'Time range before the selected revision'}</legend>
         {Object.entries(SPANS).map(([name, [text]]) => (
           <button
             key={name}
             type="button"
             aria-pressed={name === span}
             onClick={() => {
-              goWith({ span: name, from: '' });
-              onAsk();
+              updateParams({ span: name, from: '' });
+              onSubmit();
             }}
           >
             {text}
@@ -121,7 +130,7 @@ function Question({ from, span, isNow, onAsk }: QuestionProps): VNode {
 }
 
 /** The revision that there was `ms` before `to`. */
-function before(timeline: Timeline, to: number, ms: number): number {
+function revisionBefore(timeline: Timeline, to: number, ms: number): number {
   const end = to === 0 ? 0 : (timeline.moments[stepOf(timeline, to)]?.timeMs ?? 0);
   return revisionAt(timeline, (end === 0 ? Date.now() : end) - ms);
 }
@@ -132,22 +141,22 @@ function momentText(timeline: Timeline, revision: number): string {
   return timeMs === 0 ? name : `${shortTime(timeMs, Date.now())} (${name})`;
 }
 
-interface AnswerProps extends Moments {
+interface ComparisonResultProps extends RevisionRange {
   readonly at: string;
   readonly between: string;
 }
 
-function Answer({ at, from, to, between }: AnswerProps): VNode {
+function ComparisonResult({ at, from, to, between }: ComparisonResultProps): VNode {
   const [limit, setLimit] = useState(ROWS);
-  const asked = useAsked(
+  const query = useQuery(
     (client, signal) => {
       const comparison = { prefix: paramToKey(at), fromRevision: from, toRevision: to };
-      return changedKeys(client, comparison, limit, signal);
+      return fetchChangedKeys(client, comparison, limit, signal);
     },
     [at, from, to, limit],
   );
   return (
-    <Shown of={asked}>
+    <QueryView query={query}>
       {(found) => (
         <>
           <p>
@@ -160,7 +169,7 @@ function Answer({ at, from, to, between }: AnswerProps): VNode {
                 change={change}
                 from={from}
                 to={found.toRevision}
-                isNow={to === 0}
+                isLatest={to === 0}
               />
             ))}
           </ul>
@@ -176,7 +185,7 @@ function Answer({ at, from, to, between }: AnswerProps): VNode {
           )}
         </>
       )}
-    </Shown>
+    </QueryView>
   );
 }
 
@@ -185,14 +194,14 @@ function summaryOf({ changes, hasMore }: ChangedKeys): string {
   return changes.length === 0 ? 'no changes' : `${countOf(changes.length, 'key')} changed`;
 }
 
-interface RowProps extends Moments {
+interface RowProps extends RevisionRange {
   readonly change: KeyChange;
-  readonly isNow: boolean;
+  readonly isLatest: boolean;
 }
 
-function Row({ change, from, to, isNow }: RowProps): VNode {
+function Row({ change, from, to, isLatest }: RowProps): VNode {
   const [isOpen, setOpen] = useState(false);
-  const [word, tone] = kindOf(change);
+  const [word, tone] = describeKeyChange(change);
   return (
     <li>
       <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
@@ -200,31 +209,31 @@ function Row({ change, from, to, isNow }: RowProps): VNode {
           <Icon name="open" />
           <Tag tone={tone}>{word}</Tag> <code>{shownBytes(change.key)}</code>
         </summary>
-        {isOpen && <Difference name={change.key} from={from} to={to} isNow={isNow} />}
+        {isOpen && <Difference name={change.key} from={from} to={to} isLatest={isLatest} />}
       </details>
     </li>
   );
 }
 
-interface DifferenceProps extends Moments {
+interface DifferenceProps extends RevisionRange {
   readonly name: Uint8Array;
-  readonly isNow: boolean;
+  readonly isLatest: boolean;
 }
 
 /** Who was the last to change it; what it was and is does not wait for that. */
-function LastBy({ name, to }: Pick<DifferenceProps, 'name' | 'to'>): VNode | null {
-  const { value } = useAsked(
-    (client) => askAuthors(client, { key: name, maxRevision: to, limit: 1 }),
+function LastAuthor({ name, to }: Pick<DifferenceProps, 'name' | 'to'>): VNode | null {
+  const { value } = useQuery(
+    (client) => fetchAuthors(client, { key: name, maxRevision: to, limit: 1 }),
     [keyToParam(name), to],
   );
   const author = value?.authors[0];
   if (author === undefined || author.timeMs === 0) return null;
-  const parts = [nameOf(author), whereOf(author), agoText(author.timeMs)];
+  const parts = [authorName(author), authorAddress(author), agoText(author.timeMs)];
   return <p class="muted">Last changed by {parts.filter((part) => part !== '').join(', ')}</p>;
 }
 
-function Difference({ name, from, to, isNow }: DifferenceProps): VNode {
-  const asked = useAsked(
+function Difference({ name, from, to, isLatest }: DifferenceProps): VNode {
+  const query = useQuery(
     async (client) => {
       const [before, after] = await Promise.all([
         client.kv.get(name, { revision: from }),
@@ -234,22 +243,22 @@ function Difference({ name, from, to, isNow }: DifferenceProps): VNode {
     },
     [keyToParam(name), from, to],
   );
-  const rev = isNow ? '' : String(to);
+  const rev = isLatest ? '' : String(to);
   return (
     <div class="stack">
-      <Shown of={asked}>
+      <QueryView query={query}>
         {({ before, after }) => (
           <>
-            <ValueChange before={before?.value ?? null} after={after?.value ?? null} />
-            <LastBy name={name} to={to} />
+            <ValueDiff before={before?.value ?? null} after={after?.value ?? null} />
+            <LastAuthor name={name} to={to} />
             <div class="actions">
-              <a class="button" href={placeHref('history', { key: keyToParam(name), rev })}>
+              <a class="button" href={routeHref('history', { key: keyToParam(name), rev })}>
                 View key history
               </a>
             </div>
           </>
         )}
-      </Shown>
+      </QueryView>
     </div>
   );
 }

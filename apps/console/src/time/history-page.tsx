@@ -1,52 +1,52 @@
 /** What was: of one key, or of all below a prefix. */
 import type { VNode } from 'preact';
 import { shownBytes } from '@conclave/base';
-import { OwnRights } from '../access/own-rights.js';
+import { OwnPermissionsProvider } from '../access/own-rights.js';
 import { fieldToParam, paramToKey } from '../key-text.js';
 import { Page } from '../parts/layout.js';
 import { TimeBar } from '../parts/time-bar.js';
-import { folderOf, go, place, placeHref, revisionOfPlace } from '../place.js';
+import { parentFolder, navigate, route, routeHref, routeRevision } from '../place.js';
 import { Comparison } from './comparison.js';
 import { KeyHistory } from './key-history.js';
-import { textIn } from '../parts/text-in.js';
+import { formText } from '../parts/text-in.js';
 
 export function HistoryPage(): VNode {
-  const { at = '', key = '' } = place.value.params;
-  return key === '' ? <All at={at} /> : <OfKey name={key} />;
+  const { at = '', key = '' } = route.value.params;
+  return key === '' ? <PrefixHistoryPage at={at} /> : <KeyHistoryPage name={key} />;
 }
 
-function OfKey({ name }: { readonly name: string }): VNode {
+function KeyHistoryPage({ name }: { readonly name: string }): VNode {
   const key = paramToKey(name);
   return (
     <Page
       title="History"
-      about={
-        <a href={placeHref('keys', { at: folderOf(name), key: name })}>
+      description={
+        <a href={routeHref('keys', { at: parentFolder(name), key: name })}>
           <code class="key">{shownBytes(key)}</code>
         </a>
       }
       actions={
-        <a class="button" href={placeHref('history', { at: folderOf(name) })}>
+        <a class="button" href={routeHref('history', { at: parentFolder(name) })}>
           View changes in this folder
         </a>
       }
     >
-      <OwnRights>
+      <OwnPermissionsProvider>
         <KeyHistory key={name} name={key} />
-      </OwnRights>
+      </OwnPermissionsProvider>
     </Page>
   );
 }
 
-function All({ at }: { readonly at: string }): VNode {
-  const revision = revisionOfPlace();
+function PrefixHistoryPage({ at }: { readonly at: string }): VNode {
+  const revision = routeRevision();
   const rev = revision === 0 ? '' : String(revision);
   return (
     <Page
       title="History"
-      about="View the change history of a key, or compare two revisions."
+      description="View the change history of a key, or compare two revisions."
       actions={
-        <a class="button" href={placeHref('keys', { at, rev })}>
+        <a class="button" href={routeHref('keys', { at, rev })}>
           {revision === 0 ? 'Browse keys' : 'Browse keys at this revision'}
         </a>
       }
@@ -55,8 +55,8 @@ function All({ at }: { readonly at: string }): VNode {
         class="card row question"
         onSubmit={(event) => {
           event.preventDefault();
-          const key = textIn(event.currentTarget, 'key');
-          if (key !== '') go('history', { key: fieldToParam(key) });
+          const key = formText(event.currentTarget, 'key');
+          if (key !== '') navigate('history', { key: fieldToParam(key) });
         }}
       >
         <label class="grow">

@@ -4,58 +4,58 @@ import type { VNode } from 'preact';
 import type { Entry } from '@conclave/sdk';
 import { type Author, type AuthorsResponse, InsightService } from '@conclave/wire';
 import { useWriteButton } from '../access/own-rights.js';
-import { oneKey } from '../access/range-words.js';
-import { useAsked } from '../asked.js';
+import { keySelection } from '../access/range-words.js';
+import { useQuery } from '../asked.js';
 import { keyToParam } from '../key-text.js';
-import { Shown } from '../parts/failure.js';
+import { QueryView } from '../parts/failure.js';
 import { Icon } from '../parts/icons.js';
 import { Card, Notice, Tag } from '../parts/layout.js';
 import { agoText, countText, timeText } from '../parts/units.js';
-import { goWith, keyHref, revisionOfPlace } from '../place.js';
-import { deedOf, nameOf, whereOf } from '../parts/author-words.js';
-import { Restore } from './restore.js';
-import { ValueChange } from '../parts/value-change.js';
+import { updateParams, keyHref, routeRevision } from '../place.js';
+import { describeChange, authorName, authorAddress } from '../parts/author-words.js';
+import { RestoreDialog } from './restore.js';
+import { ValueDiff } from '../parts/value-change.js';
 
 const ROWS = 50;
 const ROWS_MAX = 1_000;
-const AGAIN_MS = 10_000;
+const REFRESH_MS = 10_000;
 
 export function KeyHistory({ name }: { readonly name: Uint8Array }): VNode {
   const [limit, setLimit] = useState(ROWS);
-  const asked = useAsked(
+  const query = useQuery(
     (client) => client.request(InsightService.authors, { key: name, limit }),
     [keyToParam(name), limit],
-    AGAIN_MS,
+    REFRESH_MS,
   );
   return (
-    <Shown of={asked}>
-      {(answer) => (
+    <QueryView query={query}>
+      {(response) => (
         <>
-          <Changes name={name} answer={answer} again={asked.again} />
-          {answer.more && limit < ROWS_MAX && (
+          <Changes name={name} response={response} refresh={query.refresh} />
+          {response.more && limit < ROWS_MAX && (
             <button type="button" onClick={() => setLimit(Math.min(ROWS_MAX, limit * 4))}>
               Show older changes
             </button>
           )}
-          {!answer.more && <Beginning answer={answer} />}
+          {!response.more && <HistoryLimitNote response={response} />}
         </>
       )}
-    </Shown>
+    </QueryView>
   );
 }
 
 interface ChangesProps {
   readonly name: Uint8Array;
-  readonly answer: AuthorsResponse;
-  readonly again: () => void;
+  readonly response: AuthorsResponse;
+  readonly refresh: () => void;
 }
 
-function Changes({ name, answer, again }: ChangesProps): VNode {
-  const { authors, compactRevision } = answer;
-  const [back, setBack] = useState<Entry | null>(null);
-  const chosen = revisionOfPlace();
+function Changes({ name, response, refresh }: ChangesProps): VNode {
+  const { authors, compactRevision } = response;
+  const [restoring, setRestoring] = useState<Entry | null>(null);
+  const selected = routeRevision();
   // At a revision in between the key is what the change before made of it.
-  const open = chosen === 0 ? authors[0] : authors.find(({ revision }) => revision <= chosen);
+  const open = selected === 0 ? authors[0] : authors.find(({ revision }) => revision <= selected);
   if (authors.length === 0) {
     return (
       <Notice tone="quiet" title="No history for this key">
@@ -72,31 +72,31 @@ function Changes({ name, answer, again }: ChangesProps): VNode {
               name="change"
               open={author === open}
               onToggle={({ currentTarget }) => {
-                const isNews = currentTarget.open && author !== open;
-                if (isNews) goWith({ rev: String(author.revision) }, 'replace');
+                const isNewlyOpened = currentTarget.open && author !== open;
+                if (isNewlyOpened) updateParams({ rev: String(author.revision) }, 'replace');
               }}
             >
-              <Head author={author} />
+              <ChangeHeader author={author} />
               {author === open && (
                 <Detail
                   name={name}
                   author={author}
                   isNewest={author === authors[0]}
-                  isFirstKept={author.revision <= compactRevision}
-                  onBack={setBack}
+                  isOldestRetained={author.revision <= compactRevision}
+                  onRestore={setRestoring}
                 />
               )}
             </details>
           </li>
         ))}
       </ol>
-      {back !== null && (
-        <Restore
-          entry={back}
-          onClose={() => setBack(null)}
+      {restoring !== null && (
+        <RestoreDialog
+          entry={restoring}
+          onClose={() => setRestoring(null)}
           onDone={() => {
-            goWith({ rev: '' }, 'replace');
-            again();
+            updateParams({ rev: '' }, 'replace');
+            refresh();
           }}
         />
       )}
@@ -104,15 +104,15 @@ function Changes({ name, answer, again }: ChangesProps): VNode {
   );
 }
 
-function Head({ author }: { readonly author: Author }): VNode {
-  const [deed, tone] = deedOf(author);
+function ChangeHeader({ author }: { readonly author: Author }): VNode {
+  const [action, tone] = describeChange(author);
   const { timeMs, revision } = author;
   return (
     <summary>
       <Icon name="open" />
-      <Tag tone={tone}>{deed}</Tag>{' '}
+      <Tag tone={tone}>{action}</Tag>{' '}
       <span class="who-did">
-        <strong>{nameOf(author)}</strong> <span class="muted">{whereOf(author)}</span>
+        <strong>{authorName(author)}</strong> <span class="muted">{authorAddress(author)}</span>
       </span>{' '}
       {timeMs === 0 ? (
         <span class="muted">author and time unknown</span>
@@ -129,37 +129,37 @@ interface DetailProps {
   readonly author: Author;
   readonly isNewest: boolean;
   /** What it was before is compacted. */
-  readonly isFirstKept: boolean;
-  readonly onBack: (entry: Entry) => void;
+  readonly isOldestRetained: boolean;
+  readonly onRestore: (entry: Entry) => void;
 }
 
-function Detail({ name, author, isNewest, isFirstKept, onBack }: DetailProps): VNode {
+function Detail({ name, author, isNewest, isOldestRetained, onRestore }: DetailProps): VNode {
   const { revision, deleted, timeMs } = author;
-  const toWrite = useWriteButton(oneKey(name));
-  const asked = useAsked(
+  const writeButtonProps = useWriteButton(keySelection(name));
+  const query = useQuery(
     async (client) => {
       const at = (when: number): Promise<Entry | null> => client.kv.get(name, { revision: when });
       const [before, after] = await Promise.all([
-        isFirstKept ? null : at(revision - 1),
+        isOldestRetained ? null : at(revision - 1),
         deleted ? null : at(revision),
       ]);
       return { before, after };
     },
-    [keyToParam(name), revision, isFirstKept],
+    [keyToParam(name), revision, isOldestRetained],
   );
   return (
     <div class="stack">
       {timeMs > 0 && <p class="muted">{timeText(timeMs)}</p>}
-      <Shown of={asked}>
+      <QueryView query={query}>
         {({ before, after }) => {
           const entry = deleted ? before : after;
           return (
             <>
-              {isFirstKept && <p class="muted">The previous value has been compacted.</p>}
-              <ValueChange before={before?.value ?? null} after={after?.value ?? null} />
+              {isOldestRetained && <p class="muted">The previous value has been compacted.</p>}
+              <ValueDiff before={before?.value ?? null} after={after?.value ?? null} />
               <div class="actions">
                 {entry !== null && (deleted || !isNewest) && (
-                  <button type="button" {...toWrite} onClick={() => onBack(entry)}>
+                  <button type="button" {...writeButtonProps} onClick={() => onRestore(entry)}>
                     {deleted ? 'Restore key' : 'Restore this value'}
                   </button>
                 )}
@@ -170,21 +170,21 @@ function Detail({ name, author, isNewest, isFirstKept, onBack }: DetailProps): V
             </>
           );
         }}
-      </Shown>
+      </QueryView>
     </div>
   );
 }
 
 /** Where the list ends, and why. */
-function Beginning({ answer }: { readonly answer: AuthorsResponse }): VNode | null {
-  const { authors, compactRevision, sinceMs } = answer;
+function HistoryLimitNote({ response }: { readonly response: AuthorsResponse }): VNode | null {
+  const { authors, compactRevision, sinceMs } = response;
   const oldest = authors[authors.length - 1];
-  const said: string[] = [];
+  const notes: string[] = [];
   if (compactRevision > 0 && oldest?.version !== 1) {
-    said.push(`History before revision ${countText(compactRevision)} has been compacted.`);
+    notes.push(`History before revision ${countText(compactRevision)} has been compacted.`);
   }
   if (sinceMs > 0 && authors.some(({ timeMs }) => timeMs === 0)) {
-    said.push(`Authors and times are available only for changes after ${timeText(sinceMs)}.`);
+    notes.push(`Authors and times are available only for changes after ${timeText(sinceMs)}.`);
   }
-  return said.length === 0 ? null : <p class="muted">{said.join(' ')}</p>;
+  return notes.length === 0 ? null : <p class="muted">{notes.join(' ')}</p>;
 }

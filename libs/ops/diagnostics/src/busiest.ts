@@ -100,16 +100,16 @@ export function toTenth(rate: number): number {
 
 /** `before`: looks at the same members a while ago; none: there are no rates yet. */
 export function busiestWatches(
-  looks: readonly TopLook[],
+  samples: readonly TopLook[],
   before: readonly TopLook[],
 ): readonly WatchRow[] {
   const rows = new Map<string, { watchers: number; lagging: number; events: number | null }>();
-  for (const look of looks) {
-    const old = before.find(({ member }) => member === look.member);
-    for (const watch of look.page.watches ?? []) {
+  for (const sample of samples) {
+    const old = before.find(({ member }) => member === sample.member);
+    for (const watch of sample.page.watches ?? []) {
       const range = shownText(rangeText(watch.key, watch.end));
       const row = rows.get(range) ?? { watchers: 0, lagging: 0, events: null };
-      const events = old === undefined ? null : eventsBetween(old, look, watch);
+      const events = old === undefined ? null : eventsBetween(old, sample, watch);
       row.watchers += watch.watchers;
       row.lagging += watch.lagging;
       if (events !== null) row.events = toTenth((row.events ?? 0) + events);

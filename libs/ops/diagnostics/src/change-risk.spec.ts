@@ -1,4 +1,9 @@
-import { changeFault, leadFault, promotionRisk, removalRisk } from './change-risk.js';
+import {
+  membershipChangeBlocker,
+  leadershipBlocker,
+  promotionRisk,
+  removalRisk,
+} from './change-risk.js';
 import type { MemberFacts } from './facts.js';
 import { DOWN, LEARNER, clusterOf, memberOf } from './testing/members.js';
 
@@ -45,8 +50,8 @@ test.each([
 });
 
 test('without a quorum nothing can be changed', () => {
-  expect(changeFault(clusterOf('oxo'))).toBeNull();
-  const [one, two] = ['ox', 'oxx'].map((members) => changeFault(clusterOf(members)));
+  expect(membershipChangeBlocker(clusterOf('oxo'))).toBeNull();
+  const [one, two] = ['ox', 'oxx'].map((members) => membershipChangeBlocker(clusterOf(members)));
   expect(one).toBe('Membership changes require a quorum. Restore n2 first.');
   expect(two).toBe('Membership changes require a quorum. Restore n2 and n3 first.');
 });
@@ -66,7 +71,7 @@ test('a learner that has not started counts as it will be', () => {
 
 test('who is down and who does not vote cannot lead', () => {
   const all = clusterOf('oxl');
-  expect(all.map((one) => leadFault(one, all))).toEqual([
+  expect(all.map((one) => leadershipBlocker(one, all))).toEqual([
     null,
     'the member is down',
     'a learner cannot be the leader',

@@ -1,10 +1,10 @@
 /** Describes how a membership change would affect quorum and fault tolerance. */
 import { type MemberFacts, nameOf } from './facts.js';
-import { isThere, leads } from './standing.js';
-import { type Survival, responded, survivalOf } from './survival.js';
+import { isMemberUp, reportsLeadership } from './standing.js';
+import { type FaultTolerance, responded, faultTolerance } from './survival.js';
 import { listOf } from './wording.js';
 
-export interface Risk {
+export interface MembershipRisk {
   /** `some`: fault tolerance decreases. `quorum`: the cluster loses quorum. */
   readonly level: 'none' | 'some' | 'quorum';
   /** Complete sentences. */
@@ -12,57 +12,62 @@ export interface Risk {
 }
 
 /** Returns why no membership change is possible, or null if changes are possible. */
-export function changeFault(members: readonly MemberFacts[]): string | null {
-  if (survivalOf(members).spare >= 0) return null;
+export function membershipChangeBlocker(members: readonly MemberFacts[]): string | null {
+  if (faultTolerance(members).spare >= 0) return null;
   return `Membership changes require a quorum. Restore ${listOf(unreachableVoters(members))} first.`;
 }
 
-export function removalRisk(one: MemberFacts, members: readonly MemberFacts[]): Risk {
+export function removalRisk(one: MemberFacts, members: readonly MemberFacts[]): MembershipRisk {
   const name = nameOf(one);
   if (one.member.isLearner) {
     return { level: 'none', text: `${name} is a learner, so removing it does not affect quorum.` };
   }
-  const before = survivalOf(members);
+  const before = faultTolerance(members);
   if (before.voters === 1) {
     return { level: 'quorum', text: `${name} is the only voting member and cannot be removed.` };
   }
   const others = members.filter(({ member }) => member.ID !== one.member.ID);
-  const after = survivalOf(others);
+  const after = faultTolerance(others);
   const down = unreachableVoters(others);
   const given = down.length === 0 ? 'Removing' : `With ${listOf(down)} unreachable, removing`;
-  const leader = leads(one) ? ` ${name} is the leader, so writes will pause briefly.` : '';
+  const leader = reportsLeadership(one)
+    ? ` ${name} is the leader, so writes will pause briefly.`
+    : '';
   const text = `${given} ${name} leaves ${outcomeText(after)}${after.spare < 0 ? '' : leader}`;
   return { level: riskLevel(before, after), text };
 }
 
 /** Assumes that the learner has started and caught up by the time it is promoted. */
-export function promotionRisk(one: MemberFacts, members: readonly MemberFacts[]): Risk {
+export function promotionRisk(one: MemberFacts, members: readonly MemberFacts[]): MembershipRisk {
   const member = { ...one.member, isLearner: false };
   const promoted = { ...one, url: one.url ?? '', status: null, member };
   const others = members.filter((other) => other.member.ID !== member.ID);
-  const after = survivalOf([...others, promoted]);
+  const after = faultTolerance([...others, promoted]);
   const isEven = after.spare >= 0 && after.voters % 2 === 0;
   const hint = isEven ? ' Add one more voting member to increase fault tolerance.' : '';
   const text = `Promoting ${nameOf(one)} results in ${outcomeText(after)}${hint}`;
-  return { level: riskLevel(survivalOf(members), after), text };
+  return { level: riskLevel(faultTolerance(members), after), text };
 }
 
 /** Returns why the member cannot become the leader, or null if it can. */
-export function leadFault(one: MemberFacts, members: readonly MemberFacts[]): string | null {
+export function leadershipBlocker(
+  one: MemberFacts,
+  members: readonly MemberFacts[],
+): string | null {
   if (one.member.isLearner) return 'a learner cannot be the leader';
-  return isThere(one, members) ? null : 'the member is down';
+  return isMemberUp(one, members) ? null : 'the member is down';
 }
 
-function riskLevel(before: Survival, after: Survival): Risk['level'] {
+function riskLevel(before: FaultTolerance, after: FaultTolerance): MembershipRisk['level'] {
   if (after.spare < 0) return 'quorum';
   return after.spare < before.spare ? 'some' : 'none';
 }
 
-function outcomeText({ voters, there, quorum, spare, text }: Survival): string {
+function outcomeText({ voters, available, quorum, spare, text }: FaultTolerance): string {
   const total = voters === 1 ? '1 voting member' : `${voters} voting members`;
-  const available = there === voters ? total : `${there} of ${total} available`;
+  const count = available === voters ? total : `${available} of ${total} available`;
   const outcome = spare < 0 ? 'would lose quorum' : `then ${text.toLowerCase()}`;
-  return `${available} (quorum: ${quorum}). The cluster ${outcome}.`;
+  return `${count} (quorum: ${quorum}). The cluster ${outcome}.`;
 }
 
 function unreachableVoters(members: readonly MemberFacts[]): readonly string[] {

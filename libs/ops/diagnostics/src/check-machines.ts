@@ -14,16 +14,16 @@ const LOOP = [
   'conclave_event_loop_delay_seconds',
 ] as const;
 /** A heartbeat's time and some, to a bound of a bucket. */
-const LATE_SECONDS = 0.125;
-const FILES_PART = 0.8;
+const LATENCY_WARNING_SECONDS = 0.125;
+const FILES_WARNING_FRACTION = 0.8;
 /** The time of an answer is told in whole seconds. */
-const CLOCKS_MS = 3_000;
+const CLOCK_SKEW_MS = 3_000;
 const DAY_MS = 86_400_000;
 const CERTIFICATE_DAYS = 14;
 
 export function checkMachines(facts: ClusterFacts): readonly Finding[] {
   return [
-    ...facts.members.flatMap(checkPace),
+    ...facts.members.flatMap(checkResources),
     ...checkClocks(facts.members),
     ...facts.members.flatMap((one) => checkCertificate(one, facts.nowMs)),
     ...checkBuilds(facts.members),
@@ -32,12 +32,12 @@ export function checkMachines(facts: ClusterFacts): readonly Finding[] {
   ];
 }
 
-function checkPace(one: MemberFacts): readonly Finding[] {
+function checkResources(one: MemberFacts): readonly Finding[] {
   const { metrics } = one;
   if (metrics === null) return [];
   const findings: Finding[] = [];
-  const [fsync, loop] = [worstOf(metrics, FSYNC), worstOf(metrics, LOOP)];
-  if (fsync.seconds >= LATE_SECONDS) {
+  const [fsync, loop] = [p99LowerBound(metrics, FSYNC), p99LowerBound(metrics, LOOP)];
+  if (fsync.seconds >= LATENCY_WARNING_SECONDS) {
     findings.push({
       level: 'warning',
       code: 'slow-disk',
@@ -46,7 +46,7 @@ function checkPace(one: MemberFacts): readonly Finding[] {
       cure: 'use a faster disk, or move the WAL to a dedicated disk with --wal-dir',
     });
   }
-  if (loop.seconds >= LATE_SECONDS) {
+  if (loop.seconds >= LATENCY_WARNING_SECONDS) {
     findings.push({
       level: 'warning',
       code: 'slow-cpu',
@@ -56,7 +56,7 @@ function checkPace(one: MemberFacts): readonly Finding[] {
     });
   }
   const [open, most] = [metrics.value('process_open_fds'), metrics.value('process_max_fds')];
-  if (open !== null && most !== null && most > 0 && open >= FILES_PART * most) {
+  if (open !== null && most !== null && most > 0 && open >= FILES_WARNING_FRACTION * most) {
     findings.push({
       level: 'warning',
       code: 'few-files',
@@ -69,13 +69,13 @@ function checkPace(one: MemberFacts): readonly Finding[] {
 }
 
 /** What the slowest one in a hundred takes at least. */
-function worstOf(
+function p99LowerBound(
   metrics: MetricsText,
   [recent, sinceStart]: readonly [string, string],
 ): { readonly seconds: number; readonly when: string } {
   const seconds = metrics.value(recent);
   if (seconds !== null) return { seconds, when: 'last 10 min' };
-  return { seconds: metrics.exceeded(sinceStart, 0.99) ?? 0, when: 'since startup' };
+  return { seconds: metrics.quantileLowerBound(sinceStart, 0.99) ?? 0, when: 'since startup' };
 }
 
 function secondsText(seconds: number): string {
@@ -86,7 +86,7 @@ function checkClocks(members: readonly MemberFacts[]): readonly Finding[] {
   const known = members.flatMap((one) => (one.clockMs === null ? [] : [{ one, ms: one.clockMs }]));
   const [first, ...rest] = known.toSorted((a, b) => a.ms - b.ms);
   const last = rest.at(-1);
-  if (first === undefined || last === undefined || last.ms - first.ms < CLOCKS_MS) return [];
+  if (first === undefined || last === undefined || last.ms - first.ms < CLOCK_SKEW_MS) return [];
   const seconds = Math.round((last.ms - first.ms) / 1_000);
   return [
     {
@@ -100,19 +100,19 @@ function checkClocks(members: readonly MemberFacts[]): readonly Finding[] {
 }
 
 function checkCertificate(one: MemberFacts, nowMs: number): readonly Finding[] {
-  const told = one.metrics?.all('conclave_tls_certificate_expiry_seconds') ?? [];
+  const reported = one.metrics?.all('conclave_tls_certificate_expiry_seconds') ?? [];
   const ends = [
     ...(one.certificateEndMs === null ? [] : [one.certificateEndMs]),
-    ...told.map(({ value }) => value * 1_000).filter((ms) => ms > 0),
+    ...reported.map(({ value }) => value * 1_000).filter((ms) => ms > 0),
   ];
   const days = Math.floor((Math.min(...ends) - nowMs) / DAY_MS);
   if (ends.length === 0 || days >= CERTIFICATE_DAYS) return [];
-  const isOver = days < 0;
+  const isExpired = days < 0;
   return [
     {
-      level: isOver ? 'trouble' : 'warning',
+      level: isExpired ? 'trouble' : 'warning',
       code: 'certificate-ends',
-      what: `${nameOf(one)}: a TLS certificate ${isOver ? 'has expired' : `expires in ${days === 0 ? 'less than a day' : plural(days, 'day')}`}`,
+      what: `${nameOf(one)}: a TLS certificate ${isExpired ? 'has expired' : `expires in ${days === 0 ? 'less than a day' : plural(days, 'day')}`}`,
       why: 'clients and peers reject an expired certificate',
       cure: 'renew the certificate with your CA or with: conclavectl certs renew DIR; then replace the files (no restart is required)',
     },

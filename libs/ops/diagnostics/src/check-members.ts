@@ -2,7 +2,7 @@
 import { hexId } from '@conclave/base';
 import { type ClusterFacts, type Finding, type MemberFacts, nameOf } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
-import { BEHIND_MAX, isSeen, isThere, lagOf, quorumOf } from './standing.js';
+import { LAG_MAX, isConnectedToPeer, isMemberUp, applyLag, quorumSize } from './standing.js';
 import { plural } from './wording.js';
 
 const LEADER_CHANGES = 5;
@@ -11,35 +11,37 @@ const HOUR_S = 3_600;
 export function checkMembers(facts: ClusterFacts): readonly Finding[] {
   const { members } = facts;
   const voters = members.filter(({ member }) => !member.isLearner);
-  const silent = voters.filter((one) => !isThere(one, members));
-  const alive = voters.length - silent.length;
-  const reachesQuorum = alive >= quorumOf(voters.length);
+  const unreachable = voters.filter((one) => !isMemberUp(one, members));
+  const alive = voters.length - unreachable.length;
+  const reachesQuorum = alive >= quorumSize(voters.length);
   // A successful test request proves a quorum, even if the members cannot be reached from this host.
   const hasQuorum = reachesQuorum || facts.readFault === '' || facts.writeFault === '';
   const isHidden = (one: MemberFacts): boolean =>
-    hasQuorum && !reachesQuorum && !isThere(one, members);
+    hasQuorum && !reachesQuorum && !isMemberUp(one, members);
   return [
-    ...(hasQuorum ? [] : [noQuorum(voters, silent)]),
+    ...(hasQuorum ? [] : [noQuorum(voters, unreachable)]),
     ...members.flatMap((one) =>
-      isHidden(one) ? [hidden(one)] : silence(one, members, { voters: voters.length, alive }),
+      isHidden(one)
+        ? [hidden(one)]
+        : checkReachability(one, members, { voters: voters.length, alive }),
     ),
     ...(hasQuorum ? checkLeader(facts) : []),
     ...members.flatMap((one) => checkLearner(one, members)),
-    ...members.flatMap((one) => checkBehind(one, members)),
+    ...members.flatMap((one) => checkLag(one, members)),
     ...checkCount(voters.length),
   ];
 }
 
-function noQuorum(voters: readonly MemberFacts[], silent: readonly MemberFacts[]): Finding {
-  const alive = voters.length - silent.length;
+function noQuorum(voters: readonly MemberFacts[], unreachable: readonly MemberFacts[]): Finding {
+  const alive = voters.length - unreachable.length;
   return {
     level: 'trouble',
     code: 'no-quorum',
     rejectsWrites: 'cluster',
-    what: `quorum is lost: ${alive} of ${voters.length} voting members available, ${quorumOf(voters.length)} required`,
+    what: `quorum is lost: ${alive} of ${voters.length} voting members available, ${quorumSize(voters.length)} required`,
     why: 'writes and linearizable reads fail; only serializable reads succeed',
     cure:
-      `restart the unreachable members (${silent.map(nameOf).join(', ')}) with their existing data directories; ` +
+      `restart the unreachable members (${unreachable.map(nameOf).join(', ')}) with their existing data directories; ` +
       'if they are permanently lost, restart one surviving member with --force-new-cluster (see docs/guides/operators/membership.md)',
   };
 }
@@ -58,7 +60,7 @@ function whyUnreachable({ faults }: MemberFacts): string {
   return faults.join('; ') || 'no client URL is advertised';
 }
 
-function silence(
+function checkReachability(
   one: MemberFacts,
   all: readonly MemberFacts[],
   { voters, alive }: { readonly voters: number; readonly alive: number },
@@ -77,9 +79,9 @@ function silence(
       },
     ];
   }
-  const spare = alive - quorumOf(voters);
+  const spare = alive - quorumSize(voters);
   const level = spare > 0 || member.isLearner ? 'warning' : 'trouble';
-  if (member.name === '' && !isSeen(one, all)) {
+  if (member.name === '' && !isConnectedToPeer(one, all)) {
     return [
       {
         level,
@@ -93,7 +95,7 @@ function silence(
     ];
   }
   const reason = whyUnreachable(one);
-  if (isSeen(one, all)) {
+  if (isConnectedToPeer(one, all)) {
     return [
       {
         level: 'warning',
@@ -125,10 +127,10 @@ function impactOfFailure(spare: number): string {
 }
 
 function checkLeader({ members, nowMs }: ClusterFacts): readonly Finding[] {
-  const asked = members.filter(({ status }) => status !== null);
-  const lost = asked.filter(({ status }) => status?.leader === 0n);
+  const responding = members.filter(({ status }) => status !== null);
+  const lost = responding.filter(({ status }) => status?.leader === 0n);
   const findings: Finding[] = [];
-  if (lost.length > 0 && lost.length === asked.length) {
+  if (lost.length > 0 && lost.length === responding.length) {
     findings.push({
       level: 'trouble',
       code: 'no-leader',
@@ -155,7 +157,7 @@ function peerUrls(members: readonly MemberFacts[]): string {
 }
 
 function checkChanges(members: readonly MemberFacts[], nowMs: number): readonly Finding[] {
-  const known = members.map(({ metrics }) => changesAnHour(metrics, nowMs));
+  const known = members.map(({ metrics }) => leaderChangesPerHour(metrics, nowMs));
   const [worst] = known.toSorted((a, b) => b.changes - a.changes);
   if (worst === undefined || worst.changes < LEADER_CHANGES) return [];
   return [
@@ -174,7 +176,7 @@ interface LeaderChanges {
   readonly when: string;
 }
 
-function changesAnHour(metrics: MetricsText | null, nowMs: number): LeaderChanges {
+function leaderChangesPerHour(metrics: MetricsText | null, nowMs: number): LeaderChanges {
   const recent = metrics?.value('conclave_recent_leader_changes') ?? null;
   if (recent !== null) return { changes: recent, when: 'in the last hour' };
   // An etcd tells only of all since its start.
@@ -187,7 +189,7 @@ function changesAnHour(metrics: MetricsText | null, nowMs: number): LeaderChange
 function checkLearner(one: MemberFacts, all: readonly MemberFacts[]): readonly Finding[] {
   if (!one.member.isLearner || one.status === null) return [];
   const id = hexId(one.member.ID);
-  const isReady = lagOf(one, all) < BEHIND_MAX;
+  const isReady = applyLag(one, all) < LAG_MAX;
   return [
     {
       level: isReady ? 'warning' : 'note',
@@ -201,9 +203,9 @@ function checkLearner(one: MemberFacts, all: readonly MemberFacts[]): readonly F
   ];
 }
 
-function checkBehind(one: MemberFacts, all: readonly MemberFacts[]): readonly Finding[] {
-  const lag = lagOf(one, all);
-  if (one.member.isLearner || lag < BEHIND_MAX) return [];
+function checkLag(one: MemberFacts, all: readonly MemberFacts[]): readonly Finding[] {
+  const lag = applyLag(one, all);
+  if (one.member.isLearner || lag < LAG_MAX) return [];
   const finding: Finding = {
     level: 'warning',
     code: 'behind',
@@ -212,7 +214,7 @@ function checkBehind(one: MemberFacts, all: readonly MemberFacts[]): readonly Fi
     cure: 'check its log, disk, CPU and network; it catches up automatically once the bottleneck is removed',
   };
   const applyBacklog = (one.status?.raftIndex ?? 0) - (one.status?.raftAppliedIndex ?? 0);
-  if (applyBacklog <= BEHIND_MAX) return [finding];
+  if (applyBacklog <= LAG_MAX) return [finding];
   const why = 'it rejects writes with "too many requests" until it has applied its backlog';
   return [{ ...finding, level: 'trouble', rejectsWrites: 'member', why }];
 }

@@ -1,23 +1,29 @@
 /** Checks the storage quota, data consistency, backups, leases and watches. */
 import { AlarmType } from '@conclave/wire';
 import { hexId, shownText, bytesText } from '@conclave/base';
-import { type Backup, type ClusterFacts, type Finding, type MemberFacts, nameOf } from './facts.js';
-import { mostCurrent, statusErrorsOf } from './status-errors.js';
+import {
+  type BackupFacts,
+  type ClusterFacts,
+  type Finding,
+  type MemberFacts,
+  nameOf,
+} from './facts.js';
+import { mostCurrent, parseStatusErrors } from './status-errors.js';
 import { plural } from './wording.js';
 
-const NEAR_PART = 0.8;
+const QUOTA_WARNING_FRACTION = 0.8;
 const LEASES_MANY = 50_000;
 const WATCHES_MANY = 100_000;
 const EVENTS_WAITING = 10_000;
 const DAY_S = 86_400;
-const PREFIXES_TOLD = 3;
+const PREFIXES_REPORTED = 3;
 const COMPARE_WITH_BACKUP =
   'compare each member with a backup to find the correct data (see docs/guides/operators/troubleshooting.md)';
 
 export function checkState(given: ClusterFacts): readonly Finding[] {
   // Listing alarms requires a quorum, but Status includes them too.
   const current = mostCurrent(given.members);
-  const alarms = given.alarms ?? (current === undefined ? null : statusErrorsOf(current).alarms);
+  const alarms = given.alarms ?? (current === undefined ? null : parseStatusErrors(current).alarms);
   const facts = { ...given, alarms };
   return [
     ...checkSpace(facts),
@@ -28,7 +34,7 @@ export function checkState(given: ClusterFacts): readonly Finding[] {
 }
 
 /** How much of its quota a member uses. */
-export interface Space {
+export interface QuotaUsage {
   readonly one: MemberFacts;
   /** What the quota is compared with: in an etcd that is the file, free pages included. */
   readonly used: number;
@@ -39,21 +45,21 @@ function isConclave({ metrics }: MemberFacts): boolean {
   return metrics?.value('conclave_cluster_feature_number') !== null && metrics !== null;
 }
 
-function spaceAt(one: MemberFacts): Space | null {
+function quotaUsage(one: MemberFacts): QuotaUsage | null {
   const { status, metrics } = one;
   const quota = status?.dbSizeQuota || (metrics?.value('etcd_server_quota_backend_bytes') ?? 0);
   if (status === null || quota <= 0) return null;
   return { one, used: isConclave(one) ? status.dbSizeInUse : status.dbSize, quota };
 }
 
-function partOf({ used, quota }: Space): number {
+function usedFraction({ used, quota }: QuotaUsage): number {
   return used / quota;
 }
 
 /** The member with the least room. */
-export function spaceOf(members: readonly MemberFacts[]): Space | null {
-  const spaces = members.map(spaceAt).filter((space) => space !== null);
-  return spaces.toSorted((a, b) => partOf(b) - partOf(a))[0] ?? null;
+export function highestQuotaUsage(members: readonly MemberFacts[]): QuotaUsage | null {
+  const spaces = members.map(quotaUsage).filter((space) => space !== null);
+  return spaces.toSorted((a, b) => usedFraction(b) - usedFraction(a))[0] ?? null;
 }
 
 function hasAlarm(alarms: ClusterFacts['alarms']): boolean {
@@ -65,28 +71,28 @@ export function isShortOfSpace(
   members: readonly MemberFacts[],
   alarms: ClusterFacts['alarms'],
 ): boolean {
-  const fullest = spaceOf(members);
-  return hasAlarm(alarms) || (fullest !== null && partOf(fullest) >= NEAR_PART);
+  const fullest = highestQuotaUsage(members);
+  return hasAlarm(alarms) || (fullest !== null && usedFraction(fullest) >= QUOTA_WARNING_FRACTION);
 }
 
 function checkSpace({ members, alarms, prefixes }: ClusterFacts): readonly Finding[] {
-  const worst = spaceOf(members);
+  const worst = highestQuotaUsage(members);
   const isAlarmed = hasAlarm(alarms);
   // The first rejected write raises the alarm, so a full member may not have one yet.
-  const isFull = isAlarmed || (worst !== null && partOf(worst) >= 1);
-  const isNear = worst !== null && partOf(worst) >= NEAR_PART;
+  const isFull = isAlarmed || (worst !== null && usedFraction(worst) >= 1);
+  const isNear = worst !== null && usedFraction(worst) >= QUOTA_WARNING_FRACTION;
   if (!isFull && !isNear) return [];
   const used =
     worst === null
       ? ''
       : `: ${nameOf(worst.one)} uses ${bytesText(worst.used)} of ${bytesText(worst.quota)}`;
-  const largest = (prefixes ?? []).slice(0, PREFIXES_TOLD).map(({ prefix, bytesEstimate }) => {
+  const largest = (prefixes ?? []).slice(0, PREFIXES_REPORTED).map(({ prefix, bytesEstimate }) => {
     return `${shownText(prefix)} about ${bytesText(bytesEstimate)}`;
   });
-  const whose = largest.length === 0 ? '' : `; largest prefixes: ${largest.join(', ')}`;
-  const cure = spaceCure(members, isFull, isNear);
+  const largestText = largest.length === 0 ? '' : `; largest prefixes: ${largest.join(', ')}`;
+  const cure = spaceAdvice(members, isFull, isNear);
   if (!isFull) {
-    const what = `the storage quota is almost exhausted${used}${whose}`;
+    const what = `the storage quota is almost exhausted${used}${largestText}`;
     const why = 'puts and lease grants are rejected once the quota is exceeded';
     return [{ level: 'warning', code: 'quota-near', what, why, cure }];
   }
@@ -96,7 +102,7 @@ function checkSpace({ members, alarms, prefixes }: ClusterFacts): readonly Findi
       level: 'trouble',
       code: 'no-space',
       rejectsWrites: 'cluster',
-      what: `${state}${used}${whose}`,
+      what: `${state}${used}${largestText}`,
       why: 'puts and lease grants are rejected until there is free space and the alarm is disarmed; reads and deletes still work',
       cure,
     },
@@ -104,7 +110,7 @@ function checkSpace({ members, alarms, prefixes }: ClusterFacts): readonly Findi
 }
 
 /** What gives room, in one line. A Conclave gives it back by itself, too, but not before the next command. */
-function spaceCure(members: readonly MemberFacts[], isFull: boolean, isNear: boolean): string {
+function spaceAdvice(members: readonly MemberFacts[], isFull: boolean, isNear: boolean): string {
   const revision = Math.max(...members.map(({ status }) => status?.header?.revision ?? 0));
   const steps = [
     ...(isNear ? [`conclavectl compaction ${revision}`, 'conclavectl defrag --cluster'] : []),
@@ -120,7 +126,7 @@ function checkCorruption({ members, alarms }: ClusterFacts): readonly Finding[] 
   const corrupt = (alarms ?? []).filter(({ alarm }) => alarm === AlarmType.CORRUPT);
   const cure = (id: string): string =>
     `stop the member and replace it: conclavectl member replace ${id} --peer-urls URL; then run: conclavectl alarm disarm`;
-  const told = corrupt.map(({ memberID }): Finding => {
+  const alarmFindings = corrupt.map(({ memberID }): Finding => {
     const one = members.find(({ member }) => member.ID === memberID);
     return {
       level: 'trouble',
@@ -141,7 +147,7 @@ function checkCorruption({ members, alarms }: ClusterFacts): readonly Finding[] 
             : 'conclavectl alarm disarm',
     };
   });
-  return told.length > 0 ? told : differentHashes(members, cure);
+  return alarmFindings.length > 0 ? alarmFindings : differentHashes(members, cure);
 }
 
 /** Hashes are of the same data only behind the same compaction. */
@@ -161,12 +167,12 @@ function differentHashes(
   const [odd] = rest;
   if (most === undefined || odd === undefined) return [];
   const isClear = most.length > odd.length;
-  const who = isClear ? rest.flat() : [...groups.values()].flat();
+  const suspects = isClear ? rest.flat() : [...groups.values()].flat();
   return [
     {
       level: 'trouble',
       code: 'hash-differs',
-      what: `${who.map(nameOf).join(', ')}: data differs ${isClear ? 'from' : 'between'} ${isClear ? 'the other' : 'these'} members at the same revision`,
+      what: `${suspects.map(nameOf).join(', ')}: data differs ${isClear ? 'from' : 'between'} ${isClear ? 'the other' : 'these'} members at the same revision`,
       why: 'the result of a read depends on which member serves it',
       cure: isClear ? cure(hexId((odd[0] as MemberFacts).member.ID)) : COMPARE_WITH_BACKUP,
     },
@@ -174,10 +180,10 @@ function differentHashes(
 }
 
 /** The newest one in a directory, or that a member took by its schedule; null: none is known. */
-export function lastBackupOf({
+export function latestBackup({
   members,
   backup,
-}: Pick<ClusterFacts, 'members' | 'backup'>): Backup | null {
+}: Pick<ClusterFacts, 'members' | 'backup'>): BackupFacts | null {
   const taken = members.map(({ metrics }) => ({
     atMs: (metrics?.value('conclave_backup_last_success_seconds') ?? 0) * 1_000,
     bytes: metrics?.value('conclave_backup_last_size_bytes') ?? 0,
@@ -190,7 +196,7 @@ export function lastBackupOf({
 function checkBackups(facts: ClusterFacts): readonly Finding[] {
   const { members, nowMs } = facts;
   const known = members.filter(({ metrics }) => metrics !== null);
-  const latest = (lastBackupOf(facts)?.atMs ?? 0) / 1_000;
+  const latest = (latestBackup(facts)?.atMs ?? 0) / 1_000;
   const ageS = nowMs / 1_000 - latest;
   if (latest > 0 && ageS > DAY_S) {
     return [

@@ -1,8 +1,8 @@
 /** Checks for causes of failing writes other than quorum, leadership and alarms. */
 import { shownText } from '@conclave/base';
 import { type ClusterFacts, type Finding, nameOf } from './facts.js';
-import { quorumOf } from './standing.js';
-import { mostCurrent, statusErrorsOf } from './status-errors.js';
+import { quorumSize } from './standing.js';
+import { mostCurrent, parseStatusErrors } from './status-errors.js';
 
 const MIGRATING: Finding = {
   level: 'trouble',
@@ -18,9 +18,9 @@ const MIGRATING: Finding = {
 
 export function checkStatusErrors({ members }: ClusterFacts): readonly Finding[] {
   const current = mostCurrent(members);
-  const isMigrating = current !== undefined && statusErrorsOf(current).isMigrating;
+  const isMigrating = current !== undefined && parseStatusErrors(current).isMigrating;
   const others = members.flatMap((one) =>
-    statusErrorsOf(one).unrecognized.map((error): Finding => ({
+    parseStatusErrors(one).unrecognized.map((error): Finding => ({
       level: 'trouble',
       code: 'status-error',
       what: `${nameOf(one)} reports an error: ${shownText(error.trim())}`,
@@ -28,10 +28,10 @@ export function checkStatusErrors({ members }: ClusterFacts): readonly Finding[]
       cure: `check the log of ${nameOf(one)}`,
     })),
   );
-  const stalled = members.filter((one) => statusErrorsOf(one).isDiskStalled);
+  const stalled = members.filter((one) => parseStatusErrors(one).isDiskStalled);
   const voters = members.filter(({ member }) => !member.isLearner);
   const unaffected = voters.filter((one) => !stalled.includes(one));
-  const scope = unaffected.length < quorumOf(voters.length) ? 'cluster' : 'member';
+  const scope = unaffected.length < quorumSize(voters.length) ? 'cluster' : 'member';
   const disks = stalled.map((one): Finding => ({
     level: 'trouble',
     code: 'disk-stalled',

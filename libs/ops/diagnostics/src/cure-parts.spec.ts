@@ -1,4 +1,4 @@
-import { cureParts } from './cure-parts.js';
+import { splitAdvice } from './cure-parts.js';
 
 test.each([
   ['conclavectl alarm disarm', ['conclavectl alarm disarm']],
@@ -17,7 +17,7 @@ test.each([
   ],
   ['give the log a faster disk: --wal-dir', []],
 ])('%j has the commands %j', (cure, commands) => {
-  const parts = cureParts(cure);
+  const parts = splitAdvice(cure);
   expect(parts.filter(({ isCommand }) => isCommand).map(({ text }) => text)).toEqual(commands);
   expect(parts.map(({ text }) => text).join('')).toBe(cure);
 });

@@ -1,6 +1,6 @@
 /** What a finding says to do, with its commands told apart from its prose. Pure. */
 
-export interface CurePart {
+export interface AdvicePart {
   readonly text: string;
   /** For a terminal, as it stands. */
   readonly isCommand: boolean;
@@ -9,8 +9,8 @@ export interface CurePart {
 /** A command extends to the end of its clause. */
 const COMMAND = /(?:conclavectl|timedatectl) (?:(?! shows )[^;,()])+/g;
 
-export function cureParts(cure: string): readonly CurePart[] {
-  const parts: CurePart[] = [];
+export function splitAdvice(cure: string): readonly AdvicePart[] {
+  const parts: AdvicePart[] = [];
   let at = 0;
   for (const { index, 0: text } of cure.matchAll(COMMAND)) {
     if (index > at) parts.push({ text: cure.slice(at, index), isCommand: false });

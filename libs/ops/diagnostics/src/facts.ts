@@ -29,7 +29,7 @@ export interface PrefixFacts {
   readonly bytesEstimate: number;
 }
 
-export interface Backup {
+export interface BackupFacts {
   /** Milliseconds since 1970. */
   readonly atMs: number;
   readonly bytes: number;
@@ -49,7 +49,7 @@ export interface ClusterFacts {
   /** The largest, where a member tells; null: none does. */
   readonly prefixes: readonly PrefixFacts[] | null;
   /** The newest in the backup directories of the members; null: nobody has looked, or there is none. */
-  readonly backup: Backup | null;
+  readonly backup: BackupFacts | null;
   /** We showed a certificate, so nobody knows how those without one fare. */
   readonly showedCertificate: boolean;
   readonly nowMs: number;

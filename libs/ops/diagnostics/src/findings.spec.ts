@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { AlarmType, HashKVResponse, type StatusResponse } from '@conclave/wire';
 import { CODES, type ClusterFacts, type Finding, type MemberFacts } from './facts.js';
 import { findingsOf, writeOutageOf } from './findings.js';
-import { DAY_MS, NOW_MS, type Told, clusterOf, memberOf } from './testing/members.js';
+import { DAY_MS, NOW_MS, type MemberOverrides, clusterOf, memberOf } from './testing/members.js';
 
-function judged(
+function diagnose(
   members: readonly MemberFacts[],
   more: Partial<ClusterFacts> = {},
 ): readonly Finding[] {
@@ -23,17 +23,17 @@ function judged(
 
 const codesOf = (findings: readonly Finding[]): readonly string[] =>
   findings.map(({ code }) => code);
-const three = (last: Told = {}): readonly MemberFacts[] => [
+const three = (last: MemberOverrides = {}): readonly MemberFacts[] => [
   memberOf(1),
   memberOf(2),
   memberOf(3, last),
 ];
 
 test('of three members that are well there is nothing to tell', () => {
-  expect(judged(three())).toEqual([]);
+  expect(diagnose(three())).toEqual([]);
 });
 
-test.each<[string, Told]>([
+test.each<[string, MemberOverrides]>([
   ['clocks-apart', { clockMs: 5_000 }],
   ['certificate-ends', { certificateEndMs: NOW_MS + 3 * DAY_MS }],
   [
@@ -59,8 +59,8 @@ test.each<[string, Told]>([
   ['localhost-urls', { member: { clientURLs: ['http://[::1]:2379'] } }],
   ['versions-differ', { status: { ...(memberOf(3).status as StatusResponse), version: '3.6.0' } }],
   ['behind', { status: { ...(memberOf(3).status as StatusResponse), raftAppliedIndex: -9_000 } }],
-])('%s is told of the one member that has it', (code, told) => {
-  const findings = judged(three(told));
+])('%s is told of the one member that has it', (code, overrides) => {
+  const findings = diagnose(three(overrides));
   expect(codesOf(findings)).toEqual([code]);
   expect(findings[0]?.what).toContain(code === 'backup-old' ? '48 hours' : 'n3');
 });
@@ -72,7 +72,7 @@ test('what was slow once is told of for minutes, and of a member that knows no b
     slow('conclave_event_loop_delay_seconds') +
     slow('etcd_disk_wal_fsync_duration_seconds') +
     `etcd_server_leader_changes_seen_total 50\nprocess_start_time_seconds ${NOW_MS / 1e3 - 7_200}`;
-  const found = judged(three({ metrics: old }));
+  const found = diagnose(three({ metrics: old }));
   expect(found.map(({ what }) => what)).toEqual([
     'the leader changed 25 times per hour on average since startup',
     'n3: p99 WAL fsync latency above 128 ms (since startup)',
@@ -80,82 +80,89 @@ test('what was slow once is told of for minutes, and of a member that knows no b
   ]);
   const recent = ['event_loop_delay_seconds', 'wal_fsync_seconds', 'leader_changes'];
   const well = recent.map((name) => `conclave_recent_${name} 0\n`).join('');
-  expect(judged(three({ metrics: well + old }))).toEqual([]);
+  expect(diagnose(three({ metrics: well + old }))).toEqual([]);
   const changed = { metrics: 'conclave_recent_leader_changes 6' };
-  expect(judged(three(changed))[0]?.what).toBe('the leader changed 6 times in the last hour');
+  expect(diagnose(three(changed))[0]?.what).toBe('the leader changed 6 times in the last hour');
 });
 
 test('a member whose metrics did not come is not taken for another build', () => {
   const ours = { metrics: 'conclave_supported_feature_number 3' };
-  const mute = { ...memberOf(3), metrics: null };
-  expect(judged([memberOf(1, ours), memberOf(2, ours), mute])).toEqual([]);
+  const withoutMetrics = { ...memberOf(3), metrics: null };
+  expect(diagnose([memberOf(1, ours), memberOf(2, ours), withoutMetrics])).toEqual([]);
   const older = { metrics: 'conclave_supported_feature_number 2' };
-  expect(codesOf(judged([memberOf(1, ours), memberOf(2, older), mute]))).toEqual([
+  expect(codesOf(diagnose([memberOf(1, ours), memberOf(2, older), withoutMetrics]))).toEqual([
     'versions-differ',
   ]);
 });
 
 test('whoever reaches a member may do all: only if that is so', () => {
-  expect(codesOf(judged(three(), { authEnabled: false }))).toEqual(['open-to-all']);
-  expect(judged(three(), { authEnabled: false, showedCertificate: true })).toEqual([]);
-  expect(judged(three(), { authEnabled: null })).toEqual([]);
+  expect(codesOf(diagnose(three(), { authEnabled: false }))).toEqual(['open-to-all']);
+  expect(diagnose(three(), { authEnabled: false, showedCertificate: true })).toEqual([]);
+  expect(diagnose(three(), { authEnabled: null })).toEqual([]);
 });
 
 test('a member that its peers reach is not called dead, and counts for the quorum', () => {
-  const silent: Told = { url: null, status: null, faults: ['timeout'] };
+  const unreachable: MemberOverrides = { url: null, status: null, faults: ['timeout'] };
   const seen =
     'etcd_network_active_peers{Local="1",Remote="3"} 1\netcd_network_active_peers{Remote="2"} 1';
-  const members = [memberOf(1, { metrics: seen }), memberOf(2, silent), memberOf(3, silent)];
-  expect(codesOf(judged(members))).toEqual(['not-from-here', 'not-from-here']);
-  const dead = [memberOf(1), memberOf(2, silent), memberOf(3, silent)];
+  const members = [
+    memberOf(1, { metrics: seen }),
+    memberOf(2, unreachable),
+    memberOf(3, unreachable),
+  ];
+  expect(codesOf(diagnose(members))).toEqual(['not-from-here', 'not-from-here']);
+  const dead = [memberOf(1), memberOf(2, unreachable), memberOf(3, unreachable)];
   const failing = { readFault: 'timeout', writeFault: 'timeout' };
-  expect(codesOf(judged(dead, failing))).toEqual(['no-quorum', 'member-down', 'member-down']);
+  expect(codesOf(diagnose(dead, failing))).toEqual(['no-quorum', 'member-down', 'member-down']);
 });
 
 test.each([
   { readFault: '', writeFault: null },
   { readFault: null, writeFault: '' },
 ])('quorum is not reported lost if a test request succeeds through a gateway: %j', (probes) => {
-  const hidden: Told = { url: null, status: null, faults: ['getaddrinfo ENOTFOUND'] };
-  const findings = judged([memberOf(1), memberOf(2, hidden), memberOf(3, hidden)], probes);
+  const hidden: MemberOverrides = { url: null, status: null, faults: ['getaddrinfo ENOTFOUND'] };
+  const findings = diagnose([memberOf(1), memberOf(2, hidden), memberOf(3, hidden)], probes);
   expect(codesOf(findings)).toEqual(['not-from-here', 'not-from-here']);
   expect(writeOutageOf(findings)).toBeNull();
 });
 
 test('of five members one may go, and the second one is trouble', () => {
-  const silent: Told = { url: null, status: null, faults: ['timeout'] };
+  const unreachable: MemberOverrides = { url: null, status: null, faults: ['timeout'] };
   const five = [1, 2, 3].map((n) => memberOf(n));
   const levels = (last: readonly MemberFacts[]): readonly string[] =>
-    judged([...five, ...last]).map(({ level }) => level);
-  expect(levels([memberOf(4), memberOf(5, silent)])).toEqual(['warning']);
-  expect(levels([memberOf(4, silent), memberOf(5, silent)])).toEqual(['trouble', 'trouble']);
+    diagnose([...five, ...last]).map(({ level }) => level);
+  expect(levels([memberOf(4), memberOf(5, unreachable)])).toEqual(['warning']);
+  expect(levels([memberOf(4, unreachable), memberOf(5, unreachable)])).toEqual([
+    'trouble',
+    'trouble',
+  ]);
 });
 
 test('the member whose data differ is the one in the minority, and only behind the same compaction', () => {
   const hashed = (n: number, hash: number, compactRevision = 1): MemberFacts =>
     memberOf(n, { hash: HashKVResponse.create({ hash, compactRevision }) });
-  const [found] = judged([hashed(1, 7), hashed(2, 8), hashed(3, 7)]);
+  const [found] = diagnose([hashed(1, 7), hashed(2, 8), hashed(3, 7)]);
   expect(found).toMatchObject({ code: 'hash-differs', what: expect.stringMatching(/^n2: /) });
-  expect(judged([hashed(1, 7), hashed(2, 8, 2), hashed(3, 7)])).toEqual([]);
+  expect(diagnose([hashed(1, 7), hashed(2, 8, 2), hashed(3, 7)])).toEqual([]);
 });
 
 test('room: the one command that helps, by what is used', () => {
   const alarms = [{ memberID: 3n, alarm: AlarmType.NOSPACE }];
-  const [empty] = judged(three(), { alarms });
+  const [empty] = diagnose(three(), { alarms });
   expect(empty?.cure).toBe('conclavectl alarm disarm');
   const status = { ...(memberOf(3).status as StatusResponse), dbSizeInUse: 900, dbSize: 900 };
-  const [near] = judged(three({ status }));
+  const [near] = diagnose(three({ status }));
   expect(near).toMatchObject({ code: 'quota-near', level: 'warning' });
   expect(near?.cure).toContain('conclavectl compaction 9 && conclavectl defrag --cluster;');
   // Free pages of an etcd's file count, those of a Conclave do not.
   const file = { ...status, dbSizeInUse: 10 };
-  expect(codesOf(judged(three({ status: file })))).toEqual(['quota-near']);
+  expect(codesOf(diagnose(three({ status: file })))).toEqual(['quota-near']);
   const ours = { status: file, metrics: 'conclave_cluster_feature_number 3' };
-  expect(judged(three(ours))).toEqual([]);
+  expect(diagnose(three(ours))).toEqual([]);
 });
 
 describe('states in which writes fail', () => {
-  const withStatus = (fields: Partial<StatusResponse>): Told => ({
+  const withStatus = (fields: Partial<StatusResponse>): MemberOverrides => ({
     status: { ...(memberOf(3).status as StatusResponse), ...fields },
   });
   const all = (fields: Partial<StatusResponse>): readonly MemberFacts[] =>
@@ -181,7 +188,7 @@ describe('states in which writes fail', () => {
     ['disk-stalled', 'cluster', [memberOf(1, stalled)], timeouts],
     ['no-writes', 'member', three(), { writeFault: 'timeout' }],
   ])('%s is critical and affects the %s (case %#)', (code, rejectsWrites, members, more) => {
-    const findings = judged(members, more).filter(
+    const findings = diagnose(members, more).filter(
       (one) => one.code !== 'member-down' && one.level !== 'note',
     );
     expect(findings).toMatchObject([{ code, level: 'trouble', rejectsWrites }]);
@@ -189,23 +196,23 @@ describe('states in which writes fail', () => {
   });
 
   test('a failed member or a lagging follower is not a write outage', () => {
-    expect(writeOutageOf(judged(clusterOf('oox')))).toBeNull();
+    expect(writeOutageOf(diagnose(clusterOf('oox')))).toBeNull();
     const lagging = three(withStatus({ raftIndex: -9_000, raftAppliedIndex: -9_000 }));
-    expect(judged(lagging)).toMatchObject([{ code: 'behind', level: 'warning' }]);
+    expect(diagnose(lagging)).toMatchObject([{ code: 'behind', level: 'warning' }]);
   });
 
   test('a follower that has not yet applied the switch does not indicate a migration', () => {
-    expect(judged(three(withStatus({ raftAppliedIndex: 99, errors: [migration] })))).toEqual([]);
+    expect(diagnose(three(withStatus({ raftAppliedIndex: 99, errors: [migration] })))).toEqual([]);
   });
 
   test('an unrecognized status error is never reported as healthy', () => {
-    expect(judged(three(withStatus({ errors: ['disk is read-only'] })))).toMatchObject([
+    expect(diagnose(three(withStatus({ errors: ['disk is read-only'] })))).toMatchObject([
       { code: 'status-error', level: 'trouble', what: 'n3 reports an error: disk is read-only' },
     ]);
   });
 
   test('an alarm for a member that was already removed only needs to be disarmed', () => {
-    const [finding] = judged(three(), { alarms: [{ memberID: 9n, alarm: AlarmType.CORRUPT }] });
+    const [finding] = diagnose(three(), { alarms: [{ memberID: 9n, alarm: AlarmType.CORRUPT }] });
     expect(finding?.cure).toBe('conclavectl alarm disarm');
   });
 });

@@ -10,8 +10,8 @@ export const LEVELS: readonly Level[] = ['note', 'warning', 'trouble'];
 
 /** The worst first. */
 export function findingsOf(facts: ClusterFacts | Pick<ClusterFacts, 'silent'>): readonly Finding[] {
-  const silent = facts.silent
-    .filter(({ url }) => !isOfMember(url, facts))
+  const unreachable = facts.silent
+    .filter(({ url }) => !isMemberUrl(url, facts))
     .map(({ url, fault }): Finding => {
       return {
         level: 'warning',
@@ -22,9 +22,9 @@ export function findingsOf(facts: ClusterFacts | Pick<ClusterFacts, 'silent'>): 
       };
     });
   if (!('members' in facts))
-    return silent.map((one) => ({ ...one, level: 'trouble', code: 'no-answer' }));
+    return unreachable.map((one) => ({ ...one, level: 'trouble', code: 'no-answer' }));
   const known = [...checkMembers(facts), ...checkStatusErrors(facts), ...checkState(facts)];
-  const all = [...known, ...checkProbes(facts, known), ...checkMachines(facts), ...silent];
+  const all = [...known, ...checkProbes(facts, known), ...checkMachines(facts), ...unreachable];
   return all.toSorted((a, b) => LEVELS.indexOf(b.level) - LEVELS.indexOf(a.level));
 }
 
@@ -41,7 +41,7 @@ export function writeOutageOf(findings: readonly Finding[]): string | null {
 }
 
 /** An unreachable member already has a more specific finding. */
-function isOfMember(url: string, facts: ClusterFacts | Pick<ClusterFacts, 'silent'>): boolean {
+function isMemberUrl(url: string, facts: ClusterFacts | Pick<ClusterFacts, 'silent'>): boolean {
   if (!('members' in facts)) return false;
   return facts.members.some(({ member }) => member.clientURLs.includes(url));
 }

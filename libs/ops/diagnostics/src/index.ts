@@ -10,11 +10,17 @@ export {
   busiestWatches,
   toTenth,
 } from './busiest.js';
-export { type Risk, changeFault, leadFault, promotionRisk, removalRisk } from './change-risk.js';
-export { type Space, isShortOfSpace, lastBackupOf, spaceOf } from './check-state.js';
-export { cureParts } from './cure-parts.js';
 export {
-  type Backup,
+  type MembershipRisk,
+  membershipChangeBlocker,
+  leadershipBlocker,
+  promotionRisk,
+  removalRisk,
+} from './change-risk.js';
+export { type QuotaUsage, isShortOfSpace, latestBackup, highestQuotaUsage } from './check-state.js';
+export { splitAdvice } from './cure-parts.js';
+export {
+  type BackupFacts,
   type ClusterFacts,
   type Finding,
   type Level,
@@ -26,10 +32,25 @@ export {
 } from './facts.js';
 export { LEVELS, findingsOf, levelLabel, writeOutageOf } from './findings.js';
 export { MetricsText } from './metrics-text.js';
-export { type NewcomerState, newcomerState } from './newcomer.js';
+export { type LearnerProgress, newcomerState } from './newcomer.js';
 export { newcomerOf, replaceFault } from './replace-check.js';
-export { isThere, lagOf, leads } from './standing.js';
-export { type Start, joiningText, restoringLines, startingLines } from './starting-text.js';
-export { type Restart, type RestartEvidence, restartOf, survivalOf } from './survival.js';
-export { type Cause, type Wait, type WhySlow, whySlow } from './why-slow.js';
+export { isMemberUp, applyLag, reportsLeadership } from './standing.js';
+export {
+  type MemberStartOptions,
+  joiningText,
+  restoreCommandLines,
+  startingLines,
+} from './starting-text.js';
+export {
+  type RestartVerdict,
+  type RestartEvidence,
+  assessRestart,
+  faultTolerance,
+} from './survival.js';
+export {
+  type LatencyCause,
+  type LatencyPhase,
+  type SlowCallExplanation,
+  explainSlowCall,
+} from './why-slow.js';
 export { listOf, plural } from './wording.js';

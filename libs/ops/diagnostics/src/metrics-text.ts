@@ -21,7 +21,8 @@ export class MetricsText {
       if (match === null) continue;
       const [, name = '', labelText = '', value = ''] = match;
       const labels: Record<string, string> = {};
-      for (const [, label = '', said = ''] of labelText.matchAll(LABEL)) labels[label] = said;
+      for (const [, label = '', labelValue = ''] of labelText.matchAll(LABEL))
+        labels[label] = labelValue;
       const sample = { labels, value: numberOf(value) };
       const known = this.#samples.get(name);
       if (known === undefined) this.#samples.set(name, [sample]);
@@ -36,9 +37,9 @@ export class MetricsText {
 
   /** The first of one name; null: there is none. */
   value(name: string, labels: Labels = {}): number | null {
-    const isMeant = (sample: Sample): boolean =>
-      Object.entries(labels).every(([label, said]) => sample.labels[label] === said);
-    return this.all(name).find(isMeant)?.value ?? null;
+    const matches = (sample: Sample): boolean =>
+      Object.entries(labels).every(([label, labelValue]) => sample.labels[label] === labelValue);
+    return this.all(name).find(matches)?.value ?? null;
   }
 
   /** The label of a sample that is there for its label's sake: `etcd_server_version`. */
@@ -50,11 +51,11 @@ export class MetricsText {
    * What all samples but this part of them exceed: `exceeded(name, 0.99)` is the lower bound of
    * the bucket that the slowest one in a hundred lies in. Null: there are too few of them.
    */
-  exceeded(name: string, part: number): number | null {
+  quantileLowerBound(name: string, quantile: number): number | null {
     const buckets = this.all(`${name}_bucket`);
     const count = this.value(`${name}_count`) ?? 0;
     if (count < SAMPLES_MIN) return null;
-    const at = buckets.findIndex(({ value }) => value >= part * count);
+    const at = buckets.findIndex(({ value }) => value >= quantile * count);
     return at < 0 ? null : numberOf(buckets[at - 1]?.labels['le'] ?? '0');
   }
 }

@@ -1,10 +1,14 @@
 import { newcomerState } from './newcomer.js';
-import { type Told, memberOf } from './testing/members.js';
+import { type MemberOverrides, memberOf } from './testing/members.js';
 
-function learner(told: Told, applied = 0): ReturnType<typeof memberOf> {
+function learner(overrides: MemberOverrides, applied = 0): ReturnType<typeof memberOf> {
   const { status } = memberOf(2);
   const own = status && { ...status, raftIndex: applied, raftAppliedIndex: applied };
-  return memberOf(2, { status: own, ...told, member: { isLearner: true, ...told.member } });
+  return memberOf(2, {
+    status: own,
+    ...overrides,
+    member: { isLearner: true, ...overrides.member },
+  });
 }
 
 function leader(index: number): ReturnType<typeof memberOf> {

@@ -2,9 +2,9 @@
 import type { Seen } from './facts.js';
 
 /** Entries behind the leader that are no reason to wait: it is made up while the promotion commits. */
-const BEHIND_MAX = 1_000;
+const PROMOTION_LAG_MAX = 1_000;
 
-export type NewcomerState =
+export type LearnerProgress =
   | {
       /** `ready`: it may be promoted; whether it has caught up is the leader's to say. */
       readonly type: 'waiting' | 'ready';
@@ -15,8 +15,8 @@ export type NewcomerState =
   | { readonly type: 'voter' }
   | { readonly type: 'removed' };
 
-export function newcomerState(id: bigint, seen: readonly Seen[]): NewcomerState {
-  const own = seen.find(({ member }) => member.ID === id);
+export function newcomerState(id: bigint, members: readonly Seen[]): LearnerProgress {
+  const own = members.find(({ member }) => member.ID === id);
   if (own === undefined) return { type: 'removed' };
   const { member, status } = own;
   if (!member.isLearner) return { type: 'voter' };
@@ -28,9 +28,9 @@ export function newcomerState(id: bigint, seen: readonly Seen[]): NewcomerState 
     const text = 'started; waiting for the leader to confirm that it has caught up';
     return { type: 'ready', text, percent: null };
   }
-  const head = Math.max(0, ...seen.map((one) => one.status?.raftIndex ?? 0));
+  const lastIndex = Math.max(0, ...members.map((one) => one.status?.raftIndex ?? 0));
   const { raftAppliedIndex: at } = status;
-  const percent = head === 0 ? 0 : Math.floor((100 * at) / head);
-  const text = `replicated ${percent}% of the log (${at} of ${head} entries)`;
-  return { type: head - at <= BEHIND_MAX ? 'ready' : 'waiting', text, percent };
+  const percent = lastIndex === 0 ? 0 : Math.floor((100 * at) / lastIndex);
+  const text = `replicated ${percent}% of the log (${at} of ${lastIndex} entries)`;
+  return { type: lastIndex - at <= PROMOTION_LAG_MAX ? 'ready' : 'waiting', text, percent };
 }

@@ -1,9 +1,9 @@
 import { Member, StatusResponse } from '@conclave/wire';
-import { type Replacement, replaceFault } from './replace-check.js';
+import { type MemberReplacement, replaceFault } from './replace-check.js';
 import type { Seen } from './facts.js';
 
 /** Voters 1, 2, ... of which those in `silent` do not answer; 9 is a learner if it is told of. */
-function cluster(voters: number, silent: readonly bigint[] = [], learner = false): Seen[] {
+function cluster(voters: number, unreachable: readonly bigint[] = [], learner = false): Seen[] {
   const ids = Array.from({ length: voters }, (_, at) => BigInt(at + 1));
   const all = learner ? [...ids, 9n] : ids;
   return all.map((ID) => ({
@@ -14,11 +14,11 @@ function cluster(voters: number, silent: readonly bigint[] = [], learner = false
       clientURLs: [`http://h${ID}:2379`],
       isLearner: ID === 9n,
     }),
-    status: silent.includes(ID) ? null : StatusResponse.create({}),
+    status: unreachable.includes(ID) ? null : StatusResponse.create({}),
   }));
 }
 
-function wanted(id: bigint, changes: Partial<Replacement> = {}): Replacement {
+function wanted(id: bigint, changes: Partial<MemberReplacement> = {}): MemberReplacement {
   return { id, peerURLs: ['http://new:2380'], force: false, ...changes };
 }
 
@@ -72,6 +72,6 @@ test.each([
   [['http://h1:2380', 'http://x:1'], 'peer URL http://h1:2380 is already used by member 1'],
   [['10.0.0.4:2380'], '10.0.0.4:2380 is not a valid list of peer URLs'],
 ])('the peer URLs %j would be refused behind the removal, so they are before it', (urls, text) => {
-  const fault = replaceFault(wanted(3n, { peerURLs: urls }), cluster(3, [3n]));
-  expect(fault).toContain(text);
+  const blocker = replaceFault(wanted(3n, { peerURLs: urls }), cluster(3, [3n]));
+  expect(blocker).toContain(text);
 });

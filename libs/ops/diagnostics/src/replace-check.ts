@@ -5,9 +5,9 @@
 import { hexId, parsePeerUrls } from '@conclave/base';
 import type { Member } from '@conclave/wire';
 import type { Seen } from './facts.js';
-import { quorumOf } from './standing.js';
+import { quorumSize } from './standing.js';
 
-export interface Replacement {
+export interface MemberReplacement {
   readonly id: bigint;
   readonly peerURLs: readonly string[];
   /** Also one that answers, or that is no member any more, or beside another learner. */
@@ -16,7 +16,7 @@ export interface Replacement {
 
 /** The member at exactly these peer URLs, besides the one to be replaced. */
 export function newcomerOf(
-  { id, peerURLs }: Replacement,
+  { id, peerURLs }: MemberReplacement,
   members: readonly Member[],
 ): Member | undefined {
   const urls = sorted(peerURLs);
@@ -24,27 +24,31 @@ export function newcomerOf(
 }
 
 /** Why not, for the operator; null: it may. */
-export function replaceFault(wanted: Replacement, seen: readonly Seen[]): string | null {
-  const members = seen.map((s) => s.member);
-  const dead = members.find((m) => m.ID === wanted.id);
-  const newcomer = newcomerOf(wanted, members);
-  if (newcomer === undefined) {
-    const fault = urlFault(wanted, members);
-    if (fault !== null) return fault;
+export function replaceFault(request: MemberReplacement, statuses: readonly Seen[]): string | null {
+  const members = statuses.map((s) => s.member);
+  const dead = members.find((m) => m.ID === request.id);
+  const replacement = newcomerOf(request, members);
+  if (replacement === undefined) {
+    const blocker = urlBlocker(request, members);
+    if (blocker !== null) return blocker;
   }
-  if (dead === undefined) return newcomer === undefined ? unknownFault(wanted, seen) : null;
-  if (newcomer?.isLearner === false) {
+  if (dead === undefined)
+    return replacement === undefined ? unknownMemberBlocker(request, statuses) : null;
+  if (replacement?.isLearner === false) {
     return (
-      `${wanted.peerURLs.join(',')} already belongs to voting member ${hexId(newcomer.ID)}; ` +
+      `${request.peerURLs.join(',')} already belongs to voting member ${hexId(replacement.ID)}; ` +
       'specify the peer URLs of the new member'
     );
   }
-  const added = newcomer === undefined ? learnerFault(wanted, members) : null;
-  return aliveFault(wanted, dead, seen) ?? quorumFault(seen) ?? added;
+  const added = replacement === undefined ? learnerBlocker(request, members) : null;
+  return runningMemberBlocker(request, dead, statuses) ?? quorumBlocker(statuses) ?? added;
 }
 
 /** How many learners a cluster takes is a flag of its members, which nobody can ask for. */
-function learnerFault({ id, force }: Replacement, members: readonly Member[]): string | null {
+function learnerBlocker(
+  { id, force }: MemberReplacement,
+  members: readonly Member[],
+): string | null {
   const other = members.find((m) => m.isLearner && m.ID !== id);
   if (other === undefined || force) return null;
   return (
@@ -53,7 +57,10 @@ function learnerFault({ id, force }: Replacement, members: readonly Member[]): s
   );
 }
 
-function urlFault({ id, peerURLs }: Replacement, members: readonly Member[]): string | null {
+function urlBlocker(
+  { id, peerURLs }: MemberReplacement,
+  members: readonly Member[],
+): string | null {
   if (parsePeerUrls(peerURLs) === null) {
     return `${peerURLs.join(',')} is not a valid list of peer URLs (example: http://10.0.0.4:2380)`;
   }
@@ -66,9 +73,12 @@ function urlFault({ id, peerURLs }: Replacement, members: readonly Member[]): st
 }
 
 /** It may have been removed by an earlier run; as likely it was mistyped, and nobody is to be added. */
-function unknownFault({ id, force }: Replacement, seen: readonly Seen[]): string | null {
+function unknownMemberBlocker(
+  { id, force }: MemberReplacement,
+  statuses: readonly Seen[],
+): string | null {
   if (force) return null;
-  const lines = seen.map(({ member, status }) => {
+  const lines = statuses.map(({ member, status }) => {
     const name = member.name === '' ? 'unstarted' : member.name;
     return `  ${hexId(member.ID)} ${name}: ${status === null ? 'unreachable' : 'reachable'}`;
   });
@@ -78,27 +88,27 @@ function unknownFault({ id, force }: Replacement, seen: readonly Seen[]): string
   );
 }
 
-function aliveFault(
-  { id, force }: Replacement,
+function runningMemberBlocker(
+  { id, force }: MemberReplacement,
   dead: Member,
-  seen: readonly Seen[],
+  statuses: readonly Seen[],
 ): string | null {
-  if (force || !seen.find((s) => s.member.ID === id)?.status) return null;
+  if (force || !statuses.find((s) => s.member.ID === id)?.status) return null;
   return (
     `member ${hexId(id)} is still running at ${dead.clientURLs.join(',')}; stop it permanently first, ` +
     'use member add and member remove instead, or use --force to replace it anyway'
   );
 }
 
-function quorumFault(seen: readonly Seen[]): string | null {
-  const voters = seen.filter((s) => !s.member.isLearner);
+function quorumBlocker(statuses: readonly Seen[]): string | null {
+  const voters = statuses.filter((s) => !s.member.isLearner);
   const alive = voters.filter((s) => s.status !== null).length;
-  const needed = quorumOf(voters.length);
+  const needed = quorumSize(voters.length);
   if (alive >= needed) return null;
-  const silent = voters.filter((s) => s.status === null).map((s) => hexId(s.member.ID));
+  const unreachable = voters.filter((s) => s.status === null).map((s) => hexId(s.member.ID));
   return (
     `quorum is lost: ${alive} of ${voters.length} voting members available, ${needed} required; ` +
-    `restart the unreachable members (${silent.join(', ')}) first`
+    `restart the unreachable members (${unreachable.join(', ')}) first`
   );
 }
 

@@ -3,7 +3,7 @@ import { shellWord } from '@conclave/base';
 import type { Member } from '@conclave/wire';
 
 /** What only whoever starts it knows. */
-export interface Start {
+export interface MemberStartOptions {
   readonly name: string;
   readonly dataDirectory: string;
   readonly clientURLs: string;
@@ -31,7 +31,7 @@ export function joiningText(name: string, added: Member, members: readonly Membe
 
 /** The command that a new member is started with, in lines for a shell. */
 export function startingLines(
-  { name, dataDirectory, clientURLs }: Start,
+  { name, dataDirectory, clientURLs }: MemberStartOptions,
   added: Member,
   members: readonly Member[],
 ): readonly string[] {
@@ -47,7 +47,7 @@ export function startingLines(
 }
 
 /** A new cluster out of a backup. */
-export interface Restoration {
+export interface RestoreCommandOptions {
   readonly file: string;
   /** One that no cluster had before. */
   readonly token: string;
@@ -55,8 +55,8 @@ export interface Restoration {
 }
 
 /** The command that makes the data of one of its members, in lines for a shell. */
-export function restoringLines(
-  { file, token, members }: Restoration,
+export function restoreCommandLines(
+  { file, token, members }: RestoreCommandOptions,
   { name, peerURLs }: Member,
 ): readonly string[] {
   return [

@@ -20,7 +20,7 @@ export interface StatusErrors {
   readonly unrecognized: readonly string[];
 }
 
-export function statusErrorsOf({ status }: MemberFacts): StatusErrors {
+export function parseStatusErrors({ status }: MemberFacts): StatusErrors {
   const alarms: AlarmMember[] = [];
   const unrecognized: string[] = [];
   let isMigrating = false;

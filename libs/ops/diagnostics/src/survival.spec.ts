@@ -1,12 +1,12 @@
 import type { StatusResponse } from '@conclave/wire';
 import type { MemberFacts } from './facts.js';
-import { restartOf, survivalOf } from './survival.js';
+import { assessRestart, faultTolerance } from './survival.js';
 import { DOWN, clusterOf, memberOf } from './testing/members.js';
 
 const FRESH = { isFresh: true, isServing: true };
 
 function verdicts(all: readonly MemberFacts[], evidence = FRESH): string[] {
-  return all.map((one) => restartOf(one, all, evidence).may);
+  return all.map((one) => assessRestart(one, all, evidence).may);
 }
 
 function withThird(status: Partial<StatusResponse>): readonly MemberFacts[] {
@@ -24,7 +24,7 @@ test.each([
   ['o', 0, 'Tolerates no member failures'],
   ['oool', 1, 'Tolerates 1 member failure'],
 ])('cluster %s has %s spare voters: %j', (members, spare, text) => {
-  expect(survivalOf(clusterOf(members))).toMatchObject({ spare, text });
+  expect(faultTolerance(clusterOf(members))).toMatchObject({ spare, text });
 });
 
 test.each([
@@ -38,23 +38,23 @@ test.each([
   ['oxo', 2, 'down', 'the member is down'],
 ])('in cluster %s, restarting member %d: %s, %s', (members, n, may, because) => {
   const all = clusterOf(members);
-  expect(restartOf(all[n - 1] as MemberFacts, all, FRESH)).toEqual({ may, because });
+  expect(assessRestart(all[n - 1] as MemberFacts, all, FRESH)).toEqual({ may, because });
 });
 
 test('a member that is catching up, has no leader or has a stalled disk does not count', () => {
   expect(verdicts(withThird({ raftAppliedIndex: -9_000 }))).toEqual(['no', 'no', 'yes']);
   expect(verdicts(withThird({ leader: 0n }))).toEqual(['no', 'no', 'yes']);
-  expect(survivalOf(withThird({ leader: 0n })).spare).toBe(0);
+  expect(faultTolerance(withThird({ leader: 0n })).spare).toBe(0);
   const stalled = withThird({ errors: ['conclave: the disk has stalled'] });
   expect(verdicts(stalled)).toEqual(['no', 'no', 'yes']);
-  expect(survivalOf(stalled).spare).toBe(0);
+  expect(faultTolerance(stalled).spare).toBe(0);
 });
 
 test('an unresponsive member does not count while a peer still has a connection to it', () => {
   const peer = memberOf(1, { metrics: 'etcd_network_active_peers{Remote="3"} 1' });
   const all = [peer, memberOf(2), memberOf(3, DOWN)];
   expect(verdicts(all)).toEqual(['no', 'no', 'yes']);
-  expect(survivalOf(all).spare).toBe(0);
+  expect(faultTolerance(all).spare).toBe(0);
 });
 
 test('no restart is safe if the status is stale, requests fail, or a needed status is missing', () => {

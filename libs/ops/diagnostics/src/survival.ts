@@ -1,13 +1,13 @@
 /** Computes a cluster's fault tolerance, and whether a member can be restarted safely. */
 import { type MemberFacts, nameOf } from './facts.js';
-import { BEHIND_MAX, isThere, lagOf, leads, quorumOf } from './standing.js';
-import { statusErrorsOf } from './status-errors.js';
+import { LAG_MAX, isMemberUp, applyLag, reportsLeadership, quorumSize } from './standing.js';
+import { parseStatusErrors } from './status-errors.js';
 import { plural } from './wording.js';
 
-export interface Survival {
+export interface FaultTolerance {
   readonly voters: number;
   /** Voters that responded. */
-  readonly there: number;
+  readonly available: number;
   readonly quorum: number;
   /** How many more voters can fail. If negative, how many are missing for a quorum. */
   readonly spare: number;
@@ -20,23 +20,23 @@ export function responded({ url }: MemberFacts): boolean {
   return url !== null;
 }
 
-export function survivalOf(members: readonly MemberFacts[]): Survival {
+export function faultTolerance(members: readonly MemberFacts[]): FaultTolerance {
   const voting = members.filter(({ member }) => !member.isLearner);
   const responding = voting.filter(responded);
-  const [voters, there] = [voting.length, responding.length];
-  const quorum = quorumOf(voters);
+  const [voters, available] = [voting.length, responding.length];
+  const quorum = quorumSize(voters);
   const ready = responding.filter((one) => whyNotReady(one, members) === null).length;
-  const spare = there < quorum ? there - quorum : Math.max(0, ready - quorum);
-  return { voters, there, quorum, spare, text: survivalText(spare, ready < voters) };
+  const spare = available < quorum ? available - quorum : Math.max(0, ready - quorum);
+  return { voters, available, quorum, spare, text: toleranceText(spare, ready < voters) };
 }
 
-function survivalText(spare: number, isDegraded: boolean): string {
+function toleranceText(spare: number, isDegraded: boolean): string {
   if (spare < 0) return 'Quorum is lost';
   const failure = isDegraded ? 'more member failure' : 'member failure';
   return spare === 0 ? `Tolerates no ${failure}s` : `Tolerates ${plural(spare, failure)}`;
 }
 
-export interface Restart {
+export interface RestartVerdict {
   /** `down`: the member is not running. `unknown`: there is too little evidence to decide. */
   readonly may: 'yes' | 'no' | 'down' | 'unknown';
   readonly because: string;
@@ -54,12 +54,12 @@ export interface RestartEvidence {
  * A restart is safe only if enough of the other voters form a quorum without this member. A voter counts
  * only if its own status shows that it has a leader and a working disk, and has caught up.
  */
-export function restartOf(
+export function assessRestart(
   one: MemberFacts,
   members: readonly MemberFacts[],
   { isFresh, isServing }: RestartEvidence,
-): Restart {
-  if (!isThere(one, members)) return { may: 'down', because: 'the member is down' };
+): RestartVerdict {
+  if (!isMemberUp(one, members)) return { may: 'down', because: 'the member is down' };
   const blocker = one.member.isLearner ? null : quorumBlocker(one, members);
   if (blocker !== null) return blocker;
   if (!isFresh) return { may: 'unknown', because: 'the status is out of date' };
@@ -67,16 +67,18 @@ export function restartOf(
   if (!isServing) return { may: 'unknown', because: 'the cluster is not serving requests' };
   return {
     may: 'yes',
-    because: leads(one) ? 'it transfers leadership first' : 'the other members keep quorum',
+    because: reportsLeadership(one)
+      ? 'it transfers leadership first'
+      : 'the other members keep quorum',
   };
 }
 
-function quorumBlocker(one: MemberFacts, members: readonly MemberFacts[]): Restart | null {
+function quorumBlocker(one: MemberFacts, members: readonly MemberFacts[]): RestartVerdict | null {
   const voters = members.filter(({ member }) => !member.isLearner);
   if (voters.length === 1) return { may: 'no', because: 'it is the only voting member' };
   const others = voters.filter((other) => other !== one);
   const problems = others.flatMap((other) => whyNotReady(other, members) ?? []);
-  const surplus = others.length - problems.length - quorumOf(voters.length);
+  const surplus = others.length - problems.length - quorumSize(voters.length);
   if (surplus < 0) {
     const reasons = problems.length === 0 ? '' : ` (${problems.join(', ')})`;
     return { may: 'no', because: `the cluster would have no quorum${reasons}` };
@@ -89,7 +91,7 @@ function quorumBlocker(one: MemberFacts, members: readonly MemberFacts[]): Resta
 
 function whyNotReady(one: MemberFacts, members: readonly MemberFacts[]): string | null {
   if (!responded(one)) return `${nameOf(one)} is unreachable`;
-  if (statusErrorsOf(one).isDiskStalled) return `${nameOf(one)} has a stalled disk`;
-  if (lagOf(one, members) >= BEHIND_MAX) return `${nameOf(one)} is still catching up`;
+  if (parseStatusErrors(one).isDiskStalled) return `${nameOf(one)} has a stalled disk`;
+  if (applyLag(one, members) >= LAG_MAX) return `${nameOf(one)} is still catching up`;
   return one.status?.leader === 0n ? `${nameOf(one)} has no leader` : null;
 }

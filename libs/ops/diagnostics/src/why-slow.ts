@@ -17,50 +17,50 @@ const PHASES = [
 ] as const;
 
 /** A phase; `stalled`: the whole member stood still; `work`: nothing held it up, it only took that long. */
-export type Cause = (typeof PHASES)[number] | 'stalled' | 'work';
+export type LatencyCause = (typeof PHASES)[number] | 'stalled' | 'work';
 
-export interface Wait {
-  readonly cause: Cause;
+export interface LatencyPhase {
+  readonly cause: LatencyCause;
   readonly us: number;
 }
 
-export interface WhySlow {
-  readonly cause: Cause;
+export interface SlowCallExplanation {
+  readonly cause: LatencyCause;
   /** How much of the time it explains. */
   readonly us: number;
   /** Follows "The request": `waited for the WAL write on m1`. */
   readonly reason: string;
   /** What to look at, or do. */
-  readonly cure: string;
+  readonly advice: string;
   /** A sentence about what came before, which its time does not tell; '' for nothing. */
   readonly before: string;
   /** All of the time, one thing after the other. */
-  readonly waits: readonly Wait[];
+  readonly waits: readonly LatencyPhase[];
 }
 
-const LARGE_ANSWER_BYTES = 1_000_000;
+const LARGE_RESPONSE_BYTES = 1_000_000;
 /** Phases are told in whole microseconds: between two of them may be one that is none. */
 const ROUNDING_US = 2;
 
 /** `member`: the name of the one that was asked. */
-export function whySlow(call: SlowCall, member: string): WhySlow {
-  const waits = waitsOf(call);
-  const sums = new Map<Cause, number>();
+export function explainSlowCall(call: SlowCall, member: string): SlowCallExplanation {
+  const waits = splitIntoPhases(call);
+  const sums = new Map<LatencyCause, number>();
   for (const { cause, us } of waits) sums.set(cause, (sums.get(cause) ?? 0) + us);
   // What stands still waits for everything at once, so the phases tell nothing then.
   if (call.stalledUs * 2 >= call.tookUs) sums.set('stalled', call.tookUs + 1);
   const [cause] = [...sums].toSorted((a, b) => b[1] - a[1])[0] ?? ['work' as const];
   const us = cause === 'stalled' ? call.stalledUs : (sums.get(cause) ?? 0);
-  const [reason, cure] = wordsOf(cause, call, member);
+  const [reason, advice] = describeCause(cause, call, member);
   const found = { cause, us: Math.min(us, call.tookUs), reason, waits };
-  if (call.stalledBeforeUs <= call.tookUs) return { ...found, cure, before: '' };
+  if (call.stalledBeforeUs <= call.tookUs) return { ...found, advice, before: '' };
   const ms = Math.round(call.stalledBeforeUs / 1_000);
   const before = `${member} was stalled for ${ms} ms before it read this request, so the client may have waited that much longer.`;
-  return { ...found, cure: wordsOf('stalled', call, member)[1], before };
+  return { ...found, advice: describeCause('stalled', call, member)[1], before };
 }
 
-function waitsOf({ phases, tookUs }: SlowCall): readonly Wait[] {
-  const waits: Wait[] = [];
+function splitIntoPhases({ phases, tookUs }: SlowCall): readonly LatencyPhase[] {
+  const waits: LatencyPhase[] = [];
   let atUs = 0;
   for (const phase of phases) {
     if (phase.fromUs > atUs + ROUNDING_US) waits.push({ cause: 'work', us: phase.fromUs - atUs });
@@ -72,11 +72,15 @@ function waitsOf({ phases, tookUs }: SlowCall): readonly Wait[] {
 }
 
 /** A newer member may know phases that this page does not. */
-function causeOf(name: string): Cause {
+function causeOf(name: string): LatencyCause {
   return PHASES.find((phase) => phase === name) ?? 'work';
 }
 
-function wordsOf(cause: Cause, call: SlowCall, m: string): readonly [reason: string, cure: string] {
+function describeCause(
+  cause: LatencyCause,
+  call: SlowCall,
+  m: string,
+): readonly [reason: string, cure: string] {
   switch (cause) {
     case 'propose':
       return [
@@ -109,7 +113,7 @@ function wordsOf(cause: Cause, call: SlowCall, m: string): readonly [reason: str
         `${m} was behind in applying entries. Check its disk and CPU usage, or send reads to another member.`,
       ];
     case 'engine read':
-      return [`waited for ${m} to read from storage`, readCure(call)];
+      return [`waited for ${m} to read from storage`, readAdvice(call)];
     case 'ask leader':
       return [
         'waited for a response from the leader',
@@ -121,19 +125,19 @@ function wordsOf(cause: Cause, call: SlowCall, m: string): readonly [reason: str
         'The process was starved of CPU, or one large request blocked the others. Allocate dedicated CPU cores, and check for large requests at that time.',
       ];
     case 'work':
-      return workWords(call, m);
+      return describeWork(call, m);
   }
 }
 
-function readCure({ answerBytes }: SlowCall): string {
-  const isLarge = answerBytes >= LARGE_ANSWER_BYTES;
+function readAdvice({ answerBytes }: SlowCall): string {
+  const isLarge = answerBytes >= LARGE_RESPONSE_BYTES;
   const found = isLarge
     ? `The response was ${bytesText(answerBytes)}.`
     : 'The request scanned many keys or read values that were not cached.';
   return `${found} Set a limit, paginate, or request keys only.`;
 }
 
-function workWords({ method }: SlowCall, m: string): readonly [reason: string, cure: string] {
+function describeWork({ method }: SlowCall, m: string): readonly [reason: string, cure: string] {
   if (method === AuthService.authenticate.path) {
     return [
       'waited for password verification',

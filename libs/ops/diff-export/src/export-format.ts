@@ -23,7 +23,7 @@ const FORMAT = 'conclave-keys';
 const VERSION = 1;
 const EXCERPT_LENGTH = 30;
 
-export interface FileHead {
+export interface ExportHeader {
   /** All keys are as they were then. */
   readonly revision: number;
   readonly keys: number;
@@ -37,12 +37,12 @@ export interface FileEntry {
 }
 
 export type FileRecord =
-  | { readonly type: 'head'; readonly head: FileHead }
+  | { readonly type: 'head'; readonly head: ExportHeader }
   | { readonly type: 'entry'; readonly entry: FileEntry }
   /** The reason why the record is invalid. */
   | string;
 
-export function headLine({ revision, keys, prefix }: FileHead): string {
+export function headLine({ revision, keys, prefix }: ExportHeader): string {
   const held = prefix === null ? {} : bytesFields('prefix', prefix);
   return safeJson({ format: FORMAT, version: VERSION, revision, keys, ...held });
 }
@@ -54,7 +54,7 @@ export function entryLine(kv: KeyValue): string {
 /** Reads one parsed line of an export. */
 export function readRecord(fields: unknown): FileRecord {
   if (!isJsonObject(fields)) return 'expected a JSON object with "key" and "value"';
-  if ('format' in fields) return readHead(fields);
+  if ('format' in fields) return readHeader(fields);
   const [key, value] = [bytesOfFields(fields, 'key'), bytesOfFields(fields, 'value')];
   if (key === null) return fieldError(fields, 'key');
   if (key.length === 0) return 'the key must not be empty';
@@ -73,7 +73,7 @@ function fieldError(fields: JsonFields, name: string): string {
   return `"${name}" must be a string, got ${cutText(safeJson(text), EXCERPT_LENGTH)}`;
 }
 
-function readHead(fields: JsonFields): FileRecord {
+function readHeader(fields: JsonFields): FileRecord {
   const { format, version, revision, keys } = fields;
   if (format !== FORMAT) return `unknown format ${safeJson(format)}, expected "${FORMAT}"`;
   if (version !== VERSION) {

@@ -22,7 +22,7 @@ export interface ImportRules {
 }
 
 /** What became of a key: `left` as it was, since it had the value, or was there at all under `onlyAbsent`. */
-export type Fate = 'written' | 'left';
+export type ImportOutcome = 'written' | 'left';
 
 /** Bytes of keys and values in one transaction; a stock cluster takes 1.5 MiB. */
 const BATCH_BYTES = 1024 * 1024;
@@ -59,14 +59,16 @@ export class ImportBatch {
   }
 
   get request(): TxnRequest {
-    return TxnRequest.create({ success: this.#entries.map((entry) => opOf(entry, this.#rules)) });
+    return TxnRequest.create({
+      success: this.#entries.map((entry) => toOperation(entry, this.#rules)),
+    });
   }
 
   /** In the order of `entries`. */
-  fates({ responses }: TxnResponse): readonly Fate[] {
+  outcomes({ responses }: TxnResponse): readonly ImportOutcome[] {
     return responses.map(({ response }) => {
-      const held = response?.$case === 'responseTxn' && response.responseTxn.succeeded;
-      return held === this.#rules.onlyAbsent ? 'written' : 'left';
+      const succeeded = response?.$case === 'responseTxn' && response.responseTxn.succeeded;
+      return succeeded === this.#rules.onlyAbsent ? 'written' : 'left';
     });
   }
 }
@@ -80,7 +82,7 @@ function sizeOf({ key, value }: FileEntry): number {
   return 2 * (key.length + value.length) + OP_BYTES;
 }
 
-function opOf({ key, value }: FileEntry, { onlyAbsent, dryRun }: ImportRules): RequestOp {
+function toOperation({ key, value }: FileEntry, { onlyAbsent, dryRun }: ImportRules): RequestOp {
   const requestPut = PutRequest.create({ key, value });
   const write: RequestOp[] = dryRun ? [] : [{ request: { $case: 'requestPut', requestPut } }];
   const compare = [onlyAbsent ? isAbsent(key) : hasValue(key, value)];

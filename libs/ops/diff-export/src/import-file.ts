@@ -3,7 +3,7 @@
  * a Conclave export, the output of `etcdctl get -w json`, or a Consul KV export.
  */
 import { compareBytes, concatBytes } from '@conclave/base';
-import { type FileEntry, type FileHead, readRecord } from './export-format.js';
+import { type FileEntry, type ExportHeader, readRecord } from './export-format.js';
 import { isEtcdctlResponse, readConsulExport, readEtcdctlResponse } from './foreign-formats.js';
 import { jsonValuesOf } from './json-values.js';
 import { FileContentError, linesOf } from './text-lines.js';
@@ -17,7 +17,7 @@ export interface Renaming {
 
 /** A summary of a file that was read to its end. */
 export interface LinesFacts {
-  readonly head: FileHead | null;
+  readonly head: ExportHeader | null;
   readonly keys: number;
   /** The keys are in ascending order, without duplicates. */
   readonly isSorted: boolean;
@@ -58,7 +58,7 @@ export async function* readImportFile(
   name: string,
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<ImportEntry, LinesFacts> {
-  let head: FileHead | null = null;
+  let head: ExportHeader | null = null;
   let keys = 0;
   let isSorted = true;
   let bytesRead = 0;
@@ -103,7 +103,7 @@ export async function* readImportFile(
 }
 
 /** A string result is the reason why the value is rejected. */
-function readValue(value: unknown): FileHead | readonly FileEntry[] | string {
+function readValue(value: unknown): ExportHeader | readonly FileEntry[] | string {
   if (Array.isArray(value)) return readConsulExport(value);
   if (isEtcdctlResponse(value)) return readEtcdctlResponse(value);
   const record = readRecord(value);

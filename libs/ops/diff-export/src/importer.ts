@@ -6,7 +6,7 @@ import { assertDefined, equalBytes } from '@conclave/base';
 import { type KeyValue, PutRequest, TxnRequest, type TxnResponse } from '@conclave/wire';
 import type { FileEntry } from './export-format.js';
 import {
-  type Fate,
+  type ImportOutcome,
   ImportBatch,
   type ImportRules,
   isLarge,
@@ -19,7 +19,7 @@ export interface ImportStore {
   keyNow(key: Uint8Array): Promise<KeyValue | null>;
 }
 
-export interface ImportPace {
+export interface ImportLimits {
   /** Operations that a transaction may have. */
   readonly txnOps: number;
   /**
@@ -30,27 +30,27 @@ export interface ImportPace {
 }
 
 export class Importer {
-  readonly counts: Record<Fate, number> = { written: 0, left: 0 };
+  readonly counts: Record<ImportOutcome, number> = { written: 0, left: 0 };
   readonly #store: ImportStore;
   readonly #rules: ImportRules;
-  readonly #pace: ImportPace;
+  readonly #limits: ImportLimits;
   /** Transactions under way, the oldest first. */
-  readonly #flight: Promise<void>[] = [];
+  readonly #inFlight: Promise<void>[] = [];
   #batch: ImportBatch;
-  readonly #tell: (key: Uint8Array) => void;
+  readonly #onWritten: (key: Uint8Array) => void;
 
   /** `tell` hears of each key that is written, or would be. */
   constructor(
     store: ImportStore,
     rules: ImportRules,
-    pace: ImportPace,
-    tell: (key: Uint8Array) => void,
+    limits: ImportLimits,
+    onWritten: (key: Uint8Array) => void,
   ) {
     this.#store = store;
     this.#rules = rules;
-    this.#pace = pace;
-    this.#batch = new ImportBatch(rules, pace.txnOps);
-    this.#tell = tell;
+    this.#limits = limits;
+    this.#batch = new ImportBatch(rules, limits.txnOps);
+    this.#onWritten = onWritten;
   }
 
   /** Some are written later: `flush` at the end. */
@@ -61,36 +61,36 @@ export class Importer {
     } else if (!this.#batch.add(entry)) {
       this.#send();
       this.#batch.add(entry);
-      if (this.#flight.length >= this.#pace.width) await this.#flight.shift();
+      if (this.#inFlight.length >= this.#limits.width) await this.#inFlight.shift();
     }
   }
 
   /** Waits for all that was added. */
   async flush(): Promise<void> {
     this.#send();
-    while (this.#flight.length > 0) await this.#flight.shift();
+    while (this.#inFlight.length > 0) await this.#inFlight.shift();
   }
 
   #send(): void {
     const batch = this.#batch;
     if (batch.entries.length === 0) return;
-    this.#batch = new ImportBatch(this.#rules, this.#pace.txnOps);
+    this.#batch = new ImportBatch(this.#rules, this.#limits.txnOps);
     const written = this.#write(batch);
     // It is waited for in its turn; until then it may fail without anybody there.
     written.catch(() => undefined);
-    this.#flight.push(written);
+    this.#inFlight.push(written);
   }
 
   async #write(batch: ImportBatch): Promise<void> {
     const { entries } = batch;
-    const fates = batch.fates(await this.#store.commit(batch.request, entries));
+    const outcomes = batch.outcomes(await this.#store.commit(batch.request, entries));
     entries.forEach(({ key }, at) => {
-      this.#count(key, assertDefined(fates[at], 'the transaction returns one response per key'));
+      this.#count(key, assertDefined(outcomes[at], 'the transaction returns one response per key'));
     });
   }
 
   /** A value that does not fit beside its like is compared here. */
-  async #writeLarge(entry: FileEntry): Promise<Fate> {
+  async #writeLarge(entry: FileEntry): Promise<ImportOutcome> {
     const { key, value } = entry;
     const { onlyAbsent, dryRun } = this.#rules;
     for (;;) {
@@ -107,8 +107,8 @@ export class Importer {
     }
   }
 
-  #count(key: Uint8Array, fate: Fate): void {
-    this.counts[fate]++;
-    if (fate === 'written') this.#tell(key);
+  #count(key: Uint8Array, outcome: ImportOutcome): void {
+    this.counts[outcome]++;
+    if (outcome === 'written') this.#onWritten(key);
   }
 }

@@ -37,10 +37,10 @@ export type OneLineForm = 'dense' | 'spaced';
 /** Null: it is no JSON object or list. */
 export function oneLineJson(text: string, form: OneLineForm): string | null {
   if (!isJson(text)) return null;
-  const behind = form === 'dense' ? '' : ' ';
+  const padding = form === 'dense' ? '' : ' ';
   let out = '';
   eachToken(text, (token) => {
-    out += token === ',' || token === ':' ? token + behind : token;
+    out += token === ',' || token === ':' ? token + padding : token;
   });
   return out;
 }
@@ -63,11 +63,11 @@ export function isJson(text: string): boolean {
 }
 
 /** What stands between white space, and each bracket, comma and colon. The text is JSON. */
-function eachToken(text: string, take: (token: string) => void): void {
+function eachToken(text: string, onToken: (token: string) => void): void {
   let from = 0;
   let at = 0;
   const takeTo = (end: number): void => {
-    if (end > from) take(text.slice(from, end));
+    if (end > from) onToken(text.slice(from, end));
   };
   while (at < text.length) {
     const code = text.charCodeAt(at);
@@ -78,7 +78,7 @@ function eachToken(text: string, take: (token: string) => void): void {
     const isBlank = code <= 0x20;
     if (isBlank || PUNCTUATION.has(code)) {
       takeTo(at);
-      if (!isBlank) take(text.charAt(at));
+      if (!isBlank) onToken(text.charAt(at));
       from = at + 1;
     }
     at++;

@@ -2,7 +2,7 @@
 import type { KeyValue } from '@conclave/wire';
 
 const PAGE_BYTES = 1024 * 1024;
-const FIRST_LIMIT = 16;
+const INITIAL_LIMIT = 16;
 /** Values may be a megabyte each, and the next ones may be larger than those before. */
 const VALUES_MAX = 256;
 const KEYS_MAX = 4_096;
@@ -14,7 +14,7 @@ export class PageLimit {
 
   constructor(keysOnly: boolean) {
     this.#max = keysOnly ? KEYS_MAX : VALUES_MAX;
-    this.value = keysOnly ? KEYS_MAX : FIRST_LIMIT;
+    this.value = keysOnly ? KEYS_MAX : INITIAL_LIMIT;
   }
 
   learn(page: readonly KeyValue[]): void {

@@ -21,7 +21,7 @@ const NO_LINE_END = '\\ No newline at end of file';
 export function valueDiff(before: Uint8Array | null, after: Uint8Array | null): readonly string[] {
   if (before === null || after === null) {
     const [bytes, mark] = after === null ? [before, '-'] : [after, '+'];
-    return bytes === null ? [] : wholeValue(bytes, mark);
+    return bytes === null ? [] : entireValueDiff(bytes, mark);
   }
   if (equalBytes(before, after)) return [];
   const sizes = `${sizeText(before)} -> ${sizeText(after)}`;
@@ -35,12 +35,12 @@ export function valueDiff(before: Uint8Array | null, after: Uint8Array | null): 
   const isOneHunk = patch.hunks.length === 1;
   const isShort = !from.slice(0, -1).includes('\n') && !to.slice(0, -1).includes('\n');
   return patch.hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => {
-    const head = `@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`;
+    const header = `@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`;
     // A line end is worth a word only where nothing else has changed.
-    const said = lines.filter((line) => line !== NO_LINE_END).map(shownLine);
-    const isLineEnd = said.length === 2 && said[0]?.slice(1) === said[1]?.slice(1);
+    const changed = lines.filter((line) => line !== NO_LINE_END).map(shownLine);
+    const isLineEnd = changed.length === 2 && changed[0]?.slice(1) === changed[1]?.slice(1);
     if (isLineEnd) return [`(trailing newline ${to.endsWith('\n') ? 'added' : 'removed'})`];
-    return isOneHunk && isShort ? said : [head, ...said];
+    return isOneHunk && isShort ? changed : [header, ...changed];
   });
 }
 
@@ -49,7 +49,7 @@ function comparable(before: string, after: string): readonly [string, string] {
   return from === null || to === null ? [before, after] : [from, to];
 }
 
-function wholeValue(bytes: Uint8Array, mark: string): readonly string[] {
+function entireValueDiff(bytes: Uint8Array, mark: string): readonly string[] {
   const text = linesTextOf(bytes);
   if (text === null) return [`(binary: ${sizeText(bytes)})`];
   const lines = (indentedJson(text) ?? text).replace(/\n$/, '').split('\n');

@@ -28,7 +28,7 @@ import {
 import { LeaseService } from '@conclave/wire';
 import { ChangeHub } from './change-hub.js';
 import {
-  type Changed,
+  type RegistryChange,
   type MemberRecord,
   type PutMode,
   type RegistryStore,
@@ -47,7 +47,7 @@ export interface ClusterStorePorts {
 }
 
 /** A token as read, with what a transaction on it must compare. */
-interface Loaded {
+interface LoadedToken {
   readonly index: number;
   readonly record: TokenRecord | null;
   readonly lease: bigint;
@@ -96,8 +96,8 @@ export class ClusterStore implements RegistryStore {
     return { index, record };
   }
 
-  async createToken(token: string, size: number): Promise<Changed> {
-    const { count, revision } = await asked(() => {
+  async createToken(token: string, size: number): Promise<RegistryChange> {
+    const { count, revision } = await withErrorMapping(() => {
       const { kv } = this.#ports.client;
       return kv.list(prefix(`${this.#prefix}_tokens/`), { limit: 1, keysOnly: true });
     });
@@ -109,7 +109,7 @@ export class ClusterStore implements RegistryStore {
     const createdMs = Math.floor(this.#ports.clock.wallMs());
     const times = { createdMs, expiresMs: ttlMs === 0 ? null : createdMs + ttlMs };
     const sizeKey = this.#key(token, '_config/size');
-    const answer = await this.#commit(
+    const response = await this.#commit(
       [when(sizeKey).isMissing()],
       [
         put(sizeKey, String(size), { lease }),
@@ -117,12 +117,17 @@ export class ClusterStore implements RegistryStore {
         put(`${this.#prefix}_tokens/${token}`, '', { lease }),
       ],
     );
-    if (answer.ok) return { ok: true, index: answer.index, member: null, before: null };
+    if (response.ok) return { ok: true, index: response.index, member: null, before: null };
     await this.#revoke(lease);
-    return { ok: false, code: 'token-exists', index: answer.index };
+    return { ok: false, code: 'token-exists', index: response.index };
   }
 
-  async putMember(token: string, id: string, value: string, mode: PutMode): Promise<Changed> {
+  async putMember(
+    token: string,
+    id: string,
+    value: string,
+    mode: PutMode,
+  ): Promise<RegistryChange> {
     for (let tried = 0; tried < TRIES_MAX; tried++) {
       const { index, record, lease } = await this.#load(token);
       if (record === null) return { ok: false, code: 'no-token', index };
@@ -133,15 +138,15 @@ export class ClusterStore implements RegistryStore {
         return { ok: false, code: 'too-many-members', index };
       }
       const key = this.#key(token, `members/${id}`);
-      const answer = await this.#commit(
+      const response = await this.#commit(
         [
           when(this.#key(token, '_config/size')).revision.is(record.sizeIndex),
           when(key).revision.is(before?.modifiedIndex ?? 0),
         ],
         [put(key, value, { lease })],
       );
-      if (!answer.ok) continue;
-      const modifiedIndex = answer.index;
+      if (!response.ok) continue;
+      const modifiedIndex = response.index;
       const createdIndex = before?.createdIndex ?? modifiedIndex;
       const member: MemberRecord = { id, value, createdIndex, modifiedIndex };
       return { ok: true, index: modifiedIndex, member, before };
@@ -149,35 +154,35 @@ export class ClusterStore implements RegistryStore {
     throw new StoreError('too many concurrent changes to this token');
   }
 
-  async removeMember(token: string, id: string): Promise<Changed> {
+  async removeMember(token: string, id: string): Promise<RegistryChange> {
     for (let tried = 0; tried < TRIES_MAX; tried++) {
       const { index, record, lease } = await this.#load(token);
       if (record === null) return { ok: false, code: 'no-token', index };
       const before = record.members.find((m) => m.id === id);
       if (before === undefined) return { ok: false, code: 'no-member', index };
       const key = this.#key(token, `members/${id}`);
-      const answer = await this.#commit(
+      const response = await this.#commit(
         [
           when(this.#key(token, '_config/size')).revision.is(record.sizeIndex),
           when(key).revision.is(before.modifiedIndex),
         ],
         [del(key), put(this.#key(token, '_config/removed'), id, { lease })],
       );
-      if (answer.ok) return { ok: true, index: answer.index, member: null, before };
+      if (response.ok) return { ok: true, index: response.index, member: null, before };
     }
     throw new StoreError('too many concurrent changes to this token');
   }
 
-  async removeToken(token: string): Promise<Changed> {
+  async removeToken(token: string): Promise<RegistryChange> {
     const { index, record, lease } = await this.#load(token);
     if (record === null) return { ok: false, code: 'no-token', index };
-    const answer = await this.#commit(
+    const response = await this.#commit(
       [when(this.#key(token, '_config/size')).revision.is(record.sizeIndex)],
       [del(prefix(`${this.#prefix}/${token}/`)), del(`${this.#prefix}_tokens/${token}`)],
     );
-    if (!answer.ok) return { ok: false, code: 'no-token', index: answer.index };
+    if (!response.ok) return { ok: false, code: 'no-token', index: response.index };
     await this.#revoke(lease);
-    return { ok: true, index: answer.index, member: null, before: null };
+    return { ok: true, index: response.index, member: null, before: null };
   }
 
   async close(): Promise<void> {
@@ -190,10 +195,10 @@ export class ClusterStore implements RegistryStore {
     return `${this.#prefix}/${token}/${below}`;
   }
 
-  async #load(token: string): Promise<Loaded> {
+  async #load(token: string): Promise<LoadedToken> {
     const root = `${this.#prefix}/${token}/`;
     const limit = 2 * this.#limits.membersPerTokenMax + CONFIG_ROWS;
-    const found = await asked(() => this.#ports.client.kv.list(prefix(root), { limit }));
+    const found = await withErrorMapping(() => this.#ports.client.kv.list(prefix(root), { limit }));
     const index = found.revision;
     let size = 0;
     let sizeIndex = 0;
@@ -207,7 +212,7 @@ export class ClusterStore implements RegistryStore {
         size = Number(row.text());
         sizeIndex = row.revision;
         lease = row.lease;
-      } else if (name === '_config/conclave') times = timesOf(row.text());
+      } else if (name === '_config/conclave') times = parseTimes(row.text());
       else if (name === '_config/removed') removedIndex = row.revision;
       else if (name.startsWith('members/')) {
         const { createRevision: createdIndex, revision: modifiedIndex } = row;
@@ -229,7 +234,9 @@ export class ClusterStore implements RegistryStore {
     changes: Operation[],
   ): Promise<{ readonly ok: boolean; readonly index: number }> {
     const { kv } = this.#ports.client;
-    const { succeeded, revision } = await asked(() => kv.txn({ if: conditions, do: changes }));
+    const { succeeded, revision } = await withErrorMapping(() =>
+      kv.txn({ if: conditions, do: changes }),
+    );
     return { ok: succeeded, index: revision };
   }
 
@@ -237,7 +244,7 @@ export class ClusterStore implements RegistryStore {
   async #grant(seconds: number): Promise<bigint> {
     const { client } = this.#ports;
     const request = { TTL: seconds, ID: 0n };
-    return (await asked(() => client.request(LeaseService.leaseGrant, request))).ID;
+    return (await withErrorMapping(() => client.request(LeaseService.leaseGrant, request))).ID;
   }
 
   /** A lease that stays behind ends by itself: a failure here changes nothing. */
@@ -264,11 +271,11 @@ export class ClusterStore implements RegistryStore {
     }
   }
 
-  async #follow(wentWell: () => void): Promise<void> {
+  async #follow(onStarted: () => void): Promise<void> {
     const root = `${this.#prefix}/`;
     const watch = this.#ports.client.watch(prefix(root));
     await watch.started;
-    wentWell();
+    onStarted();
     this.#ports.probe.log('debug', 'watching the backend');
     this.#hub.notifyAll();
     for await (const { events } of watch.batches()) {
@@ -278,9 +285,9 @@ export class ClusterStore implements RegistryStore {
   }
 }
 
-async function asked<T>(ask: () => Promise<T>): Promise<T> {
+async function withErrorMapping<T>(send: () => Promise<T>): Promise<T> {
   try {
-    return await ask();
+    return await send();
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     throw new StoreError(`backend request failed: ${error.message}`);
@@ -290,7 +297,7 @@ async function asked<T>(ask: () => Promise<T>): Promise<T> {
 type Times = Pick<TokenRecord, 'createdMs' | 'expiresMs'>;
 
 /** Only for people to look at: whatever is there, nothing depends on it. */
-function timesOf(json: string): Times {
+function parseTimes(json: string): Times {
   const numberOf = (value: unknown): number | null => (typeof value === 'number' ? value : null);
   try {
     const parsed = JSON.parse(json) as { createdMs?: unknown; expiresMs?: unknown } | null;

@@ -36,7 +36,7 @@ import { pageFileAt } from './page.js';
 import { type RegistryStore, StoreError } from './registry-store.js';
 import { RegistryKeys, pathOf, v2Target } from './registry-keys.js';
 import { beginSpan, endSpan } from './request-span.js';
-import { Waiting } from './waiting.js';
+import { PendingWaits } from './waiting.js';
 
 export interface DiscoveryHttpOptions {
   /** `https://discovery.example.org`; null: what the client calls us. */
@@ -86,14 +86,14 @@ const TOKEN_BYTES = 16;
 /** Of keys: a registry has no in-order keys. */
 const METHODS = ['GET', 'HEAD', 'PUT', 'DELETE'] as const;
 /** The store of a registry may be a cluster that elects a leader. */
-const ANSWER_MS = 60_000;
+const RESPONSE_TIMEOUT_MS = 60_000;
 
-type Kind = 'new' | 'v2' | 'api' | 'page' | 'health' | 'metrics' | 'other';
+type RouteKind = 'new' | 'v2' | 'api' | 'page' | 'health' | 'metrics' | 'other';
 
 export class DiscoveryHttp {
   readonly #options: DiscoveryHttpOptions;
   readonly #ports: DiscoveryHttpPorts;
-  readonly #waiting: Waiting;
+  readonly #waiting: PendingWaits;
   readonly #keys: KeysHttp;
   readonly #api: JsonApi;
   readonly #pages: PageFiles;
@@ -104,17 +104,17 @@ export class DiscoveryHttp {
     this.#options = options;
     this.#ports = ports;
     this.#pages = new PageFiles(options.pagesFolder);
-    this.#waiting = new Waiting(ports.store, options.waitingMax);
+    this.#waiting = new PendingWaits(ports.store, options.waitingMax);
     const handler = new RegistryKeys(options, {
       store: ports.store,
       waiting: this.#waiting,
       failed: (error) => this.#storeFailed(error),
     });
     // Who knows a token may use it.
-    const asker = { metadata: EMPTY_METADATA, peer: peerAt('unix') };
-    this.#keys = new KeysHttp(v2Limits(ANSWER_MS), {
+    const caller = { metadata: EMPTY_METADATA, peer: peerAt('unix') };
+    this.#keys = new KeysHttp(v2Limits(RESPONSE_TIMEOUT_MS), {
       handler,
-      askers: { of: (_request, _route, done) => done(asker), forget: () => false },
+      askers: { of: (_request, _route, done) => done(caller), forget: () => false },
       refuse: sendError,
     });
     this.#api = new JsonApi(ports.store, this.#waiting, {
@@ -140,7 +140,7 @@ export class DiscoveryHttp {
 
   handle(message: IncomingMessage, response: ServerResponse): void {
     const startMs = this.#ports.clock.monotonicMs();
-    let kind: Kind = 'other';
+    let kind: RouteKind = 'other';
     let span: TraceSpan | null = null;
     response.once('close', () => {
       if (span !== null) endSpan(span, response.statusCode, response.writableFinished);
@@ -158,9 +158,9 @@ export class DiscoveryHttp {
           sendText(response, read.status, read.text);
           return;
         }
-        kind = kindOf(read.request.path);
+        kind = routeKind(read.request.path);
         span = beginSpan(this.#ports.tracer ?? null, kind, read.request, message);
-        await this.#answer(kind, read.request, message, response);
+        await this.#dispatch(kind, read.request, message, response);
       })
       .catch((error: unknown) => this.#failed(kind, error, response));
   }
@@ -170,16 +170,16 @@ export class DiscoveryHttp {
     readRequest(message, this.#options.bodyBytesMax)
       .then(async (read) => {
         if (read === null) return;
-        const kind = read.ok ? kindOf(read.request.path) : 'other';
+        const kind = read.ok ? routeKind(read.request.path) : 'other';
         if (!read.ok || (kind !== 'health' && kind !== 'metrics')) {
           sendText(response, 404, '404 page not found');
-        } else await this.#answer(kind, read.request, message, response);
+        } else await this.#dispatch(kind, read.request, message, response);
       })
       .catch((error: unknown) => this.#failed('other', error, response));
   }
 
-  async #answer(
-    kind: Kind,
+  async #dispatch(
+    kind: RouteKind,
     request: HttpRequest,
     message: IncomingMessage,
     response: ServerResponse,
@@ -195,7 +195,7 @@ export class DiscoveryHttp {
       return;
     }
     if (!this.#requests.take(request.address, clock.monotonicMs())) {
-      if (kind === 'v2') comeBack(response, 'too many requests from this address');
+      if (kind === 'v2') sendRetryLater(response, 'too many requests from this address');
       else {
         response.setHeader('Retry-After', '1');
         sendText(response, 429, 'too many requests from this address');
@@ -210,7 +210,7 @@ export class DiscoveryHttp {
         const target = v2Target(request.path);
         if (target === null) sendText(response, 404, '404 page not found');
         else if (isCreation(target.type, request) && !this.#mayCreate(request)) {
-          comeBack(response, 'too many tokens created from this address');
+          sendRetryLater(response, 'too many tokens created from this address');
         } else if (onlyMethods(message, response, METHODS)) {
           response.setHeader('Cache-Control', 'no-store');
           this.#keys.answer(message, response, pathOf(target), Buffer.from(request.body));
@@ -218,7 +218,7 @@ export class DiscoveryHttp {
         return;
       }
       case 'api':
-        await this.#api.answer(request, response);
+        await this.#api.handle(request, response);
         return;
       case 'page':
         if (!this.#pages.send(message, response, pageFileAt(request.path) ?? '')) {
@@ -282,7 +282,7 @@ export class DiscoveryHttp {
     } else sendText(response, 404, '404 page not found');
   }
 
-  #failed(kind: Kind, error: unknown, response: ServerResponse): void {
+  #failed(kind: RouteKind, error: unknown, response: ServerResponse): void {
     if (!(error instanceof StoreError)) throw error;
     this.#storeFailed(error);
     if (response.headersSent) {
@@ -317,7 +317,7 @@ function isCreation(type: string, request: HttpRequest): boolean {
   return type === 'size' && request.method === 'PUT';
 }
 
-function kindOf(path: string): Kind {
+function routeKind(path: string): RouteKind {
   const first = path.split('/')[1] ?? '';
   if (pageFileAt(path) !== null) return 'page';
   if (path === '/new') return 'new';
@@ -333,7 +333,7 @@ function sendError(response: ServerResponse, error: KeyError): void {
   else sendKeyError(response, error);
 }
 
-function comeBack(response: ServerResponse, cause: string): void {
+function sendRetryLater(response: ServerResponse, cause: string): void {
   sendError(response, { code: KeyErrorCode.RAFT_INTERNAL, cause, index: 0 });
 }
 

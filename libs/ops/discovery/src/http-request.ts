@@ -28,10 +28,10 @@ export async function readRequest(
   bodyBytesMax: number,
 ): Promise<ReadResult | null> {
   const target = message.url ?? '/';
-  const question = target.indexOf('?');
+  const queryStart = target.indexOf('?');
   let path: string;
   try {
-    path = decodeURIComponent(question < 0 ? target : target.slice(0, question));
+    path = decodeURIComponent(queryStart < 0 ? target : target.slice(0, queryStart));
   } catch {
     return { ok: false, status: 400, text: 'the path has invalid percent-encoding' };
   }
@@ -47,7 +47,7 @@ export async function readRequest(
   const request = {
     method: message.method ?? 'GET',
     path,
-    query: new URLSearchParams(question < 0 ? '' : target.slice(question + 1)),
+    query: new URLSearchParams(queryStart < 0 ? '' : target.slice(queryStart + 1)),
     form: isForm ? new URLSearchParams(body.text) : null,
     body: body.text,
     host: HOST.test(host) ? host : null,

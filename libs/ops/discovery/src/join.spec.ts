@@ -2,34 +2,34 @@ import { NO_PROBE } from '@conclave/base';
 import {
   DiscoveryError,
   DiscoveryUnavailable,
-  type Registered,
+  type Registration,
   type TokenClient,
-  type TokenLook,
+  type TokenState,
   joinCluster,
 } from './join.js';
 
 /** A registry in memory whose every call may fail first. */
 class FakeToken implements TokenClient {
   size = 3;
-  readonly members: Registered[] = [];
+  readonly members: Registration[] = [];
   /** What each next call rejects with; null: it goes well. */
-  readonly trouble: (Error | null)[] = [];
+  readonly errors: (Error | null)[] = [];
   /** Runs before a look: time for others to register. */
-  beforeLook: (look: number) => void = () => undefined;
-  #looks = 0;
+  beforeRead: (read: number) => void = () => undefined;
+  #reads = 0;
   waits = 0;
 
-  async look(): Promise<TokenLook> {
+  async read(): Promise<TokenState> {
     this.#fail();
-    this.beforeLook(this.#looks++);
+    this.beforeRead(this.#reads++);
     return { size: this.size, members: [...this.members], index: this.members.length };
   }
 
   async register(id: string, value: string): Promise<'registered' | 'exists'> {
-    const isThere = this.members.some((m) => m.id === id);
-    if (!isThere) this.members.push({ id, value });
+    const exists = this.members.some((m) => m.id === id);
+    if (!exists) this.members.push({ id, value });
     this.#fail();
-    return isThere ? 'exists' : 'registered';
+    return exists ? 'exists' : 'registered';
   }
 
   async waitAfter(): Promise<void> {
@@ -40,8 +40,8 @@ class FakeToken implements TokenClient {
   close(): void {}
 
   #fail(): void {
-    const trouble = this.trouble.shift() ?? null;
-    if (trouble !== null) throw trouble;
+    const errors = this.errors.shift() ?? null;
+    if (errors !== null) throw errors;
   }
 }
 
@@ -59,8 +59,8 @@ function join(token: FakeToken, slept: number[] = []): Promise<string> {
 test('registers, waits for the others, and answers the first by order of registration', async () => {
   const token = new FakeToken();
   token.members.push(C);
-  token.beforeLook = (look) => {
-    if (look === 2) token.members.push(B, { id: '4', value: 'd=http://d:1' });
+  token.beforeRead = (read) => {
+    if (read === 2) token.members.push(B, { id: '4', value: 'd=http://d:1' });
   };
   expect(await join(token)).toBe('c=http://c:1,c=http://c:2,a=http://a:1,b=http://b:1');
   expect(token.waits).toBe(1);
@@ -81,8 +81,8 @@ test.each([
 
 test('somebody was faster in the moment between look and registration: full', async () => {
   const token = new FakeToken();
-  token.beforeLook = (look) => {
-    if (look === 1) token.members.unshift(B, C, { id: '4', value: 'd=http://d:1' });
+  token.beforeRead = (read) => {
+    if (read === 1) token.members.unshift(B, C, { id: '4', value: 'd=http://d:1' });
   };
   await expect(join(token)).rejects.toThrow('discovery: cluster is full');
 });
@@ -90,8 +90,8 @@ test('somebody was faster in the moment between look and registration: full', as
 test('our own registration of an earlier try is taken while the cluster forms', async () => {
   const token = new FakeToken();
   token.members.push(SELF, B);
-  token.beforeLook = (look) => {
-    if (look === 2) token.members.push(C);
+  token.beforeRead = (read) => {
+    if (read === 2) token.members.push(C);
   };
   expect(await join(token)).toContain('a=http://a:1');
 });
@@ -105,15 +105,15 @@ test('but not once the cluster was complete: it may have been founded, and we ha
 test('an answer that was lost is no duplicate, even of the last member', async () => {
   const token = new FakeToken();
   token.members.push(B, C);
-  token.trouble.push(null, new DiscoveryUnavailable('the connection was lost'));
+  token.errors.push(null, new DiscoveryUnavailable('the connection was lost'));
   expect(await join(token)).toContain('a=http://a:1');
 });
 
 test('a service that is away is asked again after 2, 4, ... 256 s, and afresh after an answer', async () => {
   const token = new FakeToken();
   token.members.push(B, C);
-  const away = new DiscoveryUnavailable('away');
-  token.trouble.push(...Array.from({ length: 10 }, () => away), null, away);
+  const unavailable = new DiscoveryUnavailable('away');
+  token.errors.push(...Array.from({ length: 10 }, () => unavailable), null, unavailable);
   const slept: number[] = [];
   await join(token, slept);
   expect(slept).toEqual([2, 4, 8, 16, 32, 64, 128, 256, 256, 256, 2]);

@@ -43,23 +43,23 @@ export class DiscoveryUnavailable extends Error {
   override readonly name = 'DiscoveryUnavailable';
 }
 
-export interface Registered {
+export interface Registration {
   readonly id: string;
   readonly value: string;
 }
 
 /** One look at a token. */
-export interface TokenLook {
+export interface TokenState {
   readonly size: number;
   /** In the order in which they registered. */
-  readonly members: readonly Registered[];
+  readonly members: readonly Registration[];
   /** Changes after this one have not been seen. */
   readonly index: number;
 }
 
 /** The registry behind a token. Methods reject with `DiscoveryUnavailable` or `DiscoveryError`. */
 export interface TokenClient {
-  look(): Promise<TokenLook>;
+  read(): Promise<TokenState>;
   register(id: string, value: string): Promise<'registered' | 'exists'>;
   /** Resolves after a change behind `index`, or earlier without one. */
   waitAfter(index: number): Promise<void>;
@@ -71,7 +71,7 @@ export interface JoinPorts {
   readonly sleep: (ms: number) => Promise<void>;
 }
 
-export interface Self {
+export interface JoiningMember {
   /** Member id, hex and unpadded. */
   readonly id: string;
   /** `name=url[,name=url]`. */
@@ -88,12 +88,12 @@ class BackOff {
     this.#ports = ports;
   }
 
-  async until<T>(what: string, ask: () => Promise<T>): Promise<T> {
+  async until<T>(what: string, attempt: () => Promise<T>): Promise<T> {
     for (;;) {
       try {
-        const answer = await ask();
+        const result = await attempt();
         this.#failed = 0;
-        return answer;
+        return result;
       } catch (error) {
         if (!(error instanceof DiscoveryUnavailable)) throw error;
         this.#failed = Math.min(this.#failed + 1, BACK_OFF_EXPONENT_MAX);
@@ -112,31 +112,31 @@ class BackOff {
 /** Registers and waits until the cluster has its members; answers them as `--initial-cluster` takes them. */
 export async function joinCluster(
   client: TokenClient,
-  self: Self,
+  self: JoiningMember,
   ports: JoinPorts,
 ): Promise<string> {
   const backOff = new BackOff(ports);
-  const look = (): Promise<TokenLook> => backOff.until('read the token', () => client.look());
-  refuseFull(await look(), self);
+  const read = (): Promise<TokenState> => backOff.until('read the token', () => client.read());
+  rejectIfFull(await read(), self);
   await register(client, self, backOff);
-  let told = -1;
+  let logged = -1;
   for (;;) {
-    const seen = await look();
-    refuseFull(seen, self);
-    const { size, members, index } = seen;
-    const here = Math.min(size, members.length);
-    if (here !== told) {
-      const fields = { 'found-peers': here, needed: size - here };
+    const state = await read();
+    rejectIfFull(state, self);
+    const { size, members, index } = state;
+    const found = Math.min(size, members.length);
+    if (found !== logged) {
+      const fields = { 'found-peers': found, needed: size - found };
       ports.probe.log('info', 'discovery: peers found', fields);
-      told = here;
+      logged = found;
     }
-    if (members.length >= size) return clusterOf(seen);
+    if (members.length >= size) return initialCluster(state);
     await backOff.until('wait for more members', () => client.waitAfter(index));
   }
 }
 
 /** etcd's check: we are among the first `size`, or there is room. */
-function refuseFull({ size, members }: TokenLook, self: Self): void {
+function rejectIfFull({ size, members }: TokenState, self: JoiningMember): void {
   const isIn = members.slice(0, size).some((m) => m.id === self.id);
   if (!isIn && members.length >= size) throw new DiscoveryError('full');
 }
@@ -146,28 +146,28 @@ function refuseFull({ size, members }: TokenLook, self: Self): void {
  * member was restarted while the cluster was still forming. Once the cluster was complete, members may
  * have founded it, and who comes without data under the same id must not found it again.
  */
-async function register(client: TokenClient, self: Self, backOff: BackOff): Promise<void> {
+async function register(client: TokenClient, self: JoiningMember, backOff: BackOff): Promise<void> {
   let attempts = 0;
   const outcome = await backOff.until('register', () => {
     attempts++;
     return client.register(self.id, self.value);
   });
   if (outcome === 'registered') return;
-  const { size, members } = await backOff.until('read the token', () => client.look());
-  const there = members.find((m) => m.id === self.id);
-  const isOurs = there?.value === self.value && (attempts > 1 || members.length < size);
+  const { size, members } = await backOff.until('read the token', () => client.read());
+  const existing = members.find((m) => m.id === self.id);
+  const isOurs = existing?.value === self.value && (attempts > 1 || members.length < size);
   if (!isOurs) throw new DiscoveryError('duplicate-id');
 }
 
 /** `a=http://x:1,b=http://y:2` of the first `size`. */
-function clusterOf({ size, members }: TokenLook): string {
-  const founders = members.slice(0, size);
+function initialCluster({ size, members }: TokenState): string {
+  const initialMembers = members.slice(0, size);
   const names = new Set<string>();
-  for (const { value } of founders) {
+  for (const { value } of initialMembers) {
     const parsed = parseRegistration(value);
     if (parsed === null) throw new DiscoveryError('invalid-url', JSON.stringify(value));
     if (names.has(parsed.name)) throw new DiscoveryError('duplicate-name', parsed.name);
     names.add(parsed.name);
   }
-  return founders.map(({ value }) => value).join(',');
+  return initialMembers.map(({ value }) => value).join(',');
 }

@@ -12,8 +12,8 @@
 import type { ServerResponse } from 'node:http';
 import type { HttpRequest } from './http-request.js';
 import { isMemberId, isToken, parseRegistration } from './names.js';
-import type { RegistryStore, StoreRefusal, TokenView } from './registry-store.js';
-import type { Waiting } from './waiting.js';
+import type { RegistryStore, RegistryRejection, TokenView } from './registry-store.js';
+import type { PendingWaits } from './waiting.js';
 
 export interface JsonApiOptions {
   readonly clusterSizeMax: number;
@@ -24,12 +24,12 @@ export interface JsonApiOptions {
   readonly mayCreate: (request: HttpRequest) => boolean;
 }
 
-interface Refusal {
+interface ErrorResponse {
   readonly status: number;
   readonly text: string;
 }
 
-const REFUSALS: Readonly<Record<StoreRefusal, Refusal>> = {
+const REJECTIONS: Readonly<Record<RegistryRejection, ErrorResponse>> = {
   'token-exists': { status: 409, text: 'a cluster with this token already exists' },
   'no-token': { status: 404, text: 'token not found; it may have expired' },
   'too-many-tokens': {
@@ -76,14 +76,14 @@ function clusterJson(view: TokenView, url: string): Record<string, unknown> | nu
     createdIndex: member.createdIndex,
   }));
   const isComplete = members.length >= record.size;
-  const founders = record.members.slice(0, record.size);
+  const initialMembers = record.members.slice(0, record.size);
   return {
     token: record.token,
     url,
     size: record.size,
     registered: members.length,
     isComplete,
-    initialCluster: isComplete ? founders.map((m) => m.value).join(',') : null,
+    initialCluster: isComplete ? initialMembers.map((m) => m.value).join(',') : null,
     createdAt: record.createdMs === null ? null : new Date(record.createdMs).toISOString(),
     expiresAt: record.expiresMs === null ? null : new Date(record.expiresMs).toISOString(),
     index,
@@ -93,17 +93,17 @@ function clusterJson(view: TokenView, url: string): Record<string, unknown> | nu
 
 export class JsonApi {
   readonly #store: RegistryStore;
-  readonly #waiting: Waiting;
+  readonly #waiting: PendingWaits;
   readonly #options: JsonApiOptions;
 
-  constructor(store: RegistryStore, waiting: Waiting, options: JsonApiOptions) {
+  constructor(store: RegistryStore, waiting: PendingWaits, options: JsonApiOptions) {
     this.#store = store;
     this.#waiting = waiting;
     this.#options = options;
   }
 
   /** `path` begins with `/v1/`. Rejects with a `StoreError` when the store is not there. */
-  async answer(request: HttpRequest, response: ServerResponse): Promise<void> {
+  async handle(request: HttpRequest, response: ServerResponse): Promise<void> {
     const [, , kind, token, part, id, ...rest] = request.path.split('/');
     const { method } = request;
     if (kind !== 'clusters' || rest.length > 0) {
@@ -127,7 +127,7 @@ export class JsonApi {
   }
 
   async #create(request: HttpRequest, response: ServerResponse): Promise<void> {
-    const wanted = wantedCluster(request);
+    const wanted = parseCreateRequest(request);
     if (wanted === null) {
       const text = 'the body must be JSON such as {"size":3}';
       sendJsonError(response, 400, 'bad-request', text);
@@ -159,7 +159,7 @@ export class JsonApi {
     const token = wanted.token ?? this.#options.newToken();
     const changed = await this.#store.createToken(token, size);
     if (!changed.ok) {
-      sendRefusal(response, changed.code);
+      sendRejection(response, changed.code);
       return;
     }
     const view = await this.#store.read(token);
@@ -169,7 +169,7 @@ export class JsonApi {
   async #get(token: string, request: HttpRequest, response: ServerResponse): Promise<void> {
     const view = await this.#store.read(token);
     const cluster = clusterJson(view, this.#options.urlOf(token, request));
-    if (cluster === null) sendRefusal(response, 'no-token');
+    if (cluster === null) sendRejection(response, 'no-token');
     else sendJson(response, 200, cluster);
   }
 
@@ -183,14 +183,14 @@ export class JsonApi {
       response.end();
       return;
     }
-    sendRefusal(response, changed.code);
+    sendRejection(response, changed.code);
   }
 
   /** One event now and one after each change; ends when the token goes. */
   async #events(token: string, request: HttpRequest, response: ServerResponse): Promise<void> {
     const first = await this.#store.read(token);
     if (first.record === null) {
-      sendRefusal(response, 'no-token');
+      sendRejection(response, 'no-token');
       return;
     }
     if (this.#waiting.isFull) {
@@ -203,12 +203,12 @@ export class JsonApi {
       'X-Content-Type-Options': 'nosniff',
     });
     const url = this.#options.urlOf(token, request);
-    let told = '';
+    let lastSent = '';
     const stop = this.#waiting.begin({
       token,
       // A comment would keep proxies awake; the browser simply comes back instead.
       timeoutMs: 10 * 60_000,
-      look: async () => {
+      check: async () => {
         const view = await this.#store.read(token);
         const cluster = clusterJson(view, url);
         if (cluster === null) {
@@ -217,18 +217,18 @@ export class JsonApi {
         }
         const { index: _ours, ...shown } = cluster;
         const text = JSON.stringify(shown);
-        if (text !== told) response.write(`event: cluster\ndata: ${text}\n\n`);
-        told = text;
+        if (text !== lastSent) response.write(`event: cluster\ndata: ${text}\n\n`);
+        lastSent = text;
         return false;
       },
-      giveUp: () => response.end(),
+      abort: () => response.end(),
     });
     response.once('close', stop);
   }
 }
 
-function sendRefusal(response: ServerResponse, code: StoreRefusal): void {
-  sendJsonError(response, REFUSALS[code].status, code, REFUSALS[code].text);
+function sendRejection(response: ServerResponse, code: RegistryRejection): void {
+  sendJsonError(response, REJECTIONS[code].status, code, REJECTIONS[code].text);
 }
 
 function notAllowed(response: ServerResponse, allow: string): void {
@@ -236,7 +236,7 @@ function notAllowed(response: ServerResponse, allow: string): void {
   sendJsonError(response, 405, 'method-not-allowed', `method not allowed; use ${allow}`);
 }
 
-function wantedCluster(request: HttpRequest): { size: number; token: string | null } | null {
+function parseCreateRequest(request: HttpRequest): { size: number; token: string | null } | null {
   if (request.body === '') {
     const size = request.query.get('size') ?? '3';
     return { size: /^\d{1,9}$/.test(size) ? Number(size) : Number.NaN, token: null };

@@ -169,7 +169,7 @@ test(`what was acknowledged survives crashes at any moment (SEED=${SEED})`, asyn
       }
     };
     const workers = ['x', 'y', 'z'].map(worker);
-    for (let turns = random.below(40); turns > 0; turns--) {
+    for (let iterations = random.below(40); iterations > 0; iterations--) {
       await new Promise((done) => setImmediate(done));
     }
     isDead = true;
@@ -177,9 +177,9 @@ test(`what was acknowledged survives crashes at any moment (SEED=${SEED})`, asyn
     // Completions of a dead process never come.
     void Promise.allSettled(workers);
     const again = await host.open({ membersPerTokenMax: 1_000 });
-    const kept = new Set(await ids(again, 'token-one'));
-    for (const id of acknowledged) expect(kept).toContain(id);
-    for (const id of removed) expect(kept).not.toContain(id);
+    const survivors = new Set(await ids(again, 'token-one'));
+    for (const id of acknowledged) expect(survivors).toContain(id);
+    for (const id of removed) expect(survivors).not.toContain(id);
     const next = await again.putMember('token-one', `${life}-next`, 'v', 'set');
     expect(next.ok && next.index).toBeGreaterThan(index);
     await again.removeToken('token-one');

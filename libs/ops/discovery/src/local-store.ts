@@ -30,13 +30,13 @@ import {
   tokenKey,
 } from './local-rows.js';
 import {
-  type Changed,
+  type RegistryChange,
   type MemberRecord,
   type PutMode,
   type RegistryStore,
   StoreError,
   type StoreLimits,
-  type StoreRefusal,
+  type RegistryRejection,
   type TokenView,
 } from './registry-store.js';
 
@@ -58,10 +58,10 @@ interface Token {
 }
 
 /** A change worked out but not made: what to write, and what to do in memory once that is durable. */
-interface Plan {
+interface PlannedChange {
   readonly ops: readonly EngineOp[];
   readonly token: string;
-  apply(): Changed;
+  apply(): RegistryChange;
 }
 
 export class LocalStore implements RegistryStore {
@@ -122,7 +122,7 @@ export class LocalStore implements RegistryStore {
     return Promise.resolve({ index: this.#index, record });
   }
 
-  createToken(token: string, size: number): Promise<Changed> {
+  createToken(token: string, size: number): Promise<RegistryChange> {
     return this.#change(() => {
       if (this.#find(token) !== null) return 'token-exists';
       if (this.#tokens.size >= this.#limits.tokensMax) return 'too-many-tokens';
@@ -138,7 +138,7 @@ export class LocalStore implements RegistryStore {
         ops,
         token,
         apply: () => {
-          this.#forget(token);
+          this.#dropToken(token);
           this.#tokens.set(token, { row, members: new Map() });
           return { ok: true, index, member: null, before: null };
         },
@@ -146,7 +146,7 @@ export class LocalStore implements RegistryStore {
     });
   }
 
-  putMember(token: string, id: string, value: string, mode: PutMode): Promise<Changed> {
+  putMember(token: string, id: string, value: string, mode: PutMode): Promise<RegistryChange> {
     return this.#change(() => {
       const found = this.#find(token);
       if (found === null) return 'no-token';
@@ -175,7 +175,7 @@ export class LocalStore implements RegistryStore {
     });
   }
 
-  removeMember(token: string, id: string): Promise<Changed> {
+  removeMember(token: string, id: string): Promise<RegistryChange> {
     return this.#change(() => {
       const found = this.#find(token);
       if (found === null) return 'no-token';
@@ -199,7 +199,7 @@ export class LocalStore implements RegistryStore {
     });
   }
 
-  removeToken(token: string): Promise<Changed> {
+  removeToken(token: string): Promise<RegistryChange> {
     return this.#change(() => {
       if (this.#find(token) === null) return 'no-token';
       return this.#planRemoval(token);
@@ -210,14 +210,14 @@ export class LocalStore implements RegistryStore {
   async sweep(): Promise<number> {
     const over: string[] = [];
     for (const [token, { row }] of this.#tokens) {
-      if (this.#isOver(row)) over.push(token);
+      if (this.#isExpired(row)) over.push(token);
       if (over.length >= SWEEP_TOKENS_MAX) break;
     }
     for (const token of over) {
       await this.#change(() => {
         // It may have been made anew meanwhile.
         const found = this.#tokens.get(token);
-        if (found === undefined || !this.#isOver(found.row)) return 'no-token';
+        if (found === undefined || !this.#isExpired(found.row)) return 'no-token';
         return this.#planRemoval(token);
       });
     }
@@ -230,7 +230,7 @@ export class LocalStore implements RegistryStore {
     await new Promise<void>((resolve) => this.#ports.engine.close(() => resolve()));
   }
 
-  #planRemoval(token: string): Plan {
+  #planRemoval(token: string): PlannedChange {
     const index = this.#index + 1;
     const { lo, hi } = memberRange(token);
     return {
@@ -240,13 +240,13 @@ export class LocalStore implements RegistryStore {
       ],
       token,
       apply: () => {
-        this.#forget(token);
+        this.#dropToken(token);
         return { ok: true, index, member: null, before: null };
       },
     };
   }
 
-  #forget(token: string): void {
+  #dropToken(token: string): void {
     for (const { id, value } of this.#tokens.get(token)?.members.values() ?? []) {
       this.#bytes -= id.length + value.length;
     }
@@ -254,23 +254,23 @@ export class LocalStore implements RegistryStore {
     assert(this.#bytes >= 0, 'the registry size is not negative');
   }
 
-  #isOver(row: TokenRow): boolean {
+  #isExpired(row: TokenRow): boolean {
     return row.ttlMs !== 0 && this.#ports.clock.wallMs() >= row.createdMs + row.ttlMs;
   }
 
   /** Null too when the token is past its time. */
   #find(token: string): Token | null {
     const found = this.#tokens.get(token);
-    return found === undefined || this.#isOver(found.row) ? null : found;
+    return found === undefined || this.#isExpired(found.row) ? null : found;
   }
 
   /** Plans when its turn has come, writes, flushes, and only then shows the change. */
-  #change(plan: () => Plan | StoreRefusal): Promise<Changed> {
+  #change(plan: () => PlannedChange | RegistryRejection): Promise<RegistryChange> {
     if (this.#queued >= QUEUE_MAX) {
       return Promise.reject(new StoreError('too many pending writes'));
     }
     this.#queued++;
-    const turn = this.#tail.then(async (): Promise<Changed> => {
+    const result = this.#tail.then(async (): Promise<RegistryChange> => {
       if (this.#failure !== null) throw new StoreError(this.#failure);
       const planned = plan();
       if (typeof planned === 'string') return { ok: false, code: planned, index: this.#index };
@@ -284,8 +284,8 @@ export class LocalStore implements RegistryStore {
     const over = (): void => {
       this.#queued--;
     };
-    this.#tail = turn.then(over, over);
-    return turn;
+    this.#tail = result.then(over, over);
+    return result;
   }
 
   async #write(ops: readonly EngineOp[]): Promise<void> {

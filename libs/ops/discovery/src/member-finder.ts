@@ -21,13 +21,13 @@ export interface MemberFinderPorts {
 
 const RETRY_MS = [500, 1_000, 2_000, 5_000, 10_000] as const;
 /** Between two checks whether the members are still reached. */
-const REST_MS = 10_000;
+const CHECK_INTERVAL_MS = 10_000;
 
 export class MemberFinder {
   readonly #client: TokenClient;
   readonly #ports: MemberFinderPorts;
   readonly #sleeper = new Sleeper();
-  #told = '';
+  #lastLogged = '';
 
   /** Begins at once. Closes `client` in the end. */
   constructor(client: TokenClient, ports: MemberFinderPorts) {
@@ -45,45 +45,47 @@ export class MemberFinder {
     let failed = 0;
     while (!this.#sleeper.isClosed) {
       try {
-        const isComplete = await this.#look();
+        const isComplete = await this.#readMembers();
         failed = 0;
-        if (isComplete) await this.#rest();
+        if (isComplete) await this.#waitWhileLinked();
       } catch (error) {
         if (!(error instanceof DiscoveryError) && !(error instanceof DiscoveryUnavailable)) {
           throw error;
         }
         if (this.#sleeper.isClosed) return;
-        this.#tell('warn', 'failed to find members through discovery', error.message);
-        await this.#sleeper.sleep(RETRY_MS[Math.min(failed++, RETRY_MS.length - 1)] ?? REST_MS);
+        this.#logOnce('warn', 'failed to find members through discovery', error.message);
+        await this.#sleeper.sleep(
+          RETRY_MS[Math.min(failed++, RETRY_MS.length - 1)] ?? CHECK_INTERVAL_MS,
+        );
       }
     }
   }
 
   /** One look, and if members are missing, the wait for a change. True: nobody is missing. */
-  async #look(): Promise<boolean> {
-    const { size, members, index } = await this.#client.look();
-    const founders = members.slice(0, size);
-    const urls = founders.flatMap(({ value }) => parseRegistration(value)?.peerURLs ?? []);
+  async #readMembers(): Promise<boolean> {
+    const { size, members, index } = await this.#client.read();
+    const initialMembers = members.slice(0, size);
+    const urls = initialMembers.flatMap(({ value }) => parseRegistration(value)?.peerURLs ?? []);
     if (this.#sleeper.isClosed) return true;
     if (urls.length > 0) {
-      this.#tell('info', 'found members through discovery', urls.join(','));
+      this.#logOnce('info', 'found members through discovery', urls.join(','));
       this.#ports.found(urls);
     }
-    if (founders.length >= size) return true;
+    if (initialMembers.length >= size) return true;
     await this.#client.waitAfter(index);
     return false;
   }
 
-  async #rest(): Promise<void> {
-    do await this.#sleeper.sleep(REST_MS);
+  async #waitWhileLinked(): Promise<void> {
+    do await this.#sleeper.sleep(CHECK_INTERVAL_MS);
     while (!this.#sleeper.isClosed && this.#ports.isLinked());
   }
 
   /** The same thing again is not told again. */
-  #tell(level: 'info' | 'warn', message: string, detail: string): void {
-    const told = `${message} ${detail}`;
-    if (told === this.#told) return;
-    this.#told = told;
+  #logOnce(level: 'info' | 'warn', message: string, detail: string): void {
+    const line = `${message} ${detail}`;
+    if (line === this.#lastLogged) return;
+    this.#lastLogged = line;
     this.#ports.probe.log(level, message, { [level === 'warn' ? 'error' : 'peer-urls']: detail });
   }
 }

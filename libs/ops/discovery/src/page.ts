@@ -4,7 +4,7 @@
  */
 const PAGE = 'discovery.html';
 /** What it is made of, which it names beside itself. */
-const PART = /^[\w-]+\.(js|css|svg)$/;
+const ASSET = /^[\w-]+\.(js|css|svg)$/;
 
 /** The file at a path: `/`, `/ui/TOKEN`, and parts beside either; null: the path is not the page's. */
 export function pageFileAt(path: string): string | null {
@@ -12,6 +12,6 @@ export function pageFileAt(path: string): string | null {
   if (first === '' && rest.length === 0) return PAGE;
   const last = rest.at(-1) ?? first;
   if (first !== 'ui' && rest.length > 0) return null;
-  if (PART.test(last)) return last;
+  if (ASSET.test(last)) return last;
   return first === 'ui' && rest.length <= 2 ? PAGE : null;
 }

@@ -31,7 +31,7 @@ import {
   tokenNode,
   tokenPath,
 } from './registry-nodes.js';
-import type { Waiting } from './waiting.js';
+import type { PendingWaits } from './waiting.js';
 
 /** What a path below the registry names. */
 export type V2Target =
@@ -48,7 +48,7 @@ export interface RegistryKeysLimits {
 
 export interface RegistryKeysPorts {
   readonly store: RegistryStore;
-  readonly waiting: Waiting;
+  readonly waiting: PendingWaits;
   /** The store did not answer; the client is told. */
   readonly failed: (error: StoreError) => void;
 }
@@ -89,7 +89,7 @@ export function pathOf(target: V2Target): string {
   }
 }
 
-interface Told {
+interface KeyResult {
   readonly index: number;
   readonly event?: V2Event;
   readonly created?: boolean;
@@ -99,27 +99,27 @@ interface Told {
 /** One Call, and how it is answered. */
 class KeyCall {
   readonly #call: ServerCall;
-  isOver = false;
+  isClosed = false;
 
   constructor(call: ServerCall) {
     this.#call = call;
   }
 
-  tell({ index, event, created = false, error }: Told): void {
-    if (this.isOver) return;
-    const answer = V2Response.create({
+  send({ index, event, created = false, error }: KeyResult): void {
+    if (this.isClosed) return;
+    const response = V2Response.create({
       etcdIndex: index,
       event: event === undefined ? EMPTY_BYTES : encodeUtf8(JSON.stringify(event)),
       created,
       error: error === undefined ? null : { ...error, index },
     });
-    this.#call.send(V2Response.encode(answer));
+    this.#call.send(V2Response.encode(response));
   }
 
-  end(told: Told | null = null): void {
-    if (told !== null) this.tell(told);
-    if (!this.isOver) this.#call.end(Status.OK, '');
-    this.isOver = true;
+  end(result: KeyResult | null = null): void {
+    if (result !== null) this.send(result);
+    if (!this.isClosed) this.#call.end(Status.OK, '');
+    this.isClosed = true;
   }
 
   fail(code: number, cause: string, index: number): void {
@@ -129,7 +129,7 @@ class KeyCall {
 
 export class RegistryKeys implements CallHandler {
   readonly #store: RegistryStore;
-  readonly #waiting: Waiting;
+  readonly #waiting: PendingWaits;
   readonly #failed: (error: StoreError) => void;
   readonly #limits: RegistryKeysLimits;
 
@@ -141,112 +141,112 @@ export class RegistryKeys implements CallHandler {
   }
 
   open(call: ServerCall): ServerCallEvents {
-    const answer = new KeyCall(call);
+    const reply = new KeyCall(call);
     let stop = (): void => undefined;
     return {
       message: (bytes) => {
         const request = V2Request.decode(bytes);
         const target = v2Target(request.path);
         if (target === null) {
-          answer.fail(KEY_NOT_FOUND, request.path, 0);
+          reply.fail(KEY_NOT_FOUND, request.path, 0);
           return;
         }
         const isWait = call.headers.method === V2Service.wait.path;
         const done = isWait
-          ? this.#wait(target, request, answer).then((cancel) => (stop = cancel))
-          : this.#do(target, request, answer);
+          ? this.#wait(target, request, reply).then((cancel) => (stop = cancel))
+          : this.#execute(target, request, reply);
         done.catch((error: unknown) => {
           if (!(error instanceof StoreError)) throw error;
           this.#failed(error);
-          answer.fail(RAFT_INTERNAL, error.message, 0);
+          reply.fail(RAFT_INTERNAL, error.message, 0);
         });
       },
       halfClosed() {},
       cancelled: () => {
-        answer.isOver = true;
+        reply.isClosed = true;
         stop();
       },
       drained() {},
     };
   }
 
-  async #do(target: V2Target, request: V2Request, answer: KeyCall): Promise<void> {
+  async #execute(target: V2Target, request: V2Request, reply: KeyCall): Promise<void> {
     const { method } = request;
     if (method === 'GET' || method === 'HEAD') {
       const view = await this.#store.read(target.token);
       const node = nodeOf(target, view);
-      if (node === null) answer.fail(KEY_NOT_FOUND, missing(target, view), view.index);
-      else answer.end({ index: view.index, event: { action: 'get', node } });
+      if (node === null) reply.fail(KEY_NOT_FOUND, missing(target, view), view.index);
+      else reply.end({ index: view.index, event: { action: 'get', node } });
       return;
     }
-    const strange = strangeField(request);
-    if (strange !== null) {
-      answer.fail(INVALID_FIELD, `"${strange}" is not part of the discovery protocol`, 0);
-    } else if (method === 'DELETE') await this.#delete(target, request, answer);
-    else await this.#put(target, request, answer);
+    const unsupported = unsupportedField(request);
+    if (unsupported !== null) {
+      reply.fail(INVALID_FIELD, `"${unsupported}" is not part of the discovery protocol`, 0);
+    } else if (method === 'DELETE') await this.#delete(target, request, reply);
+    else await this.#put(target, request, reply);
   }
 
   /** Answers how to stop it. */
-  async #wait(target: V2Target, request: V2Request, answer: KeyCall): Promise<() => void> {
+  async #wait(target: V2Target, request: V2Request, reply: KeyCall): Promise<() => void> {
     const nothing = (): void => undefined;
     const { index, record } = await this.#store.read(target.token);
     if (record === null) {
-      answer.fail(KEY_NOT_FOUND, tokenPath(target.token), index);
+      reply.fail(KEY_NOT_FOUND, tokenPath(target.token), index);
       return nothing;
     }
     if (this.#waiting.isFull) {
-      answer.fail(RAFT_INTERNAL, 'too many pending requests', index);
+      reply.fail(RAFT_INTERNAL, 'too many pending requests', index);
       return nothing;
     }
-    if (answer.isOver) return nothing;
+    if (reply.isClosed) return nothing;
     const from = request.since === 0 ? index + 1 : request.since;
     let isBegun = false;
     const begin = (at: number): void => {
-      if (!isBegun) answer.tell({ index: at });
+      if (!isBegun) reply.send({ index: at });
       isBegun = true;
     };
     return this.#waiting.begin({
       token: target.token,
       timeoutMs: this.#limits.waitMs,
-      look: async () => {
+      check: async () => {
         const view = await this.#store.read(target.token);
-        if (answer.isOver) return true;
+        if (reply.isClosed) return true;
         const found = eventFrom(target, view, from, request.recursive);
         if (found === 'again' || found === 'gone') {
           // Once the head is out, an empty body makes the client ask again, and be told then.
-          if (isBegun) answer.end();
-          else if (found === 'gone') answer.fail(KEY_NOT_FOUND, missing(target, view), view.index);
+          if (isBegun) reply.end();
+          else if (found === 'gone') reply.fail(KEY_NOT_FOUND, missing(target, view), view.index);
           else
-            answer.fail(RAFT_INTERNAL, 'a member was removed; list the members again', view.index);
+            reply.fail(RAFT_INTERNAL, 'a member was removed; list the members again', view.index);
           return true;
         }
         begin(view.index);
         if (found === null) return false;
-        answer.end({ index: view.index, event: found });
+        reply.end({ index: view.index, event: found });
         return true;
       },
-      giveUp: () => {
+      abort: () => {
         begin(index);
-        answer.end();
+        reply.end();
       },
     });
   }
 
-  async #put(target: V2Target, request: V2Request, answer: KeyCall): Promise<void> {
+  async #put(target: V2Target, request: V2Request, reply: KeyCall): Promise<void> {
     const { val: value, prevExist } = request;
     const mode: PutMode = prevExist === null ? 'set' : prevExist ? 'update' : 'create';
     if (target.type === 'size') {
-      await this.#putSize(target.token, value, mode, answer);
+      await this.#putSize(target.token, value, mode, reply);
       return;
     }
     if (target.type !== 'member') {
       const { index } = await this.#store.read(target.token);
-      answer.fail(NOT_A_FILE, pathOf(target), index);
+      reply.fail(NOT_A_FILE, pathOf(target), index);
       return;
     }
     const { valueBytesMax } = this.#limits;
     if (Buffer.byteLength(value) > valueBytesMax) {
-      answer.fail(INVALID_FIELD, `value exceeds ${valueBytesMax} bytes`, 0);
+      reply.fail(INVALID_FIELD, `value exceeds ${valueBytesMax} bytes`, 0);
       return;
     }
     const { token, id } = target;
@@ -256,43 +256,43 @@ export class RegistryKeys implements CallHandler {
       if (member === null) throw new Error('a successful registration must return the member');
       const prevNode = before === null ? {} : { prevNode: memberNode(token, before) };
       const event: V2Event = { action: mode, node: memberNode(token, member), ...prevNode };
-      answer.end({ index, event, created: before === null });
+      reply.end({ index, event, created: before === null });
       return;
     }
     const { code, index } = changed;
-    if (code === 'no-token') answer.fail(KEY_NOT_FOUND, tokenPath(token), index);
-    else if (code === 'no-member') answer.fail(KEY_NOT_FOUND, pathOf(target), index);
-    else if (code === 'member-exists') answer.fail(KEY_EXISTS, pathOf(target), index);
-    else answer.fail(TOO_MANY_PEERS, `${tokenPath(token)}: ${code}`, index);
+    if (code === 'no-token') reply.fail(KEY_NOT_FOUND, tokenPath(token), index);
+    else if (code === 'no-member') reply.fail(KEY_NOT_FOUND, pathOf(target), index);
+    else if (code === 'member-exists') reply.fail(KEY_EXISTS, pathOf(target), index);
+    else reply.fail(TOO_MANY_PEERS, `${tokenPath(token)}: ${code}`, index);
   }
 
   /** An operator's own token: `PUT …/TOKEN/_config/size value=3`. */
-  async #putSize(token: string, value: string, mode: PutMode, answer: KeyCall): Promise<void> {
+  async #putSize(token: string, value: string, mode: PutMode, reply: KeyCall): Promise<void> {
     const size = /^\d{1,4}$/.test(value) ? Number(value) : 0;
     if (size < 1 || size > this.#limits.clusterSizeMax) {
       const cause = `size must be an integer between 1 and ${this.#limits.clusterSizeMax}`;
-      answer.fail(INVALID_FIELD, cause, 0);
+      reply.fail(INVALID_FIELD, cause, 0);
       return;
     }
     if (mode === 'update') {
-      answer.fail(INVALID_FIELD, 'the size of a token cannot be changed', 0);
+      reply.fail(INVALID_FIELD, 'the size of a token cannot be changed', 0);
       return;
     }
     const changed = await this.#store.createToken(token, size);
     const { index } = changed;
     if (changed.ok) {
       const node = { key: sizePath(token), value, modifiedIndex: index, createdIndex: index };
-      answer.end({ index, event: { action: mode, node }, created: true });
-    } else if (changed.code === 'token-exists') answer.fail(KEY_EXISTS, sizePath(token), index);
-    else answer.fail(RAFT_INTERNAL, `registry limit reached: ${changed.code}`, index);
+      reply.end({ index, event: { action: mode, node }, created: true });
+    } else if (changed.code === 'token-exists') reply.fail(KEY_EXISTS, sizePath(token), index);
+    else reply.fail(RAFT_INTERNAL, `registry limit reached: ${changed.code}`, index);
   }
 
-  async #delete(target: V2Target, request: V2Request, answer: KeyCall): Promise<void> {
+  async #delete(target: V2Target, request: V2Request, reply: KeyCall): Promise<void> {
     const { token } = target;
     const isOurs = target.type === 'size' || target.type === 'config';
     if (isOurs || (target.type === 'token' && !request.recursive)) {
       const { index } = await this.#store.read(token);
-      answer.fail(isOurs ? ROOT_IS_READ_ONLY : NOT_A_FILE, pathOf(target), index);
+      reply.fail(isOurs ? ROOT_IS_READ_ONLY : NOT_A_FILE, pathOf(target), index);
       return;
     }
     const changed =
@@ -301,7 +301,7 @@ export class RegistryKeys implements CallHandler {
         : await this.#store.removeMember(token, target.id);
     if (!changed.ok) {
       const cause = changed.code === 'no-token' ? tokenPath(token) : pathOf(target);
-      answer.fail(KEY_NOT_FOUND, cause, changed.index);
+      reply.fail(KEY_NOT_FOUND, cause, changed.index);
       return;
     }
     const { index, before } = changed;
@@ -312,12 +312,12 @@ export class RegistryKeys implements CallHandler {
       createdIndex: before?.createdIndex ?? index,
     };
     const prevNode = before === null ? {} : { prevNode: memberNode(token, before) };
-    answer.end({ index, event: { action: 'delete', node, ...prevNode } });
+    reply.end({ index, event: { action: 'delete', node, ...prevNode } });
   }
 }
 
 /** What a write asks for that a registry cannot do; null: nothing. */
-function strangeField(request: V2Request): string | null {
+function unsupportedField(request: V2Request): string | null {
   if (request.prevValue !== '') return 'prevValue';
   if (request.prevIndex !== 0) return 'prevIndex';
   if (request.expiration !== 0n) return 'ttl';

@@ -39,7 +39,7 @@ export interface TokenView {
 /** `create`: only if it is new; `update`: only if it is there; `set`: either. */
 export type PutMode = 'create' | 'update' | 'set';
 
-export type StoreRefusal =
+export type RegistryRejection =
   | 'token-exists'
   | 'no-token'
   | 'too-many-tokens'
@@ -48,14 +48,14 @@ export type StoreRefusal =
   | 'too-many-members'
   | 'registry-full';
 
-export type Changed =
+export type RegistryChange =
   | {
       readonly ok: true;
       readonly index: number;
       readonly member: MemberRecord | null;
       readonly before: MemberRecord | null;
     }
-  | { readonly ok: false; readonly code: StoreRefusal; readonly index: number };
+  | { readonly ok: false; readonly code: RegistryRejection; readonly index: number };
 
 export interface StoreLimits {
   readonly tokensMax: number;
@@ -75,11 +75,11 @@ export const DEFAULT_STORE_LIMITS: StoreLimits = Object.freeze({
 
 /** Rejects with a `StoreError` when the store is not there: nothing is known about the change then. */
 export interface RegistryStore {
-  createToken(token: string, size: number): Promise<Changed>;
+  createToken(token: string, size: number): Promise<RegistryChange>;
   read(token: string): Promise<TokenView>;
-  putMember(token: string, id: string, value: string, mode: PutMode): Promise<Changed>;
-  removeMember(token: string, id: string): Promise<Changed>;
-  removeToken(token: string): Promise<Changed>;
+  putMember(token: string, id: string, value: string, mode: PutMode): Promise<RegistryChange>;
+  removeMember(token: string, id: string): Promise<RegistryChange>;
+  removeToken(token: string): Promise<RegistryChange>;
   /** Calls `changed` after each change of the token (and sometimes without one); answers how to stop. */
   watch(token: string, changed: () => void): () => void;
   /** Whether a change could be made now. */

@@ -1,6 +1,6 @@
 import { type RequestHeaders, type TraceSpan, type Tracer } from '@conclave/base';
 import { routeOf } from './request-span.js';
-import { Rig } from './testing/rig.js';
+import { TestDiscoveryServer } from './testing/rig.js';
 
 const TOKEN = '0123456789abcdef';
 
@@ -22,7 +22,7 @@ test.each([
 });
 
 test('a request continues its caller: name, context and status, and no token', async () => {
-  const heads: RequestHeaders[] = [];
+  const calls: RequestHeaders[] = [];
   const lines: string[] = [];
   const span: TraceSpan = {
     traceparent: '',
@@ -33,23 +33,23 @@ test('a request continues its caller: name, context and status, and no token', a
     end: (failure = '') => void lines.push(`end ${failure}`),
   };
   const tracer: Tracer = {
-    call: (head) => {
-      heads.push(head);
+    call: (headers) => {
+      calls.push(headers);
       return span;
     },
     resume: () => null,
   };
-  const rig = await Rig.start({}, tracer);
-  await rig.ask('GET', '/health');
-  await rig.ask('PUT', `/${TOKEN}/_config/size`, 'value=3');
-  await rig.ask('GET', '/new?size=x');
-  await rig.stop();
-  expect(heads.map((head) => head.http)).toEqual([
+  const server = await TestDiscoveryServer.start({}, tracer);
+  await server.request('GET', '/health');
+  await server.request('PUT', `/${TOKEN}/_config/size`, 'value=3');
+  await server.request('GET', '/new?size=x');
+  await server.stop();
+  expect(calls.map((headers) => headers.http)).toEqual([
     { method: 'PUT', route: '/{token}/_config/size' },
     { method: 'GET', route: '/new' },
   ]);
-  expect(heads[0]?.metadata.get('traceparent')).toBe('of-the-test');
-  expect(JSON.stringify(heads)).not.toContain(TOKEN);
+  expect(calls[0]?.metadata.get('traceparent')).toBe('of-the-test');
+  expect(JSON.stringify(calls)).not.toContain(TOKEN);
   const codes = ['http.response.status_code=201', 'end ', 'http.response.status_code=400', 'end '];
   expect(lines).toEqual(codes);
 });

@@ -63,8 +63,8 @@ export function beginSpan(
   );
 }
 
-export function endSpan(span: TraceSpan, status: number, isWhole: boolean): void {
+export function endSpan(span: TraceSpan, status: number, isFinished: boolean): void {
   span.set('http.response.status_code', status);
-  if (!isWhole) span.end('the client disconnected or timed out');
+  if (!isFinished) span.end('the client disconnected or timed out');
   else span.end(status >= 500 ? `status ${status}` : '');
 }

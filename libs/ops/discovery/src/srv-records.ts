@@ -44,7 +44,7 @@ export async function srvCluster(query: SrvQuery, ports: SrvPorts): Promise<SrvC
     const { host, port } = addressOf(url);
     for (const address of await ports.lookup(host)) own.set(`${address}:${port}`, url);
   }
-  const faults: string[] = [];
+  const errors: string[] = [];
   const parts: string[] = [];
   const suffix = query.serviceName === '' ? '' : `-${query.serviceName}`;
   const services = [
@@ -53,16 +53,16 @@ export async function srvCluster(query: SrvQuery, ports: SrvPorts): Promise<SrvC
   ];
   for (const { service, scheme } of services) {
     try {
-      parts.push(...(await partsOf(service, scheme, query, own, ports)));
+      parts.push(...(await resolveService(service, scheme, query, own, ports)));
     } catch (error) {
       const why = (error as Error).message;
-      faults.push(`error querying DNS SRV records for _${service} ${why}`);
+      errors.push(`error querying DNS SRV records for _${service} ${why}`);
     }
   }
-  return { cluster: parts.join(','), faults };
+  return { cluster: parts.join(','), faults: errors };
 }
 
-async function partsOf(
+async function resolveService(
   service: string,
   scheme: string,
   { domain, ownName }: SrvQuery,
@@ -72,26 +72,26 @@ async function partsOf(
   const records = await ports.resolveSrv(`_${service}._tcp.${domain}`);
   const parts: string[] = [];
   let unnamed = 0;
-  let fault: Error | null = null;
+  let lastError: Error | null = null;
   for (const { target, port } of records.slice(0, RECORDS_MAX)) {
     const host = target.replace(/\.$/, '');
     let addresses: readonly string[];
     try {
       addresses = await ports.lookup(host);
     } catch (error) {
-      fault = error as Error;
+      lastError = error as Error;
       continue;
     }
     const found = addresses.map((address) => own.get(`${address}:${port}`)).find(Boolean);
     const name = found === undefined ? String(unnamed++) : ownName;
     const url = `${scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`;
     if (found !== undefined && found.protocol !== `${scheme}:`) {
-      fault = new Error(
+      lastError = new Error(
         `bootstrap at ${url} from DNS for ${service} has scheme mismatch with expected peer ` +
           `${found.protocol}//${found.host}`,
       );
     } else parts.push(`${name}=${url}`);
   }
-  if (parts.length === 0 && fault !== null) throw fault;
+  if (parts.length === 0 && lastError !== null) throw lastError;
   return parts;
 }

@@ -10,7 +10,7 @@ import { dialTls } from '@conclave/sockets';
 
 import { DiscoveryUnavailable } from './join.js';
 
-export interface TokenAnswer {
+export interface TokenResponse {
   readonly status: number;
   readonly body: string;
   /** 0 where the answer has none. */
@@ -30,7 +30,7 @@ export interface TokenRequest {
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Rejects with `DiscoveryUnavailable`; whatever was answered is an answer. */
-export function askToken(wanted: TokenRequest): Promise<TokenAnswer> {
+export function sendTokenRequest(options: TokenRequest): Promise<TokenResponse> {
   return new Promise((resolve, reject) => {
     let current: ClientRequest | null = null;
     const fail = (why: string): void => {
@@ -38,19 +38,19 @@ export function askToken(wanted: TokenRequest): Promise<TokenAnswer> {
       reject(new DiscoveryUnavailable(why));
       current?.destroy();
     };
-    const timer = setTimeout(() => fail('request timed out'), timerMs(wanted.timeoutMs));
-    wanted.started?.(() => fail('cancelled'));
+    const timer = setTimeout(() => fail('request timed out'), timerMs(options.timeoutMs));
+    options.started?.(() => fail('cancelled'));
     const begin = (request: ClientRequest): void => {
       current = request;
       request.on('error', (error) => fail(error.message));
     };
-    const answered = (response: IncomingMessage): void => {
-      readAnswer(response, fail, (answer) => {
+    const onResponse = (response: IncomingMessage): void => {
+      readResponse(response, fail, (result) => {
         clearTimeout(timer);
-        resolve(answer);
+        resolve(result);
       });
     };
-    const { proxy, url } = wanted;
+    const { proxy, url } = options;
     if (proxy !== null && url.protocol === 'https:') {
       const target = `${url.hostname}:${url.port === '' ? 443 : url.port}`;
       const tunnel = httpRequest({
@@ -62,14 +62,14 @@ export function askToken(wanted: TokenRequest): Promise<TokenAnswer> {
       begin(tunnel);
       tunnel.on('connect', (response, socket) => {
         if (response.statusCode === 200) {
-          begin(send(wanted, socket, answered));
+          begin(send(options, socket, onResponse));
           return;
         }
         socket.destroy();
         fail(`the proxy rejected the connection with HTTP status ${response.statusCode}`);
       });
       tunnel.end();
-    } else begin(send(wanted, null, answered));
+    } else begin(send(options, null, onResponse));
   });
 }
 
@@ -87,12 +87,12 @@ function authorization(proxy: URL): Record<string, string> {
 function send(
   { method, url, form, proxy }: TokenRequest,
   tunnel: Socket | null,
-  answered: (response: IncomingMessage) => void,
+  onResponse: (response: IncomingMessage) => void,
 ): ClientRequest {
   const viaProxy = proxy !== null && tunnel === null;
   const path = `${url.pathname}${url.search}`;
-  const ask = url.protocol === 'https:' ? httpsRequest : httpRequest;
-  const request = ask(
+  const createRequest = url.protocol === 'https:' ? httpsRequest : httpRequest;
+  const request = createRequest(
     {
       ...addressOf(viaProxy ? proxy : url),
       method,
@@ -111,7 +111,7 @@ function send(
         ? { defaultPort: 443, createConnection: () => dialServer(url, tunnel) }
         : { agent: false }),
     },
-    answered,
+    onResponse,
   );
   request.end(method === 'PUT' ? form : '');
   return request;
@@ -123,10 +123,10 @@ function dialServer(url: URL, tunnel: Socket | null): Socket {
   return dialTls({ ...address, servername, ...(tunnel === null ? {} : { socket: tunnel }) });
 }
 
-function readAnswer(
+function readResponse(
   response: IncomingMessage,
   fail: (why: string) => void,
-  done: (answer: TokenAnswer) => void,
+  done: (result: TokenResponse) => void,
 ): void {
   const chunks: Buffer[] = [];
   let bytes = 0;

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { NO_PROBE } from '@conclave/base';
 import { DiscoveryError, DiscoveryUnavailable, joinCluster } from './join.js';
 import { MemberFinder } from './member-finder.js';
-import { Rig } from './testing/rig.js';
+import { TestDiscoveryServer } from './testing/rig.js';
 import { DEFAULT_V2_CLIENT, V2TokenClient } from './v2-client.js';
 
 const T = '/0123456789abcdef';
@@ -19,20 +19,20 @@ async function listening(server: Server): Promise<string> {
 }
 
 describe('the v2 client', () => {
-  let rig: Rig;
+  let service: TestDiscoveryServer;
 
   beforeEach(async () => {
-    rig = await Rig.start();
-    await rig.ask('PUT', `${T}/_config/size`, 'value=3');
+    service = await TestDiscoveryServer.start();
+    await service.request('PUT', `${T}/_config/size`, 'value=3');
   });
 
-  afterEach(() => rig.stop());
+  afterEach(() => service.stop());
 
   test('three members that join at once agree on one cluster', async () => {
     const joined = await Promise.all(
       ['1', '2', '3'].map((id) => {
         const self = { id, value: `n${id}=http://h${id}:1` };
-        return joinCluster(client(`${rig.url}${T}`), self, PORTS);
+        return joinCluster(client(`${service.url}${T}`), self, PORTS);
       }),
     );
     expect(new Set(joined).size).toBe(1);
@@ -45,26 +45,26 @@ describe('the v2 client', () => {
 
   test('all of it goes through a proxy in absolute form', async () => {
     const seen: string[] = [];
-    const proxy = createServer((asked: IncomingMessage, response) => {
-      seen.push(asked.url ?? '');
-      const { method, headers } = asked;
+    const proxy = createServer((incoming: IncomingMessage, response) => {
+      seen.push(incoming.url ?? '');
+      const { method, headers } = incoming;
       const on = request(
-        asked.url ?? '',
+        incoming.url ?? '',
         { method: method ?? 'GET', headers, agent: false },
-        (answer) => {
-          response.writeHead(answer.statusCode ?? 500, answer.headers);
-          answer.pipe(response);
+        (upstream) => {
+          response.writeHead(upstream.statusCode ?? 500, upstream.headers);
+          upstream.pipe(response);
         },
       );
-      asked.pipe(on);
+      incoming.pipe(on);
     });
     const proxyUrl = await listening(proxy);
     const [, size] = await Promise.all([
-      client(`${rig.url}${T}`, proxyUrl).register('1', 'n=http://h:1'),
-      client(`${rig.url}${T}`, proxyUrl).look(),
+      client(`${service.url}${T}`, proxyUrl).register('1', 'n=http://h:1'),
+      client(`${service.url}${T}`, proxyUrl).read(),
     ]);
     expect(size.size).toBe(3);
-    expect(seen.every((url) => url.startsWith(`${rig.url}${T}`))).toBe(true);
+    expect(seen.every((url) => url.startsWith(`${service.url}${T}`))).toBe(true);
     proxy.closeAllConnections();
     proxy.close();
   });
@@ -73,40 +73,40 @@ describe('the v2 client', () => {
     ['an unknown token', `${T}x`, 'discovery: size key not found'],
     ['a page that is no discovery service', '/version/', 'discovery: bad discovery endpoint'],
   ])('%s ends the join', async (_name, path, text) => {
-    const look = client(`${rig.url}${path}`).look();
+    const look = client(`${service.url}${path}`).read();
     await expect(look).rejects.toThrow(DiscoveryError);
     await expect(look).rejects.toThrow(text);
   });
 
   test('nobody there, and errors of the server, are no end', async () => {
-    const busy = createServer((_asked, response) => {
+    const busy = createServer((_incoming, response) => {
       response.writeHead(503);
       response.end('busy');
     });
     const url = await listening(busy);
-    await expect(client(`${url}${T}`).look()).rejects.toThrow(DiscoveryUnavailable);
+    await expect(client(`${url}${T}`).read()).rejects.toThrow(DiscoveryUnavailable);
     await new Promise((resolve) => busy.close(resolve));
-    await expect(client(`${url}${T}`).look()).rejects.toThrow(DiscoveryUnavailable);
+    await expect(client(`${url}${T}`).read()).rejects.toThrow(DiscoveryUnavailable);
   });
 
   test('a finder tells members as they register, and rests when all are there', async () => {
-    const told: string[] = [];
+    const reported: string[] = [];
     let complete: () => void = () => {};
     const isComplete = new Promise<void>((resolve) => (complete = resolve));
-    const finder = new MemberFinder(client(`${rig.url}${T}`), {
+    const finder = new MemberFinder(client(`${service.url}${T}`), {
       probe: NO_PROBE,
       isLinked: () => true,
       found: (urls) => {
-        told.push(urls.join());
+        reported.push(urls.join());
         if (urls.length === 3) complete();
       },
     });
     for (const id of ['1', '2', '3']) {
-      await rig.ask('PUT', `${T}/${id}`, `value=n${id}=http://h${id}:1`);
+      await service.request('PUT', `${T}/${id}`, `value=n${id}=http://h${id}:1`);
     }
     await isComplete;
-    expect(told.at(-1)).toBe('http://h1:1,http://h2:1,http://h3:1');
-    expect(rig.http.waitingCount).toBe(0);
+    expect(reported.at(-1)).toBe('http://h1:1,http://h2:1,http://h3:1');
+    expect(service.http.waitingCount).toBe(0);
     finder.close();
   });
 });

@@ -5,11 +5,11 @@
 import {
   DiscoveryError,
   DiscoveryUnavailable,
-  type Registered,
+  type Registration,
   type TokenClient,
-  type TokenLook,
+  type TokenState,
 } from './join.js';
-import { type TokenAnswer, askToken } from './token-request.js';
+import { type TokenResponse, sendTokenRequest } from './token-request.js';
 
 export interface V2ClientOptions {
   /** The whole URL, token included. */
@@ -51,7 +51,7 @@ export class V2TokenClient implements TokenClient {
     this.#proxy = options.proxy === null ? null : urlOf(options.proxy);
   }
 
-  async look(): Promise<TokenLook> {
+  async read(): Promise<TokenState> {
     const sized = await this.#get('/_config/size', false);
     if ('errorCode' in sized.event) {
       if (sized.event.errorCode === KEY_NOT_FOUND) throw new DiscoveryError('size-not-found');
@@ -64,7 +64,7 @@ export class V2TokenClient implements TokenClient {
     if ('errorCode' in listed.event) throw new DiscoveryError('size-not-found');
     const nodes = listed.event.node.nodes.slice(0, MEMBERS_MAX).map(nodeOf);
     nodes.sort((a, b) => a.createdIndex - b.createdIndex);
-    const members: Registered[] = nodes
+    const members: Registration[] = nodes
       .map(({ key, value }) => ({ id: key.slice(key.lastIndexOf('/') + 1), value }))
       .filter(({ id }) => id !== '_config');
     return { size, members, index: listed.etcdIndex };
@@ -73,8 +73,8 @@ export class V2TokenClient implements TokenClient {
   async register(id: string, value: string): Promise<'registered' | 'exists'> {
     const url = this.#url(`/${id}`, { prevExist: 'false' });
     const form = new URLSearchParams({ value }).toString();
-    const answer = await this.#ask('PUT', url, form, this.#options.requestTimeoutMs);
-    const event = eventOf(answer);
+    const response = await this.#send('PUT', url, form, this.#options.requestTimeoutMs);
+    const event = parseResponse(response);
     if (!('errorCode' in event)) return 'registered';
     if (event.errorCode === KEY_EXISTS) return 'exists';
     if (event.errorCode === KEY_NOT_FOUND) throw new DiscoveryError('size-not-found');
@@ -90,7 +90,7 @@ export class V2TokenClient implements TokenClient {
     });
     const beganMs = performance.now();
     try {
-      await this.#ask('GET', url, '', this.#options.waitMs, (cancel) => {
+      await this.#send('GET', url, '', this.#options.waitMs, (cancel) => {
         this.#cancelWait = cancel;
       });
     } catch (error) {
@@ -108,14 +108,14 @@ export class V2TokenClient implements TokenClient {
   async #get(
     below: string,
     isDirectory: boolean,
-  ): Promise<{ readonly event: V2Answer; readonly etcdIndex: number }> {
+  ): Promise<{ readonly event: V2Result; readonly etcdIndex: number }> {
     const url = this.#url(below, {
       quorum: 'true',
       recursive: 'false',
       sorted: String(isDirectory),
     });
-    const answer = await this.#ask('GET', url, '', this.#options.requestTimeoutMs);
-    return { event: eventOf(answer), etcdIndex: answer.etcdIndex };
+    const response = await this.#send('GET', url, '', this.#options.requestTimeoutMs);
+    return { event: parseResponse(response), etcdIndex: response.etcdIndex };
   }
 
   #url(below: string, query: Readonly<Record<string, string>>): URL {
@@ -125,20 +125,27 @@ export class V2TokenClient implements TokenClient {
     return url;
   }
 
-  async #ask(
+  async #send(
     method: 'GET' | 'PUT',
     url: URL,
     form: string,
     timeoutMs: number,
     started: (cancel: () => void) => void = () => undefined,
-  ): Promise<TokenAnswer> {
-    const answer = await askToken({ method, url, form, proxy: this.#proxy, timeoutMs, started });
-    if (answer.status >= 500) throw new DiscoveryUnavailable(`HTTP status ${answer.status}`);
-    return answer;
+  ): Promise<TokenResponse> {
+    const response = await sendTokenRequest({
+      method,
+      url,
+      form,
+      proxy: this.#proxy,
+      timeoutMs,
+      started,
+    });
+    if (response.status >= 500) throw new DiscoveryUnavailable(`HTTP status ${response.status}`);
+    return response;
   }
 }
 
-type V2Answer = { readonly node: Node } | { readonly errorCode: number; readonly text: string };
+type V2Result = { readonly node: Node } | { readonly errorCode: number; readonly text: string };
 
 function urlOf(text: string): URL {
   try {
@@ -164,7 +171,7 @@ function nodeOf(value: unknown): Node {
 }
 
 /** Anything but v2 JSON comes from no discovery service. */
-function eventOf({ status, body }: TokenAnswer): V2Answer {
+function parseResponse({ status, body }: TokenResponse): V2Result {
   let parsed: unknown;
   try {
     parsed = JSON.parse(body);

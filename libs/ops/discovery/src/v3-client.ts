@@ -9,9 +9,9 @@ import { type Client, ClientError, type ClientErrorCode, prefix } from '@conclav
 import {
   DiscoveryError,
   DiscoveryUnavailable,
-  type Registered,
+  type Registration,
   type TokenClient,
-  type TokenLook,
+  type TokenState,
 } from './join.js';
 
 const REGISTRY = '/_etcd/registry';
@@ -20,7 +20,7 @@ const MEMBERS_MAX = 10_000;
 const WAIT_MS = 120_000;
 
 /** Codes that another try may turn into success. */
-const PASSING: readonly ClientErrorCode[] = [
+const TRANSIENT_CODES: readonly ClientErrorCode[] = [
   'unavailable',
   'timeout',
   'cancelled',
@@ -38,17 +38,19 @@ export class V3TokenClient implements TokenClient {
     this.#client = client;
   }
 
-  async look(): Promise<TokenLook> {
+  async read(): Promise<TokenState> {
     const { kv } = this.#client;
-    const row = await asked(() => kv.get(`${this.#root}/_config/size`));
+    const row = await withErrorMapping(() => kv.get(`${this.#root}/_config/size`));
     if (row === null) throw new DiscoveryError('size-not-found');
     const shown = row.text();
     const size = /^\d{1,9}$/.test(shown) ? Number(shown) : 0;
     if (size === 0) throw new DiscoveryError('bad-size');
     const root = `${this.#root}/members/`;
     const sort = { by: 'createRevision' } as const;
-    const listed = await asked(() => kv.list(prefix(root), { limit: MEMBERS_MAX, sort }));
-    const members: Registered[] = listed.entries
+    const listed = await withErrorMapping(() =>
+      kv.list(prefix(root), { limit: MEMBERS_MAX, sort }),
+    );
+    const members: Registration[] = listed.entries
       .map((entry) => ({ id: entry.key.slice(root.length), value: entry.text() }))
       // etcd looks over what is no registration, too.
       .filter(({ value }) => value.includes('='));
@@ -58,7 +60,7 @@ export class V3TokenClient implements TokenClient {
   /** On the lease of the token, if it has one: a registration goes with its token. */
   async register(id: string, value: string): Promise<'registered' | 'exists'> {
     const { kv } = this.#client;
-    await asked(async () => {
+    await withErrorMapping(async () => {
       const sized = await kv.get(`${this.#root}/_config/size`);
       await kv.put(`${this.#root}/members/${id}`, value, { lease: sized?.lease ?? 0n });
     });
@@ -70,7 +72,7 @@ export class V3TokenClient implements TokenClient {
     const watch = this.#client.watch(root, { revision: index + 1 });
     const timer = setTimeout(() => watch.close(), WAIT_MS);
     try {
-      await asked(() => watch.batches().next().catch(unlessCompacted));
+      await withErrorMapping(() => watch.batches().next().catch(unlessCompacted));
     } finally {
       clearTimeout(timer);
       watch.close();
@@ -87,12 +89,12 @@ function unlessCompacted(error: unknown): void {
   if (!(error instanceof ClientError && error.code === 'compacted')) throw error;
 }
 
-async function asked<T>(ask: () => Promise<T>): Promise<T> {
+async function withErrorMapping<T>(send: () => Promise<T>): Promise<T> {
   try {
-    return await ask();
+    return await send();
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
-    if (PASSING.includes(error.code)) throw new DiscoveryUnavailable(error.message);
+    if (TRANSIENT_CODES.includes(error.code)) throw new DiscoveryUnavailable(error.message);
     throw new DiscoveryError('refused', error.message);
   }
 }

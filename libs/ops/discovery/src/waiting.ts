@@ -11,12 +11,12 @@ export interface WaitRequest {
   /** Ends after this long; 0: never. */
   readonly timeoutMs: number;
   /** Looks at the store; true: the answer is given, the wait is over. Never called while it runs. */
-  readonly look: () => Promise<boolean>;
+  readonly check: () => Promise<boolean>;
   /** The time is over, the service stops, or `look` failed: end the answer. */
-  readonly giveUp: () => void;
+  readonly abort: () => void;
 }
 
-export class Waiting {
+export class PendingWaits {
   readonly #store: RegistryStore;
   readonly #max: number;
   readonly #ends = new Set<() => void>();
@@ -39,46 +39,45 @@ export class Waiting {
    * client has gone.
    */
   begin(request: WaitRequest): () => void {
-    let isOver = false;
-    let isLooking = false;
-    let again = false;
+    let isSettled = false;
+    let isChecking = false;
+    let needsRecheck = false;
     const settle = (): void => {
-      isOver = true;
+      isSettled = true;
       stop();
       clearTimeout(timer);
-      this.#ends.delete(giveUp);
+      this.#ends.delete(abort);
     };
-    const giveUp = (): void => {
-      if (isOver) return;
+    const abort = (): void => {
+      if (isSettled) return;
       settle();
-      request.giveUp();
+      request.abort();
     };
-    const look = (): void => {
-      if (isOver) return;
-      if (isLooking) {
-        again = true;
+    const check = (): void => {
+      if (isSettled) return;
+      if (isChecking) {
+        needsRecheck = true;
         return;
       }
-      isLooking = true;
-      again = false;
-      request.look().then(
-        (isAnswered) => {
-          isLooking = false;
-          if (isOver) return;
-          if (isAnswered) settle();
-          else if (again) look();
+      isChecking = true;
+      needsRecheck = false;
+      request.check().then(
+        (isDone) => {
+          isChecking = false;
+          if (isSettled) return;
+          if (isDone) settle();
+          else if (needsRecheck) check();
         },
-        () => giveUp(),
+        () => abort(),
       );
     };
     // First watched, then looked at: a change between the two is seen either way.
-    const stop = this.#store.watch(request.token, look);
-    const timer =
-      request.timeoutMs > 0 ? setTimeout(giveUp, timerMs(request.timeoutMs)) : undefined;
-    this.#ends.add(giveUp);
-    look();
+    const stop = this.#store.watch(request.token, check);
+    const timer = request.timeoutMs > 0 ? setTimeout(abort, timerMs(request.timeoutMs)) : undefined;
+    this.#ends.add(abort);
+    check();
     return () => {
-      if (!isOver) settle();
+      if (!isSettled) settle();
     };
   }
 

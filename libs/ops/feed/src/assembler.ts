@@ -10,7 +10,7 @@
  * whole; at most `revisionChangesMax` changes and about `revisionBytesMax` bytes are held.
  */
 import { assertLe, assertLt } from '@conclave/base';
-import type { Change, FeedItem } from './message.js';
+import type { FeedChange, FeedItem } from './message.js';
 
 export interface AssemblerOptions {
   /** Keys that begin so are the feed's own. */
@@ -20,7 +20,7 @@ export interface AssemblerOptions {
 }
 
 /** Where the stream ends: what is to be skipped, and what came before. */
-export interface Resume {
+export interface ResumePoint {
   /** First revision that is not wholly in the stream. */
   readonly next: number;
   /** So many changes of revision `next` are in the stream. */
@@ -29,7 +29,7 @@ export interface Resume {
   readonly previous: number;
 }
 
-export class Assembler {
+export class RevisionAssembler {
   readonly #options: AssemblerOptions;
   readonly #emit: (item: FeedItem) => void;
   #next: number;
@@ -37,10 +37,10 @@ export class Assembler {
   #previous: number;
   /** Changes of revision `#next` that have left or were skipped. */
   #sub = 0;
-  #held: Change[] = [];
-  #heldBytes = 0;
+  #buffered: FeedChange[] = [];
+  #bufferedBytes = 0;
 
-  constructor(options: AssemblerOptions, resume: Resume, emit: (item: FeedItem) => void) {
+  constructor(options: AssemblerOptions, resume: ResumePoint, emit: (item: FeedItem) => void) {
     this.#options = options;
     this.#emit = emit;
     this.#next = resume.next;
@@ -54,11 +54,11 @@ export class Assembler {
 
   /** A part of a revision is held, or has left now or before. */
   get isOpen(): boolean {
-    return this.#held.length > 0 || this.#sub > 0 || this.#skip > 0;
+    return this.#buffered.length > 0 || this.#sub > 0 || this.#skip > 0;
   }
 
   /** The next change, in the order of the watch. */
-  change(change: Change): void {
+  change(change: FeedChange): void {
     assertLe(this.#next, change.revision, 'a watch never goes back');
     if (this.isOpen && change.revision > this.#next) this.#close();
     if (change.key.startsWith(this.#options.reservedPrefix)) return;
@@ -72,11 +72,11 @@ export class Assembler {
       return;
     }
     const { revisionChangesMax, revisionBytesMax } = this.#options;
-    if (this.#held.length >= revisionChangesMax || this.#heldBytes >= revisionBytesMax) {
+    if (this.#buffered.length >= revisionChangesMax || this.#bufferedBytes >= revisionBytesMax) {
       this.#release(null);
     }
-    this.#held.push(change);
-    this.#heldBytes += change.key.length + change.value.length;
+    this.#buffered.push(change);
+    this.#bufferedBytes += change.key.length + change.value.length;
   }
 
   /** A response that is no fragment ended: the revision of its last event is whole. */
@@ -95,8 +95,8 @@ export class Assembler {
   gap(to: number): void {
     const from = this.#next;
     assertLe(from, to, 'a gap has an extent');
-    this.#held = [];
-    this.#heldBytes = 0;
+    this.#buffered = [];
+    this.#bufferedBytes = 0;
     this.#sub = 0;
     this.#skip = 0;
     this.#next = to + 1;
@@ -114,7 +114,7 @@ export class Assembler {
   #close(): void {
     const revision = this.#next;
     // A resume that skipped all there was: nothing new of this revision.
-    if (this.#held.length > 0) this.#release(this.#sub + this.#held.length);
+    if (this.#buffered.length > 0) this.#release(this.#sub + this.#buffered.length);
     this.#previous = revision;
     this.#next = revision + 1;
     this.#sub = 0;
@@ -122,11 +122,11 @@ export class Assembler {
   }
 
   #release(count: number | null): void {
-    for (const change of this.#held) {
+    for (const change of this.#buffered) {
       const sub = this.#sub++;
       this.#emit({ type: 'change', change, sub, count, previous: this.#previous });
     }
-    this.#held = [];
-    this.#heldBytes = 0;
+    this.#buffered = [];
+    this.#bufferedBytes = 0;
   }
 }

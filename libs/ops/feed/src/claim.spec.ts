@@ -7,26 +7,26 @@ import {
   ResponseHeader,
   TxnResponse,
 } from '@conclave/wire';
-import { type Answered, Claim } from './claim.js';
+import { type StoreCallback, PublisherClaim } from './claim.js';
 
 const LEASE = 77n;
 
-class Bench {
+class ClaimHarness {
   nowMs = 0;
-  readonly asked: { method: string; done: Answered }[] = [];
-  readonly told: string[] = [];
-  readonly claim: Claim;
+  readonly calls: { method: string; done: StoreCallback }[] = [];
+  readonly events: string[] = [];
+  readonly claim: PublisherClaim;
 
   constructor() {
-    this.claim = new Claim(
+    this.claim = new PublisherClaim(
       { key: '_own/claim', owner: 'me', ttlS: 6, pollMs: 500 },
       {
         nowMs: () => this.nowMs,
         call: (method, _request, done) => {
-          this.asked.push({ method: method.slice(method.lastIndexOf('/') + 1), done });
+          this.calls.push({ method: method.slice(method.lastIndexOf('/') + 1), done });
         },
-        won: () => this.told.push('won'),
-        lost: (why) => this.told.push(`lost: ${why}`),
+        won: () => this.events.push('won'),
+        lost: (why) => this.events.push(`lost: ${why}`),
         observed: () => undefined,
       },
     );
@@ -38,8 +38,8 @@ class Bench {
   }
 
   /** The open question is `method`; answers it. */
-  answer(method: string, response: Uint8Array | null, code: StatusCode = Status.OK): void {
-    const { done, ...open } = this.asked.shift() ?? { method: 'nothing', done: () => undefined };
+  respond(method: string, response: Uint8Array | null, code: StatusCode = Status.OK): void {
+    const { done, ...open } = this.calls.shift() ?? { method: 'nothing', done: () => undefined };
     expect(open).toEqual({ method });
     done(code, '', response);
   }
@@ -47,12 +47,12 @@ class Bench {
   win(): void {
     this.claim.campaign();
     this.tick(0);
-    this.answer('Range', range(null));
-    this.answer(
+    this.respond('Range', range(null));
+    this.respond(
       'LeaseGrant',
       LeaseGrantResponse.encode({ header: null, ID: LEASE, TTL: 6, error: '' }),
     );
-    this.answer('Txn', txn(true));
+    this.respond('Txn', txn(true));
   }
 }
 
@@ -72,69 +72,69 @@ const keepAlive = (TTL: number): Uint8Array =>
   LeaseKeepAliveResponse.encode({ header: null, ID: LEASE, TTL });
 
 test('takes a free claim under a lease, and keeps it alive at a third of its time', () => {
-  const bench = new Bench();
-  bench.win();
-  expect([bench.told, bench.claim.isHeld]).toEqual([['won'], true]);
-  bench.tick(2_000);
-  bench.answer('LeaseKeepAlive', keepAlive(6));
-  bench.nowMs = 7_999;
-  expect(bench.claim.isHeld).toBe(true);
-  bench.nowMs = 8_000;
-  expect(bench.claim.isHeld).toBe(false);
+  const harness = new ClaimHarness();
+  harness.win();
+  expect([harness.events, harness.claim.isHeld]).toEqual([['won'], true]);
+  harness.tick(2_000);
+  harness.respond('LeaseKeepAlive', keepAlive(6));
+  harness.nowMs = 7_999;
+  expect(harness.claim.isHeld).toBe(true);
+  harness.nowMs = 8_000;
+  expect(harness.claim.isHeld).toBe(false);
 });
 
 test('does not ask for a claim that another has, nor before it is wanted', () => {
-  const bench = new Bench();
-  bench.tick(0);
-  bench.answer('Range', range(null));
-  bench.claim.campaign();
-  bench.tick(500);
-  bench.answer('Range', range({}));
-  expect(bench.asked).toEqual([]);
+  const harness = new ClaimHarness();
+  harness.tick(0);
+  harness.respond('Range', range(null));
+  harness.claim.campaign();
+  harness.tick(500);
+  harness.respond('Range', range({}));
+  expect(harness.calls).toEqual([]);
 });
 
 test('gives the lease back when another was faster, or nobody knows', () => {
   for (const code of [Status.OK, Status.UNAVAILABLE]) {
-    const bench = new Bench();
-    bench.claim.campaign();
-    bench.tick(0);
-    bench.answer('Range', range(null));
-    bench.answer(
+    const harness = new ClaimHarness();
+    harness.claim.campaign();
+    harness.tick(0);
+    harness.respond('Range', range(null));
+    harness.respond(
       'LeaseGrant',
       LeaseGrantResponse.encode({ header: null, ID: LEASE, TTL: 6, error: '' }),
     );
-    bench.answer('Txn', code === Status.OK ? txn(false) : null, code);
-    bench.answer('LeaseRevoke', null);
-    expect(bench.told).toEqual([]);
+    harness.respond('Txn', code === Status.OK ? txn(false) : null, code);
+    harness.respond('LeaseRevoke', null);
+    expect(harness.events).toEqual([]);
   }
 });
 
 test('after a pause longer than the lease the claim is lost before anything else', () => {
-  const bench = new Bench();
-  bench.win();
-  bench.tick(60_000);
-  expect(bench.told).toEqual(['won', 'lost: the publisher lease expired']);
+  const harness = new ClaimHarness();
+  harness.win();
+  harness.tick(60_000);
+  expect(harness.events).toEqual(['won', 'lost: the publisher lease expired']);
 });
 
 test('loses the claim with its lease, and when the key is another’s', () => {
-  const gone = new Bench();
+  const gone = new ClaimHarness();
   gone.win();
   gone.tick(2_000);
-  gone.answer('LeaseKeepAlive', keepAlive(0));
-  expect(gone.told).toEqual(['won', 'lost: the publisher lease no longer exists']);
-  const taken = new Bench();
+  gone.respond('LeaseKeepAlive', keepAlive(0));
+  expect(gone.events).toEqual(['won', 'lost: the publisher lease no longer exists']);
+  const taken = new ClaimHarness();
   taken.win();
   taken.tick(600);
-  taken.answer('Range', range({ lease: 99n }));
-  expect(taken.told).toEqual(['won', 'lost: the publisher key was deleted or overwritten']);
+  taken.respond('Range', range({ lease: 99n }));
+  expect(taken.events).toEqual(['won', 'lost: the publisher key was deleted or overwritten']);
 });
 
 test('resigning gives the lease back at once', () => {
-  const bench = new Bench();
-  bench.win();
+  const harness = new ClaimHarness();
+  harness.win();
   let done = false;
-  bench.claim.resign(() => (done = true));
-  expect(bench.told).toEqual(['won', 'lost: resigned']);
-  bench.answer('LeaseRevoke', null);
+  harness.claim.resign(() => (done = true));
+  expect(harness.events).toEqual(['won', 'lost: resigned']);
+  harness.respond('LeaseRevoke', null);
   expect(done).toBe(true);
 });

@@ -37,7 +37,11 @@ import {
   TxnResponse,
 } from '@conclave/wire';
 
-export type Answered = (code: StatusCode, message: string, response: Uint8Array | null) => void;
+export type StoreCallback = (
+  code: StatusCode,
+  message: string,
+  response: Uint8Array | null,
+) => void;
 
 export interface ClaimOptions {
   readonly key: ByteString;
@@ -50,24 +54,24 @@ export interface ClaimOptions {
 export interface ClaimPorts {
   nowMs(): number;
   /** Asks the store; `done` comes exactly once. A stream's answer is its first message. */
-  call(method: string, request: Uint8Array, done: Answered): void;
+  call(method: string, request: Uint8Array, done: StoreCallback): void;
   won(): void;
   lost(why: string): void;
   /** Who publishes, null: nobody; and the store's revision and cluster. */
   observed(owner: string | null, revision: number, cluster: bigint): void;
 }
 
-export class Claim {
+export class PublisherClaim {
   readonly #options: ClaimOptions;
   readonly #ports: ClaimPorts;
   readonly #key: Uint8Array;
-  #wanted = false;
-  #asking = false;
+  #isCampaigning = false;
+  #isCallInFlight = false;
   #lease = 0n;
   #held = false;
   #deadlineMs = 0;
   #nextPollMs = 0;
-  #nextKeepMs = 0;
+  #nextKeepAliveMs = 0;
 
   constructor(options: ClaimOptions, ports: ClaimPorts) {
     this.#options = options;
@@ -81,12 +85,12 @@ export class Claim {
 
   /** Take it when it is free. */
   campaign(): void {
-    this.#wanted = true;
+    this.#isCampaigning = true;
   }
 
   /** Let it go, so that another can have it at once. `done`: the store knows, or could not be told. */
   resign(done: () => void): void {
-    this.#wanted = false;
+    this.#isCampaigning = false;
     const held = this.#held;
     this.#held = false;
     if (held) this.#ports.lost('resigned');
@@ -97,8 +101,8 @@ export class Claim {
   tick(): void {
     const now = this.#ports.nowMs();
     if (this.#held && now >= this.#deadlineMs) this.#lose('the publisher lease expired');
-    if (this.#asking) return;
-    if (this.#held && now >= this.#nextKeepMs) this.#keep(now);
+    if (this.#isCallInFlight) return;
+    if (this.#held && now >= this.#nextKeepAliveMs) this.#keepAlive(now);
     else if (now >= this.#nextPollMs) this.#poll(now);
   }
 
@@ -108,10 +112,10 @@ export class Claim {
     this.#ports.lost(why);
   }
 
-  #ask(method: string, request: Uint8Array, done: Answered): void {
-    this.#asking = true;
+  #call(method: string, request: Uint8Array, done: StoreCallback): void {
+    this.#isCallInFlight = true;
     this.#ports.call(method, request, (code, message, response) => {
-      this.#asking = false;
+      this.#isCallInFlight = false;
       done(code, message, response);
     });
   }
@@ -119,7 +123,7 @@ export class Claim {
   #poll(now: number): void {
     this.#nextPollMs = now + this.#options.pollMs;
     const request = RangeRequest.encode({ ...RangeRequest.create(), key: this.#key });
-    this.#ask(KvService.range.path, request, (code, _message, response) => {
+    this.#call(KvService.range.path, request, (code, _message, response) => {
       if (code !== Status.OK || response === null) return;
       const { header, kvs } = RangeResponse.decode(response);
       const kv: KeyValue | undefined = kvs[0];
@@ -128,20 +132,20 @@ export class Claim {
       if (this.#held) {
         if (kv === undefined || kv.lease !== this.#lease)
           this.#lose('the publisher key was deleted or overwritten');
-      } else if (kv === undefined && this.#wanted) this.#grant();
+      } else if (kv === undefined && this.#isCampaigning) this.#grant();
     });
   }
 
   #grant(): void {
     const sentMs = this.#ports.nowMs();
     const request = LeaseGrantRequest.encode({ TTL: this.#options.ttlS, ID: 0n });
-    this.#ask(LeaseService.leaseGrant.path, request, (code, _message, response) => {
+    this.#call(LeaseService.leaseGrant.path, request, (code, _message, response) => {
       if (code !== Status.OK || response === null) return;
       const { ID, TTL } = LeaseGrantResponse.decode(response);
       this.#lease = ID;
       this.#deadlineMs = sentMs + TTL * 1_000;
-      this.#nextKeepMs = sentMs + (TTL * 1_000) / 3;
-      if (this.#wanted) this.#take();
+      this.#nextKeepAliveMs = sentMs + (TTL * 1_000) / 3;
+      if (this.#isCampaigning) this.#take();
       else this.#revoke(() => undefined);
     });
   }
@@ -162,27 +166,27 @@ export class Claim {
       success: [{ request: { $case: 'requestPut', requestPut } }],
       failure: [],
     });
-    this.#ask(KvService.txn.path, request, (code, _message, response) => {
+    this.#call(KvService.txn.path, request, (code, _message, response) => {
       const taken =
         code === Status.OK && response !== null && TxnResponse.decode(response).succeeded;
       // Also when nobody knows: revoking the lease takes back whatever happened.
-      if (!taken || !this.#wanted) return this.#revoke(() => undefined);
+      if (!taken || !this.#isCampaigning) return this.#revoke(() => undefined);
       if (this.#ports.nowMs() >= this.#deadlineMs) return;
       this.#held = true;
       this.#ports.won();
     });
   }
 
-  #keep(now: number): void {
+  #keepAlive(now: number): void {
     // An answer that never comes must not use up the lease: one more try fits in.
-    this.#nextKeepMs = now + (this.#options.ttlS * 1_000) / 6;
+    this.#nextKeepAliveMs = now + (this.#options.ttlS * 1_000) / 6;
     const request = LeaseKeepAliveRequest.encode({ ID: this.#lease });
-    this.#ask(LeaseService.leaseKeepAlive.path, request, (code, _message, response) => {
+    this.#call(LeaseService.leaseKeepAlive.path, request, (code, _message, response) => {
       if (code !== Status.OK || response === null || !this.#held) return;
       const { TTL } = LeaseKeepAliveResponse.decode(response);
       if (TTL <= 0) return this.#lose('the publisher lease no longer exists');
       this.#deadlineMs = now + TTL * 1_000;
-      this.#nextKeepMs = now + (TTL * 1_000) / 3;
+      this.#nextKeepAliveMs = now + (TTL * 1_000) / 3;
     });
   }
 

@@ -20,9 +20,9 @@ const gap = (From: number, To: number, Previous: number): object => {
 const mark = (Revision: number, Previous: number): object => ({ Type: 'mark', Revision, Previous });
 
 /** The last verdict of a course: the fault, or the complete revision. */
-function judge(...course: object[]): string | number {
+function check(...messages: object[]): string | number {
   const checker = new FeedChecker();
-  for (const fields of course) {
+  for (const fields of messages) {
     const verdict = checker.take(headers(fields as Record<string, string>));
     if (!verdict.ok) return verdict.fault;
   }
@@ -30,8 +30,8 @@ function judge(...course: object[]): string | number {
 }
 
 test('a complete course is complete', () => {
-  expect(judge(put(2, 0), put(5, 2, 0, 2), put(5, 2, 1, 2), mark(9, 5), put(10, 9))).toBe(10);
-  expect(judge(put(2, 0), put(5, 2, 0, 2))).toBe(2);
+  expect(check(put(2, 0), put(5, 2, 0, 2), put(5, 2, 1, 2), mark(9, 5), put(10, 9))).toBe(10);
+  expect(check(put(2, 0), put(5, 2, 0, 2))).toBe(2);
 });
 
 test.each([
@@ -45,12 +45,12 @@ test.each([
   ['a gap too late', [put(2, 0), gap(7, 9, 5)], 'changes before the gap of 7 are missing'],
   ['foreign', [put(2, 0), { ...put(3, 2), cluster: 'cd' }], 'a message of another cluster at 3/0'],
   ['no feed', [{ Type: 'other' }], 'not a message of a feed'],
-])('%s', (_name, course, fault) => {
-  expect(judge(...course)).toBe(fault);
+])('%s', (_name, messages, error) => {
+  expect(check(...messages)).toBe(error);
 });
 
 test('a gap says what is missing, also of a revision told in part', () => {
-  expect(judge(put(2, 0), gap(3, 9, 2), put(10, 9))).toBe(10);
-  expect(judge(put(2, 0), put(5, 2, 0, 2), gap(5, 9, 2), put(10, 9))).toBe(10);
-  expect(judge(put(2, 0), gap(1, 9, 0))).toBe(9);
+  expect(check(put(2, 0), gap(3, 9, 2), put(10, 9))).toBe(10);
+  expect(check(put(2, 0), put(5, 2, 0, 2), gap(5, 9, 2), put(10, 9))).toBe(10);
+  expect(check(put(2, 0), gap(1, 9, 0))).toBe(9);
 });

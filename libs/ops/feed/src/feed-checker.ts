@@ -4,7 +4,13 @@
  *
  * A consumer that begins in the middle of a stream starts with the first message that begins a revision.
  */
-import { type HeaderReader, type Position, Header, isWhole, readPosition } from './message.js';
+import {
+  type HeaderReader,
+  type FeedPosition,
+  Header,
+  endsRevision,
+  readPosition,
+} from './message.js';
 
 export type FeedVerdict =
   | { readonly ok: true; readonly type: 'put' | 'delete'; readonly revision: number }
@@ -21,13 +27,13 @@ export type FeedVerdict =
   | { readonly ok: false; readonly fault: string };
 
 export class FeedChecker {
-  #last: Position | null = null;
+  #last: FeedPosition | null = null;
 
   /** The revision up to which the feed is complete; 0 before the first message. */
   get completeRevision(): number {
     const last = this.#last;
     if (last === null) return 0;
-    return isWhole(last) ? last.revision : last.previous;
+    return endsRevision(last) ? last.revision : last.previous;
   }
 
   take(header: HeaderReader): FeedVerdict {
@@ -36,13 +42,13 @@ export class FeedChecker {
     const last = this.#last;
     const { type, revision } = position;
     if (type === 'gap') return this.#gap(position, header);
-    const fault = last === null ? beginFault(position) : followFault(last, position);
-    if (fault !== null) return { ok: false, fault: `${fault} at ${revision}/${position.sub}` };
+    const error = last === null ? firstMessageError(position) : continuityError(last, position);
+    if (error !== null) return { ok: false, fault: `${error} at ${revision}/${position.sub}` };
     this.#last = position;
     return { ok: true, type, revision };
   }
 
-  #gap(position: Position, header: HeaderReader): FeedVerdict {
+  #gap(position: FeedPosition, header: HeaderReader): FeedVerdict {
     const from = Number(header(Header.FROM));
     const to = Number(header(Header.TO));
     const last = this.#last;
@@ -51,7 +57,7 @@ export class FeedChecker {
     }
     if (last !== null) {
       // A revision of which a part is missing belongs to the gap.
-      const joined = isWhole(last)
+      const joined = endsRevision(last)
         ? position.previous === last.revision
         : position.previous === last.previous && from <= last.revision;
       if (!joined && from > this.completeRevision + 1) {
@@ -64,13 +70,13 @@ export class FeedChecker {
   }
 }
 
-function beginFault(position: Position): string | null {
+function firstMessageError(position: FeedPosition): string | null {
   return position.sub === 0 ? null : 'begins in the middle of a revision';
 }
 
-function followFault(last: Position, now: Position): string | null {
+function continuityError(last: FeedPosition, now: FeedPosition): string | null {
   if (last.cluster !== now.cluster) return 'a message of another cluster';
-  if (!isWhole(last)) {
+  if (!endsRevision(last)) {
     if (now.type === 'mark' || now.revision !== last.revision) return 'changes are missing before';
     if (now.sub <= last.sub) return 'told twice';
     if (last.count !== null && now.count !== null && now.count !== last.count) {

@@ -20,12 +20,12 @@ import {
   prefixEnd,
 } from '@conclave/base';
 import { KvService, RangeRequest, RangeResponse } from '@conclave/wire';
-import { Claim } from './claim.js';
-import type { Change, FeedItem, FeedMessage } from './message.js';
+import { PublisherClaim } from './claim.js';
+import type { FeedChange, FeedItem, FeedMessage } from './message.js';
 import type { NatsStream, PreparedStream } from './nats-stream.js';
 import { FEED_LIMITS, type FeedOptions, RESERVED_PREFIX } from './options.js';
-import { Session, type SessionEnd, type SessionOptions } from './session.js';
-import { StoreWatch, askStore } from './store-calls.js';
+import { PublishSession, type SessionEnd, type SessionOptions } from './session.js';
+import { StoreWatch, callStore } from './store-calls.js';
 
 export interface FeedPorts {
   readonly handler: CallHandler;
@@ -45,7 +45,7 @@ function digestOf(key: ByteString): string {
   return createHash('sha256').update(Buffer.from(key, 'latin1')).digest('hex');
 }
 
-function textOf(error: unknown): string {
+function errorText(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return error.message || error.name;
 }
@@ -53,7 +53,7 @@ function textOf(error: unknown): string {
 export class Feed {
   readonly #options: FeedOptions;
   readonly #ports: FeedPorts;
-  readonly #claim: Claim;
+  readonly #claim: PublisherClaim;
   readonly #claimKey: Uint8Array;
   readonly #timer: NodeJS.Timeout;
   #nats: NatsStream | null = null;
@@ -62,12 +62,12 @@ export class Feed {
   #downSinceMs: number;
   #nextConnectMs = 0;
   #connectFailures = 0;
-  #session: Session | null = null;
+  #session: PublishSession | null = null;
   #watch: StoreWatch | null = null;
   /** Reading the end of the stream. */
   #preparing = false;
   /** Raised whenever a session begins or ends: older answers are dropped. */
-  #turn = 0;
+  #generation = 0;
   #failures = 0;
   #nextSessionMs = 0;
   #nextProgressMs = 0;
@@ -75,7 +75,7 @@ export class Feed {
   #cluster = 0n;
   /** The revision that the stream was seen to reach, by us. */
   #covered = 0;
-  #lastComplaint = '';
+  #lastWarning = '';
   #stopped = false;
 
   constructor(options: FeedOptions, ports: FeedPorts) {
@@ -85,7 +85,7 @@ export class Feed {
     const timeoutMs = Math.min(2_000, (options.leaseTtlS * 1_000) / 3);
     const key = `${RESERVED_PREFIX}feed/${options.stream}`;
     this.#claimKey = encodeUtf8(key);
-    this.#claim = new Claim(
+    this.#claim = new PublisherClaim(
       {
         key,
         owner: ports.name,
@@ -94,7 +94,7 @@ export class Feed {
       },
       {
         nowMs: ports.nowMs,
-        call: (method, request, done) => askStore(ports.handler, method, request, timeoutMs, done),
+        call: (method, request, done) => callStore(ports.handler, method, request, timeoutMs, done),
         won: () => this.#won(),
         lost: (why) => this.#lost(why),
         observed: (owner, revision, cluster) => this.#observed(owner, revision, cluster),
@@ -137,7 +137,7 @@ export class Feed {
       this.#session.tick();
       if (now >= this.#nextProgressMs) {
         this.#nextProgressMs = now + FEED_LIMITS.progressMs;
-        this.#watch?.askProgress();
+        this.#watch?.requestProgress();
       }
     } else if (now >= this.#nextSessionMs) void this.#beginSession();
     this.#report();
@@ -152,9 +152,9 @@ export class Feed {
   }
 
   /** Says a thing once, however often it happens. */
-  #complain(message: string, text: string): void {
-    if (this.#lastComplaint === message + text) return;
-    this.#lastComplaint = message + text;
+  #warnOnce(message: string, text: string): void {
+    if (this.#lastWarning === message + text) return;
+    this.#lastWarning = message + text;
     this.#ports.probe.log('warn', message, { stream: this.#options.stream, error: text });
   }
 
@@ -181,7 +181,7 @@ export class Feed {
       if (this.#stopped) void opened.close();
       else this.#nats = opened;
     } catch (error) {
-      this.#complain('feed: cannot connect to NATS; retrying', textOf(error));
+      this.#warnOnce('feed: cannot connect to NATS; retrying', errorText(error));
       this.#nextConnectMs = this.#ports.nowMs() + backOffMs(this.#connectFailures++);
     }
     this.#connecting = false;
@@ -190,7 +190,7 @@ export class Feed {
   #natsUp(server: string): void {
     if (this.#stopped) return;
     this.#connected = true;
-    this.#lastComplaint = '';
+    this.#lastWarning = '';
     this.#nextSessionMs = 0;
     this.#ports.probe.gauge('conclave_feed_connected', 1);
     this.#ports.probe.count('conclave_feed_connections_total');
@@ -241,22 +241,22 @@ export class Feed {
     if (this.#session !== null || this.#preparing || this.#stopped) return;
     if (!this.#connected || nats === null || !this.#claim.isHeld || this.#cluster === 0n) return;
     this.#preparing = true;
-    const turn = ++this.#turn;
+    const generation = ++this.#generation;
     try {
       const prepared = await nats.prepare(hexId(this.#cluster));
       const storeRevision = await this.#readRevision();
       this.#preparing = false;
-      if (turn !== this.#turn || !this.#claim.isHeld || !this.#connected) return;
+      if (generation !== this.#generation || !this.#claim.isHeld || !this.#connected) return;
       checkNotAhead(prepared, storeRevision, this.#options.stream);
-      this.#startSession(nats, prepared, storeRevision, turn);
+      this.#startSession(nats, prepared, storeRevision, generation);
     } catch (error) {
       this.#preparing = false;
       const isRefused = error instanceof ConclaveError && error.code === 'refused';
-      this.#complain(
+      this.#warnOnce(
         isRefused
           ? 'feed: cannot use the stream; publishing is suspended'
           : 'feed: cannot read the stream',
-        textOf(error),
+        errorText(error),
       );
       const wait = isRefused ? FEED_LIMITS.refusedRetryMs : backOffMs(this.#failures++);
       this.#nextSessionMs = this.#ports.nowMs() + wait;
@@ -267,7 +267,7 @@ export class Feed {
   #readRevision(): Promise<number> {
     const request = RangeRequest.encode({ ...RangeRequest.create(), key: this.#claimKey });
     return new Promise((resolve, reject) => {
-      askStore(
+      callStore(
         this.#ports.handler,
         KvService.range.path,
         request,
@@ -285,7 +285,7 @@ export class Feed {
     nats: NatsStream,
     prepared: PreparedStream,
     storeRevision: number,
-    turn: number,
+    generation: number,
   ): void {
     const { tail, payloadBytesMax, maxAgeMs } = prepared;
     const { probe, nowMs } = this.#ports;
@@ -299,18 +299,18 @@ export class Feed {
       markIntervalMs: markIntervalMs(maxAgeMs),
       marksWhenIdle: maxAgeMs > 0,
     };
-    const session = new Session(options, tail, storeRevision, {
+    const session = new PublishSession(options, tail, storeRevision, {
       nowMs,
       publish: (message, expected, done) => nats.publish(message, expected, done),
       watch: (startRevision) => {
-        if (turn === this.#turn) this.#openWatch(session, startRevision, turn);
+        if (generation === this.#generation) this.#openWatch(session, startRevision, generation);
       },
       resumeWatch: () => this.#watch?.resume(),
       published: (message, item) => this.#published(message, item),
-      ended: (why, text) => this.#sessionEnded(why, text, turn),
+      ended: (why, text) => this.#sessionEnded(why, text, generation),
     });
     this.#session = session;
-    this.#lastComplaint = '';
+    this.#lastWarning = '';
     probe.log('info', 'feed: started publishing', {
       stream: this.#options.stream,
       'last-sequence': tail.lastSequence,
@@ -320,13 +320,13 @@ export class Feed {
     session.start();
   }
 
-  #openWatch(session: Session, startRevision: number, turn: number): void {
+  #openWatch(session: PublishSession, startRevision: number, generation: number): void {
     this.#watch?.close();
     const lo = this.#options.keyPrefix === '' ? '\0' : this.#options.keyPrefix;
     const hi = prefixEnd(this.#options.keyPrefix) ?? '\0';
-    const isOurs = (): boolean => turn === this.#turn;
+    const isOurs = (): boolean => generation === this.#generation;
     const watch = new StoreWatch(this.#ports.handler, { lo, hi }, startRevision, {
-      changes: (changes: readonly Change[], isFragment, storeRevision) => {
+      changes: (changes: readonly FeedChange[], isFragment, storeRevision) => {
         if (!isOurs()) return true;
         if (storeRevision > this.#storeRevision) this.#storeRevision = storeRevision;
         return session.changes(changes, isFragment);
@@ -370,12 +370,12 @@ export class Feed {
   #endSession(why: SessionEnd, text: string): void {
     const session = this.#session;
     if (session !== null) session.end(why, text);
-    else this.#turn++;
+    else this.#generation++;
   }
 
-  #sessionEnded(why: SessionEnd, text: string, turn: number): void {
-    if (turn !== this.#turn) return;
-    this.#turn++;
+  #sessionEnded(why: SessionEnd, text: string, generation: number): void {
+    if (generation !== this.#generation) return;
+    this.#generation++;
     this.#session = null;
     const watch = this.#watch;
     this.#watch = null;
@@ -383,7 +383,7 @@ export class Feed {
     if (why === 'stopped') return;
     const { probe } = this.#ports;
     probe.count('conclave_feed_restarts_total', 1, { reason: why });
-    this.#complain('feed: publishing was interrupted; resuming from the end of the stream', text);
+    this.#warnOnce('feed: publishing was interrupted; resuming from the end of the stream', text);
     this.#nextSessionMs = this.#ports.nowMs() + backOffMs(this.#failures++);
   }
 }

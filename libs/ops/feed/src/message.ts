@@ -28,7 +28,7 @@ export const Header = {
 export type FeedType = 'put' | 'delete' | 'gap' | 'mark';
 
 /** One change of the store, as a watch tells it. */
-export interface Change {
+export interface FeedChange {
   readonly type: 'put' | 'delete';
   readonly key: ByteString;
   readonly value: Uint8Array;
@@ -42,7 +42,7 @@ export interface Change {
 export type FeedItem =
   | {
       readonly type: 'change';
-      readonly change: Change;
+      readonly change: FeedChange;
       readonly sub: number;
       /** Changes in this revision; null while nobody knows (a very large revision). */
       readonly count: number | null;
@@ -64,7 +64,7 @@ export interface FeedMessage {
 }
 
 /** The last message of a stream, as far as its headers tell. */
-export interface Position {
+export interface FeedPosition {
   readonly cluster: string;
   readonly type: FeedType;
   readonly revision: number;
@@ -185,7 +185,7 @@ function numberOf(text: string): number | null {
 }
 
 /** What the headers of a message say of its place; null for one that no feed wrote. */
-export function readPosition(header: HeaderReader): Position | null {
+export function readPosition(header: HeaderReader): FeedPosition | null {
   const type = header(Header.TYPE);
   const id = /^([0-9a-f]{1,16})-\d+-/.exec(header('Nats-Msg-Id'));
   const revision = numberOf(header(Header.REVISION));
@@ -204,6 +204,6 @@ export function readPosition(header: HeaderReader): Position | null {
 }
 
 /** Is the revision of this message wholly in the stream? */
-export function isWhole(position: Position): boolean {
+export function endsRevision(position: FeedPosition): boolean {
   return position.count !== null && position.sub + 1 === position.count;
 }

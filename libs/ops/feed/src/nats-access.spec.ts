@@ -1,5 +1,5 @@
 import type { PeerCertificate } from 'node:tls';
-import { addressesOf, identityFault, secretOf } from './nats-access.js';
+import { addressesOf, verifyIdentity, parseSecret } from './nats-access.js';
 
 const certificate = (subjectaltname: string): PeerCertificate =>
   ({ subject: { CN: 'nats' }, subjectaltname }) as unknown as PeerCertificate;
@@ -9,18 +9,22 @@ test('addresses among the servers are found, names are not', () => {
   expect(addressesOf(servers)).toEqual(['10.0.0.1', '::1', '10.0.0.2']);
 });
 
-const faultOf = (name: string, cert: PeerCertificate, addresses: string[]): string =>
-  identityFault(name, cert, addresses)?.message ?? 'none';
+const errorOf = (name: string, cert: PeerCertificate, addresses: string[]): string =>
+  verifyIdentity(name, cert, addresses)?.message ?? 'none';
 
 test('a certificate must be for the name, or for an address that was given', () => {
   const ip = certificate('IP Address:10.0.0.1');
-  expect(faultOf('localhost', ip, ['10.0.0.1'])).toBe('none');
-  expect(faultOf('localhost', ip, ['10.0.0.2'])).toContain('does not match');
-  expect(faultOf('nats.example', ip, ['10.0.0.1'])).toContain('does not match');
-  expect(faultOf('nats.example', certificate('DNS:nats.example'), [])).toBe('none');
+  expect(errorOf('localhost', ip, ['10.0.0.1'])).toBe('none');
+  expect(errorOf('localhost', ip, ['10.0.0.2'])).toContain('does not match');
+  expect(errorOf('nats.example', ip, ['10.0.0.1'])).toContain('does not match');
+  expect(errorOf('nats.example', certificate('DNS:nats.example'), [])).toBe('none');
 });
 
 test('a secret with a colon is offered as a token, and as user and password', () => {
-  expect(secretOf('abc')).toEqual({ auth_token: 'abc' });
-  expect(secretOf('me:my:word')).toEqual({ auth_token: 'me:my:word', user: 'me', pass: 'my:word' });
+  expect(parseSecret('abc')).toEqual({ auth_token: 'abc' });
+  expect(parseSecret('me:my:word')).toEqual({
+    auth_token: 'me:my:word',
+    user: 'me',
+    pass: 'my:word',
+  });
 });

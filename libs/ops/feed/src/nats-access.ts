@@ -31,11 +31,11 @@ function authenticator(options: FeedOptions): Authenticator | null {
     return credsAuthenticator(() => encodeUtf8(readSecret(options.credsFile)));
   }
   if (options.tokenFile === '') return null;
-  return () => secretOf(readSecret(options.tokenFile).trim());
+  return () => parseSecret(readSecret(options.tokenFile).trim());
 }
 
 /** With a colon it may be either a token or user and password: the server looks at what it asks for. */
-export function secretOf(text: string): Auth {
+export function parseSecret(text: string): Auth {
   const colon = text.indexOf(':');
   if (colon < 0) return { auth_token: text };
   return { auth_token: text, user: text.slice(0, colon), pass: text.slice(colon + 1) };
@@ -53,7 +53,7 @@ function tlsOptions({ caFile, certFile, keyFile, servers }: FeedOptions) {
     ...(caFile === '' ? {} : { caFile }),
     ...(certFile === '' ? {} : { certFile, keyFile }),
     checkServerIdentity: (name: string, certificate: PeerCertificate) =>
-      identityFault(name, certificate, addressesOf(servers)),
+      verifyIdentity(name, certificate, addressesOf(servers)),
   };
 }
 
@@ -72,13 +72,13 @@ export function addressesOf(servers: readonly string[]): string[] {
  * For a server given as an address Node asks for `localhost`, since the client tells it no name: then
  * the certificate must be for one of the addresses given.
  */
-export function identityFault(
+export function verifyIdentity(
   name: string,
   certificate: PeerCertificate,
   addresses: readonly string[],
 ): Error | undefined {
-  const fault = checkServerIdentity(name, certificate);
-  if (fault === undefined || name !== 'localhost') return fault;
+  const error = checkServerIdentity(name, certificate);
+  if (error === undefined || name !== 'localhost') return error;
   const fits = addresses.some((ip) => checkServerIdentity(ip, certificate) === undefined);
-  return fits ? undefined : fault;
+  return fits ? undefined : error;
 }

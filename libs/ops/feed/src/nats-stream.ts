@@ -24,7 +24,7 @@ import {
 import { type FeedMessage, HEADERS_BYTES_MAX, readPosition } from './message.js';
 import { accessOptions } from './nats-access.js';
 import type { FeedOptions } from './options.js';
-import type { Expected, PublishResult, Tail } from './session.js';
+import type { PublishExpectation, PublishResult, StreamTail } from './session.js';
 
 /** `refused`: only an operator can change it. */
 export type FeedErrorCode = 'refused';
@@ -37,7 +37,7 @@ export interface NatsEvents {
 }
 
 export interface PreparedStream {
-  readonly tail: Tail;
+  readonly tail: StreamTail;
   readonly payloadBytesMax: number;
   /** Age at which the stream forgets messages; 0: never. */
   readonly maxAgeMs: number;
@@ -109,10 +109,10 @@ export class NatsStream {
     const { stream, prefix } = this.#options;
     this.#jsm ??= await jetstreamManager(this.#nc, { timeout: REQUEST_TIMEOUT_MS });
     const { config, state } = await this.#infoOrAdd(this.#jsm);
-    const faults = streamFaults(config, prefix);
-    if (faults.length > 0) {
+    const errors = validateStream(config, prefix);
+    if (errors.length > 0) {
       throw refused(
-        `stream ${stream} cannot be used for the feed: ${faults.join('; ')}; ` +
+        `stream ${stream} cannot be used for the feed: ${errors.join('; ')}; ` +
           'reconfigure the stream, or set a different --feed-stream and --feed-prefix',
       );
     }
@@ -126,7 +126,7 @@ export class NatsStream {
         ? null
         : await this.#jsm.streams.getMessage(stream, { last_by_subj: `${prefix}.>` });
     if (last === null) {
-      return { tail: tailOfEmpty(config, state.last_seq), payloadBytesMax, maxAgeMs };
+      return { tail: emptyStreamTail(config, state.last_seq), payloadBytesMax, maxAgeMs };
     }
     const position = readPosition((name) => last.header.get(name));
     if (position === null) {
@@ -171,7 +171,11 @@ export class NatsStream {
   }
 
   /** Messages leave in the order of the calls. */
-  publish(message: FeedMessage, expected: Expected, done: (result: PublishResult) => void): void {
+  publish(
+    message: FeedMessage,
+    expected: PublishExpectation,
+    done: (result: PublishResult) => void,
+  ): void {
     const headers = newHeaders();
     for (const [name, value] of message.headers) headers.append(name, value);
     const expect = {
@@ -199,43 +203,46 @@ function failureOf(error: unknown): PublishResult {
 }
 
 /** `first_seq` is the number of the first message that a stream is to get; without it that is 1. */
-export function tailOfEmpty(config: Pick<StreamConfig, 'first_seq'>, lastSequence: number): Tail {
+export function emptyStreamTail(
+  config: Pick<StreamConfig, 'first_seq'>,
+  lastSequence: number,
+): StreamTail {
   const isNew = lastSequence < Math.max(1, config.first_seq || 1);
   return { type: isNew ? 'new' : 'emptied', lastSequence };
 }
 
 /** Why a stream that exists cannot hold the feed. */
-export function streamFaults(config: StreamConfig, prefix: string): string[] {
-  const faults: string[] = [];
+export function validateStream(config: StreamConfig, prefix: string): string[] {
+  const errors: string[] = [];
   const subjects = config.subjects ?? [];
   if (subjects.length !== 1 || subjects[0] !== `${prefix}.>`) {
-    faults.push(`its subjects are ${subjects.join(', ') || 'none'}, not ${prefix}.>`);
+    errors.push(`its subjects are ${subjects.join(', ') || 'none'}, not ${prefix}.>`);
   }
   if (config.retention !== RetentionPolicy.Limits) {
-    faults.push(`its retention policy is ${config.retention}, not limits`);
+    errors.push(`its retention policy is ${config.retention}, not limits`);
   }
   if (config.mirror !== undefined || (config.sources?.length ?? 0) > 0) {
-    faults.push('it mirrors or sources another stream');
+    errors.push('it mirrors or sources another stream');
   }
-  if (config.no_ack) faults.push('acknowledgements are disabled (no_ack)');
-  if (config.sealed) faults.push('it is sealed');
+  if (config.no_ack) errors.push('acknowledgements are disabled (no_ack)');
+  if (config.sealed) errors.push('it is sealed');
   // The end of the stream is found again by the subjects, numbers and headers that the feed gave.
   if (config.subject_transform !== undefined) {
     const { src, dest } = config.subject_transform;
-    faults.push(`it transforms subjects (subject_transform ${src || '>'} to ${dest})`);
+    errors.push(`it transforms subjects (subject_transform ${src || '>'} to ${dest})`);
   }
   if ((config.subject_delete_marker_ttl ?? 0) > 0) {
-    faults.push('it inserts delete markers (subject_delete_marker_ttl)');
+    errors.push('it inserts delete markers (subject_delete_marker_ttl)');
   }
-  if (config.allow_msg_counter) faults.push('it accepts only counter messages (allow_msg_counter)');
+  if (config.allow_msg_counter) errors.push('it accepts only counter messages (allow_msg_counter)');
   if (config.discard_new_per_subject) {
-    faults.push('it rejects new messages on existing subjects (discard_new_per_subject)');
+    errors.push('it rejects new messages on existing subjects (discard_new_per_subject)');
   }
   if (config.max_msg_size > 0 && config.max_msg_size < HEADERS_BYTES_MAX) {
     const size = `${config.max_msg_size} bytes (max_msg_size)`;
-    faults.push(
+    errors.push(
       `its message size limit is ${size}, but headers alone require ${HEADERS_BYTES_MAX}`,
     );
   }
-  return faults;
+  return errors;
 }

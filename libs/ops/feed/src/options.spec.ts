@@ -1,43 +1,43 @@
 import { StorageType, type StreamConfig } from '@nats-io/jetstream';
-import { streamFaults, tailOfEmpty } from './nats-stream.js';
+import { validateStream, emptyStreamTail } from './nats-stream.js';
 import { FEED_FLAGS, feedOptions } from './options.js';
 
-function read(set: Record<string, string>): { faults: string[]; options: unknown } {
-  const faults: string[] = [];
+function read(set: Record<string, string>): { errors: string[]; options: unknown } {
+  const errors: string[] = [];
   const text = (name: string): string => {
     return set[name] ?? FEED_FLAGS.find(([flag]) => flag === name)?.[2] ?? '';
   };
   const list = (name: string): string[] => text(name).split(',').filter(Boolean);
   const durationMs = (name: string): number => Number.parseFloat(text(name)) * 1_000;
   const number = (name: string): number => Number(text(name));
-  return { options: feedOptions({ text, list, number, durationMs }, faults), faults };
+  return { options: feedOptions({ text, list, number, durationMs }, errors), errors };
 }
 
 test('without servers there is no feed', () => {
-  expect(read({ 'feed-prefix': 'not looked at.' })).toEqual({ options: null, faults: [] });
+  expect(read({ 'feed-prefix': 'not looked at.' })).toEqual({ options: null, errors: [] });
 });
 
 test('defaults make a feed of all keys', () => {
-  const { options, faults } = read({ 'feed-nats': 'nats://a:4222,b:4222' });
-  expect(faults).toEqual([]);
+  const { options, errors } = read({ 'feed-nats': 'nats://a:4222,b:4222' });
+  expect(errors).toEqual([]);
   expect(options).toMatchObject({ prefix: 'conclave', stream: 'CONCLAVE', leaseTtlS: 5 });
 });
 
 test.each(['a', 'a:4222', 'tls://a:4222', '[::1]:4222', 'nats://[::1]', '::1'])(
   '%s is a server',
-  (server) => expect(read({ 'feed-nats': server }).faults).toEqual([]),
+  (server) => expect(read({ 'feed-nats': server }).errors).toEqual([]),
 );
 
 test.each(['foo:bar:baz', 'a:port', 'a:', 'a:0', 'a:65536', ':4222', '[a]:4222', 'nats://'])(
   '%s is none, and is refused',
   (server) => {
     const text = `--feed-nats: ${server} must have the form nats://host:port or tls://host:port`;
-    expect(read({ 'feed-nats': server }).faults).toEqual([text]);
+    expect(read({ 'feed-nats': server }).errors).toEqual([text]);
   },
 );
 
 test('all faults are told at once', () => {
-  const { faults } = read({
+  const { errors } = read({
     'feed-nats': 'http://a/b',
     'feed-prefix': 'a.*',
     'feed-stream': 'a.b',
@@ -48,29 +48,29 @@ test('all faults are told at once', () => {
     'feed-nats-cert-file': 'c',
     'feed-key-prefix': '_conclave/feed',
   });
-  expect(faults.length).toBe(8);
+  expect(errors.length).toBe(8);
 });
 
 test('a stream that others write to, that drops what was read, or copies, is refused', () => {
   const good = { subjects: ['f.>'], retention: 'limits', storage: StorageType.File };
-  const faultsOf = (fields: object): string[] =>
-    streamFaults({ ...good, ...fields } as unknown as StreamConfig, 'f');
-  expect(faultsOf({})).toEqual([]);
-  expect(faultsOf({ subjects: ['f.>', 'g'] })).toEqual(['its subjects are f.>, g, not f.>']);
-  expect(faultsOf({ retention: 'workqueue' })).toEqual([
+  const errorsOf = (fields: object): string[] =>
+    validateStream({ ...good, ...fields } as unknown as StreamConfig, 'f');
+  expect(errorsOf({})).toEqual([]);
+  expect(errorsOf({ subjects: ['f.>', 'g'] })).toEqual(['its subjects are f.>, g, not f.>']);
+  expect(errorsOf({ retention: 'workqueue' })).toEqual([
     'its retention policy is workqueue, not limits',
   ]);
-  expect(faultsOf({ no_ack: true, sealed: true }).length).toBe(2);
-  expect(faultsOf({ mirror: { name: 'g' } })).toEqual(['it mirrors or sources another stream']);
+  expect(errorsOf({ no_ack: true, sealed: true }).length).toBe(2);
+  expect(errorsOf({ mirror: { name: 'g' } })).toEqual(['it mirrors or sources another stream']);
   // As NATS sends what nobody asked for.
-  expect(faultsOf({ first_seq: 0, max_msg_size: -1, max_msgs_per_subject: -1 })).toEqual([]);
+  expect(errorsOf({ first_seq: 0, max_msg_size: -1, max_msgs_per_subject: -1 })).toEqual([]);
 });
 
 test('a stream without messages is new until its first number was used, whatever that is', () => {
-  expect(tailOfEmpty({ first_seq: 0 }, 0)).toEqual({ type: 'new', lastSequence: 0 });
-  expect(tailOfEmpty({ first_seq: 0 }, 1)).toEqual({ type: 'emptied', lastSequence: 1 });
-  expect(tailOfEmpty({ first_seq: 1_000 }, 999)).toEqual({ type: 'new', lastSequence: 999 });
-  expect(tailOfEmpty({ first_seq: 1_000 }, 1_000)).toMatchObject({ type: 'emptied' });
+  expect(emptyStreamTail({ first_seq: 0 }, 0)).toEqual({ type: 'new', lastSequence: 0 });
+  expect(emptyStreamTail({ first_seq: 0 }, 1)).toEqual({ type: 'emptied', lastSequence: 1 });
+  expect(emptyStreamTail({ first_seq: 1_000 }, 999)).toEqual({ type: 'new', lastSequence: 999 });
+  expect(emptyStreamTail({ first_seq: 1_000 }, 1_000)).toMatchObject({ type: 'emptied' });
 });
 
 test.each([
@@ -90,6 +90,6 @@ test.each([
   ],
 ])('a stream that would lose or refuse messages of the feed is refused: %j', (fields, why) => {
   const good = { subjects: ['f.>'], retention: 'limits' };
-  const faults = streamFaults({ ...good, ...fields } as unknown as StreamConfig, 'f');
-  expect(faults).toEqual([expect.stringContaining(why)]);
+  const errors = validateStream({ ...good, ...fields } as unknown as StreamConfig, 'f');
+  expect(errors).toEqual([expect.stringContaining(why)]);
 });

@@ -1,7 +1,7 @@
 /** Settings of a feed, and how an operator's flags become them. All faults are told at once. */
 import { isIPv6 } from 'node:net';
 import { type ByteString, encodeUtf8, toByteString } from '@conclave/base';
-import { prefixFault, streamNameFault } from './subject.js';
+import { validatePrefix, validateStreamName } from './subject.js';
 
 export interface FeedOptions {
   /** NATS servers, `nats://host:port` or `tls://host:port`. */
@@ -115,7 +115,7 @@ export interface FlagReader {
 }
 
 /** Null: no feed was asked for. Faults are appended. */
-export function feedOptions(read: FlagReader, faults: string[]): FeedOptions | null {
+export function feedOptions(read: FlagReader, errors: string[]): FeedOptions | null {
   const servers = read.list('feed-nats');
   if (servers.length === 0) return null;
   const options: FeedOptions = Object.freeze({
@@ -135,33 +135,33 @@ export function feedOptions(read: FlagReader, faults: string[]): FeedOptions | n
   });
   for (const server of servers) {
     if (!isServer(server)) {
-      faults.push(`--feed-nats: ${server} must have the form nats://host:port or tls://host:port`);
+      errors.push(`--feed-nats: ${server} must have the form nats://host:port or tls://host:port`);
     }
   }
-  const prefix = prefixFault(options.prefix);
-  if (prefix !== null) faults.push(`--feed-prefix: ${prefix}`);
-  const stream = streamNameFault(options.stream);
-  if (stream !== null) faults.push(`--feed-stream: ${stream}`);
+  const prefix = validatePrefix(options.prefix);
+  if (prefix !== null) errors.push(`--feed-prefix: ${prefix}`);
+  const stream = validateStreamName(options.stream);
+  if (stream !== null) errors.push(`--feed-stream: ${stream}`);
   const { replicas, leaseTtlS } = options;
-  if (replicas < 1 || replicas > 5) faults.push('--feed-stream-replicas must be between 1 and 5');
-  if (leaseTtlS < 2 || leaseTtlS > 3_600) faults.push('--feed-lease-ttl must be between 2s and 1h');
+  if (replicas < 1 || replicas > 5) errors.push('--feed-stream-replicas must be between 1 and 5');
+  if (leaseTtlS < 2 || leaseTtlS > 3_600) errors.push('--feed-lease-ttl must be between 2s and 1h');
   if (options.credsFile !== '' && options.tokenFile !== '') {
-    faults.push('--feed-nats-creds-file and --feed-nats-token-file are mutually exclusive');
+    errors.push('--feed-nats-creds-file and --feed-nats-token-file are mutually exclusive');
   }
   if ((options.certFile === '') !== (options.keyFile === '')) {
-    faults.push('--feed-nats-cert-file and --feed-nats-key-file must be set together');
+    errors.push('--feed-nats-cert-file and --feed-nats-key-file must be set together');
   }
   if (options.keyPrefix.startsWith(RESERVED_PREFIX)) {
-    faults.push(`--feed-key-prefix: keys under ${RESERVED_PREFIX} are never published`);
+    errors.push(`--feed-key-prefix: keys under ${RESERVED_PREFIX} are never published`);
   }
   return options;
 }
 
 /** What the client of NATS would dial for ever is told at the start: no host, or no port. */
 function isServer(server: string): boolean {
-  const place = server.replace(/^(nats|tls):\/\//, '');
-  if (isIPv6(place)) return true;
+  const authority = server.replace(/^(nats|tls):\/\//, '');
+  if (isIPv6(authority)) return true;
   const [, address = '', host = '', port = '1'] =
-    /^(?:\[([^\]]+)\]|([^\s/@:[\]]+))(?::(\d+))?$/.exec(place) ?? [];
+    /^(?:\[([^\]]+)\]|([^\s/@:[\]]+))(?::(\d+))?$/.exec(authority) ?? [];
   return (host !== '' || isIPv6(address)) && Number(port) > 0 && Number(port) <= 65_535;
 }

@@ -2,7 +2,7 @@ import { Random } from '@conclave/base';
 import { FeedChecker } from './feed-checker.js';
 import type { FeedItem } from './message.js';
 import { Header } from './message.js';
-import { Session, type SessionOptions } from './session.js';
+import { PublishSession, type SessionOptions } from './session.js';
 import { keyOfSubject } from './subject.js';
 import { applyTo, RESERVED, StoreModel, WatchModel } from './testing/store-model.js';
 import { ConnectionModel, StreamModel, headerOf } from './testing/stream-model.js';
@@ -54,9 +54,9 @@ class Publisher {
   readonly #feed: FeedModel;
   #connection: ConnectionModel | null = null;
   #watch: WatchModel | null = null;
-  #session: Session | null = null;
+  #session: PublishSession | null = null;
   /** Made and not yet started: paused behind reading the end of the stream. */
-  #ready: Session | null = null;
+  #ready: PublishSession | null = null;
 
   constructor(feed: FeedModel) {
     this.#feed = feed;
@@ -83,7 +83,7 @@ class Publisher {
         this.#connection?.deliver();
         return;
       case 3:
-        this.#connection?.answer();
+        this.#connection?.acknowledge();
         return;
       default:
         session.tick();
@@ -94,7 +94,7 @@ class Publisher {
     const { stream, store } = this.#feed;
     const connection = new ConnectionModel(stream);
     this.#connection = connection;
-    const session: Session = new Session(OPTIONS, stream.tail(), store.revision, {
+    const session: PublishSession = new PublishSession(OPTIONS, stream.tail(), store.revision, {
       nowMs: () => this.#feed.nowMs,
       publish: (message, expected, done) => connection.send({ message, expected, done }),
       watch: (start) => (this.#watch = new WatchModel(store, start)),
@@ -139,7 +139,7 @@ interface Faults {
   readonly purge: boolean;
 }
 
-function act(feed: FeedModel, faults: Faults): void {
+function act(feed: FeedModel, errors: Faults): void {
   const { random, store, stream, publishers, zombies } = feed;
   const publisher = publishers[random.below(publishers.length)] as Publisher;
   const dice = random.below(1_000);
@@ -149,8 +149,8 @@ function act(feed: FeedModel, faults: Faults): void {
   else if (dice < 76) stream.forget(random.below(4));
   else if (dice < 80) {
     feed.loseAll();
-    stream.restart(faults.tailLoss ? random.below(4) : 0, random.below(6));
-  } else if (dice < 82 && faults.purge) {
+    stream.restart(errors.tailLoss ? random.below(4) : 0, random.below(6));
+  } else if (dice < 82 && errors.purge) {
     feed.loseAll();
     stream.purge();
   } else if (dice < 110) feed.nowMs += random.below(100);
@@ -168,7 +168,7 @@ function settle(feed: FeedModel): void {
 }
 
 /** Reads the stream as a consumer would, and compares what it knows with the store. */
-function judge(feed: FeedModel): void {
+function verify(feed: FeedModel): void {
   const { store, stream } = feed;
   const checker = new FeedChecker();
   let view = new Map<string, string>();
@@ -183,13 +183,13 @@ function judge(feed: FeedModel): void {
     if (verdict.type === 'mark') continue;
     const key = keyOfSubject('feed', message.subject) ?? '';
     const sub = Number(header(Header.SUB));
-    const told = store.at(verdict.revision).filter((c) => !c.key.startsWith(RESERVED))[sub];
+    const expected = store.at(verdict.revision).filter((c) => !c.key.startsWith(RESERVED))[sub];
     expect({ type: verdict.type, key, value: message.payload }).toEqual({
-      type: told?.type,
-      key: told?.key,
-      value: told?.value,
+      type: expected?.type,
+      key: expected?.key,
+      value: expected?.value,
     });
-    if (told !== undefined) applyTo(view, told);
+    if (expected !== undefined) applyTo(view, expected);
   }
   const complete = checker.completeRevision;
   for (let r = complete + 1; r <= store.revision; r++) {
@@ -201,12 +201,12 @@ function judge(feed: FeedModel): void {
 const FIRST = process.env['SEED'] === undefined ? 1 : Number(process.env['SEED']);
 const SEEDS = process.env['SEED'] === undefined ? Number(process.env['SEEDS'] ?? 25) : 1;
 
-function course(seed: number, faults: Faults): FeedModel {
+function runScenario(seed: number, errors: Faults): FeedModel {
   const feed = new FeedModel(seed);
   try {
-    for (let i = 0; i < 2_500; i++) act(feed, faults);
+    for (let i = 0; i < 2_500; i++) act(feed, errors);
     settle(feed);
-    judge(feed);
+    verify(feed);
   } catch (error) {
     throw new Error(`SEED=${seed}: ${(error as Error).stack}`, { cause: error });
   }
@@ -217,7 +217,7 @@ describe('publishers that know nothing of each other', () => {
   test('leave a stream that is complete, ordered and free of doubles', () => {
     let [fenced, duplicates, gaps] = [0, 0, 0];
     for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
-      const { stream, ...feed } = course(seed, { tailLoss: false, purge: false });
+      const { stream, ...feed } = runScenario(seed, { tailLoss: false, purge: false });
       fenced += stream.fenced;
       duplicates += stream.duplicates;
       gaps += feed.gaps;
@@ -231,13 +231,13 @@ describe('publishers that know nothing of each other', () => {
 
   test('publish again what the server lost of the end of the stream', () => {
     for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
-      course(seed, { tailLoss: true, purge: false });
+      runScenario(seed, { tailLoss: true, purge: false });
     }
   });
 
   test('tell a gap after an operator emptied the stream', () => {
     for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
-      course(seed, { tailLoss: false, purge: true });
+      runScenario(seed, { tailLoss: false, purge: true });
     }
   });
 });

@@ -15,15 +15,15 @@
  * of them; message number n stands at sequence `#base + n + 1`; nothing is sent after `end`.
  */
 import { assertLe, assertLt } from '@conclave/base';
-import { Assembler, type AssemblerOptions, type Resume } from './assembler.js';
+import { RevisionAssembler, type AssemblerOptions, type ResumePoint } from './assembler.js';
 import {
-  type Change,
+  type FeedChange,
   type FeedItem,
   type FeedMessage,
   type MessageOptions,
-  type Position,
+  type FeedPosition,
   buildMessage,
-  isWhole,
+  endsRevision,
   itemBytes,
   itemRevision,
 } from './message.js';
@@ -41,14 +41,14 @@ export interface SessionOptions extends AssemblerOptions, MessageOptions {
 }
 
 /** The end of the stream as it was read. `lastSequence` is the stream's own. */
-export type Tail =
+export type StreamTail =
   /** Nothing was ever written; its first message comes behind `lastSequence`. */
   | { readonly type: 'new'; readonly lastSequence: number }
   /** There were messages; nobody knows which. */
   | { readonly type: 'emptied'; readonly lastSequence: number }
-  | { readonly type: 'at'; readonly lastSequence: number; readonly position: Position };
+  | { readonly type: 'at'; readonly lastSequence: number; readonly position: FeedPosition };
 
-export interface Expected {
+export interface PublishExpectation {
   readonly lastSequence: number;
   readonly lastId: string | null;
 }
@@ -62,7 +62,11 @@ export type SessionEnd = 'fenced' | 'failed' | 'watch' | 'stopped';
 
 export interface SessionPorts {
   nowMs(): number;
-  publish(message: FeedMessage, expected: Expected, done: (result: PublishResult) => void): void;
+  publish(
+    message: FeedMessage,
+    expected: PublishExpectation,
+    done: (result: PublishResult) => void,
+  ): void;
   /** Opens the watch anew; what comes of it goes to this session. */
   watch(startRevision: number): void;
   /** The watch may go on after `changes` answered false. */
@@ -80,10 +84,10 @@ interface Outstanding {
   done: boolean;
 }
 
-export class Session {
+export class PublishSession {
   readonly #options: SessionOptions;
   readonly #ports: SessionPorts;
-  readonly #assembler: Assembler;
+  readonly #assembler: RevisionAssembler;
   readonly #queue: FeedItem[] = [];
   #queueHead = 0;
   #queueBytes = 0;
@@ -94,19 +98,24 @@ export class Session {
   #sent = 0;
   #lastId: string | null = null;
   /** The last revision that is wholly in the stream. */
-  #told: number;
+  #completeRevision: number;
   #lastMs: number;
   #paused = false;
   #ended = false;
 
   /** `storeRevision`: the store's, read after the tail. */
-  constructor(options: SessionOptions, tail: Tail, storeRevision: number, ports: SessionPorts) {
+  constructor(
+    options: SessionOptions,
+    tail: StreamTail,
+    storeRevision: number,
+    ports: SessionPorts,
+  ) {
     this.#options = options;
     this.#ports = ports;
     this.#base = tail.lastSequence;
     this.#lastMs = ports.nowMs();
-    this.#assembler = new Assembler(options, resumeOf(tail), (item) => this.#push(item));
-    this.#told = tail.type === 'at' ? wholeRevision(tail.position) : 0;
+    this.#assembler = new RevisionAssembler(options, resumePoint(tail), (item) => this.#push(item));
+    this.#completeRevision = tail.type === 'at' ? completeRevisionAt(tail.position) : 0;
     if (tail.type === 'emptied') this.#assembler.gap(storeRevision);
   }
 
@@ -118,7 +127,9 @@ export class Session {
   /** Everything up to here is in the stream, or is no concern of the feed. */
   get coveredRevision(): number {
     const idle = this.#window.size === 0 && this.#waiting === 0 && !this.#assembler.isOpen;
-    return idle ? Math.max(this.#told, this.#assembler.next - 1) : this.#told;
+    return idle
+      ? Math.max(this.#completeRevision, this.#assembler.next - 1)
+      : this.#completeRevision;
   }
 
   /** Messages sent and not yet acknowledged. */
@@ -133,7 +144,7 @@ export class Session {
   // ---- the watch
 
   /** Events of one response. False: no more, until `resumeWatch`. */
-  changes(changes: readonly Change[], isFragment: boolean): boolean {
+  changes(changes: readonly FeedChange[], isFragment: boolean): boolean {
     if (this.#ended) return true;
     for (const change of changes) this.#assembler.change(change);
     if (!isFragment) this.#assembler.responseEnd();
@@ -193,10 +204,10 @@ export class Session {
     this.#window.set(number, { message, item, bytes, done: false });
     this.#windowBytes += bytes;
     assertLe(this.#window.size, this.#options.windowMessages, 'the window is bounded');
-    this.#ports.publish(message, expected, (result) => this.#answered(number, result));
+    this.#ports.publish(message, expected, (result) => this.#onPublishResult(number, result));
   }
 
-  #answered(number: number, result: PublishResult): void {
+  #onPublishResult(number: number, result: PublishResult): void {
     if (this.#ended) return;
     if (!result.ok) return this.end(result.reason, result.text);
     const sequence = this.#base + number + 1;
@@ -205,15 +216,15 @@ export class Session {
       const text = `message ${number} was stored at sequence ${result.sequence}, expected ${sequence}`;
       return this.end('fenced', text);
     }
-    const answered = this.#window.get(number);
-    if (answered === undefined) return;
-    answered.done = true;
+    const entry = this.#window.get(number);
+    if (entry === undefined) return;
+    entry.done = true;
     for (let next = this.#window.get(this.#first); next?.done;) {
       this.#window.delete(this.#first++);
       this.#windowBytes -= next.bytes;
-      const told = toldBy(next.item);
-      assertLe(this.#told, told, 'revisions are told in order');
-      this.#told = told;
+      const revision = completeRevisionAfter(next.item);
+      assertLe(this.#completeRevision, revision, 'revisions are told in order');
+      this.#completeRevision = revision;
       this.#lastMs = this.#ports.nowMs();
       this.#ports.published(next.message, next.item);
       next = this.#window.get(this.#first);
@@ -227,9 +238,9 @@ export class Session {
     if (this.#ended || this.#window.size > 0 || this.#waiting > 0) return;
     if (this.#assembler.isOpen) return;
     if (this.#ports.nowMs() - this.#lastMs < this.#options.markIntervalMs) return;
-    const revision = Math.max(this.#told, this.#assembler.next - 1);
+    const revision = Math.max(this.#completeRevision, this.#assembler.next - 1);
     if (revision === 0) return;
-    if (revision === this.#told && !this.#options.marksWhenIdle) return;
+    if (revision === this.#completeRevision && !this.#options.marksWhenIdle) return;
     this.#assembler.mark(revision);
     this.#pump();
   }
@@ -244,21 +255,21 @@ export class Session {
 }
 
 /** Where to go on behind the last message. */
-export function resumeOf(tail: Tail): Resume {
+export function resumePoint(tail: StreamTail): ResumePoint {
   if (tail.type !== 'at') return { next: 1, skip: 0, previous: 0 };
   const { position } = tail;
-  if (isWhole(position)) {
+  if (endsRevision(position)) {
     return { next: position.revision + 1, skip: 0, previous: position.revision };
   }
   return { next: position.revision, skip: position.sub + 1, previous: position.previous };
 }
 
-function wholeRevision(position: Position): number {
-  return isWhole(position) ? position.revision : position.revision - 1;
+function completeRevisionAt(position: FeedPosition): number {
+  return endsRevision(position) ? position.revision : position.revision - 1;
 }
 
 /** The last revision that is wholly in the stream once this item is. */
-function toldBy(item: FeedItem): number {
+function completeRevisionAfter(item: FeedItem): number {
   const isPart = item.type === 'change' && item.sub + 1 !== item.count;
   return isPart ? item.change.revision - 1 : itemRevision(item);
 }

@@ -15,26 +15,26 @@ import {
 } from '@conclave/base';
 import { callOnce } from '@conclave/sockets';
 import { EventType, WatchCreateRequest, WatchRequest, WatchResponse } from '@conclave/wire';
-import type { Answered } from './claim.js';
-import type { Change } from './message.js';
+import type { StoreCallback } from './claim.js';
+import type { FeedChange } from './message.js';
 
 const WATCH = '/etcdserverpb.Watch/Watch';
 const PEER = peerAt('feed');
 
 /** Asks once; `done` comes exactly once. */
-export function askStore(
+export function callStore(
   handler: CallHandler,
   method: string,
   request: Uint8Array,
   timeoutMs: number,
-  done: Answered,
+  done: StoreCallback,
 ): void {
   callOnce(handler, method, request, timeoutMs, done, { metadata: AS_ROOT, peer: PEER });
 }
 
 export interface WatchSink {
   /** False: no more until `resume`. */
-  changes(changes: readonly Change[], isFragment: boolean, storeRevision: number): boolean;
+  changes(changes: readonly FeedChange[], isFragment: boolean, storeRevision: number): boolean;
   progress(revision: number): void;
   compacted(compactRevision: number): void;
   /** The stream ended; nothing follows. */
@@ -79,7 +79,7 @@ export class StoreWatch implements ServerCall {
   }
 
   /** Asks how far the watch is; the answer comes by `progress`, if the watch is not behind. */
-  askProgress(): void {
+  requestProgress(): void {
     if (this.#ended) return;
     const progressRequest = {};
     this.#events?.message(
@@ -133,8 +133,8 @@ export class StoreWatch implements ServerCall {
   resumeInput(): void {}
 }
 
-function changesOf(response: WatchResponse): Change[] {
-  const changes: Change[] = [];
+function changesOf(response: WatchResponse): FeedChange[] {
+  const changes: FeedChange[] = [];
   for (const { type, kv } of response.events) {
     if (kv === null) continue;
     const isDelete = type === EventType.DELETE;

@@ -3,8 +3,8 @@ import {
   SUBJECT_BYTES_MAX,
   escapeKey,
   keyOfSubject,
-  prefixFault,
-  streamNameFault,
+  validatePrefix,
+  validateStreamName,
   subjectOf,
   unescapeKey,
 } from './subject.js';
@@ -62,10 +62,10 @@ test('keyOfSubject answers null for what no key has', () => {
 });
 
 test('a prefix and a stream name are checked as NATS would', () => {
-  expect(prefixFault('a.b-c')).toBeNull();
+  expect(validatePrefix('a.b-c')).toBeNull();
   for (const bad of ['', 'a.', '.a', 'a b', 'a.*', 'a.>', '$JS', 'a'.repeat(200)]) {
-    expect(prefixFault(bad)).not.toBeNull();
+    expect(validatePrefix(bad)).not.toBeNull();
   }
-  expect(streamNameFault('FEED_1')).toBeNull();
-  for (const bad of ['', 'a.b', 'a b', 'a/b', '*']) expect(streamNameFault(bad)).not.toBeNull();
+  expect(validateStreamName('FEED_1')).toBeNull();
+  for (const bad of ['', 'a.b', 'a b', 'a/b', '*']) expect(validateStreamName(bad)).not.toBeNull();
 });

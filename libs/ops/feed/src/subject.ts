@@ -100,7 +100,7 @@ export function keyOfSubject(prefix: string, subject: string): ByteString | null
 }
 
 /** What is wrong with a subject prefix given by an operator; null: nothing. */
-export function prefixFault(prefix: string): string | null {
+export function validatePrefix(prefix: string): string | null {
   const tokens = prefix.split('.');
   if (prefix.length > 128) return 'must be at most 128 characters long';
   if (!tokens.every((token) => /^[A-Za-z0-9_-]+$/.test(token))) {
@@ -110,6 +110,6 @@ export function prefixFault(prefix: string): string | null {
 }
 
 /** What is wrong with a stream's name; null: nothing. */
-export function streamNameFault(name: string): string | null {
+export function validateStreamName(name: string): string | null {
   return /^[A-Za-z0-9_-]{1,128}$/.test(name) ? null : 'must contain only letters, digits, _ and -';
 }

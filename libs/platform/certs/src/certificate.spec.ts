@@ -14,18 +14,18 @@ const SERVER = {
   days: 30,
 } as const;
 
-let authority: CertificatePair;
-let authorityFile: string;
+let ca: CertificatePair;
+let caFile: string;
 
 beforeAll(async () => {
-  authority = await makeAuthority({ commonName: 'conclave CA', organization: 'conclave' }, 365);
-  authorityFile = join(mkdtempSync(join(tmpdir(), 'conclave-certs-')), 'ca.crt');
-  writeFileSync(authorityFile, authority.certificate);
+  ca = await makeAuthority({ commonName: 'conclave CA', organization: 'conclave' }, 365);
+  caFile = join(mkdtempSync(join(tmpdir(), 'conclave-certs-')), 'ca.crt');
+  writeFileSync(caFile, ca.certificate);
 });
 
 /** Throws with what OpenSSL says against it. */
 function verify(pair: CertificatePair, ...args: readonly string[]): string {
-  return execFileSync('openssl', ['verify', '-x509_strict', '-CAfile', authorityFile, ...args], {
+  return execFileSync('openssl', ['verify', '-x509_strict', '-CAfile', caFile, ...args], {
     input: pair.certificate,
     encoding: 'utf8',
     stdio: 'pipe',
@@ -33,7 +33,7 @@ function verify(pair: CertificatePair, ...args: readonly string[]): string {
 }
 
 test('OpenSSL takes a server for its hosts alone, and as a client', async () => {
-  const made = await makeCertificate(SERVER, authority);
+  const made = await makeCertificate(SERVER, ca);
   expect(verify(made, '-purpose', 'sslserver', '-verify_hostname', 'm1.example.org')).toBe(
     'stdin: OK\n',
   );
@@ -50,8 +50,8 @@ test('OpenSSL takes a server for its hosts alone, and as a client', async () => 
 
 test('a client is no server, and its common name is as given', async () => {
   const subject = { commonName: 'Zoë, "of" the=team', organization: 'conclave' };
-  const wish = { ...SERVER, subject, hosts: [], isServer: false };
-  const made = await makeCertificate(wish, authority);
+  const spec = { ...SERVER, subject, hosts: [], isServer: false };
+  const made = await makeCertificate(spec, ca);
   expect(verify(made, '-purpose', 'sslclient')).toBe('stdin: OK\n');
   expect(() => verify(made, '-purpose', 'sslserver')).toThrow('purpose');
   const { subject: name } = new X509Certificate(made.certificate).toLegacyObject();

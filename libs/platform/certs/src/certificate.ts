@@ -6,7 +6,7 @@
  */
 import { createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
-import { ALGORITHM, DAY_MS, type X509, library, signingKey } from './signing.js';
+import { ALGORITHM, DAY_MS, type X509, loadX509, signingKey } from './signing.js';
 
 /** PEM texts that belong together. */
 export interface CertificatePair {
@@ -14,14 +14,14 @@ export interface CertificatePair {
   readonly key: string;
 }
 
-export interface Subject {
+export interface CertificateSubject {
   /** '': none; a server that asks for certificates takes it for the name of a user. */
   readonly commonName: string;
   readonly organization: string;
 }
 
 export interface CertificateWish {
-  readonly subject: Subject;
+  readonly subject: CertificateSubject;
   /** Names and addresses at which it is served. */
   readonly hosts: readonly string[];
   readonly isServer: boolean;
@@ -30,16 +30,19 @@ export interface CertificateWish {
 }
 
 /** Clocks of other machines may be behind. */
-const BEFORE_MS = 5 * 60_000;
+const BACKDATE_MS = 5 * 60_000;
 
 /** An authority that signs certificates, and no other authorities. */
-export async function makeAuthority(subject: Subject, days: number): Promise<CertificatePair> {
-  const x509 = await library();
+export async function makeAuthority(
+  subject: CertificateSubject,
+  days: number,
+): Promise<CertificatePair> {
+  const x509 = await loadX509();
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const { keyCertSign, cRLSign } = x509.KeyUsageFlags;
-  const made = await x509.X509CertificateGenerator.createSelfSigned({
-    ...frameOf(days),
-    name: nameOf(x509, subject),
+  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
+    ...serialAndValidity(days),
+    name: toName(x509, subject),
     keys,
     extensions: [
       new x509.BasicConstraintsExtension(true, 0, true),
@@ -47,28 +50,28 @@ export async function makeAuthority(subject: Subject, days: number): Promise<Cer
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   });
-  return { certificate: pemOf(made), key: await keyPem(keys.privateKey) };
+  return { certificate: toPem(certificate), key: await keyPem(keys.privateKey) };
 }
 
 /** Signed by `authority`; null: by itself. Throws when `authority` is none, or its key is not its own. */
 export async function makeCertificate(
-  wish: CertificateWish,
-  authority: CertificatePair | null,
+  spec: CertificateWish,
+  ca: CertificatePair | null,
 ): Promise<CertificatePair> {
-  const x509 = await library();
+  const x509 = await loadX509();
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
-  const issuer = authority === null ? null : new x509.X509Certificate(authority.certificate);
+  const issuer = ca === null ? null : new x509.X509Certificate(ca.certificate);
   const usages = [
-    ...(wish.isServer ? [x509.ExtendedKeyUsage.serverAuth] : []),
-    ...(wish.isClient ? [x509.ExtendedKeyUsage.clientAuth] : []),
+    ...(spec.isServer ? [x509.ExtendedKeyUsage.serverAuth] : []),
+    ...(spec.isClient ? [x509.ExtendedKeyUsage.clientAuth] : []),
   ];
-  const subject = nameOf(x509, wish.subject);
-  const made = await x509.X509CertificateGenerator.create({
-    ...frameOf(wish.days),
+  const subject = toName(x509, spec.subject);
+  const certificate = await x509.X509CertificateGenerator.create({
+    ...serialAndValidity(spec.days),
     subject,
     issuer: issuer?.subjectName ?? subject,
     publicKey: keys.publicKey,
-    signingKey: authority === null ? keys.privateKey : await signingKey(authority.key),
+    signingKey: ca === null ? keys.privateKey : await signingKey(ca.key),
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
@@ -77,35 +80,42 @@ export async function makeCertificate(
       ...(issuer === null
         ? []
         : [await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey)]),
-      ...(wish.hosts.length === 0 ? [] : [new x509.SubjectAlternativeNameExtension(hostsOf(wish))]),
+      ...(spec.hosts.length === 0
+        ? []
+        : [new x509.SubjectAlternativeNameExtension(alternativeNames(spec))]),
     ],
   });
-  return { certificate: pemOf(made), key: await keyPem(keys.privateKey) };
+  return { certificate: toPem(certificate), key: await keyPem(keys.privateKey) };
 }
 
-function frameOf(days: number): Record<'notBefore' | 'notAfter', Date> & { serialNumber: string } {
+function serialAndValidity(
+  days: number,
+): Record<'notBefore' | 'notAfter', Date> & { serialNumber: string } {
   const serial = randomBytes(16);
   // Positive, and of one length.
   serial[0] = ((serial[0] as number) & 0x3f) | 0x40;
   const nowMs = Math.floor(Date.now() / 1_000) * 1_000;
   return {
     serialNumber: serial.toString('hex'),
-    notBefore: new Date(nowMs - BEFORE_MS),
+    notBefore: new Date(nowMs - BACKDATE_MS),
     notAfter: new Date(nowMs + days * DAY_MS),
   };
 }
 
 /** As it is: the library reads a plain text as a pattern with quotes and backslashes. */
-function nameOf({ Name }: X509, { commonName, organization }: Subject): InstanceType<X509['Name']> {
+function toName(
+  { Name }: X509,
+  { commonName, organization }: CertificateSubject,
+): InstanceType<X509['Name']> {
   const name = [{ O: [{ utf8String: organization }] }];
   return new Name(commonName === '' ? name : [...name, { CN: [{ utf8String: commonName }] }]);
 }
 
-function hostsOf({ hosts }: CertificateWish): { type: 'ip' | 'dns'; value: string }[] {
+function alternativeNames({ hosts }: CertificateWish): { type: 'ip' | 'dns'; value: string }[] {
   return hosts.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }));
 }
 
-function pemOf(certificate: { toString(format: 'pem'): string }): string {
+function toPem(certificate: { toString(format: 'pem'): string }): string {
   return `${certificate.toString('pem').trim()}\n`;
 }
 

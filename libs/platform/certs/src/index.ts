@@ -2,7 +2,7 @@
 export {
   type CertificatePair,
   type CertificateWish,
-  type Subject,
+  type CertificateSubject,
   makeAuthority,
   makeCertificate,
 } from './certificate.js';

@@ -28,16 +28,16 @@ export function writePair({ certFile, keyFile }: PairFiles, pair: CertificatePai
 
 /** Takes the place of `file` at once. */
 export function writeWhole(file: string, text: string, mode = CERTIFICATE_MODE): void {
-  const part = `${file}.part`;
-  rmSync(part, { force: true });
-  const fd = openSync(part, 'wx', mode);
+  const temporary = `${file}.part`;
+  rmSync(temporary, { force: true });
+  const fd = openSync(temporary, 'wx', mode);
   try {
     writeSync(fd, text);
     fsyncSync(fd);
   } finally {
     closeSync(fd);
   }
-  renameSync(part, file);
+  renameSync(temporary, file);
 }
 
 export function readPair({ certFile, keyFile }: PairFiles): CertificatePair {
@@ -54,7 +54,7 @@ export function readCertificate(
   const usages = read.keyUsage ?? [];
   return {
     subject: { commonName: textOf(subject.CN), organization: textOf(subject.O) },
-    hosts: hosts.map((name) => shortest(name.replace(/^(DNS|IP Address):/, ''))),
+    hosts: hosts.map((name) => canonicalHost(name.replace(/^(DNS|IP Address):/, ''))),
     isServer: usages.includes('1.3.6.1.5.5.7.3.1'),
     isClient: usages.includes('1.3.6.1.5.5.7.3.2'),
     validTo: new Date(read.validTo),
@@ -62,7 +62,7 @@ export function readCertificate(
 }
 
 /** An address of IPv6 as it is usually written, not with all its zeros. */
-function shortest(host: string): string {
+function canonicalHost(host: string): string {
   return isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host;
 }
 

@@ -3,7 +3,7 @@
  * Each new one has all that the one before had.
  */
 import type { CertificatePair } from './certificate.js';
-import { ALGORITHM, DAY_MS, library, signingKey } from './signing.js';
+import { ALGORITHM, DAY_MS, loadX509, signingKey } from './signing.js';
 
 /** The library's own is unknown elsewhere. */
 const LABEL = 'X509 CRL';
@@ -17,11 +17,11 @@ export interface Revocation {
 /** PEM. Who looks at dates takes it for `days`. Throws when `authority` is none. */
 export async function makeRevocationList(
   revoked: readonly Revocation[],
-  authority: CertificatePair,
+  ca: CertificatePair,
   days: number,
 ): Promise<string> {
-  const x509 = await library();
-  const issuer = new x509.X509Certificate(authority.certificate);
+  const x509 = await loadX509();
+  const issuer = new x509.X509Certificate(ca.certificate);
   const nowMs = Math.floor(Date.now() / 1_000) * 1_000;
   const list = await x509.X509CrlGenerator.create({
     issuer: issuer.subjectName,
@@ -35,14 +35,14 @@ export async function makeRevocationList(
     })),
     extensions: [await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey)],
     signingAlgorithm: ALGORITHM,
-    signingKey: await signingKey(authority.key),
+    signingKey: await signingKey(ca.key),
   });
   return `${x509.PemConverter.encode(list.rawData, LABEL).trim()}\n`;
 }
 
 /** Throws if the text is none. */
 export async function readRevocationList(pem: string): Promise<readonly Revocation[]> {
-  const { X509Crl } = await library();
+  const { X509Crl } = await loadX509();
   return new X509Crl(pem).entries.map(({ serialNumber, revocationDate }) => {
     return { serial: serialNumber, since: revocationDate };
   });

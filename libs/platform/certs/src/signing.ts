@@ -7,7 +7,7 @@ export const DAY_MS = 86_400_000;
 export const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
 /** Loaded when it is first needed: a member that is given its files needs none. */
-export async function library(): Promise<X509> {
+export async function loadX509(): Promise<X509> {
   await import('reflect-metadata');
   return import('@peculiar/x509');
 }

@@ -3,34 +3,39 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { shownBytes } from '@conclave/base';
 import { Dialog } from '../../parts/dialog.js';
-import { openClient } from '../../session.js';
-import { say } from '../said.js';
+import { requireClient } from '../../session.js';
+import { notifySuccess } from '../said.js';
 import { changeLease } from './key-changes.js';
 import type { KeyDialogProps } from './key-dialogs.js';
-import { LeaseChoice, type LeaseWish, isWhole, leaseOf } from './lease-choice.js';
+import {
+  LeaseChoice,
+  type LeaseSelection,
+  isValidSelection,
+  resolveLease,
+} from './lease-choice.js';
 
 export function ChangeLease({ entry, onClose }: KeyDialogProps): VNode {
   const { lease } = entry;
-  const [wish, setWish] = useState<LeaseWish>(
-    lease === 0n ? { type: 'none' } : { type: 'old', id: lease },
+  const [selection, setSelection] = useState<LeaseSelection>(
+    lease === 0n ? { type: 'none' } : { type: 'existing', id: lease },
   );
   const run = async (): Promise<void> => {
-    const client = openClient();
-    const id = await leaseOf(client, wish);
+    const client = requireClient();
+    const id = await resolveLease(client, selection);
     await changeLease(client, entry, id);
-    say(id === 0n ? 'Key detached from its lease' : 'Key attached to the lease');
+    notifySuccess(id === 0n ? 'Key detached from its lease' : 'Key attached to the lease');
   };
   return (
     <Dialog
       title="Change lease"
-      isReady={isWhole(wish)}
+      isReady={isValidSelection(selection)}
       action={{ name: 'Apply', run }}
       onClose={onClose}
     >
       <p>
         <code>{shownBytes(entry.keyBytes)}</code>
       </p>
-      <LeaseChoice wish={wish} onChange={setWish} />
+      <LeaseChoice selection={selection} onChange={setSelection} />
     </Dialog>
   );
 }

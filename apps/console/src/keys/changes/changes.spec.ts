@@ -2,13 +2,13 @@ import { decodeUtf8, encodeUtf8, equalBytes } from '@conclave/base';
 import { Client, prefix } from '@conclave/sdk';
 import { MemoryMember } from '../../../../../libs/sdk/src/testing/memory-member.js';
 import { exportKeys } from './export-keys.js';
-import { importKeys, readFile } from './import-keys.js';
+import { importKeys, validateFile } from './import-keys.js';
 import { changeLease, copyKey, deleteKey, moveKey, saveKey } from './key-changes.js';
 import { deletePrefix } from './prefix-deletion.js';
 
 let member: MemoryMember;
 let client: Client;
-const GO_ON = new AbortController().signal;
+const NEVER_ABORTED = new AbortController().signal;
 const nothing = (): void => undefined;
 
 beforeEach(async () => {
@@ -27,7 +27,7 @@ async function entryOf(key: string) {
   return entry;
 }
 
-async function namesBelow(start: string): Promise<string[]> {
+async function keysWithPrefix(start: string): Promise<string[]> {
   return (await client.kv.list(prefix(start))).entries.map(({ key }) => key);
 }
 
@@ -58,7 +58,7 @@ test('a key moves with its lease, unless the place is taken or it was changed', 
     'Key b already exists',
   );
   await moveKey(client, a, encodeUtf8('c'));
-  expect(await namesBelow('')).toEqual(['b', 'c']);
+  expect(await keysWithPrefix('')).toEqual(['b', 'c']);
   expect((await entryOf('c')).lease).toBe(lease.id);
   await copyKey(client, await entryOf('c'), { to: encodeUtf8('d'), keepsLease: false });
   expect((await entryOf('d')).lease).toBe(0n);
@@ -83,13 +83,14 @@ test('a prefix goes in small transactions, without what was written since it was
   const { revision } = await client.kv.list('apple');
   await client.kv.put('app/0007', 'new');
   await client.kv.put('app/0100a', 'new');
-  const told: number[] = [];
+  const reported: number[] = [];
   const range = prefix('app/');
-  const tell = ({ deleted }: { readonly deleted: number }): void => void told.push(deleted);
-  const done = await deletePrefix(client, { range, revision }, tell, GO_ON);
-  expect([done.deleted, done.left]).toEqual([1_199, 2]);
-  expect(told).toEqual([998, 1_199]);
-  expect(await namesBelow('app')).toEqual(['app/0007', 'app/0100a', 'apple']);
+  const onProgress = ({ deleted }: { readonly deleted: number }): void =>
+    void reported.push(deleted);
+  const done = await deletePrefix(client, { range, revision }, onProgress, NEVER_ABORTED);
+  expect([done.deleted, done.skipped]).toEqual([1_199, 2]);
+  expect(reported).toEqual([998, 1_199]);
+  expect(await keysWithPrefix('app')).toEqual(['app/0007', 'app/0100a', 'apple']);
 });
 
 test('what was exported is imported again, after a trial that changes nothing', async () => {
@@ -100,17 +101,23 @@ test('what was exported is imported again, after a trial that changes nothing', 
   ]);
   for (const [key, value] of values) await client.kv.put(key, value);
   const options = { prefix: encodeUtf8('app/'), revision: 0 };
-  const { file, keys } = await exportKeys(client, options, nothing, GO_ON);
+  const { file, keys } = await exportKeys(client, options, nothing, NEVER_ABORTED);
   expect(keys).toBe(3);
   await client.kv.delete('app/a');
   await client.kv.put('app/b', 'other');
   const import_ = new File([file], 'app.jsonl');
-  const { isSorted } = await readFile(import_);
+  const { isSorted } = await validateFile(import_);
   const run = (dryRun: boolean) =>
-    importKeys(client, { file: import_, isSorted }, { onlyAbsent: false, dryRun }, nothing, GO_ON);
-  const trial = await run(true);
-  expect(trial.examples.map((key) => decodeUtf8(key))).toEqual(['app/a', 'app/b']);
-  expect(await namesBelow('')).toEqual(['app/b', 'app/c']);
+    importKeys(
+      client,
+      { file: import_, isSorted },
+      { onlyAbsent: false, dryRun },
+      nothing,
+      NEVER_ABORTED,
+    );
+  const preview = await run(true);
+  expect(preview.examples.map((key) => decodeUtf8(key))).toEqual(['app/a', 'app/b']);
+  expect(await keysWithPrefix('')).toEqual(['app/b', 'app/c']);
   expect(await run(false)).toMatchObject({ written: 2, left: 1 });
   for (const [key, value] of values) {
     expect(equalBytes((await entryOf(key)).value, value)).toBe(true);

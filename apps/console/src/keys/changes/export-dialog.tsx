@@ -3,66 +3,66 @@ import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { textOf } from '@conclave/base';
 import { prefix } from '@conclave/sdk';
-import { useAsked } from '../../asked.js';
+import { useQuery } from '../../asked.js';
 import { paramToKey } from '../../key-text.js';
 import { Command } from '../../parts/command.js';
 import { Dialog } from '../../parts/dialog.js';
-import { download } from '../../parts/download.js';
-import { Shown } from '../../parts/failure.js';
+import { downloadAs } from '../../parts/download.js';
+import { QueryView } from '../../parts/failure.js';
 import { bytesText, countOf, countText } from '../../parts/units.js';
-import { revisionOfPlace } from '../../place.js';
-import { openClient } from '../../session.js';
-import { say } from '../said.js';
+import { routeRevision } from '../../place.js';
+import { requireClient } from '../../session.js';
+import { notifySuccess } from '../said.js';
 import { exportKeys } from './export-keys.js';
-import { type FolderDialogProps, placeWords } from './folder-dialog.js';
+import { type FolderDialogProps, describePrefix } from './folder-dialog.js';
 
 /** A browser makes the file in its memory. */
 const MANY_KEYS = 100_000;
 
 export function ExportKeys({ at, onClose }: FolderDialogProps): VNode {
   const start = paramToKey(at);
-  const revision = revisionOfPlace();
-  const asked = useAsked(
+  const revision = routeRevision();
+  const query = useQuery(
     async (client) => ({ count: await client.kv.count(prefix(start), { revision }) }),
     [at, revision],
   );
   const name = textOf(start);
-  const [part, setPart] = useState(0);
+  const [progress, setProgress] = useState(0);
   const stop = useRef(new AbortController());
   useEffect(() => () => stop.current.abort(), []);
   const run = async (): Promise<void> => {
     const options = { prefix: start, revision };
-    const tell = (keys: number, all: number): void => setPart(keys / Math.max(1, all));
-    const made = await exportKeys(openClient(), options, tell, stop.current.signal);
-    download(at, '.jsonl', made.file);
-    say(
-      `Exported ${countOf(made.keys, 'key')} (${bytesText(made.file.size)})`,
-      `The file contains their values at revision ${countText(made.revision)}.`,
+    const onProgress = (keys: number, all: number): void => setProgress(keys / Math.max(1, all));
+    const result = await exportKeys(requireClient(), options, onProgress, stop.current.signal);
+    downloadAs(at, '.jsonl', result.file);
+    notifySuccess(
+      `Exported ${countOf(result.keys, 'key')} (${bytesText(result.file.size)})`,
+      `The file contains their values at revision ${countText(result.revision)}.`,
     );
   };
   return (
     <Dialog
       title="Export keys"
-      isReady={(asked.value?.count ?? 0) > 0}
+      isReady={(query.value?.count ?? 0) > 0}
       action={{ name: 'Export', run }}
       onClose={onClose}
     >
-      <Shown of={asked}>
+      <QueryView query={query}>
         {({ count }) => (
           <p>
             {count === 0 ? 'There are no keys' : `This exports ${countOf(count, 'key')}`}{' '}
-            {placeWords(at)}
+            {describePrefix(at)}
             {revision > 0 && ` at revision ${countText(revision)}`}. The file is in JSON Lines
             format, with one key per line. You can import it in the console or with{' '}
             <code>conclavectl import</code>.
           </p>
         )}
-      </Shown>
-      {part > 0 && <progress value={part} aria-label="Export progress" />}
-      {(asked.value?.count ?? 0) > MANY_KEYS && name !== null && (
+      </QueryView>
+      {progress > 0 && <progress value={progress} aria-label="Export progress" />}
+      {(query.value?.count ?? 0) > MANY_KEYS && name !== null && (
         <>
           <p class="muted">For an export of this size, use the command line:</p>
-          <Command>{`conclavectl export ${quoted(name)} --prefix > keys.jsonl`}</Command>
+          <Command>{`conclavectl export ${shellQuote(name)} --prefix > keys.jsonl`}</Command>
         </>
       )}
     </Dialog>
@@ -70,6 +70,6 @@ export function ExportKeys({ at, onClose }: FolderDialogProps): VNode {
 }
 
 /** For a shell. */
-function quoted(text: string): string {
+function shellQuote(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`;
 }

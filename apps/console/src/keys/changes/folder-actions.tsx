@@ -2,9 +2,9 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { useWriteButton } from '../../access/own-rights.js';
-import { keysBelow } from '../../access/range-words.js';
+import { prefixSelection } from '../../access/range-words.js';
 import { paramToKey } from '../../key-text.js';
-import { place, revisionOfPlace } from '../../place.js';
+import { route, routeRevision } from '../../place.js';
 import { DeletePrefix } from './delete-prefix.js';
 import { ExportKeys } from './export-dialog.js';
 import { ImportKeys } from './import-dialog.js';
@@ -17,40 +17,42 @@ const DIALOGS = {
   delete: DeletePrefix,
 } as const;
 
-interface Question {
-  readonly what: keyof typeof DIALOGS;
+interface OpenDialog {
+  readonly kind: keyof typeof DIALOGS;
   readonly at: string;
 }
 
 export function FolderActions(): VNode {
   /** With the folder that it was asked for, wherever the address leads meanwhile. */
-  const [asked, setAsked] = useState<Question | null>(null);
-  const { at = '' } = place.value.params;
-  const isNow = revisionOfPlace() === 0;
-  const toWrite = useWriteButton(keysBelow(paramToKey(at)));
-  const Asked = asked === null ? null : DIALOGS[asked.what];
-  const ask = (what: Question['what']): void => setAsked({ what, at });
+  const [dialog, setDialog] = useState<OpenDialog | null>(null);
+  const { at = '' } = route.value.params;
+  const isLatest = routeRevision() === 0;
+  const writeButtonProps = useWriteButton(prefixSelection(paramToKey(at)));
+  const DialogComponent = dialog === null ? null : DIALOGS[dialog.kind];
+  const open = (kind: OpenDialog['kind']): void => setDialog({ kind, at });
   return (
     <>
-      {isNow && (
+      {isLatest && (
         <>
-          <button type="button" {...toWrite} onClick={() => ask('new')}>
+          <button type="button" {...writeButtonProps} onClick={() => open('new')}>
             New key
           </button>
-          <button type="button" {...toWrite} onClick={() => ask('import')}>
+          <button type="button" {...writeButtonProps} onClick={() => open('import')}>
             Import
           </button>
         </>
       )}
-      <button type="button" onClick={() => ask('export')}>
+      <button type="button" onClick={() => open('export')}>
         Export
       </button>
-      {isNow && (
-        <button type="button" {...toWrite} onClick={() => ask('delete')}>
+      {isLatest && (
+        <button type="button" {...writeButtonProps} onClick={() => open('delete')}>
           Delete all
         </button>
       )}
-      {Asked !== null && asked !== null && <Asked at={asked.at} onClose={() => setAsked(null)} />}
+      {DialogComponent !== null && dialog !== null && (
+        <DialogComponent at={dialog.at} onClose={() => setDialog(null)} />
+      )}
     </>
   );
 }

@@ -9,6 +9,6 @@ export interface FolderDialogProps {
 }
 
 /** Returns `with prefix app/`, or `in the cluster` for the empty prefix. */
-export function placeWords(at: string): string {
+export function describePrefix(at: string): string {
   return at === '' ? 'in the cluster' : `with prefix ${shownBytes(paramToKey(at))}`;
 }

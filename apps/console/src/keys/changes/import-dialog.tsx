@@ -3,88 +3,91 @@ import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ClientError } from '@conclave/sdk';
 import type { LinesFacts } from '@conclave/diff-export';
-import { failureOf } from '../../asked.js';
+import { toClientError } from '../../asked.js';
 import { Checkbox } from '../../parts/controls.js';
 import { Dialog } from '../../parts/dialog.js';
-import { Failure } from '../../parts/failure.js';
+import { ErrorNotice } from '../../parts/failure.js';
 import { countOf } from '../../parts/units.js';
-import { openClient } from '../../session.js';
-import { say } from '../said.js';
+import { requireClient } from '../../session.js';
+import { notifySuccess } from '../said.js';
 import type { FolderDialogProps } from './folder-dialog.js';
-import { type Imported, importKeys, readFile } from './import-keys.js';
-import { Names } from '../../parts/names.js';
+import { type ImportResult, importKeys, validateFile } from './import-keys.js';
+import { KeyNames } from '../../parts/names.js';
 
-interface Trial {
+interface ImportPreview {
   readonly file: File;
-  readonly facts: LinesFacts;
+  readonly summary: LinesFacts;
   readonly onlyAbsent: boolean;
-  readonly result: Imported;
+  readonly result: ImportResult;
 }
 
 type State =
   | { readonly type: 'none' }
   | { readonly type: 'reading' }
-  | { readonly type: 'tried'; readonly trial: Trial }
+  | { readonly type: 'previewed'; readonly preview: ImportPreview }
   | { readonly type: 'failed'; readonly error: ClientError };
 
-interface Looking {
+interface PreviewControl {
   readonly state: State;
-  readonly part: number;
-  readonly tell: (part: number) => void;
+  readonly progress: number;
+  readonly onProgress: (progress: number) => void;
   /** Of the trial or the import that is under way; the next one, or the end of the dialog, ends it. */
   readonly stop: { readonly current: AbortController };
-  look(file: File, onlyAbsent: boolean): Promise<void>;
+  startPreview(file: File, onlyAbsent: boolean): Promise<void>;
 }
 
 /** What the button writes is what was looked at last: of one file, by one rule. */
-function useTrial(): Looking {
+function usePreview(): PreviewControl {
   const [state, setState] = useState<State>({ type: 'none' });
-  const [part, tell] = useState(0);
+  const [progress, onProgress] = useState(0);
   const stop = useRef(new AbortController());
   useEffect(() => () => stop.current.abort(), []);
-  const look = async (file: File, onlyAbsent: boolean): Promise<void> => {
+  const startPreview = async (file: File, onlyAbsent: boolean): Promise<void> => {
     stop.current.abort();
     stop.current = new AbortController();
     const { signal } = stop.current;
     const show = (now: State): void => {
       if (signal.aborted) return;
       setState(now);
-      tell(0);
+      onProgress(0);
     };
-    const tellOfThis = (done: number): void => {
-      if (!signal.aborted) tell(done);
+    const reportProgress = (done: number): void => {
+      if (!signal.aborted) onProgress(done);
     };
     show({ type: 'reading' });
     try {
-      show({ type: 'tried', trial: await tried(file, onlyAbsent, tellOfThis, signal) });
+      show({
+        type: 'previewed',
+        preview: await previewImport(file, onlyAbsent, reportProgress, signal),
+      });
     } catch (error) {
-      show({ type: 'failed', error: failureOf(error) });
+      show({ type: 'failed', error: toClientError(error) });
     }
   };
-  return { state, part, tell, stop, look };
+  return { state, progress, onProgress, stop, startPreview };
 }
 
 export function ImportKeys({ onClose }: FolderDialogProps): VNode {
-  const { state, part, tell, stop, look } = useTrial();
+  const { state, progress, onProgress, stop, startPreview } = usePreview();
   const [onlyAbsent, setOnlyAbsent] = useState(false);
   const [file, setFile] = useState<File | null>(null);
-  const trial = state.type === 'tried' ? state.trial : null;
+  const preview = state.type === 'previewed' ? state.preview : null;
   const run = async (): Promise<void> => {
-    if (trial === null) return;
+    if (preview === null) return;
     const { signal } = stop.current;
-    const { isSorted } = trial.facts;
-    const rules = { onlyAbsent: trial.onlyAbsent, dryRun: false };
-    const source = { file: trial.file, isSorted };
-    const { written, left } = await importKeys(openClient(), source, rules, tell, signal);
-    const more = left === 0 ? null : `Skipped ${leftText(left, trial.onlyAbsent)}.`;
+    const { isSorted } = preview.summary;
+    const rules = { onlyAbsent: preview.onlyAbsent, dryRun: false };
+    const source = { file: preview.file, isSorted };
+    const { written, left } = await importKeys(requireClient(), source, rules, onProgress, signal);
+    const more = left === 0 ? null : `Skipped ${skippedText(left, preview.onlyAbsent)}.`;
     const stopped = 'Canceled. To resume, import the same file again.';
-    say(`Imported ${countOf(written, 'key')}`, signal.aborted ? stopped : more);
+    notifySuccess(`Imported ${countOf(written, 'key')}`, signal.aborted ? stopped : more);
   };
   return (
     <Dialog
       title="Import keys"
-      isReady={trial !== null && trial.result.written > 0}
-      action={{ name: nameOf(trial), run }}
+      isReady={preview !== null && preview.result.written > 0}
+      action={{ name: actionLabel(preview), run }}
       onClose={onClose}
     >
       <p>
@@ -95,58 +98,64 @@ export function ImportKeys({ onClose }: FolderDialogProps): VNode {
         type="file"
         aria-label="File to import"
         onChange={(event) => {
-          const chosen = event.currentTarget.files?.[0];
-          if (chosen === undefined) return;
-          setFile(chosen);
-          void look(chosen, onlyAbsent);
+          const selected = event.currentTarget.files?.[0];
+          if (selected === undefined) return;
+          setFile(selected);
+          void startPreview(selected, onlyAbsent);
         }}
       />
       <Checkbox
         checked={onlyAbsent}
         onChange={(checked) => {
           setOnlyAbsent(checked);
-          if (file !== null) void look(file, checked);
+          if (file !== null) void startPreview(file, checked);
         }}
       >
         Skip keys that already exist
       </Checkbox>
       {state.type === 'reading' && <p role="status">Preparing the preview…</p>}
-      {part > 0 && <progress value={part} aria-label="Import progress" />}
-      {state.type === 'failed' && <Failure of={state.error} />}
-      {trial !== null && <WhatChanges of={trial} />}
+      {progress > 0 && <progress value={progress} aria-label="Import progress" />}
+      {state.type === 'failed' && <ErrorNotice error={state.error} />}
+      {preview !== null && <PreviewSummary of={preview} />}
     </Dialog>
   );
 }
 
-async function tried(
+async function previewImport(
   file: File,
   onlyAbsent: boolean,
-  tell: (part: number) => void,
+  onProgress: (progress: number) => void,
   signal: AbortSignal,
-): Promise<Trial> {
-  const facts = await readFile(file);
-  const source = { file, isSorted: facts.isSorted };
-  const result = await importKeys(openClient(), source, { onlyAbsent, dryRun: true }, tell, signal);
-  return { file, facts, onlyAbsent, result };
+): Promise<ImportPreview> {
+  const summary = await validateFile(file);
+  const source = { file, isSorted: summary.isSorted };
+  const result = await importKeys(
+    requireClient(),
+    source,
+    { onlyAbsent, dryRun: true },
+    onProgress,
+    signal,
+  );
+  return { file, summary, onlyAbsent, result };
 }
 
-function nameOf(trial: Trial | null): string {
-  return trial === null || trial.result.written === 0
+function actionLabel(preview: ImportPreview | null): string {
+  return preview === null || preview.result.written === 0
     ? 'Import'
-    : `Import ${countOf(trial.result.written, 'key')}`;
+    : `Import ${countOf(preview.result.written, 'key')}`;
 }
 
-function WhatChanges({ of: { result, onlyAbsent } }: { readonly of: Trial }): VNode {
+function PreviewSummary({ of: { result, onlyAbsent } }: { readonly of: ImportPreview }): VNode {
   const { written, left, examples } = result;
   return (
     <div class="stack" role="status">
       <p>{written === 0 ? 'Nothing to import.' : `${countOf(written, 'key')} will be written:`}</p>
-      {written > 0 && <Names of={examples} count={written} />}
-      {left > 0 && <p class="muted">{leftText(left, onlyAbsent)} will be skipped.</p>}
+      {written > 0 && <KeyNames of={examples} count={written} />}
+      {left > 0 && <p class="muted">{skippedText(left, onlyAbsent)} will be skipped.</p>}
     </div>
   );
 }
 
-function leftText(left: number, onlyAbsent: boolean): string {
+function skippedText(left: number, onlyAbsent: boolean): string {
   return countOf(left, onlyAbsent ? 'existing key' : 'unchanged key');
 }

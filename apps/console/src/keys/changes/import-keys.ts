@@ -9,14 +9,14 @@ import {
   validateImportFile,
 } from '@conclave/diff-export';
 
-const PIECE_BYTES = 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 /** A stock cluster takes so many operations in a transaction. */
 const TXN_OPS = 128;
 /** Transactions that are under way at once. */
-const TOGETHER = 4;
+const CONCURRENCY = 4;
 const EXAMPLES_MAX = 10;
 
-export interface Imported {
+export interface ImportResult {
   readonly written: number;
   readonly left: number;
   /** The first ones that were written, or would be. */
@@ -24,8 +24,8 @@ export interface Imported {
 }
 
 /** Rejects with what is wrong: nothing of a file that is damaged, or was cut, is written. */
-export function readFile(file: File): Promise<LinesFacts> {
-  return validateImportFile(file.name, piecesOf(file));
+export function validateFile(file: File): Promise<LinesFacts> {
+  return validateImportFile(file.name, readChunks(file));
 }
 
 /**
@@ -36,29 +36,29 @@ export async function importKeys(
   client: Client,
   { file, isSorted }: { readonly file: File; readonly isSorted: boolean },
   rules: ImportRules,
-  tell: (part: number) => void,
+  onProgress: (fraction: number) => void,
   signal: AbortSignal,
-): Promise<Imported> {
+): Promise<ImportResult> {
   const examples: Uint8Array[] = [];
-  const pace = { txnOps: TXN_OPS, width: isSorted ? TOGETHER : 1 };
+  const limits = { txnOps: TXN_OPS, width: isSorted ? CONCURRENCY : 1 };
   const store: ImportStore = {
     commit: (request) => client.request(KvService.txn, request),
     keyNow: async (key) => (await client.request(KvService.range, { key })).kvs[0] ?? null,
   };
-  const importer = new Importer(store, rules, pace, (key) => {
+  const importer = new Importer(store, rules, limits, (key) => {
     if (examples.length < EXAMPLES_MAX) examples.push(key);
   });
-  for await (const entry of readImportFile(file.name, piecesOf(file))) {
+  for await (const entry of readImportFile(file.name, readChunks(file))) {
     if (signal.aborted) break;
     await importer.add(entry);
-    tell(entry.bytesRead / file.size);
+    onProgress(entry.bytesRead / file.size);
   }
   await importer.flush();
   return { ...importer.counts, examples };
 }
 
-async function* piecesOf(file: Blob): AsyncGenerator<Uint8Array, void> {
-  for (let at = 0; at < file.size; at += PIECE_BYTES) {
-    yield new Uint8Array(await file.slice(at, at + PIECE_BYTES).arrayBuffer());
+async function* readChunks(file: Blob): AsyncGenerator<Uint8Array, void> {
+  for (let at = 0; at < file.size; at += CHUNK_BYTES) {
+    yield new Uint8Array(await file.slice(at, at + CHUNK_BYTES).arrayBuffer());
   }
 }

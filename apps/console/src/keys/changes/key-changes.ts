@@ -12,12 +12,12 @@ import {
   when,
 } from '@conclave/sdk';
 
-export type Saved =
+export type SaveResult =
   | { readonly isSaved: true; readonly revision: number }
   /** Somebody else was faster: what is there now. Null: it was deleted. */
   | { readonly isSaved: false; readonly theirs: Entry | null };
 
-export interface Write {
+export interface KeyWrite {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
   /** As it was read; null: there was no such key. */
@@ -26,7 +26,7 @@ export interface Write {
   readonly lease?: bigint;
 }
 
-export async function saveKey(client: Client, write: Write): Promise<Saved> {
+export async function saveKey(client: Client, write: KeyWrite): Promise<SaveResult> {
   const { key, value, base, lease = 0n } = write;
   const { succeeded, revision, results } = await client.kv.txn({
     if: [when(key).revision.is(base?.revision ?? 0)],
@@ -67,7 +67,7 @@ export function moveKey(client: Client, entry: Entry, to: Uint8Array): Promise<n
 async function ifUnchanged(client: Client, entry: Entry, operation: Operation): Promise<number> {
   const { keyBytes: key, revision } = entry;
   const done = await client.kv.txn({ if: [when(key).revision.is(revision)], do: [operation] });
-  if (!done.succeeded) throw changedMeanwhile(key);
+  if (!done.succeeded) throw conflictError(key);
   return done.revision;
 }
 
@@ -84,12 +84,12 @@ async function ifUnchangedAndFree(
     else: [list(to, { keysOnly: true })],
   });
   if (done.succeeded) return done.revision;
-  if (done.results[0].entries.length === 0) throw changedMeanwhile(key);
+  if (done.results[0].entries.length === 0) throw conflictError(key);
   const text = `Key ${shownBytes(to)} already exists. Choose another name, or delete that key first.`;
   throw new ClientError('failed-precondition', text);
 }
 
-function changedMeanwhile(key: Uint8Array): ClientError {
+function conflictError(key: Uint8Array): ClientError {
   const text = `Key ${shownBytes(key)} was modified by another client. Close this dialog, review the key and try again.`;
   return new ClientError('failed-precondition', text);
 }

@@ -7,9 +7,9 @@ import { fieldToParam, keyToParam, paramToField, paramToKey } from '../../key-te
 import { Checkbox } from '../../parts/controls.js';
 import { Dialog } from '../../parts/dialog.js';
 import { countText } from '../../parts/units.js';
-import { goWith } from '../../place.js';
-import { openClient } from '../../session.js';
-import { say } from '../said.js';
+import { updateParams } from '../../place.js';
+import { requireClient } from '../../session.js';
+import { notifySuccess } from '../said.js';
 import { copyKey, deleteKey, moveKey } from './key-changes.js';
 
 export interface KeyDialogProps {
@@ -24,9 +24,9 @@ export function CopyKey({ entry, onClose }: KeyDialogProps): VNode {
   const [keepsLease, setKeepsLease] = useState(false);
   const to = paramToKey(name);
   const run = async (): Promise<void> => {
-    const revision = await copyKey(openClient(), entry, { to, keepsLease });
-    goWith({ key: name });
-    say(`Copied from ${shownBytes(key)} at revision ${countText(revision)}`);
+    const revision = await copyKey(requireClient(), entry, { to, keepsLease });
+    updateParams({ key: name });
+    notifySuccess(`Copied from ${shownBytes(key)} at revision ${countText(revision)}`);
   };
   return (
     <Dialog
@@ -50,9 +50,9 @@ export function MoveKey({ entry, onClose }: KeyDialogProps): VNode {
   const [name, setName] = useState(keyToParam(key));
   const to = paramToKey(name);
   const run = async (): Promise<void> => {
-    const revision = await moveKey(openClient(), entry, to);
-    goWith({ key: name });
-    say(`Moved from ${shownBytes(key)} at revision ${countText(revision)}`);
+    const revision = await moveKey(requireClient(), entry, to);
+    updateParams({ key: name });
+    notifySuccess(`Moved from ${shownBytes(key)} at revision ${countText(revision)}`);
   };
   return (
     <Dialog
@@ -70,14 +70,18 @@ export function MoveKey({ entry, onClose }: KeyDialogProps): VNode {
 export function DeleteKey({ entry, onClose }: KeyDialogProps): VNode {
   const { keyBytes: key } = entry;
   const run = async (): Promise<void> => {
-    const revision = await deleteKey(openClient(), entry);
-    say(
+    const revision = await deleteKey(requireClient(), entry);
+    notifySuccess(
       `Deleted ${shownBytes(key)} at revision ${countText(revision)}`,
       'You can restore the key from the History page until the next compaction.',
     );
   };
   return (
-    <Dialog title="Delete key" action={{ name: 'Delete', isRisky: true, run }} onClose={onClose}>
+    <Dialog
+      title="Delete key"
+      action={{ name: 'Delete', isDestructive: true, run }}
+      onClose={onClose}
+    >
       <p>
         Delete <code>{shownBytes(key)}</code>? If another client modifies the key before you
         confirm, it is not deleted.

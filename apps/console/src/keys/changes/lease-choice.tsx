@@ -3,44 +3,44 @@ import type { VNode } from 'preact';
 import { hexId } from '@conclave/base';
 import type { Client } from '@conclave/sdk';
 import { LeaseService } from '@conclave/wire';
-import { useAsked } from '../../asked.js';
+import { useQuery } from '../../asked.js';
 import { Select } from '../../parts/controls.js';
 
-export type LeaseWish =
+export type LeaseSelection =
   | { readonly type: 'none' }
   | { readonly type: 'new'; readonly seconds: number }
-  | { readonly type: 'old'; readonly id: bigint };
+  | { readonly type: 'existing'; readonly id: bigint };
 
-const SECONDS = 3_600;
+const DEFAULT_TTL_SECONDS = 3_600;
 /** Of those that there are; more are no choice any more. */
 const LEASES_MAX = 100;
 
 interface LeaseChoiceProps {
-  readonly wish: LeaseWish;
-  readonly onChange: (wish: LeaseWish) => void;
+  readonly selection: LeaseSelection;
+  readonly onChange: (selection: LeaseSelection) => void;
 }
 
-export function LeaseChoice({ wish, onChange }: LeaseChoiceProps): VNode {
-  const { value: leases } = useAsked((client) => client.leases.list(), []);
+export function LeaseChoice({ selection, onChange }: LeaseChoiceProps): VNode {
+  const { value: leases } = useQuery((client) => client.leases.list(), []);
   const shown = (leases ?? []).slice(0, LEASES_MAX);
-  if (wish.type === 'old' && !shown.includes(wish.id)) shown.unshift(wish.id);
+  if (selection.type === 'existing' && !shown.includes(selection.id)) shown.unshift(selection.id);
   const options = shown.map((id) => [String(id), `Lease ${hexId(id)}`] as const);
   const choose = (choice: string): void => {
     if (choice === 'none') onChange({ type: 'none' });
-    else if (choice === 'new') onChange({ type: 'new', seconds: SECONDS });
-    else onChange({ type: 'old', id: BigInt(choice) });
+    else if (choice === 'new') onChange({ type: 'new', seconds: DEFAULT_TTL_SECONDS });
+    else onChange({ type: 'existing', id: BigInt(choice) });
   };
   return (
     <div class="row">
       <label class="check">
         Lease
         <Select
-          value={wish.type === 'old' ? String(wish.id) : wish.type}
-          of={[['none', 'None (never expires)'], ['new', 'New lease'], ...options]}
+          value={selection.type === 'existing' ? String(selection.id) : selection.type}
+          options={[['none', 'None (never expires)'], ['new', 'New lease'], ...options]}
           onChange={choose}
         />
       </label>
-      {wish.type === 'new' && (
+      {selection.type === 'new' && (
         <label class="check">
           <input
             type="number"
@@ -48,7 +48,7 @@ export function LeaseChoice({ wish, onChange }: LeaseChoiceProps): VNode {
             max="9000000000"
             required
             aria-label="TTL in seconds"
-            value={wish.seconds}
+            value={selection.seconds}
             onInput={(event) =>
               onChange({ type: 'new', seconds: event.currentTarget.valueAsNumber })
             }
@@ -60,14 +60,14 @@ export function LeaseChoice({ wish, onChange }: LeaseChoiceProps): VNode {
   );
 }
 
-export function isWhole(wish: LeaseWish): boolean {
-  return wish.type !== 'new' || wish.seconds >= 1;
+export function isValidSelection(selection: LeaseSelection): boolean {
+  return selection.type !== 'new' || selection.seconds >= 1;
 }
 
 /** Its id; 0n: none. A new one is renewed by nobody. */
-export async function leaseOf(client: Client, wish: LeaseWish): Promise<bigint> {
-  if (wish.type === 'none') return 0n;
-  if (wish.type === 'old') return wish.id;
-  const request = { TTL: Math.ceil(wish.seconds) };
+export async function resolveLease(client: Client, selection: LeaseSelection): Promise<bigint> {
+  if (selection.type === 'none') return 0n;
+  if (selection.type === 'existing') return selection.id;
+  const request = { TTL: Math.ceil(selection.seconds) };
   return (await client.request(LeaseService.leaseGrant, request)).ID;
 }

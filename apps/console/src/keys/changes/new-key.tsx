@@ -6,50 +6,58 @@ import { ClientError } from '@conclave/sdk';
 import { paramToKey } from '../../key-text.js';
 import { Dialog } from '../../parts/dialog.js';
 import { bytesText, countText } from '../../parts/units.js';
-import { goWith } from '../../place.js';
-import { openClient } from '../../session.js';
-import { say } from '../said.js';
+import { updateParams } from '../../place.js';
+import { requireClient } from '../../session.js';
+import { notifySuccess } from '../said.js';
 import { Code } from '../value/code.js';
 import type { FolderDialogProps } from './folder-dialog.js';
 import { saveKey } from './key-changes.js';
 import { NameField } from './key-dialogs.js';
-import { faultOf, languageOf } from '../value/draft.js';
-import { LeaseChoice, type LeaseWish, isWhole, leaseOf } from './lease-choice.js';
+import { findSyntaxError, detectLanguage } from '../value/draft.js';
+import {
+  LeaseChoice,
+  type LeaseSelection,
+  isValidSelection,
+  resolveLease,
+} from './lease-choice.js';
 
 /** Behind the last letter. */
-const CHECK_MS = 400;
+const VALIDATION_DELAY_MS = 400;
 
 export function NewKey({ at, onClose }: FolderDialogProps): VNode {
   const [name, setName] = useState(at);
   const [file, setFile] = useState<File | null>(null);
-  const [wish, setWish] = useState<LeaseWish>({ type: 'none' });
+  const [selection, setSelection] = useState<LeaseSelection>({ type: 'none' });
   const text = useRef('');
-  const [fault, setFault] = useState<string | null>(null);
+  const [problem, setProblem] = useState<string | null>(null);
   const check = useRef<ReturnType<typeof setTimeout>>(undefined);
   const typed = (value: string): void => {
     text.current = value;
     clearTimeout(check.current);
-    check.current = setTimeout(() => void wrongIn(name, value).then(setFault), CHECK_MS);
+    check.current = setTimeout(
+      () => void validateValue(name, value).then(setProblem),
+      VALIDATION_DELAY_MS,
+    );
   };
   const run = async (): Promise<void> => {
     const key = paramToKey(name);
-    const client = openClient();
+    const client = requireClient();
     const value =
       file === null ? encodeUtf8(text.current) : new Uint8Array(await file.arrayBuffer());
-    const lease = await leaseOf(client, wish);
+    const lease = await resolveLease(client, selection);
     const done = await saveKey(client, { key, value, base: null, lease });
     if (!done.isSaved) {
-      const taken = `Key ${shownBytes(key)} already exists. Choose another name, or edit that key.`;
-      throw new ClientError('already-exists', taken);
+      const message = `Key ${shownBytes(key)} already exists. Choose another name, or edit that key.`;
+      throw new ClientError('already-exists', message);
     }
-    goWith({ key: name });
-    say(`Created at revision ${countText(done.revision)}`);
+    updateParams({ key: name });
+    notifySuccess(`Created at revision ${countText(done.revision)}`);
   };
   return (
     <Dialog
       title="New key"
       isWide
-      isReady={name !== '' && isWhole(wish)}
+      isReady={name !== '' && isValidSelection(selection)}
       action={{ name: 'Create', run }}
       onClose={onClose}
     >
@@ -58,7 +66,7 @@ export function NewKey({ at, onClose }: FolderDialogProps): VNode {
         <div class="new-value">
           Value
           <Code text="" language="text" label="Value" onChange={typed} />
-          {fault !== null && <p class="warn-text">{fault}</p>}
+          {problem !== null && <p class="warn-text">{problem}</p>}
         </div>
       ) : (
         <p>
@@ -74,14 +82,14 @@ export function NewKey({ at, onClose }: FolderDialogProps): VNode {
           }}
         />
       </label>
-      <LeaseChoice wish={wish} onChange={setWish} />
+      <LeaseChoice selection={selection} onChange={setSelection} />
     </Dialog>
   );
 }
 
 /** Null: nothing. It may be stored all the same. */
-async function wrongIn(name: string, text: string): Promise<string | null> {
-  const language = languageOf(name, text);
-  const fault = text === '' ? null : await faultOf(text, language);
-  return fault === null ? null : `Invalid ${language === 'json' ? 'JSON' : 'YAML'}: ${fault}`;
+async function validateValue(name: string, text: string): Promise<string | null> {
+  const language = detectLanguage(name, text);
+  const problem = text === '' ? null : await findSyntaxError(text, language);
+  return problem === null ? null : `Invalid ${language === 'json' ? 'JSON' : 'YAML'}: ${problem}`;
 }

@@ -9,37 +9,38 @@ import { type Client, type Entry, type KeyRange, between, del, when } from '@con
 const KEYS_MAX = 1_000;
 const ZERO = Uint8Array.of(0);
 
-export interface Deletion {
+export interface PrefixDeletion {
   readonly range: KeyRange;
   /** Of the look that was taken. */
   readonly revision: number;
 }
 
-export interface Deleted {
+export interface DeletionProgress {
   deleted: number;
   /** Written since, and left. */
-  left: number;
+  skipped: number;
 }
 
 /** Ends early, in good order, if `signal` says so. */
 export async function deletePrefix(
   client: Client,
-  { range, revision }: Deletion,
-  tell: (done: Deleted) => void,
+  { range, revision }: PrefixDeletion,
+  onProgress: (done: DeletionProgress) => void,
   signal: AbortSignal,
-): Promise<Deleted> {
-  const done: Deleted = { deleted: 0, left: 0 };
+): Promise<DeletionProgress> {
+  const done: DeletionProgress = { deleted: 0, skipped: 0 };
   /** In order. Where a newer key is among them, in halves. */
   const remove = async (entries: readonly Entry[]): Promise<void> => {
     const [first, last] = [entries[0], entries.at(-1)];
     if (first === undefined || last === undefined) return;
-    const place = first === last ? first.keyBytes : between(first.keyBytes, behind(last.keyBytes));
-    const answer = await client.kv.txn({
-      if: [when(place).revision.isBelow(revision + 1)],
-      do: [del(place)],
+    const target =
+      first === last ? first.keyBytes : between(first.keyBytes, keyAfter(last.keyBytes));
+    const response = await client.kv.txn({
+      if: [when(target).revision.isBelow(revision + 1)],
+      do: [del(target)],
     });
-    if (answer.succeeded) done.deleted += answer.results[0].deleted;
-    else if (first === last) done.left++;
+    if (response.succeeded) done.deleted += response.results[0].deleted;
+    else if (first === last) done.skipped++;
     else {
       const middle = entries.length >> 1;
       await remove(entries.slice(0, middle));
@@ -51,14 +52,14 @@ export async function deletePrefix(
     const rest = { key: from, end: range.end };
     const { entries, more } = await client.kv.list(rest, { keysOnly: true, limit: KEYS_MAX });
     await remove(entries);
-    tell({ ...done });
+    onProgress({ ...done });
     const last = entries.at(-1);
     if (!more || last === undefined) break;
-    from = behind(last.keyBytes);
+    from = keyAfter(last.keyBytes);
   }
   return done;
 }
 
-function behind(key: Uint8Array): Uint8Array {
+function keyAfter(key: Uint8Array): Uint8Array {
   return concatBytes([key, ZERO]);
 }

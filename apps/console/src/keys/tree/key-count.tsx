@@ -1,12 +1,12 @@
 /** How much there is, and what of it one sees. */
 import type { VNode } from 'preact';
 import { countOf, countText } from '../../parts/units.js';
-import { revisionOfPlace } from '../../place.js';
+import { routeRevision } from '../../place.js';
 
 interface KeyCountProps {
   readonly keys: number;
   /** Others are on their way. */
-  readonly isAsking: boolean;
+  readonly isLoading: boolean;
   /** There are more. */
   readonly isCounting: boolean;
   readonly revision: number;
@@ -14,8 +14,8 @@ interface KeyCountProps {
 }
 
 export function KeyCount(props: KeyCountProps): VNode {
-  const { keys, isAsking, isCounting, revision, hidesSome } = props;
-  if (isAsking) {
+  const { keys, isLoading, isCounting, revision, hidesSome } = props;
+  if (isLoading) {
     return (
       <div class="key-count" role="status">
         Loading…
@@ -27,9 +27,7 @@ export function KeyCount(props: KeyCountProps): VNode {
       <span>
         {isCounting ? `more than ${countOf(keys, 'key')} (counting…)` : countOf(keys, 'key')}
       </span>
-      {revisionOfPlace() !== 0 && (
-        <span class="warn-text">as of revision {countText(revision)}</span>
-      )}
+      {routeRevision() !== 0 && <span class="warn-text">as of revision {countText(revision)}</span>}
       {hidesSome && <span>filtered by your permissions</span>}
     </div>
   );

@@ -7,21 +7,21 @@ import type { RefObject, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { equalBytes } from '@conclave/base';
 import { keyToParam, paramToKey } from '../../key-text.js';
-import { Failure } from '../../parts/failure.js';
-import { go, goWith, place, placeHref } from '../../place.js';
+import { ErrorNotice } from '../../parts/failure.js';
+import { navigate, updateParams, route, routeHref } from '../../place.js';
 import { KeyCount } from './key-count.js';
 import { KeyRow, rowId } from './key-row.js';
 import type { RecentRevisions } from './recent-revisions.js';
-import { type ShownRow, type ShownRows, rowKey } from './shown-rows.js';
+import { type VisibleTreeRow, type TreeRows, rowKey } from './shown-rows.js';
 import type { TreeFollower } from './tree-follower.js';
-import { folderAbove } from './tree-question.js';
+import { parentPrefix } from './tree-question.js';
 import { type LongList, useLongScroll } from './use-long-scroll.js';
 import { useTree } from './use-tree.js';
 
 /** Fingers need more room than a mouse. */
 const ROW_PX = matchMedia('(pointer: coarse)').matches ? 42 : 32;
 /** Rows beyond both edges, so that they are there when they come into view. */
-const MARGIN = 8;
+const OVERSCAN_ROWS = 8;
 
 interface KeyListProps {
   readonly list: RefObject<HTMLDivElement | null>;
@@ -29,60 +29,60 @@ interface KeyListProps {
 
 export function KeyList({ list }: KeyListProps): VNode {
   const [cursor, setCursor] = useState(0);
-  const { follower, recent, isAsking } = useTree((rows) => {
-    long.scroll.resize((follower?.shown?.total ?? 0) * ROW_PX, long.viewPx);
-    long.goTo(long.scroll.top + rows * ROW_PX);
+  const { follower, recent, isLoading } = useTree((rows) => {
+    scrolling.scroll.resize((follower?.shown?.total ?? 0) * ROW_PX, scrolling.viewPx);
+    scrolling.goTo(scrolling.scroll.top + rows * ROW_PX);
     setCursor((at) => at + rows);
   });
-  const long = useLongScroll(list, (follower?.shown?.total ?? 0) * ROW_PX);
+  const scrolling = useLongScroll(list, (follower?.shown?.total ?? 0) * ROW_PX);
   // Another place is another list: it begins at its top, or where the chosen key is.
   useEffect(() => {
     const row = follower?.revealed ?? -1;
     setCursor(Math.max(0, row));
-    long.goTo((row - 3) * ROW_PX);
+    scrolling.goTo((row - 3) * ROW_PX);
   }, [follower]);
   if (follower === null || follower.shown === null) {
     const failure = follower?.failure ?? null;
     if (failure === null) return <p class="loading">Loading…</p>;
-    return <Failure of={failure} again={() => follower?.again()} />;
+    return <ErrorNotice error={failure} refresh={() => follower?.retry()} />;
   }
   const { shown, failure } = follower;
   return (
     <>
       <KeyCount
         keys={shown.root.keyCount}
-        isAsking={isAsking}
+        isLoading={isLoading}
         isCounting={shown.isCounting}
         revision={shown.revision}
         hidesSome={shown.hidesSome}
       />
-      {failure !== null && <Failure of={failure} again={() => follower.again()} />}
-      {shown.total === 0 && failure === null && !isAsking && <Nothing />}
-      <Rows {...{ list, long, shown, follower, recent, isAsking, cursor, setCursor }} />
+      {failure !== null && <ErrorNotice error={failure} refresh={() => follower.retry()} />}
+      {shown.total === 0 && failure === null && !isLoading && <EmptyTree />}
+      <Rows {...{ list, scrolling, shown, follower, recent, isLoading, cursor, setCursor }} />
     </>
   );
 }
 
 interface RowsProps {
   readonly list: RefObject<HTMLDivElement | null>;
-  readonly long: LongList;
-  readonly shown: ShownRows;
+  readonly scrolling: LongList;
+  readonly shown: TreeRows;
   readonly follower: TreeFollower;
   readonly recent: RecentRevisions;
-  readonly isAsking: boolean;
+  readonly isLoading: boolean;
   readonly cursor: number;
   readonly setCursor: (row: number) => void;
 }
 
 function Rows(props: RowsProps): VNode {
-  const { list, long, shown, follower, recent, isAsking, cursor, setCursor } = props;
-  const { scroll, viewPx } = long;
+  const { list, scrolling, shown, follower, recent, isLoading, cursor, setCursor } = props;
+  const { scroll, viewPx } = scrolling;
   const show = (row: number): void => {
     const to = Math.min(Math.max(row, 0), shown.total - 1);
     setCursor(to);
     const [top, end] = [to * ROW_PX, (to + 1) * ROW_PX];
-    if (top < scroll.top) long.goTo(top);
-    else if (end > scroll.top + viewPx) long.goTo(end - viewPx);
+    if (top < scroll.top) scrolling.goTo(top);
+    else if (end > scroll.top + viewPx) scrolling.goTo(end - viewPx);
   };
   return (
     <div
@@ -90,25 +90,25 @@ function Rows(props: RowsProps): VNode {
       class="key-rows"
       role="tree"
       aria-label="Keys"
-      aria-busy={isAsking}
+      aria-busy={isLoading}
       tabIndex={0}
       aria-activedescendant={shown.total === 0 ? undefined : rowId(cursor)}
-      onScroll={long.scrolled}
-      onKeyDown={(event) => pressed(event, { shown, follower, cursor, show })}
+      onScroll={scrolling.scrolled}
+      onKeyDown={(event) => handleKey(event, { shown, follower, cursor, show })}
     >
       <div role="presentation" style={{ height: `${scroll.elementHeight}px` }}>
-        {rowsInView(shown, follower, long).map(({ index, row }) => (
+        {rowsInView(shown, follower, scrolling).map(({ index, row }) => (
           <KeyRow
             key={rowKey(row)}
             index={index}
             of={row}
-            folder={shown.question.folder}
+            folder={shown.query.folder}
             top={index * ROW_PX - scroll.shift}
             height={ROW_PX}
             isCursor={index === cursor}
             isNew={row.row !== null && recent.isNew(row.row.modRevision)}
             onToggle={() => follower.toggle(row)}
-            onChoose={() => {
+            onSelect={() => {
               setCursor(index);
               choose(row);
             }}
@@ -119,25 +119,25 @@ function Rows(props: RowsProps): VNode {
   );
 }
 
-interface InView {
+interface VisibleRow {
   readonly index: number;
-  readonly row: ShownRow;
+  readonly row: VisibleTreeRow;
 }
 
-function rowsInView(shown: ShownRows, follower: TreeFollower, long: LongList): InView[] {
-  const { scroll, viewPx } = long;
+function rowsInView(shown: TreeRows, follower: TreeFollower, scrolling: LongList): VisibleRow[] {
+  const { scroll, viewPx } = scrolling;
   const first = Math.floor(scroll.top / ROW_PX);
   const end = Math.min(shown.total, Math.ceil((scroll.top + Math.max(viewPx, ROW_PX)) / ROW_PX));
-  follower.look(first, end);
-  const lo = Math.max(0, first - MARGIN);
-  const hi = Math.min(shown.total, end + MARGIN);
+  follower.setViewport(first, end);
+  const lo = Math.max(0, first - OVERSCAN_ROWS);
+  const hi = Math.min(shown.total, end + OVERSCAN_ROWS);
   return Array.from({ length: Math.max(0, hi - lo) }, (_, i) => {
     return { index: lo + i, row: shown.root.at(lo + i) };
   });
 }
 
-function Nothing(): VNode {
-  const { find = '', at = '' } = place.value.params;
+function EmptyTree(): VNode {
+  const { find = '', at = '' } = route.value.params;
   if (find === '')
     return (
       <p class="muted">{at === '' ? 'The cluster has no keys.' : 'No keys with this prefix.'}</p>
@@ -148,7 +148,7 @@ function Nothing(): VNode {
     <p class="muted">
       No key {how} <code>{find}</code>.{' '}
       {anywhere !== find && (
-        <a href={placeHref('keys', { ...place.value.params, find: anywhere })}>
+        <a href={routeHref('keys', { ...route.value.params, find: anywhere })}>
           Search anywhere in key names
         </a>
       )}
@@ -157,26 +157,26 @@ function Nothing(): VNode {
 }
 
 /** A folder is gone into, a key is shown. */
-function choose({ row }: ShownRow): void {
+function choose({ row }: VisibleTreeRow): void {
   if (row === null) return;
   const name = keyToParam(row.name);
-  if (row.keys > 0) go('keys', { at: name, rev: place.value.params['rev'] ?? '' });
+  if (row.keys > 0) navigate('keys', { at: name, rev: route.value.params['rev'] ?? '' });
   // How the last one was shown says nothing of this one.
-  else goWith({ key: name, as: '', type: '' });
+  else updateParams({ key: name, as: '', type: '' });
 }
 
-interface Pressed {
-  readonly shown: ShownRows;
+interface KeyboardContext {
+  readonly shown: TreeRows;
   readonly follower: TreeFollower;
   readonly cursor: number;
   readonly show: (row: number) => void;
 }
 
-function pressed(event: KeyboardEvent, { shown, follower, cursor, show }: Pressed): void {
+function handleKey(event: KeyboardEvent, { shown, follower, cursor, show }: KeyboardContext): void {
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   const page = Math.floor(((event.currentTarget as HTMLElement).clientHeight - 1) / ROW_PX);
-  const here = shown.root.at(Math.min(cursor, Math.max(0, shown.total - 1)));
-  const isOpen = here.level.open.some(({ number }) => number === here.number);
+  const current = shown.root.at(Math.min(cursor, Math.max(0, shown.total - 1)));
+  const isOpen = current.level.open.some(({ number }) => number === current.number);
   const keys: Readonly<Record<string, () => void>> = {
     ArrowDown: () => show(cursor + 1),
     ArrowUp: () => show(cursor - 1),
@@ -184,12 +184,12 @@ function pressed(event: KeyboardEvent, { shown, follower, cursor, show }: Presse
     PageUp: () => show(cursor - page),
     Home: () => show(0),
     End: () => show(shown.total - 1),
-    Enter: () => choose(here),
-    ArrowRight: () => (isOpen ? show(cursor + 1) : follower.toggle(here)),
-    ArrowLeft: () => (isOpen ? follower.toggle(here) : show(folderOf(shown, here))),
+    Enter: () => choose(current),
+    ArrowRight: () => (isOpen ? show(cursor + 1) : follower.toggle(current)),
+    ArrowLeft: () => (isOpen ? follower.toggle(current) : show(parentRowIndex(shown, current))),
     Backspace: () => {
-      const { at = '', rev = '' } = place.value.params;
-      if (at !== '') go('keys', { at: keyToParam(folderAbove(paramToKey(at))), rev });
+      const { at = '', rev = '' } = route.value.params;
+      if (at !== '') navigate('keys', { at: keyToParam(parentPrefix(paramToKey(at))), rev });
     },
   };
   const act = keys[event.key];
@@ -199,8 +199,8 @@ function pressed(event: KeyboardEvent, { shown, follower, cursor, show }: Presse
 }
 
 /** The row of the folder that holds this one; of the outermost level its first row. */
-function folderOf(shown: ShownRows, { level }: ShownRow): number {
-  const find = (within: ShownRows['root']): number => {
+function parentRowIndex(shown: TreeRows, { level }: VisibleTreeRow): number {
+  const find = (within: TreeRows['root']): number => {
     for (const child of within.open) {
       if (equalBytes(child.level.prefix, level.prefix)) {
         return shown.root.indexOf(within, child.number);

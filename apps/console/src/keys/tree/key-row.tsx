@@ -3,15 +3,15 @@ import type { VNode } from 'preact';
 import { keyToParam } from '../../key-text.js';
 import { Icon } from '../../parts/icons.js';
 import { countOf, countText } from '../../parts/units.js';
-import { place, placeHref } from '../../place.js';
-import type { ShownRow } from './shown-rows.js';
-import { labelOf } from './tree-question.js';
+import { route, routeHref } from '../../place.js';
+import type { VisibleTreeRow } from './shown-rows.js';
+import { rowLabel } from './tree-question.js';
 
 export const rowId = (index: number): string => `key-row-${index}`;
 
 interface KeyRowProps {
   readonly index: number;
-  readonly of: ShownRow;
+  readonly of: VisibleTreeRow;
   /** What all names on the page begin with. */
   readonly folder: Uint8Array;
   readonly top: number;
@@ -19,18 +19,18 @@ interface KeyRowProps {
   readonly isCursor: boolean;
   readonly isNew: boolean;
   readonly onToggle: () => void;
-  readonly onChoose: () => void;
+  readonly onSelect: () => void;
 }
 
 export function KeyRow(props: KeyRowProps): VNode {
-  const { index, of, folder, top, height, isCursor, isNew, onToggle, onChoose } = props;
+  const { index, of, folder, top, height, isCursor, isNew, onToggle, onSelect } = props;
   const { row, level, number } = of;
-  const { params } = place.value;
+  const { params } = route.value;
   const name = row === null ? '' : keyToParam(row.name);
   const isFolder = row !== null && row.keys > 0;
   const isOpen = level.open.some((one) => one.number === number);
-  const isChosen = !isFolder && name !== '' && params['key'] === name;
-  const classes = ['key-row', isCursor && 'cursor', isChosen && 'chosen', isNew && 'new'];
+  const isSelected = !isFolder && name !== '' && params['key'] === name;
+  const classes = ['key-row', isCursor && 'cursor', isSelected && 'chosen', isNew && 'new'];
   const style = {
     transform: `translateY(${top}px)`,
     height: `${height}px`,
@@ -44,15 +44,15 @@ export function KeyRow(props: KeyRowProps): VNode {
     'aria-level': level.depth + 1,
     'aria-posinset': number + 1,
     'aria-setsize': level.rowCount,
-    'aria-selected': isChosen,
+    'aria-selected': isSelected,
   } as const;
   if (row === null) return <div {...at} aria-label="Loading" aria-busy="true" />;
   const { rev = '', at: here = '' } = params;
   const href = isFolder
-    ? placeHref('keys', { at: name, rev })
-    : placeHref('keys', { at: here, key: name, rev });
+    ? routeHref('keys', { at: name, rev })
+    : routeHref('keys', { at: here, key: name, rev });
   return (
-    <div {...at} aria-expanded={isFolder ? isOpen : undefined} title={aboutOf(of)}>
+    <div {...at} aria-expanded={isFolder ? isOpen : undefined} title={rowTooltip(of)}>
       <span
         class={isFolder ? 'twist' : 'twist none'}
         aria-hidden="true"
@@ -67,10 +67,10 @@ export function KeyRow(props: KeyRowProps): VNode {
           // Opens another tab as any link does.
           if (event.ctrlKey || event.metaKey || event.shiftKey) return;
           event.preventDefault();
-          onChoose();
+          onSelect();
         }}
       >
-        {labelOf(row.name, level.depth === 0 ? folder : level.prefix)}
+        {rowLabel(row.name, level.depth === 0 ? folder : level.prefix)}
       </a>
       {isNew && <span class="dot" role="img" aria-label="Modified in the last minute" />}
       {isFolder && <span class="count">{countOf(row.keys, 'key')}</span>}
@@ -78,7 +78,7 @@ export function KeyRow(props: KeyRowProps): VNode {
   );
 }
 
-function aboutOf({ row }: ShownRow): string {
+function rowTooltip({ row }: VisibleTreeRow): string {
   if (row === null) return '';
   const changed = `Last modified at revision ${countText(row.modRevision)}`;
   return row.keys > 0 ? changed : `${changed}, version ${countText(row.version)}`;

@@ -3,27 +3,27 @@ import type { RefObject, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { paramToKey } from '../../key-text.js';
 import { Icon } from '../../parts/icons.js';
-import { goWith, place, placeHref } from '../../place.js';
+import { updateParams, route, routeHref } from '../../place.js';
 import { isTyping } from '../../parts/is-typing.js';
 import { KeyList } from './key-list.js';
-import { type Crumb, crumbsOf } from './tree-question.js';
+import { type Crumb, breadcrumbs } from './tree-question.js';
 
 export function KeyTree(): VNode {
-  const { at = '', find = '', rev = '' } = place.value.params;
+  const { at = '', find = '', rev = '' } = route.value.params;
   const list = useRef<HTMLDivElement>(null);
   const section = useRef<HTMLElement>(null);
-  useAbove(section);
+  useTopOffset(section);
   return (
     <section ref={section} class="key-tree card" aria-label="Key browser">
       <Search key={at} at={at} find={find} onDown={() => list.current?.focus()} />
-      <Way at={at} rev={rev} />
+      <Breadcrumbs at={at} rev={rev} />
       <KeyList list={list} />
     </section>
   );
 }
 
 /** Tells the styles how far down it begins, so that it ends with the window. */
-function useAbove(section: RefObject<HTMLElement | null>): void {
+function useTopOffset(section: RefObject<HTMLElement | null>): void {
   useLayoutEffect(() => {
     const element = section.current;
     if (element === null) return undefined;
@@ -47,16 +47,16 @@ interface SearchProps {
 function Search({ at, find, onDown }: SearchProps): VNode {
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => {
-    const pressed = (event: KeyboardEvent): void => {
+    const onKeyDown = (event: KeyboardEvent): void => {
       if (event.key !== '/' || isTyping(event) || event.ctrlKey || event.metaKey) return;
       event.preventDefault();
       field.current?.select();
     };
-    addEventListener('keydown', pressed);
-    return () => removeEventListener('keydown', pressed);
+    addEventListener('keydown', onKeyDown);
+    return () => removeEventListener('keydown', onKeyDown);
   }, []);
   const keyDown = (event: KeyboardEvent): void => {
-    if (event.key === 'Escape') goWith({ find: '' }, 'replace');
+    if (event.key === 'Escape') updateParams({ find: '' }, 'replace');
     else if (event.key !== 'ArrowDown' && event.key !== 'Enter') return;
     event.preventDefault();
     onDown();
@@ -74,32 +74,32 @@ function Search({ at, find, onDown }: SearchProps): VNode {
         autocomplete="off"
         spellcheck={false}
         value={find}
-        onInput={({ currentTarget: { value } }) => goWith({ find: value }, 'replace')}
+        onInput={({ currentTarget: { value } }) => updateParams({ find: value }, 'replace')}
         onKeyDown={keyDown}
       />
     </label>
   );
 }
 
-function Way({ at, rev }: { readonly at: string; readonly rev: string }): VNode {
-  const crumbs = crumbsOf(paramToKey(at));
+function Breadcrumbs({ at, rev }: { readonly at: string; readonly rev: string }): VNode {
+  const crumbs = breadcrumbs(paramToKey(at));
   return (
     <nav class="crumbs" aria-label="Breadcrumb">
-      <Step crumb={{ text: 'All keys', at: '' }} rev={rev} isHere={crumbs.length === 0} />
+      <Breadcrumb crumb={{ text: 'All keys', at: '' }} rev={rev} isCurrent={crumbs.length === 0} />
       {crumbs.map((crumb, i) => (
-        <Step key={crumb.at} crumb={crumb} rev={rev} isHere={i === crumbs.length - 1} />
+        <Breadcrumb key={crumb.at} crumb={crumb} rev={rev} isCurrent={i === crumbs.length - 1} />
       ))}
     </nav>
   );
 }
 
-interface StepProps {
+interface BreadcrumbProps {
   readonly crumb: Crumb;
   readonly rev: string;
-  readonly isHere: boolean;
+  readonly isCurrent: boolean;
 }
 
-function Step({ crumb, rev, isHere }: StepProps): VNode {
-  if (isHere) return <strong aria-current="location">{crumb.text}</strong>;
-  return <a href={placeHref('keys', { at: crumb.at, rev })}>{crumb.text}</a>;
+function Breadcrumb({ crumb, rev, isCurrent }: BreadcrumbProps): VNode {
+  if (isCurrent) return <strong aria-current="location">{crumb.text}</strong>;
+  return <a href={routeHref('keys', { at: crumb.at, rev })}>{crumb.text}</a>;
 }

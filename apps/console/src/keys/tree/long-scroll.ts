@@ -9,9 +9,9 @@
  */
 const ELEMENT_MAX = 8_000_000;
 /** Further than this no wheel and no finger goes in one step. */
-const LEAP = 4_000;
+const JUMP_PX = 4_000;
 /** At both ends; no single gesture goes further. */
-const EDGE = 100_000;
+const EDGE_PX = 100_000;
 
 export class LongScroll {
   #viewHeight = 0;
@@ -42,9 +42,9 @@ export class LongScroll {
 
   /** The element was scrolled to here. */
   scrolled(elementTop: number): void {
-    const isLeap = Math.abs(elementTop - this.#elementTop) > Math.max(LEAP, this.#viewHeight);
+    const isJump = Math.abs(elementTop - this.#elementTop) > Math.max(JUMP_PX, this.#viewHeight);
     this.#elementTop = elementTop;
-    if (isLeap) this.shift = this.#listTop(elementTop) - elementTop;
+    if (isJump) this.shift = this.#toListTop(elementTop) - elementTop;
     // At an end of the element there is nothing behind it in the list, either.
     const top = Math.min(Math.max(this.top, 0), this.#listEnd);
     this.shift = top - elementTop;
@@ -53,7 +53,7 @@ export class LongScroll {
   /** Goes to a place in the list; answers where the element has to be scrolled to. */
   goTo(top: number): number {
     const to = Math.min(Math.max(top, 0), this.#listEnd);
-    this.#elementTop = Math.round(this.#elementPlace(to));
+    this.#elementTop = Math.round(this.#toElementTop(to));
     this.shift = to - this.#elementTop;
     return this.#elementTop;
   }
@@ -64,19 +64,19 @@ export class LongScroll {
   }
 
   /** Both ends count alike, and what lies between is stretched. */
-  #elementPlace(top: number): number {
-    if (this.#listEnd === this.#elementEnd || top <= EDGE) return top;
-    if (top >= this.#listEnd - EDGE) return top - this.#listEnd + this.#elementEnd;
-    return EDGE + (top - EDGE) / this.#stretch;
+  #toElementTop(top: number): number {
+    if (this.#listEnd === this.#elementEnd || top <= EDGE_PX) return top;
+    if (top >= this.#listEnd - EDGE_PX) return top - this.#listEnd + this.#elementEnd;
+    return EDGE_PX + (top - EDGE_PX) / this.#stretch;
   }
 
-  #listTop(place: number): number {
-    if (this.#listEnd === this.#elementEnd || place <= EDGE) return place;
-    if (place >= this.#elementEnd - EDGE) return place - this.#elementEnd + this.#listEnd;
-    return EDGE + (place - EDGE) * this.#stretch;
+  #toListTop(position: number): number {
+    if (this.#listEnd === this.#elementEnd || position <= EDGE_PX) return position;
+    if (position >= this.#elementEnd - EDGE_PX) return position - this.#elementEnd + this.#listEnd;
+    return EDGE_PX + (position - EDGE_PX) * this.#stretch;
   }
 
   get #stretch(): number {
-    return (this.#listEnd - 2 * EDGE) / (this.#elementEnd - 2 * EDGE);
+    return (this.#listEnd - 2 * EDGE_PX) / (this.#elementEnd - 2 * EDGE_PX);
   }
 }

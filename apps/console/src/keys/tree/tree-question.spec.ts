@@ -1,8 +1,14 @@
 import { decodeUtf8, encodeUtf8, toByteString } from '@conclave/base';
-import { crumbsOf, folderAbove, labelOf, questionOf, stepTowards } from './tree-question.js';
+import {
+  breadcrumbs,
+  parentPrefix,
+  rowLabel,
+  buildTreeQuery,
+  childFolderTowards,
+} from './tree-question.js';
 
 const text = (at: string, find: string): unknown[] => {
-  const { prefix, glob, delimiter } = questionOf(encodeUtf8(at), find);
+  const { prefix, glob, delimiter } = buildTreeQuery(encodeUtf8(at), find);
   return [decodeUtf8(prefix), decodeUtf8(glob), delimiter];
 };
 
@@ -11,21 +17,24 @@ test('a search is for how names begin, with a `*` for a pattern within the folde
   expect(text('app/', 'co?')).toEqual(['app/co?', '', '/']);
   expect(text('app/', '*/config')).toEqual(['app/', 'app/*/config', '']);
   expect(text('a*?\\/', 'x*')).toEqual(['a*?\\/', 'a\\*\\?\\\\/x*', '']);
-  const { glob } = questionOf(Uint8Array.of(0xff, 0x2f), 'ä*');
+  const { glob } = buildTreeQuery(Uint8Array.of(0xff, 0x2f), 'ä*');
   expect(toByteString(glob)).toBe('\xff/\xc3\xa4*');
 });
 
 test('the way to a folder has a step for each slash, whatever the names are', () => {
-  expect(crumbsOf(encodeUtf8('app/db/'))).toEqual([
+  expect(breadcrumbs(encodeUtf8('app/db/'))).toEqual([
     { text: 'app/', at: 'app/' },
     { text: 'db/', at: 'app/db/' },
   ]);
-  expect(crumbsOf(encodeUtf8('/registry/')).map((crumb) => crumb.text)).toEqual(['/', 'registry/']);
-  expect(crumbsOf(Uint8Array.of(0xff, 0x2f, 0x61))).toEqual([
+  expect(breadcrumbs(encodeUtf8('/registry/')).map((crumb) => crumb.text)).toEqual([
+    '/',
+    'registry/',
+  ]);
+  expect(breadcrumbs(Uint8Array.of(0xff, 0x2f, 0x61))).toEqual([
     { text: '\\xff/', at: '%ff/' },
     { text: 'a', at: '%ff/a' },
   ]);
-  expect(crumbsOf(new Uint8Array(0))).toEqual([]);
+  expect(breadcrumbs(new Uint8Array(0))).toEqual([]);
 });
 
 test.each([
@@ -35,12 +44,12 @@ test.each([
   ['/registry/', '/'],
   ['app/d', 'app/'],
 ])('above %s is "%s"', (at, above) => {
-  expect(decodeUtf8(folderAbove(encodeUtf8(at)))).toBe(above);
+  expect(decodeUtf8(parentPrefix(encodeUtf8(at)))).toBe(above);
 });
 
 test('a row is named by what is new in its name, and never by nothing', () => {
   const label = (name: string, folder: string): string => {
-    return labelOf(encodeUtf8(name), encodeUtf8(folder));
+    return rowLabel(encodeUtf8(name), encodeUtf8(folder));
   };
   expect(label('app/db/', 'app/')).toBe('db/');
   expect(label('app/', 'app/')).toBe('app/');
@@ -49,7 +58,7 @@ test('a row is named by what is new in its name, and never by nothing', () => {
 
 test('whoever goes up comes to the folder that was left', () => {
   const step = (folder: string, below: string): string | null => {
-    const found = stepTowards(encodeUtf8(folder), encodeUtf8(below));
+    const found = childFolderTowards(encodeUtf8(folder), encodeUtf8(below));
     return found === null ? null : decodeUtf8(found);
   };
   expect(step('', 'app/db/x/')).toBe('app/');

@@ -9,18 +9,18 @@ import {
 } from '@conclave/base';
 import { beginsWith } from '@conclave/diff-export';
 import { keyToParam } from '../../key-text.js';
-import { type TreeQuestion } from './shown-rows.js';
+import { type TreeQuery } from './shown-rows.js';
 
 const DELIMITER = '/';
 const SLASH = 0x2f;
 
 /** A search with a `*` is a pattern and finds keys at any depth, any other is how names begin. */
-export function questionOf(at: Uint8Array, find: string): TreeQuestion {
+export function buildTreeQuery(at: Uint8Array, find: string): TreeQuery {
   const text = encodeUtf8(find);
   if (!find.includes('*')) {
     return { folder: at, prefix: concatBytes([at, text]), glob: EMPTY_BYTES, delimiter: DELIMITER };
   }
-  return { folder: at, prefix: at, glob: concatBytes([escaped(at), text]), delimiter: '' };
+  return { folder: at, prefix: at, glob: concatBytes([escapeGlob(at), text]), delimiter: '' };
 }
 
 export interface Crumb {
@@ -30,7 +30,7 @@ export interface Crumb {
 }
 
 /** The way to a folder, one step a slash. */
-export function crumbsOf(at: Uint8Array): Crumb[] {
+export function breadcrumbs(at: Uint8Array): Crumb[] {
   const crumbs: Crumb[] = [];
   let begin = 0;
   for (let i = 0; i < at.length; i++) {
@@ -43,26 +43,26 @@ export function crumbsOf(at: Uint8Array): Crumb[] {
 }
 
 /** The folder around a folder. */
-export function folderAbove(at: Uint8Array): Uint8Array {
+export function parentPrefix(at: Uint8Array): Uint8Array {
   const slash = at.lastIndexOf(SLASH, at.length - 2);
   return at.length < 2 ? EMPTY_BYTES : at.subarray(0, slash + 1);
 }
 
 /** Of the way from a folder down to another one the first step; null: that lies elsewhere. */
-export function stepTowards(folder: Uint8Array, below: Uint8Array): Uint8Array | null {
+export function childFolderTowards(folder: Uint8Array, below: Uint8Array): Uint8Array | null {
   if (!beginsWith(below, folder) || below.length === folder.length) return null;
   const slash = below.indexOf(SLASH, folder.length);
   return slash < 0 ? null : below.subarray(0, slash + 1);
 }
 
 /** What tells a row apart from others of its level. A key named like its folder keeps all of its name. */
-export function labelOf(name: Uint8Array, folder: Uint8Array): string {
+export function rowLabel(name: Uint8Array, folder: Uint8Array): string {
   const isInside = beginsWith(name, folder) && name.length > folder.length;
   return shownBytes(isInside ? name.subarray(folder.length) : name);
 }
 
 /** What is in a folder's name is no wildcard. */
-function escaped(at: Uint8Array): Uint8Array {
+function escapeGlob(at: Uint8Array): Uint8Array {
   const text = toByteString(at).replace(/[*?\\]/g, String.raw`\$&`);
   return fromByteString(text);
 }

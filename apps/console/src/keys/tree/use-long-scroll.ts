@@ -13,21 +13,21 @@ export interface LongList {
 
 export function useLongScroll(list: RefObject<HTMLElement | null>, heightPx: number): LongList {
   const scroll = useRef(new LongScroll()).current;
-  const [, setDrawn] = useState(0);
-  const draw = (): void => setDrawn((times) => times + 1);
+  const [, setRenderCount] = useState(0);
+  const rerender = (): void => setRenderCount((times) => times + 1);
   const viewPx = list.current?.clientHeight ?? 0;
   scroll.resize(heightPx, viewPx);
-  useHeights(list, scroll, draw);
+  useHeights(list, scroll, rerender);
   return {
     scroll,
     viewPx,
     goTo: (top) => {
       if (list.current !== null) list.current.scrollTop = scroll.goTo(top);
-      draw();
+      rerender();
     },
     scrolled: () => {
       scroll.scrolled(list.current?.scrollTop ?? 0);
-      draw();
+      rerender();
     },
   };
 }
@@ -36,7 +36,7 @@ export function useLongScroll(list: RefObject<HTMLElement | null>, heightPx: num
 function useHeights(
   list: RefObject<HTMLElement | null>,
   scroll: LongScroll,
-  draw: () => void,
+  rerender: () => void,
 ): void {
   const { elementHeight } = scroll;
   const element = list.current;
@@ -46,10 +46,10 @@ function useHeights(
       const top = scroll.settle();
       if (element.scrollTop === top) return;
       element.scrollTop = top;
-      draw();
+      rerender();
     };
     settle();
-    const observer = new ResizeObserver(draw);
+    const observer = new ResizeObserver(rerender);
     observer.observe(element);
     element.addEventListener('scrollend', settle);
     return () => {

@@ -1,19 +1,19 @@
 /** The tree that the address asks for, followed while it is on the page. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { InsightService } from '@conclave/wire';
-import { failureOf } from '../../asked.js';
+import { toClientError } from '../../asked.js';
 import { paramToKey } from '../../key-text.js';
-import { place, revisionOfPlace } from '../../place.js';
+import { route, routeRevision } from '../../place.js';
 import { currentClient } from '../../session.js';
-import { doneCount } from '../said.js';
+import { completedActions } from '../said.js';
 import { RecentRevisions } from './recent-revisions.js';
 import { TreeFollower } from './tree-follower.js';
-import { questionOf, stepTowards } from './tree-question.js';
+import { buildTreeQuery, childFolderTowards } from './tree-question.js';
 
-interface Shown {
+interface DisplayedTree {
   readonly follower: TreeFollower | null;
   /** What of the address it answers. */
-  readonly about: string;
+  readonly queryKey: string;
 }
 
 /**
@@ -24,38 +24,39 @@ export function useTree(moved: (rows: number) => void): {
   readonly follower: TreeFollower | null;
   readonly recent: RecentRevisions;
   /** What is shown is not what the address asks for: that is on its way. */
-  readonly isAsking: boolean;
+  readonly isLoading: boolean;
 } {
-  const { at = '', find = '', key = '' } = place.value.params;
-  const revision = revisionOfPlace();
+  const { at = '', find = '', key = '' } = route.value.params;
+  const revision = routeRevision();
   const client = currentClient();
-  const about = JSON.stringify([at, find, revision]);
-  const [shown, setShown] = useState<Shown>({ follower: null, about });
+  const queryKey = JSON.stringify([at, find, revision]);
+  const [shown, setShown] = useState<DisplayedTree>({ follower: null, queryKey });
   const [, setChanges] = useState(0);
   const onMoved = useRef(moved);
   onMoved.current = moved;
-  const left = useRef(at);
+  const previousFolder = useRef(at);
   const recent = useRef(new RecentRevisions()).current;
   useEffect(() => {
     if (client === null) return undefined;
     const end = new AbortController();
     const folder = paramToKey(at);
-    const below = stepTowards(folder, paramToKey(left.current));
-    left.current = at;
+    const below = childFolderTowards(folder, paramToKey(previousFolder.current));
+    previousFolder.current = at;
     const next = new TreeFollower(
       {
-        ask: (request) => client.request(InsightService.tree, request, { signal: end.signal }),
+        fetchTree: (request) =>
+          client.request(InsightService.tree, request, { signal: end.signal }),
         changed: () => {
-          setShown((last) => (last.follower === next ? last : { follower: next, about }));
+          setShown((last) => (last.follower === next ? last : { follower: next, queryKey }));
           setChanges((count) => count + 1);
         },
         moved: (rows) => onMoved.current(rows),
-        failed: failureOf,
+        failed: toClientError,
         isHidden: () => document.hidden,
         nowMs: () => performance.now(),
         recent,
       },
-      questionOf(folder, find),
+      buildTreeQuery(folder, find),
       revision,
       // Only looked for when the list is new: whoever chooses a key in it sees it already.
       below ?? paramToKey(key),
@@ -66,7 +67,7 @@ export function useTree(moved: (rows: number) => void): {
       end.abort();
     };
   }, [client, at, find, revision]);
-  const { value: done } = doneCount;
-  useEffect(() => shown.follower?.lookNow(), [done]);
-  return { follower: shown.follower, recent, isAsking: shown.about !== about };
+  const { value: done } = completedActions;
+  useEffect(() => shown.follower?.refreshNow(), [done]);
+  return { follower: shown.follower, recent, isLoading: shown.queryKey !== queryKey };
 }

@@ -1,4 +1,4 @@
-import { certificatesOf } from './certificate.js';
+import { parseCertificates } from './certificate.js';
 
 const PEM = `
 -----BEGIN CERTIFICATE-----
@@ -16,8 +16,8 @@ AAEwCgYIKoZIzj0EAwIDRwAwRAIgetRBNmCa1NrofKZUsDI0H1KgT5NqMm2oef/g
 `;
 
 test('a certificate tells who it is of, for which names, and until when', () => {
-  expect(certificatesOf(PEM + PEM)).toHaveLength(2);
-  const [certificate] = certificatesOf(PEM);
+  expect(parseCertificates(PEM + PEM)).toHaveLength(2);
+  const [certificate] = parseCertificates(PEM);
   expect(certificate).toMatchObject({
     subject: 'O=Example, CN=db.example',
     issuer: 'O=Example, CN=db.example',
@@ -30,9 +30,9 @@ test('a certificate tells who it is of, for which names, and until when', () => 
 
 test('one that is cut or no certificate reads as nothing', () => {
   const cut = PEM.replace(/A[^\n]+\n-----END/, '\n-----END');
-  expect(certificatesOf(cut)).toEqual([null]);
-  expect(certificatesOf('-----BEGIN CERTIFICATE-----AAAA-----END CERTIFICATE-----')).toEqual([
+  expect(parseCertificates(cut)).toEqual([null]);
+  expect(parseCertificates('-----BEGIN CERTIFICATE-----AAAA-----END CERTIFICATE-----')).toEqual([
     null,
   ]);
-  expect(certificatesOf('no such thing')).toEqual([]);
+  expect(parseCertificates('no such thing')).toEqual([]);
 });

@@ -5,7 +5,7 @@
 import { decodeUtf8, toHex } from '@conclave/base';
 import { decodeBase64 } from '@conclave/diff-export';
 
-export interface Certificate {
+export interface ParsedCertificate {
   /** Such as `CN=ann, O=staff`. */
   readonly subject: string;
   readonly issuer: string;
@@ -16,7 +16,7 @@ export interface Certificate {
   readonly untilMs: number;
 }
 
-interface Part {
+interface DerElement {
   readonly tag: number;
   readonly bytes: Uint8Array;
 }
@@ -38,34 +38,34 @@ const NAME_PARTS: Readonly<Record<string, string>> = {
 };
 
 /** Null for one that cannot be read. */
-export function certificatesOf(text: string): readonly (Certificate | null)[] {
+export function parseCertificates(text: string): readonly (ParsedCertificate | null)[] {
   return [...text.matchAll(PEM)].slice(0, CERTIFICATES_MAX).map(([, body = '']) => {
     const der = decodeBase64(body.replace(/\s/g, ''));
     return der === null ? null : readCertificate(der);
   });
 }
 
-function readCertificate(der: Uint8Array): Certificate | null {
-  const [whole] = partsOf(der);
-  const [signed] = partsOf(whole?.bytes);
-  const parts = partsOf(signed?.bytes).filter(({ tag }) => tag !== VERSION);
+function readCertificate(der: Uint8Array): ParsedCertificate | null {
+  const [outer] = parseDer(der);
+  const [signed] = parseDer(outer?.bytes);
+  const parts = parseDer(signed?.bytes).filter(({ tag }) => tag !== VERSION);
   const [, , issuer, validity, subject] = parts;
-  const [from, until] = partsOf(validity?.bytes).map(timeOf);
+  const [from, until] = parseDer(validity?.bytes).map(parseTime);
   if (signed?.tag !== SEQUENCE || subject === undefined) return null;
   if (from === undefined || until === undefined) return null;
   const extensions = parts.find(({ tag }) => tag === EXTENSIONS);
   return {
-    subject: nameOf(subject),
-    issuer: nameOf(issuer),
-    names: alternativeNames(partsOf(extensions?.bytes)[0]),
+    subject: formatName(subject),
+    issuer: formatName(issuer),
+    names: alternativeNames(parseDer(extensions?.bytes)[0]),
     fromMs: from,
     untilMs: until,
   };
 }
 
 /** What stands one after the other; nothing if that is no DER. */
-function partsOf(bytes: Uint8Array | undefined): readonly Part[] {
-  const parts: Part[] = [];
+function parseDer(bytes: Uint8Array | undefined): readonly DerElement[] {
+  const parts: DerElement[] = [];
   let at = 0;
   while (bytes !== undefined && at < bytes.length) {
     const tag = bytes[at] ?? 0;
@@ -84,18 +84,18 @@ function partsOf(bytes: Uint8Array | undefined): readonly Part[] {
   return parts;
 }
 
-function nameOf(name: Part | undefined): string {
-  return partsOf(name?.bytes)
-    .flatMap((set) => partsOf(set.bytes))
+function formatName(name: DerElement | undefined): string {
+  return parseDer(name?.bytes)
+    .flatMap((set) => parseDer(set.bytes))
     .map((pair) => {
-      const [type, value] = partsOf(pair.bytes);
+      const [type, value] = parseDer(pair.bytes);
       const id = toHex(type?.bytes ?? new Uint8Array());
       return `${NAME_PARTS[id] ?? id}=${decodeUtf8(value?.bytes ?? new Uint8Array())}`;
     })
     .join(', ');
 }
 
-function timeOf({ tag, bytes }: Part): number {
+function parseTime({ tag, bytes }: DerElement): number {
   const text = decodeUtf8(bytes);
   const year = tag === GENERALIZED_TIME ? 4 : 2;
   const digits = text.slice(year).match(/../g) ?? [];
@@ -106,17 +106,17 @@ function timeOf({ tag, bytes }: Part): number {
   return Date.UTC(full, (month ?? 1) - 1, day, hour, minute, second);
 }
 
-function alternativeNames(extensions: Part | undefined): readonly string[] {
-  for (const extension of partsOf(extensions?.bytes)) {
-    const fields = partsOf(extension.bytes);
+function alternativeNames(extensions: DerElement | undefined): readonly string[] {
+  for (const extension of parseDer(extensions?.bytes)) {
+    const fields = parseDer(extension.bytes);
     if (toHex(fields[0]?.bytes ?? new Uint8Array()) !== ALTERNATIVE_NAMES) continue;
-    const [names] = partsOf(fields.at(-1)?.bytes);
-    return partsOf(names?.bytes).map(alternativeName);
+    const [names] = parseDer(fields.at(-1)?.bytes);
+    return parseDer(names?.bytes).map(alternativeName);
   }
   return [];
 }
 
-function alternativeName({ tag, bytes }: Part): string {
+function alternativeName({ tag, bytes }: DerElement): string {
   if (tag !== 0x87) return decodeUtf8(bytes);
   if (bytes.length === 4) return bytes.join('.');
   return (toHex(bytes).match(/..../g) ?? []).map((part) => part.replace(/^0{1,3}/, '')).join(':');

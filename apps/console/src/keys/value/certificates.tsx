@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { Facts, Tag, type Tone } from '../../parts/layout.js';
 import { countOf, timeText } from '../../parts/units.js';
-import { type Certificate, certificatesOf } from './certificate.js';
+import { type ParsedCertificate, parseCertificates } from './certificate.js';
 
 const DAY_MS = 86_400_000;
 const SOON_DAYS = 30;
@@ -10,12 +10,12 @@ const SOON_DAYS = 30;
 export function Certificates({ text }: { readonly text: string }): VNode {
   return (
     <ol class="certificates">
-      {certificatesOf(text).map((one, at) => (
+      {parseCertificates(text).map((one, at) => (
         <li key={at}>
           {one === null ? (
             <p class="muted">This certificate could not be parsed.</p>
           ) : (
-            <OneCertificate of={one} />
+            <CertificateDetails of={one} />
           )}
         </li>
       ))}
@@ -23,15 +23,15 @@ export function Certificates({ text }: { readonly text: string }): VNode {
   );
 }
 
-function OneCertificate({ of: one }: { readonly of: Certificate }): VNode {
-  const [tone, left] = leftOf(one, Date.now());
-  const isOwn = one.issuer === one.subject;
+function CertificateDetails({ of: one }: { readonly of: ParsedCertificate }): VNode {
+  const [tone, left] = validityStatus(one, Date.now());
+  const isSelfSigned = one.issuer === one.subject;
   return (
     <Facts
       of={[
         ['Subject', one.subject],
         ...(one.names.length === 0 ? [] : [['Alternative names', one.names.join(', ')] as const]),
-        ['Issuer', isOwn ? 'Self-signed' : one.issuer],
+        ['Issuer', isSelfSigned ? 'Self-signed' : one.issuer],
         [
           'Expires',
           <>
@@ -43,7 +43,10 @@ function OneCertificate({ of: one }: { readonly of: Certificate }): VNode {
   );
 }
 
-function leftOf({ fromMs, untilMs }: Certificate, nowMs: number): readonly [Tone, string] {
+function validityStatus(
+  { fromMs, untilMs }: ParsedCertificate,
+  nowMs: number,
+): readonly [Tone, string] {
   if (nowMs < fromMs) return ['warn', 'not yet valid'];
   const days = Math.floor((untilMs - nowMs) / DAY_MS);
   if (nowMs > untilMs) return ['bad', 'expired'];

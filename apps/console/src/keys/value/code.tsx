@@ -16,11 +16,11 @@ export function Code(props: CodeProps): VNode {
   const newest = useRef(props);
   newest.current = props;
   useEffect(() => {
-    let isGone = false;
+    let isUnmounted = false;
     const open = async (): Promise<void> => {
       const { openEditor } = await import('./editor.js');
       const element = host.current;
-      if (isGone || element === null) return;
+      if (isUnmounted || element === null) return;
       const root = element.shadowRoot ?? element.attachShadow({ mode: 'open' });
       editor.current = openEditor(root, {
         ...{ text: newest.current.text, language, label, wraps },
@@ -31,7 +31,7 @@ export function Code(props: CodeProps): VNode {
     };
     open().catch(() => setMissing(true));
     return () => {
-      isGone = true;
+      isUnmounted = true;
       editor.current?.destroy();
       editor.current = null;
     };

@@ -4,8 +4,8 @@ import type { Entry } from '@conclave/sdk';
 import { joined } from '@conclave/diff-export';
 import { agoText, countText } from '../../parts/units.js';
 import { useAuthor } from '../../parts/use-author.js';
-import { ValueChange } from '../../parts/value-change.js';
-import { say } from '../said.js';
+import { ValueDiff } from '../../parts/value-change.js';
+import { notifySuccess } from '../said.js';
 import { textInForm } from './draft.js';
 import { type OpenDraft, setDraft } from './drafts.js';
 
@@ -15,16 +15,16 @@ interface ConflictProps {
   /** Null: they deleted the key. */
   readonly theirs: Entry | null;
   readonly mine: Uint8Array;
-  readonly onChosen: () => void;
+  readonly onResolved: () => void;
 }
 
-export function Conflict({ name, draft, theirs, mine, onChosen }: ConflictProps): VNode {
+export function Conflict({ name, draft, theirs, mine, onResolved }: ConflictProps): VNode {
   const { base, baseText, form } = draft;
   const theirText = theirs === null ? null : textInForm(theirs.value, form);
-  const both = theirText === null || form.isHex ? null : joined(baseText, draft.text, theirText);
-  const goOn = (text: string): void => {
+  const merged = theirText === null || form.isHex ? null : joined(baseText, draft.text, theirText);
+  const continueWith = (text: string): void => {
     setDraft(name, { ...draft, base: theirs, baseText: theirText ?? '', text });
-    onChosen();
+    onResolved();
   };
   return (
     <section class="conflict" aria-label="Edit conflict" role="alert">
@@ -37,33 +37,33 @@ export function Conflict({ name, draft, theirs, mine, onChosen }: ConflictProps)
       <div class="both">
         <div>
           <h4>{theirs === null ? 'Their changes' : <Theirs entry={theirs} />}</h4>
-          <ValueChange before={base?.value ?? null} after={theirs?.value ?? null} />
+          <ValueDiff before={base?.value ?? null} after={theirs?.value ?? null} />
         </div>
         <div>
           <h4>Your changes</h4>
-          <ValueChange before={base?.value ?? null} after={mine} />
+          <ValueDiff before={base?.value ?? null} after={mine} />
         </div>
       </div>
       <div class="actions">
-        {both !== null && (
-          <button type="button" class="main" onClick={() => goOn(both)}>
+        {merged !== null && (
+          <button type="button" class="main" onClick={() => continueWith(merged)}>
             Merge changes
           </button>
         )}
-        <button type="button" onClick={() => goOn(draft.text)}>
+        <button type="button" onClick={() => continueWith(draft.text)}>
           Keep my version
         </button>
         <button
           type="button"
           onClick={() => {
             setDraft(name, null);
-            say('Your changes were discarded');
+            notifySuccess('Your changes were discarded');
           }}
         >
           Discard my changes
         </button>
       </div>
-      {theirs !== null && both === null && !form.isHex && (
+      {theirs !== null && merged === null && !form.isHex && (
         <p class="muted">
           The changes affect the same lines, so they cannot be merged automatically.
         </p>

@@ -1,9 +1,9 @@
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
-import { draftOf, faultOf, languageOf, valueOf } from './draft.js';
+import { toDraft, findSyntaxError, detectLanguage, draftToValue } from './draft.js';
 
 function edited(text: string, change: (text: string) => string): string {
-  const draft = draftOf(encodeUtf8(text));
-  const value = valueOf({ ...draft, text: change(draft.text) });
+  const draft = toDraft(encodeUtf8(text));
+  const value = draftToValue({ ...draft, text: change(draft.text) });
   return typeof value === 'string' ? `fault: ${value}` : decodeUtf8(value);
 }
 
@@ -15,7 +15,7 @@ test.each([
 });
 
 test('JSON of one line is edited as lines and stays in one, unless it is no JSON any more', () => {
-  expect(draftOf(encodeUtf8('{"a":1}')).text).toBe('{\n  "a": 1\n}');
+  expect(toDraft(encodeUtf8('{"a":1}')).text).toBe('{\n  "a": 1\n}');
   expect(edited('{"a":1}', (text) => text.replace('1', '2'))).toBe('{"a":2}');
   expect(edited('{"a": 1, "b": 2}\n', (text) => text.replace('1', '[7]'))).toBe(
     '{"a": [7], "b": 2}\n',
@@ -24,25 +24,25 @@ test('JSON of one line is edited as lines and stays in one, unless it is no JSON
 });
 
 test('bytes are edited as digits', () => {
-  const draft = draftOf(Uint8Array.of(255, 0));
+  const draft = toDraft(Uint8Array.of(255, 0));
   expect(draft.text).toBe('ff 00\n');
-  expect(valueOf({ ...draft, text: 'ff 01' })).toEqual(Uint8Array.of(255, 1));
-  expect(valueOf({ ...draft, text: 'ff 0' })).toContain('odd number of hexadecimal digits');
+  expect(draftToValue({ ...draft, text: 'ff 01' })).toEqual(Uint8Array.of(255, 1));
+  expect(draftToValue({ ...draft, text: 'ff 0' })).toContain('odd number of hexadecimal digits');
 });
 
 test('what does not parse is said to be so', async () => {
-  expect(await faultOf('{"a":1}', 'json')).toBeNull();
-  expect(await faultOf('{"a":}', 'json')).toContain('JSON');
-  expect(await faultOf('a: 1\n---\nb: 2\n', 'yaml')).toBeNull();
-  expect(await faultOf('a: [1\n', 'yaml')).toContain('line 2');
-  expect(await faultOf('a: [1\n', 'text')).toBeNull();
+  expect(await findSyntaxError('{"a":1}', 'json')).toBeNull();
+  expect(await findSyntaxError('{"a":}', 'json')).toContain('JSON');
+  expect(await findSyntaxError('a: 1\n---\nb: 2\n', 'yaml')).toBeNull();
+  expect(await findSyntaxError('a: [1\n', 'yaml')).toContain('line 2');
+  expect(await findSyntaxError('a: [1\n', 'text')).toBeNull();
 });
 
 test('what a new value is meant to be is seen by its name or its beginning', () => {
-  expect(['a.json', 'a.yml', 'a'].map((name) => languageOf(name, 'x'))).toEqual([
+  expect(['a.json', 'a.yml', 'a'].map((name) => detectLanguage(name, 'x'))).toEqual([
     ...['json', 'yaml', 'text'],
   ]);
-  expect(['{"a', '[1', '{{ a }}', '[info] up'].map((text) => languageOf('a', text))).toEqual([
+  expect(['{"a', '[1', '{{ a }}', '[info] up'].map((text) => detectLanguage('a', text))).toEqual([
     ...['json', 'json', 'text', 'text'],
   ]);
 });

@@ -29,11 +29,11 @@ export interface Draft {
   readonly form: DraftForm;
 }
 
-const AS_IT_IS: DraftForm = { isHex: false, oneLine: null, lineEnd: '\n', end: '' };
+const VERBATIM: DraftForm = { isHex: false, oneLine: null, lineEnd: '\n', end: '' };
 const LONE_RETURN = /\r(?!\n)/;
 const LONE_NEWLINE = /(?<!\r)\n/;
 
-export function draftOf(value: Uint8Array): Draft {
+export function toDraft(value: Uint8Array): Draft {
   const text = linesTextOf(value);
   if (text === null) return hexDraft(value);
   const end = /\r?\n$/.exec(text)?.[0] ?? '';
@@ -41,26 +41,26 @@ export function draftOf(value: Uint8Array): Draft {
   const oneLine = oneLineFormOf(body);
   if (oneLine !== null) {
     const lines = indentedJson(body)?.trimEnd() ?? body;
-    return { text: lines, form: { ...AS_IT_IS, oneLine, end } };
+    return { text: lines, form: { ...VERBATIM, oneLine, end } };
   }
-  if (!text.includes('\r')) return { text, form: AS_IT_IS };
+  if (!text.includes('\r')) return { text, form: VERBATIM };
   // The editor knows one kind of line end, so a mixture is edited as bytes.
   if (LONE_RETURN.test(text) || LONE_NEWLINE.test(text)) return hexDraft(value);
-  return { text: text.replaceAll('\r\n', '\n'), form: { ...AS_IT_IS, lineEnd: '\r\n' } };
+  return { text: text.replaceAll('\r\n', '\n'), form: { ...VERBATIM, lineEnd: '\r\n' } };
 }
 
 function hexDraft(value: Uint8Array): Draft {
-  return { text: toEdit(value, true)?.text ?? '', form: { ...AS_IT_IS, isHex: true } };
+  return { text: toEdit(value, true)?.text ?? '', form: { ...VERBATIM, isHex: true } };
 }
 
 /** The same form for another value, so that both can be compared; null: it does not fit into it. */
 export function textInForm(value: Uint8Array, form: DraftForm): string | null {
-  const { text, form: own } = draftOf(value);
+  const { text, form: own } = toDraft(value);
   return own.isHex === form.isHex ? text : null;
 }
 
 /** A text is what is wrong. */
-export function valueOf({ text, form }: Draft): Uint8Array | string {
+export function draftToValue({ text, form }: Draft): Uint8Array | string {
   if (form.isHex) return fromEdit(text, { hex: true, addsLineEnd: false });
   if (form.oneLine !== null) {
     const line = oneLineJson(text, form.oneLine);
@@ -70,22 +70,22 @@ export function valueOf({ text, form }: Draft): Uint8Array | string {
 }
 
 /** What a new value is meant to be, by the name of its key or how it begins. */
-export function languageOf(name: string, text: string): Language {
+export function detectLanguage(name: string, text: string): Language {
   if (/\.ya?ml$/i.test(name)) return 'yaml';
   return /\.json$/i.test(name) || /^\s*(?:\{\s*["}]|\[\s*["{[\]\d])/.test(text) ? 'json' : 'text';
 }
 
 /** What keeps a text from being what it was meant to be; null: nothing. */
-export async function faultOf(text: string, language: Language): Promise<string | null> {
+export async function findSyntaxError(text: string, language: Language): Promise<string | null> {
   if (language === 'text') return null;
-  if (language === 'json') return jsonFault(text);
+  if (language === 'json') return jsonSyntaxError(text);
   const { parseAllDocuments } = await import('yaml');
   const documents = parseAllDocuments(text);
   const errors = 'empty' in documents ? [] : documents.flatMap((document) => document.errors);
   return errors[0]?.message.split('\n')[0]?.replace(/:$/, '') ?? null;
 }
 
-function jsonFault(text: string): string | null {
+function jsonSyntaxError(text: string): string | null {
   try {
     JSON.parse(text);
     return null;

@@ -6,8 +6,8 @@ import { type ReadonlySignal, signal } from '@preact/signals';
 import type { Entry } from '@conclave/sdk';
 import { keyToParam } from '../../key-text.js';
 import { session } from '../../session.js';
-import { type DraftForm, type Language, draftOf } from './draft.js';
-import { kindOfValue } from './value-kind.js';
+import { type DraftForm, type Language, toDraft } from './draft.js';
+import { detectValueKind } from './value-kind.js';
 
 export interface OpenDraft {
   /** The key as it was read; what is saved takes its place, and no other's. Null: it was not there. */
@@ -24,8 +24,8 @@ const open = signal<ReadonlyMap<string, OpenDraft>>(new Map());
 export const drafts: ReadonlySignal<ReadonlyMap<string, OpenDraft>> = open;
 
 export function beginDraft(entry: Entry): void {
-  const { text, form } = draftOf(entry.value);
-  const kind = kindOfValue(entry.value);
+  const { text, form } = toDraft(entry.value);
+  const kind = detectValueKind(entry.value);
   const language = kind === 'json' || kind === 'yaml' ? kind : 'text';
   setDraft(entry.keyBytes, { base: entry, form, language, baseText: text, text });
 }

@@ -3,16 +3,16 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { equalBytes } from '@conclave/base';
 import type { ClientError, Entry } from '@conclave/sdk';
-import { failureOf } from '../../asked.js';
-import { Failure } from '../../parts/failure.js';
+import { toClientError } from '../../asked.js';
+import { ErrorNotice } from '../../parts/failure.js';
 import { Notice } from '../../parts/layout.js';
 import { countText } from '../../parts/units.js';
 import { saveKey } from '../changes/key-changes.js';
-import { openClient } from '../../session.js';
-import { say } from '../said.js';
+import { requireClient } from '../../session.js';
+import { notifySuccess } from '../said.js';
 import { Code } from './code.js';
 import { Conflict } from './conflict.js';
-import { faultOf, valueOf } from './draft.js';
+import { findSyntaxError, draftToValue } from './draft.js';
 import { type OpenDraft, setDraft } from './drafts.js';
 
 interface EditValueProps {
@@ -20,37 +20,39 @@ interface EditValueProps {
   readonly draft: OpenDraft;
 }
 
-type Trouble =
+type SaveState =
   | { readonly type: 'none' }
   | { readonly type: 'busy' }
   /** It is no JSON or YAML; saved all the same if the user says so. */
-  | { readonly type: 'fault'; readonly text: string; readonly mayBeSaved: boolean }
+  | { readonly type: 'invalid'; readonly text: string; readonly mayBeSaved: boolean }
   /** Somebody else was faster. Null: they deleted it. */
-  | { readonly type: 'late'; readonly theirs: Entry | null; readonly mine: Uint8Array }
+  | { readonly type: 'conflict'; readonly theirs: Entry | null; readonly mine: Uint8Array }
   | { readonly type: 'failure'; readonly error: ClientError };
 
 const LANGUAGE_NAMES = { json: 'JSON', yaml: 'YAML', text: 'text' } as const;
 
 export function EditValue({ name, draft }: EditValueProps): VNode {
-  const [trouble, setTrouble] = useState<Trouble>({ type: 'none' });
-  const isHeld = trouble.type === 'busy' || trouble.type === 'late';
-  const save = async (isChecked: boolean): Promise<void> => {
-    if (isHeld) return;
-    setTrouble({ type: 'busy' });
-    setTrouble(await saved(name, draft, isChecked));
+  const [saveState, setSaveState] = useState<SaveState>({ type: 'none' });
+  const isBlocked = saveState.type === 'busy' || saveState.type === 'conflict';
+  const save = async (skipsValidation: boolean): Promise<void> => {
+    if (isBlocked) return;
+    setSaveState({ type: 'busy' });
+    setSaveState(await saveDraft(name, draft, skipsValidation));
   };
   const { form, language } = draft;
   return (
     <div class="stack editing">
-      {trouble.type === 'fault' && <Fault of={trouble} save={() => void save(true)} />}
-      {trouble.type === 'failure' && <Failure of={trouble.error} />}
-      {trouble.type === 'late' && (
+      {saveState.type === 'invalid' && (
+        <InvalidValueNotice of={saveState} save={() => void save(true)} />
+      )}
+      {saveState.type === 'failure' && <ErrorNotice error={saveState.error} />}
+      {saveState.type === 'conflict' && (
         <Conflict
           name={name}
           draft={draft}
-          theirs={trouble.theirs}
-          mine={trouble.mine}
-          onChosen={() => setTrouble({ type: 'none' })}
+          theirs={saveState.theirs}
+          mine={saveState.mine}
+          onResolved={() => setSaveState({ type: 'none' })}
         />
       )}
       {form.isHex && (
@@ -68,11 +70,11 @@ export function EditValue({ name, draft }: EditValueProps): VNode {
         <button
           type="button"
           class="main"
-          disabled={isHeld}
+          disabled={isBlocked}
           title="Ctrl+S"
           onClick={() => void save(false)}
         >
-          {trouble.type === 'busy' ? 'Saving…' : 'Save'}
+          {saveState.type === 'busy' ? 'Saving…' : 'Save'}
         </button>
         <button type="button" onClick={() => setDraft(name, null)}>
           Cancel
@@ -86,43 +88,47 @@ export function EditValue({ name, draft }: EditValueProps): VNode {
 }
 
 /** What keeps it from being saved. */
-async function saved(name: Uint8Array, draft: OpenDraft, isChecked: boolean): Promise<Trouble> {
+async function saveDraft(
+  name: Uint8Array,
+  draft: OpenDraft,
+  skipsValidation: boolean,
+): Promise<SaveState> {
   const { base, text, language } = draft;
-  const value = valueOf(draft);
-  if (typeof value === 'string') return { type: 'fault', text: value, mayBeSaved: false };
-  const fault = isChecked ? null : await faultOf(text, language);
-  if (fault !== null) {
-    const said = `Invalid ${LANGUAGE_NAMES[language]}: ${fault}`;
-    return { type: 'fault', text: said, mayBeSaved: true };
+  const value = draftToValue(draft);
+  if (typeof value === 'string') return { type: 'invalid', text: value, mayBeSaved: false };
+  const problem = skipsValidation ? null : await findSyntaxError(text, language);
+  if (problem !== null) {
+    const message = `Invalid ${LANGUAGE_NAMES[language]}: ${problem}`;
+    return { type: 'invalid', text: message, mayBeSaved: true };
   }
   if (base !== null && equalBytes(value, base.value)) {
     setDraft(name, null);
-    say('No changes to save');
+    notifySuccess('No changes to save');
     return { type: 'none' };
   }
   try {
-    const client = openClient();
+    const client = requireClient();
     const done = await saveKey(client, { key: name, value, base });
-    if (!done.isSaved) return { type: 'late', theirs: done.theirs, mine: value };
+    if (!done.isSaved) return { type: 'conflict', theirs: done.theirs, mine: value };
     if (draft.text === text) setDraft(name, null);
     else {
       // What was typed while it was on its way is still to be saved.
       const stored = await client.kv.get(name, { revision: done.revision });
       setDraft(name, { ...draft, base: stored, baseText: text });
     }
-    say(`Saved at revision ${countText(done.revision)}`);
+    notifySuccess(`Saved at revision ${countText(done.revision)}`);
     return { type: 'none' };
   } catch (error) {
-    return { type: 'failure', error: failureOf(error) };
+    return { type: 'failure', error: toClientError(error) };
   }
 }
 
-interface FaultProps {
+interface InvalidValueProps {
   readonly of: { readonly text: string; readonly mayBeSaved: boolean };
   readonly save: () => void;
 }
 
-function Fault({ of: { text, mayBeSaved }, save }: FaultProps): VNode {
+function InvalidValueNotice({ of: { text, mayBeSaved }, save }: InvalidValueProps): VNode {
   const button = (
     <button type="button" onClick={save}>
       Save anyway

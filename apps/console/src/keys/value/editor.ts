@@ -49,14 +49,14 @@ export interface Editor {
 }
 
 /** Longer texts have no colours and fold nothing: the parser would work through all of it. */
-const COLOURED_CHARS_MAX = 2_000_000;
+const HIGHLIGHT_CHARS_MAX = 2_000_000;
 
 export function openEditor(root: ShadowRoot, options: EditorOptions): Editor {
   const { text, onChange } = options;
   const view = new EditorView({
     root,
     parent: root,
-    state: EditorState.create({ doc: text, extensions: extensionsOf(options) }),
+    state: EditorState.create({ doc: text, extensions: buildExtensions(options) }),
   });
   if (options.hasFocus === true) view.focus();
   return {
@@ -69,7 +69,7 @@ export function openEditor(root: ShadowRoot, options: EditorOptions): Editor {
   };
 }
 
-function extensionsOf({
+function buildExtensions({
   text,
   language,
   label,
@@ -78,19 +78,19 @@ function extensionsOf({
   onSave,
 }: EditorOptions): Extension[] {
   const hasLines = onChange !== null || text.trimEnd().includes('\n');
-  const isColoured = language !== 'text' && text.length <= COLOURED_CHARS_MAX;
+  const isHighlighted = language !== 'text' && text.length <= HIGHLIGHT_CHARS_MAX;
   return [
     EditorView.contentAttributes.of({ 'aria-label': label, spellcheck: 'false' }),
-    highlightSpecialChars({ render: markOf }),
+    highlightSpecialChars({ render: renderSpecialChar }),
     search({ top: true }),
     highlightSelectionMatches(),
-    LOOK,
+    THEME,
     ...(hasLines ? [lineNumbers()] : []),
     ...(wraps ? [EditorView.lineWrapping] : []),
-    ...(isColoured
-      ? [language === 'json' ? json() : yaml(), COLOURS, codeFolding(), foldGutter(FOLDS)]
+    ...(isHighlighted
+      ? [language === 'json' ? json() : yaml(), HIGHLIGHTING, codeFolding(), foldGutter(FOLDS)]
       : []),
-    ...(onChange === null ? READING : editing(onChange)),
+    ...(onChange === null ? READ_ONLY : editing(onChange)),
     ...(onSave === undefined ? [] : [saving(onSave)]),
     keymap.of([...defaultKeymap, ...historyKeymap, ...searchKeymap, ...foldKeymap]),
   ];
@@ -104,7 +104,7 @@ function saving(onSave: () => void): Extension {
   return keymap.of([{ key: 'Mod-s', preventDefault: true, run }]);
 }
 
-const READING: readonly Extension[] = [
+const READ_ONLY: readonly Extension[] = [
   EditorState.readOnly.of(true),
   EditorView.editable.of(false),
   EditorView.contentAttributes.of({ tabindex: '0', role: 'textbox', 'aria-readonly': 'true' }),
@@ -141,7 +141,7 @@ function insertText(event: InputEvent, view: EditorView): boolean {
 }
 
 /** What cannot be seen, or hides other text, is written out. */
-function markOf(code: number, description: string | null): HTMLElement {
+function renderSpecialChar(code: number, description: string | null): HTMLElement {
   const mark = document.createElement('span');
   mark.className = 'odd';
   mark.textContent = shownText(String.fromCodePoint(code));
@@ -159,7 +159,7 @@ const FOLDS = {
   },
 };
 
-const COLOURS = syntaxHighlighting(
+const HIGHLIGHTING = syntaxHighlighting(
   HighlightStyle.define([
     { tag: tags.propertyName, color: 'var(--code-name)' },
     { tag: tags.definition(tags.propertyName), color: 'var(--code-name)' },
@@ -169,7 +169,7 @@ const COLOURS = syntaxHighlighting(
   ]),
 );
 
-const LOOK = EditorView.theme({
+const THEME = EditorView.theme({
   '&': {
     maxHeight: 'inherit',
     color: 'var(--text)',

@@ -3,7 +3,7 @@ import { toHex } from '@conclave/base';
 
 const COLUMNS = 16;
 
-export function hexLines(bytes: Uint8Array): string {
+export function hexDump(bytes: Uint8Array): string {
   const lines: string[] = [];
   const digits = Math.max(4, (bytes.length - 1).toString(16).length);
   for (let at = 0; at < bytes.length; at += COLUMNS) {
@@ -12,8 +12,8 @@ export function hexLines(bytes: Uint8Array): string {
       .replace(/..(?=.)/g, '$& ')
       .padEnd(3 * COLUMNS - 1);
     const middle = 3 * (COLUMNS / 2);
-    const place = at.toString(16).padStart(digits, '0');
-    lines.push(`${place}  ${hex.slice(0, middle)} ${hex.slice(middle)}  ${asText(row)}`);
+    const offset = at.toString(16).padStart(digits, '0');
+    lines.push(`${offset}  ${hex.slice(0, middle)} ${hex.slice(middle)}  ${asText(row)}`);
   }
   return lines.join('\n');
 }

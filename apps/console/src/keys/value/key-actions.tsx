@@ -3,11 +3,11 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Entry } from '@conclave/sdk';
 import { useWriteButton } from '../../access/own-rights.js';
-import { oneKey } from '../../access/range-words.js';
+import { keySelection } from '../../access/range-words.js';
 import { CopyKey, DeleteKey, MoveKey } from '../changes/key-dialogs.js';
 import { ChangeLease } from '../changes/change-lease.js';
 import { keyToParam } from '../../key-text.js';
-import { placeHref } from '../../place.js';
+import { routeHref } from '../../place.js';
 import { beginDraft } from './drafts.js';
 
 const DIALOGS = {
@@ -17,34 +17,39 @@ const DIALOGS = {
   delete: DeleteKey,
 } as const;
 
-interface Question {
-  readonly what: keyof typeof DIALOGS;
+interface OpenDialog {
+  readonly kind: keyof typeof DIALOGS;
   readonly entry: Entry;
 }
 
 export function KeyActions({ entry }: { readonly entry: Entry }): VNode {
   /** With the key as it was then: it may be changed while the question stands. */
-  const [asked, setAsked] = useState<Question | null>(null);
-  const Asked = asked === null ? null : DIALOGS[asked.what];
-  const toWrite = useWriteButton(oneKey(entry.keyBytes));
-  const button = (name: keyof typeof DIALOGS, words: string): VNode => (
+  const [dialog, setDialog] = useState<OpenDialog | null>(null);
+  const DialogComponent = dialog === null ? null : DIALOGS[dialog.kind];
+  const writeButtonProps = useWriteButton(keySelection(entry.keyBytes));
+  const button = (name: keyof typeof DIALOGS, label: string): VNode => (
     <button
       type="button"
       class="small"
-      {...(name === 'copy' ? {} : toWrite)}
-      onClick={() => setAsked({ what: name, entry })}
+      {...(name === 'copy' ? {} : writeButtonProps)}
+      onClick={() => setDialog({ kind: name, entry })}
     >
-      {words}
+      {label}
     </button>
   );
   return (
     <div class="actions">
-      <button type="button" class="small main" {...toWrite} onClick={() => beginDraft(entry)}>
+      <button
+        type="button"
+        class="small main"
+        {...writeButtonProps}
+        onClick={() => beginDraft(entry)}
+      >
         Edit
       </button>
       <a
         class="button small"
-        href={placeHref('history', { key: keyToParam(entry.keyBytes) })}
+        href={routeHref('history', { key: keyToParam(entry.keyBytes) })}
         title="View the change history of this key"
       >
         History
@@ -53,8 +58,8 @@ export function KeyActions({ entry }: { readonly entry: Entry }): VNode {
       {button('move', 'Move')}
       {button('lease', 'Lease')}
       {button('delete', 'Delete')}
-      {Asked !== null && asked !== null && (
-        <Asked entry={asked.entry} onClose={() => setAsked(null)} />
+      {DialogComponent !== null && dialog !== null && (
+        <DialogComponent entry={dialog.entry} onClose={() => setDialog(null)} />
       )}
     </div>
   );

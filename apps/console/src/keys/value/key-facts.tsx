@@ -4,17 +4,17 @@ import { useEffect, useState } from 'preact/hooks';
 import { hexId } from '@conclave/base';
 import type { Entry } from '@conclave/sdk';
 import { LeaseService } from '@conclave/wire';
-import { useAsked } from '../../asked.js';
+import { useQuery } from '../../asked.js';
 import { keyToParam } from '../../key-text.js';
 import { Fact } from '../../parts/layout.js';
-import { leftText } from '../../parts/left-text.js';
+import { countdownText } from '../../parts/left-text.js';
 import { agoText, bytesText, countOf, countText, timeText } from '../../parts/units.js';
 import { useAuthor } from '../../parts/use-author.js';
-import { placeHref } from '../../place.js';
+import { routeHref } from '../../place.js';
 
-const LEASE_AGAIN_MS = 10_000;
+const LEASE_REFRESH_MS = 10_000;
 
-export function KeyFacts({ entry }: { readonly entry: Entry }): VNode {
+export function KeyMetadata({ entry }: { readonly entry: Entry }): VNode {
   const { value, revision, createRevision, version, lease } = entry;
   const key = keyToParam(entry.keyBytes);
   return (
@@ -24,17 +24,17 @@ export function KeyFacts({ entry }: { readonly entry: Entry }): VNode {
       </Fact>
       <Fact name="Revision">
         <a
-          href={placeHref('history', { key })}
+          href={routeHref('history', { key })}
           title={`Created at revision ${countText(createRevision)}. Click to view the history.`}
         >
           {countText(revision)}
         </a>
       </Fact>
       <Fact name="Version">{countText(version)}</Fact>
-      <Changed key={revision} entry={entry} />
+      <LastModified key={revision} entry={entry} />
       {lease !== 0n && (
         <Fact name="Lease">
-          <LeaseLeft id={lease} />
+          <LeaseCountdown id={lease} />
         </Fact>
       )}
     </dl>
@@ -42,7 +42,7 @@ export function KeyFacts({ entry }: { readonly entry: Entry }): VNode {
 }
 
 /** Nothing where no member remembers. */
-function Changed({ entry: { keyBytes, revision } }: { readonly entry: Entry }): VNode | null {
+function LastModified({ entry: { keyBytes, revision } }: { readonly entry: Entry }): VNode | null {
   const value = useAuthor(keyBytes, revision);
   if (value === null || value.timeMs === 0) return null;
   const { timeMs, user, address } = value;
@@ -57,27 +57,27 @@ function Changed({ entry: { keyBytes, revision } }: { readonly entry: Entry }): 
 }
 
 /** Counts down by itself; a lease that is renewed is asked about again. */
-function LeaseLeft({ id }: { readonly id: bigint }): VNode {
-  const asked = useAsked(
+function LeaseCountdown({ id }: { readonly id: bigint }): VNode {
+  const query = useQuery(
     async (client) => {
       const { TTL } = await client.request(LeaseService.leaseTimeToLive, { ID: id });
-      return { endMs: Date.now() + 1_000 * TTL, isOver: TTL < 0 };
+      return { endMs: Date.now() + 1_000 * TTL, isExpired: TTL < 0 };
     },
     [id],
-    LEASE_AGAIN_MS,
+    LEASE_REFRESH_MS,
   );
   const [nowMs, setNow] = useState(Date.now());
   useEffect(() => {
     const timer = setInterval(() => setNow(Date.now()), 1_000);
     return () => clearInterval(timer);
   }, []);
-  const { value } = asked;
+  const { value } = query;
   const name = hexId(id);
   if (value === null) return <code>{name}</code>;
   const leftMs = Math.max(0, value.endMs - nowMs);
   return (
     <span title={`Lease ${name}. The key is deleted when the lease expires.`}>
-      {value.isOver ? 'expired' : `${leftText(leftMs / 1_000)} left`}
+      {value.isExpired ? 'expired' : `${countdownText(leftMs / 1_000)} left`}
     </span>
   );
 }

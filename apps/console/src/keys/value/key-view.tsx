@@ -3,64 +3,64 @@ import type { VNode } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { shownBytes } from '@conclave/base';
 import type { Entry } from '@conclave/sdk';
-import { useAsked } from '../../asked.js';
+import { useQuery } from '../../asked.js';
 import { keyToParam, paramToKey } from '../../key-text.js';
-import { Shown } from '../../parts/failure.js';
+import { QueryView } from '../../parts/failure.js';
 import { Notice } from '../../parts/layout.js';
 import { countText } from '../../parts/units.js';
-import { goWith, place, placeHref, revisionOfPlace } from '../../place.js';
+import { updateParams, route, routeHref, routeRevision } from '../../place.js';
 import { currentClient } from '../../session.js';
 import { drafts } from './drafts.js';
 import { EditValue } from './edit-value.js';
 import { KeyActions } from './key-actions.js';
-import { KeyFacts } from './key-facts.js';
+import { KeyMetadata } from './key-facts.js';
 import { ValueView } from './value-view.js';
 
 export function KeyView(): VNode {
-  const { key = '' } = place.value.params;
+  const { key = '' } = route.value.params;
   return (
     <section class="key-view" aria-label="Key details">
       {key === '' ? (
         <p class="card nothing">Select a key to view its value.</p>
       ) : (
-        <OneKey key={key} param={key} revision={revisionOfPlace()} />
+        <KeyDetails key={key} param={key} revision={routeRevision()} />
       )}
     </section>
   );
 }
 
-interface OneKeyProps {
+interface KeyDetailsProps {
   readonly param: string;
   /** 0: now. */
   readonly revision: number;
 }
 
-function OneKey({ param, revision }: OneKeyProps): VNode {
+function KeyDetails({ param, revision }: KeyDetailsProps): VNode {
   const key = useMemo(() => paramToKey(param), [param]);
-  const asked = useAsked(
+  const query = useQuery(
     async (client, signal) => ({ entry: await client.kv.get(key, { revision, signal }) }),
     [param, revision],
   );
-  useChanges(key, revision === 0, asked.again);
+  useKeyWatch(key, revision === 0, query.refresh);
   const draft = revision === 0 ? drafts.value.get(keyToParam(key)) : undefined;
-  const entry = asked.value?.entry ?? null;
+  const entry = query.value?.entry ?? null;
   return (
     <article class="card one">
       <header>
-        <a class="back" href={placeHref('keys', { ...place.value.params, key: '' })}>
+        <a class="back" href={routeHref('keys', { ...route.value.params, key: '' })}>
           All keys
         </a>
         <h2 class="mono">{shownBytes(key)}</h2>
       </header>
-      {revision > 0 && <AsItWas revision={revision} />}
+      {revision > 0 && <PastRevisionNotice revision={revision} />}
       {draft !== undefined ? (
         <EditValue key={param} name={key} draft={draft} />
       ) : (
         <>
           {revision === 0 && entry !== null && <KeyActions entry={entry} />}
-          <Shown of={asked}>
+          <QueryView query={query}>
             {(found) => (found.entry === null ? <Missing /> : <Content entry={found.entry} />)}
-          </Shown>
+          </QueryView>
         </>
       )}
     </article>
@@ -70,19 +70,19 @@ function OneKey({ param, revision }: OneKeyProps): VNode {
 function Content({ entry }: { readonly entry: Entry }): VNode {
   return (
     <>
-      <KeyFacts entry={entry} />
+      <KeyMetadata entry={entry} />
       <ValueView name={entry.keyBytes} value={entry.value} />
     </>
   );
 }
 
-function AsItWas({ revision }: { readonly revision: number }): VNode {
+function PastRevisionNotice({ revision }: { readonly revision: number }): VNode {
   return (
     <Notice
       tone="quiet"
       title={`Viewing revision ${countText(revision)}`}
       action={
-        <button type="button" class="small" onClick={() => goWith({ rev: '' })}>
+        <button type="button" class="small" onClick={() => updateParams({ rev: '' })}>
           View latest
         </button>
       }
@@ -91,28 +91,31 @@ function AsItWas({ revision }: { readonly revision: number }): VNode {
 }
 
 function Missing(): VNode {
-  const { key = '' } = place.value.params;
-  const isNow = revisionOfPlace() === 0;
+  const { key = '' } = route.value.params;
+  const isLatest = routeRevision() === 0;
   return (
-    <Notice tone="quiet" title={isNow ? 'Key not found' : 'The key did not exist at this revision'}>
-      <a href={placeHref('history', { key })}>View its history</a>
+    <Notice
+      tone="quiet"
+      title={isLatest ? 'Key not found' : 'The key did not exist at this revision'}
+    >
+      <a href={routeHref('history', { key })}>View its history</a>
     </Notice>
   );
 }
 
 /** Looks again as soon as somebody changes the key. */
-function useChanges(key: Uint8Array, isNow: boolean, again: () => void): void {
+function useKeyWatch(key: Uint8Array, isLatest: boolean, refresh: () => void): void {
   const client = currentClient();
   useEffect(() => {
-    if (client === null || !isNow) return undefined;
+    if (client === null || !isLatest) return undefined;
     const end = new AbortController();
     // However long the cluster is away.
     const options = { signal: end.signal, timeoutMs: Infinity };
     const follow = async (): Promise<void> => {
-      for await (const _ of client.watch(key, options)) again();
+      for await (const _ of client.watch(key, options)) refresh();
     };
     // Who may not read the key is told so in the place of its value.
     follow().catch(() => undefined);
     return () => end.abort();
-  }, [client, key, isNow]);
+  }, [client, key, isLatest]);
 }

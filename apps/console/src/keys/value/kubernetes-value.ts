@@ -3,7 +3,7 @@
  * object and holds it.
  */
 import { EMPTY_BYTES, decodeUtf8 } from '@conclave/base';
-import { MessageReader } from './message-reader.js';
+import { RawMessageReader } from './message-reader.js';
 
 export interface KubernetesValue {
   /** Its group and version, or the version alone: `v1`. */
@@ -41,7 +41,7 @@ export function kubernetesValue(value: Uint8Array): KubernetesValue | null {
 /** Fields that have a length, by number; of a repeated one the last. */
 function lastFields(bytes: Uint8Array): ReadonlyMap<number, Uint8Array> | null {
   const fields = new Map<number, Uint8Array>();
-  const reader = new MessageReader(bytes);
+  const reader = new RawMessageReader(bytes);
   while (!reader.isAtEnd) {
     const field = reader.field();
     if (field === null) return null;

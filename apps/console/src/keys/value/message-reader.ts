@@ -11,7 +11,7 @@ export interface Field {
 
 const TAG_MAX = 1n << 32n;
 
-export class MessageReader {
+export class RawMessageReader {
   readonly #bytes: Uint8Array;
   #at = 0;
 
@@ -37,7 +37,7 @@ export class MessageReader {
       case 1:
         return this.#fixed(8);
       case 2:
-        return this.#lengthed();
+        return this.#lengthDelimited();
       case 5:
         return this.#fixed(4);
       // Groups have been out of use since 2008.
@@ -57,7 +57,7 @@ export class MessageReader {
     return null;
   }
 
-  #lengthed(): Uint8Array | null {
+  #lengthDelimited(): Uint8Array | null {
     const length = this.#varint();
     if (length === null || length > BigInt(this.#bytes.length - this.#at)) return null;
     return this.#take(Number(length));

@@ -5,9 +5,9 @@ import { useMemo, useState } from 'preact/hooks';
 import { Select } from '../../parts/controls.js';
 import { Facts } from '../../parts/layout.js';
 import { bytesText } from '../../parts/units.js';
-import { goWith, place } from '../../place.js';
+import { updateParams, route } from '../../place.js';
 import { Code } from './code.js';
-import { hexLines } from './hex-lines.js';
+import { hexDump } from './hex-lines.js';
 import { kubernetesValue } from './kubernetes-value.js';
 import { rawMessageText } from './protobuf-fields.js';
 import type { MessageTypes } from './protobuf-types.js';
@@ -15,18 +15,18 @@ import type { MessageTypes } from './protobuf-types.js';
 /** Brought once, they serve all values until the page is left. */
 const types = signal<MessageTypes | null>(null);
 
-export function Message({ value }: { readonly value: Uint8Array }): VNode {
+export function ProtobufView({ value }: { readonly value: Uint8Array }): VNode {
   const object = useMemo(() => kubernetesValue(value), [value]);
   const bytes = object?.raw ?? value;
   const known = types.value;
   const guess = useMemo(() => {
     if (known === null) return null;
-    return (object === null ? null : known.ofObject(object)) ?? known.guess(bytes);
+    return (object === null ? null : known.typeOfObject(object)) ?? known.guess(bytes);
   }, [known, object, bytes]);
-  const name = place.value.params['type'] ?? guess ?? '';
+  const name = route.value.params['type'] ?? guess ?? '';
   const [text, isJson] = useMemo(() => {
-    const typed = known === null || name === '' ? null : known.textOf(name, bytes);
-    return [typed ?? rawMessageText(bytes) ?? hexLines(bytes), typed !== null];
+    const typed = known === null || name === '' ? null : known.toJsonText(name, bytes);
+    return [typed ?? rawMessageText(bytes) ?? hexDump(bytes), typed !== null];
   }, [known, name, bytes]);
   return (
     <>
@@ -44,12 +44,12 @@ export function Message({ value }: { readonly value: Uint8Array }): VNode {
             Message type
             <Select
               value={name}
-              of={[['', 'Unknown'], ...known.names.map((one) => [one, one] as const)]}
-              onChange={(type) => goWith({ type }, 'replace')}
+              options={[['', 'Unknown'], ...known.names.map((one) => [one, one] as const)]}
+              onChange={(type) => updateParams({ type }, 'replace')}
             />
           </label>
         )}
-        <BringTypes isFirst={known === null} />
+        <DescriptorSetPicker isFirst={known === null} />
       </div>
       {known !== null && name !== '' && !isJson && (
         <p class="muted">The value does not match this message type. Showing raw field numbers.</p>
@@ -59,15 +59,15 @@ export function Message({ value }: { readonly value: Uint8Array }): VNode {
   );
 }
 
-function BringTypes({ isFirst }: { readonly isFirst: boolean }): VNode {
-  const [fault, setFault] = useState('');
-  const bring = async (file: File): Promise<void> => {
+function DescriptorSetPicker({ isFirst }: { readonly isFirst: boolean }): VNode {
+  const [problem, setProblem] = useState('');
+  const load = async (file: File): Promise<void> => {
     try {
       const { MessageTypes: Types } = await import('./protobuf-types.js');
       types.value = new Types(new Uint8Array(await file.arrayBuffer()));
-      setFault('');
+      setProblem('');
     } catch (error) {
-      setFault((error as Error).message);
+      setProblem((error as Error).message);
     }
   };
   return (
@@ -78,13 +78,13 @@ function BringTypes({ isFirst }: { readonly isFirst: boolean }): VNode {
           type="file"
           onChange={(event) => {
             const file = event.currentTarget.files?.[0];
-            if (file !== undefined) void bring(file);
+            if (file !== undefined) void load(file);
           }}
         />
       </label>
-      {fault !== '' && (
+      {problem !== '' && (
         <p class="fault" role="alert">
-          {fault}
+          {problem}
         </p>
       )}
     </>

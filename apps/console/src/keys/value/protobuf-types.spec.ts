@@ -29,12 +29,12 @@ test('a message is shown by a type that has its fields', () => {
   const types = new MessageTypes(toBinary(FileDescriptorSetSchema, SET));
   expect(types.names).toEqual(['k8s.io.api.core.v1.Name', 'k8s.io.api.core.v1.Pod']);
   expect(types.guess(VALUE)).toBe('k8s.io.api.core.v1.Pod');
-  expect(types.textOf('k8s.io.api.core.v1.Pod', VALUE)).toBe(
+  expect(types.toJsonText('k8s.io.api.core.v1.Pod', VALUE)).toBe(
     '{\n  "name": "web",\n  "size": "150"\n}',
   );
-  expect(types.textOf('k8s.io.api.core.v1.Pod', VALUE.subarray(1))).toBeNull();
+  expect(types.toJsonText('k8s.io.api.core.v1.Pod', VALUE.subarray(1))).toBeNull();
   const object = { apiVersion: 'v1', kind: 'Pod', raw: VALUE, contentType: '' };
-  expect(types.ofObject(object)).toBe('k8s.io.api.core.v1.Pod');
+  expect(types.typeOfObject(object)).toBe('k8s.io.api.core.v1.Pod');
 });
 
 test('another file is refused with what to do', () => {

@@ -7,8 +7,8 @@ import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
 import type { KubernetesValue } from './kubernetes-value.js';
 
 /** Beyond them a type is not looked for, but chosen. */
-const TRIED_BYTES_MAX = 64 * 1024;
-const TRIED_TYPES_MAX = 500;
+const GUESS_BYTES_MAX = 64 * 1024;
+const GUESS_TYPES_MAX = 500;
 
 export class MessageTypes {
   readonly names: readonly string[];
@@ -16,7 +16,7 @@ export class MessageTypes {
 
   /** Throws if that is no such file. */
   constructor(file: Uint8Array) {
-    this.#registry = registryOf(file);
+    this.#registry = parseRegistry(file);
     const messages = [...this.#registry].filter(({ kind }) => kind === 'message');
     this.names = messages.map(({ typeName }) => typeName).sort();
     if (this.names.length === 0)
@@ -24,7 +24,7 @@ export class MessageTypes {
   }
 
   /** As JSON, in lines. Null: the bytes are no such message. */
-  textOf(name: string, bytes: Uint8Array): string | null {
+  toJsonText(name: string, bytes: Uint8Array): string | null {
     const type = this.#registry.getMessage(name);
     if (type === undefined) return null;
     try {
@@ -39,12 +39,12 @@ export class MessageTypes {
 
   /** The first type that has all fields of the message; null: none has. */
   guess(bytes: Uint8Array): string | null {
-    if (bytes.length > TRIED_BYTES_MAX || this.names.length > TRIED_TYPES_MAX) return null;
+    if (bytes.length > GUESS_BYTES_MAX || this.names.length > GUESS_TYPES_MAX) return null;
     return this.names.find((name) => this.#hasAllFields(name, bytes)) ?? null;
   }
 
   /** By the names that Kubernetes gives its types, such as `k8s.io.api.apps.v1.Deployment`. */
-  ofObject({ apiVersion, kind }: KubernetesValue): string | null {
+  typeOfObject({ apiVersion, kind }: KubernetesValue): string | null {
     const ending = `.${apiVersion.split('/').at(-1)}.${kind}`;
     return this.names.find((name) => name.endsWith(ending)) ?? null;
   }
@@ -62,7 +62,7 @@ export class MessageTypes {
 
 const DESCRIPTOR_HINT = 'Generate one with: protoc --descriptor_set_out=FILE --include_imports';
 
-function registryOf(file: Uint8Array): FileRegistry {
+function parseRegistry(file: Uint8Array): FileRegistry {
   try {
     return createFileRegistry(fromBinary(FileDescriptorSetSchema, file));
   } catch (cause) {

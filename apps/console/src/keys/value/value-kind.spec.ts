@@ -1,8 +1,8 @@
 import { concatBytes, encodeUtf8 } from '@conclave/base';
-import { hexLines } from './hex-lines.js';
+import { hexDump } from './hex-lines.js';
 import { kubernetesValue } from './kubernetes-value.js';
 import { rawMessageText } from './protobuf-fields.js';
-import { kindOfValue } from './value-kind.js';
+import { detectValueKind } from './value-kind.js';
 
 /** A field with a length, of protobuf. */
 function field(number: number, content: Uint8Array | string): Uint8Array {
@@ -30,14 +30,14 @@ test.each([
   ['<b>bold</b>', 'text'],
   ['', 'text'],
 ])('%j is taken for %s', (text, kind) => {
-  expect(kindOfValue(encodeUtf8(text))).toBe(kind);
+  expect(detectValueKind(encodeUtf8(text))).toBe(kind);
 });
 
 test('bytes are a message if they are one to their end', () => {
-  expect(kindOfValue(Uint8Array.of(0, 255, 1))).toBe('hex');
-  expect(kindOfValue(OBJECT)).toBe('protobuf');
-  expect(kindOfValue(concatBytes([POD, Uint8Array.of(8, 200, 1)]))).toBe('protobuf');
-  expect(kindOfValue(concatBytes([POD, Uint8Array.of(255)]))).toBe('hex');
+  expect(detectValueKind(Uint8Array.of(0, 255, 1))).toBe('hex');
+  expect(detectValueKind(OBJECT)).toBe('protobuf');
+  expect(detectValueKind(concatBytes([POD, Uint8Array.of(8, 200, 1)]))).toBe('protobuf');
+  expect(detectValueKind(concatBytes([POD, Uint8Array.of(255)]))).toBe('hex');
 });
 
 test('an object of Kubernetes tells its kind, and what it holds', () => {
@@ -56,11 +56,11 @@ test('a message without a type is shown by its numbers', () => {
 
 test('bytes stand beside their text', () => {
   const bytes = concatBytes([encodeUtf8('<b>\n\x1b and more text'), Uint8Array.of(255)]);
-  expect(hexLines(bytes)).toBe(
+  expect(hexDump(bytes)).toBe(
     [
       '0000  3c 62 3e 0a 1b 20 61 6e  64 20 6d 6f 72 65 20 74  <b>·· and more t',
       `0010  65 78 74 ff ${' '.repeat(37)} ext·`,
     ].join('\n'),
   );
-  expect(hexLines(new Uint8Array())).toBe('');
+  expect(hexDump(new Uint8Array())).toBe('');
 });

@@ -5,9 +5,9 @@ import { isKubernetes } from './kubernetes-value.js';
 import { isMessage } from './protobuf-fields.js';
 
 export const KINDS = ['json', 'yaml', 'text', 'certificate', 'protobuf', 'hex'] as const;
-export type Kind = (typeof KINDS)[number];
+export type ValueKind = (typeof KINDS)[number];
 
-export const KIND_NAMES: Readonly<Record<Kind, string>> = {
+export const KIND_NAMES: Readonly<Record<ValueKind, string>> = {
   json: 'JSON',
   yaml: 'YAML',
   text: 'Text',
@@ -25,12 +25,13 @@ const YAML_NAME = /^(?:- )*(?:"[^"]+"|'[^']+'|[\w.$/-]+):(?: |$)/;
 /** Bytes beyond which a guess is not worth its time. */
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 
-export function kindOfValue(value: Uint8Array): Kind {
+export function detectValueKind(value: Uint8Array): ValueKind {
   if (isKubernetes(value)) return 'protobuf';
   const text = linesTextOf(value);
   if (text === null) {
-    const isOne = textOf(value) === null && value.length <= MESSAGE_BYTES_MAX && isMessage(value);
-    return isOne ? 'protobuf' : 'hex';
+    const isProtobuf =
+      textOf(value) === null && value.length <= MESSAGE_BYTES_MAX && isMessage(value);
+    return isProtobuf ? 'protobuf' : 'hex';
   }
   if (text.includes(CERTIFICATE)) return 'certificate';
   if (isJson(text)) return 'json';

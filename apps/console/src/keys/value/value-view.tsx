@@ -4,15 +4,15 @@ import { useMemo, useState } from 'preact/hooks';
 import { decodeUtf8, shownBytes, textOf } from '@conclave/base';
 import { indentedJson } from '@conclave/diff-export';
 import { Select } from '../../parts/controls.js';
-import { bytesBlob, download } from '../../parts/download.js';
+import { bytesBlob, downloadAs } from '../../parts/download.js';
 import { bytesText } from '../../parts/units.js';
-import { goWith, place } from '../../place.js';
+import { updateParams, route } from '../../place.js';
 import { Certificates } from './certificates.js';
 import { Code } from './code.js';
 import type { Language } from './draft.js';
-import { hexLines } from './hex-lines.js';
-import { Message } from './message.js';
-import { KINDS, KIND_NAMES, type Kind, kindOfValue } from './value-kind.js';
+import { hexDump } from './hex-lines.js';
+import { ProtobufView } from './message.js';
+import { KINDS, KIND_NAMES, type ValueKind, detectValueKind } from './value-kind.js';
 
 interface ValueViewProps {
   /** The key. */
@@ -25,9 +25,9 @@ const SHOWN_BYTES = 2 * 1024 * 1024;
 const SHOWN_HEX_BYTES = 256 * 1024;
 
 export function ValueView({ name, value }: ValueViewProps): VNode {
-  const guess = useMemo(() => kindOfValue(value), [value]);
-  const chosen = KINDS.find((kind) => kind === place.value.params['as']);
-  const kind = chosen ?? guess;
+  const guess = useMemo(() => detectValueKind(value), [value]);
+  const selected = KINDS.find((kind) => kind === route.value.params['as']);
+  const kind = selected ?? guess;
   const kinds = KINDS.map((one) => [one, KIND_NAMES[one]] as const);
   return (
     <div class="value">
@@ -35,15 +35,15 @@ export function ValueView({ name, value }: ValueViewProps): VNode {
         <label class="check">
           View as
           <Select
-            value={chosen ?? ''}
-            of={[['', `${KIND_NAMES[guess]} (detected)`], ...kinds]}
-            onChange={(as) => goWith({ as }, 'replace')}
+            value={selected ?? ''}
+            options={[['', `${KIND_NAMES[guess]} (detected)`], ...kinds]}
+            onChange={(as) => updateParams({ as }, 'replace')}
           />
         </label>
         <button
           type="button"
           class="small"
-          onClick={() => download(shownBytes(name), endingOf(kind), bytesBlob(value))}
+          onClick={() => downloadAs(shownBytes(name), fileExtension(kind), bytesBlob(value))}
         >
           Download
         </button>
@@ -53,22 +53,22 @@ export function ValueView({ name, value }: ValueViewProps): VNode {
   );
 }
 
-function endingOf(kind: Kind): string {
-  const endings = { json: '.json', yaml: '.yaml', text: '.txt', certificate: '.pem' } as const;
-  return kind in endings ? endings[kind as keyof typeof endings] : '.bin';
+function fileExtension(kind: ValueKind): string {
+  const extensions = { json: '.json', yaml: '.yaml', text: '.txt', certificate: '.pem' } as const;
+  return kind in extensions ? extensions[kind as keyof typeof extensions] : '.bin';
 }
 
-function ByKind({ kind, value }: { readonly kind: Kind; readonly value: Uint8Array }): VNode {
+function ByKind({ kind, value }: { readonly kind: ValueKind; readonly value: Uint8Array }): VNode {
   if (value.length === 0) return <p class="muted">The value is empty.</p>;
   switch (kind) {
     case 'hex':
       return (
-        <Part value={value} max={SHOWN_HEX_BYTES}>
-          {(part) => <Code text={hexLines(part)} language="text" label="Hex dump" wraps={false} />}
-        </Part>
+        <Truncated value={value} max={SHOWN_HEX_BYTES}>
+          {(part) => <Code text={hexDump(part)} language="text" label="Hex dump" wraps={false} />}
+        </Truncated>
       );
     case 'protobuf':
-      return <Message value={value} />;
+      return <ProtobufView value={value} />;
     case 'certificate':
       return (
         <>
@@ -88,26 +88,26 @@ interface TextPartProps {
 
 function TextPart({ value, language }: TextPartProps): VNode {
   return (
-    <Part value={value} max={SHOWN_BYTES}>
-      {(part, isWhole) => <TextCode value={part} language={language} isWhole={isWhole} />}
-    </Part>
+    <Truncated value={value} max={SHOWN_BYTES}>
+      {(part, isComplete) => <TextCode value={part} language={language} isComplete={isComplete} />}
+    </Truncated>
   );
 }
 
 function TextCode({
   value,
   language,
-  isWhole,
-}: TextPartProps & { readonly isWhole: boolean }): VNode {
+  isComplete,
+}: TextPartProps & { readonly isComplete: boolean }): VNode {
   const [text, isJson] = useMemo(() => {
-    const plain = textOf(value) ?? (isWhole ? shownBytes(value) : decodeUtf8(value));
-    const lines = language === 'json' && isWhole ? indentedJson(plain)?.trimEnd() : undefined;
+    const plain = textOf(value) ?? (isComplete ? shownBytes(value) : decodeUtf8(value));
+    const lines = language === 'json' && isComplete ? indentedJson(plain)?.trimEnd() : undefined;
     // Of the last line its end alone is no line to show.
     return [lines ?? plain.replace(/\r?\n$/, ''), lines !== undefined];
-  }, [value, language, isWhole]);
+  }, [value, language, isComplete]);
   return (
     <>
-      {language === 'json' && isWhole && !isJson && (
+      {language === 'json' && isComplete && !isJson && (
         <p class="muted">The value is not a JSON object or array.</p>
       )}
       <Code text={text} language={language} label="Value" />
@@ -115,26 +115,29 @@ function TextCode({
   );
 }
 
-interface PartProps {
+interface TruncatedProps {
   readonly value: Uint8Array;
   readonly max: number;
-  readonly children: (part: Uint8Array, isWhole: boolean) => ComponentChildren;
+  readonly children: (part: Uint8Array, isComplete: boolean) => ComponentChildren;
 }
 
 /** The beginning of a long value; all of it if somebody wants it. */
-function Part({ value, max, children }: PartProps): VNode {
-  const [isWhole, setWhole] = useState(false);
-  const isCut = value.length > max && !isWhole;
-  const part = useMemo(() => (isCut ? value.subarray(0, max) : value), [value, isCut, max]);
+function Truncated({ value, max, children }: TruncatedProps): VNode {
+  const [isComplete, setShowAll] = useState(false);
+  const isTruncated = value.length > max && !isComplete;
+  const part = useMemo(
+    () => (isTruncated ? value.subarray(0, max) : value),
+    [value, isTruncated, max],
+  );
   return (
     <>
-      {children(part, !isCut)}
-      {isCut && (
+      {children(part, !isTruncated)}
+      {isTruncated && (
         <p class="row">
           <span class="muted">
             Showing the first {bytesText(max)} of {bytesText(value.length)}.
           </span>
-          <button type="button" class="small" onClick={() => setWhole(true)}>
+          <button type="button" class="small" onClick={() => setShowAll(true)}>
             Show all
           </button>
         </p>

@@ -7,13 +7,13 @@ export const NOW_MS = Date.parse('2026-06-01T12:00:00Z');
 const HOUR_MS = 3_600_000;
 export const DAY_MS = 24 * HOUR_MS;
 
-export type Told = Partial<Omit<MemberFacts, 'metrics' | 'member'>> & {
+export type MemberOverrides = Partial<Omit<MemberFacts, 'metrics' | 'member'>> & {
   readonly metrics?: string;
   readonly member?: Partial<Member>;
 };
 
 /** The nth of some members that are well. */
-export function memberOf(n: number, told: Told = {}): MemberFacts {
+export function memberOf(n: number, overrides: MemberOverrides = {}): MemberFacts {
   const ID = BigInt(n);
   const url = `http://10.0.0.${n}:2379`;
   const clientURLs = [url];
@@ -23,16 +23,16 @@ export function memberOf(n: number, told: Told = {}): MemberFacts {
   return {
     ...{ url, faults: [], clockMs: 0, certificateEndMs: null, hash: null },
     status: StatusResponse.create({ ...known, header, dbSizeInUse: 10, dbSizeQuota: 1_000 }),
-    ...told,
-    member: Member.create({ ID, name: `n${n}`, clientURLs, peerURLs, ...told.member }),
+    ...overrides,
+    member: Member.create({ ID, name: `n${n}`, clientURLs, peerURLs, ...overrides.member }),
     metrics: new MetricsText(
-      `etcd_disk_backend_snapshot_duration_seconds_count 1\n${told.metrics ?? ''}`,
+      `etcd_disk_backend_snapshot_duration_seconds_count 1\n${overrides.metrics ?? ''}`,
     ),
   };
 }
 
-export const DOWN: Told = { url: null, status: null, faults: ['timeout'] };
-export const LEARNER: Told = { member: { isLearner: true } };
+export const DOWN: MemberOverrides = { url: null, status: null, faults: ['timeout'] };
+export const LEARNER: MemberOverrides = { member: { isLearner: true } };
 
 /** `x` is down, `l` a learner, all others are well; the first leads. */
 export function clusterOf(members: string): readonly MemberFacts[] {

@@ -11,13 +11,13 @@ import {
 import { LocalStore } from '../local-store.js';
 import { DEFAULT_STORE_LIMITS } from '../registry-store.js';
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number;
   readonly body: string;
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
 }
 
-export class Rig {
+export class TestDiscoveryServer {
   readonly http: DiscoveryHttp;
   readonly store: LocalStore;
   readonly #server: Server;
@@ -31,7 +31,7 @@ export class Rig {
   static async start(
     options: Partial<DiscoveryHttpOptions> = {},
     tracer: Tracer | null = null,
-  ): Promise<Rig> {
+  ): Promise<TestDiscoveryServer> {
     const engine = new MemoryEngine({ yieldTo: (task) => void setImmediate(task) });
     const clock = { monotonicMs: () => performance.now(), wallMs: () => Date.now() };
     const store = await LocalStore.open(DEFAULT_STORE_LIMITS, {
@@ -47,7 +47,7 @@ export class Rig {
     );
     const server = createServer((q, a) => http.handle(q, a));
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    return new Rig(http, store, server);
+    return new TestDiscoveryServer(http, store, server);
   }
 
   get url(): string {
@@ -55,7 +55,12 @@ export class Rig {
   }
 
   /** `begun` is told when the head of the answer is here. */
-  ask(method: string, path: string, form = '', begun: () => void = () => {}): Promise<Answer> {
+  request(
+    method: string,
+    path: string,
+    form = '',
+    onHeaders: () => void = () => {},
+  ): Promise<TestResponse> {
     return new Promise((resolve, reject) => {
       const type = form.startsWith('{') ? 'application/json' : 'application/x-www-form-urlencoded';
       const headers = {
@@ -63,16 +68,20 @@ export class Rig {
         'content-length': Buffer.byteLength(form),
         traceparent: 'of-the-test',
       };
-      const asked = request(`${this.url}${path}`, { method, headers, agent: false }, (response) => {
-        begun();
-        let body = '';
-        response.on('data', (chunk) => (body += String(chunk)));
-        response.on('end', () => {
-          resolve({ status: response.statusCode ?? 0, body, headers: response.headers });
-        });
-      });
-      asked.on('error', reject);
-      asked.end(form);
+      const outgoing = request(
+        `${this.url}${path}`,
+        { method, headers, agent: false },
+        (response) => {
+          onHeaders();
+          let body = '';
+          response.on('data', (chunk) => (body += String(chunk)));
+          response.on('end', () => {
+            resolve({ status: response.statusCode ?? 0, body, headers: response.headers });
+          });
+        },
+      );
+      outgoing.on('error', reject);
+      outgoing.end(form);
     });
   }
 

@@ -1,12 +1,12 @@
 /** A store with its whole history, and watches of it that are served bit by bit. Naive on purpose. */
 import { type Random, encodeUtf8 } from '@conclave/base';
-import type { Change } from '../message.js';
+import type { FeedChange } from '../message.js';
 
 export const RESERVED = '_own/';
 
 export class StoreModel {
   /** Changes of revision i + 2; a store begins at revision 1. */
-  readonly history: Change[][] = [];
+  readonly history: FeedChange[][] = [];
   compactRevision = 0;
   readonly #random: Random;
 
@@ -21,7 +21,7 @@ export class StoreModel {
   write(changes: number): void {
     const revision = this.revision + 1;
     const random = this.#random;
-    const out: Change[] = [];
+    const out: FeedChange[] = [];
     const own = random.chance(0.15);
     for (let i = 0; i < changes; i++) {
       const key = `${own && i % 2 === 0 ? RESERVED : ''}k${random.below(8)}/${i}`;
@@ -38,7 +38,7 @@ export class StoreModel {
     this.compactRevision += this.#random.below(span + 1);
   }
 
-  at(revision: number): readonly Change[] {
+  at(revision: number): readonly FeedChange[] {
     return this.history[revision - 2] ?? [];
   }
 
@@ -50,7 +50,7 @@ export class StoreModel {
   }
 }
 
-export function applyTo(view: Map<string, string>, change: Change): void {
+export function applyTo(view: Map<string, string>, change: FeedChange): void {
   if (change.key.startsWith(RESERVED)) return;
   if (change.type === 'delete') view.delete(change.key);
   else view.set(change.key, String.fromCharCode(...change.value));
@@ -77,7 +77,7 @@ export class WatchModel {
   step(
     random: Random,
     to: {
-      changes(changes: readonly Change[], isFragment: boolean): boolean;
+      changes(changes: readonly FeedChange[], isFragment: boolean): boolean;
       progress(revision: number): void;
       compacted(revision: number): void;
     },
@@ -92,7 +92,7 @@ export class WatchModel {
       if (this.#revision === store.revision + 1) to.progress(store.revision);
       return;
     }
-    const out: Change[] = [];
+    const out: FeedChange[] = [];
     let left = 1 + random.below(6);
     let isFragment = false;
     while (left > 0 && this.#revision <= store.revision) {

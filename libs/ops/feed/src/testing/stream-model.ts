@@ -3,7 +3,7 @@
  * in the order in which nats-server 2.9 checks them. Connections deliver in order, late, or never.
  */
 import { type FeedMessage, type HeaderReader, readPosition } from '../message.js';
-import type { Expected, PublishResult, Tail } from '../session.js';
+import type { PublishExpectation, PublishResult, StreamTail } from '../session.js';
 
 export interface Stored {
   readonly sequence: number;
@@ -24,7 +24,7 @@ export class StreamModel {
   duplicates = 0;
   fenced = 0;
 
-  receive(message: FeedMessage, expected: Expected): PublishResult {
+  receive(message: FeedMessage, expected: PublishExpectation): PublishResult {
     const known = this.#ids.get(message.id);
     if (known !== undefined) {
       this.duplicates++;
@@ -46,7 +46,7 @@ export class StreamModel {
     return { ok: false, reason: 'fenced', text };
   }
 
-  tail(): Tail {
+  tail(): StreamTail {
     const last = this.messages[this.messages.length - 1];
     const { lastSequence } = this;
     if (last === undefined) {
@@ -86,7 +86,7 @@ export class StreamModel {
 
 interface Sent {
   readonly message: FeedMessage;
-  readonly expected: Expected;
+  readonly expected: PublishExpectation;
   readonly done: (result: PublishResult) => void;
 }
 
@@ -114,11 +114,11 @@ export class ConnectionModel {
     return true;
   }
 
-  answer(): boolean {
+  acknowledge(): boolean {
     if (!this.#open) return false;
-    const answer = this.#back.shift();
-    answer?.();
-    return answer !== undefined;
+    const acknowledge = this.#back.shift();
+    acknowledge?.();
+    return acknowledge !== undefined;
   }
 
   /** The client's end is gone; what is on its way may still arrive. */

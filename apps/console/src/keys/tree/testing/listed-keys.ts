@@ -5,12 +5,12 @@ import { type TreeRequest, TreeResponse, type TreeRow } from '@conclave/wire';
 
 const NOTHING = new Uint8Array(0);
 /** All keys, in folders. */
-export const QUESTION = { folder: NOTHING, prefix: NOTHING, glob: NOTHING, delimiter: '/' };
+export const ROOT_QUERY = { folder: NOTHING, prefix: NOTHING, glob: NOTHING, delimiter: '/' };
 
 /** Answers `Insight.Tree` from a list of all keys. */
-export class ListedKeys {
+export class FakeTreeServer {
   revision = 5;
-  asked = 0;
+  requestCount = 0;
   /** What questions come to; null: they are answered. */
   failure: Error | null = null;
   /** Older revisions are compacted. */
@@ -28,8 +28,8 @@ export class ListedKeys {
     this.#levels.clear();
   }
 
-  readonly ask = async (request: Partial<TreeRequest>): Promise<TreeResponse> => {
-    this.asked++;
+  readonly fetchTree = async (request: Partial<TreeRequest>): Promise<TreeResponse> => {
+    this.requestCount++;
     if (this.failure !== null) throw this.failure;
     if (request.revision && request.revision < this.oldest) {
       throw new ClientError('compacted', 'required revision has been compacted');
