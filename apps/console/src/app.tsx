@@ -1,7 +1,7 @@
 /** What is there when the page opens: the login if the cluster wants one, else the frame with its pages. */
 import type { VNode } from 'preact';
 import { Login } from './login.js';
-import { Notice } from './parts/layout.js';
+import { Notice } from './components/layout.js';
 import { session } from './session.js';
 import { Shell } from './shell.js';
 

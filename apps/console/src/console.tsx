@@ -2,7 +2,7 @@
 import { render } from 'preact';
 import { App } from './app.js';
 import { findPage } from './pages.js';
-import { route } from './place.js';
+import { route } from './route.js';
 import { openSession } from './session.js';
 import './style/console.css';
 

@@ -4,9 +4,9 @@
  */
 import { type VNode, render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { Command } from './parts/command.js';
-import { Card, Notice, Tag } from './parts/layout.js';
-import { timeText } from './parts/units.js';
+import { Command } from './components/command.js';
+import { Card, Notice, Tag } from './components/layout.js';
+import { timeText } from './format/units.js';
 import './style/discovery.css';
 
 /** As the service tells it. */

@@ -1,6 +1,6 @@
 /** Who asks? With the users of the cluster; a certificate in the browser needs no login. */
 import type { VNode } from 'preact';
-import { formText } from './parts/text-in.js';
+import { formText } from './components/form-text.js';
 import { openSession } from './session.js';
 
 export function Login({ reason }: { readonly reason: string }): VNode {

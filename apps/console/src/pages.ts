@@ -1,7 +1,7 @@
 /** The pages there are. Each is loaded when somebody goes there first. */
 import type { ComponentType } from 'preact';
-import type { IconName } from './parts/icons.js';
-import type { Route } from './place.js';
+import type { IconName } from './components/icons.js';
+import type { Route } from './route.js';
 
 export interface PageEntry {
   readonly name: string;
@@ -34,7 +34,7 @@ export const PAGES: readonly PageEntry[] = [
     title: 'History',
     icon: 'time',
     key: 'h',
-    load: async () => (await import('./time/history-page.js')).HistoryPage,
+    load: async () => (await import('./history/history-page.js')).HistoryPage,
   },
   {
     name: 'live',
@@ -70,7 +70,7 @@ export const PAGES: readonly PageEntry[] = [
     title: 'Performance',
     icon: 'slow',
     key: 's',
-    load: async () => (await import('./slow/slow-page.js')).SlowPage,
+    load: async () => (await import('./performance/performance-page.js')).PerformancePage,
   },
 ];
 

@@ -2,10 +2,10 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { PAGES } from './pages.js';
-import { Dialog } from './parts/dialog.js';
-import { isTyping } from './parts/is-typing.js';
-import { Fact } from './parts/layout.js';
-import { navigate } from './place.js';
+import { Dialog } from './components/dialog.js';
+import { isTyping } from './components/is-typing.js';
+import { Fact } from './components/layout.js';
+import { navigate } from './route.js';
 
 /** Until the second key. */
 const SEQUENCE_TIMEOUT_MS = 1_500;

@@ -1,16 +1,16 @@
 /** Who may do what: users, roles, and whether the cluster asks for them at all. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { useQuery } from '../asked.js';
-import { QueryView } from '../parts/failure.js';
-import { Card, Notice, Page } from '../parts/layout.js';
+import { useQuery } from '../query.js';
+import { QueryView } from '../components/query-view.js';
+import { Card, Notice, Page } from '../components/layout.js';
 import { currentUser } from '../session.js';
-import { fetchAccessState } from './ask-access.js';
+import { fetchAccessState } from './requests.js';
 import { AuthEnabledBadge, AuthNotice } from './authentication.js';
-import { type AccessPageContext, AccessContext } from './parts.js';
-import type { AccessState } from './rights.js';
+import { type AccessPageContext, AccessContext } from './shared.js';
+import type { AccessState } from './permissions.js';
 import { Roles } from './roles.js';
-import { PermissionChecker } from './try-out.js';
+import { PermissionChecker } from './permission-checker.js';
 import { RolePermissions, Users } from './users.js';
 
 export function AccessPage(): VNode {

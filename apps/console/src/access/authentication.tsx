@@ -7,13 +7,13 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { type AuthChange, ROOT } from '@conclave/auth';
 import { AuthUserDeleteRequest } from '@conclave/wire';
-import { Dialog } from '../parts/dialog.js';
-import { Notice, Tag } from '../parts/layout.js';
+import { Dialog } from '../components/dialog.js';
+import { Notice, Tag } from '../components/layout.js';
 import { requireClient, openSession, session } from '../session.js';
-import { applyAuthChanges } from './ask-access.js';
+import { applyAuthChanges } from './requests.js';
 import { LabeledSelect, Field, addUser, grantRole } from './dialogs.js';
-import { useAccess } from './parts.js';
-import { type AccessState, namesText, findUser } from './rights.js';
+import { useAccess } from './shared.js';
+import { type AccessState, namesText, findUser } from './permissions.js';
 
 /** Beside the title: nothing is wrong. */
 export function AuthEnabledBadge(): VNode | null {

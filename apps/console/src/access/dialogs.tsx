@@ -11,12 +11,12 @@ import {
   AuthUserGrantRoleRequest,
   PermissionType,
 } from '@conclave/wire';
-import { Select, type SelectProps } from '../parts/controls.js';
-import { updateParams } from '../place.js';
+import { Select, type SelectProps } from '../components/controls.js';
+import { updateParams } from '../route.js';
 import { openSession, session } from '../session.js';
-import { AuthChangeDialog, useAccess } from './parts.js';
-import { parseRangeInput } from './range-words.js';
-import { findUser } from './rights.js';
+import { AuthChangeDialog, useAccess } from './shared.js';
+import { parseRangeInput } from './key-ranges.js';
+import { findUser } from './permissions.js';
 
 interface FieldProps {
   readonly label: string;

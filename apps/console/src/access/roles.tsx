@@ -2,13 +2,13 @@
 import type { VNode } from 'preact';
 import type { RoleRecord } from '@conclave/auth';
 import { AuthRoleDeleteRequest, AuthRoleRevokePermissionRequest } from '@conclave/wire';
-import { Card } from '../parts/layout.js';
-import { route, routeHref } from '../place.js';
+import { Card } from '../components/layout.js';
+import { route, routeHref } from '../route.js';
 import { GrantPermissionDialog } from './dialogs.js';
-import { NameRows, filterByName } from './finder.js';
-import { AuthChangeDialog, RangeName, useAccess } from './parts.js';
-import { type KeySelection, rangeText } from './range-words.js';
-import { allowedOperations, namesText } from './rights.js';
+import { NameRows, filterByName } from './name-list.js';
+import { AuthChangeDialog, RangeName, useAccess } from './shared.js';
+import { type KeySelection, rangeText } from './key-ranges.js';
+import { allowedOperations, namesText } from './permissions.js';
 import { RolePermissions } from './users.js';
 
 export function Roles(): VNode {

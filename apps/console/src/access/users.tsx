@@ -2,12 +2,12 @@
 import type { VNode } from 'preact';
 import { AuthUserDeleteRequest, AuthUserRevokeRoleRequest } from '@conclave/wire';
 import type { UserRecord } from '@conclave/auth';
-import { Card, Tag } from '../parts/layout.js';
-import { route, routeHref } from '../place.js';
+import { Card, Tag } from '../components/layout.js';
+import { route, routeHref } from '../route.js';
 import { AddUser, ChangePassword, GrantRole } from './dialogs.js';
-import { AuthChangeDialog, RangeName, useAccess } from './parts.js';
-import { NameSearch, NameRows, filterByName } from './finder.js';
-import { allowedOperations, findRole } from './rights.js';
+import { AuthChangeDialog, RangeName, useAccess } from './shared.js';
+import { NameSearch, NameRows, filterByName } from './name-list.js';
+import { allowedOperations, findRole } from './permissions.js';
 
 export function Users(): VNode {
   const { state, open } = useAccess();

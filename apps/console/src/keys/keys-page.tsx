@@ -1,11 +1,11 @@
 /** The keys of the cluster on the left, what one holds on the right; on a phone one of the two. */
 import type { VNode } from 'preact';
-import { OwnPermissionsProvider } from '../access/own-rights.js';
-import { Page } from '../parts/layout.js';
-import { TimeBar } from '../parts/time-bar.js';
-import { route } from '../place.js';
+import { OwnPermissionsProvider } from '../access/own-permissions.js';
+import { Page } from '../components/layout.js';
+import { TimeBar } from '../components/time-bar.js';
+import { route } from '../route.js';
 import { FolderActions } from './changes/folder-actions.js';
-import { ActionNotice } from './said.js';
+import { ActionNotice } from './action-notice.js';
 import { KeyTree } from './tree/key-tree.js';
 import { KeyView } from './value/key-view.js';
 

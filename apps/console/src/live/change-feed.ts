@@ -5,7 +5,7 @@
  */
 import type { WatchBatch } from '@conclave/sdk';
 import { type LoggedChange, ChangeLog, type LogMark, ROWS_MAX } from './change-log.js';
-import type { RevisionTimes } from './past-times.js';
+import type { RevisionTimes } from './revision-times.js';
 
 export interface ChangeSource {
   readonly batches: AsyncIterable<WatchBatch>;

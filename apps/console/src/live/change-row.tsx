@@ -2,15 +2,15 @@
 import { useMemo } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { shownBytes } from '@conclave/base';
-import { keyToParam } from '../key-text.js';
-import { Tag, type Tone } from '../parts/layout.js';
-import { bytesText, countText, timeText } from '../parts/units.js';
-import { useAuthor } from '../parts/use-author.js';
-import { keyHref, routeHref } from '../place.js';
-import { authorName, authorAddress } from '../parts/author-words.js';
-import { ValueDiff } from '../parts/value-change.js';
+import { keyToParam } from '../key-param.js';
+import { Tag, type Tone } from '../components/layout.js';
+import { bytesText, countText, timeText } from '../format/units.js';
+import { useAuthor } from '../authors/use-author.js';
+import { keyHref, routeHref } from '../route.js';
+import { authorName, authorAddress } from '../authors/author-text.js';
+import { ValueDiff } from '../components/value-diff.js';
 import { type LoggedChange, VALUE_BYTES_MAX } from './change-log.js';
-import { summarizeChange, summarizeValue } from './short-change.js';
+import { summarizeChange, summarizeValue } from './change-summary.js';
 
 const TONES: Readonly<Record<LoggedChange['kind'], Tone>> = {
   created: 'good',

@@ -1,7 +1,7 @@
 /** What goes on at this moment: changes as they come, locks and who waits for them, leases. */
 import type { ComponentType, VNode } from 'preact';
-import { Page } from '../parts/layout.js';
-import { route, routeHref } from '../place.js';
+import { Page } from '../components/layout.js';
+import { route, routeHref } from '../route.js';
 import { ChangesView } from './changes-view.js';
 import { LeasesView } from './leases-view.js';
 import { LocksView } from './locks-view.js';

@@ -3,14 +3,14 @@ import { useMemo, useRef, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { encodeUtf8, hexId, shownBytes } from '@conclave/base';
 import { InsightService, type LockPlace, type LockQueue, type LocksResponse } from '@conclave/wire';
-import { useQuery } from '../asked.js';
-import { Command } from '../parts/command.js';
-import { QueryView } from '../parts/failure.js';
-import { SearchField } from '../parts/find-field.js';
-import { Card, Notice, Tag } from '../parts/layout.js';
-import { countdownText } from '../parts/left-text.js';
-import { agoText, countOf, countText, timeText } from '../parts/units.js';
-import { route as here, keyHref, routeHref } from '../place.js';
+import { useQuery } from '../query.js';
+import { Command } from '../components/command.js';
+import { QueryView } from '../components/query-view.js';
+import { SearchField } from '../components/search-field.js';
+import { Card, Notice, Tag } from '../components/layout.js';
+import { countdownText } from '../format/countdown.js';
+import { agoText, countOf, countText, timeText } from '../format/units.js';
+import { route as here, keyHref, routeHref } from '../route.js';
 import {
   type QueueEntryState,
   isLeaseOverdue,
@@ -19,8 +19,8 @@ import {
   queueEntryState,
   queueSummary,
   HolderTracker,
-} from './lock-words.js';
-import { PollIntervalNote, useLeasePolling } from './pace.js';
+} from './lock-state.js';
+import { PollIntervalNote, useLeasePolling } from './lease-polling.js';
 import { RevokeLeaseDialog } from './revoke.js';
 import { type AuthorLookup, useAuthors } from './use-authors.js';
 

@@ -1,7 +1,7 @@
 /** How many changes a second there were in the last minute. */
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
-import { countText } from '../parts/units.js';
+import { countText } from '../format/units.js';
 import { type ChangeLog, RATE_SECONDS } from './change-log.js';
 
 const HEIGHT = 24;

@@ -2,12 +2,12 @@
 import type { VNode } from 'preact';
 import { hexId } from '@conclave/base';
 import { type LeaseInfo } from '@conclave/sdk';
-import { useQuery } from '../asked.js';
-import { Dialog } from '../parts/dialog.js';
-import { QueryView } from '../parts/failure.js';
-import { Notice } from '../parts/layout.js';
-import { KeyNames } from '../parts/names.js';
-import { countOf } from '../parts/units.js';
+import { useQuery } from '../query.js';
+import { Dialog } from '../components/dialog.js';
+import { QueryView } from '../components/query-view.js';
+import { Notice } from '../components/layout.js';
+import { KeyNames } from '../components/key-names.js';
+import { countOf } from '../format/units.js';
 import { requireClient } from '../session.js';
 
 const KEYS_MAX = 50;

@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { toByteString } from '@conclave/base';
 import type { Author, LockPlace } from '@conclave/wire';
-import { fetchAuthors } from '../parts/ask-authors.js';
+import { fetchAuthors } from '../authors/fetch-authors.js';
 import { currentClient } from '../session.js';
 
 const CACHE_MAX = 5_000;

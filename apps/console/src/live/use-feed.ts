@@ -3,11 +3,11 @@ import { useEffect, useState } from 'preact/hooks';
 import { encodeUtf8, ExtensionMetadata, toByteString } from '@conclave/base';
 import { type Client, type ClientError, prefix, type Watch } from '@conclave/sdk';
 import { InsightService } from '@conclave/wire';
-import { toClientError } from '../asked.js';
-import { paramToKey } from '../key-text.js';
+import { toClientError } from '../query.js';
+import { paramToKey } from '../key-param.js';
 import { currentClient } from '../session.js';
 import { ChangeFeed, type ChangeSource } from './change-feed.js';
-import { RevisionTimes } from './past-times.js';
+import { RevisionTimes } from './revision-times.js';
 
 export interface WatchFilter {
   /** A prefix, as it stands in the address. */

@@ -5,11 +5,11 @@ import { useState } from 'preact/hooks';
 import { hexId, shownText } from '@conclave/base';
 import { ClientError, type Client } from '@conclave/sdk';
 import { InsightService, type Member } from '@conclave/wire';
-import { toClientError, useQuery } from '../asked.js';
-import { Select } from '../parts/controls.js';
-import { ErrorNotice, QueryView } from '../parts/failure.js';
-import { Card, Notice, Tag } from '../parts/layout.js';
-import { agoText, bytesText, countOf, countText, spanText, timeText } from '../parts/units.js';
+import { toClientError, useQuery } from '../query.js';
+import { Select } from '../components/controls.js';
+import { ErrorNotice, QueryView } from '../components/query-view.js';
+import { Card, Notice, Tag } from '../components/layout.js';
+import { agoText, bytesText, countOf, countText, spanText, timeText } from '../format/units.js';
 import { session } from '../session.js';
 import {
   type BackupRow,
@@ -22,9 +22,9 @@ import {
   tasksInProgress,
 } from './backup-rows.js';
 import { download, startDownload } from './download.js';
-import { backupChunks } from './pieces.js';
-import { HowToRestore } from './restoring.js';
-import { DownloadStatus, Progress, DownloadSnapshotButton } from './saving.js';
+import { backupChunks } from './backup-chunks.js';
+import { HowToRestore } from './restore-help.js';
+import { DownloadStatus, Progress, DownloadSnapshotButton } from './download-status.js';
 
 const POLL_INTERVAL_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 4_000;

@@ -2,10 +2,10 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { MetricsText, nameOf } from '@conclave/diagnostics';
-import type { ClusterSnapshot } from '../overview/sight.js';
-import { Command } from '../parts/command.js';
-import { Card, Tag } from '../parts/layout.js';
-import { timeText } from '../parts/units.js';
+import type { ClusterSnapshot } from '../overview/cluster-snapshot.js';
+import { Command } from '../components/command.js';
+import { Card, Tag } from '../components/layout.js';
+import { timeText } from '../format/units.js';
 import { type CertificateExpiry, certificateExpiries } from './certificates.js';
 
 interface CertificateHolder {

@@ -1,6 +1,6 @@
 /** When certificates end, by the metric that members and gateways tell it with. */
 import type { MetricsText } from '@conclave/diagnostics';
-import { countOf } from '../parts/units.js';
+import { countOf } from '../format/units.js';
 
 const METRIC = 'conclave_tls_certificate_expiry_seconds';
 const DAY_MS = 86_400_000;

@@ -11,11 +11,11 @@ import {
   replaceFault,
 } from '@conclave/diagnostics';
 import { InsightService } from '@conclave/wire';
-import type { ClusterSnapshot } from '../overview/sight.js';
-import { Checkbox } from '../parts/controls.js';
-import { Dialog } from '../parts/dialog.js';
-import { Notice } from '../parts/layout.js';
-import { updateParams, route } from '../place.js';
+import type { ClusterSnapshot } from '../overview/cluster-snapshot.js';
+import { Checkbox } from '../components/controls.js';
+import { Dialog } from '../components/dialog.js';
+import { Notice } from '../components/layout.js';
+import { updateParams, route } from '../route.js';
 import { requireClient } from '../session.js';
 import { addLearner, clientUrlFor, removeMember } from './changes.js';
 

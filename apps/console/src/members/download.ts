@@ -4,9 +4,9 @@
  */
 import { type ReadonlySignal, signal } from '@preact/signals';
 import type { ClientError } from '@conclave/sdk';
-import { toClientError } from '../asked.js';
-import { saveFile } from '../parts/download.js';
-import type { BackupChunk } from './pieces.js';
+import { toClientError } from '../query.js';
+import { saveFile } from '../components/download.js';
+import type { BackupChunk } from './backup-chunks.js';
 
 export interface Download {
   readonly name: string;

@@ -10,12 +10,12 @@ import {
   reportsLeadership,
   nameOf,
 } from '@conclave/diagnostics';
-import type { MemberSnapshot, ClusterSnapshot } from '../overview/sight.js';
+import type { MemberSnapshot, ClusterSnapshot } from '../overview/cluster-snapshot.js';
 import { useEvidence } from '../overview/use-evidence.js';
-import { Card } from '../parts/layout.js';
-import { RestartSafety, MemberRole, lagText } from '../parts/member-state.js';
-import { spanText } from '../parts/units.js';
-import { updateParams, route } from '../place.js';
+import { Card } from '../components/layout.js';
+import { RestartSafety, MemberRole, lagText } from '../components/member-state.js';
+import { spanText } from '../format/units.js';
+import { updateParams, route } from '../route.js';
 import type { MembershipChange } from './change-dialogs.js';
 
 interface ListProps {

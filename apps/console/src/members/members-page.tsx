@@ -5,17 +5,17 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { findingsOf, faultTolerance, writeOutageOf } from '@conclave/diagnostics';
-import { useQuery } from '../asked.js';
-import { fetchSnapshot } from '../overview/ask.js';
-import { POLL_INTERVAL_MS, type ClusterSnapshot } from '../overview/sight.js';
-import { QueryView } from '../parts/failure.js';
-import { Notice, Page } from '../parts/layout.js';
-import { countOf } from '../parts/units.js';
-import { route } from '../place.js';
+import { useQuery } from '../query.js';
+import { fetchSnapshot } from '../overview/requests.js';
+import { POLL_INTERVAL_MS, type ClusterSnapshot } from '../overview/cluster-snapshot.js';
+import { QueryView } from '../components/query-view.js';
+import { Notice, Page } from '../components/layout.js';
+import { countOf } from '../format/units.js';
+import { route } from '../route.js';
 import { BackupsCard } from './backups-card.js';
 import { CertificatesCard } from './certificates-card.js';
 import { type MembershipChange, MembershipDialog } from './change-dialogs.js';
-import { JoinProgress } from './joining.js';
+import { JoinProgress } from './join-progress.js';
 import { MemberList } from './member-list.js';
 
 export function MembersPage(): VNode {

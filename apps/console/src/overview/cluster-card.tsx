@@ -1,10 +1,10 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { type ClusterFacts, latestBackup } from '@conclave/diagnostics';
 import type { ReportResponse } from '@conclave/wire';
-import { Card, Facts } from '../parts/layout.js';
-import { agoText, bytesText, countText } from '../parts/units.js';
-import { routeHref } from '../place.js';
-import type { KeyspaceUsage } from './filling.js';
+import { Card, Facts } from '../components/layout.js';
+import { agoText, bytesText, countText } from '../format/units.js';
+import { routeHref } from '../route.js';
+import type { KeyspaceUsage } from './keyspace-usage.js';
 
 /** The few numbers that belong to the cluster as a whole. */
 export function ClusterCard({

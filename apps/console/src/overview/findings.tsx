@@ -7,9 +7,9 @@ import {
   levelLabel,
   nameOf,
 } from '@conclave/diagnostics';
-import { CopyButton } from '../parts/command.js';
-import { Tag, type Tone } from '../parts/layout.js';
-import { routeHref } from '../place.js';
+import { CopyButton } from '../components/command.js';
+import { Tag, type Tone } from '../components/layout.js';
+import { routeHref } from '../route.js';
 import { type FindingGroup, groupFindings } from './finding-groups.js';
 import { SpaceButton } from './space-dialog.js';
 

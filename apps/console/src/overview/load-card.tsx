@@ -1,10 +1,10 @@
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { type MemberFacts, nameOf } from '@conclave/diagnostics';
-import { useQuery } from '../asked.js';
-import { Plot } from '../parts/plot.js';
-import { countText, durationText } from '../parts/units.js';
-import { fetchLoad } from './ask.js';
+import { useQuery } from '../query.js';
+import { Plot } from '../components/plot.js';
+import { countText, durationText } from '../format/units.js';
+import { fetchLoad } from './requests.js';
 import { LoadHistory, type LoadPoint } from './load.js';
 
 const POLL_MS = 5_000;

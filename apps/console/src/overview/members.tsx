@@ -2,11 +2,11 @@
 import type { VNode } from 'preact';
 import { hexId } from '@conclave/base';
 import { type RestartEvidence, nameOf } from '@conclave/diagnostics';
-import { Facts } from '../parts/layout.js';
-import { RestartSafety, MemberRole, lagText } from '../parts/member-state.js';
-import { bytesText, spanText } from '../parts/units.js';
-import { routeHref } from '../place.js';
-import type { MemberSnapshot } from './sight.js';
+import { Facts } from '../components/layout.js';
+import { RestartSafety, MemberRole, lagText } from '../components/member-state.js';
+import { bytesText, spanText } from '../format/units.js';
+import { routeHref } from '../route.js';
+import type { MemberSnapshot } from './cluster-snapshot.js';
 
 export function MemberCards({
   of,

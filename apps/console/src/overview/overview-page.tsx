@@ -1,18 +1,23 @@
 /** Cluster health, restart safety, load and quota usage on one page. */
 import type { VNode } from 'preact';
 import { type Finding, findingsOf, faultTolerance } from '@conclave/diagnostics';
-import { useQuery } from '../asked.js';
-import { QueryView } from '../parts/failure.js';
-import { Notice, Page } from '../parts/layout.js';
-import { countOf, timeText } from '../parts/units.js';
-import { fetchLatestBackup, fetchKeyspaceUsage, fetchLeaseCount, fetchSnapshot } from './ask.js';
+import { useQuery } from '../query.js';
+import { QueryView } from '../components/query-view.js';
+import { Notice, Page } from '../components/layout.js';
+import { countOf, timeText } from '../format/units.js';
+import {
+  fetchLatestBackup,
+  fetchKeyspaceUsage,
+  fetchLeaseCount,
+  fetchSnapshot,
+} from './requests.js';
 import { ClusterCard } from './cluster-card.js';
 import { Findings } from './findings.js';
 import { healthHeadline } from './headline.js';
 import { LoadCard } from './load-card.js';
 import { MemberCards } from './members.js';
 import { QuotaCard } from './quota-card.js';
-import { POLL_INTERVAL_MS, type ClusterSnapshot } from './sight.js';
+import { POLL_INTERVAL_MS, type ClusterSnapshot } from './cluster-snapshot.js';
 import { useEvidence } from './use-evidence.js';
 
 const USAGE_POLL_MS = 20_000;

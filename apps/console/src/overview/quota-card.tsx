@@ -1,12 +1,12 @@
 /** What fills the quota: how much there is, and the prefixes that take it, each a way to its keys. */
 import type { VNode } from 'preact';
 import { type ClusterFacts, nameOf, highestQuotaUsage } from '@conclave/diagnostics';
-import type { QueryState } from '../asked.js';
-import { QueryView } from '../parts/failure.js';
-import { Card } from '../parts/layout.js';
-import { PrefixLink } from '../parts/prefix-link.js';
-import { bytesText, countOf } from '../parts/units.js';
-import { type KeyspaceUsage, type PrefixUsage, totalBytes } from './filling.js';
+import type { QueryState } from '../query.js';
+import { QueryView } from '../components/query-view.js';
+import { Card } from '../components/layout.js';
+import { PrefixLink } from '../components/prefix-link.js';
+import { bytesText, countOf } from '../format/units.js';
+import { type KeyspaceUsage, type PrefixUsage, totalBytes } from './keyspace-usage.js';
 import { ReclaimSpaceButton } from './space-dialog.js';
 
 const ROWS = 8;

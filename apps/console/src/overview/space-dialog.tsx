@@ -3,8 +3,8 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { type ClusterFacts, isShortOfSpace } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
-import { Dialog } from '../parts/dialog.js';
-import { countText } from '../parts/units.js';
+import { Dialog } from '../components/dialog.js';
+import { countText } from '../format/units.js';
 import { requireClient } from '../session.js';
 
 interface SpaceProps {

@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { RestartEvidence } from '@conclave/diagnostics';
 import { isDisconnected } from '../session.js';
-import { type ClusterSnapshot, restartEvidence } from './sight.js';
+import { type ClusterSnapshot, restartEvidence } from './cluster-snapshot.js';
 
 const CHECK_MS = 500;
 

@@ -1,5 +1,5 @@
 import { MetricsText } from '@conclave/diagnostics';
-import type { ReportResult } from './sight.js';
+import type { ReportResult } from './cluster-snapshot.js';
 
 /**
  * Decides when to test the write path: only while proposals are pending or after a failed test, so that

@@ -1,7 +1,7 @@
 /** Describes how a membership change would affect quorum and fault tolerance. */
 import { type MemberFacts, nameOf } from './facts.js';
-import { isMemberUp, reportsLeadership } from './standing.js';
-import { type FaultTolerance, responded, faultTolerance } from './survival.js';
+import { isMemberUp, reportsLeadership } from './member-state.js';
+import { type FaultTolerance, responded, faultTolerance } from './fault-tolerance.js';
 import { listOf } from './wording.js';
 
 export interface MembershipRisk {

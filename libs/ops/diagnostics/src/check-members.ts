@@ -2,7 +2,7 @@
 import { hexId } from '@conclave/base';
 import { type ClusterFacts, type Finding, type MemberFacts, nameOf } from './facts.js';
 import type { MetricsText } from './metrics-text.js';
-import { LAG_MAX, isConnectedToPeer, isMemberUp, applyLag, quorumSize } from './standing.js';
+import { LAG_MAX, isConnectedToPeer, isMemberUp, applyLag, quorumSize } from './member-state.js';
 import { plural } from './wording.js';
 
 const LEADER_CHANGES = 5;

@@ -1,7 +1,7 @@
 /** Checks for causes of failing writes other than quorum, leadership and alarms. */
 import { shownText } from '@conclave/base';
 import { type ClusterFacts, type Finding, nameOf } from './facts.js';
-import { quorumSize } from './standing.js';
+import { quorumSize } from './member-state.js';
 import { mostCurrent, parseStatusErrors } from './status-errors.js';
 
 const MIGRATING: Finding = {

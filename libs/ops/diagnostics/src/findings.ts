@@ -1,5 +1,5 @@
 /** Runs every health check. `conclavectl doctor` and the console both use this. */
-import { checkMachines } from './check-machines.js';
+import { checkMachines } from './check-hosts.js';
 import { checkMembers } from './check-members.js';
 import { checkState } from './check-state.js';
 import { checkProbes, checkStatusErrors } from './check-writes.js';

@@ -18,7 +18,7 @@ export {
   removalRisk,
 } from './change-risk.js';
 export { type QuotaUsage, isShortOfSpace, latestBackup, highestQuotaUsage } from './check-state.js';
-export { splitAdvice } from './cure-parts.js';
+export { splitAdvice } from './advice-parts.js';
 export {
   type BackupFacts,
   type ClusterFacts,
@@ -32,25 +32,25 @@ export {
 } from './facts.js';
 export { LEVELS, findingsOf, levelLabel, writeOutageOf } from './findings.js';
 export { MetricsText } from './metrics-text.js';
-export { type LearnerProgress, newcomerState } from './newcomer.js';
+export { type LearnerProgress, newcomerState } from './learner-progress.js';
 export { newcomerOf, replaceFault } from './replace-check.js';
-export { isMemberUp, applyLag, reportsLeadership } from './standing.js';
+export { isMemberUp, applyLag, reportsLeadership } from './member-state.js';
 export {
   type MemberStartOptions,
   joiningText,
   restoreCommandLines,
   startingLines,
-} from './starting-text.js';
+} from './start-commands.js';
 export {
   type RestartVerdict,
   type RestartEvidence,
   assessRestart,
   faultTolerance,
-} from './survival.js';
+} from './fault-tolerance.js';
 export {
   type LatencyCause,
   type LatencyPhase,
   type SlowCallExplanation,
   explainSlowCall,
-} from './why-slow.js';
+} from './slow-call.js';
 export { listOf, plural } from './wording.js';

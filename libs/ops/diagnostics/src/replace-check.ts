@@ -5,7 +5,7 @@
 import { hexId, parsePeerUrls } from '@conclave/base';
 import type { Member } from '@conclave/wire';
 import type { Seen } from './facts.js';
-import { quorumSize } from './standing.js';
+import { quorumSize } from './member-state.js';
 
 export interface MemberReplacement {
   readonly id: bigint;

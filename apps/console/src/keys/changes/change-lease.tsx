@@ -2,9 +2,9 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { shownBytes } from '@conclave/base';
-import { Dialog } from '../../parts/dialog.js';
+import { Dialog } from '../../components/dialog.js';
 import { requireClient } from '../../session.js';
-import { notifySuccess } from '../said.js';
+import { notifySuccess } from '../action-notice.js';
 import { changeLease } from './key-changes.js';
 import type { KeyDialogProps } from './key-dialogs.js';
 import {

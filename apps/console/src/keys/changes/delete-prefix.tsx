@@ -2,16 +2,16 @@
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { type ListResult, prefix } from '@conclave/sdk';
-import { useQuery } from '../../asked.js';
-import { paramToKey } from '../../key-text.js';
-import { Dialog } from '../../parts/dialog.js';
-import { QueryView } from '../../parts/failure.js';
-import { countOf } from '../../parts/units.js';
-import { updateParams } from '../../place.js';
+import { useQuery } from '../../query.js';
+import { paramToKey } from '../../key-param.js';
+import { Dialog } from '../../components/dialog.js';
+import { QueryView } from '../../components/query-view.js';
+import { countOf } from '../../format/units.js';
+import { updateParams } from '../../route.js';
 import { requireClient } from '../../session.js';
-import { notifySuccess } from '../said.js';
+import { notifySuccess } from '../action-notice.js';
 import { type FolderDialogProps, describePrefix } from './folder-dialog.js';
-import { KeyNames } from '../../parts/names.js';
+import { KeyNames } from '../../components/key-names.js';
 import { type DeletionProgress, deletePrefix } from './prefix-deletion.js';
 
 /** Shown by name. */

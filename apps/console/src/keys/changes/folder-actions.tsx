@@ -1,10 +1,10 @@
 /** What can be done where one is in the tree: with all keys below it, or with one that is not there yet. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { useWriteButton } from '../../access/own-rights.js';
-import { prefixSelection } from '../../access/range-words.js';
-import { paramToKey } from '../../key-text.js';
-import { route, routeRevision } from '../../place.js';
+import { useWriteButton } from '../../access/own-permissions.js';
+import { prefixSelection } from '../../access/key-ranges.js';
+import { paramToKey } from '../../key-param.js';
+import { route, routeRevision } from '../../route.js';
 import { DeletePrefix } from './delete-prefix.js';
 import { ExportKeys } from './export-dialog.js';
 import { ImportKeys } from './import-dialog.js';

@@ -1,6 +1,6 @@
 /** Shared by the dialogs that act on a key prefix. */
 import { shownBytes } from '@conclave/base';
-import { paramToKey } from '../../key-text.js';
+import { paramToKey } from '../../key-param.js';
 
 export interface FolderDialogProps {
   /** The prefix, encoded as a URL parameter. Empty for all keys. */

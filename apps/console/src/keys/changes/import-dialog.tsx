@@ -3,16 +3,16 @@ import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ClientError } from '@conclave/sdk';
 import type { LinesFacts } from '@conclave/diff-export';
-import { toClientError } from '../../asked.js';
-import { Checkbox } from '../../parts/controls.js';
-import { Dialog } from '../../parts/dialog.js';
-import { ErrorNotice } from '../../parts/failure.js';
-import { countOf } from '../../parts/units.js';
+import { toClientError } from '../../query.js';
+import { Checkbox } from '../../components/controls.js';
+import { Dialog } from '../../components/dialog.js';
+import { ErrorNotice } from '../../components/query-view.js';
+import { countOf } from '../../format/units.js';
 import { requireClient } from '../../session.js';
-import { notifySuccess } from '../said.js';
+import { notifySuccess } from '../action-notice.js';
 import type { FolderDialogProps } from './folder-dialog.js';
 import { type ImportResult, importKeys, validateFile } from './import-keys.js';
-import { KeyNames } from '../../parts/names.js';
+import { KeyNames } from '../../components/key-names.js';
 
 interface ImportPreview {
   readonly file: File;

@@ -3,13 +3,13 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { equalBytes, shownBytes } from '@conclave/base';
 import type { Entry } from '@conclave/sdk';
-import { fieldToParam, keyToParam, paramToField, paramToKey } from '../../key-text.js';
-import { Checkbox } from '../../parts/controls.js';
-import { Dialog } from '../../parts/dialog.js';
-import { countText } from '../../parts/units.js';
-import { updateParams } from '../../place.js';
+import { fieldToParam, keyToParam, paramToField, paramToKey } from '../../key-param.js';
+import { Checkbox } from '../../components/controls.js';
+import { Dialog } from '../../components/dialog.js';
+import { countText } from '../../format/units.js';
+import { updateParams } from '../../route.js';
 import { requireClient } from '../../session.js';
-import { notifySuccess } from '../said.js';
+import { notifySuccess } from '../action-notice.js';
 import { copyKey, deleteKey, moveKey } from './key-changes.js';
 
 export interface KeyDialogProps {

@@ -3,8 +3,8 @@ import type { VNode } from 'preact';
 import { hexId } from '@conclave/base';
 import type { Client } from '@conclave/sdk';
 import { LeaseService } from '@conclave/wire';
-import { useQuery } from '../../asked.js';
-import { Select } from '../../parts/controls.js';
+import { useQuery } from '../../query.js';
+import { Select } from '../../components/controls.js';
 
 export type LeaseSelection =
   | { readonly type: 'none' }

@@ -3,17 +3,17 @@ import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { encodeUtf8, shownBytes } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
-import { paramToKey } from '../../key-text.js';
-import { Dialog } from '../../parts/dialog.js';
-import { bytesText, countText } from '../../parts/units.js';
-import { updateParams } from '../../place.js';
+import { paramToKey } from '../../key-param.js';
+import { Dialog } from '../../components/dialog.js';
+import { bytesText, countText } from '../../format/units.js';
+import { updateParams } from '../../route.js';
 import { requireClient } from '../../session.js';
-import { notifySuccess } from '../said.js';
-import { Code } from '../value/code.js';
+import { notifySuccess } from '../action-notice.js';
+import { Code } from '../edit/code.js';
 import type { FolderDialogProps } from './folder-dialog.js';
 import { saveKey } from './key-changes.js';
 import { NameField } from './key-dialogs.js';
-import { findSyntaxError, detectLanguage } from '../value/draft.js';
+import { findSyntaxError, detectLanguage } from '../edit/draft.js';
 import {
   LeaseChoice,
   type LeaseSelection,

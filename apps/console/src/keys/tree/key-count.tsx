@@ -1,7 +1,7 @@
 /** How much there is, and what of it one sees. */
 import type { VNode } from 'preact';
-import { countOf, countText } from '../../parts/units.js';
-import { routeRevision } from '../../place.js';
+import { countOf, countText } from '../../format/units.js';
+import { routeRevision } from '../../route.js';
 
 interface KeyCountProps {
   readonly keys: number;

@@ -6,15 +6,15 @@
 import type { RefObject, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { equalBytes } from '@conclave/base';
-import { keyToParam, paramToKey } from '../../key-text.js';
-import { ErrorNotice } from '../../parts/failure.js';
-import { navigate, updateParams, route, routeHref } from '../../place.js';
+import { keyToParam, paramToKey } from '../../key-param.js';
+import { ErrorNotice } from '../../components/query-view.js';
+import { navigate, updateParams, route, routeHref } from '../../route.js';
 import { KeyCount } from './key-count.js';
 import { KeyRow, rowId } from './key-row.js';
 import type { RecentRevisions } from './recent-revisions.js';
-import { type VisibleTreeRow, type TreeRows, rowKey } from './shown-rows.js';
+import { type VisibleTreeRow, type TreeRows, rowKey } from './tree-rows.js';
 import type { TreeFollower } from './tree-follower.js';
-import { parentPrefix } from './tree-question.js';
+import { parentPrefix } from './tree-query.js';
 import { type LongList, useLongScroll } from './use-long-scroll.js';
 import { useTree } from './use-tree.js';
 

@@ -1,11 +1,11 @@
 /** One row of the tree: a folder with how many keys it holds, or a key. */
 import type { VNode } from 'preact';
-import { keyToParam } from '../../key-text.js';
-import { Icon } from '../../parts/icons.js';
-import { countOf, countText } from '../../parts/units.js';
-import { route, routeHref } from '../../place.js';
-import type { VisibleTreeRow } from './shown-rows.js';
-import { rowLabel } from './tree-question.js';
+import { keyToParam } from '../../key-param.js';
+import { Icon } from '../../components/icons.js';
+import { countOf, countText } from '../../format/units.js';
+import { route, routeHref } from '../../route.js';
+import type { VisibleTreeRow } from './tree-rows.js';
+import { rowLabel } from './tree-query.js';
 
 export const rowId = (index: number): string => `key-row-${index}`;
 

@@ -1,12 +1,12 @@
 /** The keys of the cluster as a tree: a search, the way to where one is, and what is there. */
 import type { RefObject, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
-import { paramToKey } from '../../key-text.js';
-import { Icon } from '../../parts/icons.js';
-import { updateParams, route, routeHref } from '../../place.js';
-import { isTyping } from '../../parts/is-typing.js';
+import { paramToKey } from '../../key-param.js';
+import { Icon } from '../../components/icons.js';
+import { updateParams, route, routeHref } from '../../route.js';
+import { isTyping } from '../../components/is-typing.js';
 import { KeyList } from './key-list.js';
-import { type Crumb, breadcrumbs } from './tree-question.js';
+import { type Crumb, breadcrumbs } from './tree-query.js';
 
 export function KeyTree(): VNode {
   const { at = '', find = '', rev = '' } = route.value.params;

@@ -2,7 +2,7 @@
 import { decodeUtf8 } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { RecentRevisions } from './recent-revisions.js';
-import { FakeTreeServer, ROOT_QUERY } from './testing/listed-keys.js';
+import { FakeTreeServer, ROOT_QUERY } from './testing/fake-tree-server.js';
 import { TreeFollower } from './tree-follower.js';
 
 const MINUTE = 60_000;

@@ -6,7 +6,7 @@
  */
 import { ClientError } from '@conclave/sdk';
 import type { RecentRevisions } from './recent-revisions.js';
-import { type FetchTree, type VisibleTreeRow, TreeRows, type TreeQuery } from './shown-rows.js';
+import { type FetchTree, type VisibleTreeRow, TreeRows, type TreeQuery } from './tree-rows.js';
 
 const REFRESH_MS = 2_000;
 /** Of the time, at most one part in so many is spent on answers about changes. */

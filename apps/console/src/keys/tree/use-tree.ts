@@ -1,14 +1,14 @@
 /** The tree that the address asks for, followed while it is on the page. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { InsightService } from '@conclave/wire';
-import { toClientError } from '../../asked.js';
-import { paramToKey } from '../../key-text.js';
-import { route, routeRevision } from '../../place.js';
+import { toClientError } from '../../query.js';
+import { paramToKey } from '../../key-param.js';
+import { route, routeRevision } from '../../route.js';
 import { currentClient } from '../../session.js';
-import { completedActions } from '../said.js';
+import { completedActions } from '../action-notice.js';
 import { RecentRevisions } from './recent-revisions.js';
 import { TreeFollower } from './tree-follower.js';
-import { buildTreeQuery, childFolderTowards } from './tree-question.js';
+import { buildTreeQuery, childFolderTowards } from './tree-query.js';
 
 interface DisplayedTree {
   readonly follower: TreeFollower | null;

@@ -1,7 +1,7 @@
 /** Certificates in a value: of whom, for what, and how long they are good. */
 import type { VNode } from 'preact';
-import { Facts, Tag, type Tone } from '../../parts/layout.js';
-import { countOf, timeText } from '../../parts/units.js';
+import { Facts, Tag, type Tone } from '../../components/layout.js';
+import { countOf, timeText } from '../../format/units.js';
 import { type ParsedCertificate, parseCertificates } from './certificate.js';
 
 const DAY_MS = 86_400_000;

@@ -2,13 +2,13 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Entry } from '@conclave/sdk';
-import { useWriteButton } from '../../access/own-rights.js';
-import { keySelection } from '../../access/range-words.js';
+import { useWriteButton } from '../../access/own-permissions.js';
+import { keySelection } from '../../access/key-ranges.js';
 import { CopyKey, DeleteKey, MoveKey } from '../changes/key-dialogs.js';
 import { ChangeLease } from '../changes/change-lease.js';
-import { keyToParam } from '../../key-text.js';
-import { routeHref } from '../../place.js';
-import { beginDraft } from './drafts.js';
+import { keyToParam } from '../../key-param.js';
+import { routeHref } from '../../route.js';
+import { beginDraft } from '../edit/open-drafts.js';
 
 const DIALOGS = {
   copy: CopyKey,

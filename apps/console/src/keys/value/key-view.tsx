@@ -3,17 +3,17 @@ import type { VNode } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { shownBytes } from '@conclave/base';
 import type { Entry } from '@conclave/sdk';
-import { useQuery } from '../../asked.js';
-import { keyToParam, paramToKey } from '../../key-text.js';
-import { QueryView } from '../../parts/failure.js';
-import { Notice } from '../../parts/layout.js';
-import { countText } from '../../parts/units.js';
-import { updateParams, route, routeHref, routeRevision } from '../../place.js';
+import { useQuery } from '../../query.js';
+import { keyToParam, paramToKey } from '../../key-param.js';
+import { QueryView } from '../../components/query-view.js';
+import { Notice } from '../../components/layout.js';
+import { countText } from '../../format/units.js';
+import { updateParams, route, routeHref, routeRevision } from '../../route.js';
 import { currentClient } from '../../session.js';
-import { drafts } from './drafts.js';
-import { EditValue } from './edit-value.js';
+import { drafts } from '../edit/open-drafts.js';
+import { EditValue } from '../edit/edit-value.js';
 import { KeyActions } from './key-actions.js';
-import { KeyMetadata } from './key-facts.js';
+import { KeyMetadata } from './key-metadata.js';
 import { ValueView } from './value-view.js';
 
 export function KeyView(): VNode {

@@ -3,7 +3,7 @@
  * object and holds it.
  */
 import { EMPTY_BYTES, decodeUtf8 } from '@conclave/base';
-import { RawMessageReader } from './message-reader.js';
+import { RawMessageReader } from './protobuf-reader.js';
 
 export interface KubernetesValue {
   /** Its group and version, or the version alone: `v1`. */

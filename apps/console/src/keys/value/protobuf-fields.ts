@@ -3,7 +3,7 @@
  * shows them.
  */
 import { linesTextOf, toHex } from '@conclave/base';
-import { type FieldContent, RawMessageReader } from './message-reader.js';
+import { type FieldContent, RawMessageReader } from './protobuf-reader.js';
 
 type RawField = readonly [number: number, value: string | readonly RawField[]];
 

@@ -1,5 +1,5 @@
 import { concatBytes, encodeUtf8 } from '@conclave/base';
-import { hexDump } from './hex-lines.js';
+import { hexDump } from './hex-dump.js';
 import { kubernetesValue } from './kubernetes-value.js';
 import { rawMessageText } from './protobuf-fields.js';
 import { detectValueKind } from './value-kind.js';

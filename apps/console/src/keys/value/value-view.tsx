@@ -3,15 +3,15 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { decodeUtf8, shownBytes, textOf } from '@conclave/base';
 import { indentedJson } from '@conclave/diff-export';
-import { Select } from '../../parts/controls.js';
-import { bytesBlob, downloadAs } from '../../parts/download.js';
-import { bytesText } from '../../parts/units.js';
-import { updateParams, route } from '../../place.js';
+import { Select } from '../../components/controls.js';
+import { bytesBlob, downloadAs } from '../../components/download.js';
+import { bytesText } from '../../format/units.js';
+import { updateParams, route } from '../../route.js';
 import { Certificates } from './certificates.js';
-import { Code } from './code.js';
-import type { Language } from './draft.js';
-import { hexDump } from './hex-lines.js';
-import { ProtobufView } from './message.js';
+import { Code } from '../edit/code.js';
+import type { Language } from '../edit/draft.js';
+import { hexDump } from './hex-dump.js';
+import { ProtobufView } from './protobuf-view.js';
 import { KINDS, KIND_NAMES, type ValueKind, detectValueKind } from './value-kind.js';
 
 interface ValueViewProps {

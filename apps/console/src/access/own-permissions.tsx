@@ -1,0 +1,34 @@
+/** What who looks may not change, so that pages do not offer it. It is the cluster that refuses. */
+import { type ComponentChildren, type VNode, createContext } from 'preact';
+import { useContext } from 'preact/hooks';
+import { useQuery } from '../query.js';
+import { session } from '../session.js';
+import { fetchOwnAccess } from './requests.js';
+import type { KeySelection } from './key-ranges.js';
+import { type AccessState, writeDenialReason } from './permissions.js';
+
+/** Null: not known, or everything is allowed. */
+const OwnAccessContext = createContext<AccessState | null>(null);
+
+export function OwnPermissionsProvider({
+  children,
+}: {
+  readonly children: ComponentChildren;
+}): VNode {
+  const { value: now } = session;
+  const me = now.type === 'open' && !now.isAdmin ? now.user : '';
+  const { value } = useQuery(
+    async (client) => (me === '' ? null : fetchOwnAccess(client, me)),
+    [me],
+  );
+  return <OwnAccessContext.Provider value={value}>{children}</OwnAccessContext.Provider>;
+}
+
+/** For a button that changes keys of `range`. */
+export function useWriteButton(range: KeySelection): { disabled: boolean; title?: string } {
+  const own = useContext(OwnAccessContext);
+  const why = own === null ? null : writeDenialReason(own, own.users[0]?.name ?? '', range);
+  return why === null
+    ? { disabled: false }
+    : { disabled: true, title: `Permission denied: ${why}` };
+}

@@ -1,0 +1,22 @@
+/** Which keys something is about: the first ones by name, and how many others there are. */
+import type { VNode } from 'preact';
+import { shownBytes } from '@conclave/base';
+import { countText } from '../format/units.js';
+
+interface KeyNamesProps {
+  readonly of: readonly Uint8Array[];
+  /** Of all, those that are named included. */
+  readonly count: number;
+}
+
+export function KeyNames({ of: keys, count }: KeyNamesProps): VNode {
+  const more = count - keys.length;
+  return (
+    <ul class="names" tabIndex={0} aria-label="Affected keys">
+      {keys.map((key) => (
+        <li key={shownBytes(key)}>{shownBytes(key)}</li>
+      ))}
+      {more > 0 && <li class="muted">and {countText(more)} more</li>}
+    </ul>
+  );
+}

@@ -1,0 +1,72 @@
+/** Why something is not shown, in the place where it would be. */
+import type { ComponentChildren, VNode } from 'preact';
+import type { ClientError } from '@conclave/sdk';
+import type { QueryState } from '../query.js';
+import { currentUser, errorMessage } from '../session.js';
+import { Notice } from './layout.js';
+
+export function ErrorNotice({
+  error,
+  refresh,
+}: {
+  readonly error: ClientError;
+  readonly refresh?: () => void;
+}): VNode {
+  const [tone, title, text] = describeError(error, refresh !== undefined);
+  const button = refresh === undefined ? undefined : <button onClick={refresh}>Try again</button>;
+  return (
+    <Notice
+      tone={tone}
+      title={title}
+      action={error.code === 'permission-denied' ? undefined : button}
+    >
+      {text}
+    </Notice>
+  );
+}
+
+/** `isRepeated`: it was a question, which is asked again by itself. */
+function describeError(
+  error: ClientError,
+  isRetried: boolean,
+): readonly ['quiet' | 'warn' | 'bad', string, string] {
+  const user = currentUser() === '' ? 'This client' : `User ${currentUser()}`;
+  switch (error.code) {
+    case 'permission-denied':
+      return [
+        'quiet',
+        'Permission denied',
+        `${user} does not have the required role or permission.`,
+      ];
+    case 'unimplemented':
+      return ['quiet', 'Not supported by this member', 'Upgrade the member to use this feature.'];
+    case 'unavailable':
+    case 'timeout': {
+      const then = isRetried
+        ? 'Retrying automatically.'
+        : 'The operation may still have succeeded. Check before you try again.';
+      return ['warn', 'No response from the cluster', `${errorMessage(error)}. ${then}`];
+    }
+    case 'compacted':
+      return ['warn', 'This revision has been compacted', 'Select a later revision.'];
+    default:
+      return ['bad', 'Operation failed', errorMessage(error)];
+  }
+}
+
+interface QueryViewProps<T> {
+  readonly query: QueryState<T>;
+  readonly children: (value: T) => ComponentChildren;
+}
+
+/** An answer once it is there; a failure beside the last good answer. */
+export function QueryView<T>({ query, children }: QueryViewProps<T>): VNode {
+  const { value, failure, refresh } = query;
+  return (
+    <>
+      {failure !== null && <ErrorNotice error={failure} refresh={refresh} />}
+      {value !== null && children(value)}
+      {value === null && failure === null && <p class="loading">Loading…</p>}
+    </>
+  );
+}

@@ -1,0 +1,139 @@
+/**
+ * At which revision keys are shown: now, or at any moment that is kept. It stands in the address as
+ * `rev`, so whatever page shows keys can follow it.
+ */
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { VNode } from 'preact';
+import { type MomentsResponse, InsightService } from '@conclave/wire';
+import { type QueryState, useQuery } from '../query.js';
+import { updateParams, routeRevision } from '../route.js';
+import {
+  type Moment,
+  type Timeline,
+  sliderMarks,
+  shortTime,
+  stepOf,
+  buildTimeline,
+} from './timeline.js';
+import { Icon } from './icons.js';
+import { CommitInput } from './commit-input.js';
+import { agoText, countText, timeText } from '../format/units.js';
+
+const STEPS = 200;
+const REFRESH_MS = 15_000;
+/** While the slider moves the page follows as soon as it rests. */
+const DEBOUNCE_MS = 120;
+
+/** When revisions came to be; the same for all parts of a page. */
+export function useTimeline(): QueryState<MomentsResponse> {
+  return useQuery(
+    (client) => client.request(InsightService.moments, { limit: STEPS }),
+    [],
+    REFRESH_MS,
+  );
+}
+
+export function TimeBar(): VNode | null {
+  const { value } = useTimeline();
+  const revision = routeRevision();
+  if (value === null) return null;
+  const timeline = buildTimeline(value);
+  return (
+    <section class="time-bar" aria-label="Revision selector">
+      <SelectedRevision timeline={timeline} revision={revision} />
+      {timeline.moments.length > 1 && <Slider timeline={timeline} revision={revision} />}
+    </section>
+  );
+}
+
+interface TimelineProps {
+  readonly timeline: Timeline;
+  readonly revision: number;
+}
+
+function SelectedRevision({ timeline, revision }: TimelineProps): VNode {
+  const newest = timeline.moments[timeline.moments.length - 1] as Moment;
+  return (
+    <div class="row">
+      <Icon name="time" />
+      {revision === 0 ? <strong>Latest</strong> : <RevisionTime revision={revision} />}
+      <label class="revision">
+        <span class="muted">revision</span>
+        <CommitInput
+          type="number"
+          min={timeline.moments[0]?.revision ?? 1}
+          max={newest.revision}
+          value={String(revision === 0 ? newest.revision : revision)}
+          onCommit={(rev) => updateParams({ rev })}
+        />
+      </label>
+      {revision !== 0 && (
+        <button type="button" class="small" onClick={() => updateParams({ rev: '' })}>
+          Back to latest
+        </button>
+      )}
+    </div>
+  );
+}
+
+/** Exactly when it came to be, also between two steps. */
+function RevisionTime({ revision }: { readonly revision: number }): VNode {
+  const query = useQuery(
+    (client) => {
+      const range = { minRevision: revision, maxRevision: revision };
+      return client.request(InsightService.moments, range);
+    },
+    [revision],
+  );
+  const timeMs = query.value?.moments[0]?.timeMs ?? 0;
+  if (timeMs === 0) return <strong>Revision {countText(revision)}</strong>;
+  return (
+    <span>
+      <strong>{timeText(timeMs)}</strong> <span class="muted">{agoText(timeMs)}</span>
+    </span>
+  );
+}
+
+function Slider({ timeline, revision }: TimelineProps): VNode {
+  const { moments } = timeline;
+  const last = moments.length - 1;
+  const [moved, setMoved] = useState<number | null>(null);
+  const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
+  useEffect(() => () => clearTimeout(timer.current), []);
+  const step = moved ?? (revision === 0 ? last : stepOf(timeline, revision));
+  const move = (to: number): void => {
+    setMoved(to);
+    clearTimeout(timer.current);
+    timer.current = setTimeout(() => {
+      updateParams({ rev: to === last ? '' : String(moments[to]?.revision ?? '') }, 'replace');
+      setMoved(null);
+    }, DEBOUNCE_MS);
+  };
+  const { timeMs = 0, revision: at = 0 } = moments[step] ?? {};
+  const label = timeMs === 0 ? `revision ${at}` : shortTime(timeMs, Date.now());
+  return (
+    <div class="slider">
+      <input
+        type="range"
+        aria-label="Point in time"
+        aria-valuetext={step === last ? 'now' : label}
+        min={0}
+        max={last}
+        value={step}
+        onInput={({ currentTarget }) => move(Number(currentTarget.value))}
+      />
+      <div class="marks" aria-hidden="true">
+        {sliderMarks(timeline, 5, Date.now()).map(({ percent, text }) => (
+          <span key={percent} style={{ '--at': `${percent}%` }}>
+            {text}
+          </span>
+        ))}
+      </div>
+      {timeline.isCompacted && (
+        <p class="muted">
+          History before revision {countText(moments[0]?.revision ?? 0)} has been compacted.
+        </p>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,39 @@
+/** What changed in a value, line by line; JSON as JSON that is laid out. */
+import { useMemo, useState } from 'preact/hooks';
+import type { VNode } from 'preact';
+import { valueDiff } from '@conclave/diff-export';
+import { toDiffLines } from '../format/diff-lines.js';
+
+/** More are shown when asked for. */
+const LINES = 60;
+
+interface ValueDiffProps {
+  /** Null: there was, or is, no such key. */
+  readonly before: Uint8Array | null;
+  readonly after: Uint8Array | null;
+}
+
+export function ValueDiff({ before, after }: ValueDiffProps): VNode {
+  const lines = useMemo(() => toDiffLines(valueDiff(before, after)), [before, after]);
+  const [showsAll, setShowAll] = useState(false);
+  if (lines.length === 0) return <p class="muted">{sameText(before, after)}</p>;
+  const shown = showsAll ? lines : lines.slice(0, LINES);
+  return (
+    <div class="value-change">
+      <pre tabIndex={0} aria-label="Value diff">
+        {shown.map(({ kind, text }, at) => (
+          <span key={at} class={kind}>{`${text}\n`}</span>
+        ))}
+      </pre>
+      {shown.length < lines.length && (
+        <button type="button" class="small" onClick={() => setShowAll(true)}>
+          Show all {lines.length} lines
+        </button>
+      )}
+    </div>
+  );
+}
+
+function sameText(before: Uint8Array | null, after: Uint8Array | null): string {
+  return (before ?? after ?? []).length === 0 ? 'The value is empty.' : 'The value is unchanged.';
+}

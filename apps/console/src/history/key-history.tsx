@@ -1,0 +1,190 @@
+/** Each kept change of one key: who, when, and what. */
+import { useState } from 'preact/hooks';
+import type { VNode } from 'preact';
+import type { Entry } from '@conclave/sdk';
+import { type Author, type AuthorsResponse, InsightService } from '@conclave/wire';
+import { useWriteButton } from '../access/own-permissions.js';
+import { keySelection } from '../access/key-ranges.js';
+import { useQuery } from '../query.js';
+import { keyToParam } from '../key-param.js';
+import { QueryView } from '../components/query-view.js';
+import { Icon } from '../components/icons.js';
+import { Card, Notice, Tag } from '../components/layout.js';
+import { agoText, countText, timeText } from '../format/units.js';
+import { updateParams, keyHref, routeRevision } from '../route.js';
+import { describeChange, authorName, authorAddress } from '../authors/author-text.js';
+import { RestoreDialog } from './restore.js';
+import { ValueDiff } from '../components/value-diff.js';
+
+const ROWS = 50;
+const ROWS_MAX = 1_000;
+const REFRESH_MS = 10_000;
+
+export function KeyHistory({ name }: { readonly name: Uint8Array }): VNode {
+  const [limit, setLimit] = useState(ROWS);
+  const query = useQuery(
+    (client) => client.request(InsightService.authors, { key: name, limit }),
+    [keyToParam(name), limit],
+    REFRESH_MS,
+  );
+  return (
+    <QueryView query={query}>
+      {(response) => (
+        <>
+          <Changes name={name} response={response} refresh={query.refresh} />
+          {response.more && limit < ROWS_MAX && (
+            <button type="button" onClick={() => setLimit(Math.min(ROWS_MAX, limit * 4))}>
+              Show older changes
+            </button>
+          )}
+          {!response.more && <HistoryLimitNote response={response} />}
+        </>
+      )}
+    </QueryView>
+  );
+}
+
+interface ChangesProps {
+  readonly name: Uint8Array;
+  readonly response: AuthorsResponse;
+  readonly refresh: () => void;
+}
+
+function Changes({ name, response, refresh }: ChangesProps): VNode {
+  const { authors, compactRevision } = response;
+  const [restoring, setRestoring] = useState<Entry | null>(null);
+  const selected = routeRevision();
+  // At a revision in between the key is what the change before made of it.
+  const open = selected === 0 ? authors[0] : authors.find(({ revision }) => revision <= selected);
+  if (authors.length === 0) {
+    return (
+      <Notice tone="quiet" title="No history for this key">
+        The key never existed, or its history has been compacted.
+      </Notice>
+    );
+  }
+  return (
+    <Card class="changes">
+      <ol>
+        {authors.map((author) => (
+          <li key={author.revision}>
+            <details
+              name="change"
+              open={author === open}
+              onToggle={({ currentTarget }) => {
+                const isNewlyOpened = currentTarget.open && author !== open;
+                if (isNewlyOpened) updateParams({ rev: String(author.revision) }, 'replace');
+              }}
+            >
+              <ChangeHeader author={author} />
+              {author === open && (
+                <Detail
+                  name={name}
+                  author={author}
+                  isNewest={author === authors[0]}
+                  isOldestRetained={author.revision <= compactRevision}
+                  onRestore={setRestoring}
+                />
+              )}
+            </details>
+          </li>
+        ))}
+      </ol>
+      {restoring !== null && (
+        <RestoreDialog
+          entry={restoring}
+          onClose={() => setRestoring(null)}
+          onDone={() => {
+            updateParams({ rev: '' }, 'replace');
+            refresh();
+          }}
+        />
+      )}
+    </Card>
+  );
+}
+
+function ChangeHeader({ author }: { readonly author: Author }): VNode {
+  const [action, tone] = describeChange(author);
+  const { timeMs, revision } = author;
+  return (
+    <summary>
+      <Icon name="open" />
+      <Tag tone={tone}>{action}</Tag>{' '}
+      <span class="who-did">
+        <strong>{authorName(author)}</strong> <span class="muted">{authorAddress(author)}</span>
+      </span>{' '}
+      {timeMs === 0 ? (
+        <span class="muted">author and time unknown</span>
+      ) : (
+        <time title={timeText(timeMs)}>{agoText(timeMs)}</time>
+      )}{' '}
+      <span class="muted at">revision {countText(revision)}</span>
+    </summary>
+  );
+}
+
+interface DetailProps {
+  readonly name: Uint8Array;
+  readonly author: Author;
+  readonly isNewest: boolean;
+  /** What it was before is compacted. */
+  readonly isOldestRetained: boolean;
+  readonly onRestore: (entry: Entry) => void;
+}
+
+function Detail({ name, author, isNewest, isOldestRetained, onRestore }: DetailProps): VNode {
+  const { revision, deleted, timeMs } = author;
+  const writeButtonProps = useWriteButton(keySelection(name));
+  const query = useQuery(
+    async (client) => {
+      const at = (when: number): Promise<Entry | null> => client.kv.get(name, { revision: when });
+      const [before, after] = await Promise.all([
+        isOldestRetained ? null : at(revision - 1),
+        deleted ? null : at(revision),
+      ]);
+      return { before, after };
+    },
+    [keyToParam(name), revision, isOldestRetained],
+  );
+  return (
+    <div class="stack">
+      {timeMs > 0 && <p class="muted">{timeText(timeMs)}</p>}
+      <QueryView query={query}>
+        {({ before, after }) => {
+          const entry = deleted ? before : after;
+          return (
+            <>
+              {isOldestRetained && <p class="muted">The previous value has been compacted.</p>}
+              <ValueDiff before={before?.value ?? null} after={after?.value ?? null} />
+              <div class="actions">
+                {entry !== null && (deleted || !isNewest) && (
+                  <button type="button" {...writeButtonProps} onClick={() => onRestore(entry)}>
+                    {deleted ? 'Restore key' : 'Restore this value'}
+                  </button>
+                )}
+                <a class="button" href={keyHref(name, revision)}>
+                  Browse keys at this revision
+                </a>
+              </div>
+            </>
+          );
+        }}
+      </QueryView>
+    </div>
+  );
+}
+
+/** Where the list ends, and why. */
+function HistoryLimitNote({ response }: { readonly response: AuthorsResponse }): VNode | null {
+  const { authors, compactRevision, sinceMs } = response;
+  const oldest = authors[authors.length - 1];
+  const notes: string[] = [];
+  if (compactRevision > 0 && oldest?.version !== 1) {
+    notes.push(`History before revision ${countText(compactRevision)} has been compacted.`);
+  }
+  if (sinceMs > 0 && authors.some(({ timeMs }) => timeMs === 0)) {
+    notes.push(`Authors and times are available only for changes after ${timeText(sinceMs)}.`);
+  }
+  return notes.length === 0 ? null : <p class="muted">{notes.join(' ')}</p>;
+}

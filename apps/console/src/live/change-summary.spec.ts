@@ -1,0 +1,52 @@
+import { encodeUtf8 } from '@conclave/base';
+import { summarizeChange, summarizeValue } from './change-summary.js';
+
+/** `where: before -> after` */
+function summary(before: string | Uint8Array, after: string | Uint8Array): string {
+  const [old, now] = [before, after].map((value) => {
+    return typeof value === 'string' ? encodeUtf8(value) : value;
+  }) as [Uint8Array, Uint8Array];
+  const { parts, more } = summarizeChange(old, now);
+  const texts = parts.map((part) => `${part.where}: ${part.before} -> ${part.after}`);
+  return texts.join('; ') + (more ? '; …' : '');
+}
+
+test.each([
+  ['of JSON the field', '{"a":{"b":1,"c":2}}', '{"a":{"b":3,"c":2}}', 'a.b: 1 -> 3'],
+  ['a field that comes or goes', '{"a":1}', '{"b":"x"}', 'a: 1 -> null; b: null -> x'],
+  ['a name that every object has', '{}', '{"constructor":1}', 'constructor: null -> 1'],
+  ['whole words', 'port 8080 open', 'port 8090 open', 'port : 8080 -> 8090'],
+  ['what is behind', 'one', 'one two', 'one: null ->  two'],
+  ['nothing', 'same', 'same', ''],
+])('of two values it tells %s', (_name, before, after, expected) => {
+  expect(summary(before, after)).toBe(expected);
+});
+
+test('JSON that is only laid out anew is told as text', () => {
+  expect(summary('{"a":1}', '{ "a":1}')).toBe('{: null ->  ');
+});
+
+test('many fields are cut, and so are long ones', () => {
+  const of = (value: string): string => JSON.stringify({ a: value, b: value, c: value, d: value });
+  expect(summary(of('1'), of('2'))).toBe('a: 1 -> 2; b: 1 -> 2; c: 1 -> 2; …');
+  const [part] = summarizeChange(
+    encodeUtf8('{"a":0}'),
+    encodeUtf8(`{"a":"${'x'.repeat(999)}"}`),
+  ).parts;
+  expect(part?.after).toHaveLength(40);
+});
+
+test('a difference far inside a long value is found, with what stands before it', () => {
+  const long = 'ä '.repeat(50_000);
+  expect(summary(`${long}old end`, `${long}new end`)).toMatch(/^…[ä ]+: old -> new$/);
+});
+
+test('a value that was cut within a character is still text', () => {
+  expect(summarizeValue(encodeUtf8(`a${'ä'.repeat(1_000)}`))).toBe(`a${'ä'.repeat(98)}…`);
+  expect(summarizeValue(Uint8Array.of(0xff, 0x61))).toBe('\\xffa');
+});
+
+test('a number beyond 2^53 keeps all of its digits', () => {
+  const [before, after] = ['{"id":9007199254740993}', '{"id":9007199254740995}'];
+  expect(summary(before, after)).toContain('9007199254740993 -> 9007199254740995');
+});

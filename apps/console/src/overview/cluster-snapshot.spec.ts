@@ -1,0 +1,92 @@
+import { findingsOf, assessRestart, faultTolerance } from '@conclave/diagnostics';
+import { ClientError } from '@conclave/sdk';
+import { AlarmType, Member, ReportResponse, ResponseHeader, StatusResponse } from '@conclave/wire';
+import { healthHeadline } from './headline.js';
+import { type ReportResult, restartEvidence, buildSnapshot } from './cluster-snapshot.js';
+
+const NOW_MS = Date.parse('2026-06-01T12:00:00Z');
+
+function reportOf(memberId: bigint): ReportResponse {
+  return ReportResponse.create({
+    header: ResponseHeader.create({ memberId, revision: 9 }),
+    status: StatusResponse.create({ leader: 1n, version: '3.7.1' }),
+    metrics: 'etcd_disk_backend_snapshot_duration_seconds_count 1\n',
+    nowMs: NOW_MS,
+  });
+}
+
+function snapshotWith(...responses: readonly ReportResult[]): ReturnType<typeof buildSnapshot> {
+  const results = responses.map((response, i) => {
+    const [ID, name] = [BigInt(i + 1), `m${i + 1}`];
+    const urls = { clientURLs: [`http://10.0.0.${i}:2379`], peerURLs: [`http://10.0.0.${i}:2380`] };
+    return { member: Member.create({ ID, name, ...urls }), response, receivedMs: NOW_MS };
+  });
+  const probes = { readFault: '', writeFault: null, authEnabled: true };
+  return buildSnapshot({ startedMs: NOW_MS, atMs: NOW_MS, results, ...probes });
+}
+
+const down = new ClientError(
+  'failed-precondition',
+  'conclave: member m3 is not connected (reported by m1)',
+);
+const older = new ClientError('unimplemented', 'unknown method Report');
+
+test('of members that are well the checks of doctor have nothing to say', () => {
+  const { cluster } = snapshotWith(reportOf(1n), reportOf(2n), reportOf(3n));
+  expect(findingsOf(cluster)).toEqual([]);
+  expect(faultTolerance(cluster.members).spare).toBe(1);
+});
+
+test('a member that is down is told with the reason, without its name twice', () => {
+  const { cluster, members } = snapshotWith(reportOf(1n), reportOf(2n), down);
+  expect(findingsOf(cluster)[0]).toMatchObject({
+    code: 'member-down',
+    what: 'm3 is unreachable: not connected (reported by m1)',
+  });
+  expect(members[2]?.report).toBeNull();
+  const evidence = { isFresh: true, isServing: true };
+  expect(assessRestart(cluster.members[0]!, cluster.members, evidence).may).toBe('no');
+});
+
+test('a member of an older release is there, and no more is said of it', () => {
+  const { cluster, members, lacksReports } = snapshotWith(reportOf(1n), reportOf(2n), older);
+  expect([members[2]?.isOlderRelease, lacksReports]).toEqual([true, false]);
+  expect(findingsOf(cluster)).toEqual([]);
+  expect(faultTolerance(cluster.members).available).toBe(3);
+  expect(snapshotWith(older, older).lacksReports).toBe(true);
+});
+
+test('alarms are those that the member with the newest state tells of', () => {
+  const alarms = [{ memberID: 1n, alarm: AlarmType.NOSPACE }];
+  const ahead = reportOf(2n);
+  const status = StatusResponse.create({ leader: 1n, version: '3.7.1', raftAppliedIndex: 7 });
+  const { cluster } = snapshotWith(reportOf(1n), { ...ahead, status, alarms });
+  expect(cluster.alarms).toEqual(alarms);
+  expect(snapshotWith(older).cluster.alarms).toBeNull();
+});
+
+test('evidence expires with the age of the poll, or as soon as a later request fails', () => {
+  const snapshot = snapshotWith(reportOf(1n), reportOf(2n), reportOf(3n));
+  expect(restartEvidence(snapshot, false, NOW_MS + 3_000)).toEqual({
+    isFresh: true,
+    isServing: true,
+  });
+  expect(restartEvidence(snapshot, true, NOW_MS).isFresh).toBe(false);
+  const slowPoll = { ...snapshot, atMs: NOW_MS + 8_000 };
+  expect(restartEvidence(slowPoll, false, slowPoll.atMs).isFresh).toBe(false);
+  const failing = { ...snapshot, cluster: { ...snapshot.cluster, writeFault: 'timeout' } };
+  expect(restartEvidence(failing, false, NOW_MS).isServing).toBe(false);
+});
+
+test('the headline is healthy only if the facts are fresh and writes are accepted', () => {
+  const titleOf = (errors: string[], isFresh: boolean): string => {
+    const status = StatusResponse.create({ leader: 1n, version: '3.7.1', errors });
+    const { cluster } = snapshotWith(...[1n, 2n, 3n].map((id) => ({ ...reportOf(id), status })));
+    return healthHeadline(cluster.members, findingsOf(cluster), isFresh).title;
+  };
+  expect(titleOf([], true)).toBe('Healthy. Tolerates 1 member failure.');
+  expect(titleOf([], false)).toContain('out of date');
+  const migrating = ['conclave: this cluster follows another one (conclavectl migrate)'];
+  expect(titleOf(migrating, true)).toBe('Critical: the cluster rejects writes.');
+  expect(titleOf(migrating, false)).toBe('Critical: the cluster rejects writes.');
+});

@@ -1,0 +1,170 @@
+/** What the overview asks: how each member is, again and again; what fills them, now and then. */
+import type { BackupFacts } from '@conclave/diagnostics';
+import { type Client, ClientError } from '@conclave/sdk';
+import {
+  AlarmAction,
+  AuthService,
+  ClusterService,
+  InsightService,
+  LeaseService,
+  MaintenanceService,
+} from '@conclave/wire';
+import { toClientError } from '../query.js';
+import { errorMessage } from '../session.js';
+import {
+  METRICS_READ,
+  type ClusterSnapshot,
+  buildSnapshot,
+  type ReportResult,
+} from './cluster-snapshot.js';
+import type { LoadHistory } from './load.js';
+import { type KeyspaceUsage, parseKeyspaceUsage } from './keyspace-usage.js';
+import { WriteProbe } from './write-probe.js';
+
+const REQUEST_TIMEOUT_MS = 4_000;
+const USAGE_TIMEOUT_MS = 30_000;
+/** Paths are told apart by so many parts, and rows come in the order of their keys, not of their size. */
+const DEPTH = 2;
+const ROWS_MAX = 1_000;
+
+export async function fetchSnapshot(client: Client, signal: AbortSignal): Promise<ClusterSnapshot> {
+  const startedMs = Date.now();
+  const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
+  // A serializable request, so that it succeeds without a quorum.
+  const { members } = await client.request(
+    ClusterService.memberList,
+    { linearizable: false },
+    options,
+  );
+  const reports = Promise.all(
+    members.map(async (member) => {
+      const request = { memberID: member.ID, metrics: [...METRICS_READ] };
+      const response: ReportResult = await resultOrError(
+        client.request(InsightService.report, request, options),
+      );
+      return { member, response, receivedMs: Date.now() };
+    }),
+  );
+  const [results, writeFault, readFault, authEnabled] = await Promise.all([
+    reports,
+    reports.then((all) =>
+      probeWrites(
+        client,
+        signal,
+        all.map(({ response }) => response),
+      ),
+    ),
+    probeReads(client, signal),
+    resultOrNull(
+      client.request(AuthService.authStatus, {}, options).then(({ enabled }) => enabled),
+    ),
+  ]);
+  return buildSnapshot({
+    startedMs,
+    atMs: Date.now(),
+    results,
+    readFault,
+    writeFault,
+    authEnabled,
+  });
+}
+
+async function resultOrError<T>(pending: Promise<T>): Promise<T | ClientError> {
+  try {
+    return await pending;
+  } catch (error) {
+    return error instanceof ClientError ? error : toClientError(error);
+  }
+}
+
+/** Null where we may not ask, or nobody answers. */
+async function resultOrNull<T>(request: Promise<T>): Promise<T | null> {
+  const response = await resultOrError(request);
+  return response instanceof ClientError ? null : response;
+}
+
+/**
+ * Whether a quorum answers. The list of members is read as keys are, and does not count as a read of
+ * them.
+ */
+async function probeReads(client: Client, signal: AbortSignal): Promise<string | null> {
+  const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
+  const request = { linearizable: true };
+  const response = await resultOrError(client.request(ClusterService.memberList, request, options));
+  if (!(response instanceof ClientError)) return '';
+  return response.code === 'permission-denied' ? null : errorMessage(response);
+}
+
+const writeProbe = new WriteProbe();
+
+/** Listing alarms goes through the Raft log but changes no data. */
+function probeWrites(
+  client: Client,
+  signal: AbortSignal,
+  responses: readonly ReportResult[],
+): Promise<string | null> {
+  return writeProbe.run(responses, async () => {
+    const [request, options] = [
+      { action: AlarmAction.GET },
+      { signal, timeoutMs: REQUEST_TIMEOUT_MS },
+    ];
+    const response = await resultOrError(
+      client.request(MaintenanceService.alarm, request, options),
+    );
+    const isFailure = response instanceof ClientError && response.code !== 'permission-denied';
+    return isFailure ? errorMessage(response) : '';
+  });
+}
+
+/** Adds the samples that each member has recorded since the previous call to `history`. */
+export async function fetchLoad(
+  client: Client,
+  signal: AbortSignal,
+  members: readonly bigint[],
+  history: LoadHistory,
+): Promise<void> {
+  const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
+  await Promise.all(
+    members.map(async (memberID) => {
+      // An empty list would select every metric.
+      const metrics = ['process_start_time_seconds'];
+      const request = { memberID, metrics, loadSinceMs: history.nextSinceMs(memberID) };
+      const report = await resultOrNull(client.request(InsightService.report, request, options));
+      if (report?.load) history.add(memberID, report.load, report.nowMs - Date.now());
+    }),
+  );
+}
+
+/** `memberID`: always the same one, which keeps its answer for a while. */
+export async function fetchKeyspaceUsage(
+  client: Client,
+  signal: AbortSignal,
+  memberID: bigint,
+): Promise<KeyspaceUsage> {
+  const options = { signal, timeoutMs: USAGE_TIMEOUT_MS };
+  const request = { memberID, depth: DEPTH, limit: ROWS_MAX };
+  const { json } = await client.request(InsightService.top, request, options);
+  return parseKeyspaceUsage(json);
+}
+
+/** The newest in the directories of all members that tell; null: there is none. */
+export async function fetchLatestBackup(
+  client: Client,
+  signal: AbortSignal,
+  members: readonly bigint[],
+): Promise<BackupFacts | null> {
+  const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
+  const found = await Promise.all(
+    members.map((memberID) =>
+      resultOrNull(client.request(InsightService.backups, { memberID }, options)),
+    ),
+  );
+  const [newest] = found
+    .flatMap((one) => one?.backups ?? [])
+    .toSorted((a, b) => b.timeMs - a.timeMs);
+  return newest === undefined ? null : { atMs: newest.timeMs, bytes: newest.bytes };
+}
+
+export async function fetchLeaseCount(client: Client, signal: AbortSignal): Promise<number> {
+  return (await client.request(LeaseService.leaseLeases, {}, { signal })).leases.length;
+}

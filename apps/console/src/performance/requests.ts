@@ -1,0 +1,133 @@
+/** What the page asks: each member for its slowest requests, and who asks for most just now. */
+import { hexId } from '@conclave/base';
+import {
+  type ClientRow,
+  type PrefixRow,
+  type TopLook,
+  type TopPage,
+  type WatchRow,
+  busiestClients,
+  busiestPrefixes,
+  busiestWatches,
+} from '@conclave/diagnostics';
+import { type Client, ClientError } from '@conclave/sdk';
+import { ClusterService, InsightService } from '@conclave/wire';
+import { toClientError } from '../query.js';
+import { errorMessage } from '../session.js';
+import { type SlowRequest, describeSlowCall } from './slow-request.js';
+
+const REQUEST_TIMEOUT_MS = 5_000;
+const CALLS_MAX = 1_000;
+const ROWS_MAX = 100;
+/** What was counted for less tells nothing. */
+const WARM_UP_MS = 3_000;
+
+export interface MemberName {
+  /** In hex, as addresses of pages have it. */
+  readonly id: string;
+  readonly name: string;
+}
+
+export interface SlowRequestListing {
+  readonly members: readonly MemberName[];
+  readonly calls: readonly SlowRequest[];
+  /** Members that did not tell, and why. */
+  readonly unreachable: readonly string[];
+}
+
+/** `member`: id in hex, '' for all; `withinMs`: how long ago at most. */
+export async function fetchSlowRequests(
+  client: Client,
+  signal: AbortSignal,
+  member: string,
+  withinMs: number,
+): Promise<SlowRequestListing> {
+  const minTimeMs = Date.now() - withinMs;
+  const { members, responses, unreachable } = await fetchFromMembers(
+    client,
+    signal,
+    member,
+    async (one, options) => {
+      const memberID = BigInt(`0x${one.id}`);
+      const request = { memberID, minTimeMs, limit: CALLS_MAX };
+      const { calls } = await client.request(InsightService.slow, request, options);
+      return calls.map((call) => describeSlowCall(call, one.name));
+    },
+  );
+  return { members, calls: responses.flat(), unreachable };
+}
+
+export interface TopUsage {
+  /** Members count only while somebody looks, and have just begun. */
+  readonly isWarmingUp: boolean;
+  readonly samples: readonly TopLook[];
+  readonly clients: readonly ClientRow[];
+  readonly prefixes: readonly PrefixRow[];
+  readonly watches: readonly WatchRow[];
+}
+
+/** `before`: the answer before this one, for events are told as sums. */
+export async function fetchTopUsage(
+  client: Client,
+  signal: AbortSignal,
+  member: string,
+  before: TopUsage | null,
+): Promise<TopUsage> {
+  const { responses } = await fetchFromMembers(client, signal, member, async (one, options) => {
+    const request = { memberID: BigInt(`0x${one.id}`), limit: ROWS_MAX };
+    const { json, countedMs } = await client.request(InsightService.top, request, options);
+    const page = JSON.parse(json) as TopPage;
+    return { member: one.id, atMs: performance.now(), page, countedMs };
+  });
+  const pages = responses.map(({ page }) => page);
+  return {
+    samples: responses,
+    isWarmingUp: responses.some(({ countedMs }) => countedMs < WARM_UP_MS),
+    clients: busiestClients(pages).filter(({ calls }) => calls > 0),
+    prefixes: busiestPrefixes(pages).filter(({ reads, writes }) => reads + writes > 0),
+    watches: busiestWatches(responses, before?.samples ?? []),
+  };
+}
+
+interface Options {
+  readonly signal: AbortSignal;
+  readonly timeoutMs: number;
+}
+
+/** Asks each member, or the one. Throws if none of them answers. */
+async function fetchFromMembers<T>(
+  client: Client,
+  signal: AbortSignal,
+  member: string,
+  fetchOne: (member: MemberName, options: Options) => Promise<T>,
+): Promise<{
+  readonly members: readonly MemberName[];
+  readonly responses: readonly T[];
+  readonly unreachable: readonly string[];
+}> {
+  const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
+  const request = { linearizable: false };
+  const listed = await client.request(ClusterService.memberList, request, options);
+  const members = listed.members.map(({ ID, name }) => ({
+    id: hexId(ID),
+    name: name || hexId(ID),
+  }));
+  const targets = members.filter(({ id }) => member === '' || id === member);
+  const responses: T[] = [];
+  const errors: ClientError[] = [];
+  const unreachable: string[] = [];
+  await Promise.all(
+    targets.map(async (one) => {
+      try {
+        responses.push(await fetchOne(one, options));
+      } catch (error) {
+        const problem = error instanceof ClientError ? error : toClientError(error);
+        errors.push(problem);
+        unreachable.push(`${one.name}: ${errorMessage(problem)}`);
+      }
+    }),
+  );
+  const [problem] = errors;
+  if (responses.length === 0 && problem !== undefined) throw problem;
+  return { members, responses, unreachable: unreachable.toSorted() };
+}

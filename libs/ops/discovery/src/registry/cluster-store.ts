@@ -1,0 +1,311 @@
+/**
+ * `RegistryStore` in an etcd v3 cluster, which any number of services share.
+ *
+ *     <prefix>/<token>/_config/size      "3"                                \
+ *     <prefix>/<token>/_config/conclave  {"createdMs":…,"expiresMs":…}       | all on the token's lease,
+ *     <prefix>/<token>/_config/removed   marks the last removal              | so it goes as a whole
+ *     <prefix>/<token>/members/<id>      "n1=http://10.0.0.1:2380"           | when its time is over
+ *     <prefix>_tokens/<token>            for counting                       /
+ *
+ * With the default prefix these are the keys of etcd's v3 discovery: a member that bootstraps by v2 and
+ * one that bootstraps by v3 find each other in the same token. An index is a revision. Every change is
+ * one transaction over what was read before it, so two services never both succeed.
+ *
+ * Differs from a `LocalStore` in two points: `set` keeps `createdIndex` (v3 cannot begin a row anew in
+ * one transaction), and the bounds on numbers may be exceeded by as many as ask in the same moment.
+ */
+import { type Clock, type Probe } from '@conclave/base';
+import {
+  type Client,
+  ClientError,
+  type Condition,
+  del,
+  type Operation,
+  prefix,
+  put,
+  when,
+} from '@conclave/sdk';
+import { LeaseService } from '@conclave/wire';
+import { ChangeHub } from './change-hub.js';
+import {
+  type RegistryChange,
+  type MemberRecord,
+  type PutMode,
+  type RegistryStore,
+  StoreError,
+  type StoreLimits,
+  type TokenRecord,
+  type TokenView,
+} from './registry-store.js';
+import { Sleeper } from '../sleeper.js';
+
+export interface ClusterStorePorts {
+  /** Closed with the store. */
+  readonly client: Client;
+  readonly clock: Clock;
+  readonly probe: Probe;
+}
+
+/** A token as read, with what a transaction on it must compare. */
+interface LoadedToken {
+  readonly index: number;
+  readonly record: TokenRecord | null;
+  readonly lease: bigint;
+}
+
+const TRIES_MAX = 8;
+const HEALTH_MS = 2_000;
+const RETRY_MS = [100, 200, 500, 1_000, 2_000] as const;
+/** `_config/*` rows of a token. */
+const CONFIG_ROWS = 8;
+
+export class ClusterStore implements RegistryStore {
+  readonly #prefix: string;
+  readonly #limits: StoreLimits;
+  readonly #ports: ClusterStorePorts;
+  readonly #hub = new ChangeHub();
+  readonly #watching: Promise<void>;
+  readonly #sleeper = new Sleeper();
+
+  /** `root` begins with `/` and ends without. Watches at once; a cluster that is not there is waited for. */
+  constructor(root: string, limits: StoreLimits, ports: ClusterStorePorts) {
+    this.#prefix = root;
+    this.#limits = limits;
+    this.#ports = ports;
+    this.#watching = this.#followChanges();
+  }
+
+  get tokenCount(): number {
+    return -1;
+  }
+
+  watch(token: string, changed: () => void): () => void {
+    return this.#hub.watch(token, changed);
+  }
+
+  async isHealthy(): Promise<boolean> {
+    const { kv } = this.#ports.client;
+    return kv.get(`${this.#prefix}_tokens`, { timeoutMs: HEALTH_MS }).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  async read(token: string): Promise<TokenView> {
+    const { index, record } = await this.#load(token);
+    return { index, record };
+  }
+
+  async createToken(token: string, size: number): Promise<RegistryChange> {
+    const { count, revision } = await withErrorMapping(() => {
+      const { kv } = this.#ports.client;
+      return kv.list(prefix(`${this.#prefix}_tokens/`), { limit: 1, keysOnly: true });
+    });
+    if (count >= this.#limits.tokensMax) {
+      return { ok: false, code: 'too-many-tokens', index: revision };
+    }
+    const ttlMs = this.#limits.tokenTtlMs;
+    const lease = ttlMs === 0 ? 0n : await this.#grant(Math.ceil(ttlMs / 1_000));
+    const createdMs = Math.floor(this.#ports.clock.wallMs());
+    const times = { createdMs, expiresMs: ttlMs === 0 ? null : createdMs + ttlMs };
+    const sizeKey = this.#key(token, '_config/size');
+    const response = await this.#commit(
+      [when(sizeKey).isMissing()],
+      [
+        put(sizeKey, String(size), { lease }),
+        put(this.#key(token, '_config/conclave'), JSON.stringify(times), { lease }),
+        put(`${this.#prefix}_tokens/${token}`, '', { lease }),
+      ],
+    );
+    if (response.ok) return { ok: true, index: response.index, member: null, before: null };
+    await this.#revoke(lease);
+    return { ok: false, code: 'token-exists', index: response.index };
+  }
+
+  async putMember(
+    token: string,
+    id: string,
+    value: string,
+    mode: PutMode,
+  ): Promise<RegistryChange> {
+    for (let tried = 0; tried < TRIES_MAX; tried++) {
+      const { index, record, lease } = await this.#load(token);
+      if (record === null) return { ok: false, code: 'no-token', index };
+      const before = record.members.find((m) => m.id === id) ?? null;
+      if (mode === 'create' && before !== null) return { ok: false, code: 'member-exists', index };
+      if (mode === 'update' && before === null) return { ok: false, code: 'no-member', index };
+      if (before === null && record.members.length >= this.#limits.membersPerTokenMax) {
+        return { ok: false, code: 'too-many-members', index };
+      }
+      const key = this.#key(token, `members/${id}`);
+      const response = await this.#commit(
+        [
+          when(this.#key(token, '_config/size')).revision.is(record.sizeIndex),
+          when(key).revision.is(before?.modifiedIndex ?? 0),
+        ],
+        [put(key, value, { lease })],
+      );
+      if (!response.ok) continue;
+      const modifiedIndex = response.index;
+      const createdIndex = before?.createdIndex ?? modifiedIndex;
+      const member: MemberRecord = { id, value, createdIndex, modifiedIndex };
+      return { ok: true, index: modifiedIndex, member, before };
+    }
+    throw new StoreError('too many concurrent changes to this token');
+  }
+
+  async removeMember(token: string, id: string): Promise<RegistryChange> {
+    for (let tried = 0; tried < TRIES_MAX; tried++) {
+      const { index, record, lease } = await this.#load(token);
+      if (record === null) return { ok: false, code: 'no-token', index };
+      const before = record.members.find((m) => m.id === id);
+      if (before === undefined) return { ok: false, code: 'no-member', index };
+      const key = this.#key(token, `members/${id}`);
+      const response = await this.#commit(
+        [
+          when(this.#key(token, '_config/size')).revision.is(record.sizeIndex),
+          when(key).revision.is(before.modifiedIndex),
+        ],
+        [del(key), put(this.#key(token, '_config/removed'), id, { lease })],
+      );
+      if (response.ok) return { ok: true, index: response.index, member: null, before };
+    }
+    throw new StoreError('too many concurrent changes to this token');
+  }
+
+  async removeToken(token: string): Promise<RegistryChange> {
+    const { index, record, lease } = await this.#load(token);
+    if (record === null) return { ok: false, code: 'no-token', index };
+    const response = await this.#commit(
+      [when(this.#key(token, '_config/size')).revision.is(record.sizeIndex)],
+      [del(prefix(`${this.#prefix}/${token}/`)), del(`${this.#prefix}_tokens/${token}`)],
+    );
+    if (!response.ok) return { ok: false, code: 'no-token', index: response.index };
+    await this.#revoke(lease);
+    return { ok: true, index: response.index, member: null, before: null };
+  }
+
+  async close(): Promise<void> {
+    this.#sleeper.close();
+    this.#ports.client.close();
+    await this.#watching;
+  }
+
+  #key(token: string, below: string): string {
+    return `${this.#prefix}/${token}/${below}`;
+  }
+
+  async #load(token: string): Promise<LoadedToken> {
+    const root = `${this.#prefix}/${token}/`;
+    const limit = 2 * this.#limits.membersPerTokenMax + CONFIG_ROWS;
+    const found = await withErrorMapping(() => this.#ports.client.kv.list(prefix(root), { limit }));
+    const index = found.revision;
+    let size = 0;
+    let sizeIndex = 0;
+    let lease = 0n;
+    let removedIndex = 0;
+    let times: Times = { createdMs: null, expiresMs: null };
+    const members: MemberRecord[] = [];
+    for (const row of found.entries) {
+      const name = row.key.slice(root.length);
+      if (name === '_config/size') {
+        size = Number(row.text());
+        sizeIndex = row.revision;
+        lease = row.lease;
+      } else if (name === '_config/conclave') times = parseTimes(row.text());
+      else if (name === '_config/removed') removedIndex = row.revision;
+      else if (name.startsWith('members/')) {
+        const { createRevision: createdIndex, revision: modifiedIndex } = row;
+        const id = name.slice('members/'.length);
+        members.push({ id, value: row.text(), createdIndex, modifiedIndex });
+      }
+    }
+    if (!Number.isInteger(size) || size < 1) return { index, record: null, lease };
+    members.sort((a, b) => a.createdIndex - b.createdIndex);
+    return {
+      index,
+      record: { token, size, sizeIndex, ...times, removedIndex, members },
+      lease,
+    };
+  }
+
+  async #commit(
+    conditions: Condition[],
+    changes: Operation[],
+  ): Promise<{ readonly ok: boolean; readonly index: number }> {
+    const { kv } = this.#ports.client;
+    const { succeeded, revision } = await withErrorMapping(() =>
+      kv.txn({ if: conditions, do: changes }),
+    );
+    return { ok: succeeded, index: revision };
+  }
+
+  /** One that nobody keeps alive. */
+  async #grant(seconds: number): Promise<bigint> {
+    const { client } = this.#ports;
+    const request = { TTL: seconds, ID: 0n };
+    return (await withErrorMapping(() => client.request(LeaseService.leaseGrant, request))).ID;
+  }
+
+  /** A lease that stays behind ends by itself: a failure here changes nothing. */
+  async #revoke(lease: bigint): Promise<void> {
+    if (lease === 0n) return;
+    await this.#ports.client.leases.revoke(lease).catch(() => undefined);
+  }
+
+  /** One watch over all tokens, made again for ever; after a gap everybody who waits looks again. */
+  async #followChanges(): Promise<void> {
+    const { probe } = this.#ports;
+    let failed = 0;
+    while (!this.#sleeper.isClosed) {
+      try {
+        await this.#follow(() => (failed = 0));
+      } catch (error) {
+        if (!(error instanceof ClientError)) throw error;
+        if (this.#sleeper.isClosed) return;
+        const fields = { error: error.message };
+        if (failed === 0) probe.log('warn', 'lost the watch on the backend', fields);
+      }
+      if (this.#sleeper.isClosed) return;
+      await this.#sleeper.sleep(RETRY_MS[Math.min(failed++, RETRY_MS.length - 1)] ?? 0);
+    }
+  }
+
+  async #follow(onStarted: () => void): Promise<void> {
+    const root = `${this.#prefix}/`;
+    const watch = this.#ports.client.watch(prefix(root));
+    await watch.started;
+    onStarted();
+    this.#ports.probe.log('debug', 'watching the backend');
+    this.#hub.notifyAll();
+    for await (const { events } of watch.batches()) {
+      const tokens = events.map(({ entry }) => entry.key.slice(root.length).split('/')[0] ?? '');
+      for (const token of new Set(tokens)) this.#hub.notify(token);
+    }
+  }
+}
+
+async function withErrorMapping<T>(send: () => Promise<T>): Promise<T> {
+  try {
+    return await send();
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    throw new StoreError(`backend request failed: ${error.message}`);
+  }
+}
+
+type Times = Pick<TokenRecord, 'createdMs' | 'expiresMs'>;
+
+/** Only for people to look at: whatever is there, nothing depends on it. */
+function parseTimes(json: string): Times {
+  const numberOf = (value: unknown): number | null => (typeof value === 'number' ? value : null);
+  try {
+    const parsed = JSON.parse(json) as { createdMs?: unknown; expiresMs?: unknown } | null;
+    return {
+      createdMs: numberOf(parsed?.createdMs),
+      expiresMs: numberOf(parsed?.expiresMs),
+    };
+  } catch {
+    return { createdMs: null, expiresMs: null };
+  }
+}

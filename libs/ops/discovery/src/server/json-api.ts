@@ -1,0 +1,254 @@
+/**
+ * The JSON API of a discovery service.
+ *
+ *     POST   /v1/clusters                      {"size":3} or {"size":3,"token":"…"}   -> 201, the cluster
+ *     GET    /v1/clusters/TOKEN                                                      -> 200, the cluster
+ *     GET    /v1/clusters/TOKEN/events         server-sent events: the cluster, after each change
+ *     DELETE /v1/clusters/TOKEN                                                      -> 204
+ *     DELETE /v1/clusters/TOKEN/members/ID                                           -> 204
+ *
+ * There is no list of tokens: who knows a token may use it, so tokens are told to nobody.
+ */
+import type { ServerResponse } from 'node:http';
+import type { HttpRequest } from './http-request.js';
+import { isMemberId, isToken, parseRegistration } from '../names.js';
+import type { RegistryStore, RegistryRejection, TokenView } from '../registry/registry-store.js';
+import type { PendingWaits } from './pending-waits.js';
+
+export interface JsonApiOptions {
+  readonly clusterSizeMax: number;
+  /** The URL to be given as `--discovery`. */
+  readonly urlOf: (token: string, request: HttpRequest) => string;
+  readonly newToken: () => string;
+  /** Creations by this client are within its limit. */
+  readonly mayCreate: (request: HttpRequest) => boolean;
+}
+
+interface ErrorResponse {
+  readonly status: number;
+  readonly text: string;
+}
+
+const REJECTIONS: Readonly<Record<RegistryRejection, ErrorResponse>> = {
+  'token-exists': { status: 409, text: 'a cluster with this token already exists' },
+  'no-token': { status: 404, text: 'token not found; it may have expired' },
+  'too-many-tokens': {
+    status: 503,
+    text: 'the service has reached its token limit (--max-tokens)',
+  },
+  'member-exists': { status: 409, text: 'a member with this ID is already registered' },
+  'no-member': { status: 404, text: 'no member with this ID is registered' },
+  'too-many-members': {
+    status: 409,
+    text: 'the token has reached its registration limit (--max-members)',
+  },
+  'registry-full': { status: 503, text: 'the registry is full (--max-registry-bytes)' },
+};
+
+function sendJson(response: ServerResponse, status: number, body: unknown): void {
+  response.writeHead(status, {
+    'Content-Type': 'application/json; charset=utf-8',
+    'Cache-Control': 'no-store',
+    'X-Content-Type-Options': 'nosniff',
+  });
+  response.end(`${JSON.stringify(body)}\n`);
+}
+
+export function sendJsonError(
+  response: ServerResponse,
+  status: number,
+  code: string,
+  message: string,
+): void {
+  sendJson(response, status, { error: { code, message } });
+}
+
+/** The cluster as people and programs want to see it. */
+function clusterJson(view: TokenView, url: string): Record<string, unknown> | null {
+  const { record, index } = view;
+  if (record === null) return null;
+  const members = record.members.map((member, i) => ({
+    id: member.id,
+    name: parseRegistration(member.value)?.name ?? null,
+    peerURLs: parseRegistration(member.value)?.peerURLs ?? [],
+    // Later ones are told by etcd itself that the cluster is full.
+    isFounder: i < record.size,
+    createdIndex: member.createdIndex,
+  }));
+  const isComplete = members.length >= record.size;
+  const initialMembers = record.members.slice(0, record.size);
+  return {
+    token: record.token,
+    url,
+    size: record.size,
+    registered: members.length,
+    isComplete,
+    initialCluster: isComplete ? initialMembers.map((m) => m.value).join(',') : null,
+    createdAt: record.createdMs === null ? null : new Date(record.createdMs).toISOString(),
+    expiresAt: record.expiresMs === null ? null : new Date(record.expiresMs).toISOString(),
+    index,
+    members,
+  };
+}
+
+export class JsonApi {
+  readonly #store: RegistryStore;
+  readonly #waiting: PendingWaits;
+  readonly #options: JsonApiOptions;
+
+  constructor(store: RegistryStore, waiting: PendingWaits, options: JsonApiOptions) {
+    this.#store = store;
+    this.#waiting = waiting;
+    this.#options = options;
+  }
+
+  /** `path` begins with `/v1/`. Rejects with a `StoreError` when the store is not there. */
+  async handle(request: HttpRequest, response: ServerResponse): Promise<void> {
+    const [, , kind, token, part, id, ...rest] = request.path.split('/');
+    const { method } = request;
+    if (kind !== 'clusters' || rest.length > 0) {
+      sendJsonError(response, 404, 'not-found', 'path not found');
+    } else if (token === undefined || token === '') {
+      if (method === 'POST') await this.#create(request, response);
+      else notAllowed(response, 'POST');
+    } else if (!isToken(token)) {
+      sendJsonError(response, 400, 'bad-token', 'invalid token format');
+    } else if (part === undefined) {
+      if (method === 'GET') await this.#get(token, request, response);
+      else if (method === 'DELETE') await this.#remove(token, null, response);
+      else notAllowed(response, 'GET, DELETE');
+    } else if (part === 'events' && id === undefined) {
+      if (method === 'GET') await this.#events(token, request, response);
+      else notAllowed(response, 'GET');
+    } else if (part === 'members' && id !== undefined && isMemberId(id)) {
+      if (method === 'DELETE') await this.#remove(token, id, response);
+      else notAllowed(response, 'DELETE');
+    } else sendJsonError(response, 404, 'not-found', 'path not found');
+  }
+
+  async #create(request: HttpRequest, response: ServerResponse): Promise<void> {
+    const wanted = parseCreateRequest(request);
+    if (wanted === null) {
+      const text = 'the body must be JSON such as {"size":3}';
+      sendJsonError(response, 400, 'bad-request', text);
+      return;
+    }
+    const { size } = wanted;
+    const { clusterSizeMax } = this.#options;
+    if (!Number.isInteger(size) || size < 1 || size > clusterSizeMax) {
+      const text = `size must be an integer between 1 and ${clusterSizeMax}`;
+      sendJsonError(response, 400, 'bad-size', text);
+      return;
+    }
+    if (wanted.token !== null && !isToken(wanted.token)) {
+      const text =
+        'a token must have 8 to 64 letters, digits, hyphens or underscores, and start with a letter or digit';
+      sendJsonError(response, 400, 'bad-token', text);
+      return;
+    }
+    if (!this.#options.mayCreate(request)) {
+      response.setHeader('Retry-After', '60');
+      sendJsonError(
+        response,
+        429,
+        'too-many-requests',
+        'too many tokens created from this address',
+      );
+      return;
+    }
+    const token = wanted.token ?? this.#options.newToken();
+    const changed = await this.#store.createToken(token, size);
+    if (!changed.ok) {
+      sendRejection(response, changed.code);
+      return;
+    }
+    const view = await this.#store.read(token);
+    sendJson(response, 201, clusterJson(view, this.#options.urlOf(token, request)));
+  }
+
+  async #get(token: string, request: HttpRequest, response: ServerResponse): Promise<void> {
+    const view = await this.#store.read(token);
+    const cluster = clusterJson(view, this.#options.urlOf(token, request));
+    if (cluster === null) sendRejection(response, 'no-token');
+    else sendJson(response, 200, cluster);
+  }
+
+  async #remove(token: string, id: string | null, response: ServerResponse): Promise<void> {
+    const changed =
+      id === null
+        ? await this.#store.removeToken(token)
+        : await this.#store.removeMember(token, id);
+    if (changed.ok) {
+      response.writeHead(204);
+      response.end();
+      return;
+    }
+    sendRejection(response, changed.code);
+  }
+
+  /** One event now and one after each change; ends when the token goes. */
+  async #events(token: string, request: HttpRequest, response: ServerResponse): Promise<void> {
+    const first = await this.#store.read(token);
+    if (first.record === null) {
+      sendRejection(response, 'no-token');
+      return;
+    }
+    if (this.#waiting.isFull) {
+      sendJsonError(response, 503, 'too-many-waiting', 'too many pending requests');
+      return;
+    }
+    response.writeHead(200, {
+      'Content-Type': 'text/event-stream',
+      'Cache-Control': 'no-store',
+      'X-Content-Type-Options': 'nosniff',
+    });
+    const url = this.#options.urlOf(token, request);
+    let lastSent = '';
+    const stop = this.#waiting.begin({
+      token,
+      // A comment would keep proxies awake; the browser simply comes back instead.
+      timeoutMs: 10 * 60_000,
+      check: async () => {
+        const view = await this.#store.read(token);
+        const cluster = clusterJson(view, url);
+        if (cluster === null) {
+          response.end('event: gone\ndata: {}\n\n');
+          return true;
+        }
+        const { index: _ours, ...shown } = cluster;
+        const text = JSON.stringify(shown);
+        if (text !== lastSent) response.write(`event: cluster\ndata: ${text}\n\n`);
+        lastSent = text;
+        return false;
+      },
+      abort: () => response.end(),
+    });
+    response.once('close', stop);
+  }
+}
+
+function sendRejection(response: ServerResponse, code: RegistryRejection): void {
+  sendJsonError(response, REJECTIONS[code].status, code, REJECTIONS[code].text);
+}
+
+function notAllowed(response: ServerResponse, allow: string): void {
+  response.setHeader('Allow', allow);
+  sendJsonError(response, 405, 'method-not-allowed', `method not allowed; use ${allow}`);
+}
+
+function parseCreateRequest(request: HttpRequest): { size: number; token: string | null } | null {
+  if (request.body === '') {
+    const size = request.query.get('size') ?? '3';
+    return { size: /^\d{1,9}$/.test(size) ? Number(size) : Number.NaN, token: null };
+  }
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(request.body);
+  } catch {
+    return null;
+  }
+  if (typeof parsed !== 'object' || parsed === null) return null;
+  const { size = 3, token = null } = parsed as { size?: unknown; token?: unknown };
+  if (token !== null && typeof token !== 'string') return null;
+  return { size: typeof size === 'number' ? size : Number.NaN, token };
+}

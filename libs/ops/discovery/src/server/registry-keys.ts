@@ -1,0 +1,386 @@
+/**
+ * The registry as v2 keys below `/_etcd/registry`: what etcd's discovery client reads and writes. It answers the
+ * Calls of `conclave.V2`, so that requests, errors and waits are those of every v2 store here.
+ *
+ * Different from a plain v2 store, for the good of the cluster that forms:
+ *   - waits are answered from what is registered, not from a window of history, so a restart of the
+ *     service in the middle of a bootstrap loses nobody an event;
+ *   - the removal of a member is never an event, which etcd would count as one more member: who waits is
+ *     sent back to look at the whole again (503, on which etcd's client does just that);
+ *   - the size of a token cannot be changed.
+ */
+import {
+  EMPTY_BYTES,
+  type CallHandler,
+  type ServerCall,
+  type ServerCallEvents,
+  Status,
+  encodeUtf8,
+} from '@conclave/base';
+import { KeyErrorCode } from '@conclave/client-endpoints';
+import { V2Request, V2Response, V2Service } from '@conclave/wire';
+import { isMemberId, isToken } from '../names.js';
+import {
+  type PutMode,
+  type RegistryStore,
+  StoreError,
+  type TokenView,
+} from '../registry/registry-store.js';
+import {
+  type V2Event,
+  earliest,
+  memberNode,
+  memberPath,
+  sizeNode,
+  sizePath,
+  tokenNode,
+  tokenPath,
+} from './registry-nodes.js';
+import type { PendingWaits } from './pending-waits.js';
+
+/** What a path below the registry names. */
+export type V2Target =
+  | { readonly type: 'token'; readonly token: string }
+  | { readonly type: 'config'; readonly token: string }
+  | { readonly type: 'size'; readonly token: string }
+  | { readonly type: 'member'; readonly token: string; readonly id: string };
+
+export interface RegistryKeysLimits {
+  readonly clusterSizeMax: number;
+  readonly valueBytesMax: number;
+  readonly waitMs: number;
+}
+
+export interface RegistryKeysPorts {
+  readonly store: RegistryStore;
+  readonly waiting: PendingWaits;
+  /** The store did not answer; the client is told. */
+  readonly failed: (error: StoreError) => void;
+}
+
+const {
+  INVALID_FIELD,
+  KEY_EXISTS,
+  KEY_NOT_FOUND,
+  NOT_A_FILE,
+  RAFT_INTERNAL,
+  ROOT_IS_READ_ONLY,
+  TOO_MANY_PEERS,
+} = KeyErrorCode;
+
+/** Null: no path of a registry. `path` is decoded and begins with a slash; `/TOKEN` stands for the whole. */
+export function v2Target(path: string): V2Target | null {
+  const below = path.replace(/^(\/v2\/keys)?\/_etcd\/registry(?=\/)/, '');
+  const [token, first, second, ...rest] = below.replace(/\/+$/, '').slice(1).split('/');
+  if (token === undefined || !isToken(token) || rest.length > 0) return null;
+  if (first === undefined) return { type: 'token', token };
+  if (first === '_config') {
+    if (second === undefined) return { type: 'config', token };
+    return second === 'size' ? { type: 'size', token } : null;
+  }
+  return second === undefined && isMemberId(first) ? { type: 'member', token, id: first } : null;
+}
+
+export function pathOf(target: V2Target): string {
+  switch (target.type) {
+    case 'token':
+      return tokenPath(target.token);
+    case 'config':
+      return `${tokenPath(target.token)}/_config`;
+    case 'size':
+      return sizePath(target.token);
+    case 'member':
+      return memberPath(target.token, target.id);
+  }
+}
+
+interface KeyResult {
+  readonly index: number;
+  readonly event?: V2Event;
+  readonly created?: boolean;
+  readonly error?: { readonly code: number; readonly cause: string };
+}
+
+/** One Call, and how it is answered. */
+class KeyCall {
+  readonly #call: ServerCall;
+  isClosed = false;
+
+  constructor(call: ServerCall) {
+    this.#call = call;
+  }
+
+  send({ index, event, created = false, error }: KeyResult): void {
+    if (this.isClosed) return;
+    const response = V2Response.create({
+      etcdIndex: index,
+      event: event === undefined ? EMPTY_BYTES : encodeUtf8(JSON.stringify(event)),
+      created,
+      error: error === undefined ? null : { ...error, index },
+    });
+    this.#call.send(V2Response.encode(response));
+  }
+
+  end(result: KeyResult | null = null): void {
+    if (result !== null) this.send(result);
+    if (!this.isClosed) this.#call.end(Status.OK, '');
+    this.isClosed = true;
+  }
+
+  fail(code: number, cause: string, index: number): void {
+    this.end({ index, error: { code, cause } });
+  }
+}
+
+export class RegistryKeys implements CallHandler {
+  readonly #store: RegistryStore;
+  readonly #waiting: PendingWaits;
+  readonly #failed: (error: StoreError) => void;
+  readonly #limits: RegistryKeysLimits;
+
+  constructor(limits: RegistryKeysLimits, { store, waiting, failed }: RegistryKeysPorts) {
+    this.#store = store;
+    this.#waiting = waiting;
+    this.#failed = failed;
+    this.#limits = limits;
+  }
+
+  open(call: ServerCall): ServerCallEvents {
+    const reply = new KeyCall(call);
+    let stop = (): void => undefined;
+    return {
+      message: (bytes) => {
+        const request = V2Request.decode(bytes);
+        const target = v2Target(request.path);
+        if (target === null) {
+          reply.fail(KEY_NOT_FOUND, request.path, 0);
+          return;
+        }
+        const isWait = call.headers.method === V2Service.wait.path;
+        const done = isWait
+          ? this.#wait(target, request, reply).then((cancel) => (stop = cancel))
+          : this.#execute(target, request, reply);
+        done.catch((error: unknown) => {
+          if (!(error instanceof StoreError)) throw error;
+          this.#failed(error);
+          reply.fail(RAFT_INTERNAL, error.message, 0);
+        });
+      },
+      halfClosed() {},
+      cancelled: () => {
+        reply.isClosed = true;
+        stop();
+      },
+      drained() {},
+    };
+  }
+
+  async #execute(target: V2Target, request: V2Request, reply: KeyCall): Promise<void> {
+    const { method } = request;
+    if (method === 'GET' || method === 'HEAD') {
+      const view = await this.#store.read(target.token);
+      const node = nodeOf(target, view);
+      if (node === null) reply.fail(KEY_NOT_FOUND, missing(target, view), view.index);
+      else reply.end({ index: view.index, event: { action: 'get', node } });
+      return;
+    }
+    const unsupported = unsupportedField(request);
+    if (unsupported !== null) {
+      reply.fail(INVALID_FIELD, `"${unsupported}" is not part of the discovery protocol`, 0);
+    } else if (method === 'DELETE') await this.#delete(target, request, reply);
+    else await this.#put(target, request, reply);
+  }
+
+  /** Answers how to stop it. */
+  async #wait(target: V2Target, request: V2Request, reply: KeyCall): Promise<() => void> {
+    const nothing = (): void => undefined;
+    const { index, record } = await this.#store.read(target.token);
+    if (record === null) {
+      reply.fail(KEY_NOT_FOUND, tokenPath(target.token), index);
+      return nothing;
+    }
+    if (this.#waiting.isFull) {
+      reply.fail(RAFT_INTERNAL, 'too many pending requests', index);
+      return nothing;
+    }
+    if (reply.isClosed) return nothing;
+    const from = request.since === 0 ? index + 1 : request.since;
+    let isBegun = false;
+    const begin = (at: number): void => {
+      if (!isBegun) reply.send({ index: at });
+      isBegun = true;
+    };
+    return this.#waiting.begin({
+      token: target.token,
+      timeoutMs: this.#limits.waitMs,
+      check: async () => {
+        const view = await this.#store.read(target.token);
+        if (reply.isClosed) return true;
+        const found = eventFrom(target, view, from, request.recursive);
+        if (found === 'again' || found === 'gone') {
+          // Once the head is out, an empty body makes the client ask again, and be told then.
+          if (isBegun) reply.end();
+          else if (found === 'gone') reply.fail(KEY_NOT_FOUND, missing(target, view), view.index);
+          else
+            reply.fail(RAFT_INTERNAL, 'a member was removed; list the members again', view.index);
+          return true;
+        }
+        begin(view.index);
+        if (found === null) return false;
+        reply.end({ index: view.index, event: found });
+        return true;
+      },
+      abort: () => {
+        begin(index);
+        reply.end();
+      },
+    });
+  }
+
+  async #put(target: V2Target, request: V2Request, reply: KeyCall): Promise<void> {
+    const { val: value, prevExist } = request;
+    const mode: PutMode = prevExist === null ? 'set' : prevExist ? 'update' : 'create';
+    if (target.type === 'size') {
+      await this.#putSize(target.token, value, mode, reply);
+      return;
+    }
+    if (target.type !== 'member') {
+      const { index } = await this.#store.read(target.token);
+      reply.fail(NOT_A_FILE, pathOf(target), index);
+      return;
+    }
+    const { valueBytesMax } = this.#limits;
+    if (Buffer.byteLength(value) > valueBytesMax) {
+      reply.fail(INVALID_FIELD, `value exceeds ${valueBytesMax} bytes`, 0);
+      return;
+    }
+    const { token, id } = target;
+    const changed = await this.#store.putMember(token, id, value, mode);
+    if (changed.ok) {
+      const { member, before, index } = changed;
+      if (member === null) throw new Error('a successful registration must return the member');
+      const prevNode = before === null ? {} : { prevNode: memberNode(token, before) };
+      const event: V2Event = { action: mode, node: memberNode(token, member), ...prevNode };
+      reply.end({ index, event, created: before === null });
+      return;
+    }
+    const { code, index } = changed;
+    if (code === 'no-token') reply.fail(KEY_NOT_FOUND, tokenPath(token), index);
+    else if (code === 'no-member') reply.fail(KEY_NOT_FOUND, pathOf(target), index);
+    else if (code === 'member-exists') reply.fail(KEY_EXISTS, pathOf(target), index);
+    else reply.fail(TOO_MANY_PEERS, `${tokenPath(token)}: ${code}`, index);
+  }
+
+  /** An operator's own token: `PUT …/TOKEN/_config/size value=3`. */
+  async #putSize(token: string, value: string, mode: PutMode, reply: KeyCall): Promise<void> {
+    const size = /^\d{1,4}$/.test(value) ? Number(value) : 0;
+    if (size < 1 || size > this.#limits.clusterSizeMax) {
+      const cause = `size must be an integer between 1 and ${this.#limits.clusterSizeMax}`;
+      reply.fail(INVALID_FIELD, cause, 0);
+      return;
+    }
+    if (mode === 'update') {
+      reply.fail(INVALID_FIELD, 'the size of a token cannot be changed', 0);
+      return;
+    }
+    const changed = await this.#store.createToken(token, size);
+    const { index } = changed;
+    if (changed.ok) {
+      const node = { key: sizePath(token), value, modifiedIndex: index, createdIndex: index };
+      reply.end({ index, event: { action: mode, node }, created: true });
+    } else if (changed.code === 'token-exists') reply.fail(KEY_EXISTS, sizePath(token), index);
+    else reply.fail(RAFT_INTERNAL, `registry limit reached: ${changed.code}`, index);
+  }
+
+  async #delete(target: V2Target, request: V2Request, reply: KeyCall): Promise<void> {
+    const { token } = target;
+    const isOurs = target.type === 'size' || target.type === 'config';
+    if (isOurs || (target.type === 'token' && !request.recursive)) {
+      const { index } = await this.#store.read(token);
+      reply.fail(isOurs ? ROOT_IS_READ_ONLY : NOT_A_FILE, pathOf(target), index);
+      return;
+    }
+    const changed =
+      target.type === 'token'
+        ? await this.#store.removeToken(token)
+        : await this.#store.removeMember(token, target.id);
+    if (!changed.ok) {
+      const cause = changed.code === 'no-token' ? tokenPath(token) : pathOf(target);
+      reply.fail(KEY_NOT_FOUND, cause, changed.index);
+      return;
+    }
+    const { index, before } = changed;
+    const node = {
+      key: pathOf(target),
+      ...(target.type === 'token' ? { dir: true as const } : {}),
+      modifiedIndex: index,
+      createdIndex: before?.createdIndex ?? index,
+    };
+    const prevNode = before === null ? {} : { prevNode: memberNode(token, before) };
+    reply.end({ index, event: { action: 'delete', node, ...prevNode } });
+  }
+}
+
+/** What a write asks for that a registry cannot do; null: nothing. */
+function unsupportedField(request: V2Request): string | null {
+  if (request.prevValue !== '') return 'prevValue';
+  if (request.prevIndex !== 0) return 'prevIndex';
+  if (request.expiration !== 0n) return 'ttl';
+  if (request.refresh === true) return 'refresh';
+  return request.dir && request.method === 'PUT' ? 'dir' : null;
+}
+
+/** etcd names the first part of a path that is not there. */
+function missing(target: V2Target, { record }: TokenView): string {
+  return record === null ? tokenPath(target.token) : pathOf(target);
+}
+
+function nodeOf(target: V2Target, { record }: TokenView): V2Event['node'] | null {
+  if (record === null) return null;
+  switch (target.type) {
+    case 'token':
+      return tokenNode(record);
+    case 'size':
+      return sizeNode(record);
+    case 'config': {
+      const index = record.sizeIndex;
+      const key = pathOf(target);
+      const nodes = [sizeNode(record)];
+      return { key, dir: true, nodes, modifiedIndex: index, createdIndex: index };
+    }
+    case 'member': {
+      const member = record.members.find((m) => m.id === target.id);
+      return member === undefined ? null : memberNode(record.token, member);
+    }
+  }
+}
+
+/** What a wait from index `from` is answered with; null: nothing yet. */
+function eventFrom(
+  target: V2Target,
+  { record }: TokenView,
+  from: number,
+  isRecursive: boolean,
+): V2Event | 'again' | 'gone' | null {
+  if (record === null) return 'gone';
+  const { token, members, sizeIndex, removedIndex } = record;
+  switch (target.type) {
+    case 'token': {
+      // A wait on a directory that is not recursive is for the directory itself, which never changes.
+      if (!isRecursive) return null;
+      if (removedIndex >= from) return 'again';
+      return earliest(token, members, from);
+    }
+    case 'member': {
+      const own = members.filter((m) => m.id === target.id);
+      if (own.length > 0) return earliest(token, own, from);
+      if (removedIndex < from) return null;
+      const key = memberPath(token, target.id);
+      const node = { key, modifiedIndex: removedIndex, createdIndex: removedIndex };
+      return { action: 'delete', node };
+    }
+    case 'config':
+    case 'size':
+      return sizeIndex >= from ? { action: 'create', node: sizeNode(record) } : null;
+  }
+}
