@@ -1,4 +1,4 @@
-/** What is there when the page opens: the login if the cluster wants one, else the frame with its pages. */
+/** The root component: shows the login form, the connection status or the shell. */
 import type { VNode } from 'preact';
 import { Login } from './login.js';
 import { Notice } from './components/layout.js';

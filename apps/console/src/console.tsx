@@ -1,4 +1,4 @@
-/** The console: a page in a browser that shows a cluster and changes it. Begins here. */
+/** The entry point of the web console. */
 import { render } from 'preact';
 import { App } from './app.js';
 import { findPage } from './pages.js';
@@ -11,7 +11,7 @@ if (root !== null) {
   root.replaceChildren();
   render(<App />, root);
   void openSession();
-  // On its way while we connect. Whoever shows it tells if it cannot be loaded.
+  // Preload the page while connecting. The shell reports a failure to load it.
   findPage(route.value)
     ?.load()
     .catch(() => undefined);

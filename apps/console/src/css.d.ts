@@ -1,2 +1,2 @@
-/** Styles are the bundler's to take. */
+/** The bundler handles CSS imports. */
 declare module '*.css';

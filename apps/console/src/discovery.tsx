@@ -1,6 +1,7 @@
 /**
- * The page of a discovery service: makes tokens, and shows a cluster forming, live by server-sent events. It
- * is made of the console's parts, and asks the discovery service alone.
+ * The entry point of the discovery service's page, which creates tokens and follows a cluster's
+ * bootstrap through server-sent events. It reuses the console's components, but connects only to
+ * the discovery service.
  */
 import { type VNode, render } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -9,7 +10,7 @@ import { Card, Notice, Tag } from './components/layout.js';
 import { timeText } from './format/units.js';
 import './style/discovery.css';
 
-/** As the service tells it. */
+/** The JSON that the discovery API returns. */
 interface BootstrapCluster {
   readonly url: string;
   readonly size: number;
@@ -22,10 +23,10 @@ interface BootstrapCluster {
 
 interface BootstrapMember {
   readonly id: string;
-  /** Null: what it registered is no `name=URL`. */
+  /** Null if the registration does not have the form `name=URL`. */
   readonly name: string | null;
   readonly peerURLs: readonly string[];
-  /** False: it came when the cluster was full. */
+  /** False if the member registered after the cluster was full. */
   readonly isFounder: boolean;
 }
 
@@ -53,7 +54,7 @@ function Discovery(): VNode {
 }
 
 interface ErrorProps {
-  /** What is wrong; empty: nothing any more. */
+  /** An empty text clears the error. */
   readonly onError: (errorText: string) => void;
 }
 
@@ -156,7 +157,6 @@ function Cluster({ of }: { readonly of: BootstrapCluster }): VNode {
   );
 }
 
-/** Whoever is drawn anew has just come. */
 function Member({ of }: { readonly of: BootstrapMember }): VNode {
   return (
     <li class={of.isFounder ? 'here' : 'late'}>
@@ -167,7 +167,7 @@ function Member({ of }: { readonly of: BootstrapMember }): VNode {
   );
 }
 
-/** The token of a complete cluster takes nobody in. */
+/** Shows how to start a member. Once the cluster is complete, the token admits no more members. */
 function NextSteps({
   of: { isComplete, url, createdAt, expiresAt },
 }: {

@@ -1,14 +1,13 @@
 /**
- * Asks the cluster at short intervals whether it answers, and whether users or roles have changed: so
- * that each page, also one that asks for nothing at the moment, says when the cluster is gone or a right
- * was taken.
+ * Polls the cluster's authentication status, so that even a page without queries detects a lost
+ * connection or a change of permissions.
  */
 import { useEffect } from 'preact/hooks';
 import { AuthService, type Client, ClientError } from '@conclave/sdk';
 import { currentClient, isDisconnected, refreshIdentity } from './session.js';
 
 const POLL_INTERVAL_MS = 2_000;
-/** Longer than an election. */
+/** Longer than a leader election. */
 const REQUEST_TIMEOUT_MS = 3_000;
 
 export function useHeartbeat(): void {
@@ -33,14 +32,14 @@ async function runHeartbeat(client: Client, signal: AbortSignal): Promise<void> 
   }
 }
 
-/** Another text after each change of users and roles; null: no answer. */
+/** Returns a string that changes with users and roles, or null if the cluster did not respond. */
 async function fetchAuthState(client: Client, signal: AbortSignal): Promise<string | null> {
   try {
     const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
     const { enabled, authRevision } = await client.request(AuthService.authStatus, {}, options);
     return `${enabled} ${authRevision}`;
   } catch (error) {
-    // Whatever else it says: it answers.
+    // Any other error shows that the cluster is reachable.
     const isUnavailable = error instanceof ClientError && /unavailable|timeout/.test(error.code);
     return isUnavailable ? null : '';
   }

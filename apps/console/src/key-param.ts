@@ -1,6 +1,6 @@
 /**
- * Keys are bytes, and the address of a view is text: what is UTF-8 stands there as it is, other bytes
- * as `%ff`, and a `%` as `%25`.
+ * Encodes keys as URL parameters. Valid UTF-8 is left as it is, other bytes are written as `%ff`,
+ * and `%` is written as `%25`.
  */
 import { encodeUtf8, textOf } from '@conclave/base';
 
@@ -27,12 +27,15 @@ export function paramToKey(param: string): Uint8Array {
   return Uint8Array.from([...parts, ...encodeUtf8(param.slice(end))]);
 }
 
-/** What a field shows of a key in the address: text as it is, and what is none as it stands there. */
+/** Returns the text to show in an input field. A key that is not valid UTF-8 stays encoded. */
 export function paramToField(param: string): string {
   return textOf(paramToKey(param)) ?? param;
 }
 
-/** The other way, for what somebody made of `before` in a field: only where that is no text `%ff` is a byte. */
+/**
+ * The inverse of `paramToField`. `%ff` denotes a byte only if the previous key, `before`, was not
+ * valid UTF-8.
+ */
 export function fieldToParam(text: string, before = ''): string {
   const isText = textOf(paramToKey(before)) !== null;
   return keyToParam(isText ? encodeUtf8(text) : paramToKey(text));

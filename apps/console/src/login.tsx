@@ -1,4 +1,4 @@
-/** Who asks? With the users of the cluster; a certificate in the browser needs no login. */
+/** The login form. It is not shown if the browser's client certificate identifies a user. */
 import type { VNode } from 'preact';
 import { formText } from './components/form-text.js';
 import { openSession } from './session.js';

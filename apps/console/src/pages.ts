@@ -1,15 +1,15 @@
-/** The pages there are. Each is loaded when somebody goes there first. */
+/** The console's pages. Each is loaded on its first visit. */
 import type { ComponentType } from 'preact';
 import type { IconName } from './components/icons.js';
 import type { Route } from './route.js';
 
 export interface PageEntry {
   readonly name: string;
-  /** A view of that page which people look for by a name of its own. */
+  /** A view of the page that has its own navigation entry. */
   readonly view?: string;
   readonly title: string;
   readonly icon: IconName;
-  /** Pressed after `g`. */
+  /** The keyboard shortcut, pressed after `g`. */
   readonly key: string;
   load(): Promise<ComponentType>;
 }
@@ -74,7 +74,7 @@ export const PAGES: readonly PageEntry[] = [
   },
 ];
 
-/** What one sees there; undefined: there is no such page. */
+/** Returns undefined if the route names an unknown page. */
 export function findPage({ page, params }: Route): PageEntry | undefined {
   const entries = PAGES.filter(({ name }) => name === page);
   return entries.find(({ view }) => view === params['view']) ?? entries[0];

@@ -1,8 +1,10 @@
 /**
- * What a page asks the cluster: now, again at intervals, when asked to, and when users or roles have
- * changed. Never two questions at a time, and none while nobody looks. What was answered last stays while
- * the next answer is awaited, and also when it fails, unless for want of a right. A question that is
- * asked once is asked again where nobody answered.
+ * `useQuery` loads data from the cluster. It reloads at an interval, on demand, and when users or
+ * roles change.
+ *
+ * A query has at most one request in flight, and does not poll while the tab is hidden. The last
+ * result stays visible during a reload and after a failure, unless permission was denied. A query
+ * without an interval is retried if the cluster was unavailable.
  */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { type Client, ClientError } from '@conclave/sdk';
@@ -18,12 +20,12 @@ export interface QueryState<T> {
   readonly value: T | null;
   readonly failure: ClientError | null;
   readonly isLoading: boolean;
-  /** Asks at once. */
+  /** Reloads immediately. */
   refresh(): void;
 }
 
 interface QueryResult<T> extends Omit<QueryState<T>, 'refresh'> {
-  /** What it answers: an object of its own for each question. */
+  /** Identifies the query that this result belongs to. */
   readonly queryId: object;
 }
 
@@ -31,7 +33,8 @@ const INITIAL_STATE = { value: null, failure: null, isLoading: true };
 const RETRY_MS = 3_000;
 
 /**
- * `about`: what the question depends on; if it changes, the old answer is dropped. `everyMs` 0: asked once.
+ * The result is discarded when `dependencies` change. If `intervalMs` is 0, the query does not
+ * poll.
  */
 export function useQuery<T>(
   fetcher: (client: Client, signal: AbortSignal) => Promise<T>,
@@ -44,7 +47,8 @@ export function useQuery<T>(
   const client = currentClient();
   const queryId = useMemo(() => ({}), [client, ...dependencies]);
   const [last, setResult] = useState<QueryResult<T>>({ ...INITIAL_STATE, queryId });
-  // The page is drawn once before the effect below: not with the answer to another question.
+  // The component renders once before the effect runs, and must not show the previous query's
+  // result.
   const { value, failure, isLoading } = last.queryId === queryId ? last : INITIAL_STATE;
   useEffect(() => {
     if (client === null) return undefined;
@@ -54,7 +58,7 @@ export function useQuery<T>(
       setResult((before) => ({ ...before, isLoading: true }));
       const next = await settle(() => latestFetcher.current(client, end.signal));
       if (end.signal.aborted) return false;
-      // What somebody may not see any more goes.
+      // Hide data that the user may no longer read.
       const isDenied = next.failure?.code === 'permission-denied';
       const retained = (old: T | null): T | null => (isDenied ? null : old);
       setResult((before) => ({
@@ -77,7 +81,7 @@ export function useQuery<T>(
   return { value, failure, isLoading, refresh: () => wake.current() };
 }
 
-/** `round` answers whether nobody answered. */
+/** `fetchOnce` returns true if the cluster was unavailable. */
 async function pollLoop(
   signal: AbortSignal,
   intervalMs: number,
@@ -85,7 +89,7 @@ async function pollLoop(
   fetchOnce: () => Promise<boolean>,
 ): Promise<void> {
   while (!signal.aborted) {
-    // Who wants to know while a question is under way wants to know of what came after it.
+    // A refresh during a request needs another request, because this one may predate the change.
     const pending = { refresh: false };
     wake.current = () => {
       pending.refresh = true;
@@ -118,7 +122,10 @@ async function settle<T>(
   }
 }
 
-/** Also for what a page does by itself, such as a put: a login that no longer holds ends the session. */
+/**
+ * Converts any error to a `ClientError`. If the credentials are no longer valid, also ends the
+ * session.
+ */
 export function toClientError(error: unknown): ClientError {
   if (!(error instanceof ClientError)) {
     return new ClientError('internal', error instanceof Error ? error.message : String(error));

@@ -1,6 +1,6 @@
 /**
- * Where one is in the console. It stands in the address behind the `#`, so each view can be sent to a colleague,
- * and neither servers nor proxies learn names of keys from it: `#/keys?at=app/&rev=12`.
+ * Routing. The page and its state are in the URL fragment, such as `#/keys?at=app/&rev=12`. Every
+ * view can therefore be shared, and key names never reach servers or proxies in a URL.
  */
 import { type ReadonlySignal, signal } from '@preact/signals';
 import { keyToParam } from './key-param.js';
@@ -22,7 +22,7 @@ export function parseRoute(hash: string): Route {
   };
 }
 
-/** For links. Empty parameters are left out. */
+/** Omits empty parameters. */
 export function routeHref(page: string, params: Params = {}): string {
   const query = Object.entries(params)
     .filter(([, value]) => value !== '')
@@ -38,25 +38,25 @@ addEventListener('hashchange', () => {
   currentRoute.value = parseRoute(location.hash);
 });
 
-/** At which keys are shown, by `rev`; 0: now. */
+/** Returns the `rev` parameter, or 0 for the latest revision. */
 export function routeRevision(): number {
   const revision = Number(currentRoute.value.params['rev'] ?? 0);
   return Number.isSafeInteger(revision) && revision > 0 ? revision : 0;
 }
 
-/** Of the folder that a key is in, both as they stand in the address. */
+/** Both the key and the result are encoded as URL parameters. */
 export function parentFolder(key: string): string {
   return key.slice(0, key.lastIndexOf('/') + 1);
 }
 
-/** A key in its folder. */
+/** Returns a link to a key within its folder. */
 export function keyHref(name: Uint8Array, revision = 0): string {
   const key = keyToParam(name);
   const rev = revision === 0 ? '' : String(revision);
   return routeHref('keys', { at: parentFolder(key), key, rev });
 }
 
-/** `replace`: the way back leads past the place that is left, as while one is typing. */
+/** Use `replace` for changes that should not add a history entry, such as typing. */
 export function navigate(
   page: string,
   params: Params = {},
@@ -71,7 +71,7 @@ export function navigate(
   currentRoute.value = parseRoute(href);
 }
 
-/** The same page with some parameters changed; an empty one goes. */
+/** Updates parameters of the current page. An empty value removes the parameter. */
 export function updateParams(changes: Params, mode: 'push' | 'replace' = 'push'): void {
   const { page, params } = currentRoute.value;
   navigate(page, { ...params, ...changes }, mode);

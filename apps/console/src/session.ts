@@ -1,9 +1,9 @@
 /**
- * Who looks at the cluster, and the client that asks for them: one WebSocket to whoever served the
- * page.
+ * The user's identity and SDK client, which has one WebSocket to the member or gateway that served
+ * the page.
  *
- * Name and password are kept in memory alone: never in a cookie, a store of the browser or the address.
- * They go with the page.
+ * Credentials are held only in memory. They are never written to cookies, browser storage or the
+ * URL.
  */
 import { type ReadonlySignal, signal } from '@preact/signals';
 import { Client, ClientError, type User } from '@conclave/sdk';
@@ -11,30 +11,33 @@ import { EtcdError, InsightService } from '@conclave/wire';
 
 export type Session =
   | { readonly type: 'connecting' }
-  /** The cluster wants to know who asks. `reason`: why the last try did not work. */
+  /** The cluster requires authentication. `reason` is the error of the last attempt. */
   | { readonly type: 'login'; readonly reason: string }
-  /** It is tried again by itself. */
+  /** The connection is retried automatically. */
   | { readonly type: 'unreachable'; readonly reason: string }
   | OpenSession;
 
 interface OpenSession extends Identity {
   readonly type: 'open';
   readonly client: Client;
-  /** By a password, not by a certificate. */
+  /** The user logged in with a password instead of a certificate. */
   readonly hasLoggedIn: boolean;
 }
 
 interface Identity {
-  /** Empty: the cluster asks nobody for a name. */
+  /** Empty if authentication is disabled. */
   readonly user: string;
-  /** May do everything: has role root, or nobody is asked for a name. */
+  /** The user has the root role, or authentication is disabled. */
   readonly isAdmin: boolean;
-  /** Whom the certificate in this browser names; empty: nobody, or members do not look at it. */
+  /**
+   * The user named by the browser's client certificate. Empty if there is none or members ignore
+   * it.
+   */
   readonly certificateUser: string;
 }
 
 const RECONNECT_MS = 2_000;
-/** What the cluster says, as a person would. */
+/** Maps etcd's error texts to messages for the login form. */
 const LOGIN_ERRORS: Readonly<Record<string, string>> = {
   'authentication failed, invalid user ID or password': 'Invalid username or password.',
   'auth: authentication failed, password was given for no password user':
@@ -47,19 +50,20 @@ const LOGIN_ERRORS: Readonly<Record<string, string>> = {
 const state = signal<Session>({ type: 'connecting' });
 export const session: ReadonlySignal<Session> = state;
 
-/** The cluster does not answer at the moment. */
+/** The last heartbeat got no response. */
 export const isDisconnected = signal(false);
 
-/** Below the path of the page, so that a proxy may serve both somewhere else. */
+/** Relative to the page, so that a proxy can serve both under another path. */
 function socketUrl(): string {
   return new URL('../conclave/calls', document.baseURI).href.replace(/^http/, 'ws');
 }
 
-/** Grows when users or roles have changed: what was allowed may be refused now, and the other way round. */
+/** Incremented when users or roles change, which makes all queries reload. */
 export const permissionsVersion = signal(0);
 
 /**
- * Without a user: as nobody, or as whom a certificate names. `meanwhile`: what is told until it is open.
+ * If `user` is null, connects anonymously or with the browser's certificate. `pendingState` is the
+ * session state while connecting.
  */
 export async function openSession(
   user: User | null = null,
@@ -70,7 +74,7 @@ export async function openSession(
   const client = new Client({ endpoints: [socketUrl()], user });
   try {
     const identity = await fetchIdentity(client);
-    // Somebody else may have begun another one meanwhile.
+    // Another session may have been started in the meantime.
     if (state.value !== pendingState) return client.close();
     state.value = {
       type: 'open',
@@ -89,7 +93,7 @@ export async function openSession(
   }
 }
 
-/** Who is logged in stays so for as long as the page is open. */
+/** Retries with the same credentials, so that the user stays logged in. */
 function scheduleReconnect(user: User | null, reason: string): void {
   const unreachable: Session = { type: 'unreachable', reason };
   state.value = unreachable;
@@ -99,7 +103,7 @@ function scheduleReconnect(user: User | null, reason: string): void {
   );
 }
 
-/** Users or roles have changed: who asks may be another by now, or may do less. */
+/** Reloads the user's identity after users or roles have changed. */
 export async function refreshIdentity(): Promise<void> {
   const { value: before } = state;
   if (before.type !== 'open') return;
@@ -113,20 +117,20 @@ export async function refreshIdentity(): Promise<void> {
   }
 }
 
-/** For what is done on a click: whoever asks is logged in, or it is refused. */
+/** Returns the client for a user action. Throws if the session has ended. */
 export function requireClient(): Client {
   const { value } = state;
   if (value.type === 'open') return value.client;
   throw new ClientError('closed', 'Your session has ended. Log in again.');
 }
 
-/** Back to the login, with the address kept. */
+/** Returns to the login form without changing the URL. */
 export function endSession(reason = ''): void {
   currentClient()?.close();
   state.value = { type: 'login', reason };
 }
 
-/** Nobody answered: it may work again by itself. */
+/** Reports whether the cluster did not respond, in which case a retry may succeed. */
 export function isUnavailableError({ code }: ClientError): boolean {
   return code === 'unavailable' || code === 'timeout';
 }
@@ -145,10 +149,10 @@ export function isLoginRequired({ code, message }: ClientError): boolean {
   return code === 'unauthenticated' || message === EtcdError.USER_EMPTY;
 }
 
-/** The cluster no longer takes what it was shown: a password was changed, a user deleted. */
+/** Ends the session after the cluster has rejected its credentials. */
 export function requireNewLogin(error: ClientError): void {
   const { value } = state;
-  // Several requests may hear of it; the first one has said it.
+  // Several requests may fail at once. Only the first one ends the session.
   if (value.type !== 'open') return;
   const reason = `Your session has ended because user ${value.user} was deleted or its password was changed. Log in again.`;
   endSession(value.user === '' ? loginReason(error) : reason);
@@ -163,13 +167,14 @@ function loginReason(error: ClientError): string {
 
 async function fetchIdentity(client: Client): Promise<Identity> {
   try {
-    // All metrics are some 240 kB, and this answer comes before everything else.
+    // Request one metric. All of them take about 240 kB, and the first render waits for this
+    // response.
     const request = { metrics: ['process_start_time_seconds'] };
     const report = await client.request(InsightService.report, request);
     const { caller, callerIsAdmin, certificateUser } = report;
     return { user: caller, isAdmin: callerIsAdmin, certificateUser };
   } catch (error) {
-    // A member of an older release behind a newer gateway: the pages say what it cannot tell.
+    // An older member behind a newer gateway. Each page reports what is unsupported.
     if (error instanceof ClientError && error.code === 'unimplemented') {
       return { user: '', isAdmin: true, certificateUser: '' };
     }
@@ -177,7 +182,7 @@ async function fetchIdentity(client: Client): Promise<Identity> {
   }
 }
 
-/** As etcd says it, without its prefix. */
+/** Returns the error's message without the `etcdserver:` or `conclave:` prefix. */
 export function errorMessage(error: unknown): string {
   const text = error instanceof Error ? error.message : String(error);
   return text.replace(/^(etcdserver|conclave): /, '');

@@ -1,4 +1,4 @@
-/** The frame around the pages: where one can go, who one is, and whether the cluster answers. */
+/** The frame around the pages: navigation, the user menu and the connection status. */
 import type { ComponentType, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { useHeartbeat } from './heartbeat.js';
@@ -65,12 +65,12 @@ export function Shell(): VNode {
   );
 }
 
-/** A revision that was chosen holds for the pages that show keys. */
+/** Carries the selected revision over to the pages that show keys. */
 function linkParams({ name, view = '' }: PageEntry, { rev = '' }: Params): Params {
   return { view, rev: name === 'keys' || name === 'history' ? rev : '' };
 }
 
-/** On a phone the pages are a bar that scrolls sideways. */
+/** On small screens, the navigation is a bar that scrolls horizontally. */
 function scrollToCurrent(pages: HTMLElement | null): void {
   const current = pages?.querySelector<HTMLElement>('[aria-current]');
   if (pages === null || current == null) return;
@@ -78,7 +78,7 @@ function scrollToCurrent(pages: HTMLElement | null): void {
   pages.scrollLeft = middle - pages.clientWidth / 2;
 }
 
-/** Behind the `#` stands the place, so an anchor cannot. */
+/** An anchor link would overwrite the route in the URL fragment. */
 function focusContent(event: MouseEvent): void {
   event.preventDefault();
   document.getElementById('content')?.focus();

@@ -1,4 +1,4 @@
-/** Keys that work everywhere: `g` and a letter goes to a page, `?` lists them. */
+/** Global keyboard shortcuts: `g` and a letter opens a page, and `?` lists the shortcuts. */
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { PAGES } from './pages.js';
@@ -7,7 +7,7 @@ import { isTyping } from './components/is-typing.js';
 import { Fact } from './components/layout.js';
 import { navigate } from './route.js';
 
-/** Until the second key. */
+/** The time allowed between `g` and the second key. */
 const SEQUENCE_TIMEOUT_MS = 1_500;
 const OTHER_SHORTCUTS: readonly (readonly [keys: string, what: string])[] = [
   ['/', 'Search keys'],
@@ -17,7 +17,7 @@ const OTHER_SHORTCUTS: readonly (readonly [keys: string, what: string])[] = [
 ];
 
 interface Shortcuts {
-  /** The list of them. */
+  /** The help dialog is open. */
   readonly isOpen: boolean;
   open(): void;
   close(): void;
@@ -25,7 +25,7 @@ interface Shortcuts {
 
 export function useShortcuts(): Shortcuts {
   const [isOpen, setOpen] = useState(false);
-  // Before anything is seen: who is quick with the keys finds them working.
+  // Register before the first paint, so that no early keystroke is missed.
   useLayoutEffect(() => {
     let prefixPressedMs = Number.NEGATIVE_INFINITY;
     const onKeyDown = (event: KeyboardEvent): void => {

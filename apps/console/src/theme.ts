@@ -1,4 +1,4 @@
-/** Dark or light: as the system says, unless the user chose. */
+/** The color theme, which follows the system unless the user selects one. */
 import { signal } from '@preact/signals';
 
 export type Theme = 'auto' | 'light' | 'dark';

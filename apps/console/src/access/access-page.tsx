@@ -1,4 +1,4 @@
-/** Who may do what: users, roles, and whether the cluster asks for them at all. */
+/** The Access page: users, roles and the authentication switch. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { useQuery } from '../query.js';

@@ -1,7 +1,7 @@
 /**
- * Whether the cluster asks who calls, and the way to there and back. Once it does, nobody but an
- * administrator can change that, so it is only switched on with a way in that is known to work: a
- * password for root that is set in the same step, or the certificate that this browser shows already.
+ * Enables and disables authentication. Only an administrator can disable it again, so the console
+ * enables it only with credentials that are known to work: a root password set in the same step, or
+ * the browser's current client certificate.
  */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -15,7 +15,7 @@ import { LabeledSelect, Field, addUser, grantRole } from './dialogs.js';
 import { useAccess } from './shared.js';
 import { type AccessState, namesText, findUser } from './permissions.js';
 
-/** Beside the title: nothing is wrong. */
+/** Shown beside the page title while authentication is enabled. */
 export function AuthEnabledBadge(): VNode | null {
   const { state, open } = useAccess();
   if (!state.enabled || !state.isComplete) return null;
@@ -27,7 +27,9 @@ export function AuthEnabledBadge(): VNode | null {
   );
 }
 
-/** What whoever looks has to know first. */
+/**
+ * Reports that authentication is disabled, or that the page shows only the user's own permissions.
+ */
 export function AuthNotice(): VNode | null {
   const { state, me, open } = useAccess();
   if (!state.isComplete) {
@@ -126,8 +128,9 @@ function Consequences({ of: { users } }: { readonly of: AccessState }): VNode {
 }
 
 /**
- * Nobody can tell whether a root that is there has a password that somebody knows, and one who was added
- * without takes none. So it is added anew; while authentication is off, that takes nothing from anybody.
+ * An existing root user may have an unknown password, and one created without a password cannot be
+ * given one. Setting a password therefore recreates the user, which is harmless while
+ * authentication is disabled.
  */
 function rootChanges(state: AccessState, password: string | null): AuthChange[] {
   const root = findUser(state, ROOT);

@@ -1,4 +1,4 @@
-/** The questions before users and roles are added or changed. */
+/** Dialogs that add and change users and roles. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { AuthChange } from '@conclave/auth';
@@ -25,7 +25,7 @@ interface FieldProps {
   readonly isSecret?: boolean;
 }
 
-/** What is typed here is a name, a key or a password: nothing that a browser should put right. */
+/** An input for a name, key or password, with the browser's automatic corrections disabled. */
 export function Field({ label, value, onInput, isSecret = false }: FieldProps): VNode {
   const all = {
     value,
@@ -119,7 +119,10 @@ export function ChangePassword({ user }: { readonly user: string }): VNode {
   );
 }
 
-/** Of a user who was added without a password, the cluster takes another one and forgets it. */
+/**
+ * Logs in with the new password. The cluster accepts a password change for a user that was created
+ * without a password, but ignores it.
+ */
 async function verifyPassword(
   name: string,
   password: string,
@@ -151,7 +154,7 @@ export function GrantRole({ user }: { readonly user: string }): VNode {
   );
 }
 
-/** Password null: a certificate tells who it is. */
+/** If `password` is null, the user authenticates with a client certificate. */
 export function addUser(name: string, password: string | null): AuthChange {
   const options = { noPassword: password === null };
   const request = AuthUserAddRequest.create({ name, password: password ?? '', options });
@@ -185,7 +188,7 @@ const KEY_LABELS: Readonly<Record<RangeKind, string>> = {
   all: '',
 };
 
-/** Role null: a new one. */
+/** If `role` is null, the dialog creates a new role. */
 export function GrantPermissionDialog({ role }: { readonly role: string | null }): VNode {
   const [name, setName] = useState('');
   const [kind, setKind] = useState<RangeKind>('below');

@@ -1,8 +1,8 @@
-/** Ranges of keys as people say them: `app/ and all below`, one key, `from a to before b`. */
+/** Key ranges and their descriptions, such as `keys with prefix app/`. */
 import { compareBytes, encodeUtf8, equalBytes, shownBytes } from '@conclave/base';
 import { prefix } from '@conclave/sdk';
 
-/** As requests and permissions name keys. */
+/** A key or range, as encoded in requests and permissions. */
 export interface KeySelection {
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;
@@ -20,18 +20,17 @@ export function prefixSelection(start: Uint8Array): KeySelection {
   return { key, rangeEnd: end };
 }
 
-/** Whether a key can be in both. */
 export function rangesOverlap(one: KeySelection, other: KeySelection): boolean {
   return startsBeforeEnd(one, other) && startsBeforeEnd(other, one);
 }
 
-/** Or before it. */
+/** Reports whether the first range starts before the second one ends. */
 function startsBeforeEnd({ key }: KeySelection, { key: first, rangeEnd }: KeySelection): boolean {
   if (rangeEnd.length === 0) return compareBytes(key, first) <= 0;
   return equalBytes(rangeEnd, ALL.end) || compareBytes(key, rangeEnd) < 0;
 }
 
-/** Parts that are keys, as they are shown, stand in a list of their own, so that they can look different. */
+/** Keys are separate parts, so that they can be styled differently. */
 export type RangeDescription = readonly (string | { readonly key: string })[];
 
 export function describeRange({ key, rangeEnd }: KeySelection): RangeDescription {
@@ -50,7 +49,7 @@ export function rangeText(range: KeySelection): string {
     .join('');
 }
 
-/** What somebody typed; null: nothing yet, or no range. */
+/** Returns null if the input is incomplete or the range is empty. */
 export function parseRangeInput(
   kind: 'below' | 'one' | 'between' | 'all',
   first: string,

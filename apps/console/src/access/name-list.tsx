@@ -1,13 +1,15 @@
-/** Finds users and roles by a part of their name. */
+/** Searches users and roles by substring. */
 import { type ComponentChildren, type VNode } from 'preact';
 import { SearchField } from '../components/search-field.js';
 import { route } from '../route.js';
 
 const ROWS_MAX = 100;
-/** So few are seen at once. */
+/** The search field is hidden for lists up to this length. */
 const SEARCH_THRESHOLD = 12;
 
-/** Those whose name has the text in it, and the one that is chosen, wherever it would stand. */
+/**
+ * Returns the matching items and the selected one, which moves to the top if it would be cut off.
+ */
 export function filterByName<T extends { readonly name: string }>(
   all: readonly T[],
   find: string,

@@ -1,4 +1,7 @@
-/** What who looks may not change, so that pages do not offer it. It is the cluster that refuses. */
+/**
+ * Disables buttons for changes that the user may not make. This is only a convenience: the cluster
+ * enforces permissions.
+ */
 import { type ComponentChildren, type VNode, createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import { useQuery } from '../query.js';
@@ -7,7 +10,7 @@ import { fetchOwnAccess } from './requests.js';
 import type { KeySelection } from './key-ranges.js';
 import { type AccessState, writeDenialReason } from './permissions.js';
 
-/** Null: not known, or everything is allowed. */
+/** Null if the permissions are unknown or unrestricted. */
 const OwnAccessContext = createContext<AccessState | null>(null);
 
 export function OwnPermissionsProvider({
@@ -24,7 +27,7 @@ export function OwnPermissionsProvider({
   return <OwnAccessContext.Provider value={value}>{children}</OwnAccessContext.Provider>;
 }
 
-/** For a button that changes keys of `range`. */
+/** Returns the attributes for a button that modifies keys in `range`. */
 export function useWriteButton(range: KeySelection): { disabled: boolean; title?: string } {
   const own = useContext(OwnAccessContext);
   const why = own === null ? null : writeDenialReason(own, own.users[0]?.name ?? '', range);

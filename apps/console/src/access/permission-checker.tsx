@@ -1,4 +1,4 @@
-/** "May ann read app/x?": answered while one types, with the reason. */
+/** Checks a permission ("Can ann read app/x?") as the user types, and explains the result. */
 import type { VNode } from 'preact';
 import { fieldToParam, paramToField, paramToKey } from '../key-param.js';
 import { Checkbox } from '../components/controls.js';
@@ -8,13 +8,13 @@ import { useAccess } from './shared.js';
 import { prefixSelection, keySelection } from './key-ranges.js';
 import { type KeyOperation, type PermissionDecision, checkPermission } from './permissions.js';
 
-/** A browser shows no more of them well. */
+/** Browsers handle longer suggestion lists poorly. */
 const NAMES_MAX = 500;
 
 export function PermissionChecker(): VNode {
   const { state, me } = useAccess();
   const { params } = route.value;
-  // As everywhere: `key` is one key, `at` all that begin with it.
+  // As on other pages, `key` is a single key and `at` is a prefix.
   const { at = '', key = at, may = 'read', user = '', who = user || me } = params;
   const isPrefix = at !== '';
   const bytes = paramToKey(key);

@@ -57,7 +57,7 @@ test.each([
   [parseRangeInput('between', 'a', 'c'), 'keys in range [a, c)'],
   [{ key: encodeUtf8('b'), rangeEnd: new Uint8Array(1) }, 'keys from b onward'],
   [keySelection(Uint8Array.of(0x61, 0xff, 10)), 'a\\xff\\x0a'],
-])('a range is said as people say it: %#', (range, text) => {
+])('describes a range: %#', (range, text) => {
   expect(rangeText(range as KeySelection)).toBe(text);
 });
 
@@ -78,14 +78,14 @@ test.each([
   ['eve', 'read', one('app/x'), false, 'eve has no roles'],
   ['root', 'write', below(''), true, 'the root role has full access'],
   ['joe', 'read', one('a'), false, 'user joe does not exist'],
-] as const)('may %s %s? %#', (name, operation, range, isAllowed, reason) => {
+] as const)('checks whether %s may %s: %#', (name, operation, range, isAllowed, reason) => {
   expect(checkPermission(STATE, name, operation, range as KeySelection)).toEqual({
     isAllowed,
     reason,
   });
 });
 
-test('what a change takes away is told with whom it hits, and what other roles still allow is not', () => {
+test('lists the access that each user loses, except what other roles still grant', () => {
   const deleted = AuthRoleDeleteRequest.create({ role: 'app' });
   expect(previewChanges(STATE, [{ type: 'role-delete', request: deleted }])).toEqual({
     rejection: null,
@@ -103,7 +103,7 @@ test('what a change takes away is told with whom it hits, and what other roles s
   ]);
 });
 
-test('a permission that takes the place of a wider one takes something away, too', () => {
+test('reports lost access when a narrower permission replaces a wider one', () => {
   const perm = { permType: READ, ...below('app/') };
   const request = AuthRoleGrantPermissionRequest.create({ name: 'app', perm });
   expect(previewChanges(STATE, [{ type: 'role-grant-permission', request }]).losses).toEqual([
@@ -111,7 +111,7 @@ test('a permission that takes the place of a wider one takes something away, too
   ]);
 });
 
-test('what the cluster would refuse is known before: root stays an administrator', () => {
+test('predicts that the root role cannot be revoked from root', () => {
   const request = AuthUserRevokeRoleRequest.create({ name: 'root', role: 'root' });
   const change = { type: 'user-revoke-role', request } as const;
   expect(previewChanges(STATE, [change]).rejection).toBe('bad-auth-management');
@@ -121,7 +121,7 @@ test('what the cluster would refuse is known before: root stays an administrator
   });
 });
 
-test('a role that went between two answers harms nothing', () => {
+test('ignores a role that was deleted between two requests', () => {
   const state = { ...STATE, users: [user('ann', 'gone')] };
   expect(checkPermission(state, 'ann', 'read', one('a')).reason).toBe('ann has no roles');
   expect(previewChanges(state, []).losses).toEqual([]);
@@ -139,6 +139,6 @@ test.each([
   ['bob', below('web/h'), 'role web grants read-only access'],
   ['eve', one('app/x'), 'eve has no roles'],
   ['root', below(''), null],
-])('of %s it is known whether a change can be offered: %#', (name, range, why) => {
+])('explains why %s cannot write to a range: %#', (name, range, why) => {
   expect(writeDenialReason(STATE, name, range)).toBe(why);
 });

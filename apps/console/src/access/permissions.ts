@@ -1,6 +1,6 @@
 /**
- * Who may do what, and what a change would take away. It is not judged here: the users and roles that the
- * cluster told go into the same store that members have, and its one walker of rights is asked.
+ * Evaluates permissions and previews changes to them. Users and roles are loaded into the
+ * `AuthStore` that members use, so the console has no permission rules of its own.
  */
 import {
   type AuthChange,
@@ -16,14 +16,14 @@ import { listOf } from '@conclave/diagnostics';
 import { DeleteRangeRequest, PermissionType, PutRequest, RangeRequest } from '@conclave/wire';
 import { type KeySelection, rangesOverlap, rangeText } from './key-ranges.js';
 
-/** What the cluster told of users and roles. */
+/** The users and roles reported by the cluster. */
 export interface AccessState {
   readonly enabled: boolean;
-  /** False: only whoever asks, with the roles they have. */
+  /** False if the state contains only the current user and its roles. */
   readonly isComplete: boolean;
   readonly users: readonly UserRecord[];
   readonly roles: readonly RoleRecord[];
-  /** Users and roles that were not asked for, because there are so many. */
+  /** The number of users and roles that were not loaded because of the limit. */
   readonly unread: number;
 }
 
@@ -31,12 +31,12 @@ export type KeyOperation = 'read' | 'write';
 
 export interface PermissionDecision {
   readonly isAllowed: boolean;
-  /** A sentence without its end. */
+  /** A sentence without its final period. */
   readonly reason: string;
 }
 
 const GERUNDS: Readonly<Record<KeyOperation, string>> = { read: 'reading', write: 'writing' };
-/** A plain request hangs keys on no lease. */
+/** The simulated requests involve no leases. */
 const NO_KEYS = (): [] => [];
 
 export function findUser(state: AccessState, name: string): UserRecord | undefined {
@@ -65,7 +65,7 @@ export function checkPermission(
   return { isAllowed: false, reason: explainDenied(name, roles, operation, range) };
 }
 
-/** Why no key of `range` may be written; null: one may, at least. */
+/** Returns why no key in `range` is writable, or null if at least one is. */
 export function writeDenialReason(
   state: AccessState,
   name: string,
@@ -82,7 +82,7 @@ export function writeDenialReason(
   return checkPermission(state, name, 'write', range).reason;
 }
 
-/** The smallest part of the roles that is enough by itself. */
+/** Names the smallest sufficient grant: one permission, one role, or all roles. */
 function explainAllowed(
   roles: readonly RoleRecord[],
   operation: KeyOperation,
@@ -118,7 +118,7 @@ function explainDenied(
   return `${subject} ${verb} not allow ${GERUNDS[operation]} ${keys}`;
 }
 
-/** Whether these roles together are enough. */
+/** Reports whether the roles together allow the request. */
 function rolesAllow(roles: readonly RoleRecord[], request: KeyRequest): boolean {
   const probe = { name: '', password: new Uint8Array(0), noPassword: true };
   const user = { ...probe, roles: roles.map(({ name }) => name) };
@@ -144,7 +144,7 @@ function toAuthStore({
   for (const role of roles) store.restoreRole(role);
   const exists = (role: string): boolean => role === ROOT || store.role(role) !== null;
   for (const user of users) {
-    // Between two answers a role may have gone.
+    // A role may have been deleted between two requests.
     const isComplete = user.roles.every(exists);
     store.restoreUser(isComplete ? user : { ...user, roles: user.roles.filter(exists) });
   }
@@ -152,13 +152,13 @@ function toAuthStore({
 }
 
 export interface AuthChangePreview {
-  /** Why the cluster would refuse it. */
+  /** The error that the cluster would return, or null. */
   readonly rejection: AuthErrorCode | null;
-  /** Who can no longer do what: a sentence each, without its end. */
+  /** One sentence, without its final period, for each kind of access that is lost. */
   readonly losses: readonly string[];
 }
 
-/** What comes of changes that are made one after the other. */
+/** Simulates the changes in order. */
 export function previewChanges(
   state: AccessState,
   changes: readonly AuthChange[],
@@ -187,7 +187,7 @@ function lostAccess(name: string, before: AuthStore, after: AuthStore): string[]
   const user = before.user(name);
   const remaining = after.user(name);
   const isSame = (role: string): boolean => before.role(role) === after.role(role);
-  // Nearly all of them, and there may be thousands.
+  // Fast path: most users are unaffected, and there may be thousands.
   if (user !== null && user.roles === remaining?.roles && user.roles.every(isSame)) return [];
   const losses = remaining === null ? ['log in'] : [];
   if (

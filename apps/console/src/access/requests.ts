@@ -1,12 +1,12 @@
-/** Asks for users and roles, and carries out changes of them. */
+/** Reads users and roles from the cluster, and applies changes to them. */
 import type { AuthChange, RoleRecord, UserRecord } from '@conclave/auth';
 import { AuthService, type Client, ClientError } from '@conclave/sdk';
 import type { AccessState } from './permissions.js';
 
-/** Of users, and of roles: one question each. */
+/** Limits users and roles separately. Each one costs a request. */
 const READ_MAX = 10_000;
 const BATCH_SIZE = 500;
-/** Of what the cluster does not tell: a password is never shown, not even as a hash. */
+/** The cluster never returns passwords or their hashes. */
 const PASSWORD_PLACEHOLDER = { password: new Uint8Array(0), noPassword: false };
 
 const METHODS = {
@@ -23,7 +23,7 @@ const METHODS = {
   'role-revoke-permission': AuthService.roleRevokePermission,
 } as const;
 
-/** Of everybody, or of `me` alone if that is all that whoever asks may see. */
+/** Returns all users and roles, or only those of `me` if the user may not list the others. */
 export async function fetchAccessState(client: Client, me: string): Promise<AccessState> {
   const enabled = await client.auth.isEnabled();
   const names = await client.auth.users().catch((error: unknown) => {
@@ -40,7 +40,7 @@ export async function fetchAccessState(client: Client, me: string): Promise<Acce
   return { enabled, isComplete: true, users, roles, unread };
 }
 
-/** Of `me`, whom authentication lets ask for that much. */
+/** Returns the user `me` and its roles, which every authenticated user may read. */
 export async function fetchOwnAccess(client: Client, me: string): Promise<AccessState> {
   const users = await fetchInBatches([me], (name) => fetchUser(client, name));
   const held = (users[0]?.roles ?? []).filter((role) => role !== 'root');
@@ -57,7 +57,7 @@ async function fetchRole(client: Client, name: string): Promise<RoleRecord> {
   return { name, permissions: perm };
 }
 
-/** Some at a time; those that have gone since are left out. */
+/** Omits users and roles that were deleted after they were listed. */
 async function fetchInBatches<T>(
   names: readonly string[],
   fetchOne: (name: string) => Promise<T>,
@@ -76,7 +76,7 @@ async function fetchInBatches<T>(
   return found;
 }
 
-/** One after the other; the first that is refused ends it. */
+/** Applies the changes in order, and stops at the first error. */
 export async function applyAuthChanges(
   client: Client,
   changes: readonly AuthChange[],

@@ -1,4 +1,4 @@
-/** The roles with what they allow; the one in the address is opened. */
+/** The list of roles. The role named in the URL is expanded. */
 import type { VNode } from 'preact';
 import type { RoleRecord } from '@conclave/auth';
 import { AuthRoleDeleteRequest, AuthRoleRevokePermissionRequest } from '@conclave/wire';

@@ -1,4 +1,4 @@
-/** What users, roles and the questions about them are drawn with. */
+/** The context and components that the Access page's lists and dialogs share. */
 import { createContext, type ComponentChildren, type VNode } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import type { AuthChange, AuthErrorCode } from '@conclave/auth';
@@ -22,11 +22,11 @@ export function RangeName({ of }: { readonly of: KeySelection }): VNode {
 
 export interface AccessPageContext {
   readonly state: AccessState;
-  /** Who looks; empty: the cluster asks nobody for a name. */
+  /** The current user. Empty if authentication is disabled. */
   readonly me: string;
-  /** Opens a dialog in the place of the last one. */
+  /** Opens a dialog, replacing the current one. */
   open(render: () => VNode): void;
-  /** Asks the cluster for users and roles anew. */
+  /** Reloads users and roles. */
   refresh(): void;
   close(): void;
 }
@@ -54,14 +54,14 @@ const LOSSES_MAX = 6;
 interface AuthChangeDialogProps {
   readonly title: string;
   readonly button: string;
-  /** Null: something is not filled in yet. */
+  /** Null while the form is incomplete. */
   readonly changes: readonly AuthChange[] | null;
   readonly children?: ComponentChildren;
-  /** After it was done. */
+  /** Called after the changes succeed. */
   readonly then?: () => Promise<void> | void;
 }
 
-/** Says what a change takes away before it is made, and why the cluster would refuse it. */
+/** Previews the access that a change removes, or the reason why the cluster would reject it. */
 export function AuthChangeDialog({
   title,
   button,

@@ -1,4 +1,4 @@
-/** The users with their roles; the one in the address is opened. */
+/** The list of users. The user named in the URL is expanded. */
 import type { VNode } from 'preact';
 import { AuthUserDeleteRequest, AuthUserRevokeRoleRequest } from '@conclave/wire';
 import type { UserRecord } from '@conclave/auth';
@@ -41,7 +41,7 @@ interface UserProps {
 function UserLine({ of: { name, roles }, isSelected = false }: UserProps): VNode {
   const { me } = useAccess();
   const { find = '' } = route.value.params;
-  // Opened, it lists them below.
+  // An expanded row lists the roles in its details instead.
   const shown = isSelected ? [] : roles;
   const href = routeHref('access', isSelected ? { find } : { user: name, find });
   return (
@@ -84,7 +84,7 @@ function UserDetails({ of: { name, roles } }: UserProps): VNode {
   );
 }
 
-/** What a role allows, a line for each range. */
+/** Lists a role's permissions, one per line. */
 export function RolePermissions({ role: name }: { readonly role: string }): VNode {
   const { state } = useAccess();
   if (name === 'root') return <p>full access, including cluster administration</p>;

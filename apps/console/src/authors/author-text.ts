@@ -1,10 +1,9 @@
-/** Who made a change of a key, and what it was, in words. Pure. */
+/** Describes a change to a key and its author. */
 import type { Author } from '@conclave/wire';
 
-/** Of a `Tag`. */
 export type ChangeTone = 'good' | 'bad' | 'quiet';
 
-/** `created`, `changed`, `deleted`, `ran out`. */
+/** Returns `created`, `changed`, `deleted` or `expired`, with the tone of its tag. */
 export function describeChange({
   deleted,
   version,
@@ -14,14 +13,14 @@ export function describeChange({
   return version === 1 ? ['created', 'good'] : ['changed', 'quiet'];
 }
 
-/** Empty: nobody remembers. */
+/** Returns '' if the author is unknown. */
 export function authorName({ user, method, timeMs }: Author): string {
   if (method === 'LeaseExpire') return 'lease expiry';
   if (user !== '') return user;
   return timeMs === 0 ? '' : 'anonymous';
 }
 
-/** `10.0.0.7 through gateway g1` */
+/** `10.0.0.7 via gateway g1` */
 export function authorAddress({ address, gateway }: Author): string {
   const parts = [address, gateway === '' ? '' : `via gateway ${gateway}`];
   return parts.filter((part) => part !== '').join(' ');

@@ -6,7 +6,7 @@ test.each([
   [[false], 1],
   [[true, false], 2],
   [[true, true, false], 2],
-])('answers that lack a member (%j) are asked for once more', async (partial, times) => {
+])('retries a partial response once (%j)', async (partial, times) => {
   const requests: unknown[] = [];
   const request = (_method: unknown, question: unknown): Promise<unknown> => {
     requests.push(question);

@@ -1,10 +1,10 @@
-/** Who changed a key. */
+/** Fetches the authors of changes to a key. */
 import type { Client } from '@conclave/sdk';
 import { type AuthorsRequest, type AuthorsResponse, InsightService } from '@conclave/wire';
 
 /**
- * Asks once more where a member did not answer in time: where a client is only the member knows
- * that it asked.
+ * Retries once if a member did not respond in time, because only the member that served a write has
+ * the client's address.
  */
 export async function fetchAuthors(
   client: Pick<Client, 'request'>,

@@ -1,4 +1,4 @@
-/** A line for a terminal, to be copied. */
+/** A shell command with a copy button. */
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { Icon } from './icons.js';
@@ -26,7 +26,7 @@ export function CopyButton({ text }: { readonly text: string }): VNode {
   );
 }
 
-/** Browsers give pages the clipboard only over https or on the same machine. */
+/** Returns false on failure. Browsers provide the clipboard only over HTTPS or on localhost. */
 async function copyToClipboard(text: string): Promise<boolean> {
   try {
     await navigator.clipboard.writeText(text);

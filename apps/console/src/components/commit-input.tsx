@@ -1,7 +1,4 @@
-/**
- * A field that counts once one leaves it or presses Enter. Until then what is typed stays, however
- * often the page is drawn anew around it.
- */
+/** An input that commits its value on blur or Enter. Uncommitted text survives rendering. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
@@ -10,7 +7,7 @@ interface CommitInputProps {
   readonly value: string;
   readonly onCommit: (text: string) => void;
   readonly placeholder?: string;
-  /** Of a number. */
+  /** Only for number inputs. */
   readonly min?: number;
   readonly max?: number;
 }

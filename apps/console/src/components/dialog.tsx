@@ -1,6 +1,5 @@
 /**
- * A question that comes before something is changed. It is the browser's own dialog: it keeps the
- * focus, and Escape closes it.
+ * A modal confirmation dialog. The native `<dialog>` element traps the focus and closes on Escape.
  */
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
@@ -12,13 +11,13 @@ interface DialogProps {
   readonly title: string;
   readonly onClose: () => void;
   readonly children: ComponentChildren;
-  /** What is done on the button's word, and then the dialog closes; a failure is shown in it. */
+  /** Runs on submit. The dialog closes on success, and shows the error on failure. */
   readonly action?: {
     readonly name: string;
     readonly isDestructive?: boolean;
     run(): Promise<unknown>;
   };
-  /** The button is off while something is missing. */
+  /** If false, the submit button is disabled. */
   readonly isReady?: boolean;
   readonly isWide?: boolean;
 }
@@ -28,10 +27,10 @@ export function Dialog(props: DialogProps): VNode {
   const element = useRef<HTMLDialogElement>(null);
   const [failure, setFailure] = useState<ClientError | null>(null);
   const [isBusy, setBusy] = useState(false);
-  // At once: the next click or key is for the dialog already, not for what is behind it.
+  // Open before the next paint, so that the next click or keystroke goes to the dialog.
   useLayoutEffect(() => element.current?.showModal(), []);
   const isClosed = useRef(false);
-  // The browser tells of the end a moment later, when the next dialog may be open: that one must stay.
+  // The close event is asynchronous, and must not close a dialog that was opened in the meantime.
   const notifyClosed = (): void => {
     if (isClosed.current) return;
     isClosed.current = true;

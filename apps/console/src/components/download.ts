@@ -1,6 +1,6 @@
-/** Hands a file to the browser, to be kept on the reader's machine. */
+/** Saves files to the user's computer. */
 
-/** `name`: of a key or prefix; what no file system likes is left out. */
+/** Derives a safe file name from `name`, which is a key or prefix. */
 export function downloadAs(name: string, extension: string, content: Blob): void {
   const safe = name.replace(/[^\w.-]+/g, '_').replace(/^_+|_+$/g, '');
   saveFile(`${safe === '' ? 'keys' : safe.slice(-100)}${extension}`, content);
@@ -11,11 +11,11 @@ export function saveFile(name: string, content: Blob): void {
   link.href = URL.createObjectURL(content);
   link.download = name;
   link.click();
-  // The browser has begun to read it by then.
+  // The browser has started reading the blob by then.
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }
 
-/** Bytes as a file: a view of a larger answer is copied. */
+/** Copies the bytes, which may be a view of a larger buffer. */
 export function bytesBlob(bytes: Uint8Array): Blob {
   return new Blob([new Uint8Array(bytes)]);
 }

@@ -1,7 +1,4 @@
-/**
- * The few icons there are, drawn with lines of the text's colour. Each stands beside a word, so it has
- * no name.
- */
+/** Line icons in the current text color. They are decorative, and hidden from screen readers. */
 import type { VNode } from 'preact';
 
 const PATHS = {

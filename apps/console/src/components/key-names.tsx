@@ -1,11 +1,11 @@
-/** Which keys something is about: the first ones by name, and how many others there are. */
+/** Lists the first keys that an operation affects, and the number of others. */
 import type { VNode } from 'preact';
 import { shownBytes } from '@conclave/base';
 import { countText } from '../format/units.js';
 
 interface KeyNamesProps {
   readonly of: readonly Uint8Array[];
-  /** Of all, those that are named included. */
+  /** The total, including the listed keys. */
   readonly count: number;
 }
 

@@ -1,9 +1,9 @@
-/** What pages are made of: a head, cards, facts and notices. */
+/** Layout components: pages, cards, notices, tags and definition lists. */
 import type { ComponentChildren, VNode } from 'preact';
 
 interface PageProps {
   readonly title: string;
-  /** A sentence below it. */
+  /** Shown below the title. */
   readonly description?: ComponentChildren;
   readonly actions?: ComponentChildren;
   readonly children: ComponentChildren;
@@ -45,7 +45,7 @@ export function Card({ title, actions, children, ...rest }: CardProps): VNode {
   );
 }
 
-/** `quiet`: nothing is wrong, it is only told. */
+/** `quiet` is for neutral information. */
 export type Tone = 'good' | 'warn' | 'bad' | 'quiet';
 
 interface NoticeProps {
@@ -67,7 +67,7 @@ export function Notice({ tone, title, action, children }: NoticeProps): VNode {
   );
 }
 
-/** A word on a coloured ground; the word says it all, the colour only helps. */
+/** A colored label. The text must carry the meaning without the color. */
 export function Tag({
   tone,
   children,

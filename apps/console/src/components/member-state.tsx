@@ -1,4 +1,4 @@
-/** What a member is at the moment, and whether it may be restarted: the same words on all pages. */
+/** Shows a member's role, lag and restart safety consistently on all pages. */
 import type { VNode } from 'preact';
 import {
   type MemberFacts,
@@ -11,12 +11,12 @@ import {
 import { Tag } from './layout.js';
 import { countOf } from '../format/units.js';
 
-/** Fewer entries are on their way at any moment. */
+/** A smaller lag is normal, because entries are always in flight. */
 const LAG_SHOWN_MIN = 100;
 
 interface MemberProps {
   readonly of: MemberFacts;
-  /** All of the cluster. */
+  /** All members of the cluster. */
   readonly all: readonly MemberFacts[];
 }
 

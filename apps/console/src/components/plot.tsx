@@ -1,7 +1,6 @@
 /**
- * Lines over time, drawn on a canvas by uPlot, which is loaded with the first of them. Above it stands
- * what each line is, with its newest value, or the one at the pointer; that is also what a screen
- * reader hears.
+ * A time-series chart, drawn by uPlot, which is loaded on demand. The legend shows the latest
+ * values, or those under the pointer, and is the part that screen readers announce.
  */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -10,17 +9,17 @@ import { theme } from '../theme.js';
 
 export interface PlotLine {
   readonly name: string;
-  /** One for each time; null: not known, and the line has a gap. */
+  /** One value per time. Null leaves a gap in the line. */
   readonly values: readonly (number | null)[];
 }
 
 interface PlotProps {
   readonly title: string;
-  /** Milliseconds since 1970, growing. */
+  /** Unix times in milliseconds, in ascending order. */
   readonly times: readonly number[];
-  /** Two at most: the first is blue, the second grey. */
+  /** At most two. The first is blue and the second is gray. */
   readonly lines: readonly PlotLine[];
-  /** A value as people read it, with its unit. */
+  /** Formats a value with its unit. */
   readonly format: (value: number) => string;
 }
 
@@ -96,7 +95,7 @@ function plotData({ times, lines }: Latest): uPlot.AlignedData {
   return [seconds, ...lines.map(({ values }) => [...values])];
 }
 
-/** In seconds, also before there is a point. */
+/** Returns the x-axis range in seconds, even if there are no points. */
 function timeRange({ times }: Latest): [number, number] {
   const last = times.at(-1) ?? Date.now();
   return [Math.min(times[0] ?? last, last - SPAN_MS) / 1_000, last / 1_000];
@@ -140,7 +139,7 @@ function plotOptions(
       ...COLOURS.slice(0, lineCount).map((name, i) => ({
         stroke: colour(name),
         width: 1.5,
-        // Told apart without seeing colours, too.
+        // Distinguish the lines without relying on color.
         ...(i > 0 && { dash: [4, 2] }),
         points: {
           show: true,
@@ -153,7 +152,7 @@ function plotOptions(
   };
 }
 
-/** Where the values on both sides are missing no line shows this one: it gets a point. */
+/** Returns the indexes of values without neighbors, which need a point to be visible. */
 function isolatedPoints(values: ArrayLike<number | null | undefined>): number[] {
   return Array.from(values, (value, i) => {
     const isAlone = (values[i - 1] ?? null) === null && (values[i + 1] ?? null) === null;
@@ -161,7 +160,7 @@ function isolatedPoints(values: ArrayLike<number | null | undefined>): number[] 
   }).filter((i) => i >= 0);
 }
 
-/** Hours and minutes as the reader's clock has them. */
+/** Formats the x-axis labels in the local time zone. */
 function formatTicks(_: uPlot, splits: readonly number[]): string[] {
   return splits.map((seconds) => {
     const time = new Date(seconds * 1_000);

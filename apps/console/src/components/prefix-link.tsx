@@ -1,4 +1,7 @@
-/** A prefix or key as members count them, and the way to it unless the text is not quite the key. */
+/**
+ * Links to a prefix or key from usage statistics. Text with escapes or replacement characters gets
+ * no link, because it does not identify the key exactly.
+ */
 import type { VNode } from 'preact';
 import { encodeUtf8, shownText } from '@conclave/base';
 import { keyToParam } from '../key-param.js';

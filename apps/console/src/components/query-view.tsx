@@ -1,4 +1,4 @@
-/** Why something is not shown, in the place where it would be. */
+/** Shows errors and loading states in place of missing data. */
 import type { ComponentChildren, VNode } from 'preact';
 import type { ClientError } from '@conclave/sdk';
 import type { QueryState } from '../query.js';
@@ -25,7 +25,7 @@ export function ErrorNotice({
   );
 }
 
-/** `isRepeated`: it was a question, which is asked again by itself. */
+/** `isRetried` is set for queries, which are retried automatically. */
 function describeError(
   error: ClientError,
   isRetried: boolean,
@@ -59,7 +59,7 @@ interface QueryViewProps<T> {
   readonly children: (value: T) => ComponentChildren;
 }
 
-/** An answer once it is there; a failure beside the last good answer. */
+/** Renders a query's result. An error is shown above the last successful result. */
 export function QueryView<T>({ query, children }: QueryViewProps<T>): VNode {
   const { value, failure, refresh } = query;
   return (

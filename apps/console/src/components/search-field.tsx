@@ -1,4 +1,4 @@
-/** Searches while one types; what is searched stands in the address. */
+/** A debounced search field, bound to the `find` URL parameter. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { updateParams, route } from '../route.js';
@@ -6,7 +6,7 @@ import { updateParams, route } from '../route.js';
 const DEBOUNCE_MS = 250;
 
 export function SearchField({ label }: { readonly label: string }): VNode {
-  /** Not yet in the address. */
+  /** Text that is not in the URL yet. */
   const [typed, setTyped] = useState<string | null>(null);
   const timer = useRef<ReturnType<typeof setTimeout>>(undefined);
   useEffect(() => () => clearTimeout(timer.current), []);

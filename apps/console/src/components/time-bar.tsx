@@ -1,7 +1,4 @@
-/**
- * At which revision keys are shown: now, or at any moment that is kept. It stands in the address as
- * `rev`, so whatever page shows keys can follow it.
- */
+/** Selects the revision at which keys are shown, and stores it in the `rev` URL parameter. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { type MomentsResponse, InsightService } from '@conclave/wire';
@@ -21,10 +18,10 @@ import { agoText, countText, timeText } from '../format/units.js';
 
 const STEPS = 200;
 const REFRESH_MS = 15_000;
-/** While the slider moves the page follows as soon as it rests. */
+/** The URL is updated once the slider has been still for this long. */
 const DEBOUNCE_MS = 120;
 
-/** When revisions came to be; the same for all parts of a page. */
+/** Polls a sample of revisions with their times. */
 export function useTimeline(): QueryState<MomentsResponse> {
   return useQuery(
     (client) => client.request(InsightService.moments, { limit: STEPS }),
@@ -76,7 +73,7 @@ function SelectedRevision({ timeline, revision }: TimelineProps): VNode {
   );
 }
 
-/** Exactly when it came to be, also between two steps. */
+/** Fetches the exact time of the revision, which may lie between two slider steps. */
 function RevisionTime({ revision }: { readonly revision: number }): VNode {
   const query = useQuery(
     (client) => {

@@ -16,7 +16,7 @@ function response(
   });
 }
 
-test('a timeline reaches from the oldest kept revision to the newest, also where nobody remembers', () => {
+test('spans the oldest to the latest revision, even if their times are unknown', () => {
   const { moments, isCompacted } = buildTimeline(
     response(50, 0, [
       [10, -30],
@@ -33,7 +33,7 @@ test('a timeline reaches from the oldest kept revision to the newest, also where
   expect(buildTimeline(response(1, 0, [])).moments).toEqual([{ revision: 1, timeMs: 0 }]);
 });
 
-test('what is compacted is no step, and the oldest that is left has its time', () => {
+test('excludes compacted revisions, and keeps the time of the oldest retained one', () => {
   const { moments, isCompacted } = buildTimeline(
     response(40, 20, [
       [10, -30],
@@ -46,7 +46,7 @@ test('what is compacted is no step, and the oldest that is left has its time', (
   expect(isCompacted).toBe(true);
 });
 
-test('revisions and times find their step', () => {
+test('maps revisions and times to steps', () => {
   const timeline = buildTimeline(
     response(40, 0, [
       [10, -30],
@@ -61,7 +61,7 @@ test('revisions and times find their step', () => {
   expect([-60, -30, -21, 0].map(at)).toEqual([1, 10, 10, 40]);
 });
 
-test('times are told as shortly as they are clear', () => {
+test('formats times as briefly as possible', () => {
   const at = (...date: [number, number, number, number, number]): string =>
     shortTime(new Date(...date).getTime(), NOON);
   expect(at(2026, 11, 24, 9, 5)).toBe('09:05');
@@ -69,7 +69,7 @@ test('times are told as shortly as they are clear', () => {
   expect(at(2026, 10, 3, 9, 5)).toBe('3 Nov 09:05');
 });
 
-test('marks stand where their moments are, and none twice', () => {
+test('positions marks at their steps, without duplicates', () => {
   const timeline = buildTimeline(
     response(4, 0, [
       [1, -60],

@@ -1,20 +1,19 @@
 /**
- * Revisions as moments: the steps of the slider, and what they are called. Pure.
- *
- * Steps are even by revision, not by time, so that a busy minute has as many as it needs.
+ * The steps and labels of the revision slider. Steps are evenly spaced by revision instead of by
+ * time, so busy periods get more of them.
  */
 import type { MomentsResponse } from '@conclave/wire';
 
 export interface Moment {
   readonly revision: number;
-  /** 0: nobody remembers. */
+  /** 0 if unknown. */
   readonly timeMs: number;
 }
 
 export interface Timeline {
-  /** From the oldest revision that is kept to the newest; one at least. */
+  /** From the oldest retained revision to the latest. Never empty. */
   readonly moments: readonly Moment[];
-  /** Something was compacted before the first of them. */
+  /** Earlier history has been compacted. */
   readonly isCompacted: boolean;
 }
 
@@ -28,7 +27,7 @@ export function buildTimeline({ header, moments, compactRevision }: MomentsRespo
   return { moments: all, isCompacted: compactRevision > 1 };
 }
 
-/** The step that a revision belongs to: the last one that is not after it. */
+/** Returns the index of the last step at or before `revision`. */
 export function stepOf({ moments }: Timeline, revision: number): number {
   return Math.max(
     0,
@@ -36,14 +35,14 @@ export function stepOf({ moments }: Timeline, revision: number): number {
   );
 }
 
-/** The newest revision that there was at this time, as far as steps tell. */
+/** Returns the revision of the last step at or before `timeMs`. */
 export function revisionAt({ moments }: Timeline, timeMs: number): number {
   const [oldest] = moments;
   const known = moments.findLast((moment) => moment.timeMs > 0 && moment.timeMs <= timeMs);
   return (known ?? oldest)?.revision ?? 1;
 }
 
-/** As short as a reader needs it: `14:05` today, `Mon 14:05` this week, else `3 Dec 14:05`. */
+/** Returns `14:05` for today, `Mon 14:05` for this week, and otherwise `3 Dec 14:05`. */
 export function shortTime(timeMs: number, nowMs: number): string {
   const [time, now] = [new Date(timeMs), new Date(nowMs)];
   const clock = time.toLocaleTimeString('en-GB', { hour: '2-digit', minute: '2-digit' });
@@ -57,12 +56,12 @@ export function shortTime(timeMs: number, nowMs: number): string {
 }
 
 export interface SliderMark {
-  /** Of the whole width. */
+  /** The position on the slider. */
   readonly percent: number;
   readonly text: string;
 }
 
-/** Names below the slider, `count` at most; two that are the same are one. */
+/** Returns up to `count` labels, without consecutive duplicates. */
 export function sliderMarks(
   { moments }: Timeline,
   count: number,

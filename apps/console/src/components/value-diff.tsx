@@ -1,14 +1,14 @@
-/** What changed in a value, line by line; JSON as JSON that is laid out. */
+/** Shows a line diff of two values. JSON is indented first. */
 import { useMemo, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { valueDiff } from '@conclave/diff-export';
 import { toDiffLines } from '../format/diff-lines.js';
 
-/** More are shown when asked for. */
+/** The remaining lines are shown on request. */
 const LINES = 60;
 
 interface ValueDiffProps {
-  /** Null: there was, or is, no such key. */
+  /** Null if the key did not exist. */
   readonly before: Uint8Array | null;
   readonly after: Uint8Array | null;
 }

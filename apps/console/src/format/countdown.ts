@@ -1,4 +1,4 @@
-/** Seconds as a countdown has them: by their two largest units, `4 min 12 s`. */
+/** Formats a countdown in its two largest units, such as `4 min 12 s`. */
 const UNITS: readonly (readonly [seconds: number, unit: string])[] = [
   [86_400, 'd'],
   [3_600, 'h'],

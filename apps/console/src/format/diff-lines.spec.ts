@@ -1,6 +1,6 @@
 import { toDiffLines } from './diff-lines.js';
 
-test('parts are told by their first line, the first of all by nothing', () => {
+test('replaces hunk headers with line numbers, except for line 1', () => {
   const lines = ['@@ -1,2 +1,2 @@', ' a', '-b', '+c', '@@ -30,1 +31,2 @@', '+@@ -1,2 +1,2 @@'];
   expect(toDiffLines(lines).map(({ kind, text }) => `${kind}: ${text}`)).toEqual([
     'same:  a',

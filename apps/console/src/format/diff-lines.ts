@@ -1,14 +1,14 @@
-/** Lines of a difference as the page shows them. Pure. */
+/** Classifies the lines of a diff for display. */
 
 export interface DiffLine {
   readonly kind: 'added' | 'removed' | 'same' | 'place';
   readonly text: string;
 }
 
-/** `@@ -3,7 +4,8 @@`; lines of values have a mark of their own before them. */
+/** `@@ -3,7 +4,8 @@`. Content lines cannot match, because they start with a marker. */
 const HUNK_HEADER = /^@@ -(\d+),\d+ \+(\d+),\d+ @@$/;
 
-/** Where a part begins is told in words, and not at all if it is the first line. */
+/** Replaces each hunk header with its line number, and omits a header for line 1. */
 export function toDiffLines(lines: readonly string[]): readonly DiffLine[] {
   return lines.flatMap((text): readonly DiffLine[] => {
     const [, before, after] = HUNK_HEADER.exec(text) ?? [];

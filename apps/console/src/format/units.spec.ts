@@ -1,6 +1,6 @@
 import { agoText, countOf, durationText, spanText } from './units.js';
 
-test('numbers have units, and three digits at most', () => {
+test('formats durations with a unit and at most three digits', () => {
   expect([0.26, 12.4, 1_240, 43_000, 180_000].map(durationText)).toEqual([
     '0.3 ms',
     '12 ms',
@@ -10,7 +10,7 @@ test('numbers have units, and three digits at most', () => {
   ]);
 });
 
-test('one is not many', () => {
+test('uses singular and plural forms', () => {
   expect([countOf(1, 'key'), countOf(1_234, 'key'), countOf(0, 'entry', 'entries')]).toEqual([
     '1 key',
     '1,234 keys',

@@ -1,4 +1,4 @@
-/** Numbers as people read them, always with their unit. */
+/** Formats counts, durations and times for display. */
 export { bytesText } from '@conclave/base';
 
 const STEPS: readonly (readonly [ms: number, unit: string])[] = [
@@ -18,7 +18,7 @@ export function countOf(count: number, one: string, many = `${one}s`): string {
   return `${countText(count)} ${count === 1 ? one : many}`;
 }
 
-/** A short time: `0.3 ms`, `12 ms`, `1.2 s`, `3 min`. */
+/** Formats a short duration: `0.3 ms`, `12 ms`, `1.2 s`, `3 minutes`. */
 export function durationText(ms: number): string {
   if (ms < 9.95) return `${ms.toFixed(1)} ms`;
   if (ms < 999.5) return `${Math.round(ms)} ms`;
@@ -26,7 +26,7 @@ export function durationText(ms: number): string {
   return spanText(ms);
 }
 
-/** A long time by its largest unit: `3 hours`. */
+/** Formats a long duration in its largest unit: `3 hours`. */
 export function spanText(ms: number): string {
   for (const [size, unit] of STEPS) {
     if (ms >= size) return countOf(Math.floor(ms / size), unit);
@@ -34,13 +34,13 @@ export function spanText(ms: number): string {
   return 'less than a second';
 }
 
-/** `3 minutes ago`; a clock that is a little ahead says `just now`. */
+/** Returns `3 minutes ago`, or `just now` for a recent or future time. */
 export function agoText(timeMs: number, nowMs = Date.now()): string {
   const ms = nowMs - timeMs;
   return ms < 2_000 ? 'just now' : `${spanText(ms)} ago`;
 }
 
-/** The moment itself, in the reader's own time zone; as everywhere by a clock of 24 hours. */
+/** Formats a date and time in the local time zone, with a 24-hour clock. */
 export function timeText(timeMs: number): string {
   const style = { dateStyle: 'medium', timeStyle: 'medium', hourCycle: 'h23' } as const;
   return new Date(timeMs).toLocaleString(undefined, style);

@@ -5,7 +5,7 @@ import { fetchChangedKeys, describeKeyChange } from './changed-keys.js';
 
 const ALL = { prefix: encodeUtf8('a/'), fromRevision: 5, toRevision: 0 };
 
-/** Answers page after page, and notes what it was asked. */
+/** Returns the given pages in order, and records the requests. */
 function fake(pages: readonly (readonly [keys: number, next: string])[]): {
   readonly client: Pick<Client, 'request'>;
   readonly requests: ChangesRequest[];
@@ -24,7 +24,7 @@ function fake(pages: readonly (readonly [keys: number, next: string])[]): {
 
 const { signal } = new AbortController();
 
-test('pages without a change are passed over, and all are of one moment', async () => {
+test('skips empty pages, and reads all pages at one revision', async () => {
   const { client, requests } = fake([
     [0, 'k1'],
     [2, 'k2'],
@@ -39,7 +39,7 @@ test('pages without a change are passed over, and all are of one moment', async 
   ]);
 });
 
-test('no more are asked for than are shown', async () => {
+test('stops at the limit', async () => {
   const { client, requests } = fake([
     [3, 'k1'],
     [3, 'k2'],
@@ -48,7 +48,7 @@ test('no more are asked for than are shown', async () => {
   expect([found.changes.length, found.hasMore, requests.length]).toEqual([3, true, 1]);
 });
 
-test('changes are told by what there was and is', () => {
+test('distinguishes created, deleted, changed and recreated keys', () => {
   const kind = (fields: Partial<KeyChange>): string =>
     describeKeyChange(KeyChange.create(fields))[0];
   expect(kind({ toRevision: 7 })).toBe('created');

@@ -1,16 +1,16 @@
-/** Keys that are not the same at two revisions, gathered page by page. */
+/** Pages through the keys that differ between two revisions. */
 import type { Client } from '@conclave/sdk';
 import { InsightService, type KeyChange } from '@conclave/wire';
 import type { ChangeTone } from '../authors/author-text.js';
 
 const PAGE = 1_000;
-/** Each looks at some 20,000 keys: so many that nobody waits for more. */
+/** Each request scans about 20,000 keys, so this bounds the time that a comparison takes. */
 const REQUESTS_MAX = 500;
 
 export interface RevisionComparison {
   readonly prefix: Uint8Array;
   readonly fromRevision: number;
-  /** 0: now. */
+  /** 0 for the latest revision. */
   readonly toRevision: number;
 }
 
@@ -21,7 +21,7 @@ export interface ChangedKeys {
   readonly hidesSome: boolean;
 }
 
-/** The first `limit` of them. */
+/** Returns up to `limit` changes. */
 export async function fetchChangedKeys(
   client: Pick<Client, 'request'>,
   { prefix, fromRevision, toRevision }: RevisionComparison,
@@ -39,7 +39,7 @@ export async function fetchChangedKeys(
       { signal },
     );
     changes.push(...page.changes);
-    // The later pages are of the same moment as the first.
+    // Pin later pages to the revision of the first.
     to = page.toRevision;
     from = new Uint8Array(page.next);
     const hasMore = from.length > 0;

@@ -1,4 +1,4 @@
-/** What changed below a prefix between two moments. */
+/** Compares the keys with a prefix at two revisions. */
 import { useMemo, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { shownBytes } from '@conclave/base';
@@ -27,7 +27,7 @@ import { ValueDiff } from '../components/value-diff.js';
 const ROWS = 100;
 const ROWS_MAX = 5_000;
 const MINUTE_MS = 60_000;
-/** How far back from the chosen moment, by the name in the address. */
+/** Time ranges before the selected revision, by the value of the `span` parameter. */
 const SPANS: Readonly<Record<string, readonly [text: string, ms: number]>> = {
   '10m': ['10 minutes', 10 * MINUTE_MS],
   '1h': ['1 hour', 60 * MINUTE_MS],
@@ -48,7 +48,7 @@ export function Comparison(): VNode {
 
 interface RevisionRange {
   readonly from: number;
-  /** 0: now. */
+  /** 0 for the latest revision. */
   readonly to: number;
 }
 
@@ -56,12 +56,12 @@ function ComparisonCard({ timeline }: { readonly timeline: Timeline }): VNode {
   const { at = '', from: since = '', span = since === '' ? SPAN : '' } = route.value.params;
   const moment = routeRevision();
   const [refreshCount, setRefreshCount] = useState(0);
-  // Time goes on, but not under what somebody reads.
+  // Memoized, so that the range does not move while the user reads the result.
   const other = useMemo(
     () => Number(since) || revisionBefore(timeline, moment, SPANS[span]?.[1] ?? 0),
     [since, span, moment, refreshCount],
   );
-  // Whichever was first.
+  // Always compare the earlier revision to the later one.
   const isReversed = moment !== 0 && moment < other;
   const [from, to] = isReversed ? [moment, other] : [other, moment];
   const end = to === 0 ? 'now' : momentText(timeline, to);
@@ -88,7 +88,7 @@ interface ComparisonFormProps {
   readonly from: number;
   readonly span: string;
   readonly isLatest: boolean;
-  /** Also when it is the same question. */
+  /** Called even if the parameters are unchanged. */
   readonly onSubmit: () => void;
 }
 
@@ -135,7 +135,7 @@ function ComparisonForm({ from, span, isLatest, onSubmit }: ComparisonFormProps)
   );
 }
 
-/** The revision that there was `ms` before `to`. */
+/** Returns the revision that was current `ms` before revision `to`. */
 function revisionBefore(timeline: Timeline, to: number, ms: number): number {
   const end = to === 0 ? 0 : (timeline.moments[stepOf(timeline, to)]?.timeMs ?? 0);
   return revisionAt(timeline, (end === 0 ? Date.now() : end) - ms);
@@ -226,7 +226,7 @@ interface DifferenceProps extends RevisionRange {
   readonly isLatest: boolean;
 }
 
-/** Who was the last to change it; what it was and is does not wait for that. */
+/** Loads the last author separately, so that the diff does not wait for it. */
 function LastAuthor({ name, to }: Pick<DifferenceProps, 'name' | 'to'>): VNode | null {
   const { value } = useQuery(
     (client) => fetchAuthors(client, { key: name, maxRevision: to, limit: 1 }),

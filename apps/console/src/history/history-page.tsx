@@ -1,4 +1,4 @@
-/** What was: of one key, or of all below a prefix. */
+/** The History page, for one key or for a prefix. */
 import type { VNode } from 'preact';
 import { shownBytes } from '@conclave/base';
 import { OwnPermissionsProvider } from '../access/own-permissions.js';

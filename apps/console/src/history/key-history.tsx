@@ -1,4 +1,4 @@
-/** Each kept change of one key: who, when, and what. */
+/** Lists the retained changes to a key, with their authors and diffs. */
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import type { Entry } from '@conclave/sdk';
@@ -54,7 +54,7 @@ function Changes({ name, response, refresh }: ChangesProps): VNode {
   const { authors, compactRevision } = response;
   const [restoring, setRestoring] = useState<Entry | null>(null);
   const selected = routeRevision();
-  // At a revision in between the key is what the change before made of it.
+  // Expand the last change at or before the selected revision.
   const open = selected === 0 ? authors[0] : authors.find(({ revision }) => revision <= selected);
   if (authors.length === 0) {
     return (
@@ -128,7 +128,7 @@ interface DetailProps {
   readonly name: Uint8Array;
   readonly author: Author;
   readonly isNewest: boolean;
-  /** What it was before is compacted. */
+  /** The previous value has been compacted. */
   readonly isOldestRetained: boolean;
   readonly onRestore: (entry: Entry) => void;
 }
@@ -175,7 +175,7 @@ function Detail({ name, author, isNewest, isOldestRetained, onRestore }: DetailP
   );
 }
 
-/** Where the list ends, and why. */
+/** Explains why older changes or their authors are missing. */
 function HistoryLimitNote({ response }: { readonly response: AuthorsResponse }): VNode | null {
   const { authors, compactRevision, sinceMs } = response;
   const oldest = authors[authors.length - 1];

@@ -1,4 +1,4 @@
-/** Gives a key the value that it had, unless somebody changed it while one was looking. */
+/** Restores a previous value, unless the key changes after the preview. */
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { shownBytes } from '@conclave/base';
@@ -11,7 +11,7 @@ import { requireClient } from '../session.js';
 import { ValueDiff } from '../components/value-diff.js';
 
 interface RestoreProps {
-  /** As it was. */
+  /** The version to restore. */
   readonly entry: Entry;
   readonly onClose: () => void;
   readonly onDone: () => void;
@@ -53,7 +53,7 @@ export function RestoreDialog({ entry, onClose, onDone }: RestoreProps): VNode {
   );
 }
 
-/** False: it is not as it was `seen` any more. */
+/** Returns false if the key has changed since `seen` was read. */
 async function tryRestore(client: Client, entry: Entry, seen: Entry | null): Promise<boolean> {
   const key = entry.keyBytes;
   const result = await client.kv.txn({

@@ -1,4 +1,4 @@
-/** What was done with keys just now, told above them until one does or looks at something else. */
+/** Reports the result of the last key action until another action or a navigation replaces it. */
 import { type ReadonlySignal, signal } from '@preact/signals';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
@@ -9,18 +9,18 @@ import { type Route, route, parseRoute } from '../route.js';
 interface ActionMessage {
   readonly text: string;
   readonly details: ComponentChildren;
-  /** The view that it is told in. */
+  /** The folder and key for which the message is shown. */
   readonly view: string;
 }
 
 const currentMessage = signal<ActionMessage | null>(null);
 const completed = signal(0);
-/** Grows with each thing that was done: whoever shows keys looks again. */
+/** Incremented after each action, so that views of keys can reload. */
 export const completedActions: ReadonlySignal<number> = completed;
 
-/** After one has gone where the result is seen, if one goes. */
+/** If the action navigates, call this after the navigation. */
 export function notifySuccess(text: string, details: ComponentChildren = null): void {
-  // The address has changed already; the page follows it a moment later.
+  // Read the URL directly, because the route signal is updated asynchronously.
   currentMessage.value = { text, details, view: viewOf(parseRoute(location.hash)) };
   completed.value++;
 }

@@ -1,4 +1,4 @@
-/** The keys of the cluster on the left, what one holds on the right; on a phone one of the two. */
+/** The Keys page: the key tree and the selected key. Small screens show one at a time. */
 import type { VNode } from 'preact';
 import { OwnPermissionsProvider } from '../access/own-permissions.js';
 import { Page } from '../components/layout.js';

@@ -11,7 +11,7 @@ function batch(revision: number): WatchBatch {
   return { revision, events: [{ type: 'put', entry, previous: null, revision }] } as never;
 }
 
-/** Gives `count` revisions, and notes how many were taken. */
+/** Yields `count` revisions, and counts how many were consumed. */
 class Revisions implements ChangeSource {
   taken = 0;
   readonly requested: number[] = [];
@@ -41,7 +41,7 @@ class Revisions implements ChangeSource {
 
 const settled = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('during a pause the rows stand still, and nothing that came is lost', async () => {
+test('freezes the rows during a pause without losing changes', async () => {
   const feed = new ChangeFeed({ changed() {}, failed() {} }, () => NOW);
   feed.pause();
   const source = new Revisions(ROWS_MAX - 1);
@@ -53,7 +53,7 @@ test('during a pause the rows stand still, and nothing that came is lost', async
   );
 });
 
-test('what is more than can be held waits at the cluster until one goes on', async () => {
+test('stops reading when the buffer is full, until resumed', async () => {
   const feed = new ChangeFeed({ changed() {}, failed() {} }, () => NOW);
   feed.pause();
   const source = new Revisions(ROWS_MAX + 500);
@@ -67,13 +67,13 @@ test('what is more than can be held waits at the cluster until one goes on', asy
   expect(source.requested).toEqual([0, ROWS_MAX]);
 });
 
-test('changes of the past have the time of their revision, new ones that of now', async () => {
+test('uses the recorded time for past changes and the current time for new ones', async () => {
   const feed = new ChangeFeed({ changed() {}, failed() {} }, () => NOW);
   await feed.read(new Revisions(5));
   expect(feed.rows(5).map(({ timeMs }) => timeMs)).toEqual([NOW, 5_000, 5_000, 3_000, 1_000]);
 });
 
-test('a fault of the source is told', async () => {
+test('reports an error from the source', async () => {
   const failed = jest.fn();
   const source = { ...new Revisions(1), times: () => Promise.reject(new Error('gone')) };
   await new ChangeFeed({ changed() {}, failed }).read(source as unknown as ChangeSource);

@@ -1,7 +1,6 @@
 /**
- * Reads a watch into a log of changes, for a page that looks at it now and then. During a pause the page
- * stands still, and nothing is lost: as many changes are taken as the log can hold, the others wait at the
- * cluster.
+ * Reads a watch into a `ChangeLog`. Pausing freezes the rows without losing changes: the feed
+ * buffers as many as the log can hold, and then applies backpressure to the watch.
  */
 import type { WatchBatch } from '@conclave/sdk';
 import { type LoggedChange, ChangeLog, type LogMark, ROWS_MAX } from './change-log.js';
@@ -9,14 +8,17 @@ import type { RevisionTimes } from './revision-times.js';
 
 export interface ChangeSource {
   readonly batches: AsyncIterable<WatchBatch>;
-  /** When the revisions behind this one came to be that are there already; 0: behind its beginning. */
+  /**
+   * Returns the times of the existing revisions after `revision`, or from the start of the watch if
+   * 0.
+   */
   times(revision: number): Promise<RevisionTimes>;
 }
 
 export interface ChangeFeedEvents {
-  /** There is something new to look at. */
+  /** The rows or the state have changed. */
   changed(): void;
-  /** It has ended by this fault. */
+  /** The watch has ended with an error. */
   failed(error: unknown): void;
 }
 
@@ -41,22 +43,22 @@ export class ChangeFeed {
     return this.#pause !== null;
   }
 
-  /** Changes that came during this pause. */
+  /** The number of changes received during the current pause. */
   get bufferedCount(): number {
     return this.#pause === null ? 0 : this.log.count - this.#pause.since.count;
   }
 
-  /** There may be others, which wait at the cluster. */
+  /** The buffer is full, so the feed has stopped reading the watch. */
   get isFull(): boolean {
     return this.#pause !== null && this.log.isFullSince(this.#pause.since);
   }
 
-  /** What is to be seen, the newest first. */
+  /** Returns the rows to display, newest first. */
   rows(limit: number): readonly LoggedChange[] {
     return this.#pause?.rows.slice(0, limit) ?? this.log.newest(limit);
   }
 
-  /** Until the source ends. Never rejects. */
+  /** Reads until the source ends. Never rejects. */
   async read(source: ChangeSource): Promise<void> {
     try {
       let times = await source.times(0);
@@ -67,7 +69,7 @@ export class ChangeFeed {
         this.#events.changed();
         if (!this.isFull) continue;
         await new Promise<void>((resolve) => (this.#resume = resolve));
-        // What has waited is older than its arrival says.
+        // Changes that were held back are older than their arrival time.
         times = await source.times(revision);
       }
     } catch (error) {

@@ -10,7 +10,7 @@ const event = (key: string, value = '', version = 1): WatchEvent =>
     revision: 7,
   }) as unknown as WatchEvent;
 
-test('a flood leaves the newest rows, and the number of all', () => {
+test('retains the newest rows and the total count', () => {
   const log = new ChangeLog();
   for (let i = 0; i < 50_000; i++) log.add(event(`k${i}`), 1, 1);
   expect(log.count).toBe(50_000);
@@ -20,7 +20,7 @@ test('a flood leaves the newest rows, and the number of all', () => {
   expect(log.newest(2).map(({ id }) => id)).toEqual([49_999, 49_998]);
 });
 
-test('large values are cut, and many of them push out the older ones', () => {
+test('truncates large values, and evicts old rows by size', () => {
   const log = new ChangeLog();
   const large = 'x'.repeat(2 * VALUE_BYTES_MAX);
   const mark = log.mark();
@@ -34,7 +34,7 @@ test('large values are cut, and many of them push out the older ones', () => {
   expect(log.isFullSince(log.mark())).toBe(false);
 });
 
-test('the rate is that of whole seconds, and old ones go', () => {
+test('reports rates for complete seconds, and drops old ones', () => {
   const log = new ChangeLog();
   for (const [second, times] of [
     [100, 3],

@@ -1,21 +1,18 @@
-/**
- * The newest changes, and how many a second there were. However many come, it stays small: old rows go,
- * and how many went is known.
- */
+/** A bounded log of the most recent changes, with their total count and rate. */
 import type { WatchEvent } from '@conclave/sdk';
 
 export interface LoggedChange {
-  /** Counts the changes of this log. */
+  /** The sequence number within this log. */
   readonly id: number;
   readonly kind: 'created' | 'changed' | 'deleted';
   readonly key: Uint8Array;
-  /** Null: there was none, or it is no longer kept. */
+  /** Null if there was no previous value, or it was compacted. */
   readonly before: Uint8Array | null;
   readonly after: Uint8Array | null;
-  /** Only the beginning of the values is here. */
+  /** A value was truncated to `VALUE_BYTES_MAX`. */
   readonly isTruncated: boolean;
   readonly revision: number;
-  /** Milliseconds since 1970; 0: not known. */
+  /** Unix time in milliseconds, or 0 if unknown. */
   readonly timeMs: number;
 }
 
@@ -26,23 +23,23 @@ export interface LogMark {
 
 export const ROWS_MAX = 1_000;
 export const VALUE_BYTES_MAX = 64 * 1_024;
-/** Of keys and values; half of it is certainly there. */
+/** Limits the size of keys and values. The newest half of this amount is always retained. */
 const BYTES_MAX = 16 * 1_024 * 1_024;
-/** Seconds of which the rate is known. */
+/** The length of the rate history. */
 export const RATE_SECONDS = 60;
 
 export class ChangeLog {
-  /** All that came. */
+  /** The total number of changes added. */
   count = 0;
   #bytesTotal = 0;
-  /** The newest last; longer than it need be, so that not each change moves all of them. */
+  /** Oldest first. Grows to twice `ROWS_MAX`, so that eviction is amortized. */
   #rows: LoggedChange[] = [];
   #bytes = 0;
-  /** Changes in each of the last seconds, by their number modulo the length. */
+  /** A ring buffer of changes per second. */
   readonly #rates = new Uint32Array(RATE_SECONDS + 1);
   #second = 0;
 
-  /** `timeMs`: when it was changed; `nowMs`: when it was heard of. */
+  /** `timeMs` is when the change was made, and `nowMs` is when it was received. */
   add(event: WatchEvent, timeMs: number, nowMs: number): void {
     const change = toLoggedChange(event, this.count++, timeMs);
     this.#rows.push(change);
@@ -55,7 +52,10 @@ export class ChangeLog {
     this.#rates[at] = (this.#rates[at] ?? 0) + 1;
   }
 
-  /** To ask later whether what came since then is as much as is certainly kept. */
+  /**
+   * Returns a mark for `isFullSince`, which reports when further changes could evict those after
+   * it.
+   */
   mark(): LogMark {
     return { count: this.count, bytes: this.#bytesTotal };
   }
@@ -64,17 +64,17 @@ export class ChangeLog {
     return this.count - count >= ROWS_MAX || this.#bytesTotal - bytes >= BYTES_MAX / 2;
   }
 
-  /** The newest first. */
+  /** Returns the newest changes first. */
   newest(limit: number): readonly LoggedChange[] {
     return this.#rows.slice(-Math.min(limit, ROWS_MAX)).reverse();
   }
 
-  /** Rows that `newest` can give. */
+  /** The number of rows that `newest` can return. */
   get length(): number {
     return Math.min(this.#rows.length, ROWS_MAX);
   }
 
-  /** Changes in each of the last seconds, the present one left out: it is not over. */
+  /** Returns the changes per second, excluding the current, incomplete second. */
   rates(nowMs: number): readonly number[] {
     this.#advanceTo(nowMs);
     const { length } = this.#rates;
@@ -97,7 +97,7 @@ export class ChangeLog {
     let bytes = 0;
     for (let i = 1; i <= retained; i++) {
       bytes += sizeOf(this.#rows[this.#rows.length - i] as LoggedChange);
-      // One row stays, however large.
+      // Always retain one row, regardless of its size.
       if (bytes > BYTES_MAX / 2 && i > 1) retained = i - 1;
     }
     this.#rows = this.#rows.slice(-retained);
@@ -115,7 +115,7 @@ function toLoggedChange(
   return {
     id,
     kind: isDeleted ? 'deleted' : entry.version === 1 ? 'created' : 'changed',
-    // Copies: an entry is a view that keeps a whole answer of the server.
+    // Copy the bytes, because an entry is a view that retains the entire response.
     key: entry.keyBytes.slice(),
     before: previous?.value.slice(0, VALUE_BYTES_MAX) ?? null,
     after: isDeleted ? null : entry.value.slice(0, VALUE_BYTES_MAX),

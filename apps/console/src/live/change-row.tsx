@@ -1,4 +1,4 @@
-/** One change: what it was in a line, and the whole difference when it is opened. */
+/** A row of the live feed: a one-line summary that expands to the full diff. */
 import { useMemo } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { shownBytes } from '@conclave/base';
@@ -49,7 +49,7 @@ export function ChangeRow({ change, isOpen, onToggle }: RowProps): VNode {
   );
 }
 
-/** `14:03:05`, and the day if it is another one. */
+/** Returns `14:03:05`, or the date and time for another day. */
 function clockText(timeMs: number): string {
   if (timeMs === 0) return '–';
   const time = new Date(timeMs);
@@ -110,7 +110,7 @@ function Detail({ change }: { readonly change: LoggedChange }): VNode {
   );
 }
 
-/** Who did it, if a member remembers. */
+/** Renders nothing if no member has a record of the change. */
 function ChangeAuthor({ of: { key, revision } }: { readonly of: LoggedChange }): VNode | null {
   const author = useAuthor(key, revision);
   if (author === null || author.timeMs === 0) return null;

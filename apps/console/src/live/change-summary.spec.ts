@@ -12,21 +12,21 @@ function summary(before: string | Uint8Array, after: string | Uint8Array): strin
 }
 
 test.each([
-  ['of JSON the field', '{"a":{"b":1,"c":2}}', '{"a":{"b":3,"c":2}}', 'a.b: 1 -> 3'],
-  ['a field that comes or goes', '{"a":1}', '{"b":"x"}', 'a: 1 -> null; b: null -> x'],
-  ['a name that every object has', '{}', '{"constructor":1}', 'constructor: null -> 1'],
+  ['the changed JSON field', '{"a":{"b":1,"c":2}}', '{"a":{"b":3,"c":2}}', 'a.b: 1 -> 3'],
+  ['added and removed fields', '{"a":1}', '{"b":"x"}', 'a: 1 -> null; b: null -> x'],
+  ['a field named like an inherited property', '{}', '{"constructor":1}', 'constructor: null -> 1'],
   ['whole words', 'port 8080 open', 'port 8090 open', 'port : 8080 -> 8090'],
-  ['what is behind', 'one', 'one two', 'one: null ->  two'],
-  ['nothing', 'same', 'same', ''],
-])('of two values it tells %s', (_name, before, after, expected) => {
+  ['appended text', 'one', 'one two', 'one: null ->  two'],
+  ['equal values', 'same', 'same', ''],
+])('summarizes %s', (_name, before, after, expected) => {
   expect(summary(before, after)).toBe(expected);
 });
 
-test('JSON that is only laid out anew is told as text', () => {
+test('compares as text if only JSON whitespace changed', () => {
   expect(summary('{"a":1}', '{ "a":1}')).toBe('{: null ->  ');
 });
 
-test('many fields are cut, and so are long ones', () => {
+test('limits the number and length of fields', () => {
   const of = (value: string): string => JSON.stringify({ a: value, b: value, c: value, d: value });
   expect(summary(of('1'), of('2'))).toBe('a: 1 -> 2; b: 1 -> 2; c: 1 -> 2; …');
   const [part] = summarizeChange(
@@ -36,17 +36,17 @@ test('many fields are cut, and so are long ones', () => {
   expect(part?.after).toHaveLength(40);
 });
 
-test('a difference far inside a long value is found, with what stands before it', () => {
+test('finds a difference deep inside a long value, with its context', () => {
   const long = 'ä '.repeat(50_000);
   expect(summary(`${long}old end`, `${long}new end`)).toMatch(/^…[ä ]+: old -> new$/);
 });
 
-test('a value that was cut within a character is still text', () => {
+test('does not truncate a value inside a character', () => {
   expect(summarizeValue(encodeUtf8(`a${'ä'.repeat(1_000)}`))).toBe(`a${'ä'.repeat(98)}…`);
   expect(summarizeValue(Uint8Array.of(0xff, 0x61))).toBe('\\xffa');
 });
 
-test('a number beyond 2^53 keeps all of its digits', () => {
+test('preserves all digits of a number above 2^53', () => {
   const [before, after] = ['{"id":9007199254740993}', '{"id":9007199254740995}'];
   expect(summary(before, after)).toContain('9007199254740993 -> 9007199254740995');
 });

@@ -1,13 +1,13 @@
 /**
- * What changed in a value, short enough for a line: of JSON the fields that differ, of other text the part
- * that does.
+ * Summarizes a change to a value in one line: the changed fields of JSON, or the changed part of
+ * other text.
  */
 import { cutText, equalBytes, shownBytes, shownText, textOf } from '@conclave/base';
 
 export interface ChangeSummaryPart {
-  /** The field, or the words before the part; may be empty. */
+  /** The field path, or the preceding text. May be empty. */
   readonly where: string;
-  /** Null: it was not there. */
+  /** Null if the part was added. */
   readonly before: string | null;
   readonly after: string | null;
 }
@@ -16,19 +16,18 @@ const FIELDS_MAX = 3;
 const PART_MAX = 40;
 const VALUE_CHARS_MAX = 100;
 const CONTEXT_CHARS_MAX = 16;
-/** Larger values are not read as JSON: a page may show hundreds of them a second. */
+/** Larger values are not parsed as JSON, because the page may show hundreds per second. */
 const JSON_BYTES_MAX = 4_096;
 const TEXT_BYTES_MAX = 1_024;
 const DEPTH_MAX = 8;
-/** A number of more digits than JavaScript keeps: it would be shown as another one. */
+/** Matches a number that `JSON.parse` could round. */
 const LONG_NUMBER = /[:[,]\s*-?[\d.]{16}/;
 
-/** A value by itself, for a line. */
 export function summarizeValue(value: Uint8Array): string {
   return cutText(shownBytes(sliceUtf8(value, 0, VALUE_CHARS_MAX * 4)), VALUE_CHARS_MAX);
 }
 
-/** Empty: the same value again. `more`: there are other fields. */
+/** `parts` is empty if the values are equal. `more` is set if further fields changed. */
 export function summarizeChange(
   before: Uint8Array,
   after: Uint8Array,
@@ -44,7 +43,7 @@ export function summarizeChange(
   return { parts: [textChange(before, after)], more: false };
 }
 
-/** Undefined: it is no object, so there are no fields. */
+/** Returns undefined unless the value is a JSON object or array that is safe to parse. */
 function parseJson(value: Uint8Array): object | undefined {
   const isLikely = value[0] === 0x7b || value[0] === 0x5b;
   if (!isLikely || value.length > JSON_BYTES_MAX) return undefined;
@@ -76,7 +75,7 @@ function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null;
 }
 
-/** Not what every object has, such as `constructor`. */
+/** Ignores inherited properties such as `constructor`. */
 function fieldOf(value: Record<string, unknown>, name: string): unknown {
   return Object.hasOwn(value, name) ? value[name] : undefined;
 }
@@ -90,13 +89,13 @@ function fieldText(value: unknown): string | null {
 function textChange(before: Uint8Array, after: Uint8Array): ChangeSummaryPart {
   let start = 0;
   while (start < before.length && before[start] === after[start]) start++;
-  // Of long values the part where they begin to differ.
+  // Start shortly before the first difference.
   const from = Math.max(0, start - CONTEXT_CHARS_MAX * 4);
   const old = [...shownBytes(sliceUtf8(before, from, TEXT_BYTES_MAX))];
   const now = [...shownBytes(sliceUtf8(after, from, TEXT_BYTES_MAX))];
   let same = 0;
   while (same < old.length && old[same] === now[same]) same++;
-  // Whole words say more than the letters that differ.
+  // Extend the difference to word boundaries.
   const splitsHead = isWordCharacter(old[same]) || isWordCharacter(now[same]);
   while (splitsHead && same > 0 && isWordCharacter(old[same - 1])) same--;
   let tail = 0;
@@ -117,13 +116,13 @@ function isWordCharacter(character: string | undefined): boolean {
   return /[\p{L}\p{N}_]/u.test(character ?? '');
 }
 
-/** Some bytes of a value; a character in UTF-8 is there or not. */
+/** Returns a slice that does not split a UTF-8 character. */
 function sliceUtf8(value: Uint8Array, from: number, length: number): Uint8Array {
   const isContinuation = (at: number): boolean =>
     at < value.length && ((value[at] ?? 0) & 0xc0) === 0x80;
   const characterStart = (offset: number): number => {
     let at = offset;
-    // No character has more than four bytes; what goes on is no text.
+    // A character has at most four bytes, so a longer run is not text.
     while (at > 0 && offset - at < 4 && isContinuation(at)) at--;
     return at;
   };

@@ -1,4 +1,4 @@
-/** Changes as they come: below a prefix or by a pattern, paused and gone on with, from any revision on. */
+/** The live feed of changes, filtered by prefix or glob, from any start revision. */
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { shownBytes } from '@conclave/base';
@@ -29,7 +29,7 @@ export function ChangesView(): VNode {
   );
 }
 
-/** What was refused has none, and never will. */
+/** A watch that failed before its first change shows only the error. */
 function hasRows({ feed, failure }: ChangeFeedState): boolean {
   return failure === null || feed.log.count > 0;
 }
@@ -49,7 +49,7 @@ function describeFilter({ at, pattern }: WatchFilter): string {
   return at === '' ? 'all keys' : `keys with prefix ${shownBytes(paramToKey(at))}`;
 }
 
-/** A star makes a pattern of what is typed. */
+/** Text that contains `*` is a glob. Any other text is a prefix. */
 function applyFilterText(text: string, before: string): void {
   const isPattern = text.includes('*');
   updateParams({ at: isPattern ? '' : fieldToParam(text, before), find: isPattern ? text : '' });
@@ -151,7 +151,7 @@ function Rows({ of, where }: { readonly of: ChangeFeedState; readonly where: str
             change={change}
             isOpen={change.id === open}
             onToggle={(isOpen) => {
-              // What one reads shall not move away.
+              // Pause, so that the expanded row does not scroll away.
               if (isOpen) feed.pause();
               setOpen(isOpen ? change.id : -1);
             }}

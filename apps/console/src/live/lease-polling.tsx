@@ -1,9 +1,9 @@
-/** To find locks, a member looks at all leases. Where there are very many, it is asked less often. */
+/** Finding locks scans all leases, so the polling interval grows with their number. */
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { countOf, spanText } from '../format/units.js';
 
-/** A lease costs a member about a microsecond: so it spends a fiftieth of its time at most. */
+/** A scan takes about 1 µs per lease, so these steps use at most 2% of a member's time. */
 const STEPS: readonly (readonly [leases: number, everyMs: number])[] = [
   [40_000, 2_000],
   [200_000, 10_000],
@@ -13,7 +13,7 @@ const SLOWEST_MS = 60_000;
 export interface LeasePolling {
   readonly intervalMs: number;
   readonly leaseCount: number;
-  /** Told with each answer. */
+  /** Call this with each response. */
   setLeaseCount(leaseCount: number): void;
 }
 

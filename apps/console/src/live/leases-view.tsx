@@ -1,4 +1,4 @@
-/** Leases: how long each has, and what hangs on it. */
+/** Lists leases with their remaining TTLs and attached keys. */
 import { useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { encodeUtf8, hexId, shownBytes } from '@conclave/base';
@@ -17,7 +17,7 @@ import { RevokeLeaseDialog } from './revoke.js';
 const REFRESH_MS = 2_000;
 
 interface LeaseListing extends LeasesResponse {
-  /** By this page's clock. */
+  /** From `performance.now()`. */
   readonly receivedMs: number;
 }
 
@@ -32,7 +32,7 @@ export function LeasesView(): VNode {
       return { ...response, receivedMs: performance.now() };
     },
     [find],
-    // The first ones are found at once.
+    // Only a search scans all leases.
     find === '' ? REFRESH_MS : polling.intervalMs,
   );
   return (

@@ -1,4 +1,4 @@
-/** What goes on at this moment: changes as they come, locks and who waits for them, leases. */
+/** The Live page, with views for changes, locks and leases. */
 import type { ComponentType, VNode } from 'preact';
 import { Page } from '../components/layout.js';
 import { route, routeHref } from '../route.js';

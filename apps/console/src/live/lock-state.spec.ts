@@ -17,7 +17,7 @@ const lock = (name: string, ...revisions: readonly number[]): LockQueue =>
     places: revisions.map((createRevision) => entry({ createRevision })),
   });
 
-test('an owner is known by what they say, else by who put the key, else by the lease', () => {
+test('names an owner by value, then by author, then by lease', () => {
   const author = Author.create({ user: 'ann', address: '10.0.0.7' });
   expect(describeOwner(entry({ value: encodeUtf8('worker\n7') }), author)).toBe('worker\\n7');
   expect(describeOwner(entry({}), author)).toBe('ann at 10.0.0.7');
@@ -25,13 +25,13 @@ test('an owner is known by what they say, else by who put the key, else by the l
   expect(describeOwner(entry({}), null)).toBe('lease ab');
 });
 
-test('who has let half of the time pass is silent; a key without a lease never is', () => {
+test('treats a lease as overdue after half of its TTL', () => {
   expect(isLeaseOverdue(entry({ ttl: 5, grantedTtl: 10 }))).toBe(false);
   expect(isLeaseOverdue(entry({ ttl: 4, grantedTtl: 10 }))).toBe(true);
   expect(isLeaseOverdue(entry({ lease: 0n }))).toBe(false);
 });
 
-test('a key in a queue that is no place in it is told apart', () => {
+test('detects a key that does not belong to the queue', () => {
   const jobs = lock('jobs');
   expect(isForeignKey(jobs, entry({ key: encodeUtf8('jobs/ab') }))).toBe(false);
   expect(isForeignKey(jobs, entry({ key: encodeUtf8('jobs/readme'), lease: 0n }))).toBe(true);
@@ -42,13 +42,13 @@ test.each([
   [2, 'holding holding waiting', '2 of 2 permits held, 1 waiting'],
   [5, 'holding holding holding', '3 of 5 permits held, no waiters'],
   [0, 'holding unknown unknown', '3 holding or waiting'],
-])('with maxHolders %d, three places are: %s', (maxHolders, states, summary) => {
+])('with maxHolders %d, three entries are: %s', (maxHolders, states, summary) => {
   const queue = { ...lock('jobs', 5, 6, 7), placeCount: 3, maxHolders };
   expect(queue.places.map((_, i) => queueEntryState(queue, i)).join(' ')).toBe(states);
   expect(queueSummary(queue)).toBe(summary);
 });
 
-test('a lock that changes hands while one looks is noticed, also after it was free', () => {
+test('records when a lock changes its holder', () => {
   const tracker = new HolderTracker();
   const since = (name: string): number => tracker.since(lock(name));
   tracker.update([lock('a', 5, 6), lock('b', 7)], 1_000);

@@ -1,9 +1,9 @@
-/** Who has a lock and who waits, in words. Pure. */
+/** Describes the holders and waiters of a lock. */
 import { decodeUtf8, hexId, shownBytes, textOf } from '@conclave/base';
 import type { Author, LockPlace, LockQueue } from '@conclave/wire';
 import { countText } from '../format/units.js';
 
-/** What its owner says of itself, else who put the key, else the lease. */
+/** Prefers the key's value, then the key's author, then the lease ID. */
 export function describeOwner({ value, lease }: LockPlace, author: Author | null): string {
   if (value.length > 0) return shownBytes(value);
   const { user = '', address = '' } = author ?? {};
@@ -13,13 +13,14 @@ export function describeOwner({ value, lease }: LockPlace, author: Author | null
 }
 
 /**
- * Clients renew a lease three times within its time. Who has let half of it pass is dead, or cut off.
+ * Clients renew a lease three times per TTL, so after half of it the client is probably dead or
+ * disconnected.
  */
 export function isLeaseOverdue({ lease, ttl, grantedTtl }: LockPlace): boolean {
   return lease !== 0n && ttl < grantedTtl / 2;
 }
 
-/** The key is not `name/<its lease>`: somebody keeps data where a queue is. */
+/** Reports whether the key is not named `<lock>/<lease>`, and so is probably unrelated data. */
 export function isForeignKey({ name }: LockQueue, { key, lease }: LockPlace): boolean {
   const text = textOf(key);
   return text === null || text !== `${decodeUtf8(name)}/${lease.toString(16)}`;
@@ -27,7 +28,7 @@ export function isForeignKey({ name }: LockQueue, { key, lease }: LockPlace): bo
 
 export type QueueEntryState = 'holding' | 'waiting' | 'unknown';
 
-/** The first place always holds the lock. The others depend on the number of holders that it admits. */
+/** The first entry always holds the lock. The state of the others depends on `maxHolders`. */
 export function queueEntryState({ maxHolders }: LockQueue, index: number): QueueEntryState {
   if (index < Math.max(1, maxHolders)) return 'holding';
   return maxHolders === 0 ? 'unknown' : 'waiting';
@@ -41,7 +42,7 @@ export function queueSummary({ placeCount, maxHolders }: LockQueue): string {
   return maxHolders > 1 ? `${holders} of ${maxHolders} permits held, ${waiting}` : waiting;
 }
 
-/** Who had which lock when the page looked first, and who has come to have one since. */
+/** Records when each lock changes its holder while the page is open. */
 export class HolderTracker {
   readonly #holders = new Map<string, { readonly revision: number; readonly sinceMs: number }>();
 
@@ -49,20 +50,20 @@ export class HolderTracker {
     const isFirst = this.#holders.size === 0;
     const names = new Set<string>();
     for (const { name, places, maxHolders } of locks) {
-      // The new first place of a semaphore was probably a holder already.
+      // The new first entry of a semaphore was probably a holder already.
       if (maxHolders > 1) continue;
       const lock = shownBytes(name);
       const revision = places[0]?.createRevision ?? 0;
       const last = this.#holders.get(lock);
       names.add(lock);
       if (last?.revision === revision) continue;
-      // Of a lock that was not there either the time of its key tells more.
+      // For a lock that is seen for the first time, the key's creation time is more accurate.
       this.#holders.set(lock, { revision, sinceMs: isFirst || last === undefined ? 0 : nowMs });
     }
     for (const lock of this.#holders.keys()) if (!names.has(lock)) this.#holders.delete(lock);
   }
 
-  /** Milliseconds since 1970; 0: nobody saw how the turn came. */
+  /** Returns the Unix time in milliseconds of the last handover, or 0 if none was observed. */
   since({ name }: LockQueue): number {
     return this.#holders.get(shownBytes(name))?.sinceMs ?? 0;
   }

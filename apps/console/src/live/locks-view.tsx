@@ -1,4 +1,4 @@
-/** Who holds which lock, and who waits for it. Elections are locks whose holder leads. */
+/** Lists the holders and waiters of each lock. An election is a lock whose holder is the leader. */
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { encodeUtf8, hexId, shownBytes } from '@conclave/base';
@@ -127,7 +127,7 @@ function EmptyState({ find, hidesSome }: EmptyStateProps): VNode {
 
 interface LockProps {
   readonly lock: LockQueue;
-  /** When somebody else has got it while one looked; 0: nobody has. */
+  /** When the holder acquired the lock, or 0 if the page did not observe it. */
   readonly sinceMs: number;
   readonly findAuthor: AuthorLookup;
   readonly onRevoke: (revoking: RevokeTarget) => void;

@@ -1,4 +1,4 @@
-/** How many changes a second there were in the last minute. */
+/** A sparkline of the changes per second over the last minute. */
 import { useEffect, useState } from 'preact/hooks';
 import type { VNode } from 'preact';
 import { countText } from '../format/units.js';

@@ -1,17 +1,20 @@
-/** When revisions came to be that are there already, by the moments that the members remember. */
+/** Estimates the times of past revisions from the samples that members record. */
 import type { Moment } from '@conclave/wire';
 
 export class RevisionTimes {
   readonly #moments: readonly Moment[];
   readonly #newest: number;
 
-  /** `moments` ascend; `newest`: the revision of the store when it was asked. */
+  /** `moments` are in ascending order. `newest` is the store's revision when they were read. */
   constructor(moments: readonly Moment[], newest: number) {
     this.#moments = moments;
     this.#newest = newest;
   }
 
-  /** Milliseconds since 1970; 0: nobody remembers; null: it is newer, so it comes to be now. */
+  /**
+   * Returns the Unix time in milliseconds, 0 if it is unknown, or null for a revision after
+   * `newest`.
+   */
   at(revision: number): number | null {
     if (revision > this.#newest) return null;
     const after = this.#moments.findIndex((moment) => moment.revision >= revision);
@@ -20,7 +23,7 @@ export class RevisionTimes {
     if (next.revision === revision) return next.timeMs;
     const last = this.#moments[after - 1];
     if (last === undefined) return 0;
-    // In between, as if they had come evenly.
+    // Interpolate linearly between the two samples.
     const fraction = (revision - last.revision) / (next.revision - last.revision);
     return last.timeMs + fraction * (next.timeMs - last.timeMs);
   }

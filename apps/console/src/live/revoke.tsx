@@ -1,4 +1,4 @@
-/** Ends a lease, after showing what goes with it. */
+/** Revokes a lease after previewing the keys that will be deleted. */
 import type { VNode } from 'preact';
 import { hexId } from '@conclave/base';
 import { type LeaseInfo } from '@conclave/sdk';
@@ -14,7 +14,7 @@ const KEYS_MAX = 50;
 
 interface RevokeProps {
   readonly lease: bigint;
-  /** Who has it, as far as one knows. */
+  /** The lease's owner, if known. */
   readonly owner?: string;
   readonly onClose: () => void;
   readonly onDone: () => void;

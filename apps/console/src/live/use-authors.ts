@@ -1,4 +1,4 @@
-/** Who put some keys, asked once for each. */
+/** Looks up and caches the authors of lock keys. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { toByteString } from '@conclave/base';
 import type { Author, LockPlace } from '@conclave/wire';
@@ -8,7 +8,7 @@ import { currentClient } from '../session.js';
 const CACHE_MAX = 5_000;
 const CONCURRENCY = 8;
 
-/** Null: nobody remembers, or it was not answered yet. */
+/** Returns null if the author is unknown or still loading. */
 export type AuthorLookup = (entry: LockPlace) => Author | null;
 
 export function useAuthors(places: readonly LockPlace[]): AuthorLookup {

@@ -1,4 +1,4 @@
-/** The changes of some keys, read while a page shows them, and looked at a few times a second. */
+/** Watches keys while the component is mounted, and renders at most a few times per second. */
 import { useEffect, useState } from 'preact/hooks';
 import { encodeUtf8, ExtensionMetadata, toByteString } from '@conclave/base';
 import { type Client, type ClientError, prefix, type Watch } from '@conclave/sdk';
@@ -10,26 +10,29 @@ import { ChangeFeed, type ChangeSource } from './change-feed.js';
 import { RevisionTimes } from './revision-times.js';
 
 export interface WatchFilter {
-  /** A prefix, as it stands in the address. */
+  /** A prefix, encoded as a URL parameter. */
   readonly at: string;
-  /** In place of it a pattern (docs/guides/developers/api-extensions.md); empty: none. */
+  /** A glob that replaces the prefix (docs/guides/developers/api-extensions.md). Empty for none. */
   readonly pattern: string;
   readonly only: 'put' | 'delete' | undefined;
-  /** 0: from now on. */
+  /** The start revision, or 0 for the current one. */
   readonly revision: number;
 }
 
 export interface ChangeFeedState {
   readonly feed: ChangeFeed;
-  /** The server tells each change from now on. */
+  /** The server has created the watch. */
   readonly isStarted: boolean;
   readonly failure: ClientError | null;
   refresh(): void;
 }
 
-/** What comes within this time is shown at once. */
+/** Changes within this interval are rendered together. */
 const RENDER_MS = 250;
-/** Nobody can read along when so many come between two looks, so there are fewer. */
+/**
+ * Above this many changes per render, the rows are unreadable anyway, so the feed renders less
+ * often.
+ */
 const FLOOD_CHANGES = 100;
 const FLOOD_RENDER_MS = 1_000;
 const MOMENTS = 1_000;
@@ -63,7 +66,7 @@ export function useFeed({ at, pattern, only, revision }: WatchFilter): ChangeFee
     const watch = openWatch(client, { at, pattern, only, revision }, end.signal);
     watch.started.then(
       () => show({ isStarted: true }),
-      // Whoever reads it is told, too.
+      // `feed.read` reports the same error.
       () => undefined,
     );
     void feed.read(createSource(client, watch, revision));
@@ -81,7 +84,7 @@ function openWatch(client: Client, filter: WatchFilter, signal: AbortSignal): Wa
   return client.watch(prefix(pattern === '' ? paramToKey(at) : ''), {
     previous: true,
     signal,
-    // However long the cluster is away.
+    // Keep reconnecting for as long as the cluster is unavailable.
     timeoutMs: Infinity,
     ...(only === undefined ? {} : { only }),
     ...(revision > 0 ? { revision } : {}),
@@ -89,7 +92,7 @@ function openWatch(client: Client, filter: WatchFilter, signal: AbortSignal): Wa
   });
 }
 
-/** `first`: the revision that it begins with; 0: from now on. */
+/** `first` is the start revision, or 0 for the current one. */
 function createSource(client: Client, watch: Watch, first: number): ChangeSource {
   return {
     batches: watch.batches(),
@@ -101,7 +104,7 @@ function createSource(client: Client, watch: Watch, first: number): ChangeSource
         const { moments, header } = await client.request(InsightService.moments, request);
         return new RevisionTimes(moments, header?.revision ?? 0);
       } catch {
-        // Such as a member of an older release: no time is better than a wrong one.
+        // The member may run an older release. An unknown time is better than a wrong one.
         return new RevisionTimes([], Number.MAX_SAFE_INTEGER);
       }
     },

@@ -18,7 +18,7 @@ async function joined(chunks: AsyncIterable<BackupChunk>): Promise<Buffer> {
   return Buffer.concat(parts);
 }
 
-/** Answers pieces of the file, but for what `failures` have left to say. */
+/** Serves the file in chunks. After the first chunk, it fails once with each of `failures`. */
 function reader(failures: readonly ClientError[]): Pick<Client, 'request'> {
   const left = [...failures];
   const request = (_method: unknown, { offset }: { offset: number }): Promise<unknown> => {
@@ -34,13 +34,13 @@ beforeEach(() => void (pauses.length = 0));
 
 const backupFile = { memberID: 1n, name: 'x' };
 
-test('a download goes on behind breaks, and waits longer from try to try', async () => {
+test('resumes a download with exponential backoff', async () => {
   const chunks = backupChunks(reader([UNAVAILABLE, UNAVAILABLE]), backupFile, signal, pause);
   expect((await joined(chunks)).equals(FILE)).toBe(true);
   expect(pauses).toEqual([200, 400]);
 });
 
-test('what does not pass ends it at once, and what passes at last', async () => {
+test('fails immediately on a permanent error, and eventually on a transient one', async () => {
   const denied = new ClientError('permission-denied', 'no');
   await expect(joined(backupChunks(reader([denied]), backupFile, signal, pause))).rejects.toBe(
     denied,
@@ -53,7 +53,7 @@ test('what does not pass ends it at once, and what passes at last', async () => 
   expect(pauses).toHaveLength(7);
 });
 
-test('a snapshot names itself at its beginning, and its rest is asked for by that name', async () => {
+test('resumes a snapshot by the ID in its header', async () => {
   const bytes = Buffer.from(`pages{"id":"abc123","more":1}${'x'.repeat(100)}`);
   const positions: (string | undefined)[] = [];
   async function* requestStream(

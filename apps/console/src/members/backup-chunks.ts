@@ -1,28 +1,25 @@
-/**
- * A backup as it comes, in pieces. A connection that breaks is made again, and the rest is asked for
- * from where the last piece ended.
- */
+/** Reads a backup or snapshot in chunks, and resumes at the same offset after a lost connection. */
 import { BACKUP_POSITION } from '@conclave/base';
 import { type Client, ClientError } from '@conclave/sdk';
 import { InsightService, MaintenanceService } from '@conclave/wire';
 
 export interface BackupChunk {
   readonly bytes: Uint8Array<ArrayBuffer>;
-  /** Of the whole file; an estimate while a snapshot is being made. */
+  /** The size of the file. For a snapshot, this is an estimate. */
   readonly totalBytes: number;
 }
 
-/** Tries in a row that brought nothing. */
+/** The limit on consecutive attempts that return no data. */
 const ATTEMPTS_MAX = 8;
 const PAUSE_MS_MAX = 4_000;
 const HEADER_BYTES = 64 * 1024;
-/** What passes by itself: the link, the member, or others who read as well. */
+/** The connection or member is unavailable, or too many downloads are running. */
 const TRANSIENT_ERRORS: readonly ClientError['code'][] = [
   'unavailable',
   'timeout',
   'resource-exhausted',
 ];
-/** A member that is asked through another is away. */
+/** A forwarded request fails with `failed-precondition` while its target member is disconnected. */
 const TRANSIENT_FORWARDED_ERRORS: readonly ClientError['code'][] = [
   ...TRANSIENT_ERRORS,
   'failed-precondition',
@@ -55,7 +52,10 @@ export async function* backupChunks(
   }
 }
 
-/** Of this moment. Who keeps a snapshot gives the rest of it for a minute; after that this fails. */
+/**
+ * Streams a new snapshot. The member retains an interrupted snapshot for one minute, after which
+ * resuming fails.
+ */
 export async function* snapshotChunks(
   client: Pick<Client, 'requestStream'>,
   signal: AbortSignal,
@@ -100,7 +100,7 @@ class RetryPolicy {
     this.#failures = 0;
   }
 
-  /** Rejects with the error if it is no use to try again. */
+  /** Waits before the next attempt, or rejects with `error` if there should be none. */
   async failed(error: unknown): Promise<void> {
     const isTransient = error instanceof ClientError && this.#transientCodes.includes(error.code);
     if (this.#signal.aborted || !isTransient || ++this.#failures >= ATTEMPTS_MAX) throw error;
@@ -108,7 +108,7 @@ class RetryPolicy {
   }
 }
 
-/** The beginning of a snapshot says its id, by which the rest is asked for. */
+/** Extracts the snapshot's ID, which is needed to resume, from its first bytes. */
 class SnapshotIdParser {
   id = '';
   #text = '';

@@ -25,7 +25,7 @@ function listing(n: number, response: Partial<BackupsResponse> | ClientError): M
   return { member, response: BackupsResponse.create({ directory: '/b', ...response }) };
 }
 
-test('a file that several members have is one row, with the newest check of it', () => {
+test('merges a shared file into one row with its latest verification', () => {
   const rows = backupRows([
     listing(1, { backups: [backup(5, 50), backup(3)] }),
     listing(2, { backups: [backup(5, 70)] }),
@@ -38,7 +38,7 @@ test('a file that several members have is one row, with the newest check of it',
   expect(rows.map(({ check }) => check?.timeMs)).toEqual([70, undefined]);
 });
 
-test('the schedule is that of those who keep backups; who has no directory is told apart from who is away', () => {
+test('derives the schedule from configured members, and ignores unreachable ones', () => {
   const all = [
     listing(1, { directory: '' }),
     listing(2, { intervalMs: 3_600_000, retention: 24, taking: BackupWork.create({}) }),
@@ -54,6 +54,6 @@ test('the schedule is that of those who keep backups; who has no directory is to
   expect(backupSchedule([listing(1, { directory: '' })])).toBeNull();
 });
 
-test('a percentage is unknown before the size is, and never above 100', () => {
+test('reports no percentage until the size is known, and never more than 100', () => {
   expect([percentOf(0, 0), percentOf(1, 3), percentOf(9, 3)]).toEqual([null, 33, 100]);
 });

@@ -1,18 +1,18 @@
 /**
- * The backups of all members as one list: members may share a directory, and then each tells of the
- * same files.
+ * Merges the backups of all members into one list. Members that share a directory report the same
+ * files.
  */
 import type { ClientError } from '@conclave/sdk';
 import type { Backup, BackupWork, BackupsResponse, Member } from '@conclave/wire';
 
-/** What each member answered, or why it did not. */
+/** A member's response, or the error that its request failed with. */
 export interface MemberBackups {
   readonly member: Member;
   readonly response: BackupsResponse | ClientError;
 }
 
 export interface BackupRow extends Backup {
-  /** Who has it, in the order of the members. */
+  /** The members that have the file, in list order. */
   readonly at: readonly Member[];
 }
 
@@ -23,9 +23,9 @@ export interface BackupTask {
 
 export interface BackupSchedule {
   readonly configured: readonly Member[];
-  /** They answered, and have no directory. */
+  /** Members that responded but have no backup directory. */
   readonly unconfigured: readonly Member[];
-  /** Of the first keeper; members are started alike. */
+  /** Taken from the first configured member, assuming that all use the same flags. */
   readonly intervalMs: number;
   readonly retention: number;
 }
@@ -34,7 +34,7 @@ export function configuredBackups({ response }: MemberBackups): BackupsResponse 
   return response instanceof Error || response.directory === '' ? null : response;
 }
 
-/** The newest first. */
+/** Returns the newest backup first. */
 export function backupRows(listings: readonly MemberBackups[]): readonly BackupRow[] {
   const rows = new Map<string, BackupRow>();
   for (const one of listings) {
@@ -59,7 +59,7 @@ export function tasksInProgress(
   });
 }
 
-/** Null: nobody has a directory. */
+/** Returns null if no member has a backup directory. */
 export function backupSchedule(listings: readonly MemberBackups[]): BackupSchedule | null {
   const configured = listings.filter((one) => configuredBackups(one) !== null);
   const [first] = configured.map(configuredBackups);
@@ -75,7 +75,7 @@ export function backupSchedule(listings: readonly MemberBackups[]): BackupSchedu
   };
 }
 
-/** Of 0 to 100; null: it is not known yet. */
+/** Returns 0 to 100, or null if the total is not known yet. */
 export function percentOf(doneBytes: number, totalBytes: number): number | null {
   return totalBytes === 0 ? null : Math.min(100, Math.floor((100 * doneBytes) / totalBytes));
 }

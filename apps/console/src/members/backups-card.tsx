@@ -1,4 +1,4 @@
-/** The backups that members keep: taken, read through, downloaded; and how one becomes a cluster again. */
+/** Lists, takes, verifies and downloads backups, and explains how to restore one. */
 import { nameOf } from '@conclave/diagnostics';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
@@ -28,12 +28,12 @@ import { DownloadStatus, Progress, DownloadSnapshotButton } from './download-sta
 
 const POLL_INTERVAL_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 4_000;
-/** Before somebody wants to see them all. */
+/** The rest are shown on request. */
 const ROWS_SHOWN = 5;
 
 interface CardProps {
   readonly members: readonly Member[];
-  /** Backups are for those alone who may see everything. */
+  /** Only administrators may access backups. */
   readonly isAdmin: boolean;
 }
 
@@ -46,7 +46,7 @@ export function BackupsCard({ members, isAdmin }: CardProps): VNode {
     intervalMs,
   );
   const [failure, setFailure] = useState<ClientError | null>(null);
-  /** What is begun here shows in the next answer. */
+  /** Starts an operation, whose progress appears in the next poll. */
   const start = (send: (client: Client) => Promise<unknown>): void => {
     const { value: now } = session;
     if (now.type !== 'open') return;
@@ -77,7 +77,7 @@ async function fetchBackups(
         const response = await client.request(InsightService.backups, request, options);
         return { member, response };
       } catch (error) {
-        // Who may not ask one may ask none.
+        // Permissions are the same on every member.
         if (!(error instanceof ClientError) || error.code === 'permission-denied') throw error;
         return { member, response: error };
       }

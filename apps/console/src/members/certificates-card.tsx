@@ -1,4 +1,4 @@
-/** How long the certificates of members and gateways are good for, and the command that renews them. */
+/** Shows when the TLS certificates of members and gateways expire, and how to renew them. */
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { MetricsText, nameOf } from '@conclave/diagnostics';
@@ -74,7 +74,7 @@ function CreateHelp(): VNode {
   );
 }
 
-/** A gateway is no member, so only one that serves this page can be asked, by its page of metrics. */
+/** Gateways are not in the member list, so only the one that serves this page can be checked. */
 function useGatewayMetrics(): MetricsText | null {
   const [metrics, setMetrics] = useState<MetricsText | null>(null);
   useEffect(() => {
@@ -85,7 +85,7 @@ function useGatewayMetrics(): MetricsText | null {
         const isMember = found.all('etcd_server_id').length > 0;
         setMetrics(isMember ? null : found);
       })
-      // Metrics may have a port of their own.
+      // Metrics may be served on a separate port.
       .catch(() => undefined);
     return () => end.abort();
   }, []);

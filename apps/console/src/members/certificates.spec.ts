@@ -9,7 +9,7 @@ test.each([
   [6.5, 'bad', '6 days left'],
   [29.9, 'warn', '29 days left'],
   [364.9, 'good', '364 days left'],
-])('a certificate that ends in %d days is %s: %s', (days, tone, text) => {
+])('a certificate that expires in %d days is %s: %s', (days, tone, text) => {
   const seconds = (NOW_MS + days * DAY_MS) / 1_000;
   const page = `conclave_tls_certificate_expiry_seconds{port="clients"} ${seconds}`;
   expect(certificateExpiries(new MetricsText(page), NOW_MS)).toMatchObject([
@@ -17,7 +17,7 @@ test.each([
   ]);
 });
 
-test('the one that ends first comes first, and without TLS there is none', () => {
+test('sorts by expiry, and returns nothing without TLS', () => {
   const page = [
     `conclave_tls_certificate_expiry_seconds{port="clients"} ${NOW_MS / 1_000 + 9}`,
     `conclave_tls_certificate_expiry_seconds{port="peers"} ${NOW_MS / 1_000 + 5}`,

@@ -1,4 +1,4 @@
-/** When certificates end, by the metric that members and gateways tell it with. */
+/** Reads certificate expiry times from the metrics of a member or gateway. */
 import type { MetricsText } from '@conclave/diagnostics';
 import { countOf } from '../format/units.js';
 
@@ -8,14 +8,14 @@ const SOON_DAYS = 30;
 const VERY_SOON_DAYS = 7;
 
 export interface CertificateExpiry {
-  /** Whom it is shown to: `clients` or `peers`. */
+  /** The listener: `clients` or `peers`. */
   readonly to: string;
   readonly endMs: number;
   readonly tone: 'good' | 'warn' | 'bad';
   readonly text: string;
 }
 
-/** The first to end first; empty: it serves without certificates, or does not tell. */
+/** Returns the earliest expiry first. Empty if TLS is disabled or the metric is missing. */
 export function certificateExpiries(
   metrics: MetricsText | null,
   nowMs: number,

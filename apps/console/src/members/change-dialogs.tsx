@@ -1,4 +1,4 @@
-/** The questions before a change of the members: each says what it risks. */
+/** Dialogs that confirm membership changes and describe their risks. */
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { hexId, parsePeerUrls, shownText } from '@conclave/base';
@@ -26,7 +26,7 @@ export type MembershipChange =
 interface ChangeProps {
   readonly snapshot: ClusterSnapshot;
   readonly onClose: () => void;
-  /** How it ended, in a sentence. */
+  /** Receives a message that describes the result. */
   readonly onDone: (text: string) => void;
 }
 
@@ -34,12 +34,12 @@ export function MembershipDialog({
   change,
   ...props
 }: ChangeProps & { readonly change: MembershipChange }): VNode {
-  // As it was when the question was asked: a dialog that is at work does not give way.
+  // Evaluated only on opening, so that a change in progress does not replace its own dialog.
   const [problem] = useState(() => membershipChangeBlocker(props.snapshot.cluster.members));
   if (problem !== null) return <NoQuorum problem={problem} onClose={props.onClose} />;
   if (change.what === 'add') return <AddDialog {...props} />;
   const { ID } = change.of.member;
-  // As it is by now, for the list goes on behind the question.
+  // Use the latest facts, because polling continues while the dialog is open.
   const of = props.snapshot.cluster.members.find(({ member }) => member.ID === ID) ?? change.of;
   switch (change.what) {
     case 'lead':
@@ -75,7 +75,7 @@ function NoQuorum({
 interface NewMember {
   readonly name: string;
   readonly peer: string;
-  /** Empty: beside the peer URL. */
+  /** If empty, it is derived from the peer URL. */
   readonly client: string;
 }
 
@@ -207,7 +207,7 @@ function ReplaceDialog({ of, snapshot, onClose }: MemberChangeProps): VNode {
     ...start,
     client: member.clientURLs[0] ?? '',
   });
-  // The dialog stays as it was asked for, also while the list changes behind it.
+  // Once the member is removed, a retry skips the removal and its preconditions.
   const removed = useRef(false);
   const peerURLs = [newMember.peer.trim()];
   const wanted = { id: member.ID, peerURLs, force: false };

@@ -10,7 +10,7 @@ const TIMED_OUT = failed('unavailable', 'etcdserver: request timed out');
 beforeEach(() => jest.useFakeTimers());
 afterEach(() => jest.useRealTimers());
 
-/** Answers by script: an error is thrown. */
+/** Returns the given responses in order, and rejects with those that are errors. */
 function scriptedClient(...responses: readonly unknown[]): {
   readonly client: Pick<Client, 'request'>;
   readonly methods: unknown[];
@@ -25,7 +25,7 @@ function scriptedClient(...responses: readonly unknown[]): {
   return { client: { request } as unknown as Pick<Client, 'request'>, methods };
 }
 
-test('a member whose addition was not answered is found, and not added twice', async () => {
+test('does not add a member twice after a lost response', async () => {
   const member = Member.create({ ID: 7n, peerURLs: URLS, isLearner: true });
   const { client, methods } = scriptedClient(TIMED_OUT, { members: [member] });
   const added = addLearner(client, URLS);
@@ -34,7 +34,7 @@ test('a member whose addition was not answered is found, and not added twice', a
   expect(methods).toEqual([ClusterService.memberAdd, ClusterService.memberList]);
 });
 
-test('one that is gone after a removal without an answer was removed; other refusals are told', async () => {
+test('treats a missing member as removed after a lost response, and throws other errors', async () => {
   const { client } = scriptedClient(TIMED_OUT, { members: [] });
   const removed = removeMember(client, 7n);
   await jest.runAllTimersAsync();
@@ -43,7 +43,7 @@ test('one that is gone after a removal without an answer was removed; other refu
   await expect(removeMember(scriptedClient(denied).client, 7n)).rejects.toBe(denied);
 });
 
-test('a learner that has not caught up is promoted later; what is wrong for good is told', async () => {
+test('defers the promotion of a lagging learner, and throws permanent errors', async () => {
   const early = 'etcdserver: can only promote a learner member which is in sync with leader';
   const scripted = scriptedClient(failed('failed-precondition', early), {});
   expect(await promoteMember(scripted.client, 7n)).toBe(false);
@@ -52,7 +52,7 @@ test('a learner that has not caught up is promoted later; what is wrong for good
   await expect(promoteMember(scriptedClient(gone).client, 7n)).rejects.toBe(gone);
 });
 
-test('the client URL that is proposed stands beside the peer URL', () => {
+test('derives the client URL from the peer URL', () => {
   expect(clientUrlFor('http://10.0.0.4:2380')).toBe('http://10.0.0.4:2379');
   expect(clientUrlFor('10.0.0.4')).toBe('');
 });

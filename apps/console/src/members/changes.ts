@@ -1,13 +1,13 @@
 /**
- * Changes of the members, as `conclavectl member` makes them: what passes by itself is waited for, and
- * whatever was done by a try whose answer was lost is found done.
+ * Membership changes, as in `conclavectl member`. Transient errors are retried, and a retry first
+ * checks whether the previous attempt succeeded.
  */
 import { newcomerOf } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import { EtcdError, ClusterService, type Member } from '@conclave/wire';
 
 const TRANSIENT_ERRORS = [
-  // Links count as healthy after five seconds.
+  // A link counts as healthy only after five seconds.
   EtcdError.UNHEALTHY_CLUSTER,
   EtcdError.LEADER_CHANGED,
   EtcdError.NO_LEADER,
@@ -47,7 +47,10 @@ export function removeMember(client: RequestClient, ID: bigint): Promise<void> {
   });
 }
 
-/** False: the leader says that it has not caught up yet, or nobody leads: to be asked again. */
+/**
+ * Returns false if the learner has not caught up or the error is transient. The caller should
+ * retry.
+ */
 export async function promoteMember(client: RequestClient, ID: bigint): Promise<boolean> {
   try {
     await client.request(ClusterService.memberPromote, { ID });
@@ -68,7 +71,9 @@ async function listMembers(client: RequestClient): Promise<readonly Member[]> {
   return (await client.request(ClusterService.memberList, { linearizable: true })).members;
 }
 
-/** `http://host:2379` for `http://host:2380`: where a member beside others serves its clients, most likely. */
+/**
+ * Suggests a client URL by subtracting 1 from the port: `http://host:2379` for `http://host:2380`.
+ */
 export function clientUrlFor(peerURL: string): string {
   const match = /^(https?:\/\/.+):(\d{1,5})\/?$/.exec(peerURL.trim());
   return match === null ? '' : `${match[1]}:${Number(match[2]) - 1}`;

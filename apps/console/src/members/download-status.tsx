@@ -1,4 +1,4 @@
-/** What is saved to the reader's own machine, and how far it has come. */
+/** The snapshot download button and the status of the current download. */
 import type { VNode } from 'preact';
 import { Notice } from '../components/layout.js';
 import { bytesText } from '../format/units.js';
@@ -7,7 +7,7 @@ import { percentOf } from './backup-rows.js';
 import { type Download, download, dismissDownload, startDownload } from './download.js';
 import { snapshotChunks } from './backup-chunks.js';
 
-/** Of this moment, without a directory. */
+/** Works without a backup directory. */
 export function DownloadSnapshotButton(): VNode {
   const save = (): void => {
     const { value: now } = session;

@@ -1,6 +1,6 @@
 /**
- * A file that comes in pieces and is handed to the browser once it is whole. One at a time; it goes on
- * while one looks at other pages.
+ * Downloads a file in chunks and saves it when it is complete. One download runs at a time, and it
+ * continues across page navigation.
  */
 import { type ReadonlySignal, signal } from '@preact/signals';
 import type { ClientError } from '@conclave/sdk';
@@ -11,7 +11,7 @@ import type { BackupChunk } from './backup-chunks.js';
 export interface Download {
   readonly name: string;
   readonly doneBytes: number;
-  /** 0: not known yet. */
+  /** 0 if not known yet. */
   readonly totalBytes: number;
   readonly state: 'downloading' | 'saved' | 'failed';
   readonly failure: ClientError | null;
@@ -41,7 +41,7 @@ export async function startDownload(
     if (!end.signal.aborted) current.value = { ...(current.value ?? initial), ...changes };
   };
   current.value = initial;
-  // The browser keeps blobs outside of the page's memory, on the disk if they are large.
+  // The browser stores blobs outside the page's heap, and on disk if they are large.
   const parts: Blob[] = [];
   let doneBytes = 0;
   try {

@@ -1,6 +1,6 @@
 /**
- * A new member on its way to become a voter. What it takes stands in the address (`join`, `name`,
- * `client`), so the way goes on where it was after the page was loaded anew, and for a colleague.
+ * Follows a new member from learner to voter. The state is in the URL (`join`, `name` and
+ * `client`), so the flow survives a reload and can be shared.
  */
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -25,7 +25,7 @@ import { hideJoinProgress } from './change-dialogs.js';
 import { promoteMember } from './changes.js';
 
 interface JoinProgressProps {
-  /** In hex. */
+  /** The member ID in hex. */
   readonly id: string;
   readonly snapshot: ClusterSnapshot;
   readonly mayPromote: boolean;
@@ -83,7 +83,7 @@ export function JoinProgress({ id, snapshot, mayPromote }: JoinProgressProps): V
   );
 }
 
-/** Promotes it, as often as the cluster was looked at. Answers why that cannot be. */
+/** Attempts the promotion after each poll. Returns the error of the last attempt, if any. */
 function usePromotion(one: MemberFacts | undefined, { atMs }: ClusterSnapshot): ClientError | null {
   const [failure, setFailure] = useState<ClientError | null>(null);
   const isLoading = useRef(false);

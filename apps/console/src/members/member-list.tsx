@@ -1,4 +1,4 @@
-/** Each member: what it is, whether it may be restarted now, and what can be done with it. */
+/** Lists each member with its role, restart safety and actions. */
 import type { VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { hexId, shownText } from '@conclave/base';
@@ -21,7 +21,7 @@ import type { MembershipChange } from './change-dialogs.js';
 interface ListProps {
   readonly of: ClusterSnapshot;
   readonly hasPollFailed: boolean;
-  /** Null: who looks may not change anything. */
+  /** Null if the user may not change membership. */
   readonly onChange: ((change: MembershipChange) => void) | null;
 }
 
@@ -56,7 +56,7 @@ interface RowProps {
   readonly all: readonly MemberFacts[];
   readonly evidence: RestartEvidence;
   readonly onChange: ListProps['onChange'];
-  /** The address names it. */
+  /** The URL names this member. */
   readonly isHighlighted: boolean;
 }
 

@@ -1,7 +1,4 @@
-/**
- * The members and what keeps the cluster safe: who there is, what may be done with each and what it
- * risks, their backups and certificates.
- */
+/** The Members page: membership, backups and certificates. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { findingsOf, faultTolerance, writeOutageOf } from '@conclave/diagnostics';
@@ -82,7 +79,7 @@ function aboutText({ cluster, lacksReports }: ClusterSnapshot): string {
   return `${outage === null ? text : `Critical: ${outage}`}. ${size}`;
 }
 
-/** As far as anybody can tell: the cluster judges each change itself. */
+/** Only a hint for showing buttons. The cluster authorizes each change. */
 function isAdmin({ members }: ClusterSnapshot): boolean {
   return members.some(
     ({ report, isOlderRelease }) => isOlderRelease || report?.callerIsAdmin === true,

@@ -1,4 +1,4 @@
-/** How a backup becomes a cluster again: the commands, ready to be copied. */
+/** Shows the commands that restore a backup. */
 import type { VNode } from 'preact';
 import { restoreCommandLines } from '@conclave/diagnostics';
 import type { Member } from '@conclave/wire';

@@ -6,7 +6,7 @@ import { agoText, bytesText, countText } from '../format/units.js';
 import { routeHref } from '../route.js';
 import type { KeyspaceUsage } from './keyspace-usage.js';
 
-/** The few numbers that belong to the cluster as a whole. */
+/** Cluster-wide statistics. */
 export function ClusterCard({
   facts,
   reports,

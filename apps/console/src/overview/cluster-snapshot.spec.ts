@@ -31,13 +31,13 @@ const down = new ClientError(
 );
 const older = new ClientError('unimplemented', 'unknown method Report');
 
-test('of members that are well the checks of doctor have nothing to say', () => {
+test('healthy members produce no findings', () => {
   const { cluster } = snapshotWith(reportOf(1n), reportOf(2n), reportOf(3n));
   expect(findingsOf(cluster)).toEqual([]);
   expect(faultTolerance(cluster.members).spare).toBe(1);
 });
 
-test('a member that is down is told with the reason, without its name twice', () => {
+test('reports why a member is down without repeating its name', () => {
   const { cluster, members } = snapshotWith(reportOf(1n), reportOf(2n), down);
   expect(findingsOf(cluster)[0]).toMatchObject({
     code: 'member-down',
@@ -48,7 +48,7 @@ test('a member that is down is told with the reason, without its name twice', ()
   expect(assessRestart(cluster.members[0]!, cluster.members, evidence).may).toBe('no');
 });
 
-test('a member of an older release is there, and no more is said of it', () => {
+test('counts a member of an older release as available', () => {
   const { cluster, members, lacksReports } = snapshotWith(reportOf(1n), reportOf(2n), older);
   expect([members[2]?.isOlderRelease, lacksReports]).toEqual([true, false]);
   expect(findingsOf(cluster)).toEqual([]);
@@ -56,7 +56,7 @@ test('a member of an older release is there, and no more is said of it', () => {
   expect(snapshotWith(older, older).lacksReports).toBe(true);
 });
 
-test('alarms are those that the member with the newest state tells of', () => {
+test('takes alarms from the member with the highest applied index', () => {
   const alarms = [{ memberID: 1n, alarm: AlarmType.NOSPACE }];
   const ahead = reportOf(2n);
   const status = StatusResponse.create({ leader: 1n, version: '3.7.1', raftAppliedIndex: 7 });

@@ -1,6 +1,6 @@
 /**
- * What the overview is told of a cluster, as the facts that `conclavectl doctor` judges, too. What could not
- * be learned is null there.
+ * Converts the results of a poll to the `ClusterFacts` that `conclavectl doctor` also evaluates.
+ * Facts that could not be collected are null.
  */
 import {
   type ClusterFacts,
@@ -12,7 +12,7 @@ import {
 import type { ClientError } from '@conclave/sdk';
 import type { Member, ReportResponse } from '@conclave/wire';
 
-/** Names of metrics, or how they begin: all that the overview and its checks look at. */
+/** The names or name prefixes of all metrics that the overview and its checks read. */
 export const METRICS_READ = [
   'conclave_backup_last_',
   'conclave_cluster_feature_number',
@@ -35,12 +35,12 @@ export const METRICS_READ = [
   'process_start_time_seconds',
 ];
 
-/** What a member answered, or why it did not. */
+/** A member's report, or the error that its request failed with. */
 export type ReportResult = ReportResponse | ClientError;
 
 export interface MemberSnapshot {
   readonly facts: MemberFacts;
-  /** Null: it is down, or of a release that cannot tell. */
+  /** Null if the member is down or its release does not support reports. */
   readonly report: ReportResponse | null;
   readonly isOlderRelease: boolean;
 }
@@ -48,16 +48,16 @@ export interface MemberSnapshot {
 export interface ClusterSnapshot {
   /** When the poll began, by the browser's clock. No fact is older than this. */
   readonly startedMs: number;
-  /** By our clock. */
+  /** When the poll completed, by the browser's clock. */
   readonly atMs: number;
   readonly members: readonly MemberSnapshot[];
-  /** Of those that tell. */
+  /** The reports of the members that responded. */
   readonly reports: readonly ReportResponse[];
-  /** Without leases, prefixes and backups, which are asked for less often. */
+  /** Excludes leases, prefixes and backups, which are polled less often. */
   readonly cluster: ClusterFacts;
-  /** Whoever looks may change what is wrong. */
+  /** The user may change the cluster. */
   readonly isAdmin: boolean;
-  /** Nobody tells how members are: whoever is asked runs an older release. */
+  /** No member supports reports, or the member that serves the console does not. */
   readonly lacksReports: boolean;
 }
 
@@ -90,7 +90,7 @@ export function restartEvidence(
   };
 }
 
-/** Of the member that has applied most; null: none tells. */
+/** Returns the report with the highest applied index, or null if there is none. */
 function newest(reports: readonly ReportResponse[]): ReportResponse | null {
   const appliedIn = ({ status }: ReportResponse): number => status?.raftAppliedIndex ?? 0;
   return reports.toSorted((a, b) => appliedIn(b) - appliedIn(a))[0] ?? null;
@@ -115,7 +115,7 @@ export function buildSnapshot({ startedMs, atMs, results, ...rest }: PollResults
       prefixes: null,
       backup: null,
       showedCertificate: reports.some(({ wantsCertificate }) => wantsCertificate),
-      // Ages are told by the clock that times were written by.
+      // Compute ages with the members' clock, which produced the timestamps.
       nowMs: Math.max(...reports.map(({ nowMs }) => nowMs), reports.length === 0 ? atMs : 0),
     },
     isAdmin: reports.some(({ callerIsAdmin }) => callerIsAdmin),
@@ -142,7 +142,7 @@ function memberSnapshot(
   }
   const unknown = { ...nothing, member, status: null, metrics: null, clockMs: null };
   const isOlderRelease = response.code === 'unimplemented';
-  // Whoever does not know the question has answered.
+  // A member that rejects the method as unimplemented is reachable.
   if (isOlderRelease) return { facts: { ...unknown, url }, report: null, isOlderRelease };
   return {
     facts: { ...unknown, url: null, faults: [shortReason(response.message, member.name)] },
@@ -151,7 +151,7 @@ function memberSnapshot(
   };
 }
 
-/** The name stands before it already. */
+/** Removes the member's name, which is displayed separately. */
 function shortReason(message: string, name: string): string {
   const text = message.replace(/^\w+: /, '');
   const start = `member ${name} `;

@@ -5,7 +5,7 @@ const found = (level: Finding['level'], code: Finding['code'], what: string): Fi
   return { level, code, what, why: '', cure: '' };
 };
 
-test('warnings of one kind are one row, troubles are not', () => {
+test('groups warnings by code, but not critical findings', () => {
   const findings = [
     found('trouble', 'member-down', 'a is down'),
     found('trouble', 'member-down', 'b is down'),

@@ -1,12 +1,12 @@
 import type { Finding } from '@conclave/diagnostics';
 
-/** Findings of one kind: three members with slow disks are one thing to look at. */
+/** Groups findings with the same code, so that three slow disks take one row. */
 export interface FindingGroup {
   readonly first: Finding;
   readonly similar: readonly Finding[];
 }
 
-/** In the order of their first ones. Trouble stays apart: each has a cure of its own. */
+/** Preserves the order. Critical findings are not grouped, because each has its own advice. */
 export function groupFindings(findings: readonly Finding[]): readonly FindingGroup[] {
   const groups = new Map<string, { first: Finding; similar: Finding[] }>();
   for (const one of findings) {

@@ -1,4 +1,4 @@
-/** What is wrong, and the one thing that helps: a command to copy, a button, or the page that does it. */
+/** Shows health findings, each with a command, button or link that resolves it. */
 import type { VNode } from 'preact';
 import {
   type ClusterFacts,
@@ -19,7 +19,7 @@ const TONES: Readonly<Record<Finding['level'], Tone>> = {
   note: 'quiet',
 };
 
-/** Where the console itself can do it, or shows more. */
+/** The console page that resolves a finding or has more details. */
 const PAGES: Partial<Record<Finding['code'], readonly [page: string, words: string]>> = {
   'member-down': ['members', 'Replace member'],
   'not-started': ['members', 'View members'],
@@ -59,14 +59,16 @@ export function Findings({ of, ...props }: FindingsProps<readonly Finding[]>): V
   );
 }
 
-/** The words change with their numbers, and a dialog that stands open in the row has to stay. */
+/**
+ * Returns a Preact key that does not depend on the text, so that an open dialog survives an update.
+ */
 function keyOf(groups: readonly FindingGroup[], at: number): string {
   const code = groups[at]?.first.code ?? '';
   const before = groups.slice(0, at).filter(({ first }) => first.code === code);
   return `${code} ${before.length}`;
 }
 
-/** Trouble is told whole; of the rest the first line, until somebody wants to know more. */
+/** Critical findings are expanded by default. */
 function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): VNode {
   const { first: one, similar } = of;
   const parts = splitAdvice(one.cure);
@@ -105,7 +107,7 @@ function FindingRow({ of, facts, isAdmin, done }: FindingsProps<FindingGroup>): 
   );
 }
 
-/** Names of members stay as they are. */
+/** Capitalizes the text, unless it starts with a member name. */
 function sentence(text: string, facts: ClusterFacts): string {
   const isName = facts.members.some((one) => text.startsWith(nameOf(one)));
   return isName ? text : text.charAt(0).toUpperCase() + text.slice(1);

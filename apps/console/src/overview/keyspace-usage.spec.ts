@@ -1,6 +1,6 @@
 import { parseKeyspaceUsage } from './keyspace-usage.js';
 
-test('the largest comes first, with what its old versions take', () => {
+test('sorts prefixes by size, including their history', () => {
   const prefixes = [
     { prefix: 'many/', keys: 1_000, versions: 1_000, bytesEstimate: 10_000 },
     { prefix: 'large/', keys: 10, versions: 10, bytesEstimate: 30_000 },

@@ -1,16 +1,16 @@
-/** What fills the quota, from what Insight.Top answers. */
+/** Computes storage usage by prefix from an `Insight.Top` response. */
 import type { PrefixFacts } from '@conclave/diagnostics';
 
 export interface PrefixUsage extends PrefixFacts {
-  /** What old versions of its keys take besides. */
+  /** The estimated size of old key versions. */
   readonly historyBytes: number;
 }
 
 export interface KeyspaceUsage {
-  /** The largest first. */
+  /** Sorted by descending size. */
   readonly prefixes: readonly PrefixUsage[];
   readonly keys: number;
-  /** What a compaction would give back, about. */
+  /** An estimate of the space that a compaction would free. */
   readonly historyBytes: number;
 }
 
@@ -28,7 +28,7 @@ export function parseKeyspaceUsage(json: string): KeyspaceUsage {
   const { keys = 0, prefixes = [] } = JSON.parse(json) as TopPage;
   const sized = prefixes.map((one): PrefixUsage => {
     const bytesEstimate = one.bytesEstimate ?? 0;
-    // Old versions are as large as new ones, as far as anybody knows.
+    // Assume that old versions are as large as current ones.
     const each = one.keys === 0 ? 0 : bytesEstimate / one.keys;
     const historyBytes = Math.max(0, one.versions - one.keys) * each;
     return { prefix: one.prefix, keys: one.keys, bytesEstimate, historyBytes };

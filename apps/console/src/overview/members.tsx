@@ -1,4 +1,4 @@
-/** Each member as it is, and whether it may be restarted now. */
+/** One card per member, with its status and restart safety. */
 import type { VNode } from 'preact';
 import { hexId } from '@conclave/base';
 import { type RestartEvidence, nameOf } from '@conclave/diagnostics';

@@ -82,7 +82,7 @@ function Overview({ snapshot, hasPollFailed, refresh }: OverviewProps): VNode {
   );
 }
 
-/** Who is to look through its keys: a follower that answers, always the same one. */
+/** Selects the member that scans the keyspace: the first responding follower, if there is one. */
 function chooseScanMember({ members }: ClusterSnapshot): bigint {
   const candidates = members.filter(({ report }) => report !== null).map(({ facts }) => facts);
   const follower = candidates.find(({ member, status }) => status?.leader !== member.ID);

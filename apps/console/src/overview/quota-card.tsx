@@ -1,4 +1,4 @@
-/** What fills the quota: how much there is, and the prefixes that take it, each a way to its keys. */
+/** Shows quota usage and the largest prefixes. */
 import type { VNode } from 'preact';
 import { type ClusterFacts, nameOf, highestQuotaUsage } from '@conclave/diagnostics';
 import type { QueryState } from '../query.js';
@@ -10,7 +10,7 @@ import { type KeyspaceUsage, type PrefixUsage, totalBytes } from './keyspace-usa
 import { ReclaimSpaceButton } from './space-dialog.js';
 
 const ROWS = 8;
-/** A part of what is used that is worth a word. */
+/** The card offers a compaction if history exceeds this fraction of the usage. */
 const HISTORY_FRACTION_MIN = 0.2;
 
 export function QuotaCard({

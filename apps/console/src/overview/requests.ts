@@ -1,4 +1,4 @@
-/** What the overview asks: how each member is, again and again; what fills them, now and then. */
+/** The requests of the Overview page. */
 import type { BackupFacts } from '@conclave/diagnostics';
 import { type Client, ClientError } from '@conclave/sdk';
 import {
@@ -23,7 +23,7 @@ import { WriteProbe } from './write-probe.js';
 
 const REQUEST_TIMEOUT_MS = 4_000;
 const USAGE_TIMEOUT_MS = 30_000;
-/** Paths are told apart by so many parts, and rows come in the order of their keys, not of their size. */
+/** Prefixes are grouped at this depth. Rows are returned in key order, not by size. */
 const DEPTH = 2;
 const ROWS_MAX = 1_000;
 
@@ -77,15 +77,15 @@ async function resultOrError<T>(pending: Promise<T>): Promise<T | ClientError> {
   }
 }
 
-/** Null where we may not ask, or nobody answers. */
+/** Returns null if the request is denied or fails. */
 async function resultOrNull<T>(request: Promise<T>): Promise<T | null> {
   const response = await resultOrError(request);
   return response instanceof ClientError ? null : response;
 }
 
 /**
- * Whether a quorum answers. The list of members is read as keys are, and does not count as a read of
- * them.
+ * Tests a linearizable read. It lists members, which needs a quorum but is not counted as a key
+ * read. Returns the error, '' on success, or null if permission is denied.
  */
 async function probeReads(client: Client, signal: AbortSignal): Promise<string | null> {
   const options = { signal, timeoutMs: REQUEST_TIMEOUT_MS };
@@ -135,7 +135,7 @@ export async function fetchLoad(
   );
 }
 
-/** `memberID`: always the same one, which keeps its answer for a while. */
+/** Pass the same `memberID` each time, because a member caches the result. */
 export async function fetchKeyspaceUsage(
   client: Client,
   signal: AbortSignal,
@@ -147,7 +147,7 @@ export async function fetchKeyspaceUsage(
   return parseKeyspaceUsage(json);
 }
 
-/** The newest in the directories of all members that tell; null: there is none. */
+/** Returns the newest backup on any member that responds, or null. */
 export async function fetchLatestBackup(
   client: Client,
   signal: AbortSignal,

@@ -1,4 +1,4 @@
-/** A store that is full, or nearly: what is forgotten to make room, and writes are allowed again. */
+/** Dialogs that reclaim storage space and disarm the NOSPACE alarm. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { type ClusterFacts, isShortOfSpace } from '@conclave/diagnostics';
@@ -9,11 +9,14 @@ import { requireClient } from '../session.js';
 
 interface SpaceProps {
   readonly facts: ClusterFacts;
-  /** It was done, or not. */
+  /** Called when the dialog closes, whether or not the action ran. */
   readonly done: () => void;
 }
 
-/** Ends an alarm, which stays also where there is room again; where there is none, makes room first. */
+/**
+ * The alarm stays active after space is freed. Offers to disarm it, or to reclaim space if that is
+ * still needed.
+ */
 export function SpaceButton({ facts, done }: SpaceProps): VNode {
   const [isOpen, open, close] = useOpen(done);
   if (!isOpen && isShortOfSpace(facts.members, []))
@@ -89,7 +92,7 @@ async function reclaimSpace(client: Client, revision: number): Promise<void> {
   try {
     await client.kv.compact(revision, { physical: true, timeoutMs: 60_000 });
   } catch (error) {
-    // Somebody was faster.
+    // Another client has already compacted this revision.
     if (!(error instanceof ClientError) || error.code !== 'compacted') throw error;
   }
   await client.maintenance.defragment({ timeoutMs: 60_000 });

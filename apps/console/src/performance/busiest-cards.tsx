@@ -1,4 +1,4 @@
-/** Who asks for most just now, for which keys, and what is watched. */
+/** The busiest clients, prefixes and watches. */
 import type { ComponentChildren, VNode } from 'preact';
 import { useRef } from 'preact/hooks';
 import { useQuery } from '../query.js';
@@ -76,7 +76,6 @@ export function BusiestCards({ member }: { readonly member: string }): VNode {
 interface TopProps {
   readonly title: string;
   readonly columns: readonly string[];
-  /** Where there is no row. */
   readonly emptyText: string;
   readonly children: readonly VNode[];
 }
@@ -112,7 +111,7 @@ function Top({ title, columns, emptyText, children }: TopProps): VNode {
 
 interface LineProps {
   readonly name: ComponentChildren;
-  /** The whole name, where there is no room for it. */
+  /** The tooltip, in case the name is truncated. */
   readonly title: string;
   readonly children: readonly ComponentChildren[];
 }

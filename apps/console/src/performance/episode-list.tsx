@@ -1,4 +1,4 @@
-/** The slowest requests, one row for all that were held up together. */
+/** Lists the slowest requests, with one row per episode. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { Card, Facts } from '../components/layout.js';
@@ -9,7 +9,7 @@ import type { SlowEpisode } from './episodes.js';
 import { type SlowRequest, causeText } from './slow-request.js';
 
 const SHOWN_FIRST = 10;
-/** From here on a request wants a look. */
+/** Latencies from this value up are highlighted. */
 const SLOW_US = 100_000;
 const DOMINANT_FRACTION = 0.95;
 
@@ -35,7 +35,7 @@ export function EpisodeList({ of }: { readonly of: readonly SlowEpisode[] }): VN
 
 interface RowProps {
   readonly of: SlowEpisode;
-  /** All bars are to one scale. */
+  /** The scale that all bars share. */
   readonly longestUs: number;
 }
 
@@ -101,7 +101,7 @@ function keyLink({ call, keys }: SlowRequest): [string, VNode][] {
   return [['Key', <a href={routeHref('history', { key })}>History of {keys}</a>]];
 }
 
-/** What it waited for, one thing after the other. */
+/** A bar with one segment per phase. */
 function Bar({ of: { why, call }, longestUs }: BarProps): VNode {
   const width = `${((100 * call.tookUs) / longestUs).toFixed(2)}%`;
   return (
@@ -124,7 +124,6 @@ interface BarProps {
   readonly longestUs: number;
 }
 
-/** The same with words. */
 function PhaseTable({ of: { why, call, member } }: { readonly of: SlowRequest }): VNode {
   let atUs = 0;
   const rows = why.waits.map((wait) => {

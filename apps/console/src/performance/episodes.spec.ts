@@ -18,7 +18,7 @@ function slow(
 
 const keysOf = (calls: readonly SlowRequest[]): string => calls.map(({ keys }) => keys).join(' ');
 
-test('requests held up by the same thing at the same time are one episode', () => {
+test('groups requests with the same cause, member and time', () => {
   const calls = [
     slow('a', 1_000, 900, 'log write'),
     slow('b', 1_100, 2_000, 'log write'),
@@ -31,7 +31,7 @@ test('requests held up by the same thing at the same time are one episode', () =
   expect(groups).toEqual(['b a c', 'elsewhere', 'later', 'other']);
 });
 
-test('a request is found by parts of its key and of who asked', () => {
+test('filters requests by operation, key and client', () => {
   const calls = [slow('app/x', 0, 1, 'apply'), slow('app/y', 0, 1, 'apply')];
   expect(keysOf(filterRequests(calls, ' PUT x '))).toBe('app/x');
   expect(keysOf(filterRequests(calls, '10.0.0.7'))).toBe('app/x app/y');

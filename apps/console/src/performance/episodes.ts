@@ -1,18 +1,19 @@
 /**
- * Requests that were slow for one reason at one time are one row: whatever holds up a member holds up many.
+ * Groups requests that were slow on the same member, for the same cause and at the same time. One
+ * stall usually delays many requests.
  */
 import type { SlowRequest } from './slow-request.js';
 
-/** Of one episode is what begins so soon behind its end. */
+/** A request joins an episode if it starts within this time of the episode's end. */
 const GAP_MS_MAX = 5_000;
 
 export interface SlowEpisode {
   readonly slowest: SlowRequest;
-  /** The slowest first. */
+  /** Sorted by descending latency. */
   readonly others: readonly SlowRequest[];
 }
 
-/** The slowest first. */
+/** Returns the episodes by descending latency. */
 export function groupEpisodes(calls: readonly SlowRequest[]): readonly SlowEpisode[] {
   const open = new Map<string, { endMs: number; readonly calls: SlowRequest[] }>();
   const all: SlowRequest[][] = [];
@@ -36,7 +37,7 @@ export function groupEpisodes(calls: readonly SlowRequest[]): readonly SlowEpiso
   return episodes.toSorted((a, b) => b.slowest.call.tookUs - a.slowest.call.tookUs);
 }
 
-/** Those that have every word in what they asked for, or in who asked. */
+/** Returns the requests whose operation, keys, client or method contain every word. */
 export function filterRequests(
   calls: readonly SlowRequest[],
   words: string,

@@ -1,4 +1,6 @@
-/** Why was that slow? The slowest requests with what they waited for, and who asks for most just now. */
+/**
+ * The Performance page: the slowest requests with their latency breakdown, and the busiest clients.
+ */
 import type { VNode } from 'preact';
 import { useQuery } from '../query.js';
 import { Select } from '../components/controls.js';
@@ -12,13 +14,13 @@ import { groupEpisodes, filterRequests } from './episodes.js';
 import { EpisodeList } from './episode-list.js';
 
 const POLL_INTERVAL_MS = 10_000;
-/** By the parameter `within`; the first is where none is named. */
+/** The values of the `within` parameter. The first is the default. */
 const SPANS = [
   { name: '', ms: 86_400_000, text: 'last 24 hours' },
   { name: '1h', ms: 3_600_000, text: 'last hour' },
   { name: '10m', ms: 600_000, text: 'last 10 minutes' },
 ] as const;
-/** A request that took less gives nobody a reason to look. */
+/** If every request was faster than this, the page reports no slow requests. */
 const QUICK_US = 50_000;
 
 export function PerformancePage(): VNode {

@@ -1,4 +1,4 @@
-/** What the page asks: each member for its slowest requests, and who asks for most just now. */
+/** The requests of the Performance page. */
 import { hexId } from '@conclave/base';
 import {
   type ClientRow,
@@ -19,11 +19,11 @@ import { type SlowRequest, describeSlowCall } from './slow-request.js';
 const REQUEST_TIMEOUT_MS = 5_000;
 const CALLS_MAX = 1_000;
 const ROWS_MAX = 100;
-/** What was counted for less tells nothing. */
+/** Rates measured over a shorter time are not meaningful. */
 const WARM_UP_MS = 3_000;
 
 export interface MemberName {
-  /** In hex, as addresses of pages have it. */
+  /** In hex, as in URLs. */
   readonly id: string;
   readonly name: string;
 }
@@ -31,11 +31,11 @@ export interface MemberName {
 export interface SlowRequestListing {
   readonly members: readonly MemberName[];
   readonly calls: readonly SlowRequest[];
-  /** Members that did not tell, and why. */
+  /** One line for each member that failed, with its name and the error. */
   readonly unreachable: readonly string[];
 }
 
-/** `member`: id in hex, '' for all; `withinMs`: how long ago at most. */
+/** `member` is an ID in hex, or '' for all members. `withinMs` is the maximum age of a request. */
 export async function fetchSlowRequests(
   client: Client,
   signal: AbortSignal,
@@ -58,7 +58,7 @@ export async function fetchSlowRequests(
 }
 
 export interface TopUsage {
-  /** Members count only while somebody looks, and have just begun. */
+  /** Members collect statistics only while they are polled, and have just started. */
   readonly isWarmingUp: boolean;
   readonly samples: readonly TopLook[];
   readonly clients: readonly ClientRow[];
@@ -66,7 +66,7 @@ export interface TopUsage {
   readonly watches: readonly WatchRow[];
 }
 
-/** `before`: the answer before this one, for events are told as sums. */
+/** `before` is the previous result, which is needed to turn event counters into rates. */
 export async function fetchTopUsage(
   client: Client,
   signal: AbortSignal,
@@ -94,7 +94,7 @@ interface Options {
   readonly timeoutMs: number;
 }
 
-/** Asks each member, or the one. Throws if none of them answers. */
+/** Queries one member, or all if `member` is ''. Throws only if every request fails. */
 async function fetchFromMembers<T>(
   client: Client,
   signal: AbortSignal,

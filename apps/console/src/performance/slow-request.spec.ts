@@ -14,7 +14,7 @@ test.each([
   ['app/', '\0', 'app/ and all later keys'],
   ['a', 'c', 'a to c'],
   ['a\n', '', 'a\\n'],
-])('the keys from %j to %j are shown as %s', (key, end, text) => {
+])('formats the range from %j to %j as %s', (key, end, text) => {
   expect(rangeText(b(key), b(end))).toBe(text);
 });
 
@@ -24,11 +24,11 @@ test.each([
   [{ user: 'ann', address: 'gateway g1 10.0.0.2:80' }, 'ann via gateway g1'],
   [{ address: '[::1]:5123' }, '[::1]'],
   [{ address: 'edge' }, ''],
-])('who asked is told from %j', (fields, text) => {
+])('describes the client %j', (fields, text) => {
   expect(described(fields).client).toBe(text);
 });
 
-test('a request has a name that people know, and says how it failed', () => {
+test('names the operation and its failure', () => {
   expect(described({ method: '/etcdserverpb.KV/Range' }).operation).toBe('Read');
   const method = '/etcdserverpb.Auth/Authenticate';
   expect(described({ method }).operation).toBe('Login');

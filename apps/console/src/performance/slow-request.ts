@@ -1,4 +1,4 @@
-/** A slow request in words: what it was, who asked, what came of it, and why it took so long. */
+/** Describes a slow request: its operation, client, outcome and cause. */
 import {
   STATUS_NAMES,
   Status,
@@ -16,24 +16,24 @@ import { AuthService, KvService, type SlowCall } from '@conclave/wire';
 
 export interface SlowRequest {
   readonly id: string;
-  /** Name of the member that was asked. */
+  /** The name of the member that served the request. */
   readonly member: string;
   readonly call: SlowCall;
-  /** `Put`, `Read`. */
+  /** Such as `Put` or `Read`. */
   readonly operation: string;
-  /** Which keys; '' for none. */
+  /** Empty if the request has no keys. */
   readonly keys: string;
   readonly client: string;
-  /** Why it failed; '' if it did not. */
+  /** Empty if the request succeeded. */
   readonly failure: string;
   readonly why: SlowCallExplanation;
 }
 
-/** The address of a member that looks after its own health. */
+/** The client address of a member's own health checks. */
 const INTERNAL_ADDRESS = 'edge';
 
 const LOGIN = AuthService.authenticate.path;
-/** What people call the requests that there are most of; the others have the name of their method. */
+/** Display names for common methods. Other names are derived from the method. */
 const NAMES: ReadonlyMap<string, string> = new Map([
   [KvService.range.path, 'Read'],
   [KvService.deleteRange.path, 'Delete'],
@@ -58,7 +58,7 @@ export function describeSlowCall(call: SlowCall, member: string): SlowRequest {
   };
 }
 
-/** `/etcdserverpb.Lease/LeaseGrant` is `Lease grant`. */
+/** Converts `/etcdserverpb.Lease/LeaseGrant` to `Lease grant`. */
 function operationName(method: string): string {
   const known = NAMES.get(method);
   if (known !== undefined) return known;
@@ -67,7 +67,7 @@ function operationName(method: string): string {
   return words.charAt(0).toUpperCase() + words.slice(1);
 }
 
-/** `app/*` for a prefix. */
+/** Formats a prefix as `app/*`. */
 export function rangeText(key: Uint8Array, end: Uint8Array): string {
   const first = shownBytes(key);
   if (end.length === 0) return first;
@@ -78,7 +78,7 @@ export function rangeText(key: Uint8Array, end: Uint8Array): string {
   return isPrefix ? `${first}*` : `${first} to ${shownBytes(end)}`;
 }
 
-/** `ann at 10.0.0.7 through gateway g1` */
+/** `ann at 10.0.0.7 via gateway g1` */
 function clientText({ user, address }: SlowCall): string {
   const [client = '', gateway] = address.split(/(?:^| )gateway /, 2);
   const host = client === INTERNAL_ADDRESS ? '' : client.replace(/:\d+$/, '');
@@ -97,7 +97,7 @@ function failureText(code: number): string {
   return `It failed with ${STATUS_NAMES[code] ?? `code ${code}`}`;
 }
 
-/** Behind `until`: what ended a phase. */
+/** Returns the label of a phase. */
 export function causeText(cause: LatencyCause, member: string): string {
   switch (cause) {
     case 'propose':

@@ -16,7 +16,7 @@ test.each([
     ['conclavectl member replace 5 --peer-urls URL', 'conclavectl alarm disarm'],
   ],
   ['give the log a faster disk: --wal-dir', []],
-])('%j has the commands %j', (cure, commands) => {
+])('extracts from %j the commands %j', (cure, commands) => {
   const parts = splitAdvice(cure);
   expect(parts.filter(({ isCommand }) => isCommand).map(({ text }) => text)).toEqual(commands);
   expect(parts.map(({ text }) => text).join('')).toBe(cure);

@@ -1,8 +1,8 @@
-/** What a finding says to do, with its commands told apart from its prose. Pure. */
+/** Splits a finding's advice into prose and commands. */
 
 export interface AdvicePart {
   readonly text: string;
-  /** For a terminal, as it stands. */
+  /** The text can be pasted into a terminal. */
   readonly isCommand: boolean;
 }
 

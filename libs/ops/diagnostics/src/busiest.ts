@@ -1,10 +1,7 @@
-/**
- * Who asks a cluster for most, about which keys, and what is watched most: of what members tell at
- * Insight.Top.
- */
+/** Merges the members' `Insight.Top` responses into the busiest clients, prefixes and watches. */
 import { shownText } from '@conclave/base';
 
-/** What one member tells, also at `/debug/top`. Rates are a second. */
+/** One member's statistics, also served at `/debug/top`. Rates are per second. */
 export interface TopPage {
   readonly prefixes?: readonly {
     readonly prefix: string;
@@ -18,7 +15,7 @@ export interface TopPage {
     readonly lagging: number;
     readonly events: number;
   }[];
-  /** Of builds that know it. */
+  /** Absent in older releases. */
   readonly clients?: readonly ClientRow[];
   readonly requests?: readonly {
     readonly prefix: string;
@@ -27,7 +24,7 @@ export interface TopPage {
   }[];
 }
 
-/** A page with who told it, and when. */
+/** A member's statistics, with the time at which they were received. */
 export interface TopLook {
   readonly member: string;
   readonly atMs: number;
@@ -38,7 +35,7 @@ export interface PrefixRow {
   readonly prefix: string;
   readonly writes: number;
   readonly reads: number;
-  /** Null: not told. */
+  /** Null if not reported. */
   readonly keys: number | null;
   readonly bytes: number | null;
 }
@@ -53,13 +50,16 @@ export interface ClientRow {
 export interface WatchRow {
   readonly range: string;
   readonly watchers: number;
-  /** A second; null: not known yet. */
+  /** Events per second, or null if not known yet. */
   readonly events: number | null;
-  /** Watchers that have not got all there is. */
+  /** The number of watchers that have not caught up. */
   readonly lagging: number;
 }
 
-/** Requests of all members; the keys are the same everywhere. */
+/**
+ * Sums requests over all members. Key counts come from the first, because all members store the
+ * same keys.
+ */
 export function busiestPrefixes(pages: readonly TopPage[]): readonly PrefixRow[] {
   const rows = new Map<
     string,
@@ -93,12 +93,12 @@ export function busiestClients(pages: readonly TopPage[]): readonly ClientRow[] 
   return [...rows.values()].toSorted((a, b) => b.calls - a.calls);
 }
 
-/** As exact as rates are told. */
+/** Rounds to the precision that members report. */
 export function toTenth(rate: number): number {
   return Math.round(rate * 10) / 10;
 }
 
-/** `before`: looks at the same members a while ago; none: there are no rates yet. */
+/** `before` holds earlier samples from the same members. Without them, event rates are null. */
 export function busiestWatches(
   samples: readonly TopLook[],
   before: readonly TopLook[],
@@ -124,8 +124,8 @@ export function busiestWatches(
 type Watch = NonNullable<TopPage['watches']>[number];
 
 /**
- * A second; null: nobody knows, because the range was not told of before, or some of its watchers have
- * ended and took with them what they had been sent.
+ * Returns events per second. Returns null if the range is new, or if its counter decreased because
+ * watchers ended.
  */
 function eventsBetween(old: TopLook, now: TopLook, watch: Watch): number | null {
   const from = old.page.watches?.find(({ key, end }) => key === watch.key && end === watch.end);
@@ -134,7 +134,7 @@ function eventsBetween(old: TopLook, now: TopLook, watch: Watch): number | null 
   return (watch.events - from.events) / seconds;
 }
 
-/** `app/*` for a prefix, as most ranges are. */
+/** Formats a prefix as `app/*`. */
 export function rangeText(key: string, end: string | null | undefined): string {
   if (end === undefined) return key;
   if (end === null) return key === '' || key === '\0' ? '(all keys)' : `${key} and all later keys`;

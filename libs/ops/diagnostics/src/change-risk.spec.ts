@@ -22,7 +22,7 @@ test.each([
   ['o', 1, 'quorum', 'n1 is the only voting member and cannot be removed.'],
   ['ol', 2, 'none', 'n2 is a learner, so removing it does not affect quorum.'],
   ['ooo', 1, 'some', /n1 is the leader, so writes will pause briefly.$/],
-])('of %s, removing the %sth risks: %s', (members, nth, level, text) => {
+])('in cluster %s, removing member %s has risk %s', (members, nth, level, text) => {
   const all = clusterOf(members);
   const risk = removalRisk(all[nth - 1] as MemberFacts, all);
   expect(risk.level).toBe(level);
@@ -42,34 +42,34 @@ test.each([
     'none',
     '2 of 3 voting members available (quorum: 2). The cluster then tolerates no more',
   ],
-])('of %s, promoting the learner risks: %s', (members, level, text) => {
+])('in cluster %s, promoting the learner has risk %s', (members, level, text) => {
   const all = clusterOf(members);
   const risk = promotionRisk(all.at(-1) as MemberFacts, all);
   expect(risk.level).toBe(level);
   expect(risk.text).toContain(text);
 });
 
-test('without a quorum nothing can be changed', () => {
+test('blocks membership changes without a quorum', () => {
   expect(membershipChangeBlocker(clusterOf('oxo'))).toBeNull();
   const [one, two] = ['ox', 'oxx'].map((members) => membershipChangeBlocker(clusterOf(members)));
   expect(one).toBe('Membership changes require a quorum. Restore n2 first.');
   expect(two).toBe('Membership changes require a quorum. Restore n2 and n3 first.');
 });
 
-test('facts of another moment are of the same member', () => {
+test('matches members by ID across polls', () => {
   const [first] = clusterOf('ooo');
   const text = 'Removing n1 leaves 2 voting members (quorum: 2).';
   expect(removalRisk(first as MemberFacts, clusterOf('ooo')).text).toContain(text);
 });
 
-test('a learner that has not started counts as it will be', () => {
+test('assumes that an unstarted learner will be available', () => {
   const all = [...clusterOf('oo'), memberOf(3, { ...DOWN, ...LEARNER })];
   const text =
     'Promoting n3 results in 3 voting members (quorum: 2). The cluster then tolerates 1 member failure.';
   expect(promotionRisk(all[2] as MemberFacts, all).text).toBe(text);
 });
 
-test('who is down and who does not vote cannot lead', () => {
+test('does not transfer leadership to a learner or a member that is down', () => {
   const all = clusterOf('oxl');
   expect(all.map((one) => leadershipBlocker(one, all))).toEqual([
     null,

@@ -4,7 +4,7 @@ import { type ClusterFacts, type Finding, type MemberFacts, nameOf } from './fac
 import type { MetricsText } from './metrics-text.js';
 import { plural } from './wording.js';
 
-/** Names of metrics: of the last minutes, and, where a member does not tell that, since its start. */
+/** Metric names: the gauge for the last 10 minutes, and the fallback histogram since startup. */
 const FSYNC = [
   'conclave_recent_wal_fsync_seconds',
   'etcd_disk_wal_fsync_duration_seconds',
@@ -13,10 +13,10 @@ const LOOP = [
   'conclave_recent_event_loop_delay_seconds',
   'conclave_event_loop_delay_seconds',
 ] as const;
-/** A heartbeat's time and some, to a bound of a bucket. */
+/** Slightly above the heartbeat interval, and just below a bucket bound. */
 const LATENCY_WARNING_SECONDS = 0.125;
 const FILES_WARNING_FRACTION = 0.8;
-/** The time of an answer is told in whole seconds. */
+/** The measurement has a resolution of one second. */
 const CLOCK_SKEW_MS = 3_000;
 const DAY_MS = 86_400_000;
 const CERTIFICATE_DAYS = 14;
@@ -68,7 +68,7 @@ function checkResources(one: MemberFacts): readonly Finding[] {
   return findings;
 }
 
-/** What the slowest one in a hundred takes at least. */
+/** Returns a lower bound for the p99, and the period that it covers. */
 function p99LowerBound(
   metrics: MetricsText,
   [recent, sinceStart]: readonly [string, string],
@@ -132,7 +132,8 @@ function checkBuilds(members: readonly MemberFacts[]): readonly Finding[] {
     const build = version + (feature === null ? '' : `, feature number ${feature}`);
     builds.set(build, [...(builds.get(build) ?? []), nameOf(one)]);
   }
-  // Of a member whose metrics did not come only the version is known.
+  // Versions and feature numbers are compared separately, because a member's metrics may be
+  // missing.
   if (versions.size < 2 && features.size < 2) return [];
   const each = [...builds].map(([build, names]) => `${names.join(', ')}: ${build}`);
   return [
@@ -157,7 +158,7 @@ function checkAddresses(members: readonly MemberFacts[]): readonly Finding[] {
     ...member.clientURLs,
     ...(url === null ? [] : [url]),
   ]);
-  // All on one machine: so it is meant.
+  // A cluster that uses only loopback addresses is intentionally local.
   if (urls.every(isLoopback)) return [];
   return members.flatMap((one): Finding[] => {
     const { ID, peerURLs, clientURLs } = one.member;

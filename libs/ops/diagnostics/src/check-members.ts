@@ -179,7 +179,7 @@ interface LeaderChanges {
 function leaderChangesPerHour(metrics: MetricsText | null, nowMs: number): LeaderChanges {
   const recent = metrics?.value('conclave_recent_leader_changes') ?? null;
   if (recent !== null) return { changes: recent, when: 'in the last hour' };
-  // An etcd tells only of all since its start.
+  // etcd reports only the total since startup.
   const changes = metrics?.value('etcd_server_leader_changes_seen_total') ?? 0;
   const start = metrics?.value('process_start_time_seconds') ?? null;
   const hours = start === null ? Number.POSITIVE_INFINITY : (nowMs / 1_000 - start) / HOUR_S;

@@ -33,10 +33,10 @@ export function checkState(given: ClusterFacts): readonly Finding[] {
   ];
 }
 
-/** How much of its quota a member uses. */
+/** A member's storage usage and quota, in bytes. */
 export interface QuotaUsage {
   readonly one: MemberFacts;
-  /** What the quota is compared with: in an etcd that is the file, free pages included. */
+  /** The size that the quota applies to. For etcd, this is the file size, including free pages. */
   readonly used: number;
   readonly quota: number;
 }
@@ -56,7 +56,7 @@ function usedFraction({ used, quota }: QuotaUsage): number {
   return used / quota;
 }
 
-/** The member with the least room. */
+/** Returns the usage of the member that is closest to its quota. */
 export function highestQuotaUsage(members: readonly MemberFacts[]): QuotaUsage | null {
   const spaces = members.map(quotaUsage).filter((space) => space !== null);
   return spaces.toSorted((a, b) => usedFraction(b) - usedFraction(a))[0] ?? null;
@@ -66,7 +66,7 @@ function hasAlarm(alarms: ClusterFacts['alarms']): boolean {
   return alarms?.some(({ alarm }) => alarm === AlarmType.NOSPACE) ?? false;
 }
 
-/** Then it is worth while to know what takes it. */
+/** Reports whether the NOSPACE alarm is active or a member is close to its quota. */
 export function isShortOfSpace(
   members: readonly MemberFacts[],
   alarms: ClusterFacts['alarms'],
@@ -109,7 +109,10 @@ function checkSpace({ members, alarms, prefixes }: ClusterFacts): readonly Findi
   ];
 }
 
-/** What gives room, in one line. A Conclave gives it back by itself, too, but not before the next command. */
+/**
+ * Returns one command line. Conclave also frees space in the background, but the defragmentation
+ * ensures that it is free before the alarm is disarmed.
+ */
 function spaceAdvice(members: readonly MemberFacts[], isFull: boolean, isNear: boolean): string {
   const revision = Math.max(...members.map(({ status }) => status?.header?.revision ?? 0));
   const steps = [
@@ -150,7 +153,7 @@ function checkCorruption({ members, alarms }: ClusterFacts): readonly Finding[] 
   return alarmFindings.length > 0 ? alarmFindings : differentHashes(members, cure);
 }
 
-/** Hashes are of the same data only behind the same compaction. */
+/** Hashes are comparable only between members with the same compaction revision. */
 function differentHashes(
   members: readonly MemberFacts[],
   cure: (id: string) => string,
@@ -179,7 +182,7 @@ function differentHashes(
   ];
 }
 
-/** The newest one in a directory, or that a member took by its schedule; null: none is known. */
+/** Returns the newest backup found in a directory or reported in metrics, or null. */
 export function latestBackup({
   members,
   backup,

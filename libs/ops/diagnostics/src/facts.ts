@@ -1,24 +1,27 @@
-/** What is known of a cluster when it is judged. What could not be learned is null, and not judged. */
+/**
+ * The input and output of the health checks. A fact that could not be collected is null, and checks
+ * skip it.
+ */
 import { shownText } from '@conclave/base';
 import type { AlarmMember, HashKVResponse, Member, StatusResponse } from '@conclave/wire';
 import type { MetricsText } from './metrics-text.js';
 
-/** Who answers, which is all that changes of members need to know. */
+/** The facts that membership changes need. */
 export interface Seen {
   readonly member: Member;
-  /** Null: it does not answer as this member. */
+  /** Null if the member did not respond, or a different member responded at its URL. */
   readonly status: StatusResponse | null;
 }
 
 export interface MemberFacts extends Seen {
-  /** Where it answered; null: nowhere. */
+  /** The URL at which the member responded, or null. */
   readonly url: string | null;
-  /** Its advertised URLs that do not lead to it, with the reason. */
+  /** One message for each advertised URL that does not reach the member. */
   readonly faults: readonly string[];
   readonly metrics: MetricsText | null;
-  /** Its clock before ours, in milliseconds, to a second or so. */
+  /** How far the member's clock is ahead of the local one, accurate to about a second. */
   readonly clockMs: number | null;
-  /** When the certificate that it shows ends, in milliseconds since 1970. */
+  /** When the member's server certificate expires, as Unix time in milliseconds. */
   readonly certificateEndMs: number | null;
   readonly hash: HashKVResponse | null;
 }
@@ -30,27 +33,29 @@ export interface PrefixFacts {
 }
 
 export interface BackupFacts {
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly atMs: number;
   readonly bytes: number;
 }
 
 export interface ClusterFacts {
   readonly members: readonly MemberFacts[];
-  /** Endpoints that were given and do not answer, with the reason. */
+  /** Configured endpoints that did not respond. */
   readonly silent: readonly { readonly url: string; readonly fault: string }[];
-  /** Why a read that needs a quorum failed; '' if it did not; null: we may not read. */
+  /** Why a linearizable read failed; '' if it succeeded; null if permission was denied. */
   readonly readFault: string | null;
   /** Why a request that goes through the Raft log failed; '' if it succeeded; null if none was sent. */
   readonly writeFault: string | null;
   readonly alarms: readonly AlarmMember[] | null;
   readonly authEnabled: boolean | null;
   readonly leases: number | null;
-  /** The largest, where a member tells; null: none does. */
+  /** The largest prefixes, or null if no member reported them. */
   readonly prefixes: readonly PrefixFacts[] | null;
-  /** The newest in the backup directories of the members; null: nobody has looked, or there is none. */
+  /**
+   * The newest backup in the members' directories. Null if there is none or they were not checked.
+   */
   readonly backup: BackupFacts | null;
-  /** We showed a certificate, so nobody knows how those without one fare. */
+  /** The check used a client certificate, so access without one was not tested. */
   readonly showedCertificate: boolean;
   readonly nowMs: number;
 }
@@ -58,7 +63,7 @@ export interface ClusterFacts {
 /** Severity, as it appears in JSON output. `trouble` is displayed as "critical". */
 export type Level = 'trouble' | 'warning' | 'note';
 
-/** Stable, for scripts. docs/guides/operators/troubleshooting.md says more about each. */
+/** Scripts depend on these codes. docs/guides/operators/troubleshooting.md explains each one. */
 export const CODES = [
   'no-answer',
   'no-quorum',
@@ -103,18 +108,18 @@ export interface Finding {
   readonly code: (typeof CODES)[number];
   readonly what: string;
   readonly why: string;
-  /** The recommended action, most effective step first. `cureParts` extracts the commands. */
+  /** The recommended action, most effective step first. `splitAdvice` extracts the commands. */
   readonly cure: string;
   /** Set if writes fail right now, either on every member or on some members. */
   readonly rejectsWrites?: 'cluster' | 'member';
 }
 
-/** For a list that people read: n2 before n10. */
+/** Sorts naturally: n2 before n10. */
 export function byName(a: Pick<MemberFacts, 'member'>, b: Pick<MemberFacts, 'member'>): number {
   return nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true });
 }
 
-/** As people know it: by its name, or by its id if it has none. */
+/** Returns the member's name, or its ID in hex if it has no name. */
 export function nameOf({ member }: Pick<MemberFacts, 'member'>): string {
   return member.name === '' ? member.ID.toString(16) : shownText(member.name);
 }

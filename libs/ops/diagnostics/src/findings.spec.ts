@@ -29,7 +29,7 @@ const three = (last: MemberOverrides = {}): readonly MemberFacts[] => [
   memberOf(3, last),
 ];
 
-test('of three members that are well there is nothing to tell', () => {
+test('reports nothing for three healthy members', () => {
   expect(diagnose(three())).toEqual([]);
 });
 
@@ -59,13 +59,13 @@ test.each<[string, MemberOverrides]>([
   ['localhost-urls', { member: { clientURLs: ['http://[::1]:2379'] } }],
   ['versions-differ', { status: { ...(memberOf(3).status as StatusResponse), version: '3.6.0' } }],
   ['behind', { status: { ...(memberOf(3).status as StatusResponse), raftAppliedIndex: -9_000 } }],
-])('%s is told of the one member that has it', (code, overrides) => {
+])('reports %s for the affected member', (code, overrides) => {
   const findings = diagnose(three(overrides));
   expect(codesOf(findings)).toEqual([code]);
   expect(findings[0]?.what).toContain(code === 'backup-old' ? '48 hours' : 'n3');
 });
 
-test('what was slow once is told of for minutes, and of a member that knows no better since its start', () => {
+test('prefers recent metrics, and falls back to totals since startup', () => {
   const slow = (name: string): string =>
     `${name}_bucket{le="0.128"} 10\n${name}_bucket{le="0.256"} 100\n${name}_count 100\n`;
   const old =
@@ -85,7 +85,7 @@ test('what was slow once is told of for minutes, and of a member that knows no b
   expect(diagnose(three(changed))[0]?.what).toBe('the leader changed 6 times in the last hour');
 });
 
-test('a member whose metrics did not come is not taken for another build', () => {
+test('does not report a version mismatch for a member without metrics', () => {
   const ours = { metrics: 'conclave_supported_feature_number 3' };
   const withoutMetrics = { ...memberOf(3), metrics: null };
   expect(diagnose([memberOf(1, ours), memberOf(2, ours), withoutMetrics])).toEqual([]);
@@ -95,13 +95,13 @@ test('a member whose metrics did not come is not taken for another build', () =>
   ]);
 });
 
-test('whoever reaches a member may do all: only if that is so', () => {
+test('reports open access only if authentication is known to be off', () => {
   expect(codesOf(diagnose(three(), { authEnabled: false }))).toEqual(['open-to-all']);
   expect(diagnose(three(), { authEnabled: false, showedCertificate: true })).toEqual([]);
   expect(diagnose(three(), { authEnabled: null })).toEqual([]);
 });
 
-test('a member that its peers reach is not called dead, and counts for the quorum', () => {
+test('counts a member that its peers can reach toward the quorum', () => {
   const unreachable: MemberOverrides = { url: null, status: null, faults: ['timeout'] };
   const seen =
     'etcd_network_active_peers{Local="1",Remote="3"} 1\netcd_network_active_peers{Remote="2"} 1';
@@ -126,7 +126,7 @@ test.each([
   expect(writeOutageOf(findings)).toBeNull();
 });
 
-test('of five members one may go, and the second one is trouble', () => {
+test('with five members, one failure is a warning and two are critical', () => {
   const unreachable: MemberOverrides = { url: null, status: null, faults: ['timeout'] };
   const five = [1, 2, 3].map((n) => memberOf(n));
   const levels = (last: readonly MemberFacts[]): readonly string[] =>
@@ -138,7 +138,7 @@ test('of five members one may go, and the second one is trouble', () => {
   ]);
 });
 
-test('the member whose data differ is the one in the minority, and only behind the same compaction', () => {
+test('attributes a hash mismatch to the minority, at the same compaction revision only', () => {
   const hashed = (n: number, hash: number, compactRevision = 1): MemberFacts =>
     memberOf(n, { hash: HashKVResponse.create({ hash, compactRevision }) });
   const [found] = diagnose([hashed(1, 7), hashed(2, 8), hashed(3, 7)]);
@@ -146,7 +146,7 @@ test('the member whose data differ is the one in the minority, and only behind t
   expect(diagnose([hashed(1, 7), hashed(2, 8, 2), hashed(3, 7)])).toEqual([]);
 });
 
-test('room: the one command that helps, by what is used', () => {
+test('recommends commands according to quota usage', () => {
   const alarms = [{ memberID: 3n, alarm: AlarmType.NOSPACE }];
   const [empty] = diagnose(three(), { alarms });
   expect(empty?.cure).toBe('conclavectl alarm disarm');
@@ -154,7 +154,7 @@ test('room: the one command that helps, by what is used', () => {
   const [near] = diagnose(three({ status }));
   expect(near).toMatchObject({ code: 'quota-near', level: 'warning' });
   expect(near?.cure).toContain('conclavectl compaction 9 && conclavectl defrag --cluster;');
-  // Free pages of an etcd's file count, those of a Conclave do not.
+  // Free pages count toward etcd's quota, but not toward Conclave's.
   const file = { ...status, dbSizeInUse: 10 };
   expect(codesOf(diagnose(three({ status: file })))).toEqual(['quota-near']);
   const ours = { status: file, metrics: 'conclave_cluster_feature_number 3' };

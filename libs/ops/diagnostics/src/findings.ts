@@ -5,10 +5,10 @@ import { checkState } from './check-state.js';
 import { checkProbes, checkStatusErrors } from './check-writes.js';
 import type { ClusterFacts, Finding, Level } from './facts.js';
 
-/** The worst last. */
+/** In ascending order of severity. */
 export const LEVELS: readonly Level[] = ['note', 'warning', 'trouble'];
 
-/** The worst first. */
+/** Returns the findings in descending order of severity. */
 export function findingsOf(facts: ClusterFacts | Pick<ClusterFacts, 'silent'>): readonly Finding[] {
   const unreachable = facts.silent
     .filter(({ url }) => !isMemberUrl(url, facts))

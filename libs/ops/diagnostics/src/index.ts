@@ -1,4 +1,4 @@
-/** What is to be said of a cluster by the facts. Start at README.md. */
+/** Health checks and operational advice. See README.md. */
 export {
   type ClientRow,
   type PrefixRow,

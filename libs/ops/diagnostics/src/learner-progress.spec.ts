@@ -16,7 +16,7 @@ function leader(index: number): ReturnType<typeof memberOf> {
   return memberOf(1, { status: status && { ...status, raftIndex: index } });
 }
 
-test('a learner is waited for until its process runs and it has nearly all of the log', () => {
+test('waits until a learner has started and nearly caught up', () => {
   const states = [
     learner({ member: { name: '' }, status: null }),
     learner({}, 2_500),

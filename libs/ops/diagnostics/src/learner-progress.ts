@@ -1,15 +1,15 @@
-/** How far a learner is on its way to become a voter. Pure. */
+/** Tracks a learner's progress toward promotion. */
 import type { Seen } from './facts.js';
 
-/** Entries behind the leader that are no reason to wait: it is made up while the promotion commits. */
+/** A learner makes up a lag of this many entries while its promotion commits. */
 const PROMOTION_LAG_MAX = 1_000;
 
 export type LearnerProgress =
   | {
-      /** `ready`: it may be promoted; whether it has caught up is the leader's to say. */
+      /** `ready` means that promotion can be attempted. The leader makes the final decision. */
       readonly type: 'waiting' | 'ready';
       readonly text: string;
-      /** Of the log that it has, up to 100; null: nobody here can tell. */
+      /** The percentage of the log that the learner has applied, or null if unknown. */
       readonly percent: number | null;
     }
   | { readonly type: 'voter' }
@@ -23,7 +23,8 @@ export function newcomerState(id: bigint, members: readonly Seen[]): LearnerProg
   if (member.name === '') {
     return { type: 'waiting', text: 'waiting for the member to start', percent: null };
   }
-  // It published itself through the log; not reachable from here, the leader's own measure decides.
+  // The learner has published its name through the log but is unreachable from here, so leave the
+  // decision to the leader.
   if (status === null) {
     const text = 'started; waiting for the leader to confirm that it has caught up';
     return { type: 'ready', text, percent: null };

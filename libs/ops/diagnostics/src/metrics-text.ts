@@ -1,4 +1,4 @@
-/** What `/metrics` says, as numbers to ask for. Pure. */
+/** Parses the Prometheus text format. */
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -9,7 +9,7 @@ interface Sample {
 
 const LINE = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? (\S+)/;
 const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g;
-/** Fewer are no basis for a quantile. */
+/** The minimum number of observations for a meaningful quantile. */
 const SAMPLES_MIN = 50;
 
 export class MetricsText {
@@ -30,26 +30,26 @@ export class MetricsText {
     }
   }
 
-  /** All of one name. */
+  /** Returns all samples of a metric. */
   all(name: string): readonly Sample[] {
     return this.#samples.get(name) ?? [];
   }
 
-  /** The first of one name; null: there is none. */
+  /** Returns the first sample that has the given labels, or null. */
   value(name: string, labels: Labels = {}): number | null {
     const matches = (sample: Sample): boolean =>
       Object.entries(labels).every(([label, labelValue]) => sample.labels[label] === labelValue);
     return this.all(name).find(matches)?.value ?? null;
   }
 
-  /** The label of a sample that is there for its label's sake: `etcd_server_version`. */
+  /** Returns a label of an info metric such as `etcd_server_version`. */
   label(name: string, label: string): string | null {
     return this.all(name).find(({ value }) => value === 1)?.labels[label] ?? null;
   }
 
   /**
-   * What all samples but this part of them exceed: `exceeded(name, 0.99)` is the lower bound of
-   * the bucket that the slowest one in a hundred lies in. Null: there are too few of them.
+   * Returns the lower bound of the histogram bucket that contains the quantile, or null if there
+   * are too few observations.
    */
   quantileLowerBound(name: string, quantile: number): number | null {
     const buckets = this.all(`${name}_bucket`);

@@ -2,7 +2,9 @@ import { Member, StatusResponse } from '@conclave/wire';
 import { type MemberReplacement, replaceFault } from './replace-check.js';
 import type { Seen } from './facts.js';
 
-/** Voters 1, 2, ... of which those in `silent` do not answer; 9 is a learner if it is told of. */
+/**
+ * Returns voters 1 to `voters`, and optionally learner 9. Members in `unreachable` have no status.
+ */
 function cluster(voters: number, unreachable: readonly bigint[] = [], learner = false): Seen[] {
   const ids = Array.from({ length: voters }, (_, at) => BigInt(at + 1));
   const all = learner ? [...ids, 9n] : ids;
@@ -22,12 +24,12 @@ function wanted(id: bigint, changes: Partial<MemberReplacement> = {}): MemberRep
   return { id, peerURLs: ['http://new:2380'], force: false, ...changes };
 }
 
-test('a dead voter beside a quorum may be replaced, also where it was', () => {
+test('allows replacing a failed voter while there is a quorum, even at the same URL', () => {
   expect(replaceFault(wanted(3n), cluster(3, [3n]))).toBeNull();
   expect(replaceFault(wanted(3n, { peerURLs: ['http://h3:2380'] }), cluster(3, [3n]))).toBeNull();
 });
 
-test('an unknown id is refused with the list of members, whoever is silent; --force goes on', () => {
+test('rejects an unknown ID with the member list, unless forced', () => {
   const text = `member abc not found. Current members:
   1 n1: reachable
   2 n2: reachable
@@ -38,19 +40,19 @@ If abc was already removed, use --force to add its replacement`;
   expect(replaceFault(wanted(0xabcn, { force: true }), cluster(3))).toBeNull();
 });
 
-test('an unknown id goes on where the new member is there: an earlier run was cut', () => {
+test('accepts an unknown ID if an interrupted run already added the replacement', () => {
   const later = wanted(0xabcn, { peerURLs: ['http://h9:2380'] });
   expect(replaceFault(later, cluster(2, [9n], true))).toBeNull();
 });
 
-test('one that answers stays, unless --force says otherwise', () => {
+test('rejects replacing a running member, unless forced', () => {
   expect(replaceFault(wanted(2n), cluster(3))).toMatch(
     /^member 2 is still running at http:\/\/h2:2379; /,
   );
   expect(replaceFault(wanted(2n, { force: true }), cluster(3))).toBeNull();
 });
 
-test('beside another learner the new one might be refused, so nothing is begun without --force', () => {
+test('rejects a replacement while another learner exists, unless forced', () => {
   const seen = cluster(3, [3n], true);
   expect(replaceFault(wanted(3n), seen)).toMatch(
     /^member 9 is a learner, and a cluster allows only one/,
@@ -60,7 +62,7 @@ test('beside another learner the new one might be refused, so nothing is begun w
   expect(replaceFault(wanted(9n), cluster(3, [9n], true))).toBeNull();
 });
 
-test('without a quorum nothing is begun, --force or not', () => {
+test('rejects a replacement without a quorum, even if forced', () => {
   const text =
     'quorum is lost: 1 of 3 voting members available, 2 required; restart the unreachable members (2, 3) first';
   expect(replaceFault(wanted(3n), cluster(3, [2n, 3n]))).toBe(text);
@@ -71,7 +73,7 @@ test.each([
   [['http://h1:2380'], 'http://h1:2380 already belongs to voting member 1; specify the peer URLs'],
   [['http://h1:2380', 'http://x:1'], 'peer URL http://h1:2380 is already used by member 1'],
   [['10.0.0.4:2380'], '10.0.0.4:2380 is not a valid list of peer URLs'],
-])('the peer URLs %j would be refused behind the removal, so they are before it', (urls, text) => {
+])('rejects the peer URLs %j before removing the member', (urls, text) => {
   const blocker = replaceFault(wanted(3n, { peerURLs: urls }), cluster(3, [3n]));
   expect(blocker).toContain(text);
 });

@@ -1,6 +1,6 @@
 /**
- * Whether `member replace` may begin: all that can be known before the first step is judged before it, so
- * that a refused command has changed nothing. Pure; what the members say is handed in.
+ * The preconditions of `member replace`. All are checked before the first step, so a rejected
+ * command changes nothing.
  */
 import { hexId, parsePeerUrls } from '@conclave/base';
 import type { Member } from '@conclave/wire';
@@ -10,11 +10,11 @@ import { quorumSize } from './member-state.js';
 export interface MemberReplacement {
   readonly id: bigint;
   readonly peerURLs: readonly string[];
-  /** Also one that answers, or that is no member any more, or beside another learner. */
+  /** Proceed even if the member is running, was already removed, or another learner exists. */
   readonly force: boolean;
 }
 
-/** The member at exactly these peer URLs, besides the one to be replaced. */
+/** Returns the member with exactly these peer URLs, other than the one being replaced. */
 export function newcomerOf(
   { id, peerURLs }: MemberReplacement,
   members: readonly Member[],
@@ -23,7 +23,7 @@ export function newcomerOf(
   return members.find((m) => m.ID !== id && sorted(m.peerURLs) === urls);
 }
 
-/** Why not, for the operator; null: it may. */
+/** Returns why the replacement cannot start, or null if it can. */
 export function replaceFault(request: MemberReplacement, statuses: readonly Seen[]): string | null {
   const members = statuses.map((s) => s.member);
   const dead = members.find((m) => m.ID === request.id);
@@ -44,7 +44,7 @@ export function replaceFault(request: MemberReplacement, statuses: readonly Seen
   return runningMemberBlocker(request, dead, statuses) ?? quorumBlocker(statuses) ?? added;
 }
 
-/** How many learners a cluster takes is a flag of its members, which nobody can ask for. */
+/** No API reports `--max-learners`, so this assumes the default of 1. */
 function learnerBlocker(
   { id, force }: MemberReplacement,
   members: readonly Member[],
@@ -72,7 +72,7 @@ function urlBlocker(
   return null;
 }
 
-/** It may have been removed by an earlier run; as likely it was mistyped, and nobody is to be added. */
+/** An earlier run may have removed the member, but the ID is as likely to be a typo. */
 function unknownMemberBlocker(
   { id, force }: MemberReplacement,
   statuses: readonly Seen[],

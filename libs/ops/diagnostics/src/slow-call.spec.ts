@@ -11,7 +11,7 @@ function call(tookMs: number, phases: Readonly<Record<string, number>>, fields =
   return SlowCall.create({ tookUs: tookMs * 1_000, phases: listed, ...fields });
 }
 
-test('names what a request waited for longest, and for how long', () => {
+test('reports the longest phase and its duration', () => {
   const why = explainSlowCall(
     call(2_200, { propose: 10, 'log write': 2_100, replicate: 20 }),
     'm1',
@@ -21,7 +21,7 @@ test('names what a request waited for longest, and for how long', () => {
   expect(why.advice).toContain('--wal-dir');
 });
 
-test('what no phase explains is the work itself, wherever it lies', () => {
+test('attributes time outside any phase to processing', () => {
   const gap = { name: 'engine read', fromUs: 30_000, tookUs: 20_000 };
   const why = explainSlowCall(SlowCall.create({ tookUs: 100_000, phases: [gap] }), 'm1');
   expect(why.waits).toEqual([
@@ -32,7 +32,7 @@ test('what no phase explains is the work itself, wherever it lies', () => {
   expect(why).toMatchObject({ cause: 'work', us: 80_000 });
 });
 
-test('what rounding leaves between two phases is no phase', () => {
+test('ignores rounding gaps between phases', () => {
   const phases = [
     { name: 'replicate', fromUs: 0, tookUs: 700 },
     { name: 'apply', fromUs: 701, tookUs: 50 },
@@ -41,14 +41,14 @@ test('what rounding leaves between two phases is no phase', () => {
   expect(waits.map(({ cause }) => cause)).toEqual(['replicate', 'apply']);
 });
 
-test('a member that stood still is the reason, whatever the request was at', () => {
+test('attributes the latency to a stall that took at least half of the time', () => {
   const stalled = call(500, { 'log write': 490 }, { stalledUs: 400_000 });
   expect(explainSlowCall(stalled, 'm1')).toMatchObject({ cause: 'stalled', us: 400_000 });
   const little = call(500, { 'log write': 490 }, { stalledUs: 100_000 });
   expect(explainSlowCall(little, 'm1').cause).toBe('log write');
 });
 
-test('says so when the member had stood still before it took up the request', () => {
+test('reports a stall that preceded the request', () => {
   const why = explainSlowCall(call(24, { replicate: 20 }, { stalledBeforeUs: 914_000 }), 'm1');
   expect(why.before).toContain('m1 was stalled for 914 ms');
   expect(why.advice).toContain('CPU');
@@ -56,11 +56,11 @@ test('says so when the member had stood still before it took up the request', ()
   expect(quick.before).toBe('');
 });
 
-test('a phase that a newer member tells of is taken as work', () => {
+test('treats an unknown phase as processing', () => {
   expect(explainSlowCall(call(50, { 'new phase': 50 }), 'm1').cause).toBe('work');
 });
 
-test('a large answer is named, and a password that takes its time', () => {
+test('mentions a large response and password verification', () => {
   const read = call(900, { 'engine read': 900 }, { answerBytes: 40_000_000 });
   expect(explainSlowCall(read, 'm1').advice).toContain('40 MB');
   const login = call(90, {}, { method: '/etcdserverpb.Auth/Authenticate' });

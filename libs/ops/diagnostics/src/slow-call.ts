@@ -1,6 +1,6 @@
 /**
- * Why a request was slow, in words: what it waited for most, and what helps. The phases are what
- * Insight.Slow tells (docs/guides/operators/monitoring.md).
+ * Explains a slow request from the phases that `Insight.Slow` reports
+ * (docs/guides/operators/monitoring.md).
  */
 import { bytesText } from '@conclave/base';
 import { AuthService, MaintenanceService, type SlowCall } from '@conclave/wire';
@@ -16,7 +16,10 @@ const PHASES = [
   'ask leader',
 ] as const;
 
-/** A phase; `stalled`: the whole member stood still; `work`: nothing held it up, it only took that long. */
+/**
+ * `stalled` means that the member's event loop was blocked. `work` is time that no phase accounts
+ * for.
+ */
 export type LatencyCause = (typeof PHASES)[number] | 'stalled' | 'work';
 
 export interface LatencyPhase {
@@ -26,28 +29,30 @@ export interface LatencyPhase {
 
 export interface SlowCallExplanation {
   readonly cause: LatencyCause;
-  /** How much of the time it explains. */
+  /** The time attributed to the cause, in microseconds. */
   readonly us: number;
-  /** Follows "The request": `waited for the WAL write on m1`. */
+  /** Completes "The request ...", such as `waited for the WAL write on m1`. */
   readonly reason: string;
-  /** What to look at, or do. */
   readonly advice: string;
-  /** A sentence about what came before, which its time does not tell; '' for nothing. */
+  /**
+   * Describes a stall before the request was read, which its latency does not include. Empty if
+   * there was none.
+   */
   readonly before: string;
-  /** All of the time, one thing after the other. */
+  /** Consecutive phases that cover the entire request. */
   readonly waits: readonly LatencyPhase[];
 }
 
 const LARGE_RESPONSE_BYTES = 1_000_000;
-/** Phases are told in whole microseconds: between two of them may be one that is none. */
+/** Phases are reported in whole microseconds, so smaller gaps are rounding errors. */
 const ROUNDING_US = 2;
 
-/** `member`: the name of the one that was asked. */
+/** `member` is the name of the member that served the request. */
 export function explainSlowCall(call: SlowCall, member: string): SlowCallExplanation {
   const waits = splitIntoPhases(call);
   const sums = new Map<LatencyCause, number>();
   for (const { cause, us } of waits) sums.set(cause, (sums.get(cause) ?? 0) + us);
-  // What stands still waits for everything at once, so the phases tell nothing then.
+  // A stall lengthens whichever phase is running, so it takes precedence over the phases.
   if (call.stalledUs * 2 >= call.tookUs) sums.set('stalled', call.tookUs + 1);
   const [cause] = [...sums].toSorted((a, b) => b[1] - a[1])[0] ?? ['work' as const];
   const us = cause === 'stalled' ? call.stalledUs : (sums.get(cause) ?? 0);
@@ -71,7 +76,7 @@ function splitIntoPhases({ phases, tookUs }: SlowCall): readonly LatencyPhase[] 
   return waits;
 }
 
-/** A newer member may know phases that this page does not. */
+/** A newer member may report phases that this release does not know. */
 function causeOf(name: string): LatencyCause {
   return PHASES.find((phase) => phase === name) ?? 'work';
 }

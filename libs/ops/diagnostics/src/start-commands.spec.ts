@@ -3,7 +3,7 @@ import { memberOf } from './testing/members.js';
 
 const START = { name: 'n4', dataDirectory: 'n4.etcd', clientURLs: 'http://h4:2379' };
 
-test('the command names all members, and goes into a shell as it stands', () => {
+test('lists all members and quotes arguments for the shell', () => {
   const others = [memberOf(1), memberOf(2, { member: { name: "n2; echo 'x'" } })];
   const added = memberOf(4, { member: { name: '' } }).member;
   const members = [added, ...others.map(({ member }) => member)];

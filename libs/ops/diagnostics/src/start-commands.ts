@@ -1,15 +1,15 @@
-/** What a member that was just added is started with. Pure. */
+/** Builds the commands that start a new member or restore a backup. */
 import { shellWord } from '@conclave/base';
 import type { Member } from '@conclave/wire';
 
-/** What only whoever starts it knows. */
+/** Settings that the cluster does not know. */
 export interface MemberStartOptions {
   readonly name: string;
   readonly dataDirectory: string;
   readonly clientURLs: string;
 }
 
-/** `name=url` of every member, the new one first. */
+/** Returns `name=url` for every member, starting with the new one. */
 function initialCluster(name: string, added: Member, members: readonly Member[]): string {
   const others = members.filter((m) => m.ID !== added.ID);
   return urlsByName([{ ...added, name }, ...others]);
@@ -19,7 +19,7 @@ function urlsByName(members: readonly Member[]): string {
   return members.flatMap((m) => m.peerURLs.map((url) => `${m.name}=${url}`)).join(',');
 }
 
-/** The environment that a new member is started with. */
+/** Returns the environment variables for a new member. */
 export function joiningText(name: string, added: Member, members: readonly Member[]): string {
   return [
     `ETCD_NAME="${name}"`,
@@ -29,7 +29,7 @@ export function joiningText(name: string, added: Member, members: readonly Membe
   ].join('\n');
 }
 
-/** The command that a new member is started with, in lines for a shell. */
+/** Returns the shell command that starts a new member. */
 export function startingLines(
   { name, dataDirectory, clientURLs }: MemberStartOptions,
   added: Member,
@@ -46,15 +46,15 @@ export function startingLines(
   ];
 }
 
-/** A new cluster out of a backup. */
+/** Describes the cluster to create from a backup. */
 export interface RestoreCommandOptions {
   readonly file: string;
-  /** One that no cluster had before. */
+  /** A cluster token that has not been used before. */
   readonly token: string;
   readonly members: readonly Member[];
 }
 
-/** The command that makes the data of one of its members, in lines for a shell. */
+/** Returns the shell command that creates one member's data directory. */
 export function restoreCommandLines(
   { file, token, members }: RestoreCommandOptions,
   { name, peerURLs }: Member,

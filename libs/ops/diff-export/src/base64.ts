@@ -1,4 +1,4 @@
-/** Base64 by what browsers and Node have alike: values may be megabytes. */
+/** Base64 through APIs that both browsers and Node.js provide. Values may be several megabytes. */
 import { fromByteString, toByteString } from '@conclave/base';
 
 declare function btoa(bytes: string): string;
@@ -8,7 +8,7 @@ export function encodeBase64(bytes: Uint8Array): string {
   return btoa(toByteString(bytes));
 }
 
-/** Null: it is none, or not as `encodeBase64` writes it. */
+/** Returns null unless `text` is canonical, padded base64. */
 export function decodeBase64(text: string): Uint8Array | null {
   try {
     const bytes = atob(text);

@@ -1,15 +1,15 @@
-/** What is different between two sorted lists of keys: which came, which went, which were written. Pure. */
+/** Finds the added, deleted and modified keys between two sorted lists. */
 import { compareBytes } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
 
 export interface KeyChange {
-  /** Null: it was not there. */
+  /** Null if the key was added. */
   readonly before: KeyValue | null;
-  /** Null: it is not there any more. */
+  /** Null if the key was deleted. */
   readonly after: KeyValue | null;
 }
 
-/** Both in the order of their keys; of each one entry is held. */
+/** Both inputs must be sorted by key. Only one entry of each is held in memory. */
 export async function* changesBetween(
   before: AsyncIterable<KeyValue>,
   after: AsyncIterable<KeyValue>,

@@ -1,14 +1,14 @@
 import { encodeUtf8 } from '@conclave/base';
 import { fromEdit, joined, toEdit } from './edited-value.js';
 
-/** What is stored after an editor has done `change` to the text. */
+/** Returns the value that is stored after an editor applies `change`. */
 function edited(value: Uint8Array | null, hex: boolean, change: (text: string) => string): unknown {
   const edit = toEdit(value, hex);
   return edit === null ? null : fromEdit(change(edit.text), edit.form);
 }
 
 test.each(['one line', 'one line\n', 'two\nlines', '\n', '\r\n', 'a\r\nb\r\n', ''])(
-  'an editor that changes nothing leaves %j as it was',
+  'preserves the unedited value %j',
   (text) => {
     const value = encodeUtf8(text);
     expect(edited(value, false, (shown) => shown)).toEqual(value);
@@ -16,13 +16,13 @@ test.each(['one line', 'one line\n', 'two\nlines', '\n', '\r\n', 'a\r\nb\r\n', '
   },
 );
 
-test('the line end that an editor adds is not stored, and one that was there stays', () => {
+test('removes the newline that an editor adds, and keeps an existing one', () => {
   expect(edited(encodeUtf8('a'), false, (text) => text.replace('a', 'b'))).toEqual(encodeUtf8('b'));
   expect(edited(encodeUtf8('a\n'), false, () => 'b\n')).toEqual(encodeUtf8('b\n'));
   expect(edited(null, false, () => 'new\n')).toEqual(encodeUtf8('new'));
 });
 
-test('bytes are edited as digits, and only if asked for', () => {
+test('edits binary values only in hex mode', () => {
   const value = Uint8Array.from({ length: 20 }, (_, i) => 250 + i);
   expect(toEdit(value, false)).toBeNull();
   expect(toEdit(encodeUtf8('old\rMac\r'), false)).toBeNull();
@@ -34,7 +34,7 @@ test('bytes are edited as digits, and only if asked for', () => {
   expect(edited(value, true, () => 'fg')).toContain('"g" is not a hexadecimal digit');
 });
 
-test('changes of different lines go together, those of one do not', () => {
+test('merges edits to different lines, but not to the same line', () => {
   const base = 'a: 1\nb: 2\nc: 3\nd: 4\ne: 5\n';
   const mine = base.replace('a: 1', 'a: one');
   expect(joined(base, mine, base.replace('e: 5', 'e: five'))).toBe(

@@ -1,20 +1,20 @@
-/** A value as a text that an editor takes, and back, so that an edit changes only what was edited. Pure. */
+/** Converts a value to text for an editor and back, preserving everything that was not edited. */
 import { applyPatch, structuredPatch } from 'diff';
 import { EMPTY_BYTES, encodeUtf8, linesTextOf, toHex } from '@conclave/base';
 
 export interface EditForm {
   readonly hex: boolean;
-  /** The value has no line end at its end; editors put one there. */
+  /** The value has no trailing newline, so the one that editors add must be removed. */
   readonly addsLineEnd: boolean;
 }
 
 const HEX_COLUMNS = 32;
-/** Some editors take it for a line end, and write another one in its place. */
+/** Some editors convert a lone CR to another line ending. */
 const LONE_RETURN = /\r(?!\n)/;
 
 /**
- * Null: it is nothing that every editor leaves as it is, and was not to be shown in hex.
- * `value` null: there is no such key yet.
+ * Returns null if `hex` is false and an editor could corrupt the value. `value` is null for a new
+ * key.
  */
 export function toEdit(
   value: Uint8Array | null,
@@ -32,7 +32,7 @@ export function toEdit(
   return { text: text === '' || !addsLineEnd ? text : `${text}\n`, form: { hex, addsLineEnd } };
 }
 
-/** A text is what is wrong. */
+/** Returns the bytes, or an error message. */
 export function fromEdit(text: string, { hex, addsLineEnd }: EditForm): Uint8Array | string {
   if (!hex) return encodeUtf8(addsLineEnd ? text.replace(/\r?\n$/, '') : text);
   const digits = text.replace(/\s/g, '');
@@ -46,7 +46,7 @@ export function fromEdit(text: string, { hex, addsLineEnd }: EditForm): Uint8Arr
   return value;
 }
 
-/** What was changed from `base` to `mine`, in `theirs`; null: both have changed the same lines. */
+/** Applies the changes from `base` to `mine` to `theirs`. Returns null if they conflict. */
 export function joined(base: string, mine: string, theirs: string): string | null {
   const patch = structuredPatch('', '', base, mine, undefined, undefined, {
     ...{ context: 1, maxEditLength: 2_000, timeout: 1_000 },

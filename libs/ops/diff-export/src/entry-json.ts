@@ -1,6 +1,7 @@
 /**
- * Keys and values as JSON that gives back the same bytes: a text where they are UTF-8, else base64 under a
- * name of its own, `value_base64`. What JavaScript and jq cannot hold as a number, ids of leases, is a text.
+ * Encodes keys and values as JSON without loss. UTF-8 is written as a string, and other bytes as
+ * base64 in a field such as `value_base64`. Lease IDs are strings, because JavaScript and jq would
+ * round them.
  */
 import { encodeUtf8, hexId, textOf } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
@@ -20,7 +21,7 @@ export function bytesFields(name: string, bytes: Uint8Array): Record<string, str
   return { [name + BASE64]: encodeBase64(bytes) };
 }
 
-/** The bytes of `name`; null: there are none, or they are no text. */
+/** Returns the bytes of the field `name`, or null if it is missing or invalid. */
 export function bytesOfFields(fields: JsonFields, name: string): Uint8Array | null {
   const text = fields[name];
   const encoded = fields[name + BASE64];
@@ -29,7 +30,7 @@ export function bytesOfFields(fields: JsonFields, name: string): Uint8Array | nu
   return decodeBase64(encoded);
 }
 
-/** Everything but the key. */
+/** Returns all fields except the key. */
 export function valueFields(kv: KeyValue): Record<string, unknown> {
   return {
     ...bytesFields('value', kv.value),

@@ -12,18 +12,18 @@ test.each([
   ['text', encodeUtf8('app/ü😀'), encodeUtf8('{"a": "b"}\n')],
   ['every byte', Uint8Array.from({ length: 256 }, (_, i) => i), new Uint8Array(0)],
   [
-    'controls, marks and halves',
+    'control characters and a lone surrogate',
     encodeUtf8('\0\x1b[2J\u202e\u2028\ufeff'),
     Uint8Array.of(0xed, 0xa0, 0x80),
   ],
-])('%s comes back as the same bytes, and steers no terminal', (_name, key, value) => {
+])('round-trips %s without emitting control characters', (_name, key, value) => {
   const line = lineOf(key, value);
   // oxlint-disable-next-line no-control-regex
   expect(line).toMatch(/^[^\x00-\x1f\x7f-\x9f\u2028-\u202e]*$/);
   expect(readLine(line)).toEqual({ type: 'entry', entry: { key, value } });
 });
 
-test('the documented form stays', () => {
+test('matches the documented format', () => {
   const kv = KeyValue.create({
     ...{ key: encodeUtf8('app/b'), value: Uint8Array.of(255), lease: 0x694dn },
     ...{ createRevision: 8, modRevision: 8, version: 1 },

@@ -1,13 +1,13 @@
 /**
- * The file of `export` and `import`: lines of JSON. The first tells what the file holds, each other one is a
- * key:
+ * The export format: JSON Lines, with a header line followed by one line per key.
  *
  *     {"format":"conclave-keys","version":1,"revision":123,"keys":2,"prefix":"app/"}
  *     {"key":"app/a","value":"text","create_revision":7,"mod_revision":9,"version":2}
- *     {"key":"app/b","value_base64":"/w==","create_revision":8,"mod_revision":8,"version":1,"lease":"694d"}
+ *     {"key":"app/b","value_base64":"/w==","create_revision":8,"mod_revision":8,"version":1}
  *
- * What is UTF-8 is a text, else base64 under a name with `_base64`. Of a key's line only key and value are
- * needed; the first line may be missing. The form is stable: `version` changes if a reader has to.
+ * Bytes that are not valid UTF-8 are written as base64, in a field with the suffix `_base64`. A key
+ * with a lease also has `"lease"`, the ID in hex. An import needs only the key and value, and the
+ * header is optional. The format is stable: any change that breaks readers increments `version`.
  */
 import { cutText } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
@@ -24,10 +24,10 @@ const VERSION = 1;
 const EXCERPT_LENGTH = 30;
 
 export interface ExportHeader {
-  /** All keys are as they were then. */
+  /** The revision at which all keys were read. */
   readonly revision: number;
   readonly keys: number;
-  /** The file has all keys that begin with it; null: it does not say so. */
+  /** The file contains all keys with this prefix. Null if the header has no prefix. */
   readonly prefix: Uint8Array | null;
 }
 
@@ -86,7 +86,10 @@ function readHeader(fields: JsonFields): FileRecord {
   return { type: 'head', head: { revision: revision as number, keys: keys as number, prefix } };
 }
 
-/** What could steer a terminal, or hide text in it, stands in texts only, and there may be escaped. */
+/**
+ * Characters that can control a terminal or hide text. In JSON they occur only in strings, so they
+ * can be escaped.
+ */
 const UNSAFE = /[\x7f-\x9f\u061c\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb]/g;
 
 export function safeJson(value: unknown): string {

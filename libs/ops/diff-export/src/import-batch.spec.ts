@@ -6,7 +6,7 @@ const entry = (key: string, bytes = 1): { key: Uint8Array; value: Uint8Array } =
   return { key: encodeUtf8(key), value: new Uint8Array(bytes) };
 };
 
-test('a batch is bounded in operations and bytes, and writes no key twice', () => {
+test('limits a batch by operations and bytes, and rejects a duplicate key', () => {
   const batch = new ImportBatch(rules, 4);
   expect(['a', 'b', 'a'].map((key) => batch.add(entry(key)))).toEqual([true, true, false]);
   expect(['c', 'd'].map((key) => batch.add(entry(key)))).toEqual([true, false]);

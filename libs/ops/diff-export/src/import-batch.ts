@@ -1,6 +1,6 @@
 /**
- * Keys that are written by one transaction, each only if that changes something: the value that is there is
- * compared within the transaction, so that doing it again writes nothing and wakes no watch.
+ * A batch of keys to import in one transaction. The transaction compares each stored value before
+ * it writes, so repeating an import writes nothing and triggers no watches.
  */
 import { EMPTY_BYTES, toByteString } from '@conclave/base';
 import {
@@ -15,16 +15,16 @@ import {
 import type { FileEntry } from './export-format.js';
 
 export interface ImportRules {
-  /** A key that exists stays as it is. */
+  /** Skip keys that already exist. */
   readonly onlyAbsent: boolean;
-  /** Nothing is written; the answers are the same. */
+  /** Report the same outcomes without writing. */
   readonly dryRun: boolean;
 }
 
-/** What became of a key: `left` as it was, since it had the value, or was there at all under `onlyAbsent`. */
+/** `left` means that the key already had the value, or that it exists and `onlyAbsent` is set. */
 export type ImportOutcome = 'written' | 'left';
 
-/** Bytes of keys and values in one transaction; a stock cluster takes 1.5 MiB. */
+/** The size limit of a transaction. The default request limit is 1.5 MiB. */
 const BATCH_BYTES = 1024 * 1024;
 const OP_BYTES = 64;
 
@@ -35,7 +35,7 @@ export class ImportBatch {
   readonly #entries: FileEntry[] = [];
   #bytes = 0;
 
-  /** `txnOps`: how many operations the cluster takes; of each key one is within the other. */
+  /** `txnOps` is the cluster's operation limit. The nested operation of each key uses one more. */
   constructor(rules: ImportRules, txnOps: number) {
     this.#rules = rules;
     this.#opsMax = txnOps - 1;
@@ -45,12 +45,12 @@ export class ImportBatch {
     return this.#entries;
   }
 
-  /** False: it has to go into the next one. */
+  /** Returns false if the entry must go into the next batch. */
   add(entry: FileEntry): boolean {
     const name = toByteString(entry.key);
     const bytes = sizeOf(entry);
     const isFull = this.#entries.length >= this.#opsMax || this.#bytes + bytes > BATCH_BYTES;
-    // A transaction writes a key once.
+    // A transaction cannot write the same key twice.
     if (this.#entries.length > 0 && (isFull || this.#keys.has(name))) return false;
     this.#keys.add(name);
     this.#entries.push(entry);
@@ -64,7 +64,7 @@ export class ImportBatch {
     });
   }
 
-  /** In the order of `entries`. */
+  /** Returns the outcomes in the order of `entries`. */
   outcomes({ responses }: TxnResponse): readonly ImportOutcome[] {
     return responses.map(({ response }) => {
       const succeeded = response?.$case === 'responseTxn' && response.responseTxn.succeeded;
@@ -73,7 +73,7 @@ export class ImportBatch {
   }
 }
 
-/** Too large to go along with what it is compared with. */
+/** Reports whether the entry is too large to send twice, once to compare and once to write. */
 export function isLarge(entry: FileEntry): boolean {
   return sizeOf(entry) > BATCH_BYTES;
 }
@@ -92,7 +92,7 @@ function toOperation({ key, value }: FileEntry, { onlyAbsent, dryRun }: ImportRu
   };
 }
 
-/** A key that is not there has no value, also not the empty one. */
+/** Fails for a missing key, even if `value` is empty. */
 function hasValue(key: Uint8Array, value: Uint8Array): Compare {
   return Compare.create({
     ...{ key, rangeEnd: EMPTY_BYTES, result: CompareResult.EQUAL },
@@ -104,7 +104,7 @@ function isAbsent(key: Uint8Array): Compare {
   return unchangedSince(key, 0);
 }
 
-/** `modRevision` 0: it is not there. */
+/** A `modRevision` of 0 requires that the key does not exist. */
 export function unchangedSince(key: Uint8Array, modRevision: number): Compare {
   return Compare.create({
     ...{ key, rangeEnd: EMPTY_BYTES, result: CompareResult.EQUAL },

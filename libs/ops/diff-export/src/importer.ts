@@ -1,6 +1,6 @@
 /**
- * The writing side of an import. All it does may be done twice, so its store may try again while members
- * come and go.
+ * Writes the keys of an import. Every request is idempotent, so the store may retry it after a
+ * failover.
  */
 import { assertDefined, equalBytes } from '@conclave/base';
 import { type KeyValue, PutRequest, TxnRequest, type TxnResponse } from '@conclave/wire';
@@ -14,17 +14,17 @@ import {
 } from './import-batch.js';
 
 export interface ImportStore {
-  /** `entries`: what it writes. */
+  /** `entries` are the keys that the transaction may write. */
   commit(request: TxnRequest, entries: readonly FileEntry[]): Promise<TxnResponse>;
   keyNow(key: Uint8Array): Promise<KeyValue | null>;
 }
 
 export interface ImportLimits {
-  /** Operations that a transaction may have. */
+  /** The maximum number of operations per transaction. */
   readonly txnOps: number;
   /**
-   * How many transactions may be under way, which may overtake each other: more than one only where no key
-   * comes twice.
+   * The maximum number of transactions in flight. They can be reordered, so this must be 1 unless
+   * all keys are unique.
    */
   readonly width: number;
 }
@@ -34,12 +34,12 @@ export class Importer {
   readonly #store: ImportStore;
   readonly #rules: ImportRules;
   readonly #limits: ImportLimits;
-  /** Transactions under way, the oldest first. */
+  /** Oldest first. */
   readonly #inFlight: Promise<void>[] = [];
   #batch: ImportBatch;
   readonly #onWritten: (key: Uint8Array) => void;
 
-  /** `tell` hears of each key that is written, or would be. */
+  /** `onWritten` is called for each key that is written, or that a dry run would write. */
   constructor(
     store: ImportStore,
     rules: ImportRules,
@@ -53,7 +53,7 @@ export class Importer {
     this.#onWritten = onWritten;
   }
 
-  /** Some are written later: `flush` at the end. */
+  /** Buffers entries. Call `flush` after the last one. */
   async add(entry: FileEntry): Promise<void> {
     if (isLarge(entry)) {
       await this.flush();
@@ -65,7 +65,7 @@ export class Importer {
     }
   }
 
-  /** Waits for all that was added. */
+  /** Waits until every added entry has been written. */
   async flush(): Promise<void> {
     this.#send();
     while (this.#inFlight.length > 0) await this.#inFlight.shift();
@@ -76,7 +76,7 @@ export class Importer {
     if (batch.entries.length === 0) return;
     this.#batch = new ImportBatch(this.#rules, this.#limits.txnOps);
     const written = this.#write(batch);
-    // It is waited for in its turn; until then it may fail without anybody there.
+    // The promise is awaited later. Prevent an unhandled rejection until then.
     written.catch(() => undefined);
     this.#inFlight.push(written);
   }
@@ -89,7 +89,7 @@ export class Importer {
     });
   }
 
-  /** A value that does not fit beside its like is compared here. */
+  /** Compares a large value on the client, because a transaction cannot hold two copies of it. */
   async #writeLarge(entry: FileEntry): Promise<ImportOutcome> {
     const { key, value } = entry;
     const { onlyAbsent, dryRun } = this.#rules;
@@ -102,7 +102,7 @@ export class Importer {
         compare: [unchangedSince(key, found?.modRevision ?? 0)],
         success: [{ request: { $case: 'requestPut', requestPut } }],
       });
-      // Somebody else was quicker: it is looked at again.
+      // If another client changed the key, compare again.
       if ((await this.#store.commit(request, [entry])).succeeded) return 'written';
     }
   }

@@ -1,6 +1,6 @@
 import { indentedJson, oneLineFormOf, oneLineJson } from './indented-json.js';
 
-test('a value of one line becomes a line for each field, and nothing else changes', () => {
+test('puts each field on its own line and changes only whitespace', () => {
   const text = '{"a":[1,{"b":" x , {} "}],"n":12345678901234567890,"e":{},"f":[],"a":"\\"}"}';
   expect(indentedJson(text)).toBe(
     [
@@ -20,13 +20,13 @@ test('a value of one line becomes a line for each field, and nothing else change
   );
 });
 
-test('what is no object and no list is left alone', () => {
+test('returns null for anything but an object or array', () => {
   for (const text of ['7', '"x"', 'null', '{broken', '', '[1,]']) {
     expect(indentedJson(text)).toBeNull();
   }
 });
 
-test('lines become one again, as programs write it, and blanks of its own are seen', () => {
+test('restores and detects both single-line styles', () => {
   const dense = '{"a":[1,{}],"b":" , \\\\","c":[]}';
   const spaced = '{"a": [1, {}], "b": " , \\\\", "c": []}';
   const lines = indentedJson(dense) ?? '';

@@ -1,18 +1,18 @@
 /**
- * JSON of one line as lines, so that a comparison shows the field that changed; and back. Nothing but
- * white space changes: numbers beyond 2^53, and fields given twice, stay as they were written.
+ * Indents single-line JSON for diffs and editing, and reverses that. Only whitespace changes, so
+ * numbers above 2^53 and duplicate fields are preserved.
  */
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const PUNCTUATION = new Set(Array.from('{}[],:', (character) => character.charCodeAt(0)));
 
-/** Null: it is no JSON object or list. */
+/** Returns null unless the text is a JSON object or array. */
 export function indentedJson(text: string): string | null {
   if (!isJson(text)) return null;
   let out = '';
   let depth = 0;
-  /** An object or list has begun, and may be empty. */
+  /** The previous token opened an object or array, which may be empty. */
   let isOpen = false;
   eachToken(text, (token) => {
     if (token === '}' || token === ']') {
@@ -31,10 +31,10 @@ export function indentedJson(text: string): string | null {
   return `${out}\n`;
 }
 
-/** How programs write JSON in one line: `{"a":1,"b":2}`, or `{"a": 1, "b": 2}`. */
+/** The two common single-line styles: `{"a":1,"b":2}` and `{"a": 1, "b": 2}`. */
 export type OneLineForm = 'dense' | 'spaced';
 
-/** Null: it is no JSON object or list. */
+/** Returns null unless the text is a JSON object or array. */
 export function oneLineJson(text: string, form: OneLineForm): string | null {
   if (!isJson(text)) return null;
   const padding = form === 'dense' ? '' : ' ';
@@ -45,13 +45,13 @@ export function oneLineJson(text: string, form: OneLineForm): string | null {
   return out;
 }
 
-/** Null: it has lines, or blanks, of its own. */
+/** Returns null unless the text is exactly in one of the single-line styles. */
 export function oneLineFormOf(text: string): OneLineForm | null {
   const forms: readonly OneLineForm[] = ['dense', 'spaced'];
   return forms.find((form) => oneLineJson(text, form) === text) ?? null;
 }
 
-/** An object or list: a number or a word alone is a text. */
+/** Accepts only objects and arrays. A scalar is treated as plain text. */
 export function isJson(text: string): boolean {
   if (!/^\s*[[{]/.test(text)) return false;
   try {
@@ -62,7 +62,7 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** What stands between white space, and each bracket, comma and colon. The text is JSON. */
+/** Calls `onToken` for each value and punctuation character. The text must be valid JSON. */
 function eachToken(text: string, onToken: (token: string) => void): void {
   let from = 0;
   let at = 0;
@@ -86,7 +86,7 @@ function eachToken(text: string, onToken: (token: string) => void): void {
   takeTo(at);
 }
 
-/** Behind its last quotation mark. */
+/** Returns the position after the closing quote. */
 function endOfString(text: string, from: number): number {
   let at = from + 1;
   while (text.charCodeAt(at) !== QUOTE) at += text.charCodeAt(at) === BACKSLASH ? 2 : 1;

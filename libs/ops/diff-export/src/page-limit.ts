@@ -1,15 +1,15 @@
-/** How many keys to ask for at once, so that an answer has about a megabyte, whatever they hold. */
+/** Adapts the page size of range requests, so that each response is about 1 MiB. */
 import type { KeyValue } from '@conclave/wire';
 
 const PAGE_BYTES = 1024 * 1024;
 const INITIAL_LIMIT = 16;
-/** Values may be a megabyte each, and the next ones may be larger than those before. */
+/** Values can be 1 MiB each, and the next page's may be larger than the last page's. */
 const VALUES_MAX = 256;
 const KEYS_MAX = 4_096;
 
 export class PageLimit {
   readonly #max: number;
-  /** For the next question. */
+  /** The limit for the next request. */
   value: number;
 
   constructor(keysOnly: boolean) {

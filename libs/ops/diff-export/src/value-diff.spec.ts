@@ -7,7 +7,7 @@ function diffOf(before: string | null, after: string | null): readonly string[] 
   return valueDiff(bytes(before), bytes(after));
 }
 
-test('of JSON in one line the field that changed is shown', () => {
+test('shows the changed field of single-line JSON', () => {
   expect(diffOf('{"a":1,"b":2}', '{"a":1,"b":3}')).toEqual([
     '@@ -1,4 +1,4 @@',
     ' {',
@@ -17,11 +17,11 @@ test('of JSON in one line the field that changed is shown', () => {
     ' }',
   ]);
   expect(diffOf('{"a":1}', '{ "a": 1 }')).toEqual(['(only JSON whitespace changed)']);
-  // As numbers of JavaScript they are the same.
+  // These are equal as JavaScript numbers.
   expect(diffOf('[9007199254740992]', '[9007199254740993]')).toHaveLength(5);
 });
 
-test('short values stand below each other, and a lost line end is told', () => {
+test('omits the hunk header for short values, and reports a trailing newline', () => {
   expect(diffOf('off', 'on')).toEqual(['-off', '+on']);
   expect(diffOf('on', 'on')).toEqual([]);
   expect(diffOf('on', 'on\n')).toEqual(['(trailing newline added)']);
@@ -29,20 +29,20 @@ test('short values stand below each other, and a lost line end is told', () => {
   expect(diffOf('', 'on')).toEqual(['+on']);
 });
 
-test('a key that came or went is shown whole', () => {
+test('shows the entire value of an added or deleted key', () => {
   expect(diffOf(null, 'a\nb\n')).toEqual(['+a', '+b']);
   expect(diffOf('[1]', null)).toEqual(['-[', '-  1', '-]']);
   expect(diffOf(null, 'x\n'.repeat(300)).at(-1)).toBe('(100 more lines)');
 });
 
-test('bytes are told by their size, and controls never reach the terminal', () => {
+test('describes binary values by size, and escapes control characters', () => {
   const bytes = Uint8Array.of(0xff, 0);
   expect(valueDiff(bytes, encodeUtf8('a'))).toEqual(['(binary: 2 bytes -> 1 byte)']);
   expect(diffOf(null, '\x1b[2J')).toEqual(['(binary: 4 bytes)']);
   expect(diffOf('a', '\u202eb\u009b')).toEqual(['-a', '+\\u202eb\\x9b']);
 });
 
-test('texts that have nothing in common cost a bounded time', () => {
+test('gives up on long texts that have nothing in common', () => {
   const long = (seed: number): string =>
     Array.from({ length: 20_000 }, (_, i) => `${seed} ${i}`).join('\n');
   expect(diffOf(long(1), long(2))).toEqual([

@@ -1,23 +1,21 @@
 /**
- * What changed in a value, as lines that begin with `+`, `-` or a space, in the manner of `diff -u`.
- *
- * Values that are JSON are compared as indented lines. What is no text is told by its size. The work is
- * bounded: two long texts that have little in common are told by their sizes, too.
+ * Computes a line diff of two values in the style of `diff -u`. JSON is indented first. Binary
+ * values, and texts that exceed the work limits, are described by their sizes.
  */
 import { structuredPatch } from 'diff';
 import { equalBytes, linesTextOf, shownText } from '@conclave/base';
 import { indentedJson } from './indented-json.js';
 
-/** Lines around a change. */
+/** The number of context lines around a change. */
 const CONTEXT = 3;
-/** Lines added and removed, between which a shortest way is looked for. */
+/** The diff is abandoned above this many added and removed lines. */
 const EDITS_MAX = 2_000;
 const TIMEOUT_MS = 1_000;
-/** Of a value that is shown whole, since it was added or deleted. */
+/** Limits the lines shown for an added or deleted value. */
 const LINES_MAX = 200;
 const NO_LINE_END = '\\ No newline at end of file';
 
-/** Null: there was, or is, no such key. No lines: both are the same. */
+/** A null value means that the key did not exist. Returns no lines if the values are equal. */
 export function valueDiff(before: Uint8Array | null, after: Uint8Array | null): readonly string[] {
   if (before === null || after === null) {
     const [bytes, mark] = after === null ? [before, '-'] : [after, '+'];
@@ -36,7 +34,7 @@ export function valueDiff(before: Uint8Array | null, after: Uint8Array | null): 
   const isShort = !from.slice(0, -1).includes('\n') && !to.slice(0, -1).includes('\n');
   return patch.hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => {
     const header = `@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`;
-    // A line end is worth a word only where nothing else has changed.
+    // Mention a trailing newline only if nothing else changed.
     const changed = lines.filter((line) => line !== NO_LINE_END).map(shownLine);
     const isLineEnd = changed.length === 2 && changed[0]?.slice(1) === changed[1]?.slice(1);
     if (isLineEnd) return [`(trailing newline ${to.endsWith('\n') ? 'added' : 'removed'})`];

@@ -1,8 +1,11 @@
-/** What tokens and member ids may look like, and the texts made of what members registered. */
+/** The syntax of tokens, member IDs and registrations. */
 
-/** Generated tokens are 32 hex digits; an operator may choose others. Shorter names are ours. */
+/**
+ * Generated tokens are 32 hex digits, but operators can choose others. Shorter names are reserved
+ * for routes.
+ */
 const TOKEN = /^[A-Za-z0-9][A-Za-z0-9_-]{7,63}$/;
-/** etcd writes its id as hex; `_` begins what is hidden. */
+/** etcd writes its ID in hex. A leading `_` would mark a hidden key. */
 const MEMBER_ID = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$/;
 const NAMES_MAX = 16;
 
@@ -19,7 +22,7 @@ export interface NamedUrls {
   readonly peerURLs: readonly string[];
 }
 
-/** `name=url[,name=url2]`, as one member registers; null if it is anything else. */
+/** Parses `name=url[,name=url2]`. Returns null if the value has any other form. */
 export function parseRegistration(value: string): NamedUrls | null {
   const parts = value.split(',');
   if (parts.length > NAMES_MAX) return null;
@@ -37,7 +40,7 @@ export function parseRegistration(value: string): NamedUrls | null {
   return { name, peerURLs };
 }
 
-/** As etcd writes it: pairs in the order of names, each name's URLs in the order of URLs. */
+/** Formats a registration as etcd does, with the URLs sorted. */
 export function registrationOf(name: string, peerURLs: readonly string[]): string {
   return [...peerURLs]
     .sort()

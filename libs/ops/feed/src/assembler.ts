@@ -1,31 +1,31 @@
 /**
- * From the events of a watch to the items of the feed: each revision gets its `sub` numbers and its
- * count, keys of our own are left out, and what the stream has already is skipped.
+ * Converts watch events to feed items. It numbers and counts the changes of each revision, drops
+ * reserved keys, and skips changes that are already in the stream.
  *
- * A revision is held back until all of it is here, so that each of its messages can say how many there
- * are. One above the bounds (a delete of a million keys) is let go in pieces: then only its last
- * message has the count.
+ * A revision is buffered until it is complete, so that every message can carry its count. A
+ * revision that exceeds the limits is emitted in chunks, and only the last chunk has the count.
  *
- * Invariants: items leave in order of (revision, sub); `next` is the first revision that has not left
- * whole; at most `revisionChangesMax` changes and about `revisionBytesMax` bytes are held.
+ * Invariants: items are emitted in (revision, sub) order. `next` is the first revision that has not
+ * been emitted completely. At most `revisionChangesMax` changes and about `revisionBytesMax` bytes
+ * are buffered.
  */
 import { assertLe, assertLt } from '@conclave/base';
 import type { FeedChange, FeedItem } from './message.js';
 
 export interface AssemblerOptions {
-  /** Keys that begin so are the feed's own. */
+  /** Keys with this prefix are not published. */
   readonly reservedPrefix: string;
   readonly revisionChangesMax: number;
   readonly revisionBytesMax: number;
 }
 
-/** Where the stream ends: what is to be skipped, and what came before. */
+/** The position at which publishing continues. */
 export interface ResumePoint {
-  /** First revision that is not wholly in the stream. */
+  /** The first revision that is not completely in the stream. */
   readonly next: number;
-  /** So many changes of revision `next` are in the stream. */
+  /** The number of changes of revision `next` that are in the stream. */
   readonly skip: number;
-  /** The last revision before `next` that the stream tells of; 0: none. */
+  /** The last revision before `next` that has a message in the stream, or 0. */
   readonly previous: number;
 }
 
@@ -35,7 +35,7 @@ export class RevisionAssembler {
   #next: number;
   #skip: number;
   #previous: number;
-  /** Changes of revision `#next` that have left or were skipped. */
+  /** The number of changes of revision `#next` that were emitted or skipped. */
   #sub = 0;
   #buffered: FeedChange[] = [];
   #bufferedBytes = 0;
@@ -52,14 +52,14 @@ export class RevisionAssembler {
     return this.#next;
   }
 
-  /** A part of a revision is held, or has left now or before. */
+  /** Part of a revision is buffered or has been emitted, possibly by an earlier session. */
   get isOpen(): boolean {
     return this.#buffered.length > 0 || this.#sub > 0 || this.#skip > 0;
   }
 
-  /** The next change, in the order of the watch. */
+  /** Adds the next change, in watch order. */
   change(change: FeedChange): void {
-    assertLe(this.#next, change.revision, 'a watch never goes back');
+    assertLe(this.#next, change.revision, 'watch revisions never decrease');
     if (this.isOpen && change.revision > this.#next) this.#close();
     if (change.key.startsWith(this.#options.reservedPrefix)) return;
     if (change.revision > this.#next) {
@@ -79,22 +79,22 @@ export class RevisionAssembler {
     this.#bufferedBytes += change.key.length + change.value.length;
   }
 
-  /** A response that is no fragment ended: the revision of its last event is whole. */
+  /** Call this after a response that is not a fragment, which completes its last revision. */
   responseEnd(): void {
     if (this.isOpen) this.#close();
   }
 
-  /** The watch said that it has told everything up to `revision`. */
+  /** Handles a progress notification: the watch has delivered everything up to `revision`. */
   progress(revision: number): void {
     if (this.isOpen || revision < this.#next) return;
     this.#next = revision + 1;
     this.#skip = 0;
   }
 
-  /** History up to `to` is gone. What is held of a revision is whole only if `next` is beyond. */
+  /** Emits a gap for the lost history up to `to`, and discards any partial revision. */
   gap(to: number): void {
     const from = this.#next;
-    assertLe(from, to, 'a gap has an extent');
+    assertLe(from, to, 'a gap covers at least one revision');
     this.#buffered = [];
     this.#bufferedBytes = 0;
     this.#sub = 0;
@@ -104,16 +104,16 @@ export class RevisionAssembler {
     this.#previous = to;
   }
 
-  /** Everything up to `revision`, and nothing more, has left: says so. */
+  /** Emits a mark, which states that everything up to `revision` has been emitted. */
   mark(revision: number): void {
-    assertLt(revision, this.#next, 'a mark is behind what was told');
+    assertLt(revision, this.#next, 'a mark covers only emitted revisions');
     this.#emit({ type: 'mark', revision, previous: this.#previous });
     this.#previous = revision;
   }
 
   #close(): void {
     const revision = this.#next;
-    // A resume that skipped all there was: nothing new of this revision.
+    // The buffer is empty if all changes were skipped on resuming.
     if (this.#buffered.length > 0) this.#release(this.#sub + this.#buffered.length);
     this.#previous = revision;
     this.#next = revision + 1;

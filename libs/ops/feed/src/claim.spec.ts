@@ -37,7 +37,7 @@ class ClaimHarness {
     this.claim.tick();
   }
 
-  /** The open question is `method`; answers it. */
+  /** Completes the pending call, which must be `method`. */
   respond(method: string, response: Uint8Array | null, code: StatusCode = Status.OK): void {
     const { done, ...open } = this.calls.shift() ?? { method: 'nothing', done: () => undefined };
     expect(open).toEqual({ method });
@@ -71,7 +71,7 @@ function txn(succeeded: boolean): Uint8Array {
 const keepAlive = (TTL: number): Uint8Array =>
   LeaseKeepAliveResponse.encode({ header: null, ID: LEASE, TTL });
 
-test('takes a free claim under a lease, and keeps it alive at a third of its time', () => {
+test('acquires a free claim, and renews the lease after a third of its TTL', () => {
   const harness = new ClaimHarness();
   harness.win();
   expect([harness.events, harness.claim.isHeld]).toEqual([['won'], true]);
@@ -83,7 +83,7 @@ test('takes a free claim under a lease, and keeps it alive at a third of its tim
   expect(harness.claim.isHeld).toBe(false);
 });
 
-test('does not ask for a claim that another has, nor before it is wanted', () => {
+test('does not acquire a claim that is held, or before it campaigns', () => {
   const harness = new ClaimHarness();
   harness.tick(0);
   harness.respond('Range', range(null));
@@ -93,7 +93,7 @@ test('does not ask for a claim that another has, nor before it is wanted', () =>
   expect(harness.calls).toEqual([]);
 });
 
-test('gives the lease back when another was faster, or nobody knows', () => {
+test('revokes the lease if the transaction fails or its outcome is unknown', () => {
   for (const code of [Status.OK, Status.UNAVAILABLE]) {
     const harness = new ClaimHarness();
     harness.claim.campaign();
@@ -109,14 +109,14 @@ test('gives the lease back when another was faster, or nobody knows', () => {
   }
 });
 
-test('after a pause longer than the lease the claim is lost before anything else', () => {
+test('loses the claim first after a pause longer than the TTL', () => {
   const harness = new ClaimHarness();
   harness.win();
   harness.tick(60_000);
   expect(harness.events).toEqual(['won', 'lost: the publisher lease expired']);
 });
 
-test('loses the claim with its lease, and when the key is another’s', () => {
+test('loses the claim if the lease expires or the key is overwritten', () => {
   const gone = new ClaimHarness();
   gone.win();
   gone.tick(2_000);
@@ -129,7 +129,7 @@ test('loses the claim with its lease, and when the key is another’s', () => {
   expect(taken.events).toEqual(['won', 'lost: the publisher key was deleted or overwritten']);
 });
 
-test('resigning gives the lease back at once', () => {
+test('revokes the lease on resigning', () => {
   const harness = new ClaimHarness();
   harness.win();
   let done = false;

@@ -1,14 +1,13 @@
 /**
- * Who publishes: a key under a lease, made by whoever finds none. Safety does not hang on it (the
- * stream refuses all publishers but one); it keeps the others from trying.
+ * Elects the publisher: the process that creates the claim key under a lease. Safety does not
+ * depend on the claim, because the stream fences concurrent publishers. It only stops the others
+ * from trying.
  *
- * The lease is kept alive at a third of its time. The claim is held only as long as our own clock says
- * that the lease lives, counted from before the keepalive was sent: after a pause of the process the
- * claim is lost before anything else is done.
+ * The lease is renewed after a third of its TTL. The claim is held only until the lease's deadline
+ * by the local clock, measured from before the keepalive was sent. A process that was paused
+ * therefore loses the claim before it does anything else.
  *
- * Pure: answers and ticks come in as calls.
- *
- * Invariant: at most one question is open.
+ * This class performs no I/O. Apart from revocations, at most one store call is in flight.
  */
 import {
   type ByteString,
@@ -45,7 +44,7 @@ export type StoreCallback = (
 
 export interface ClaimOptions {
   readonly key: ByteString;
-  /** Who we are, for people that look at the key. */
+  /** The key's value, which identifies this process to operators. */
   readonly owner: string;
   readonly ttlS: number;
   readonly pollMs: number;
@@ -53,11 +52,14 @@ export interface ClaimOptions {
 
 export interface ClaimPorts {
   nowMs(): number;
-  /** Asks the store; `done` comes exactly once. A stream's answer is its first message. */
+  /**
+   * Calls the store, and then `done` exactly once. For a streaming call, `done` gets the first
+   * message.
+   */
   call(method: string, request: Uint8Array, done: StoreCallback): void;
   won(): void;
   lost(why: string): void;
-  /** Who publishes, null: nobody; and the store's revision and cluster. */
+  /** Reports the current publisher, or null, with the store's revision and cluster ID. */
   observed(owner: string | null, revision: number, cluster: bigint): void;
 }
 
@@ -83,12 +85,15 @@ export class PublisherClaim {
     return this.#held && this.#ports.nowMs() < this.#deadlineMs;
   }
 
-  /** Take it when it is free. */
+  /** Acquires the claim as soon as it is free. */
   campaign(): void {
     this.#isCampaigning = true;
   }
 
-  /** Let it go, so that another can have it at once. `done`: the store knows, or could not be told. */
+  /**
+   * Releases the claim, so that another process can take over. `done` is called even if the
+   * revocation fails.
+   */
   resign(done: () => void): void {
     this.#isCampaigning = false;
     const held = this.#held;
@@ -169,7 +174,7 @@ export class PublisherClaim {
     this.#call(KvService.txn.path, request, (code, _message, response) => {
       const taken =
         code === Status.OK && response !== null && TxnResponse.decode(response).succeeded;
-      // Also when nobody knows: revoking the lease takes back whatever happened.
+      // If the outcome is unknown, revoking the lease also deletes a key that was created.
       if (!taken || !this.#isCampaigning) return this.#revoke(() => undefined);
       if (this.#ports.nowMs() >= this.#deadlineMs) return;
       this.#held = true;
@@ -178,7 +183,7 @@ export class PublisherClaim {
   }
 
   #keepAlive(now: number): void {
-    // An answer that never comes must not use up the lease: one more try fits in.
+    // Leave time for another attempt if this response is lost.
     this.#nextKeepAliveMs = now + (this.#options.ttlS * 1_000) / 6;
     const request = LeaseKeepAliveRequest.encode({ ID: this.#lease });
     this.#call(LeaseService.leaseKeepAlive.path, request, (code, _message, response) => {

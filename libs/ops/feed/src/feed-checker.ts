@@ -1,8 +1,6 @@
 /**
- * The consumer's proof: is a feed complete so far? Give it the headers of every message of the stream,
- * in the stream's order; it answers what each means, or what is wrong. It knows nothing but headers.
- *
- * A consumer that begins in the middle of a stream starts with the first message that begins a revision.
+ * Verifies that a feed is complete, as a consumer would. It takes the headers of every message in
+ * stream order. A consumer that starts mid-stream must start at the first message of a revision.
  */
 import {
   type HeaderReader,
@@ -14,9 +12,11 @@ import {
 
 export type FeedVerdict =
   | { readonly ok: true; readonly type: 'put' | 'delete'; readonly revision: number }
-  /** Everything up to `revision` has been told. */
+  /** Everything up to `revision` has been published. */
   | { readonly ok: true; readonly type: 'mark'; readonly revision: number }
-  /** Changes of [from, to] are missing: list the keys anew, at `to` or later. */
+  /**
+   * The changes in [from, to] are missing. The consumer must list the keys again, at `to` or later.
+   */
   | {
       readonly ok: true;
       readonly type: 'gap';
@@ -53,10 +53,10 @@ export class FeedChecker {
     const to = Number(header(Header.TO));
     const last = this.#last;
     if (!(from >= 1 && to >= from && to === position.revision)) {
-      return { ok: false, fault: `a gap without extent: [${from}, ${to}]` };
+      return { ok: false, fault: `invalid gap range: [${from}, ${to}]` };
     }
     if (last !== null) {
-      // A revision of which a part is missing belongs to the gap.
+      // The gap includes a partially published revision.
       const joined = endsRevision(last)
         ? position.previous === last.revision
         : position.previous === last.previous && from <= last.revision;
@@ -78,13 +78,13 @@ function continuityError(last: FeedPosition, now: FeedPosition): string | null {
   if (last.cluster !== now.cluster) return 'a message of another cluster';
   if (!endsRevision(last)) {
     if (now.type === 'mark' || now.revision !== last.revision) return 'changes are missing before';
-    if (now.sub <= last.sub) return 'told twice';
+    if (now.sub <= last.sub) return 'duplicate message';
     if (last.count !== null && now.count !== null && now.count !== last.count) {
-      return 'another count';
+      return 'inconsistent count';
     }
     return now.sub === last.sub + 1 ? null : 'changes are missing before';
   }
-  if (now.type !== 'mark' && now.revision <= last.revision) return 'told twice';
+  if (now.type !== 'mark' && now.revision <= last.revision) return 'duplicate message';
   if (now.previous !== last.revision) return 'changes are missing before';
   return now.sub === 0 ? null : 'begins in the middle of a revision';
 }

@@ -1,13 +1,13 @@
 /**
- * The feed put together: claim, connection and session, and what happens between them.
+ * Coordinates the claim, the NATS connection and the publishing sessions.
  *
- *     connect to NATS -> campaign -> won -> read the end of the stream -> session -> ended -> read again
+ *     connect -> campaign -> read the end of the stream -> session -> read the end again -> ...
  *
- * It is a reader of the store like any other: nothing in the store waits for it. While NATS is away it
- * holds nothing and resumes from the stream's end; the store's own history is its buffer.
+ * The feed is an ordinary watcher, so the store never waits for it. While NATS is unavailable, it
+ * buffers nothing and later resumes from the store's history.
  *
- * Invariants: a session lives only while the claim is held and NATS is connected; what comes of a session
- * or connection that was let go is dropped (`#turn`).
+ * Invariants: a session exists only while the claim is held and NATS is connected. Callbacks from
+ * an earlier session are ignored (`#generation`).
  */
 import { createHash } from 'node:crypto';
 import {
@@ -30,17 +30,17 @@ import { StoreWatch, callStore } from './store-calls.js';
 export interface FeedPorts {
   readonly handler: CallHandler;
   readonly probe: Probe;
-  /** Milliseconds that never go back. */
+  /** A monotonic clock. */
   readonly nowMs: () => number;
-  /** Who we are, in the claim and at NATS. */
+  /** Identifies this process in the claim and to NATS. */
   readonly name: string;
 }
 
 const READ_MS = 5_000;
-/** Resigning must not hold up the end of the process. */
+/** Limits how long resigning can delay shutdown. */
 const STOP_MS_MAX = 400;
 
-/** A key too long for a subject is named by its digest. */
+/** Identifies a key that is too long for a subject. */
 function digestOf(key: ByteString): string {
   return createHash('sha256').update(Buffer.from(key, 'latin1')).digest('hex');
 }
@@ -64,16 +64,16 @@ export class Feed {
   #connectFailures = 0;
   #session: PublishSession | null = null;
   #watch: StoreWatch | null = null;
-  /** Reading the end of the stream. */
+  /** The end of the stream is being read. */
   #preparing = false;
-  /** Raised whenever a session begins or ends: older answers are dropped. */
+  /** Incremented when a session starts or ends, which invalidates pending callbacks. */
   #generation = 0;
   #failures = 0;
   #nextSessionMs = 0;
   #nextProgressMs = 0;
   #storeRevision = 0;
   #cluster = 0n;
-  /** The revision that the stream was seen to reach, by us. */
+  /** The revision up to which this process has seen the stream to be complete. */
   #covered = 0;
   #lastWarning = '';
   #stopped = false;
@@ -108,7 +108,7 @@ export class Feed {
     this.#timer.unref();
   }
 
-  /** Lets go of the claim, so that another goes on at once; bounded in time. */
+  /** Releases the claim, so that another process takes over immediately. Takes a bounded time. */
   async stop(): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -125,7 +125,7 @@ export class Feed {
 
   #tick(): void {
     const now = this.#ports.nowMs();
-    // First of all: after a pause of the process the claim is not ours any more.
+    // This must come first, because the claim may have expired while the process was paused.
     this.#claim.tick();
     if (this.#nats === null) void this.#connect(now);
     const downMs = this.#connected ? 0 : now - this.#downSinceMs;
@@ -151,14 +151,14 @@ export class Feed {
     probe.gauge('conclave_feed_revision', this.#covered);
   }
 
-  /** Says a thing once, however often it happens. */
+  /** Suppresses consecutive duplicates. */
   #warnOnce(message: string, text: string): void {
     if (this.#lastWarning === message + text) return;
     this.#lastWarning = message + text;
     this.#ports.probe.log('warn', message, { stream: this.#options.stream, error: text });
   }
 
-  // ---- NATS
+  // NATS connection
 
   async #connect(now: number): Promise<void> {
     if (this.#connecting || now < this.#nextConnectMs || this.#stopped) return;
@@ -166,13 +166,13 @@ export class Feed {
     const { name } = this.#ports;
     let opened: NatsStream | null = null;
     try {
-      // Loaded only where there is a feed: the client is not small.
+      // The NATS client is large, so it is loaded only if a feed is configured.
       const { NatsStream } = await import('./nats-stream.js');
       opened = await NatsStream.open(this.#options, name, FEED_LIMITS.publishTimeoutMs, {
         connected: (server) => this.#natsUp(server),
         disconnected: () => this.#natsDown('the connection to NATS was lost'),
         closed: (text) => {
-          // The same object may have been let go before.
+          // A newer connection may have replaced this one.
           if (opened !== null && this.#nats === opened) this.#nats = null;
           this.#natsDown(text);
         },
@@ -210,12 +210,12 @@ export class Feed {
     this.#endSession('failed', text);
   }
 
-  // ---- the claim
+  // Claim
 
   #observed(owner: string | null, revision: number, cluster: bigint): void {
     if (revision > this.#storeRevision) this.#storeRevision = revision;
     this.#cluster = cluster;
-    // Another publishes: how far it is, it says itself.
+    // Another process is the publisher, and reports its own progress.
     if (owner !== null && owner !== this.#ports.name) this.#covered = 0;
   }
 
@@ -234,7 +234,7 @@ export class Feed {
     this.#endSession('stopped', why);
   }
 
-  // ---- sessions
+  // Sessions
 
   async #beginSession(): Promise<void> {
     const nats = this.#nats;
@@ -263,7 +263,7 @@ export class Feed {
     }
   }
 
-  /** The store's revision as of now, or later. */
+  /** Reads the store's current revision linearizably. */
   #readRevision(): Promise<number> {
     const request = RangeRequest.encode({ ...RangeRequest.create(), key: this.#claimKey });
     return new Promise((resolve, reject) => {
@@ -341,7 +341,7 @@ export class Feed {
         if (isOurs()) session.end('watch', text);
       },
     });
-    // It may answer at once, and must be known by then.
+    // Assign before starting, because the watch may call back synchronously.
     this.#watch = watch;
     watch.start();
   }
@@ -388,7 +388,7 @@ export class Feed {
   }
 }
 
-/** A stream that tells of what the store has not seen: the store was set back. */
+/** Throws if the stream is ahead of the store, which means that the store was rolled back. */
 function checkNotAhead(prepared: PreparedStream, storeRevision: number, stream: string): void {
   const { tail } = prepared;
   if (tail.type !== 'at' || tail.position.revision <= storeRevision) return;
@@ -399,7 +399,9 @@ function checkNotAhead(prepared: PreparedStream, storeRevision: number, stream: 
   );
 }
 
-/** A stream that forgets must keep its last message: one is written three times within the age. */
+/**
+ * A stream with an age limit must never lose its last message, so it gets three marks per period.
+ */
 function markIntervalMs(maxAgeMs: number): number {
   const { markIntervalMs: usual } = FEED_LIMITS;
   return maxAgeMs > 0 ? Math.min(usual, maxAgeMs / 3) : usual;

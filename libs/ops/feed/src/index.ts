@@ -1,4 +1,4 @@
-/** The change feed into NATS JetStream. Start at README.md. */
+/** Publishes changes to NATS JetStream. See README.md. */
 export { Feed } from './feed.js';
 export { FeedChecker } from './feed-checker.js';
 export { Header } from './message.js';

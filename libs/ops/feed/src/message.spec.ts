@@ -3,7 +3,7 @@ import { HEADERS_BYTES_MAX, buildMessage } from './message.js';
 
 const NUMBER = Number.MAX_SAFE_INTEGER;
 
-test('where a stream takes little, key and value are left out, and the rest always fits', () => {
+test('omits the key and value at the minimum size limit, and the remaining headers fit', () => {
   const key: ByteString = toByteString(encodeUtf8('k'.repeat(2_000)));
   const change = {
     type: 'put' as const,
@@ -28,7 +28,7 @@ test('where a stream takes little, key and value are left out, and the rest alwa
     (sum, [name, value]) => sum + name.length + value.length + 4,
     0,
   );
-  // Behind them come what NATS is told besides: the id, and what is expected of the stream.
+  // Publishing adds the message ID and the expectation headers.
   const expected = [
     ...['Nats-Msg-Id', 'Nats-Expected-Last-Msg-Id'].map(
       (name) => name.length + 4 + message.id.length,

@@ -1,10 +1,9 @@
 /**
- * One message of the feed: what its headers say, how it is made, and how the last one of a stream is
- * read back.
+ * Builds feed messages, and reads a message's position back from its headers.
  *
- * The headers are a contract with consumers (docs/guides/developers/change-feed.md). Each change has a place
- * (revision, sub): `sub` counts the changes of one revision from 0. `previous` is the revision that the feed
- * told before this one, so a consumer that saw it knows that nothing is missing between.
+ * The headers are a contract with consumers (docs/guides/developers/change-feed.md). A change's
+ * position is (revision, sub), where `sub` numbers the changes of a revision from 0. `previous` is
+ * the revision that was published before it, which lets a consumer detect missing messages.
  */
 import { type ByteString, EMPTY_BYTES, hexId } from '@conclave/base';
 import { GAP_TOKEN, MARK_TOKEN, escapeKey, subjectOf } from './subject.js';
@@ -27,7 +26,7 @@ export const Header = {
 
 export type FeedType = 'put' | 'delete' | 'gap' | 'mark';
 
-/** One change of the store, as a watch tells it. */
+/** One watch event. */
 export interface FeedChange {
   readonly type: 'put' | 'delete';
   readonly key: ByteString;
@@ -38,19 +37,21 @@ export interface FeedChange {
   readonly lease: bigint;
 }
 
-/** What is to be published, in order. */
+/** An item to publish. */
 export type FeedItem =
   | {
       readonly type: 'change';
       readonly change: FeedChange;
       readonly sub: number;
-      /** Changes in this revision; null while nobody knows (a very large revision). */
+      /**
+       * The number of changes in the revision. Null for all but the last chunk of a very large one.
+       */
       readonly count: number | null;
       readonly previous: number;
     }
-  /** History of [from, to] was compacted, or lost, before it could be published. */
+  /** The history in [from, to] was compacted or lost before it could be published. */
   | { readonly type: 'gap'; readonly from: number; readonly to: number; readonly previous: number }
-  /** Nothing up to `revision` that is not in the stream already. */
+  /** The stream contains every change up to `revision`. */
   | { readonly type: 'mark'; readonly revision: number; readonly previous: number };
 
 export interface FeedMessage {
@@ -59,11 +60,11 @@ export interface FeedMessage {
   readonly headers: readonly (readonly [string, string])[];
   readonly payload: Uint8Array;
   readonly type: FeedType;
-  /** The key or the value did not fit. */
+  /** The key or the value was too large to include. */
   readonly omitted: boolean;
 }
 
-/** The last message of a stream, as far as its headers tell. */
+/** A message's position in the feed, according to its headers. */
 export interface FeedPosition {
   readonly cluster: string;
   readonly type: FeedType;
@@ -74,19 +75,19 @@ export interface FeedPosition {
 }
 
 export interface MessageOptions {
-  /** Cluster id. */
+  /** The cluster ID. */
   readonly cluster: bigint;
   readonly prefix: string;
-  /** What the server takes for headers and payload together. */
+  /** The server's limit for headers and payload together. */
   readonly payloadBytesMax: number;
   readonly digest: (key: ByteString) => string;
 }
 
-/** A key longer than this (escaped) is left out of the headers. */
+/** A key that is longer than this after escaping is omitted from the headers. */
 export const KEY_HEADER_BYTES_MAX = 8_192;
-/** `NATS/1.0`, and the headers that publishing adds: id, expected stream, sequence, id. */
+/** Reserved for `NATS/1.0`, the message ID and the expectation headers. */
 const OWN_HEADERS_BYTES = 640;
-/** All headers but that of the key: what a stream must take at the least. */
+/** The maximum size of all headers except the key. A stream must accept messages of this size. */
 export const HEADERS_BYTES_MAX = 1_024;
 
 export function itemRevision(item: FeedItem): number {
@@ -100,12 +101,14 @@ export function itemRevision(item: FeedItem): number {
   }
 }
 
-/** Roughly what an item holds in memory, bytes. */
+/** Estimates an item's memory use. */
 export function itemBytes(item: FeedItem): number {
   return item.type === 'change' ? 256 + item.change.key.length + item.change.value.length : 256;
 }
 
-/** `sequence`: where in the stream it will stand; it tells two marks of one revision apart. */
+/**
+ * `sequence` is the message's expected stream sequence. It distinguishes two marks of one revision.
+ */
 export function buildMessage(
   item: FeedItem,
   sequence: number,
@@ -175,7 +178,7 @@ function changeMessage(
   };
 }
 
-/** Reads a header by name; '' when it is not there. */
+/** Returns a header's value, or '' if it is missing. */
 export type HeaderReader = (name: string) => string;
 
 function numberOf(text: string): number | null {
@@ -184,7 +187,7 @@ function numberOf(text: string): number | null {
   return Number.isSafeInteger(value) ? value : null;
 }
 
-/** What the headers of a message say of its place; null for one that no feed wrote. */
+/** Returns null if the message was not written by a feed. */
 export function readPosition(header: HeaderReader): FeedPosition | null {
   const type = header(Header.TYPE);
   const id = /^([0-9a-f]{1,16})-\d+-/.exec(header('Nats-Msg-Id'));
@@ -203,7 +206,7 @@ export function readPosition(header: HeaderReader): FeedPosition | null {
   return { cluster, type, revision, sub, count, previous };
 }
 
-/** Is the revision of this message wholly in the stream? */
+/** Reports whether this is the last message of its revision. */
 export function endsRevision(position: FeedPosition): boolean {
   return position.count !== null && position.sub + 1 === position.count;
 }

@@ -1,4 +1,4 @@
-/** How the feed proves who it is to NATS, and how it knows that it speaks with NATS. */
+/** Authentication and TLS settings for the NATS connection. */
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { type PeerCertificate, checkServerIdentity } from 'node:tls';
@@ -11,7 +11,7 @@ import {
 import { encodeUtf8, fileText } from '@conclave/base';
 import type { FeedOptions } from './options.js';
 
-/** Servers, secrets and certificates. Throws when a file cannot be read. */
+/** Throws if a file cannot be read. */
 export function accessOptions(options: FeedOptions): NodeConnectionOptions {
   const auth = authenticator(options);
   const isSecure =
@@ -25,7 +25,7 @@ export function accessOptions(options: FeedOptions): NodeConnectionOptions {
   };
 }
 
-/** Files are read at every connection, so a secret that was changed is found. */
+/** Files are read on each connection, so rotated secrets take effect. */
 function authenticator(options: FeedOptions): Authenticator | null {
   if (options.credsFile !== '') {
     return credsAuthenticator(() => encodeUtf8(readSecret(options.credsFile)));
@@ -34,14 +34,17 @@ function authenticator(options: FeedOptions): Authenticator | null {
   return () => parseSecret(readSecret(options.tokenFile).trim());
 }
 
-/** With a colon it may be either a token or user and password: the server looks at what it asks for. */
+/**
+ * Text with a colon is sent both as a token and as `user:password`. The server uses the one that it
+ * requires.
+ */
 export function parseSecret(text: string): Auth {
   const colon = text.indexOf(':');
   if (colon < 0) return { auth_token: text };
   return { auth_token: text, user: text.slice(0, colon), pass: text.slice(colon + 1) };
 }
 
-/** As an editor or Windows saved it. */
+/** Accepts a byte-order mark and UTF-16, as written by Windows editors. */
 function readSecret(path: string): string {
   const file = fileText(readFileSync(path));
   if (!file.ok) throw new Error(`${path}: ${file.reason}`);
@@ -57,7 +60,7 @@ function tlsOptions({ caFile, certFile, keyFile, servers }: FeedOptions) {
   };
 }
 
-/** The servers that were given as addresses, not by name. */
+/** Returns the hosts that are IP addresses. */
 export function addressesOf(servers: readonly string[]): string[] {
   const hosts = servers.map((server) => {
     const authority = server.replace(/^\w+:\/\//, '');
@@ -69,8 +72,8 @@ export function addressesOf(servers: readonly string[]): string[] {
 }
 
 /**
- * For a server given as an address Node asks for `localhost`, since the client tells it no name: then
- * the certificate must be for one of the addresses given.
+ * The NATS client passes no server name for an IP address, so Node.js verifies `localhost` instead.
+ * In that case, accept a certificate for any of the configured addresses.
  */
 export function verifyIdentity(
   name: string,

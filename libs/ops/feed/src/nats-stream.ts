@@ -1,6 +1,6 @@
 /**
- * The stream in NATS: makes it if it is missing, reads its end, publishes into it. One connection; what
- * becomes of it is told through `NatsEvents`.
+ * One connection to NATS. It creates the JetStream stream if necessary, reads its end and publishes
+ * to it.
  */
 import { ConclaveError } from '@conclave/base';
 import {
@@ -26,24 +26,24 @@ import { accessOptions } from './nats-access.js';
 import type { FeedOptions } from './options.js';
 import type { PublishExpectation, PublishResult, StreamTail } from './session.js';
 
-/** `refused`: only an operator can change it. */
+/** `refused` errors persist until an operator intervenes. */
 export type FeedErrorCode = 'refused';
 
 export interface NatsEvents {
   connected(server: string): void;
   disconnected(): void;
-  /** No connection, and none will come of this one. */
+  /** The connection is closed permanently. */
   closed(text: string): void;
 }
 
 export interface PreparedStream {
   readonly tail: StreamTail;
   readonly payloadBytesMax: number;
-  /** Age at which the stream forgets messages; 0: never. */
+  /** The stream's maximum message age, or 0 for no limit. */
   readonly maxAgeMs: number;
 }
 
-/** A server that says nothing for two pings is taken for dead. */
+/** A server that misses two pings is considered dead. */
 const CONNECTION = Object.freeze({
   timeout: 2_000,
   maxReconnectAttempts: -1,
@@ -84,7 +84,7 @@ export class NatsStream {
     });
   }
 
-  /** Throws when no server answers. */
+  /** Rejects if no server is reachable. */
   static async open(
     options: FeedOptions,
     name: string,
@@ -104,7 +104,10 @@ export class NatsStream {
     }
   }
 
-  /** Makes the stream if need be and reads its end. Throws `refused` where it must not be used. */
+  /**
+   * Creates the stream if necessary, and reads its end. Throws `refused` if the stream is
+   * unsuitable.
+   */
   async prepare(cluster: string): Promise<PreparedStream> {
     const { stream, prefix } = this.#options;
     this.#jsm ??= await jetstreamManager(this.#nc, { timeout: REQUEST_TIMEOUT_MS });
@@ -120,7 +123,7 @@ export class NatsStream {
     const own = config.max_msg_size;
     const payloadBytesMax = own > 0 ? Math.min(server, own) : server;
     const maxAgeMs = millis(config.max_age);
-    // nats-server 2.9.10 may die of this question while a new stream has nothing.
+    // This request can crash nats-server 2.9.10 if a new stream is empty.
     const last =
       state.messages === 0
         ? null
@@ -170,7 +173,7 @@ export class NatsStream {
     }
   }
 
-  /** Messages leave in the order of the calls. */
+  /** Messages are sent in call order. */
   publish(
     message: FeedMessage,
     expected: PublishExpectation,
@@ -202,7 +205,7 @@ function failureOf(error: unknown): PublishResult {
   return { ok: false, reason: isFence ? 'fenced' : 'failed', text };
 }
 
-/** `first_seq` is the number of the first message that a stream is to get; without it that is 1. */
+/** `first_seq` is the sequence of the stream's first message, which defaults to 1. */
 export function emptyStreamTail(
   config: Pick<StreamConfig, 'first_seq'>,
   lastSequence: number,
@@ -211,7 +214,7 @@ export function emptyStreamTail(
   return { type: isNew ? 'new' : 'emptied', lastSequence };
 }
 
-/** Why a stream that exists cannot hold the feed. */
+/** Returns the reasons why an existing stream cannot hold the feed. */
 export function validateStream(config: StreamConfig, prefix: string): string[] {
   const errors: string[] = [];
   const subjects = config.subjects ?? [];
@@ -226,7 +229,7 @@ export function validateStream(config: StreamConfig, prefix: string): string[] {
   }
   if (config.no_ack) errors.push('acknowledgements are disabled (no_ack)');
   if (config.sealed) errors.push('it is sealed');
-  // The end of the stream is found again by the subjects, numbers and headers that the feed gave.
+  // Resuming requires the subjects, sequences and headers to be stored exactly as published.
   if (config.subject_transform !== undefined) {
     const { src, dest } = config.subject_transform;
     errors.push(`it transforms subjects (subject_transform ${src || '>'} to ${dest})`);

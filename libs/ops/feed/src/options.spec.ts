@@ -13,30 +13,30 @@ function read(set: Record<string, string>): { errors: string[]; options: unknown
   return { options: feedOptions({ text, list, number, durationMs }, errors), errors };
 }
 
-test('without servers there is no feed', () => {
-  expect(read({ 'feed-prefix': 'not looked at.' })).toEqual({ options: null, errors: [] });
+test('disables the feed without servers', () => {
+  expect(read({ 'feed-prefix': 'ignored.' })).toEqual({ options: null, errors: [] });
 });
 
-test('defaults make a feed of all keys', () => {
+test('publishes all keys by default', () => {
   const { options, errors } = read({ 'feed-nats': 'nats://a:4222,b:4222' });
   expect(errors).toEqual([]);
   expect(options).toMatchObject({ prefix: 'conclave', stream: 'CONCLAVE', leaseTtlS: 5 });
 });
 
 test.each(['a', 'a:4222', 'tls://a:4222', '[::1]:4222', 'nats://[::1]', '::1'])(
-  '%s is a server',
+  'accepts the server %s',
   (server) => expect(read({ 'feed-nats': server }).errors).toEqual([]),
 );
 
 test.each(['foo:bar:baz', 'a:port', 'a:', 'a:0', 'a:65536', ':4222', '[a]:4222', 'nats://'])(
-  '%s is none, and is refused',
+  'rejects the server %s',
   (server) => {
     const text = `--feed-nats: ${server} must have the form nats://host:port or tls://host:port`;
     expect(read({ 'feed-nats': server }).errors).toEqual([text]);
   },
 );
 
-test('all faults are told at once', () => {
+test('reports all errors at once', () => {
   const { errors } = read({
     'feed-nats': 'http://a/b',
     'feed-prefix': 'a.*',
@@ -51,7 +51,7 @@ test('all faults are told at once', () => {
   expect(errors.length).toBe(8);
 });
 
-test('a stream that others write to, that drops what was read, or copies, is refused', () => {
+test('rejects a stream with other subjects, another retention policy or a mirror', () => {
   const good = { subjects: ['f.>'], retention: 'limits', storage: StorageType.File };
   const errorsOf = (fields: object): string[] =>
     validateStream({ ...good, ...fields } as unknown as StreamConfig, 'f');
@@ -62,11 +62,11 @@ test('a stream that others write to, that drops what was read, or copies, is ref
   ]);
   expect(errorsOf({ no_ack: true, sealed: true }).length).toBe(2);
   expect(errorsOf({ mirror: { name: 'g' } })).toEqual(['it mirrors or sources another stream']);
-  // As NATS sends what nobody asked for.
+  // The values that NATS reports for unset options.
   expect(errorsOf({ first_seq: 0, max_msg_size: -1, max_msgs_per_subject: -1 })).toEqual([]);
 });
 
-test('a stream without messages is new until its first number was used, whatever that is', () => {
+test('treats an empty stream as new until its first sequence is used', () => {
   expect(emptyStreamTail({ first_seq: 0 }, 0)).toEqual({ type: 'new', lastSequence: 0 });
   expect(emptyStreamTail({ first_seq: 0 }, 1)).toEqual({ type: 'emptied', lastSequence: 1 });
   expect(emptyStreamTail({ first_seq: 1_000 }, 999)).toEqual({ type: 'new', lastSequence: 999 });
@@ -88,7 +88,7 @@ test.each([
     { max_msg_size: 300 },
     'its message size limit is 300 bytes (max_msg_size), but headers alone require 1024',
   ],
-])('a stream that would lose or refuse messages of the feed is refused: %j', (fields, why) => {
+])('rejects a stream that would lose or reject messages: %j', (fields, why) => {
   const good = { subjects: ['f.>'], retention: 'limits' };
   const errors = validateStream({ ...good, ...fields } as unknown as StreamConfig, 'f');
   expect(errors).toEqual([expect.stringContaining(why)]);

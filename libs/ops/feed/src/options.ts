@@ -1,4 +1,4 @@
-/** Settings of a feed, and how an operator's flags become them. All faults are told at once. */
+/** The feed's flags and their validation. */
 import { isIPv6 } from 'node:net';
 import { type ByteString, encodeUtf8, toByteString } from '@conclave/base';
 import { validatePrefix, validateStreamName } from './subject.js';
@@ -6,18 +6,18 @@ import { validatePrefix, validateStreamName } from './subject.js';
 export interface FeedOptions {
   /** NATS servers, `nats://host:port` or `tls://host:port`. */
   readonly servers: readonly string[];
-  /** First tokens of every subject. */
+  /** The leading tokens of every subject. */
   readonly prefix: string;
   readonly stream: string;
-  /** Only keys that begin so; '' for all. */
+  /** Only keys with this prefix are published. */
   readonly keyPrefix: ByteString;
-  /** Of the stream, if the feed makes it. 0: no limit. */
+  /** Applies if the feed creates the stream. 0 means no limit. */
   readonly maxAgeMs: number;
   readonly maxBytes: number;
   readonly replicas: number;
-  /** Seconds until another member takes over from a dead one. */
+  /** The time until another process takes over from a failed publisher. */
   readonly leaseTtlS: number;
-  /** Files, '' for none. Read at every connection, so a changed secret is found. */
+  /** File paths, or '' for none. The files are read on each connection. */
   readonly credsFile: string;
   readonly tokenFile: string;
   readonly caFile: string;
@@ -25,10 +25,10 @@ export interface FeedOptions {
   readonly keyFile: string;
 }
 
-/** Keys that begin so are the feed's own, and are not published. */
+/** Keys with this prefix belong to the feed and are not published. */
 export const RESERVED_PREFIX: ByteString = '_conclave/';
 
-/** Bounds and times that no flag sets. */
+/** Limits and intervals that are not configurable. */
 export const FEED_LIMITS = Object.freeze({
   windowMessages: 256,
   windowBytes: 4 * 1024 * 1024,
@@ -43,11 +43,11 @@ export const FEED_LIMITS = Object.freeze({
   publishTimeoutMs: 5_000,
   retryFirstMs: 100,
   retryMaxMs: 5_000,
-  /** After a refusal that only an operator can change. */
+  /** The retry interval after an error that requires an operator. */
   refusedRetryMs: 5_000,
 });
 
-/** What `--help` says of each flag; the same for member and gateway. */
+/** Members and gateways share these flags. */
 export const FEED_FLAGS = [
   [
     'feed-nats',
@@ -106,7 +106,7 @@ export const FEED_FLAGS = [
 
 type FeedFlagName<Type = string> = Extract<(typeof FEED_FLAGS)[number], { 1: Type }>[0];
 
-/** How an app reads its flags. */
+/** Provides a program's parsed flags. */
 export interface FlagReader {
   text(name: FeedFlagName): string;
   list(name: FeedFlagName<'list'>): readonly string[];
@@ -114,7 +114,7 @@ export interface FlagReader {
   durationMs(name: FeedFlagName<'duration'>): number;
 }
 
-/** Null: no feed was asked for. Faults are appended. */
+/** Returns null if the feed is disabled. Appends all validation errors to `errors`. */
 export function feedOptions(read: FlagReader, errors: string[]): FeedOptions | null {
   const servers = read.list('feed-nats');
   if (servers.length === 0) return null;
@@ -157,7 +157,7 @@ export function feedOptions(read: FlagReader, errors: string[]): FeedOptions | n
   return options;
 }
 
-/** What the client of NATS would dial for ever is told at the start: no host, or no port. */
+/** Rejects an invalid host or port at startup, because the NATS client would retry it forever. */
 function isServer(server: string): boolean {
   const authority = server.replace(/^(nats|tls):\/\//, '');
   if (isIPv6(authority)) return true;

@@ -8,9 +8,9 @@ import { applyTo, RESERVED, StoreModel, WatchModel } from './testing/store-model
 import { ConnectionModel, StreamModel, headerOf } from './testing/stream-model.js';
 
 /**
- * Several publishers at once, none of which knows of the others, paused, killed and cut off at random
- * places; a stream that loses its end and forgets its duplicate window; a store that is compacted.
- * Judged by a consumer that knows headers only, and by the store's whole history.
+ * Runs several uncoordinated publishers that are paused, killed and disconnected at random. The
+ * stream loses its tail and its duplicate window, and the store is compacted. The result is checked
+ * with `FeedChecker` and against the store's full history.
  */
 
 const OPTIONS: SessionOptions = {
@@ -55,7 +55,7 @@ class Publisher {
   #connection: ConnectionModel | null = null;
   #watch: WatchModel | null = null;
   #session: PublishSession | null = null;
-  /** Made and not yet started: paused behind reading the end of the stream. */
+  /** A session that has read the end of the stream but has not started yet. */
   #ready: PublishSession | null = null;
 
   constructor(feed: FeedModel) {
@@ -116,13 +116,13 @@ class Publisher {
     this.#connection = null;
   }
 
-  /** Killed, or cut off: what it sent may still arrive. */
+  /** Kills or disconnects the publisher. Messages in flight may still arrive. */
   cut(): void {
     this.#session?.end('failed', 'cut');
     this.#ended();
   }
 
-  /** The server died: nothing arrives any more. */
+  /** Simulates a server crash. Messages in flight are lost. */
   lose(): void {
     this.#connection?.lose();
     this.cut();
@@ -158,7 +158,7 @@ function act(feed: FeedModel, errors: Faults): void {
   else publisher.step();
 }
 
-/** Everything that is on its way arrives; then one publisher alone brings the stream to the end. */
+/** Delivers all messages in flight, then lets one publisher catch up. */
 function settle(feed: FeedModel): void {
   for (const zombie of feed.zombies) while (zombie.deliver());
   const [first, ...others] = feed.publishers as [Publisher, ...Publisher[]];
@@ -167,7 +167,7 @@ function settle(feed: FeedModel): void {
   expect(first.isDone()).toBe(true);
 }
 
-/** Reads the stream as a consumer would, and compares what it knows with the store. */
+/** Consumes the stream, and compares the result with the store. */
 function verify(feed: FeedModel): void {
   const { store, stream } = feed;
   const checker = new FeedChecker();
@@ -213,8 +213,8 @@ function runScenario(seed: number, errors: Faults): FeedModel {
   return feed;
 }
 
-describe('publishers that know nothing of each other', () => {
-  test('leave a stream that is complete, ordered and free of doubles', () => {
+describe('uncoordinated publishers', () => {
+  test('produce a complete, ordered stream without duplicates', () => {
     let [fenced, duplicates, gaps] = [0, 0, 0];
     for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
       const { stream, ...feed } = runScenario(seed, { tailLoss: false, purge: false });
@@ -223,19 +223,19 @@ describe('publishers that know nothing of each other', () => {
       gaps += feed.gaps;
     }
     if (SEEDS < 20) return;
-    // The courses met what they are for.
+    // Check that the scenarios exercised each case.
     expect(fenced).toBeGreaterThan(100);
     expect(duplicates).toBeGreaterThan(10);
     expect(gaps).toBeGreaterThan(10);
   });
 
-  test('publish again what the server lost of the end of the stream', () => {
+  test('republish messages that the server lost', () => {
     for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
       runScenario(seed, { tailLoss: true, purge: false });
     }
   });
 
-  test('tell a gap after an operator emptied the stream', () => {
+  test('publish a gap after the stream is purged', () => {
     for (let seed = FIRST; seed < FIRST + SEEDS; seed++) {
       runScenario(seed, { tailLoss: false, purge: true });
     }

@@ -71,7 +71,7 @@ function at(revision: number, fields: Partial<FeedPosition> = {}): StreamTail {
   return { type: 'at', lastSequence: 20, position };
 }
 
-test('a new stream begins with the beginning of history', () => {
+test('starts a new stream at revision 1', () => {
   const harness = new SessionHarness({ type: 'new', lastSequence: 0 });
   expect(harness.watches).toEqual([1]);
   harness.session.changes([put(2)], false);
@@ -80,7 +80,7 @@ test('a new stream begins with the beginning of history', () => {
   expect(harness.header(0, 'Previous')).toBe('0');
 });
 
-test('goes on behind the last message; only the first names no id before it', () => {
+test('resumes after the last message, and names the previous ID in all but the first', () => {
   const harness = new SessionHarness(at(7));
   expect(harness.watches).toEqual([8]);
   harness.session.changes([put(9, 'a'), put(9, 'b')], false);
@@ -92,7 +92,7 @@ test('goes on behind the last message; only the first names no id before it', ()
   expect(harness.header(1, 'Previous')).toBe('7');
 });
 
-test('skips what the stream has of a revision that it has a part of', () => {
+test('skips the published part of a partial revision', () => {
   const harness = new SessionHarness(at(7, { sub: 1, count: 3, previous: 5 }));
   expect(harness.watches).toEqual([7]);
   harness.session.changes([put(7, 'a'), put(7, 'b'), put(7, 'c'), put(8, 'd')], false);
@@ -100,7 +100,7 @@ test('skips what the stream has of a revision that it has a part of', () => {
   expect([harness.header(0, 'Previous'), harness.header(1, 'Previous')]).toEqual(['5', '7']);
 });
 
-test('holds a revision until it is whole, and leaves out keys of its own', () => {
+test('buffers a revision until it is complete, and drops reserved keys', () => {
   const harness = new SessionHarness(at(7));
   harness.session.changes([put(8, 'a'), put(8, '_own/claim')], true);
   expect(harness.sent).toEqual([]);
@@ -109,7 +109,7 @@ test('holds a revision until it is whole, and leaves out keys of its own', () =>
   expect(harness.header(0, 'Count')).toBe('2');
 });
 
-test('a revision above the bounds leaves in pieces; only its end has the count', () => {
+test('emits an oversized revision in chunks, with the count only in the last', () => {
   const harness = new SessionHarness(at(7), 50, { revisionChangesMax: 2, windowMessages: 10 });
   harness.session.changes(
     [1, 2, 3, 4, 5].map((i) => put(8, `k${i}`)),
@@ -119,7 +119,7 @@ test('a revision above the bounds leaves in pieces; only its end has the count',
   expect(counts).toEqual(['-', '-', '-', '-', '5']);
 });
 
-test('keeps to the window, pauses the watch and lets it go on', () => {
+test('limits the window, and pauses and resumes the watch', () => {
   const harness = new SessionHarness(at(7));
   const many = [8, 9, 10, 11, 12, 13, 14].map((revision) => put(revision));
   expect(harness.session.changes(many, false)).toBe(false);
@@ -132,7 +132,7 @@ test('keeps to the window, pauses the watch and lets it go on', () => {
   expect(harness.session.outstanding).toBe(3);
 });
 
-test('acknowledgements out of order move the covered revision in order', () => {
+test('advances the covered revision in order despite reordered acknowledgements', () => {
   const harness = new SessionHarness(at(7));
   harness.session.changes([put(8), put(9)], false);
   harness.ack(1);
@@ -141,7 +141,7 @@ test('acknowledgements out of order move the covered revision in order', () => {
   expect(harness.session.coveredRevision).toBe(9);
 });
 
-test('compacted history becomes one gap, and the watch goes on behind it', () => {
+test('publishes one gap for compacted history, and resumes after it', () => {
   const harness = new SessionHarness(at(7));
   harness.session.compacted(30);
   expect(harness.watches).toEqual([8, 31]);
@@ -151,14 +151,14 @@ test('compacted history becomes one gap, and the watch goes on behind it', () =>
   expect(harness.header(1, 'Previous')).toBe('30');
 });
 
-test('a stream that was emptied begins with a gap up to now', () => {
+test('starts a purged stream with a gap up to the current revision', () => {
   const harness = new SessionHarness({ type: 'emptied', lastSequence: 12 }, 50);
   expect(harness.watches).toEqual([51]);
   expect([harness.header(0, 'From'), harness.header(0, 'To')]).toEqual(['1', '50']);
   expect(harness.sent[0]?.expected.lastSequence).toBe(12);
 });
 
-test('the first refusal ends the session; what comes later is dropped', () => {
+test('ends at the first error and ignores later input', () => {
   const harness = new SessionHarness(at(7));
   harness.session.changes([put(8), put(9)], false);
   harness.sent[0]?.done({ ok: false, reason: 'fenced', text: 'wrong last sequence: 21' });
@@ -168,14 +168,14 @@ test('the first refusal ends the session; what comes later is dropped', () => {
   expect(harness.sent.length).toBe(2);
 });
 
-test('an acknowledgement for another sequence is a fence', () => {
+test('treats an acknowledgement with an unexpected sequence as fencing', () => {
   const harness = new SessionHarness(at(7));
   harness.session.changes([put(8)], false);
   harness.sent[0]?.done({ ok: true, sequence: 5 });
   expect(harness.ends).toEqual(['fenced: message 0 was stored at sequence 5, expected 21']);
 });
 
-test('marks what was passed over, once the stream was silent for long enough', () => {
+test('publishes a mark for skipped revisions after the idle interval', () => {
   const harness = new SessionHarness(at(7));
   harness.session.progress(40);
   harness.session.tick();
@@ -189,7 +189,7 @@ test('marks what was passed over, once the stream was silent for long enough', (
   expect(harness.sent.length).toBe(1);
 });
 
-test('a value above what NATS takes is left out by name', () => {
+test('omits an oversized value and sets the Omitted header', () => {
   const harness = new SessionHarness(at(7));
   harness.session.changes([put(8, 'big', 'x'.repeat(5_000))], false);
   expect([harness.header(0, 'Omitted'), harness.header(0, 'Value-Bytes')]).toEqual([

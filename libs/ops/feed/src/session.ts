@@ -1,18 +1,17 @@
 /**
- * One run of the publisher: from the end of the stream as it was read, along the watch, message by
- * message into the stream, until the first thing that goes wrong. Then it ends, and the next one reads
- * the end of the stream anew; so nothing has to be known about what became of a lost message.
+ * One run of the publisher. A session starts at the end of the stream, publishes the events of a
+ * watch, and ends at the first error. The next session reads the end of the stream again, so the
+ * outcome of an unacknowledged message never matters.
  *
- * Each message names the sequence that it wants to stand behind, so of two publishers one is refused.
- * Sequences alone are not enough in a pipeline: if another wrote at 21 in place of our first message,
- * our second would fit at 22, behind a message that it does not follow. So each but the first also
- * names the id of the message before it. (The first cannot: a server that was started again knows the
- * last id only within its duplicate window. It needs not: what stands at its sequence was read.)
+ * Each message names the sequence that it must follow, which fences concurrent publishers. That is
+ * not enough with pipelining: if another publisher takes sequence 21, this session's next message
+ * would still be accepted at 22. Every message but the first therefore also names its predecessor's
+ * ID. The first cannot, because a restarted server knows the last ID only within its duplicate
+ * window. It also does not need to, because the session has read its predecessor.
  *
- * Pure: acknowledgements, events and time come in as method calls.
- *
- * Invariants: at most `windowMessages` messages are outstanding; `#first` is the number of the oldest
- * of them; message number n stands at sequence `#base + n + 1`; nothing is sent after `end`.
+ * This class performs no I/O. Invariants: at most `windowMessages` messages are outstanding, and
+ * `#first` is the number of the oldest. Message n is stored at sequence `#base + n + 1`. Nothing is
+ * sent after `end`.
  */
 import { assertLe, assertLt } from '@conclave/base';
 import { RevisionAssembler, type AssemblerOptions, type ResumePoint } from './assembler.js';
@@ -31,20 +30,20 @@ import {
 export interface SessionOptions extends AssemblerOptions, MessageOptions {
   readonly windowMessages: number;
   readonly windowBytes: number;
-  /** Items that wait for the window; above, the watch is paused. */
+  /** Limits the items that wait for the window. At the limit, the watch is paused. */
   readonly queueItemsMax: number;
   readonly queueBytesMax: number;
-  /** Least time between the last message and a mark. */
+  /** The minimum time between the last message and a mark. */
   readonly markIntervalMs: number;
-  /** Marks are also due when nothing changed: the stream forgets old messages, and the last matters. */
+  /** Send marks even without new revisions, so that a stream with an age limit is never empty. */
   readonly marksWhenIdle: boolean;
 }
 
-/** The end of the stream as it was read. `lastSequence` is the stream's own. */
+/** The end of the stream. `lastSequence` is a JetStream sequence. */
 export type StreamTail =
-  /** Nothing was ever written; its first message comes behind `lastSequence`. */
+  /** The stream has never had a message. The first one follows `lastSequence`. */
   | { readonly type: 'new'; readonly lastSequence: number }
-  /** There were messages; nobody knows which. */
+  /** All messages were removed, so the position is unknown. */
   | { readonly type: 'emptied'; readonly lastSequence: number }
   | { readonly type: 'at'; readonly lastSequence: number; readonly position: FeedPosition };
 
@@ -55,7 +54,10 @@ export interface PublishExpectation {
 
 export type PublishResult =
   | { readonly ok: true; readonly sequence: number }
-  /** `fenced`: another message stands there. `failed`: nobody knows. */
+  /**
+   * `fenced` means that another message has the sequence. `failed` means that the outcome is
+   * unknown.
+   */
   | { readonly ok: false; readonly reason: 'fenced' | 'failed'; readonly text: string };
 
 export type SessionEnd = 'fenced' | 'failed' | 'watch' | 'stopped';
@@ -67,13 +69,13 @@ export interface SessionPorts {
     expected: PublishExpectation,
     done: (result: PublishResult) => void,
   ): void;
-  /** Opens the watch anew; what comes of it goes to this session. */
+  /** Opens a watch that delivers to this session, replacing any previous one. */
   watch(startRevision: number): void;
-  /** The watch may go on after `changes` answered false. */
+  /** Resumes the watch after `changes` has returned false. */
   resumeWatch(): void;
-  /** A message stands in the stream. */
+  /** Called in order for each acknowledged message. */
   published(message: FeedMessage, item: FeedItem): void;
-  /** Once, and last. */
+  /** Called once. No other call follows. */
   ended(why: SessionEnd, text: string): void;
 }
 
@@ -97,13 +99,13 @@ export class PublishSession {
   #first = 0;
   #sent = 0;
   #lastId: string | null = null;
-  /** The last revision that is wholly in the stream. */
+  /** The last revision that is completely in the stream. */
   #completeRevision: number;
   #lastMs: number;
   #paused = false;
   #ended = false;
 
-  /** `storeRevision`: the store's, read after the tail. */
+  /** `storeRevision` must be read after `tail`. */
   constructor(
     options: SessionOptions,
     tail: StreamTail,
@@ -124,7 +126,7 @@ export class PublishSession {
     this.#pump();
   }
 
-  /** Everything up to here is in the stream, or is no concern of the feed. */
+  /** Every change up to this revision is in the stream or is excluded from the feed. */
   get coveredRevision(): number {
     const idle = this.#window.size === 0 && this.#waiting === 0 && !this.#assembler.isOpen;
     return idle
@@ -141,9 +143,9 @@ export class PublishSession {
     return this.#queue.length - this.#queueHead;
   }
 
-  // ---- the watch
+  // Watch input
 
-  /** Events of one response. False: no more, until `resumeWatch`. */
+  /** Handles the events of one response. Returns false to pause the watch until `resumeWatch`. */
   changes(changes: readonly FeedChange[], isFragment: boolean): boolean {
     if (this.#ended) return true;
     for (const change of changes) this.#assembler.change(change);
@@ -159,7 +161,7 @@ export class PublishSession {
     if (!this.#ended) this.#assembler.progress(revision);
   }
 
-  /** The watch was cancelled: what it should go on with is gone, up to `compactRevision`. */
+  /** Handles a watch that was canceled because history up to `compactRevision` is gone. */
   compacted(compactRevision: number): void {
     if (this.#ended) return;
     if (compactRevision < this.#assembler.next)
@@ -168,7 +170,7 @@ export class PublishSession {
     this.start();
   }
 
-  // ---- the stream
+  // Publishing
 
   #push(item: FeedItem): void {
     this.#queue.push(item);
@@ -212,7 +214,7 @@ export class PublishSession {
     if (!result.ok) return this.end(result.reason, result.text);
     const sequence = this.#base + number + 1;
     if (result.sequence !== sequence) {
-      // A duplicate elsewhere: the stream is not what we take it for.
+      // The server deduplicated the message, so the stream differs from what this session read.
       const text = `message ${number} was stored at sequence ${result.sequence}, expected ${sequence}`;
       return this.end('fenced', text);
     }
@@ -223,13 +225,13 @@ export class PublishSession {
       this.#window.delete(this.#first++);
       this.#windowBytes -= next.bytes;
       const revision = completeRevisionAfter(next.item);
-      assertLe(this.#completeRevision, revision, 'revisions are told in order');
+      assertLe(this.#completeRevision, revision, 'revisions are published in order');
       this.#completeRevision = revision;
       this.#lastMs = this.#ports.nowMs();
       this.#ports.published(next.message, next.item);
       next = this.#window.get(this.#first);
     }
-    assertLt(-1, this.#windowBytes, 'bytes outstanding are counted');
+    assertLt(-1, this.#windowBytes, 'outstanding bytes are not negative');
     this.#pump();
   }
 
@@ -254,7 +256,6 @@ export class PublishSession {
   }
 }
 
-/** Where to go on behind the last message. */
 export function resumePoint(tail: StreamTail): ResumePoint {
   if (tail.type !== 'at') return { next: 1, skip: 0, previous: 0 };
   const { position } = tail;
@@ -268,7 +269,7 @@ function completeRevisionAt(position: FeedPosition): number {
   return endsRevision(position) ? position.revision : position.revision - 1;
 }
 
-/** The last revision that is wholly in the stream once this item is. */
+/** Returns the last revision that is completely in the stream once `item` is stored. */
 function completeRevisionAfter(item: FeedItem): number {
   const isPart = item.type === 'change' && item.sub + 1 !== item.count;
   return isPart ? item.change.revision - 1 : itemRevision(item);

@@ -1,6 +1,5 @@
 /**
- * Calls of the feed to the store, in memory: single questions, and the watch. Behind the handler stands
- * a member's api or a gateway's router.
+ * The feed's in-process calls to the store. The handler is a member's API or a gateway's router.
  */
 import {
   type ByteString,
@@ -21,7 +20,7 @@ import type { FeedChange } from './message.js';
 const WATCH = '/etcdserverpb.Watch/Watch';
 const PEER = peerAt('feed');
 
-/** Asks once; `done` comes exactly once. */
+/** Makes one call as root, and calls `done` exactly once. */
 export function callStore(
   handler: CallHandler,
   method: string,
@@ -33,15 +32,15 @@ export function callStore(
 }
 
 export interface WatchSink {
-  /** False: no more until `resume`. */
+  /** Returns false to pause the watch until `resume`. */
   changes(changes: readonly FeedChange[], isFragment: boolean, storeRevision: number): boolean;
   progress(revision: number): void;
   compacted(compactRevision: number): void;
-  /** The stream ended; nothing follows. */
+  /** The watch has ended. No other call follows. */
   ended(text: string): void;
 }
 
-/** One watch of all keys in [lo, hi). */
+/** A watch on the keys in [lo, hi). */
 export class StoreWatch implements ServerCall {
   readonly headers: ServerCall['headers'];
   readonly #sink: WatchSink;
@@ -72,13 +71,13 @@ export class StoreWatch implements ServerCall {
     });
   }
 
-  /** Opens it; the sink may be called before this returns. */
+  /** The sink may be called before this returns. */
   start(): void {
     this.#events = this.#handler.open(this);
     if (!this.#ended) this.#events.message(this.#create);
   }
 
-  /** Asks how far the watch is; the answer comes by `progress`, if the watch is not behind. */
+  /** Requests a progress notification, which arrives only if the watch has caught up. */
   requestProgress(): void {
     if (this.#ended) return;
     const progressRequest = {};
@@ -91,14 +90,14 @@ export class StoreWatch implements ServerCall {
     if (!this.#ended) this.#events?.drained();
   }
 
-  /** Ends it; the sink hears nothing more. */
+  /** Cancels the watch without notifying the sink. */
   close(): void {
     if (this.#ended) return;
     this.#ended = true;
     this.#events?.cancelled();
   }
 
-  // ---- what the store calls
+  // ServerCall methods, called by the store
 
   send(message: Uint8Array): boolean {
     if (this.#ended) return true;

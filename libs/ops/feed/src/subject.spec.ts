@@ -22,19 +22,19 @@ describe('subjectOf', () => {
     ['100%', 'f.100%25'],
     ['%gap', 'f.%25gap'],
     ['\0\xff', 'f.%00%FF'],
-  ])('writes %j as %s', (key, text) => {
+  ])('encodes %j as %s', (key, text) => {
     expect(subject(key)).toBe(text);
     expect(keyOfSubject('f', text)).toBe(key);
   });
 
-  test('names a key by its digest when the subject would be too long or too deep', () => {
+  test('uses a digest if the subject would be too long or too deep', () => {
     expect(subject('x'.repeat(SUBJECT_BYTES_MAX))).toBe('f.%long.d1');
     expect(subject('a/'.repeat(80))).toBe('f.%long.d1');
     expect(subject('x'.repeat(1_000))).toBe(`f.${'x'.repeat(1_000)}`);
     expect(keyOfSubject('f', 'f.%long.d1')).toBeNull();
   });
 
-  test('gives no two keys one subject, and only what NATS allows', () => {
+  test('produces unique, valid subjects', () => {
     const random = new Random(Number(process.env['SEED'] ?? 7));
     const seen = new Map<string, string>();
     for (let i = 0; i < 3_000; i++) {
@@ -55,13 +55,13 @@ describe('subjectOf', () => {
   });
 });
 
-test('keyOfSubject answers null for what no key has', () => {
+test('keyOfSubject returns null for a subject that encodes no key', () => {
   for (const other of ['f.%gap', 'f.%mark', 'g.a', 'f', 'f.a%2', 'f.a%zz']) {
     expect(keyOfSubject('f', other)).toBeNull();
   }
 });
 
-test('a prefix and a stream name are checked as NATS would', () => {
+test('validates prefixes and stream names by NATS rules', () => {
   expect(validatePrefix('a.b-c')).toBeNull();
   for (const bad of ['', 'a.', '.a', 'a b', 'a.*', 'a.>', '$JS', 'a'.repeat(200)]) {
     expect(validatePrefix(bad)).not.toBeNull();

@@ -1,19 +1,19 @@
 /**
- * The subject of a key, and back: `/` splits tokens, bytes that a subject may not hold are
- * percent-escaped, an empty token is written `%`. No two keys share a subject.
+ * Maps keys to NATS subjects and back. `/` separates tokens, bytes that are invalid in a subject
+ * are percent-encoded, and an empty token is written as `%`. No two keys share a subject.
  *
  *     registry/pods/a     -> <prefix>.registry.pods.a
  *     /registry//a.b c    -> <prefix>.%.registry.%.a%2Eb%20c
  *
- * A token that begins with `%` and two letters that are no hex digits cannot come from a key: `%gap`,
- * `%mark` and `%long` are the feed's own. A key whose subject would be too long, or have too many
- * tokens, gets `<prefix>.%long.<digest of the key>`; its name is in the headers.
+ * No key can produce the tokens `%gap`, `%mark` and `%long`, so the feed reserves them. If a
+ * subject would be too long or have too many tokens, it is `<prefix>.%long.<digest>` instead, and
+ * the key is only in the headers.
  */
 import type { ByteString } from '@conclave/base';
 
-/** NATS refuses a protocol line above 4,096 bytes; half of it leaves room for reply and prefix. */
+/** Half of NATS's 4,096-byte limit for a protocol line, which also holds the reply subject. */
 export const SUBJECT_BYTES_MAX = 2_048;
-/** Each token costs a step of every subscription match in the server. */
+/** The server's cost of matching subscriptions grows with the number of tokens. */
 export const SUBJECT_TOKENS_MAX = 64;
 
 export const GAP_TOKEN = '%gap';
@@ -24,7 +24,7 @@ const EMPTY_TOKEN = '%';
 const HEX = '0123456789ABCDEF';
 const SLASH = 0x2f;
 
-/** Printable ASCII without `%`, and without what means something in a subject. */
+/** Accepts printable ASCII except `%`, `*`, `.` and `>`. */
 function isPlain(byte: number): boolean {
   if (byte <= 0x20 || byte >= 0x7f) return false;
   return byte !== 0x25 && byte !== 0x2a && byte !== 0x2e && byte !== 0x3e;
@@ -34,7 +34,7 @@ function escaped(byte: number): string {
   return `%${HEX[byte >> 4] as string}${HEX[byte & 15] as string}`;
 }
 
-/** The key as header text: `%`, controls, spaces and what is not ASCII are escaped; `/` stays. */
+/** Encodes a key for a header, escaping `%`, spaces, control characters and non-ASCII bytes. */
 export function escapeKey(key: ByteString): string {
   let out = '';
   for (let i = 0; i < key.length; i++) {
@@ -44,7 +44,7 @@ export function escapeKey(key: ByteString): string {
   return out;
 }
 
-/** The inverse of `escapeKey`; null for text that it never makes. */
+/** The inverse of `escapeKey`. Returns null for an invalid escape sequence. */
 export function unescapeKey(text: string): ByteString | null {
   let out = '';
   for (let i = 0; i < text.length; i++) {
@@ -61,7 +61,7 @@ export function unescapeKey(text: string): ByteString | null {
   return out;
 }
 
-/** `digest` names a key too long for a subject: hex, the same for the same key. */
+/** `digest` must return a deterministic hex digest of a key. */
 export function subjectOf(
   prefix: string,
   key: ByteString,
@@ -86,7 +86,7 @@ export function subjectOf(
   return out;
 }
 
-/** The key of a subject under `prefix`; null for the feed's own subjects and for a `%long` one. */
+/** The inverse of `subjectOf`. Returns null for reserved subjects, including `%long`. */
 export function keyOfSubject(prefix: string, subject: string): ByteString | null {
   if (!subject.startsWith(`${prefix}.`)) return null;
   const tokens = subject.slice(prefix.length + 1).split('.');
@@ -99,7 +99,7 @@ export function keyOfSubject(prefix: string, subject: string): ByteString | null
   return parts.join('/');
 }
 
-/** What is wrong with a subject prefix given by an operator; null: nothing. */
+/** Returns an error message, or null if the subject prefix is valid. */
 export function validatePrefix(prefix: string): string | null {
   const tokens = prefix.split('.');
   if (prefix.length > 128) return 'must be at most 128 characters long';
@@ -109,7 +109,7 @@ export function validatePrefix(prefix: string): string | null {
   return null;
 }
 
-/** What is wrong with a stream's name; null: nothing. */
+/** Returns an error message, or null if the stream name is valid. */
 export function validateStreamName(name: string): string | null {
   return /^[A-Za-z0-9_-]{1,128}$/.test(name) ? null : 'must contain only letters, digits, _ and -';
 }

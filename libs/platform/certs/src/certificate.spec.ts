@@ -1,4 +1,4 @@
-/** What is made here, judged by OpenSSL and by Node. */
+/** Verifies generated certificates with OpenSSL and Node.js. */
 import { execFileSync } from 'node:child_process';
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { mkdtempSync, writeFileSync } from 'node:fs';
@@ -23,7 +23,7 @@ beforeAll(async () => {
   writeFileSync(caFile, ca.certificate);
 });
 
-/** Throws with what OpenSSL says against it. */
+/** Throws with OpenSSL's message if verification fails. */
 function verify(pair: CertificatePair, ...args: readonly string[]): string {
   return execFileSync('openssl', ['verify', '-x509_strict', '-CAfile', caFile, ...args], {
     input: pair.certificate,
@@ -32,7 +32,7 @@ function verify(pair: CertificatePair, ...args: readonly string[]): string {
   });
 }
 
-test('OpenSSL takes a server for its hosts alone, and as a client', async () => {
+test('a server certificate is valid for its hosts only, and for client authentication', async () => {
   const made = await makeCertificate(SERVER, ca);
   expect(verify(made, '-purpose', 'sslserver', '-verify_hostname', 'm1.example.org')).toBe(
     'stdin: OK\n',
@@ -48,7 +48,7 @@ test('OpenSSL takes a server for its hosts alone, and as a client', async () => 
   expect(days).toBeLessThanOrEqual(30);
 });
 
-test('a client is no server, and its common name is as given', async () => {
+test('a client certificate is not valid for a server, and keeps its common name', async () => {
   const subject = { commonName: 'Zoë, "of" the=team', organization: 'conclave' };
   const spec = { ...SERVER, subject, hosts: [], isServer: false };
   const made = await makeCertificate(spec, ca);
@@ -58,7 +58,7 @@ test('a client is no server, and its common name is as given', async () => {
   expect(name.CN).toBe(subject.commonName);
 });
 
-test('no two have the same serial number, and one made for itself is its own authority', async () => {
+test('creates self-signed certificates with unique serial numbers', async () => {
   const own = await makeCertificate(SERVER, null);
   const read = new X509Certificate(own.certificate);
   expect(read.verify(read.publicKey)).toBe(true);

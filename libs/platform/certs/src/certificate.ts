@@ -1,38 +1,36 @@
 /**
- * Certificates as this project needs them: an authority, and what it signs for servers and clients. The
- * library that makes them is loaded with the first one, since a member that is given its files needs none.
- *
- * Keys are ECDSA on P-256: every TLS stack takes them, and a handshake costs a server little.
+ * Creates CA, server and client certificates. Keys are ECDSA P-256, which every TLS stack supports
+ * and which makes handshakes cheap for the server.
  */
 import { createPrivateKey, randomBytes, webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
 import { ALGORITHM, DAY_MS, type X509, loadX509, signingKey } from './signing.js';
 
-/** PEM texts that belong together. */
+/** A certificate and its private key, in PEM format. */
 export interface CertificatePair {
   readonly certificate: string;
   readonly key: string;
 }
 
 export interface CertificateSubject {
-  /** '': none; a server that asks for certificates takes it for the name of a user. */
+  /** Empty for none. A server that verifies client certificates uses it as the username. */
   readonly commonName: string;
   readonly organization: string;
 }
 
 export interface CertificateWish {
   readonly subject: CertificateSubject;
-  /** Names and addresses at which it is served. */
+  /** The DNS names and IP addresses that the certificate is valid for. */
   readonly hosts: readonly string[];
   readonly isServer: boolean;
   readonly isClient: boolean;
   readonly days: number;
 }
 
-/** Clocks of other machines may be behind. */
+/** Allows for clock skew between hosts. */
 const BACKDATE_MS = 5 * 60_000;
 
-/** An authority that signs certificates, and no other authorities. */
+/** Creates a self-signed CA that cannot sign intermediate CAs. */
 export async function makeAuthority(
   subject: CertificateSubject,
   days: number,
@@ -53,7 +51,10 @@ export async function makeAuthority(
   return { certificate: toPem(certificate), key: await keyPem(keys.privateKey) };
 }
 
-/** Signed by `authority`; null: by itself. Throws when `authority` is none, or its key is not its own. */
+/**
+ * If `ca` is null, the certificate is self-signed. Throws if the CA's certificate or key cannot be
+ * parsed.
+ */
 export async function makeCertificate(
   spec: CertificateWish,
   ca: CertificatePair | null,
@@ -92,7 +93,7 @@ function serialAndValidity(
   days: number,
 ): Record<'notBefore' | 'notAfter', Date> & { serialNumber: string } {
   const serial = randomBytes(16);
-  // Positive, and of one length.
+  // Make the serial number positive and of a fixed length.
   serial[0] = ((serial[0] as number) & 0x3f) | 0x40;
   const nowMs = Math.floor(Date.now() / 1_000) * 1_000;
   return {
@@ -102,7 +103,7 @@ function serialAndValidity(
   };
 }
 
-/** As it is: the library reads a plain text as a pattern with quotes and backslashes. */
+/** Passes typed values, because the library interprets quotes and backslashes in plain strings. */
 function toName(
   { Name }: X509,
   { commonName, organization }: CertificateSubject,

@@ -1,4 +1,4 @@
-/** Makes certificates. Start at README.md. */
+/** Creates TLS certificates and revocation lists. See README.md. */
 export {
   type CertificatePair,
   type CertificateWish,

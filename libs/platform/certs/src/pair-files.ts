@@ -1,4 +1,4 @@
-/** A certificate and its key as files: `NAME.crt`, and `NAME.key` that only its owner may read. */
+/** Reads and writes `NAME.crt` and `NAME.key`. Only the owner can read the key. */
 import { X509Certificate } from 'node:crypto';
 import {
   closeSync,
@@ -20,13 +20,12 @@ export interface PairFiles {
 const KEY_MODE = 0o600;
 const CERTIFICATE_MODE = 0o644;
 
-/** Takes the place of files that are there, each at once: whoever reads them finds a whole one. */
+/** Replaces each of the two files atomically. */
 export function writePair({ certFile, keyFile }: PairFiles, pair: CertificatePair): void {
   writeWhole(keyFile, pair.key, KEY_MODE);
   writeWhole(certFile, pair.certificate);
 }
 
-/** Takes the place of `file` at once. */
 export function writeWhole(file: string, text: string, mode = CERTIFICATE_MODE): void {
   const temporary = `${file}.part`;
   rmSync(temporary, { force: true });
@@ -44,7 +43,9 @@ export function readPair({ certFile, keyFile }: PairFiles): CertificatePair {
   return { certificate: readFileSync(certFile, 'utf8'), key: readFileSync(keyFile, 'utf8') };
 }
 
-/** What a certificate was made for, and when it ends. Throws if the text holds none. */
+/**
+ * Returns a certificate's subject, hosts, usages and expiry. Throws if `pem` is not a certificate.
+ */
 export function readCertificate(
   pem: string,
 ): Omit<CertificateWish, 'days'> & { readonly validTo: Date } {
@@ -61,7 +62,7 @@ export function readCertificate(
   };
 }
 
-/** An address of IPv6 as it is usually written, not with all its zeros. */
+/** Converts an IPv6 address to its compressed form. */
 function canonicalHost(host: string): string {
   return isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host;
 }

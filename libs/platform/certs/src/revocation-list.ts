@@ -1,20 +1,20 @@
 /**
- * The list in which an authority names the certificates that count no more (RFC 5280 section 5).
- * Each new one has all that the one before had.
+ * Certificate revocation lists (RFC 5280 section 5). Each new list must include all entries of the
+ * previous one.
  */
 import type { CertificatePair } from './certificate.js';
 import { ALGORITHM, DAY_MS, loadX509, signingKey } from './signing.js';
 
-/** The library's own is unknown elsewhere. */
+/** Other tools do not recognize the library's default PEM label. */
 const LABEL = 'X509 CRL';
 
 export interface Revocation {
-  /** Hexadecimal, as in the certificate. */
+  /** In hex. */
   readonly serial: string;
   readonly since: Date;
 }
 
-/** PEM. Who looks at dates takes it for `days`. Throws when `authority` is none. */
+/** Returns a PEM list whose next update is due in `days`. Throws if `ca` cannot be parsed. */
 export async function makeRevocationList(
   revoked: readonly Revocation[],
   ca: CertificatePair,
@@ -27,7 +27,7 @@ export async function makeRevocationList(
     issuer: issuer.subjectName,
     thisUpdate: new Date(nowMs),
     nextUpdate: new Date(nowMs + days * DAY_MS),
-    // Without a reason the library writes an empty set of extensions, which there must not be.
+    // Without a reason, the library writes an empty extension list, which is invalid.
     entries: revoked.map(({ serial, since }) => ({
       serialNumber: serial,
       revocationDate: since,
@@ -40,7 +40,7 @@ export async function makeRevocationList(
   return `${x509.PemConverter.encode(list.rawData, LABEL).trim()}\n`;
 }
 
-/** Throws if the text is none. */
+/** Throws if `pem` is not a revocation list. */
 export async function readRevocationList(pem: string): Promise<readonly Revocation[]> {
   const { X509Crl } = await loadX509();
   return new X509Crl(pem).entries.map(({ serialNumber, revocationDate }) => {

@@ -1,4 +1,4 @@
-/** What certificates and lists of revoked ones are signed with. */
+/** Signing helpers for certificates and revocation lists. */
 import { type KeyObject, createPrivateKey, webcrypto } from 'node:crypto';
 
 export type X509 = typeof import('@peculiar/x509', { with: { 'resolution-mode': 'import' } });
@@ -6,7 +6,7 @@ export type X509 = typeof import('@peculiar/x509', { with: { 'resolution-mode': 
 export const DAY_MS = 86_400_000;
 export const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
-/** Loaded when it is first needed: a member that is given its files needs none. */
+/** Loads the library on demand. A member that is given its certificate files never needs it. */
 export async function loadX509(): Promise<X509> {
   await import('reflect-metadata');
   return import('@peculiar/x509');

@@ -1,4 +1,4 @@
-/** Hangs a key on a lease, or takes it off; its value is written anew. */
+/** Attaches a key to a lease, or detaches it. This rewrites the key's value. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { shownBytes } from '@conclave/base';

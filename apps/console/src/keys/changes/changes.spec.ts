@@ -23,7 +23,7 @@ afterEach(async () => {
 
 async function entryOf(key: string) {
   const entry = await client.kv.get(key);
-  if (entry === null) throw new Error(`there is no ${key}`);
+  if (entry === null) throw new Error(`key ${key} not found`);
   return entry;
 }
 
@@ -31,7 +31,7 @@ async function keysWithPrefix(start: string): Promise<string[]> {
   return (await client.kv.list(prefix(start))).entries.map(({ key }) => key);
 }
 
-test('a value is saved over the one that was read, and over no other; the lease stays', async () => {
+test('saves only if the key is unchanged, and keeps its lease', async () => {
   const lease = await client.lease({ ttl: 60 });
   await client.kv.put('a', '1', { lease });
   const [key, base] = [encodeUtf8('a'), await entryOf('a')];
@@ -41,14 +41,14 @@ test('a value is saved over the one that was read, and over no other; the lease 
   expect((await entryOf('a')).lease).toBe(lease.id);
   const late = await saveKey(client, { key, value: encodeUtf8('3'), base });
   expect(late.isSaved ? null : late.theirs?.text()).toBe('2');
-  // As if the first answer had been lost.
+  // Simulates a retry after a lost response.
   expect(await saveKey(client, { key, value: encodeUtf8('2'), base })).toMatchObject({
     isSaved: true,
   });
   expect((await saveKey(client, { key, value: encodeUtf8('4'), base: null })).isSaved).toBe(false);
 });
 
-test('a key moves with its lease, unless the place is taken or it was changed', async () => {
+test('moves a key with its lease, unless the destination exists or the key changed', async () => {
   const lease = await client.lease({ ttl: 60 });
   await client.kv.put('a', '1', { lease });
   await client.kv.put('b', '2');
@@ -65,7 +65,7 @@ test('a key moves with its lease, unless the place is taken or it was changed', 
   await expect(moveKey(client, a, encodeUtf8('e'))).rejects.toThrow('a was modified');
 });
 
-test('a key that was changed meanwhile is neither deleted nor hung on a lease', async () => {
+test('does not delete a concurrently modified key or change its lease', async () => {
   await client.kv.put('a', '1');
   const old = await entryOf('a');
   await client.kv.put('a', '2');
@@ -75,7 +75,7 @@ test('a key that was changed meanwhile is neither deleted nor hung on a lease', 
   expect(await client.kv.get('a')).toBeNull();
 });
 
-test('a prefix goes in small transactions, without what was written since it was looked at', async () => {
+test('deletes a prefix in small transactions, skipping keys written after the preview', async () => {
   for (let i = 0; i < 1_200; i++) {
     await client.kv.put(`app/${String(i).padStart(4, '0')}`, 'x');
   }
@@ -93,7 +93,7 @@ test('a prefix goes in small transactions, without what was written since it was
   expect(await keysWithPrefix('app')).toEqual(['app/0007', 'app/0100a', 'apple']);
 });
 
-test('what was exported is imported again, after a trial that changes nothing', async () => {
+test('imports an export, after a dry run that changes nothing', async () => {
   const values = new Map([
     ['app/a', encodeUtf8('{"a": "ü"}')],
     ['app/b', Uint8Array.of(0, 255)],

@@ -1,4 +1,4 @@
-/** Deletes all keys below a prefix, after it has shown how many, and which. */
+/** Previews and deletes all keys with a prefix. */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { type ListResult, prefix } from '@conclave/sdk';
@@ -14,9 +14,8 @@ import { type FolderDialogProps, describePrefix } from './folder-dialog.js';
 import { KeyNames } from '../../components/key-names.js';
 import { type DeletionProgress, deletePrefix } from './prefix-deletion.js';
 
-/** Shown by name. */
 const PREVIEW_KEYS = 10;
-/** Beyond so many it is typed what goes. */
+/** Deleting more keys than this requires typing their number. */
 const CONFIRMATION_THRESHOLD = 10;
 
 export function DeletePrefix({ at, onClose }: FolderDialogProps): VNode {

@@ -1,4 +1,4 @@
-/** Makes a file of all keys below a prefix, as `conclavectl export` does. */
+/** Exports all keys with a prefix, like `conclavectl export`. */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { textOf } from '@conclave/base';
@@ -16,7 +16,7 @@ import { notifySuccess } from '../action-notice.js';
 import { exportKeys } from './export-keys.js';
 import { type FolderDialogProps, describePrefix } from './folder-dialog.js';
 
-/** A browser makes the file in its memory. */
+/** Above this count, the dialog recommends the CLI, because the browser buffers the file. */
 const MANY_KEYS = 100_000;
 
 export function ExportKeys({ at, onClose }: FolderDialogProps): VNode {
@@ -69,7 +69,6 @@ export function ExportKeys({ at, onClose }: FolderDialogProps): VNode {
   );
 }
 
-/** For a shell. */
 function shellQuote(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`;
 }

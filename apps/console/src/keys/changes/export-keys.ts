@@ -1,4 +1,4 @@
-/** The file that `conclavectl export` writes, made here: all keys below a prefix, as they were at one revision. */
+/** Builds the file that `conclavectl export` writes: all keys with a prefix, at one revision. */
 import { concatBytes } from '@conclave/base';
 import { type Client, KvService, prefix as below } from '@conclave/sdk';
 import { PageLimit, entryLine, headLine } from '@conclave/diff-export';
@@ -11,7 +11,7 @@ export interface KeyExport {
 
 const ZERO = Uint8Array.of(0);
 
-/** `revision` 0: the newest. `tell` hears how far it is. */
+/** A `revision` of 0 selects the latest revision. */
 export async function exportKeys(
   client: Client,
   { prefix, revision }: { readonly prefix: Uint8Array; readonly revision: number },
@@ -20,7 +20,7 @@ export async function exportKeys(
 ): Promise<KeyExport> {
   const { key, end } = below(prefix);
   const limit = new PageLimit(false);
-  /** Blobs, which a browser may keep on its disk. */
+  /** The browser can move blobs to disk. */
   const parts: Blob[] = [];
   let [from, at, done, total] = [key, revision, 0, 0];
   for (;;) {

@@ -1,4 +1,4 @@
-/** What can be done where one is in the tree: with all keys below it, or with one that is not there yet. */
+/** The actions for the current folder: create a key, import, export and delete. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { useWriteButton } from '../../access/own-permissions.js';
@@ -23,7 +23,7 @@ interface OpenDialog {
 }
 
 export function FolderActions(): VNode {
-  /** With the folder that it was asked for, wherever the address leads meanwhile. */
+  /** The dialog stays bound to its folder, even if the URL changes. */
   const [dialog, setDialog] = useState<OpenDialog | null>(null);
   const { at = '' } = route.value.params;
   const isLatest = routeRevision() === 0;

@@ -1,4 +1,4 @@
-/** Writes the keys of an export's file, after it has shown which would change. */
+/** Previews and imports an exported file. */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ClientError } from '@conclave/sdk';
@@ -31,12 +31,12 @@ interface PreviewControl {
   readonly state: State;
   readonly progress: number;
   readonly onProgress: (progress: number) => void;
-  /** Of the trial or the import that is under way; the next one, or the end of the dialog, ends it. */
+  /** Aborts the preview or import in progress when another starts or the dialog closes. */
   readonly stop: { readonly current: AbortController };
   startPreview(file: File, onlyAbsent: boolean): Promise<void>;
 }
 
-/** What the button writes is what was looked at last: of one file, by one rule. */
+/** The import uses the file and options of the latest preview. */
 function usePreview(): PreviewControl {
   const [state, setState] = useState<State>({ type: 'none' });
   const [progress, onProgress] = useState(0);

@@ -1,4 +1,4 @@
-/** Reads the file of an export, and writes its keys: first as a trial, which changes nothing. */
+/** Imports an exported file, or previews the import with a dry run. */
 import { type Client, KvService } from '@conclave/sdk';
 import {
   type ImportRules,
@@ -10,27 +10,27 @@ import {
 } from '@conclave/diff-export';
 
 const CHUNK_BYTES = 1024 * 1024;
-/** A stock cluster takes so many operations in a transaction. */
+/** The default limit on operations per transaction. */
 const TXN_OPS = 128;
-/** Transactions that are under way at once. */
+/** The number of transactions in flight. */
 const CONCURRENCY = 4;
 const EXAMPLES_MAX = 10;
 
 export interface ImportResult {
   readonly written: number;
   readonly left: number;
-  /** The first ones that were written, or would be. */
+  /** The first keys that were written, or that a dry run would write. */
   readonly examples: readonly Uint8Array[];
 }
 
-/** Rejects with what is wrong: nothing of a file that is damaged, or was cut, is written. */
+/** Rejects if the file is invalid or truncated, so that none of it is imported. */
 export function validateFile(file: File): Promise<LinesFacts> {
   return validateImportFile(file.name, readChunks(file));
 }
 
 /**
- * `tell` hears which part of the file is done, up to 1. Ends early, in good order, if `signal` says so;
- * doing it again writes only what is missing.
+ * `onProgress` receives a fraction up to 1. Aborting `signal` stops the import cleanly, and
+ * repeating it writes only the missing keys.
  */
 export async function importKeys(
   client: Client,

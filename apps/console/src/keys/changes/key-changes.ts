@@ -1,4 +1,4 @@
-/** What can be done with one key. Each only if the key is still as it was when somebody looked at it. */
+/** Changes to a single key. Each succeeds only if the key is unchanged since the user read it. */
 import { equalBytes, shownBytes } from '@conclave/base';
 import {
   type Client,
@@ -14,15 +14,15 @@ import {
 
 export type SaveResult =
   | { readonly isSaved: true; readonly revision: number }
-  /** Somebody else was faster: what is there now. Null: it was deleted. */
+  /** Another client changed the key first. `theirs` is null if the key was deleted. */
   | { readonly isSaved: false; readonly theirs: Entry | null };
 
 export interface KeyWrite {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** As it was read; null: there was no such key. */
+  /** The entry that was read, or null if the key did not exist. */
   readonly base: Entry | null;
-  /** For a key that is made; one that is there keeps its own. */
+  /** Applies only to a new key. An existing key keeps its lease. */
   readonly lease?: bigint;
 }
 
@@ -35,7 +35,7 @@ export async function saveKey(client: Client, write: KeyWrite): Promise<SaveResu
   });
   if (succeeded) return { isSaved: true, revision };
   const theirs = results[0];
-  // Also when the answer to a first try was lost.
+  // The same value counts as success, which covers a retry after a lost response.
   const isSame = theirs !== null && equalBytes(theirs.value, value);
   return isSame ? { isSaved: true, revision: theirs.revision } : { isSaved: false, theirs };
 }
@@ -44,7 +44,7 @@ export function deleteKey(client: Client, entry: Entry): Promise<number> {
   return ifUnchanged(client, entry, del(entry.keyBytes));
 }
 
-/** `lease` 0n: it stays until it is deleted. */
+/** A `lease` of 0n detaches the key. */
 export function changeLease(client: Client, entry: Entry, lease: bigint): Promise<number> {
   return ifUnchanged(client, entry, put(entry.keyBytes, entry.value, { lease }));
 }
@@ -58,7 +58,7 @@ export function copyKey(
   return ifUnchangedAndFree(client, entry, to, [put(to, entry.value, { lease })]);
 }
 
-/** With its lease; its history stays where it was. */
+/** The key keeps its lease. Its history stays under the old name. */
 export function moveKey(client: Client, entry: Entry, to: Uint8Array): Promise<number> {
   const { keyBytes: key, value, lease } = entry;
   return ifUnchangedAndFree(client, entry, to, [put(to, value, { lease }), del(key)]);

@@ -1,4 +1,4 @@
-/** Copies, moves and deletes one key. */
+/** Dialogs that copy, move and delete a key. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { equalBytes, shownBytes } from '@conclave/base';
@@ -13,7 +13,7 @@ import { notifySuccess } from '../action-notice.js';
 import { copyKey, deleteKey, moveKey } from './key-changes.js';
 
 export interface KeyDialogProps {
-  /** As it was when the question was asked. */
+  /** The entry at the time the dialog was opened. */
   readonly entry: Entry;
   readonly onClose: () => void;
 }
@@ -92,7 +92,7 @@ export function DeleteKey({ entry, onClose }: KeyDialogProps): VNode {
 
 interface NameFieldProps {
   readonly label: string;
-  /** As it stands in addresses. */
+  /** Encoded as a URL parameter. */
   readonly name: string;
   readonly onChange: (name: string) => void;
 }

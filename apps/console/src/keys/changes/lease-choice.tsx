@@ -1,4 +1,4 @@
-/** On which lease a key shall hang: none, a new one that runs out by itself, or one that there is. */
+/** Selects the lease for a key: none, a new one or an existing one. */
 import type { VNode } from 'preact';
 import { hexId } from '@conclave/base';
 import type { Client } from '@conclave/sdk';
@@ -12,7 +12,7 @@ export type LeaseSelection =
   | { readonly type: 'existing'; readonly id: bigint };
 
 const DEFAULT_TTL_SECONDS = 3_600;
-/** Of those that there are; more are no choice any more. */
+/** The maximum number of existing leases to offer. */
 const LEASES_MAX = 100;
 
 interface LeaseChoiceProps {
@@ -64,7 +64,7 @@ export function isValidSelection(selection: LeaseSelection): boolean {
   return selection.type !== 'new' || selection.seconds >= 1;
 }
 
-/** Its id; 0n: none. A new one is renewed by nobody. */
+/** Returns the lease ID, or 0n for none. A new lease is granted, but not kept alive. */
 export async function resolveLease(client: Client, selection: LeaseSelection): Promise<bigint> {
   if (selection.type === 'none') return 0n;
   if (selection.type === 'existing') return selection.id;

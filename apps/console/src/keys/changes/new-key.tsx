@@ -1,4 +1,4 @@
-/** Makes a key, unless there is one of that name. */
+/** Creates a key, unless it already exists. */
 import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { encodeUtf8, shownBytes } from '@conclave/base';
@@ -21,7 +21,7 @@ import {
   resolveLease,
 } from './lease-choice.js';
 
-/** Behind the last letter. */
+/** Measured from the last keystroke. */
 const VALIDATION_DELAY_MS = 400;
 
 export function NewKey({ at, onClose }: FolderDialogProps): VNode {
@@ -87,7 +87,7 @@ export function NewKey({ at, onClose }: FolderDialogProps): VNode {
   );
 }
 
-/** Null: nothing. It may be stored all the same. */
+/** Returns a syntax warning, or null. A warning does not prevent saving. */
 async function validateValue(name: string, text: string): Promise<string | null> {
   const language = detectLanguage(name, text);
   const problem = text === '' ? null : await findSyntaxError(text, language);

@@ -1,27 +1,27 @@
 /**
- * Deletes what is below a prefix, as somebody has seen it: a key that was written since then stays. However
- * many there are, each transaction is small, so that others wait for none of them.
+ * Deletes the keys with a prefix that the user previewed. Keys written after the preview are
+ * skipped. Each transaction is small, so a large deletion does not block other clients.
  */
 import { concatBytes } from '@conclave/base';
 import { type Client, type Entry, type KeyRange, between, del, when } from '@conclave/sdk';
 
-/** Keys that one transaction deletes at most. */
+/** The maximum number of keys per transaction. */
 const KEYS_MAX = 1_000;
 const ZERO = Uint8Array.of(0);
 
 export interface PrefixDeletion {
   readonly range: KeyRange;
-  /** Of the look that was taken. */
+  /** The revision of the preview. */
   readonly revision: number;
 }
 
 export interface DeletionProgress {
   deleted: number;
-  /** Written since, and left. */
+  /** Keys that were written after the preview. */
   skipped: number;
 }
 
-/** Ends early, in good order, if `signal` says so. */
+/** Aborting `signal` stops the deletion after the current batch. */
 export async function deletePrefix(
   client: Client,
   { range, revision }: PrefixDeletion,
@@ -29,7 +29,7 @@ export async function deletePrefix(
   signal: AbortSignal,
 ): Promise<DeletionProgress> {
   const done: DeletionProgress = { deleted: 0, skipped: 0 };
-  /** In order. Where a newer key is among them, in halves. */
+  /** `entries` are sorted. If their range contains a newer key, each half is tried separately. */
   const remove = async (entries: readonly Entry[]): Promise<void> => {
     const [first, last] = [entries[0], entries.at(-1)];
     if (first === undefined || last === undefined) return;

@@ -1,4 +1,4 @@
-/** A text with lines, colours and folds, to read or to edit. The editor behind it comes when needed. */
+/** Displays or edits text with syntax highlighting. The editor is loaded on demand. */
 import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Editor, EditorOptions } from './editor.js';

@@ -1,4 +1,4 @@
-/** Two have changed one value: what each did, and what may become of it. Nothing is stored here. */
+/** Shows both sides of an edit conflict and updates the draft. It does not write to the cluster. */
 import type { VNode } from 'preact';
 import type { Entry } from '@conclave/sdk';
 import { joined } from '@conclave/diff-export';
@@ -12,7 +12,7 @@ import { type OpenDraft, setDraft } from './open-drafts.js';
 interface ConflictProps {
   readonly name: Uint8Array;
   readonly draft: OpenDraft;
-  /** Null: they deleted the key. */
+  /** Null if the other client deleted the key. */
   readonly theirs: Entry | null;
   readonly mine: Uint8Array;
   readonly onResolved: () => void;

@@ -1,6 +1,6 @@
 /**
- * A value as the text that somebody edits, and back: what was not edited stays as it was, byte by byte.
- * JSON of one line is edited as lines, and stored as one again.
+ * Converts a value to editable text and back, preserving every byte that was not edited.
+ * Single-line JSON is indented for editing and saved on a single line again.
  */
 import { encodeUtf8, linesTextOf } from '@conclave/base';
 import {
@@ -17,10 +17,10 @@ export type Language = 'json' | 'yaml' | 'text';
 export interface DraftForm {
   /** The text is hexadecimal digits. */
   readonly isHex: boolean;
-  /** Null: lines are as they are stored. */
+  /** Set if the stored value is single-line JSON. */
   readonly oneLine: OneLineForm | null;
   readonly lineEnd: '\n' | '\r\n';
-  /** Behind JSON of one line. */
+  /** The line ending that follows single-line JSON. */
   readonly end: string;
 }
 
@@ -44,7 +44,7 @@ export function toDraft(value: Uint8Array): Draft {
     return { text: lines, form: { ...VERBATIM, oneLine, end } };
   }
   if (!text.includes('\r')) return { text, form: VERBATIM };
-  // The editor knows one kind of line end, so a mixture is edited as bytes.
+  // The editor normalizes line endings, so a value with mixed endings is edited in hex.
   if (LONE_RETURN.test(text) || LONE_NEWLINE.test(text)) return hexDraft(value);
   return { text: text.replaceAll('\r\n', '\n'), form: { ...VERBATIM, lineEnd: '\r\n' } };
 }
@@ -53,13 +53,13 @@ function hexDraft(value: Uint8Array): Draft {
   return { text: toEdit(value, true)?.text ?? '', form: { ...VERBATIM, isHex: true } };
 }
 
-/** The same form for another value, so that both can be compared; null: it does not fit into it. */
+/** Returns another value's text for comparison, or null if only one of the two is edited in hex. */
 export function textInForm(value: Uint8Array, form: DraftForm): string | null {
   const { text, form: own } = toDraft(value);
   return own.isHex === form.isHex ? text : null;
 }
 
-/** A text is what is wrong. */
+/** Returns the bytes, or an error message. */
 export function draftToValue({ text, form }: Draft): Uint8Array | string {
   if (form.isHex) return fromEdit(text, { hex: true, addsLineEnd: false });
   if (form.oneLine !== null) {
@@ -69,13 +69,13 @@ export function draftToValue({ text, form }: Draft): Uint8Array | string {
   return encodeUtf8(form.lineEnd === '\n' ? text : text.replaceAll('\n', form.lineEnd));
 }
 
-/** What a new value is meant to be, by the name of its key or how it begins. */
+/** Guesses the language of a new value from its key's extension or its first characters. */
 export function detectLanguage(name: string, text: string): Language {
   if (/\.ya?ml$/i.test(name)) return 'yaml';
   return /\.json$/i.test(name) || /^\s*(?:\{\s*["}]|\[\s*["{[\]\d])/.test(text) ? 'json' : 'text';
 }
 
-/** What keeps a text from being what it was meant to be; null: nothing. */
+/** Returns the first syntax error, or null. */
 export async function findSyntaxError(text: string, language: Language): Promise<string | null> {
   if (language === 'text') return null;
   if (language === 'json') return jsonSyntaxError(text);

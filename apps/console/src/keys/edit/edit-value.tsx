@@ -1,4 +1,4 @@
-/** Changes the value of a key, unless somebody else did so meanwhile: then it shows both. */
+/** Edits a key's value, and shows a conflict if another client changed it in the meantime. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { equalBytes } from '@conclave/base';
@@ -23,9 +23,9 @@ interface EditValueProps {
 type SaveState =
   | { readonly type: 'none' }
   | { readonly type: 'busy' }
-  /** It is no JSON or YAML; saved all the same if the user says so. */
+  /** The text is invalid. Invalid JSON or YAML can be saved after confirmation. */
   | { readonly type: 'invalid'; readonly text: string; readonly mayBeSaved: boolean }
-  /** Somebody else was faster. Null: they deleted it. */
+  /** Another client changed the key first. `theirs` is null if the key was deleted. */
   | { readonly type: 'conflict'; readonly theirs: Entry | null; readonly mine: Uint8Array }
   | { readonly type: 'failure'; readonly error: ClientError };
 
@@ -87,7 +87,7 @@ export function EditValue({ name, draft }: EditValueProps): VNode {
   );
 }
 
-/** What keeps it from being saved. */
+/** Returns the resulting state, which is `none` on success. */
 async function saveDraft(
   name: Uint8Array,
   draft: OpenDraft,
@@ -112,7 +112,7 @@ async function saveDraft(
     if (!done.isSaved) return { type: 'conflict', theirs: done.theirs, mine: value };
     if (draft.text === text) setDraft(name, null);
     else {
-      // What was typed while it was on its way is still to be saved.
+      // Keep the text that was typed while the request was in flight.
       const stored = await client.kv.get(name, { revision: done.revision });
       setDraft(name, { ...draft, base: stored, baseText: text });
     }

@@ -1,6 +1,6 @@
 /**
- * CodeMirror, to read and to edit values. Loaded when the first value is shown. It lives in a shadow root,
- * where its styles are constructed ones, which the page's policy allows.
+ * The CodeMirror editor, loaded when the first value is shown. It runs in a shadow root, where it
+ * uses constructed style sheets, which the Content Security Policy allows.
  */
 import { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands';
 import { json } from '@codemirror/lang-json';
@@ -34,12 +34,12 @@ export interface EditorOptions {
   readonly language: Language;
   /** For screen readers. */
   readonly label: string;
-  /** Long lines go on below; else one scrolls sideways. */
+  /** Wrap long lines instead of scrolling horizontally. */
   readonly wraps: boolean;
-  /** Null: it is only read. */
+  /** Null for a read-only editor. */
   readonly onChange: ((text: string) => void) | null;
   readonly hasFocus?: boolean;
-  /** Ctrl+S, or what a Mac has for it. */
+  /** Called on Ctrl+S, or Cmd+S on macOS. */
   readonly onSave?: () => void;
 }
 
@@ -48,7 +48,7 @@ export interface Editor {
   destroy(): void;
 }
 
-/** Longer texts have no colours and fold nothing: the parser would work through all of it. */
+/** Longer texts get no highlighting or folding, because parsing them is too slow. */
 const HIGHLIGHT_CHARS_MAX = 2_000_000;
 
 export function openEditor(root: ShadowRoot, options: EditorOptions): Editor {
@@ -127,8 +127,8 @@ function editing(onChange: (text: string) => void): Extension[] {
 }
 
 /**
- * Where text takes the place of coloured text, browsers would keep its colours by inline styles, which the
- * page's policy forbids.
+ * Inserts typed text directly. When text replaces highlighted text, browsers otherwise preserve the
+ * colors with inline styles, which the Content Security Policy forbids.
  */
 function insertText(event: InputEvent, view: EditorView): boolean {
   const { inputType, data, isComposing } = event;
@@ -140,7 +140,7 @@ function insertText(event: InputEvent, view: EditorView): boolean {
   return true;
 }
 
-/** What cannot be seen, or hides other text, is written out. */
+/** Renders invisible and control characters as escape sequences. */
 function renderSpecialChar(code: number, description: string | null): HTMLElement {
   const mark = document.createElement('span');
   mark.className = 'odd';
@@ -176,7 +176,7 @@ const THEME = EditorView.theme({
     backgroundColor: 'transparent',
     fontSize: '0.92em',
   },
-  // Around it, by the page: within, it would be cut off.
+  // The page draws the focus outline, because it would be clipped inside the editor.
   '&.cm-focused': { outline: 'none' },
   '.cm-content, .cm-gutter': { minHeight: 'var(--code-min, 0)' },
   '.cm-scroller': { fontFamily: 'var(--mono)', lineHeight: '1.55' },

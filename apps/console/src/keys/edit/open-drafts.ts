@@ -1,7 +1,4 @@
-/**
- * What somebody is typing, by key: it stays while they look at other keys, and goes when it is saved or
- * given up.
- */
+/** Unsaved edits by key. A draft survives navigation, and lasts until it is saved or discarded. */
 import { type ReadonlySignal, signal } from '@preact/signals';
 import type { Entry } from '@conclave/sdk';
 import { keyToParam } from '../../key-param.js';
@@ -10,13 +7,13 @@ import { type DraftForm, type Language, toDraft } from './draft.js';
 import { detectValueKind } from '../value/value-kind.js';
 
 export interface OpenDraft {
-  /** The key as it was read; what is saved takes its place, and no other's. Null: it was not there. */
+  /** The entry that was read, or null if there was none. Saving is conditional on its revision. */
   readonly base: Entry | null;
   readonly form: DraftForm;
   readonly language: Language;
-  /** Of the base, in this form. */
+  /** The text of `base`, in the same form. */
   readonly baseText: string;
-  /** As it is typed: changed in place, for nothing else on the page depends on it. */
+  /** Mutated on each keystroke, because nothing else needs to render again. */
   text: string;
 }
 
@@ -30,7 +27,7 @@ export function beginDraft(entry: Entry): void {
   setDraft(entry.keyBytes, { base: entry, form, language, baseText: text, text });
 }
 
-/** Null: it is saved, or given up. */
+/** A null `draft` removes the key's draft. */
 export function setDraft(key: Uint8Array, draft: OpenDraft | null): void {
   const next = new Map(open.value);
   if (draft === null) next.delete(keyToParam(key));
@@ -38,7 +35,7 @@ export function setDraft(key: Uint8Array, draft: OpenDraft | null): void {
   open.value = next;
 }
 
-/** What one has typed, and read, is not for whoever logs in next. */
+/** Drafts are discarded when a different user logs in. */
 let owner = '';
 session.subscribe((now) => {
   if (now.type !== 'open' || now.user === owner) return;

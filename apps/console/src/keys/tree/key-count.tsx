@@ -1,13 +1,13 @@
-/** How much there is, and what of it one sees. */
+/** The status line above the key tree. */
 import type { VNode } from 'preact';
 import { countOf, countText } from '../../format/units.js';
 import { routeRevision } from '../../route.js';
 
 interface KeyCountProps {
   readonly keys: number;
-  /** Others are on their way. */
+  /** A different query is loading. */
   readonly isLoading: boolean;
-  /** There are more. */
+  /** `keys` is only a lower bound so far. */
   readonly isCounting: boolean;
   readonly revision: number;
   readonly hidesSome: boolean;

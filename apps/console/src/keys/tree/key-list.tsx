@@ -1,7 +1,6 @@
 /**
- * The list of the tree: of however many rows only those on the screen are on the page.
- *
- * One element has the focus, and says which row is meant: rows come and go while one scrolls.
+ * The virtualized list of the key tree, which renders only the visible rows. Because rows are
+ * removed while scrolling, the container holds the focus and sets `aria-activedescendant`.
  */
 import type { RefObject, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -18,9 +17,9 @@ import { parentPrefix } from './tree-query.js';
 import { type LongList, useLongScroll } from './use-long-scroll.js';
 import { useTree } from './use-tree.js';
 
-/** Fingers need more room than a mouse. */
+/** Touch screens need taller rows. */
 const ROW_PX = matchMedia('(pointer: coarse)').matches ? 42 : 32;
-/** Rows beyond both edges, so that they are there when they come into view. */
+/** Rows rendered beyond each edge of the viewport. */
 const OVERSCAN_ROWS = 8;
 
 interface KeyListProps {
@@ -35,7 +34,7 @@ export function KeyList({ list }: KeyListProps): VNode {
     setCursor((at) => at + rows);
   });
   const scrolling = useLongScroll(list, (follower?.shown?.total ?? 0) * ROW_PX);
-  // Another place is another list: it begins at its top, or where the chosen key is.
+  // A new query starts at the top, or at the selected key.
   useEffect(() => {
     const row = follower?.revealed ?? -1;
     setCursor(Math.max(0, row));
@@ -156,12 +155,12 @@ function EmptyTree(): VNode {
   );
 }
 
-/** A folder is gone into, a key is shown. */
+/** Navigates into a folder, or selects a key. */
 function choose({ row }: VisibleTreeRow): void {
   if (row === null) return;
   const name = keyToParam(row.name);
   if (row.keys > 0) navigate('keys', { at: name, rev: route.value.params['rev'] ?? '' });
-  // How the last one was shown says nothing of this one.
+  // Reset the view format, which applied to the previous key.
   else updateParams({ key: name, as: '', type: '' });
 }
 
@@ -198,7 +197,7 @@ function handleKey(event: KeyboardEvent, { shown, follower, cursor, show }: Keyb
   act();
 }
 
-/** The row of the folder that holds this one; of the outermost level its first row. */
+/** Returns the index of the parent folder's row, or 0 for a top-level row. */
 function parentRowIndex(shown: TreeRows, { level }: VisibleTreeRow): number {
   const find = (within: TreeRows['root']): number => {
     for (const child of within.open) {

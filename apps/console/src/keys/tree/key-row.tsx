@@ -1,4 +1,4 @@
-/** One row of the tree: a folder with how many keys it holds, or a key. */
+/** A row of the key tree: a key, or a folder with its key count. */
 import type { VNode } from 'preact';
 import { keyToParam } from '../../key-param.js';
 import { Icon } from '../../components/icons.js';
@@ -12,7 +12,7 @@ export const rowId = (index: number): string => `key-row-${index}`;
 interface KeyRowProps {
   readonly index: number;
   readonly of: VisibleTreeRow;
-  /** What all names on the page begin with. */
+  /** The prefix that all rows share. */
   readonly folder: Uint8Array;
   readonly top: number;
   readonly height: number;
@@ -64,7 +64,7 @@ export function KeyRow(props: KeyRowProps): VNode {
         href={href}
         tabIndex={-1}
         onClick={(event) => {
-          // Opens another tab as any link does.
+          // Let the browser open the link in a new tab or window.
           if (event.ctrlKey || event.metaKey || event.shiftKey) return;
           event.preventDefault();
           onSelect();

@@ -1,4 +1,4 @@
-/** The keys of the cluster as a tree: a search, the way to where one is, and what is there. */
+/** The key browser: a search field, breadcrumbs and the list of keys. */
 import type { RefObject, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { paramToKey } from '../../key-param.js';
@@ -22,13 +22,13 @@ export function KeyTree(): VNode {
   );
 }
 
-/** Tells the styles how far down it begins, so that it ends with the window. */
+/** Sets the CSS variable `--above` to the element's top offset, so that it can fill the window. */
 function useTopOffset(section: RefObject<HTMLElement | null>): void {
   useLayoutEffect(() => {
     const element = section.current;
     if (element === null) return undefined;
     const measure = (): void => {
-      // It may stick to the window while the page is scrolled; what it stands in does not.
+      // Measure the parent, because the element itself is sticky.
       const { top } = (element.parentElement ?? element).getBoundingClientRect();
       element.style.setProperty('--above', `${Math.round(top + scrollY)}px`);
     };

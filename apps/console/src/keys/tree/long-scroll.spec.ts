@@ -10,7 +10,7 @@ function scrollOf(height: number, viewHeight: number): LongScroll {
   return scroll;
 }
 
-test('a list that fits into an element is scrolled as it is', () => {
+test('scrolls a short list without a shift', () => {
   const scroll = scrollOf(50_000, VIEW);
   for (const top of [0, 30, 45_000, 49_400]) {
     scroll.scrolled(top);
@@ -18,7 +18,7 @@ test('a list that fits into an element is scrolled as it is', () => {
   }
 });
 
-test('a longer one: no element is too high, and the bar reaches both ends', () => {
+test('caps the element height of a long list, and reaches both ends', () => {
   const scroll = scrollOf(LONG, VIEW);
   expect(scroll.elementHeight).toBeLessThanOrEqual(16_000_000);
   scroll.scrolled(scroll.elementHeight - VIEW);
@@ -29,7 +29,7 @@ test('a longer one: no element is too high, and the bar reaches both ends', () =
   expect(scroll.top / (LONG - VIEW)).toBeCloseTo(0.5, 2);
 });
 
-test('a turn of the wheel moves a long list by as many pixels, wherever one is', () => {
+test('moves a long list by exactly the wheel distance at any position', () => {
   for (const start of [0, 90_000, 1_000_000, LONG / 2, LONG - 200_000]) {
     const scroll = scrollOf(LONG, VIEW);
     let element = scroll.goTo(start);
@@ -42,7 +42,7 @@ test('a turn of the wheel moves a long list by as many pixels, wherever one is',
   }
 });
 
-test('whoever scrolls on reaches the first and the last row, and not before the bar', () => {
+test('reaches the first and last rows together with the scrollbar', () => {
   const scroll = scrollOf(LONG, VIEW);
   let element = scroll.goTo(300_000);
   while (element > 0) {

@@ -1,29 +1,29 @@
 /**
- * Where one is in a list that may be longer than a browser can make an element. (Some end at 16 million
- * pixels; a million rows take twice that.)
+ * Scrolls a list that is taller than a browser allows an element to be. Some browsers stop at 16
+ * million pixels, and a million rows need twice that.
  *
- * The element is at most `ELEMENT_MAX` high. Beyond that its place and the place in the list differ by
- * `shift`: small steps move both alike, so that scrolling feels as in any list, and a leap of the bar goes to
- * the same share of the list. Once scrolling rests, `settle` brings both back to the same share, so that
- * neither end is reached before the other; near the ends both count in the same pixels.
+ * The element is at most `ELEMENT_MAX` high, and `shift` is the difference between the two scroll
+ * positions. Small steps move both by the same number of pixels, so scrolling feels normal.
+ * Dragging the scrollbar jumps to the same fraction of the list. When scrolling stops, `settle`
+ * realigns the element, so that both reach their ends together. Near the ends, the mapping is 1:1.
  */
 const ELEMENT_MAX = 8_000_000;
-/** Further than this no wheel and no finger goes in one step. */
+/** Larger than any single step of a mouse wheel or touch gesture. */
 const JUMP_PX = 4_000;
-/** At both ends; no single gesture goes further. */
+/** The length of the 1:1 zone at each end. No single gesture scrolls farther. */
 const EDGE_PX = 100_000;
 
 export class LongScroll {
   #viewHeight = 0;
   #height = 0;
-  /** Of the element and of the list, how far each can be scrolled. */
+  /** The maximum scroll positions of the element and of the list. */
   #elementEnd = 0;
   #listEnd = 0;
   #elementTop = 0;
-  /** Place in the list minus that in the element. */
+  /** The list position minus the element position. */
   shift = 0;
 
-  /** Of the list, and of what one sees of it. Afterwards `settle`. */
+  /** Sets the heights of the list and the viewport. Call `settle` afterwards. */
   resize(height: number, viewHeight: number): void {
     this.#height = height;
     this.#viewHeight = viewHeight;
@@ -35,22 +35,22 @@ export class LongScroll {
     return Math.min(this.#height, ELEMENT_MAX);
   }
 
-  /** Place in the list. */
+  /** The scroll position in the list. */
   get top(): number {
     return this.#elementTop + this.shift;
   }
 
-  /** The element was scrolled to here. */
+  /** Records the element's new scroll position. */
   scrolled(elementTop: number): void {
     const isJump = Math.abs(elementTop - this.#elementTop) > Math.max(JUMP_PX, this.#viewHeight);
     this.#elementTop = elementTop;
     if (isJump) this.shift = this.#toListTop(elementTop) - elementTop;
-    // At an end of the element there is nothing behind it in the list, either.
+    // Keep the position within the list.
     const top = Math.min(Math.max(this.top, 0), this.#listEnd);
     this.shift = top - elementTop;
   }
 
-  /** Goes to a place in the list; answers where the element has to be scrolled to. */
+  /** Moves to a list position, and returns the scroll position for the element. */
   goTo(top: number): number {
     const to = Math.min(Math.max(top, 0), this.#listEnd);
     this.#elementTop = Math.round(this.#toElementTop(to));
@@ -58,12 +58,12 @@ export class LongScroll {
     return this.#elementTop;
   }
 
-  /** Scrolling rests: where the element has to be scrolled to, with the list staying where it is. */
+  /** Returns the element position that corresponds to the current list position. */
   settle(): number {
     return this.goTo(this.top);
   }
 
-  /** Both ends count alike, and what lies between is stretched. */
+  /** Maps both ends 1:1, and scales the part between them. */
   #toElementTop(top: number): number {
     if (this.#listEnd === this.#elementEnd || top <= EDGE_PX) return top;
     if (top >= this.#listEnd - EDGE_PX) return top - this.#listEnd + this.#elementEnd;

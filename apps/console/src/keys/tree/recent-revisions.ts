@@ -1,11 +1,11 @@
-/** Tells changes of the last minute, as far as somebody looked, from older ones. */
+/** Identifies revisions from the last minute, as far as the page has observed them. */
 const RECENT_MS = 60_000;
 
 export class RecentRevisions {
-  /** Those of the last minute, and one before. */
+  /** The observations of the last minute, and the one before them. */
   #seen: { readonly revision: number; readonly ms: number }[] = [];
 
-  /** `revision` was the newest one at this time. */
+  /** Records that `revision` was the latest one at time `ms`. */
   record(revision: number, ms: number): void {
     if (this.#seen.at(-1)?.revision !== revision) this.#seen.push({ revision, ms });
     while ((this.#seen[1]?.ms ?? ms) < ms - RECENT_MS) this.#seen.shift();

@@ -1,4 +1,3 @@
-/** What is asked while somebody looks, and what stays in its place. */
 import { decodeUtf8 } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { RecentRevisions } from './recent-revisions.js';
@@ -30,7 +29,7 @@ class FollowerHarness {
     void this.follower.run();
   }
 
-  /** Lets all that is under way come to its end, which takes no time here. */
+  /** Runs pending microtasks. The fake server needs no timers. */
   async settle(): Promise<void> {
     for (let i = 0; i < 100; i++) await Promise.resolve();
   }
@@ -52,7 +51,7 @@ const KEYS = Array.from({ length: 3_000 }, (_, i) => `k${String(i).padStart(4, '
 let harness: FollowerHarness;
 afterEach(() => harness.follower.end());
 
-test('whoever scrolls over many rows asks for those that are seen in the end', async () => {
+test('loads only the final viewport after fast scrolling', async () => {
   harness = new FollowerHarness(KEYS);
   await harness.settle();
   expect([harness.name(0), harness.server.requestCount]).toEqual(['k0000', 1]);
@@ -62,7 +61,7 @@ test('whoever scrolls over many rows asks for those that are seen in the end', a
   expect(harness.server.requestCount).toBeLessThanOrEqual(3);
 });
 
-test('what changes is asked for again in a while, and the first row that is seen stays', async () => {
+test('refreshes periodically while visible, and keeps the first visible row in position', async () => {
   harness = new FollowerHarness(KEYS);
   await harness.settle();
   harness.follower.setViewport(1_000, 1_030);
@@ -80,7 +79,7 @@ test('what changes is asked for again in a while, and the first row that is seen
   expect([harness.recent.isNew(6), harness.recent.isNew(5)]).toEqual([true, false]);
 });
 
-test('whoever changes a key sees it at once', async () => {
+test('refreshes immediately after a local change', async () => {
   harness = new FollowerHarness(KEYS);
   await harness.settle();
   harness.server.change(['a', ...KEYS]);
@@ -89,7 +88,7 @@ test('whoever changes a key sees it at once', async () => {
   expect(harness.name(0)).toBe('a');
 });
 
-test('an old revision is not asked for again, one that is no longer kept gives way to the newest', async () => {
+test('never refreshes a pinned revision, and reloads the latest one after a compaction', async () => {
   harness = new FollowerHarness(KEYS, 3);
   await harness.settle();
   await harness.advance(MINUTE);
@@ -104,7 +103,7 @@ test('an old revision is not asked for again, one that is no longer kept gives w
   expect([harness.name(2_000), harness.follower.failure]).toEqual(['k2000', null]);
 });
 
-test('a refusal is kept until somebody asks again, and what was shown stays', async () => {
+test('keeps the error and the loaded rows until a retry', async () => {
   harness = new FollowerHarness(KEYS);
   await harness.settle();
   harness.server.failure = new ClientError('permission-denied', 'permission denied');
@@ -121,5 +120,5 @@ test('a refusal is kept until somebody asks again, and what was shown stays', as
 });
 
 function fail(): never {
-  throw new Error('there are rows');
+  throw new Error('expected the tree to have rows');
 }

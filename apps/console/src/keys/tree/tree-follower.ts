@@ -1,43 +1,43 @@
 /**
- * Keeps the rows of the tree that one looks at: asks for what is missing, counts, and follows the cluster.
+ * Loads the visible rows of the key tree and keeps them up to date.
  *
- * One question at a time, whatever one scrolls over: the next one is about what is seen by then. The tree is
- * asked for anew at intervals that grow with what an answer takes, so that looking costs a cluster little.
+ * At most one request is in flight, and the next one is for the rows that are visible by then. The
+ * refresh interval grows with the response time, which bounds the load on the cluster.
  */
 import { ClientError } from '@conclave/sdk';
 import type { RecentRevisions } from './recent-revisions.js';
 import { type FetchTree, type VisibleTreeRow, TreeRows, type TreeQuery } from './tree-rows.js';
 
 const REFRESH_MS = 2_000;
-/** Of the time, at most one part in so many is spent on answers about changes. */
+/** The pause after a refresh is at least this multiple of its duration. */
 const IDLE_FACTOR = 10;
 const RETRY_MS = 2_000;
 
 export interface FollowerPorts {
   readonly fetchTree: FetchTree;
-  /** Something else is to be seen. */
+  /** Called when the rows or the error have changed. */
   changed(): void;
-  /** All rows from the first one seen on stand so many places further down. */
+  /** Called when a refresh has shifted the first visible row down by `rows`. */
   moved(rows: number): void;
-  /** What the place says about a failure that was met. */
+  /** Converts the error of a failed request. */
   failed(error: unknown): ClientError;
-  /** True: nobody looks. */
+  /** Reports whether the browser tab is hidden. */
   isHidden(): boolean;
   nowMs(): number;
-  /** Told of each revision that is the newest one. */
+  /** Receives each latest revision that is observed. */
   readonly recent: RecentRevisions;
 }
 
 export class TreeFollower {
   shown: TreeRows | null = null;
   failure: ClientError | null = null;
-  /** Where the key of the address stands, once it is found; -1: nowhere. */
+  /** The index of the initial key, or -1 if it was not found. */
   revealed = -1;
   readonly #ports: FollowerPorts;
   readonly #query: TreeQuery;
-  /** 0: the newest, and what follows. */
+  /** 0 follows the latest revision. */
   readonly #revision: number;
-  /** To be found first; empty: none. */
+  /** The key to reveal initially. Empty for none. */
   readonly #key: Uint8Array;
   #viewport: readonly [lo: number, hi: number] = [0, 50];
   #tasks: (() => Promise<void>)[] = [];
@@ -53,7 +53,7 @@ export class TreeFollower {
     this.#key = key;
   }
 
-  /** Until `end`. */
+  /** Runs until `end` is called. */
   async run(): Promise<void> {
     while (!this.#isEnded) {
       try {
@@ -64,7 +64,7 @@ export class TreeFollower {
         if (this.#isEnded) return;
         const failure = this.#ports.failed(error);
         this.#tasks = [];
-        // What is seen is no longer kept, but there is a newer one.
+        // If the displayed revision was compacted, try once to reload at the latest revision.
         const isCompacted = failure.code === 'compacted' && this.#revision === 0;
         this.#isOutdated = isCompacted && !this.#isOutdated;
         if (this.#isOutdated) continue;
@@ -83,14 +83,14 @@ export class TreeFollower {
     this.#wake();
   }
 
-  /** Rows from `lo` up to `hi` are seen. */
+  /** Sets the visible rows to `[lo, hi)`. */
   setViewport(lo: number, hi: number): void {
     if (lo === this.#viewport[0] && hi === this.#viewport[1]) return;
     this.#viewport = [lo, hi];
     this.#wake();
   }
 
-  /** Something was changed here, so that one need not wait to see it. */
+  /** Refreshes immediately, so that the user sees their own change. */
   refreshNow(): void {
     if (this.#revision !== 0) return;
     this.#nextMs = this.#ports.nowMs();
@@ -109,7 +109,7 @@ export class TreeFollower {
     this.#wake();
   }
 
-  /** One question. False: there is nothing to ask now. */
+  /** Performs the most urgent pending work. Returns false if there is none. */
   async #step(): Promise<boolean> {
     const { shown } = this;
     const [lo, hi] = this.#viewport;
@@ -142,7 +142,7 @@ export class TreeFollower {
     this.#nextMs = Math.min(this.#nextMs, ms + REFRESH_MS);
   }
 
-  /** The first row that one sees keeps its place, unless it is the first of all. */
+  /** Keeps the first visible row in position, unless the list is scrolled to the top. */
   async #reload(shown: TreeRows): Promise<void> {
     const startMs = this.#ports.nowMs();
     const next = await shown.reload();
@@ -184,7 +184,6 @@ async function translateIndex(next: TreeRows, before: TreeRows, index: number): 
   return next.root.indexOf(same, await next.find(same, row.name));
 }
 
-/** It may work again by itself. */
 function isTransient({ code }: ClientError): boolean {
   return code === 'unavailable' || code === 'timeout';
 }

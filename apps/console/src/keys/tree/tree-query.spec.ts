@@ -12,7 +12,7 @@ const text = (at: string, find: string): unknown[] => {
   return [decodeUtf8(prefix), decodeUtf8(glob), delimiter];
 };
 
-test('a search is for how names begin, with a `*` for a pattern within the folder', () => {
+test('treats a search as a prefix, or as a glob within the folder if it contains `*`', () => {
   expect(text('app/', '')).toEqual(['app/', '', '/']);
   expect(text('app/', 'co?')).toEqual(['app/co?', '', '/']);
   expect(text('app/', '*/config')).toEqual(['app/', 'app/*/config', '']);
@@ -21,7 +21,7 @@ test('a search is for how names begin, with a `*` for a pattern within the folde
   expect(toByteString(glob)).toBe('\xff/\xc3\xa4*');
 });
 
-test('the way to a folder has a step for each slash, whatever the names are', () => {
+test('creates one breadcrumb per segment, including for binary names', () => {
   expect(breadcrumbs(encodeUtf8('app/db/'))).toEqual([
     { text: 'app/', at: 'app/' },
     { text: 'db/', at: 'app/db/' },
@@ -43,11 +43,11 @@ test.each([
   ['/', ''],
   ['/registry/', '/'],
   ['app/d', 'app/'],
-])('above %s is "%s"', (at, above) => {
+])('the parent of %s is "%s"', (at, above) => {
   expect(decodeUtf8(parentPrefix(encodeUtf8(at)))).toBe(above);
 });
 
-test('a row is named by what is new in its name, and never by nothing', () => {
+test('labels a row with its relative name, which is never empty', () => {
   const label = (name: string, folder: string): string => {
     return rowLabel(encodeUtf8(name), encodeUtf8(folder));
   };
@@ -56,7 +56,7 @@ test('a row is named by what is new in its name, and never by nothing', () => {
   expect(label('app/\n<b>', 'app/')).toBe('\\n<b>');
 });
 
-test('whoever goes up comes to the folder that was left', () => {
+test('finds the child folder that leads to a descendant', () => {
   const step = (folder: string, below: string): string | null => {
     const found = childFolderTowards(encodeUtf8(folder), encodeUtf8(below));
     return found === null ? null : decodeUtf8(found);

@@ -1,4 +1,4 @@
-/** What the address asks the tree for, and what stands on the page for it. */
+/** Converts URL parameters to a tree query, and keys to labels and breadcrumbs. */
 import {
   EMPTY_BYTES,
   concatBytes,
@@ -14,7 +14,9 @@ import { type TreeQuery } from './tree-rows.js';
 const DELIMITER = '/';
 const SLASH = 0x2f;
 
-/** A search with a `*` is a pattern and finds keys at any depth, any other is how names begin. */
+/**
+ * A search that contains `*` is a glob and matches keys at any depth. Any other search is a prefix.
+ */
 export function buildTreeQuery(at: Uint8Array, find: string): TreeQuery {
   const text = encodeUtf8(find);
   if (!find.includes('*')) {
@@ -25,11 +27,11 @@ export function buildTreeQuery(at: Uint8Array, find: string): TreeQuery {
 
 export interface Crumb {
   readonly text: string;
-  /** For the address. */
+  /** The prefix, encoded as a URL parameter. */
   readonly at: string;
 }
 
-/** The way to a folder, one step a slash. */
+/** Returns one breadcrumb per path segment. */
 export function breadcrumbs(at: Uint8Array): Crumb[] {
   const crumbs: Crumb[] = [];
   let begin = 0;
@@ -42,26 +44,28 @@ export function breadcrumbs(at: Uint8Array): Crumb[] {
   return crumbs;
 }
 
-/** The folder around a folder. */
 export function parentPrefix(at: Uint8Array): Uint8Array {
   const slash = at.lastIndexOf(SLASH, at.length - 2);
   return at.length < 2 ? EMPTY_BYTES : at.subarray(0, slash + 1);
 }
 
-/** Of the way from a folder down to another one the first step; null: that lies elsewhere. */
+/** Returns the child of `folder` that contains `below`, or null if there is none. */
 export function childFolderTowards(folder: Uint8Array, below: Uint8Array): Uint8Array | null {
   if (!beginsWith(below, folder) || below.length === folder.length) return null;
   const slash = below.indexOf(SLASH, folder.length);
   return slash < 0 ? null : below.subarray(0, slash + 1);
 }
 
-/** What tells a row apart from others of its level. A key named like its folder keeps all of its name. */
+/**
+ * Returns the name relative to `folder`. A key with the same name as its folder keeps its full
+ * name.
+ */
 export function rowLabel(name: Uint8Array, folder: Uint8Array): string {
   const isInside = beginsWith(name, folder) && name.length > folder.length;
   return shownBytes(isInside ? name.subarray(folder.length) : name);
 }
 
-/** What is in a folder's name is no wildcard. */
+/** Escapes the wildcard characters in a folder name. */
 function escapeGlob(at: Uint8Array): Uint8Array {
   const text = toByteString(at).replace(/[*?\\]/g, String.raw`\$&`);
   return fromByteString(text);

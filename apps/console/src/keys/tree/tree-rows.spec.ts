@@ -1,4 +1,3 @@
-/** The rows of a tree, asked from a server that has all keys in a list. */
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { type VisibleTreeRow, TreeRows } from './tree-rows.js';
 import { FakeTreeServer, ROOT_QUERY } from './testing/fake-tree-server.js';
@@ -18,9 +17,9 @@ async function opened(server: FakeTreeServer, ...folders: readonly number[]): Pr
   return rows;
 }
 
-test('open folders have their rows below them, and each row knows its place', async () => {
+test('lists the children of expanded folders, and maps rows to indexes', async () => {
   const server = new FakeTreeServer(['a/x', 'a/y/1', 'a/y/2', 'b', 'c/z', 'd']);
-  // From below: what opens above moves what is open further down.
+  // Expand from the bottom, because expanding a folder shifts the rows below it.
   const rows = await opened(server, 2, 0, 2);
   const shown = ['a/', ' a/x', ' a/y/', '  a/y/1', '  a/y/2', 'b', 'c/', ' c/z', 'd'];
   expect(await all(rows)).toEqual(shown);
@@ -32,7 +31,7 @@ test('open folders have their rows below them, and each row knows its place', as
   expect(await all(rows)).toEqual(['a/', 'b', 'c/', ' c/z', 'd']);
 });
 
-test('of many rows only those are asked for that are looked at', async () => {
+test('loads only the requested rows of a large level', async () => {
   const keys = Array.from({ length: 100_000 }, (_, i) => `k${String(i).padStart(6, '0')}`);
   const server = new FakeTreeServer(keys);
   const rows = await opened(server);
@@ -46,7 +45,7 @@ test('of many rows only those are asked for that are looked at', async () => {
   expect(textOf(rows.root.at(19_829))).toBe('k019829');
 });
 
-test('at a newer revision the same folders are open, those that are gone are not', async () => {
+test('keeps folders expanded after a reload, unless they were deleted', async () => {
   const server = new FakeTreeServer(['a/x', 'b/1', 'b/2', 'c']);
   const rows = await opened(server, 1, 0);
   expect(await rows.reload()).toBeNull();
@@ -59,7 +58,7 @@ test('at a newer revision the same folders are open, those that are gone are not
   expect(next.levelOf(encodeUtf8('a/'))).toBeNull();
 });
 
-test('a key is found in its folders, which open for it', async () => {
+test('expands the ancestors of a revealed key', async () => {
   const server = new FakeTreeServer(['a/x', 'a/y/1', 'a/y/2', 'b']);
   const rows = await opened(server);
   expect(await rows.reveal(encodeUtf8('a/y/2'))).toBe(4);
@@ -69,7 +68,7 @@ test('a key is found in its folders, which open for it', async () => {
   expect(await rows.reveal(encodeUtf8('a/none'))).toBe(-1);
 });
 
-test('a folder with nothing beside it opens by itself, as far as that goes', async () => {
+test('expands a chain of single folders automatically', async () => {
   const rows = await opened(new FakeTreeServer(['/registry/a/1', '/registry/b/1']));
   await rows.expandSingleChildren();
   const names = ['/', ' /registry/', '  /registry/a/', '  /registry/b/'];

@@ -1,40 +1,40 @@
 /**
- * The rows of the tree as they stand below each other: a level, with the levels of open folders in between.
- * Only what is looked at is known, however many there are.
+ * The key tree as a flat list of rows, in which expanded folders are followed by their children.
+ * Rows are loaded on demand, so the size of the keyspace does not matter.
  *
- * All of it is of one revision. `renewed` makes the same of another one, with the same folders open.
+ * All rows belong to one revision. `reload` builds the tree at the latest revision, with the same
+ * folders expanded.
  */
 import { equalBytes, toByteString } from '@conclave/base';
 import { beginsWith } from '@conclave/diff-export';
 import type { TreeRequest, TreeResponse, TreeRow } from '@conclave/wire';
 
-/** Rows in one answer: some screens of them. */
+/** Rows per request: several screens. */
 const WINDOW_ROWS = 200;
-/** Of one level; beyond it those far from where one looks are forgotten. */
+/** Per level. Above this limit, rows far from the viewport are evicted. */
 const CACHED_ROWS_MAX = 5_000;
 const OPEN_MAX = 50;
-/** Folders in folders that open by themselves. */
 const AUTO_EXPAND_DEPTH_MAX = 8;
 
 export type FetchTree = (request: Partial<TreeRequest>) => Promise<TreeResponse>;
 
 export interface VisibleTreeRow {
-  /** Null: not known yet. */
+  /** Null until the row is loaded. */
   readonly row: TreeRow | null;
   readonly level: TreeLevel;
-  /** In its level. */
+  /** The row's index within its level. */
   readonly number: number;
 }
 
-/** The rows below one prefix, and its open folders. */
+/** The rows directly under one prefix, and its expanded folders. */
 export class TreeLevel {
   readonly prefix: Uint8Array;
-  /** 0: the outermost. */
+  /** 0 for the root. */
   readonly depth: number;
   rowCount = 0;
   keyCount = 0;
   readonly rows = new Map<number, TreeRow>();
-  /** By the numbers of their rows, ascending. */
+  /** Sorted by row number. */
   open: { readonly number: number; readonly level: TreeLevel }[] = [];
 
   constructor(prefix: Uint8Array, depth: number) {
@@ -42,7 +42,7 @@ export class TreeLevel {
     this.depth = depth;
   }
 
-  /** Rows on the screen: also those of open folders. */
+  /** The number of rows, including those of expanded folders. */
   get total(): number {
     return this.open.reduce((sum, { level }) => sum + level.total, this.rowCount);
   }
@@ -59,7 +59,9 @@ export class TreeLevel {
     return { row: this.rows.get(number) ?? null, level: this, number };
   }
 
-  /** Where a row of `level` stands; -1: that level is not open. */
+  /**
+   * Returns the index of a row of `level` in the flat list, or -1 if that level is not expanded.
+   */
   indexOf(level: TreeLevel, number: number): number {
     let before = 0;
     for (const child of this.open) {
@@ -85,23 +87,23 @@ export class TreeLevel {
   }
 }
 
-/** What all levels have in common. */
+/** The parameters that all levels share. */
 export interface TreeQuery {
-  /** Names are told from its end on; what is searched begins with it. */
+  /** The current folder. Labels and searches are relative to it. */
   readonly folder: Uint8Array;
   readonly prefix: Uint8Array;
   readonly glob: Uint8Array;
-  /** Empty: there are no folders. */
+  /** Empty for a flat list without folders. */
   readonly delimiter: string;
 }
 
 export class TreeRows {
   readonly query: TreeQuery;
   readonly root: TreeLevel;
-  /** 0: nothing was answered yet. */
+  /** 0 until the first response arrives. */
   revision = 0;
   hidesSome = false;
-  /** The counts are still on their way. */
+  /** The counts are not final yet. */
   isCounting = false;
   readonly #fetch: FetchTree;
 
@@ -115,7 +117,10 @@ export class TreeRows {
     return this.root.total;
   }
 
-  /** The first rows, at a revision; 0: the newest. They may come before the counts: then `count` follows. */
+  /**
+   * Loads the first rows at `revision`, or at the latest if 0. If `isCounting` is then set, call
+   * `count`.
+   */
   async begin(revision: number): Promise<void> {
     const response = await this.#load(this.root, { revision, early: true });
     this.revision = response.revision;
@@ -128,7 +133,10 @@ export class TreeRows {
     this.isCounting = false;
   }
 
-  /** Asks for the first rows of `[lo, hi)` that are not known. False: all are. */
+  /**
+   * Loads a window that starts at the first missing row in `[lo, hi)`. Returns false if none is
+   * missing.
+   */
   async fill(lo: number, hi: number): Promise<boolean> {
     for (let index = Math.max(0, lo); index < Math.min(hi, this.total); index++) {
       const { row, level, number } = this.root.at(index);
@@ -139,7 +147,6 @@ export class TreeRows {
     return false;
   }
 
-  /** Opens the folder in its place. */
   async expand({ row, level, number }: VisibleTreeRow): Promise<void> {
     if (row === null || row.keys === 0 || this.#openCount(this.root) >= OPEN_MAX) return;
     if (level.open.some((one) => one.number === number)) return;
@@ -149,7 +156,7 @@ export class TreeRows {
     level.open = [...level.open, { number, level: inside }].sort((a, b) => a.number - b.number);
   }
 
-  /** A folder that has nothing beside it says little: it opens by itself. */
+  /** Expands each folder that is the only row of its level. */
   async expandSingleChildren(): Promise<void> {
     let level: TreeLevel | undefined = this.root;
     while (level?.rowCount === 1 && level.depth < AUTO_EXPAND_DEPTH_MAX) {
@@ -162,12 +169,15 @@ export class TreeRows {
     level.open = level.open.filter((one) => one.number !== number);
   }
 
-  /** The row of this name, or the first behind it. */
+  /** Returns the number of the row with this name, or of the next row. */
   async find(level: TreeLevel, name: Uint8Array): Promise<number> {
     return (await this.#load(level, { from: name })).offset;
   }
 
-  /** Opens the folders around a key or folder, and answers where it stands; -1: it is not here. */
+  /**
+   * Expands the ancestors of a key or folder, and returns its index, or -1 if it is not in the
+   * tree.
+   */
   async reveal(key: Uint8Array): Promise<number> {
     let level: TreeLevel | null = this.root;
     while (level !== null && beginsWith(key, level.prefix)) {
@@ -182,7 +192,7 @@ export class TreeRows {
     return -1;
   }
 
-  /** Of the key, or of the folder that it is in. */
+  /** Returns the name of the row in this level that is, or contains, the key. */
   #nameIn({ prefix }: TreeLevel, key: Uint8Array): Uint8Array {
     const { delimiter } = this.query;
     if (delimiter === '') return key;
@@ -190,7 +200,7 @@ export class TreeRows {
     return at < 0 ? key : key.subarray(0, at + delimiter.length);
   }
 
-  /** The same at the newest revision; null: that is this one. */
+  /** Returns this tree at the latest revision, or null if the revision has not changed. */
   async reload(): Promise<TreeRows | null> {
     const next = new TreeRows(this.#fetch, this.query);
     const { revision, hidesSome } = await next.#load(next.root, {});
@@ -201,7 +211,7 @@ export class TreeRows {
     return next;
   }
 
-  /** The level below the same prefix; null: it is not open here. */
+  /** Returns the level for a prefix, or null if it is not expanded. */
   levelOf(prefix: Uint8Array, within = this.root): TreeLevel | null {
     if (equalBytes(within.prefix, prefix)) return within;
     for (const { level } of within.open) {
@@ -237,7 +247,7 @@ export class TreeRows {
   }
 }
 
-/** A name for lists: keys are bytes. */
+/** Returns the row's Preact key. */
 export function rowKey({ row, level, number }: VisibleTreeRow): string {
   return row === null ? `${toByteString(level.prefix)} ${number}` : toByteString(row.name);
 }

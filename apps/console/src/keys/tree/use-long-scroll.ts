@@ -1,4 +1,4 @@
-/** Where a long list is scrolled to, kept alike in `LongScroll` and in the element that scrolls. */
+/** Synchronizes a `LongScroll` with the scrolling element. */
 import type { RefObject } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { LongScroll } from './long-scroll.js';
@@ -7,7 +7,7 @@ export interface LongList {
   readonly scroll: LongScroll;
   readonly viewPx: number;
   goTo(top: number): void;
-  /** The element was scrolled. */
+  /** The element's scroll handler. */
   scrolled(): void;
 }
 
@@ -32,7 +32,7 @@ export function useLongScroll(list: RefObject<HTMLElement | null>, heightPx: num
   };
 }
 
-/** Keeps the place when the list or the window gets another height, and once scrolling rests. */
+/** Realigns the element when the list is resized and when scrolling stops. */
 function useHeights(
   list: RefObject<HTMLElement | null>,
   scroll: LongScroll,

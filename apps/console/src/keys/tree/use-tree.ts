@@ -1,4 +1,4 @@
-/** The tree that the address asks for, followed while it is on the page. */
+/** Runs a `TreeFollower` for the query in the URL. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { InsightService } from '@conclave/wire';
 import { toClientError } from '../../query.js';
@@ -12,18 +12,18 @@ import { buildTreeQuery, childFolderTowards } from './tree-query.js';
 
 interface DisplayedTree {
   readonly follower: TreeFollower | null;
-  /** What of the address it answers. */
+  /** Identifies the query that `follower` belongs to. */
   readonly queryKey: string;
 }
 
 /**
- * `moved`: so many rows came in above the first one that is seen. What was shown before stays until there is
- * something to show in its place.
+ * `moved` receives the number of rows inserted above the first visible row. The previous tree stays
+ * visible until the new one has loaded.
  */
 export function useTree(moved: (rows: number) => void): {
   readonly follower: TreeFollower | null;
   readonly recent: RecentRevisions;
-  /** What is shown is not what the address asks for: that is on its way. */
+  /** The displayed tree belongs to the previous query. */
   readonly isLoading: boolean;
 } {
   const { at = '', find = '', key = '' } = route.value.params;
@@ -58,7 +58,7 @@ export function useTree(moved: (rows: number) => void): {
       },
       buildTreeQuery(folder, find),
       revision,
-      // Only looked for when the list is new: whoever chooses a key in it sees it already.
+      // Reveal the key only in a new list. A key that the user clicks is already visible.
       below ?? paramToKey(key),
     );
     void next.run();

@@ -15,7 +15,7 @@ AAEwCgYIKoZIzj0EAwIDRwAwRAIgetRBNmCa1NrofKZUsDI0H1KgT5NqMm2oef/g
 -----END CERTIFICATE-----
 `;
 
-test('a certificate tells who it is of, for which names, and until when', () => {
+test('parses the subject, alternative names and validity period', () => {
   expect(parseCertificates(PEM + PEM)).toHaveLength(2);
   const [certificate] = parseCertificates(PEM);
   expect(certificate).toMatchObject({
@@ -28,7 +28,7 @@ test('a certificate tells who it is of, for which names, and until when', () => 
   expect(untilMs - fromMs).toBe(3_650 * 86_400_000);
 });
 
-test('one that is cut or no certificate reads as nothing', () => {
+test('returns null for a truncated or invalid certificate', () => {
   const cut = PEM.replace(/A[^\n]+\n-----END/, '\n-----END');
   expect(parseCertificates(cut)).toEqual([null]);
   expect(parseCertificates('-----BEGIN CERTIFICATE-----AAAA-----END CERTIFICATE-----')).toEqual([

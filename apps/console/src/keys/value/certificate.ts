@@ -1,6 +1,6 @@
 /**
- * What a certificate says of itself, read from its DER (X.509, RFC 5280): no signature is checked. What
- * is not as it should be reads as nothing.
+ * Parses X.509 certificates (RFC 5280) for display. Signatures are not verified, and malformed
+ * input yields null.
  */
 import { decodeUtf8, toHex } from '@conclave/base';
 import { decodeBase64 } from '@conclave/diff-export';
@@ -9,9 +9,9 @@ export interface ParsedCertificate {
   /** Such as `CN=ann, O=staff`. */
   readonly subject: string;
   readonly issuer: string;
-  /** Host names, addresses and the like, for which it is good. */
+  /** The subject alternative names. */
   readonly names: readonly string[];
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   readonly fromMs: number;
   readonly untilMs: number;
 }
@@ -37,7 +37,7 @@ const NAME_PARTS: Readonly<Record<string, string>> = {
   '55040b': 'OU',
 };
 
-/** Null for one that cannot be read. */
+/** Returns one element per PEM block, which is null if the block cannot be parsed. */
 export function parseCertificates(text: string): readonly (ParsedCertificate | null)[] {
   return [...text.matchAll(PEM)].slice(0, CERTIFICATES_MAX).map(([, body = '']) => {
     const der = decodeBase64(body.replace(/\s/g, ''));
@@ -63,7 +63,7 @@ function readCertificate(der: Uint8Array): ParsedCertificate | null {
   };
 }
 
-/** What stands one after the other; nothing if that is no DER. */
+/** Returns the consecutive DER elements in `bytes`, or none if the encoding is invalid. */
 function parseDer(bytes: Uint8Array | undefined): readonly DerElement[] {
   const parts: DerElement[] = [];
   let at = 0;
@@ -100,7 +100,7 @@ function parseTime({ tag, bytes }: DerElement): number {
   const year = tag === GENERALIZED_TIME ? 4 : 2;
   const digits = text.slice(year).match(/../g) ?? [];
   const [month, day, hour, minute, second] = digits.map(Number);
-  // Two digits are of 1950 to 2049.
+  // Two-digit years cover 1950 to 2049.
   const short = Number(text.slice(0, year));
   const full = year === 4 ? short : short + (short < 50 ? 2_000 : 1_900);
   return Date.UTC(full, (month ?? 1) - 1, day, hour, minute, second);

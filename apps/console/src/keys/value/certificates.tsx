@@ -1,4 +1,4 @@
-/** Certificates in a value: of whom, for what, and how long they are good. */
+/** Shows the subject, issuer and expiry of each certificate in a value. */
 import type { VNode } from 'preact';
 import { Facts, Tag, type Tone } from '../../components/layout.js';
 import { countOf, timeText } from '../../format/units.js';

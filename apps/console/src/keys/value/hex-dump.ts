@@ -1,4 +1,4 @@
-/** Bytes as lines: where they stand, their digits, and what they would be as text. */
+/** Formats bytes as a hex dump with offsets and an ASCII column. */
 import { toHex } from '@conclave/base';
 
 const COLUMNS = 16;

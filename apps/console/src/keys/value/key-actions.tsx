@@ -1,4 +1,4 @@
-/** What can be done with a key. */
+/** The actions for the selected key. */
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Entry } from '@conclave/sdk';
@@ -23,7 +23,7 @@ interface OpenDialog {
 }
 
 export function KeyActions({ entry }: { readonly entry: Entry }): VNode {
-  /** With the key as it was then: it may be changed while the question stands. */
+  /** The dialog keeps the entry that it was opened with, even if the key changes. */
   const [dialog, setDialog] = useState<OpenDialog | null>(null);
   const DialogComponent = dialog === null ? null : DIALOGS[dialog.kind];
   const writeButtonProps = useWriteButton(keySelection(entry.keyBytes));

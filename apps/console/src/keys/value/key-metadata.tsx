@@ -1,4 +1,4 @@
-/** What there is to say of a key beside its value. */
+/** A key's size, revision, version, author and lease. */
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { hexId } from '@conclave/base';
@@ -41,7 +41,7 @@ export function KeyMetadata({ entry }: { readonly entry: Entry }): VNode {
   );
 }
 
-/** Nothing where no member remembers. */
+/** Renders nothing if no member has a record of the change. */
 function LastModified({ entry: { keyBytes, revision } }: { readonly entry: Entry }): VNode | null {
   const value = useAuthor(keyBytes, revision);
   if (value === null || value.timeMs === 0) return null;
@@ -56,7 +56,7 @@ function LastModified({ entry: { keyBytes, revision } }: { readonly entry: Entry
   );
 }
 
-/** Counts down by itself; a lease that is renewed is asked about again. */
+/** Counts down locally, and polls the TTL to detect renewals. */
 function LeaseCountdown({ id }: { readonly id: bigint }): VNode {
   const query = useQuery(
     async (client) => {

@@ -1,4 +1,4 @@
-/** What the chosen key holds: now, or as it was at the revision that one looks at. */
+/** The selected key's value and metadata, at the selected revision. */
 import type { VNode } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { shownBytes } from '@conclave/base';
@@ -31,7 +31,7 @@ export function KeyView(): VNode {
 
 interface KeyDetailsProps {
   readonly param: string;
-  /** 0: now. */
+  /** 0 for the latest revision. */
   readonly revision: number;
 }
 
@@ -103,18 +103,18 @@ function Missing(): VNode {
   );
 }
 
-/** Looks again as soon as somebody changes the key. */
+/** Watches the key, and calls `refresh` on every change. */
 function useKeyWatch(key: Uint8Array, isLatest: boolean, refresh: () => void): void {
   const client = currentClient();
   useEffect(() => {
     if (client === null || !isLatest) return undefined;
     const end = new AbortController();
-    // However long the cluster is away.
+    // Keep reconnecting for as long as the cluster is unavailable.
     const options = { signal: end.signal, timeoutMs: Infinity };
     const follow = async (): Promise<void> => {
       for await (const _ of client.watch(key, options)) refresh();
     };
-    // Who may not read the key is told so in the place of its value.
+    // The query for the value reports errors, such as a denied permission.
     follow().catch(() => undefined);
     return () => end.abort();
   }, [client, key, isLatest]);

@@ -1,16 +1,16 @@
 /**
- * What Kubernetes stores: `k8s\0`, then a protobuf message `runtime.Unknown` that names the kind of an
- * object and holds it.
+ * Parses Kubernetes' storage format: `k8s\0`, followed by a protobuf `runtime.Unknown` message that
+ * contains the object and its kind.
  */
 import { EMPTY_BYTES, decodeUtf8 } from '@conclave/base';
 import { RawMessageReader } from './protobuf-reader.js';
 
 export interface KubernetesValue {
-  /** Its group and version, or the version alone: `v1`. */
+  /** Such as `apps/v1` or `v1`. */
   readonly apiVersion: string;
   /** Such as `Deployment`. */
   readonly kind: string;
-  /** The object, in protobuf unless `contentType` says otherwise. */
+  /** The object, encoded as protobuf unless `contentType` is set. */
   readonly raw: Uint8Array;
   readonly contentType: string;
 }
@@ -21,7 +21,7 @@ export function isKubernetes(value: Uint8Array): boolean {
   return MAGIC.every((byte, at) => value[at] === byte);
 }
 
-/** Null: it is none, or damaged. */
+/** Returns null if the value is not a well-formed Kubernetes object. */
 export function kubernetesValue(value: Uint8Array): KubernetesValue | null {
   if (!isKubernetes(value)) return null;
   const unknown = lastFields(value.subarray(MAGIC.length));
@@ -38,7 +38,7 @@ export function kubernetesValue(value: Uint8Array): KubernetesValue | null {
   };
 }
 
-/** Fields that have a length, by number; of a repeated one the last. */
+/** Returns the length-delimited fields by number. For a repeated field, the last one wins. */
 function lastFields(bytes: Uint8Array): ReadonlyMap<number, Uint8Array> | null {
   const fields = new Map<number, Uint8Array>();
   const reader = new RawMessageReader(bytes);

@@ -1,7 +1,4 @@
-/**
- * A message of protobuf whose type nobody told: its fields by their numbers, as `protoc --decode_raw`
- * shows them.
- */
+/** Formats a protobuf message without a schema, like `protoc --decode_raw`. */
 import { linesTextOf, toHex } from '@conclave/base';
 import { type FieldContent, RawMessageReader } from './protobuf-reader.js';
 
@@ -15,7 +12,7 @@ export function isMessage(bytes: Uint8Array): boolean {
   return bytes.length > 1 && parseFields(bytes, 0, { left: FIELDS_MAX }) !== null;
 }
 
-/** Null: it is none, or has too many fields. */
+/** Returns null if the bytes are not a message, or have too many fields. */
 export function rawMessageText(bytes: Uint8Array): string | null {
   const fields = parseFields(bytes, 0, { left: FIELDS_MAX });
   return fields === null ? null : formatFields(fields, '');
@@ -45,7 +42,10 @@ function parseFields(
   return fields;
 }
 
-/** Text, a message within, or bytes: nothing tells them apart but what is there. */
+/**
+ * The wire format does not distinguish strings, nested messages and bytes, so each is tried in
+ * order.
+ */
 function formatContent(
   content: FieldContent,
   depth: number,

@@ -1,7 +1,7 @@
-/** Reads protobuf without knowing the type. Whatever is behind the end, or none, is null. */
+/** Reads protobuf fields without a schema. Truncated or invalid input yields null. */
 import { toHex } from '@conclave/base';
 
-/** What a field holds: a number, four or eight bytes as digits, or bytes with a length. */
+/** A varint, a fixed-width field in hex, or the bytes of a length-delimited field. */
 export type FieldContent = bigint | string | Uint8Array;
 
 export interface Field {
@@ -40,7 +40,7 @@ export class RawMessageReader {
         return this.#lengthDelimited();
       case 5:
         return this.#fixed(4);
-      // Groups have been out of use since 2008.
+      // Groups are deprecated and not supported.
       default:
         return null;
     }

@@ -25,7 +25,7 @@ const SET = create(FileDescriptorSetSchema, {
 });
 const VALUE = Uint8Array.of(10, 3, ...encodeUtf8('web'), 16, 150, 1);
 
-test('a message is shown by a type that has its fields', () => {
+test('decodes a message with the type that declares its fields', () => {
   const types = new MessageTypes(toBinary(FileDescriptorSetSchema, SET));
   expect(types.names).toEqual(['k8s.io.api.core.v1.Name', 'k8s.io.api.core.v1.Pod']);
   expect(types.guess(VALUE)).toBe('k8s.io.api.core.v1.Pod');
@@ -37,7 +37,7 @@ test('a message is shown by a type that has its fields', () => {
   expect(types.typeOfObject(object)).toBe('k8s.io.api.core.v1.Pod');
 });
 
-test('another file is refused with what to do', () => {
+test('rejects an invalid descriptor set with a hint', () => {
   for (const file of [encodeUtf8('syntax = "proto3";'), new Uint8Array()]) {
     expect(() => new MessageTypes(file)).toThrow('protoc --descriptor_set_out');
   }

@@ -1,12 +1,12 @@
 /**
- * Messages shown by their types, which a user brings as a `FileDescriptorSet`: the file that
- * `protoc --descriptor_set_out=FILE --include_imports` writes. Loaded when the first one is brought.
+ * Decodes messages with a `FileDescriptorSet`, as written by `protoc --descriptor_set_out=FILE
+ * --include_imports`. This module is loaded on demand.
  */
 import { type FileRegistry, createFileRegistry, fromBinary, toJson } from '@bufbuild/protobuf';
 import { FileDescriptorSetSchema } from '@bufbuild/protobuf/wkt';
 import type { KubernetesValue } from './kubernetes-value.js';
 
-/** Beyond them a type is not looked for, but chosen. */
+/** Above these limits, the user must select the type. */
 const GUESS_BYTES_MAX = 64 * 1024;
 const GUESS_TYPES_MAX = 500;
 
@@ -14,7 +14,7 @@ export class MessageTypes {
   readonly names: readonly string[];
   readonly #registry: FileRegistry;
 
-  /** Throws if that is no such file. */
+  /** Throws if the file is not a descriptor set with at least one message type. */
   constructor(file: Uint8Array) {
     this.#registry = parseRegistry(file);
     const messages = [...this.#registry].filter(({ kind }) => kind === 'message');
@@ -23,13 +23,13 @@ export class MessageTypes {
       throw new Error(`The descriptor set contains no message types. ${DESCRIPTOR_HINT}`);
   }
 
-  /** As JSON, in lines. Null: the bytes are no such message. */
+  /** Returns indented JSON, or null if the bytes do not match the type. */
   toJsonText(name: string, bytes: Uint8Array): string | null {
     const type = this.#registry.getMessage(name);
     if (type === undefined) return null;
     try {
       const message = fromBinary(type, bytes);
-      // The names as in the .proto file; other tools may have left out those for JSON.
+      // Use the .proto field names, because some tools omit the JSON names.
       const options = { registry: this.#registry, useProtoFieldName: true };
       return JSON.stringify(toJson(type, message, options), null, 2);
     } catch {
@@ -37,13 +37,13 @@ export class MessageTypes {
     }
   }
 
-  /** The first type that has all fields of the message; null: none has. */
+  /** Returns the first type that declares every field of the message, or null. */
   guess(bytes: Uint8Array): string | null {
     if (bytes.length > GUESS_BYTES_MAX || this.names.length > GUESS_TYPES_MAX) return null;
     return this.names.find((name) => this.#hasAllFields(name, bytes)) ?? null;
   }
 
-  /** By the names that Kubernetes gives its types, such as `k8s.io.api.apps.v1.Deployment`. */
+  /** Finds the type by Kubernetes' naming convention, such as `k8s.io.api.apps.v1.Deployment`. */
   typeOfObject({ apiVersion, kind }: KubernetesValue): string | null {
     const ending = `.${apiVersion.split('/').at(-1)}.${kind}`;
     return this.names.find((name) => name.endsWith(ending)) ?? null;

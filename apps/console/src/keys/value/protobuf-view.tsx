@@ -1,4 +1,4 @@
-/** A value that is protobuf: by its numbers, or by types that the user brings. */
+/** Shows a protobuf value with field numbers, or with names from a user-supplied descriptor set. */
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
@@ -12,7 +12,7 @@ import { kubernetesValue } from './kubernetes-value.js';
 import { rawMessageText } from './protobuf-fields.js';
 import type { MessageTypes } from './protobuf-types.js';
 
-/** Brought once, they serve all values until the page is left. */
+/** The loaded descriptor set applies to all values until the page is closed. */
 const types = signal<MessageTypes | null>(null);
 
 export function ProtobufView({ value }: { readonly value: Uint8Array }): VNode {

@@ -4,7 +4,7 @@ import { kubernetesValue } from './kubernetes-value.js';
 import { rawMessageText } from './protobuf-fields.js';
 import { detectValueKind } from './value-kind.js';
 
-/** A field with a length, of protobuf. */
+/** Encodes a length-delimited protobuf field. */
 function field(number: number, content: Uint8Array | string): Uint8Array {
   const bytes = typeof content === 'string' ? encodeUtf8(content) : content;
   return concatBytes([Uint8Array.of(number * 8 + 2, bytes.length), bytes]);
@@ -29,18 +29,18 @@ test.each([
   ['-----BEGIN CERTIFICATE-----\n', 'certificate'],
   ['<b>bold</b>', 'text'],
   ['', 'text'],
-])('%j is taken for %s', (text, kind) => {
+])('detects %j as %s', (text, kind) => {
   expect(detectValueKind(encodeUtf8(text))).toBe(kind);
 });
 
-test('bytes are a message if they are one to their end', () => {
+test('detects protobuf only if the entire value parses', () => {
   expect(detectValueKind(Uint8Array.of(0, 255, 1))).toBe('hex');
   expect(detectValueKind(OBJECT)).toBe('protobuf');
   expect(detectValueKind(concatBytes([POD, Uint8Array.of(8, 200, 1)]))).toBe('protobuf');
   expect(detectValueKind(concatBytes([POD, Uint8Array.of(255)]))).toBe('hex');
 });
 
-test('an object of Kubernetes tells its kind, and what it holds', () => {
+test('parses the kind and payload of a Kubernetes object', () => {
   expect(kubernetesValue(OBJECT)).toEqual({
     ...{ apiVersion: 'apps/v1', kind: 'Deployment', raw: POD, contentType: '' },
   });
@@ -48,13 +48,13 @@ test('an object of Kubernetes tells its kind, and what it holds', () => {
   expect(kubernetesValue(POD)).toBeNull();
 });
 
-test('a message without a type is shown by its numbers', () => {
+test('formats a message without a schema by field number', () => {
   expect(rawMessageText(POD)).toBe('1 {\n  1: "web"\n  2: 150\n}\n');
   expect(rawMessageText(Uint8Array.of(13, 1, 0, 0, 0))).toBe('1: 0x00000001\n');
   expect(rawMessageText(Uint8Array.of(13, 1))).toBeNull();
 });
 
-test('bytes stand beside their text', () => {
+test('formats a hex dump with an ASCII column', () => {
   const bytes = concatBytes([encodeUtf8('<b>\n\x1b and more text'), Uint8Array.of(255)]);
   expect(hexDump(bytes)).toBe(
     [

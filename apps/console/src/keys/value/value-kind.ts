@@ -1,4 +1,7 @@
-/** What a value is, guessed from its bytes. Wrong guesses cost nothing: each kind shows all of it. */
+/**
+ * Detects a value's format from its bytes. A wrong guess is harmless, because every view shows the
+ * entire value.
+ */
 import { linesTextOf, textOf } from '@conclave/base';
 import { isJson } from '@conclave/diff-export';
 import { isKubernetes } from './kubernetes-value.js';
@@ -17,12 +20,12 @@ export const KIND_NAMES: Readonly<Record<ValueKind, string>> = {
 };
 
 const CERTIFICATE = '-----BEGIN CERTIFICATE-----';
-/** Lines that are looked at. */
+/** The number of lines that YAML detection examines. */
 const LINES_MAX = 40;
-/** `name: value`, `name:`, `- item`, and what is further in. */
+/** Matches `name: value`, `name:`, `- item` and indented lines. */
 const YAML_LINE = /^(?:(?:- )*(?:"[^"]+"|'[^']+'|[\w.$/-]+):(?: .*)?|- .+|\s+.+|---|\.\.\.)$/;
 const YAML_NAME = /^(?:- )*(?:"[^"]+"|'[^']+'|[\w.$/-]+):(?: |$)/;
-/** Bytes beyond which a guess is not worth its time. */
+/** Larger values are not tested for protobuf. */
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 
 export function detectValueKind(value: Uint8Array): ValueKind {
@@ -38,7 +41,7 @@ export function detectValueKind(value: Uint8Array): ValueKind {
   return isYaml(text) ? 'yaml' : 'text';
 }
 
-/** A lone `name: value` may as well be a sentence. */
+/** Requires at least two lines, because a single `name: value` could be prose. */
 function isYaml(text: string): boolean {
   const lines = text
     .slice(0, 100 * LINES_MAX)

@@ -1,4 +1,4 @@
-/** A value by what it is. The guess can be changed; the choice stands in the address. */
+/** Displays a value in its detected format. The `as` URL parameter overrides the format. */
 import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { decodeUtf8, shownBytes, textOf } from '@conclave/base';
@@ -20,7 +20,7 @@ interface ValueViewProps {
   readonly value: Uint8Array;
 }
 
-/** More of a value is shown when asked for. */
+/** The rest of a larger value is shown on request. */
 const SHOWN_BYTES = 2 * 1024 * 1024;
 const SHOWN_HEX_BYTES = 256 * 1024;
 
@@ -102,7 +102,7 @@ function TextCode({
   const [text, isJson] = useMemo(() => {
     const plain = textOf(value) ?? (isComplete ? shownBytes(value) : decodeUtf8(value));
     const lines = language === 'json' && isComplete ? indentedJson(plain)?.trimEnd() : undefined;
-    // Of the last line its end alone is no line to show.
+    // A trailing newline would show as an empty line.
     return [lines ?? plain.replace(/\r?\n$/, ''), lines !== undefined];
   }, [value, language, isComplete]);
   return (
@@ -121,7 +121,7 @@ interface TruncatedProps {
   readonly children: (part: Uint8Array, isComplete: boolean) => ComponentChildren;
 }
 
-/** The beginning of a long value; all of it if somebody wants it. */
+/** Shows the first `max` bytes of a value, with a button to show the rest. */
 function Truncated({ value, max, children }: TruncatedProps): VNode {
   const [isComplete, setShowAll] = useState(false);
   const isTruncated = value.length > max && !isComplete;

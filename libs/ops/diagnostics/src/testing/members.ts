@@ -1,4 +1,4 @@
-/** Members that are well, but for what a test says of them. */
+/** Builds the facts of healthy members, with overrides. */
 import { Member, ResponseHeader, StatusResponse } from '@conclave/wire';
 import type { MemberFacts } from '../facts.js';
 import { MetricsText } from '../metrics-text.js';
@@ -12,7 +12,7 @@ export type MemberOverrides = Partial<Omit<MemberFacts, 'metrics' | 'member'>> &
   readonly member?: Partial<Member>;
 };
 
-/** The nth of some members that are well. */
+/** Returns the facts of member `n`. */
 export function memberOf(n: number, overrides: MemberOverrides = {}): MemberFacts {
   const ID = BigInt(n);
   const url = `http://10.0.0.${n}:2379`;
@@ -34,7 +34,10 @@ export function memberOf(n: number, overrides: MemberOverrides = {}): MemberFact
 export const DOWN: MemberOverrides = { url: null, status: null, faults: ['timeout'] };
 export const LEARNER: MemberOverrides = { member: { isLearner: true } };
 
-/** `x` is down, `l` a learner, all others are well; the first leads. */
+/**
+ * One character per member: `x` is down, `l` is a learner, and any other is healthy. The first is
+ * the leader.
+ */
 export function clusterOf(members: string): readonly MemberFacts[] {
   return [...members].map((kind, i) => {
     return memberOf(i + 1, kind === 'x' ? DOWN : kind === 'l' ? LEARNER : {});

@@ -8,13 +8,13 @@ import {
   joinCluster,
 } from './join.js';
 
-/** A registry in memory whose every call may fail first. */
+/** An in-memory registry with error injection. */
 class FakeToken implements TokenClient {
   size = 3;
   readonly members: Registration[] = [];
-  /** What each next call rejects with; null: it goes well. */
+  /** The errors for the next calls, in order. Null lets a call succeed. */
   readonly errors: (Error | null)[] = [];
-  /** Runs before a look: time for others to register. */
+  /** Lets a test register other members before a read. */
   beforeRead: (read: number) => void = () => undefined;
   #reads = 0;
   waits = 0;
@@ -56,7 +56,7 @@ function join(token: FakeToken, slept: number[] = []): Promise<string> {
   return joinCluster(token, SELF, { probe: NO_PROBE, sleep });
 }
 
-test('registers, waits for the others, and answers the first by order of registration', async () => {
+test('registers, waits, and returns the first members in registration order', async () => {
   const token = new FakeToken();
   token.members.push(C);
   token.beforeRead = (read) => {
@@ -67,11 +67,15 @@ test('registers, waits for the others, and answers the first by order of registr
 });
 
 test.each([
-  ['the cluster is full before', [B, C, { id: '4', value: 'd=http://d:1' }], 'cluster is full'],
-  ['our id stands for something else', [{ id: '1', value: 'z=http://z:1' }], 'found duplicate id'],
-  ['a name is there twice', [B, { id: '4', value: 'b=http://x:1' }], 'found duplicate name: b'],
-  ['a value is nonsense', [B, { id: '4', value: 'hello' }], 'invalid peer URL: "hello"'],
-])('%s: the join ends', async (_name, members, text) => {
+  ['the cluster is already full', [B, C, { id: '4', value: 'd=http://d:1' }], 'cluster is full'],
+  [
+    'the ID is registered with another value',
+    [{ id: '1', value: 'z=http://z:1' }],
+    'found duplicate id',
+  ],
+  ['a name is duplicated', [B, { id: '4', value: 'b=http://x:1' }], 'found duplicate name: b'],
+  ['a registration is invalid', [B, { id: '4', value: 'hello' }], 'invalid peer URL: "hello"'],
+])('fails if %s', async (_name, members, text) => {
   const token = new FakeToken();
   token.members.push(...members);
   const ended = join(token);
@@ -79,7 +83,7 @@ test.each([
   await expect(ended).rejects.toThrow(`discovery: ${text}`);
 });
 
-test('somebody was faster in the moment between look and registration: full', async () => {
+test('fails if the cluster fills up between the read and the registration', async () => {
   const token = new FakeToken();
   token.beforeRead = (read) => {
     if (read === 1) token.members.unshift(B, C, { id: '4', value: 'd=http://d:1' });
@@ -87,7 +91,7 @@ test('somebody was faster in the moment between look and registration: full', as
   await expect(join(token)).rejects.toThrow('discovery: cluster is full');
 });
 
-test('our own registration of an earlier try is taken while the cluster forms', async () => {
+test('accepts its own earlier registration while the cluster is incomplete', async () => {
   const token = new FakeToken();
   token.members.push(SELF, B);
   token.beforeRead = (read) => {
@@ -96,20 +100,20 @@ test('our own registration of an earlier try is taken while the cluster forms', 
   expect(await join(token)).toContain('a=http://a:1');
 });
 
-test('but not once the cluster was complete: it may have been founded, and we have lost its data', async () => {
+test('rejects its own earlier registration once the cluster is complete', async () => {
   const token = new FakeToken();
   token.members.push(SELF, B, C);
   await expect(join(token)).rejects.toThrow('discovery: found duplicate id');
 });
 
-test('an answer that was lost is no duplicate, even of the last member', async () => {
+test('accepts a retried registration after a lost response, even as the last member', async () => {
   const token = new FakeToken();
   token.members.push(B, C);
   token.errors.push(null, new DiscoveryUnavailable('the connection was lost'));
   expect(await join(token)).toContain('a=http://a:1');
 });
 
-test('a service that is away is asked again after 2, 4, ... 256 s, and afresh after an answer', async () => {
+test('backs off from 2 to 256 s, and resets after a success', async () => {
   const token = new FakeToken();
   token.members.push(B, C);
   const unavailable = new DiscoveryUnavailable('away');

@@ -1,11 +1,10 @@
 /**
- * What joining by v2 and by v3 discovery share: the order of things, the back-off, and the errors with
- * etcd's texts.
+ * The bootstrap protocol that v2 and v3 discovery share, with etcd's error texts.
  *
- *     look (size, members)  ->  register  ->  look again, wait for a change, look again ...  ->  result
+ *     read the token -> register -> read, wait for a change, read, ... -> initial cluster
  *
- * After each wait the whole is read again, so nothing depends on the order or number of events. Errors of
- * the network are retried for ever with 2, 4, ... 256 s between; errors of the registry end the join.
+ * The token is read again after each wait, so nothing depends on the order or number of events.
+ * Network errors are retried indefinitely, after 2, 4, ... 256 s. Registry errors end the join.
  */
 import { ConclaveError, type Probe } from '@conclave/base';
 import { parseRegistration } from '../names.js';
@@ -31,14 +30,14 @@ const TEXTS: Readonly<Record<DiscoveryCode, string>> = {
   refused: 'discovery: registration rejected',
 };
 
-/** Asking again would not help: the join is over. */
+/** A permanent error, which ends the join. */
 export class DiscoveryError extends ConclaveError<DiscoveryCode> {
   constructor(code: DiscoveryCode, detail = '') {
     super(code, detail === '' ? TEXTS[code] : `${TEXTS[code]}: ${detail}`);
   }
 }
 
-/** The registry cannot be asked now. */
+/** The registry is temporarily unreachable. */
 export class DiscoveryUnavailable extends Error {
   override readonly name = 'DiscoveryUnavailable';
 }
@@ -48,20 +47,20 @@ export interface Registration {
   readonly value: string;
 }
 
-/** One look at a token. */
+/** The state of a token at one index. */
 export interface TokenState {
   readonly size: number;
-  /** In the order in which they registered. */
+  /** In registration order. */
   readonly members: readonly Registration[];
-  /** Changes after this one have not been seen. */
+  /** The state includes all changes up to this index. */
   readonly index: number;
 }
 
-/** The registry behind a token. Methods reject with `DiscoveryUnavailable` or `DiscoveryError`. */
+/** A client for one token. Methods reject with `DiscoveryUnavailable` or `DiscoveryError`. */
 export interface TokenClient {
   read(): Promise<TokenState>;
   register(id: string, value: string): Promise<'registered' | 'exists'>;
-  /** Resolves after a change behind `index`, or earlier without one. */
+  /** Resolves after a change later than `index`. It may also resolve without one. */
   waitAfter(index: number): Promise<void>;
   close(): void;
 }
@@ -72,7 +71,7 @@ export interface JoinPorts {
 }
 
 export interface JoiningMember {
-  /** Member id, hex and unpadded. */
+  /** The member ID in hex, without padding. */
   readonly id: string;
   /** `name=url[,name=url]`. */
   readonly value: string;
@@ -109,7 +108,9 @@ class BackOff {
   }
 }
 
-/** Registers and waits until the cluster has its members; answers them as `--initial-cluster` takes them. */
+/**
+ * Registers, waits until the cluster is complete, and returns the value for `--initial-cluster`.
+ */
 export async function joinCluster(
   client: TokenClient,
   self: JoiningMember,
@@ -135,16 +136,16 @@ export async function joinCluster(
   }
 }
 
-/** etcd's check: we are among the first `size`, or there is room. */
+/** As in etcd, this member must be among the first `size`, or the cluster must be incomplete. */
 function rejectIfFull({ size, members }: TokenState, self: JoiningMember): void {
   const isIn = members.slice(0, size).some((m) => m.id === self.id);
   if (!isIn && members.length >= size) throw new DiscoveryError('full');
 }
 
 /**
- * A registration that may have arrived although its answer did not finds itself there. So it does when this
- * member was restarted while the cluster was still forming. Once the cluster was complete, members may
- * have founded it, and who comes without data under the same id must not found it again.
+ * An identical existing registration is accepted if a retry may have created it, or if the cluster
+ * is still incomplete, as after a restart. Otherwise the cluster may already have been
+ * bootstrapped, and a member that has lost its data must not bootstrap it again.
  */
 async function register(client: TokenClient, self: JoiningMember, backOff: BackOff): Promise<void> {
   let attempts = 0;
@@ -159,7 +160,7 @@ async function register(client: TokenClient, self: JoiningMember, backOff: BackO
   if (!isOurs) throw new DiscoveryError('duplicate-id');
 }
 
-/** `a=http://x:1,b=http://y:2` of the first `size`. */
+/** Returns `a=http://x:1,b=http://y:2` for the first `size` members. */
 function initialCluster({ size, members }: TokenState): string {
   const initialMembers = members.slice(0, size);
   const names = new Set<string>();

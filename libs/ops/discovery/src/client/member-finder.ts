@@ -1,10 +1,10 @@
 /**
- * Finds the members of a cluster by its token, for who stands beside the cluster (a gateway): reads the
- * token until the cluster is complete, and again whenever no member can be reached. Who is a member later
- * is told by the members themselves.
+ * Finds a cluster's members by its token, for a gateway. It reads the token until the cluster is
+ * complete, and again whenever no member is reachable. The gateway learns of later membership
+ * changes from the members.
  *
- * Nothing ends it but `close`: a service that is away, a token that is not there yet or has expired are
- * logged once and asked for again.
+ * It runs until it is closed. An unreachable service and a missing or expired token are logged once
+ * and retried.
  */
 import type { Probe } from '@conclave/base';
 import { DiscoveryError, DiscoveryUnavailable, type TokenClient } from './join.js';
@@ -13,14 +13,14 @@ import { Sleeper } from '../sleeper.js';
 
 export interface MemberFinderPorts {
   readonly probe: Probe;
-  /** Peer URLs of all who have registered so far, in their order; called again with each look. */
+  /** Called after each read with the peer URLs registered so far, in registration order. */
   readonly found: (peerURLs: readonly string[]) => void;
-  /** True while some member can be reached. */
+  /** Reports whether any member is reachable. */
   readonly isLinked: () => boolean;
 }
 
 const RETRY_MS = [500, 1_000, 2_000, 5_000, 10_000] as const;
-/** Between two checks whether the members are still reached. */
+/** The interval between calls to `isLinked`. */
 const CHECK_INTERVAL_MS = 10_000;
 
 export class MemberFinder {
@@ -29,7 +29,7 @@ export class MemberFinder {
   readonly #sleeper = new Sleeper();
   #lastLogged = '';
 
-  /** Begins at once. Closes `client` in the end. */
+  /** Starts immediately, and takes ownership of `client`. */
   constructor(client: TokenClient, ports: MemberFinderPorts) {
     this.#client = client;
     this.#ports = ports;
@@ -61,7 +61,7 @@ export class MemberFinder {
     }
   }
 
-  /** One look, and if members are missing, the wait for a change. True: nobody is missing. */
+  /** Returns true if the cluster is complete. Otherwise waits for a change and returns false. */
   async #readMembers(): Promise<boolean> {
     const { size, members, index } = await this.#client.read();
     const initialMembers = members.slice(0, size);
@@ -81,7 +81,7 @@ export class MemberFinder {
     while (!this.#sleeper.isClosed && this.#ports.isLinked());
   }
 
-  /** The same thing again is not told again. */
+  /** Suppresses consecutive duplicates. */
   #logOnce(level: 'info' | 'warn', message: string, detail: string): void {
     const line = `${message} ${detail}`;
     if (line === this.#lastLogged) return;

@@ -32,7 +32,7 @@ const QUERY: SrvQuery = {
 };
 
 test.each([['http://10.0.0.2:2380'], ['http://[fd00::2]:2380'], ['http://m2.example.org:2380']])(
-  'the record at our own address %s gets our name, the others are numbered',
+  'names the record that matches %s, and numbers the others',
   async (url) => {
     const query = { ...QUERY, ownPeerURLs: [url] };
     const { cluster } = await srvCluster(query, dns({ '_etcd-server._tcp.example.org': THREE }));
@@ -42,7 +42,7 @@ test.each([['http://10.0.0.2:2380'], ['http://[fd00::2]:2380'], ['http://m2.exam
   },
 );
 
-test('the service name goes behind the service, and TLS records are https', async () => {
+test('appends the service name, and uses https for TLS records', async () => {
   const query = { ...QUERY, serviceName: 'x', ownPeerURLs: ['https://m1.example.org:2380'] };
   const { cluster, faults } = await srvCluster(
     query,
@@ -55,14 +55,14 @@ test('the service name goes behind the service, and TLS records are https', asyn
   ]);
 });
 
-test('our own record under another scheme is a fault', async () => {
+test("reports a scheme mismatch in the member's own record", async () => {
   const records = { '_etcd-server-ssl._tcp.example.org': THREE.slice(1, 2) };
   const { cluster, faults } = await srvCluster(QUERY, dns(records));
   expect(cluster).toBe('');
   expect(faults[0]).toContain('has scheme mismatch with expected peer http://10.0.0.2:2380');
 });
 
-test('a target without an address is left out while another has one', async () => {
+test('skips a target that does not resolve', async () => {
   const records = [...THREE, { target: 'gone.example.org', port: 2380 }];
   const { cluster } = await srvCluster(QUERY, dns({ '_etcd-server._tcp.example.org': records }));
   expect(cluster.split(',')).toHaveLength(3);

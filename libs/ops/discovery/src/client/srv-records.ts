@@ -1,42 +1,43 @@
 /**
- * The members of a cluster from DNS (`--discovery-srv`): SRV records of `_etcd-server-ssl._tcp` and
- * `_etcd-server._tcp`, with `-NAME` behind the service where `--discovery-srv-name` says one.
+ * Resolves the initial cluster from DNS (`--discovery-srv`), using the SRV records
+ * `_etcd-server-ssl._tcp` and `_etcd-server._tcp`. `--discovery-srv-name` appends `-NAME` to the
+ * service.
  *
- * Each record becomes `name=scheme://target:port`. The one that shares an address with one of our own peer
- * URLs gets our name; the others are `0`, `1`, ..., as nobody can know their names.
+ * Each record becomes `name=scheme://target:port`. The record that matches one of this member's
+ * peer URLs gets its name. The other names are unknown, so they are numbered from 0.
  */
 import { addressOf } from './token-request.js';
 export interface SrvRecord {
-  /** Host name, with or without the dot at its end. */
+  /** A host name, with or without a trailing dot. */
   readonly target: string;
   readonly port: number;
 }
 
 export interface SrvPorts {
-  /** SRV records of a full name; rejects when there are none. */
+  /** Rejects if the name has no SRV records. */
   readonly resolveSrv: (name: string) => Promise<readonly SrvRecord[]>;
-  /** All addresses of a host, of both families; an address is its own. */
+  /** Returns the IPv4 and IPv6 addresses of a host. An IP address resolves to itself. */
   readonly lookup: (host: string) => Promise<readonly string[]>;
 }
 
 export interface SrvQuery {
   readonly domain: string;
-  /** '' for none. */
+  /** Empty for none. */
   readonly serviceName: string;
   readonly ownName: string;
   readonly ownPeerURLs: readonly string[];
 }
 
 export interface SrvCluster {
-  /** `name=url,…`; '' when nothing was found. */
+  /** `name=url,…`, or '' if no record was found. */
   readonly cluster: string;
-  /** Why one of the two services gave nothing. */
+  /** One message for each service that could not be resolved. */
   readonly faults: readonly string[];
 }
 
 const RECORDS_MAX = 64;
 
-/** Rejects when one of our own peer URLs has no address. */
+/** Rejects if one of this member's peer URLs cannot be resolved. */
 export async function srvCluster(query: SrvQuery, ports: SrvPorts): Promise<SrvCluster> {
   const own = new Map<string, URL>();
   for (const text of query.ownPeerURLs) {

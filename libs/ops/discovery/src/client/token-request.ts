@@ -1,6 +1,7 @@
 /**
- * One HTTP/1.1 request of the v2 discovery client, direct or through an HTTP proxy: absolute form for
- * `http`, CONNECT for `https` (RFC 9112 section 3.2.2, RFC 9110 section 9.3.6).
+ * Sends one HTTP/1.1 request for the v2 discovery client, directly or through a proxy. A proxy gets
+ * the absolute form for `http` (RFC 9112 section 3.2.2) and CONNECT for `https` (RFC 9110 section
+ * 9.3.6).
  */
 import { type ClientRequest, type IncomingMessage, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
@@ -13,7 +14,7 @@ import { DiscoveryUnavailable } from './join.js';
 export interface TokenResponse {
   readonly status: number;
   readonly body: string;
-  /** 0 where the answer has none. */
+  /** The `X-Etcd-Index` header, or 0 if it is missing. */
   readonly etcdIndex: number;
 }
 
@@ -23,13 +24,16 @@ export interface TokenRequest {
   readonly form: string;
   readonly proxy: URL | null;
   readonly timeoutMs: number;
-  /** Told how to end it early. */
+  /** Receives a function that cancels the request. */
   readonly started?: (cancel: () => void) => void;
 }
 
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Rejects with `DiscoveryUnavailable`; whatever was answered is an answer. */
+/**
+ * Resolves for any HTTP status. Rejects with `DiscoveryUnavailable` if there is no complete
+ * response.
+ */
 export function sendTokenRequest(options: TokenRequest): Promise<TokenResponse> {
   return new Promise((resolve, reject) => {
     let current: ClientRequest | null = null;

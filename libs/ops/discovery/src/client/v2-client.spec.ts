@@ -28,7 +28,7 @@ describe('the v2 client', () => {
 
   afterEach(() => service.stop());
 
-  test('three members that join at once agree on one cluster', async () => {
+  test('three members that join concurrently agree on the cluster', async () => {
     const joined = await Promise.all(
       ['1', '2', '3'].map((id) => {
         const self = { id, value: `n${id}=http://h${id}:1` };
@@ -43,7 +43,7 @@ describe('the v2 client', () => {
     ]);
   });
 
-  test('all of it goes through a proxy in absolute form', async () => {
+  test('sends all requests through a proxy in absolute form', async () => {
     const seen: string[] = [];
     const proxy = createServer((incoming: IncomingMessage, response) => {
       seen.push(incoming.url ?? '');
@@ -71,14 +71,14 @@ describe('the v2 client', () => {
 
   test.each([
     ['an unknown token', `${T}x`, 'discovery: size key not found'],
-    ['a page that is no discovery service', '/version/', 'discovery: bad discovery endpoint'],
-  ])('%s ends the join', async (_name, path, text) => {
+    ['a URL that is not a discovery endpoint', '/version/', 'discovery: bad discovery endpoint'],
+  ])('fails permanently for %s', async (_name, path, text) => {
     const look = client(`${service.url}${path}`).read();
     await expect(look).rejects.toThrow(DiscoveryError);
     await expect(look).rejects.toThrow(text);
   });
 
-  test('nobody there, and errors of the server, are no end', async () => {
+  test('treats connection and server errors as transient', async () => {
     const busy = createServer((_incoming, response) => {
       response.writeHead(503);
       response.end('busy');
@@ -89,7 +89,7 @@ describe('the v2 client', () => {
     await expect(client(`${url}${T}`).read()).rejects.toThrow(DiscoveryUnavailable);
   });
 
-  test('a finder tells members as they register, and rests when all are there', async () => {
+  test('MemberFinder reports members as they register, and stops waiting when all have', async () => {
     const reported: string[] = [];
     let complete: () => void = () => {};
     const isComplete = new Promise<void>((resolve) => (complete = resolve));

@@ -1,6 +1,6 @@
 /**
- * `TokenClient` for v2 discovery: `--discovery URL`, as served by `conclave-discovery`, the public service,
- * or any etcd with the v2 keys API (`http://host/v2/keys/_etcd/registry/TOKEN`).
+ * The `TokenClient` for v2 discovery (`--discovery URL`). It works with `conclave-discovery`, the
+ * public service, and any etcd with the v2 keys API (`http://host/v2/keys/_etcd/registry/TOKEN`).
  */
 import {
   DiscoveryError,
@@ -12,12 +12,12 @@ import {
 import { type TokenResponse, sendTokenRequest } from './token-request.js';
 
 export interface V2ClientOptions {
-  /** The whole URL, token included. */
+  /** The URL, including the token. */
   readonly url: string;
-  /** URL of an HTTP proxy, or null. */
+  /** The URL of an HTTP proxy, or null. */
   readonly proxy: string | null;
   readonly requestTimeoutMs: number;
-  /** A long poll that brings nothing is given up and made again. */
+  /** The timeout of a long poll. */
   readonly waitMs: number;
 }
 
@@ -44,7 +44,7 @@ export class V2TokenClient implements TokenClient {
   readonly #proxy: URL | null;
   #cancelWait: (() => void) | null = null;
 
-  /** Throws `bad-endpoint` when the URL is none. */
+  /** Throws `bad-endpoint` if a URL is invalid. */
   constructor(options: V2ClientOptions) {
     this.#options = options;
     this.#base = urlOf(options.url);
@@ -81,7 +81,7 @@ export class V2TokenClient implements TokenClient {
     throw new DiscoveryError('refused', event.text);
   }
 
-  /** Also an answer without an event, and an error that a fresh look will explain, end the wait. */
+  /** Also resolves on an empty or 4xx response, which the next read explains. */
   async waitAfter(index: number): Promise<void> {
     const url = this.#url('', {
       recursive: 'true',
@@ -94,7 +94,7 @@ export class V2TokenClient implements TokenClient {
         this.#cancelWait = cancel;
       });
     } catch (error) {
-      // A poll that was kept waiting for its full time is no failure.
+      // A long poll that times out is not a failure.
       if (performance.now() - beganMs < this.#options.waitMs) throw error;
     } finally {
       this.#cancelWait = null;
@@ -152,7 +152,7 @@ function urlOf(text: string): URL {
     const url = new URL(text);
     if (url.protocol === 'http:' || url.protocol === 'https:') return url;
   } catch {
-    // Told below.
+    // Reported below.
   }
   throw new DiscoveryError('bad-endpoint', text);
 }
@@ -170,7 +170,7 @@ function nodeOf(value: unknown): Node {
   };
 }
 
-/** Anything but v2 JSON comes from no discovery service. */
+/** Throws `bad-endpoint` unless the body is v2 JSON. */
 function parseResponse({ status, body }: TokenResponse): V2Result {
   let parsed: unknown;
   try {
@@ -194,7 +194,7 @@ function parseResponse({ status, body }: TokenResponse): V2Result {
   return { node: nodeOf(fields.node) };
 }
 
-/** A field of an error, which is a text unless somebody else answered. */
+/** Formats an error field, which an arbitrary server may not send as a string. */
 function textOf(field: unknown): string {
   if (typeof field === 'string') return field;
   return field === undefined || field === null ? '' : JSON.stringify(field);

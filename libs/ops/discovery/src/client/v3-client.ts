@@ -1,8 +1,8 @@
 /**
- * `TokenClient` for v3 discovery (`--discovery-token --discovery-endpoints`): rows of any etcd v3 cluster,
- * among them that of a `conclave-discovery --backend`.
+ * The `TokenClient` for v3 discovery (`--discovery-token` and `--discovery-endpoints`). It works
+ * with any etcd v3 cluster, including the backend of `conclave-discovery --backend`.
  *
- *     /_etcd/registry/<token>/_config/size    decimal, made by the operator
+ *     /_etcd/registry/<token>/_config/size    a decimal number, written by the operator
  *     /_etcd/registry/<token>/members/<id>    name=url[,name=url]
  */
 import { type Client, ClientError, type ClientErrorCode, prefix } from '@conclave/sdk';
@@ -16,10 +16,9 @@ import {
 
 const REGISTRY = '/_etcd/registry';
 const MEMBERS_MAX = 10_000;
-/** A watch that is silent for so long is given up, and the token read again. */
+/** If the watch is idle for this long, the token is read again. */
 const WAIT_MS = 120_000;
 
-/** Codes that another try may turn into success. */
 const TRANSIENT_CODES: readonly ClientErrorCode[] = [
   'unavailable',
   'timeout',
@@ -32,7 +31,7 @@ export class V3TokenClient implements TokenClient {
   readonly #root: string;
   readonly #client: Client;
 
-  /** `client` is closed with this. */
+  /** Takes ownership of `client`. */
   constructor(token: string, client: Client) {
     this.#root = `${REGISTRY}/${token}`;
     this.#client = client;
@@ -52,12 +51,12 @@ export class V3TokenClient implements TokenClient {
     );
     const members: Registration[] = listed.entries
       .map((entry) => ({ id: entry.key.slice(root.length), value: entry.text() }))
-      // etcd looks over what is no registration, too.
+      // etcd also ignores values that are not registrations.
       .filter(({ value }) => value.includes('='));
     return { size, members, index: listed.revision };
   }
 
-  /** On the lease of the token, if it has one: a registration goes with its token. */
+  /** Attaches the registration to the token's lease, if any, so that they expire together. */
   async register(id: string, value: string): Promise<'registered' | 'exists'> {
     const { kv } = this.#client;
     await withErrorMapping(async () => {
@@ -84,7 +83,7 @@ export class V3TokenClient implements TokenClient {
   }
 }
 
-/** So much has changed since that it is no longer kept: a reason to look again, too. */
+/** A compaction ends the wait like a change, because the caller then reads the token again. */
 function unlessCompacted(error: unknown): void {
   if (!(error instanceof ClientError && error.code === 'compacted')) throw error;
 }

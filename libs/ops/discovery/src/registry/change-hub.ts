@@ -1,4 +1,4 @@
-/** Who waits for a change of which token. Callers bound how many wait at a time. */
+/** Notifies listeners of changes to a token. Callers bound the number of listeners. */
 export class ChangeHub {
   readonly #waiting = new Map<string, Set<() => void>>();
 
@@ -12,12 +12,12 @@ export class ChangeHub {
     };
   }
 
-  /** Copied first: who is told may stop or begin to wait. */
+  /** Iterates over a copy, because a listener may subscribe or unsubscribe. */
   notify(token: string): void {
     for (const changed of [...(this.#waiting.get(token) ?? [])]) changed();
   }
 
-  /** After a gap in what is known of changes, everybody looks again. */
+  /** Call this if changes may have been missed. */
   notifyAll(): void {
     for (const token of [...this.#waiting.keys()]) this.notify(token);
   }

@@ -1,18 +1,19 @@
 /**
- * `RegistryStore` in an etcd v3 cluster, which any number of services share.
+ * A `RegistryStore` in an etcd v3 cluster, which several discovery services can share.
  *
- *     <prefix>/<token>/_config/size      "3"                                \
- *     <prefix>/<token>/_config/conclave  {"createdMs":…,"expiresMs":…}       | all on the token's lease,
- *     <prefix>/<token>/_config/removed   marks the last removal              | so it goes as a whole
- *     <prefix>/<token>/members/<id>      "n1=http://10.0.0.1:2380"           | when its time is over
- *     <prefix>_tokens/<token>            for counting                       /
+ *     <prefix>/<token>/_config/size      "3"
+ *     <prefix>/<token>/_config/conclave  {"createdMs":…,"expiresMs":…}
+ *     <prefix>/<token>/_config/removed   written when a member is removed
+ *     <prefix>/<token>/members/<id>      "n1=http://10.0.0.1:2380"
+ *     <prefix>_tokens/<token>            used to count tokens
  *
- * With the default prefix these are the keys of etcd's v3 discovery: a member that bootstraps by v2 and
- * one that bootstraps by v3 find each other in the same token. An index is a revision. Every change is
- * one transaction over what was read before it, so two services never both succeed.
+ * All keys of a token share its lease, so they expire together. With the default prefix, these are
+ * the keys of etcd's v3 discovery, so members that use v2 and v3 discovery can share a token. An
+ * index is a revision. Each change is one transaction that compares what was read, so conflicting
+ * changes cannot both succeed.
  *
- * Differs from a `LocalStore` in two points: `set` keeps `createdIndex` (v3 cannot begin a row anew in
- * one transaction), and the bounds on numbers may be exceeded by as many as ask in the same moment.
+ * Unlike in `LocalStore`, `set` keeps `createdIndex`, because v3 cannot delete and recreate a key
+ * in one transaction. Concurrent requests can also exceed the count limits.
  */
 import { type Clock, type Probe } from '@conclave/base';
 import {
@@ -40,13 +41,13 @@ import {
 import { Sleeper } from '../sleeper.js';
 
 export interface ClusterStorePorts {
-  /** Closed with the store. */
+  /** The store closes this client. */
   readonly client: Client;
   readonly clock: Clock;
   readonly probe: Probe;
 }
 
-/** A token as read, with what a transaction on it must compare. */
+/** A token's record and lease at one revision. */
 interface LoadedToken {
   readonly index: number;
   readonly record: TokenRecord | null;
@@ -56,7 +57,7 @@ interface LoadedToken {
 const TRIES_MAX = 8;
 const HEALTH_MS = 2_000;
 const RETRY_MS = [100, 200, 500, 1_000, 2_000] as const;
-/** `_config/*` rows of a token. */
+/** An upper bound on a token's `_config/*` keys. */
 const CONFIG_ROWS = 8;
 
 export class ClusterStore implements RegistryStore {
@@ -67,7 +68,10 @@ export class ClusterStore implements RegistryStore {
   readonly #watching: Promise<void>;
   readonly #sleeper = new Sleeper();
 
-  /** `root` begins with `/` and ends without. Watches at once; a cluster that is not there is waited for. */
+  /**
+   * `root` has a leading slash and no trailing one. Starts watching immediately, and retries until
+   * the cluster is reachable.
+   */
   constructor(root: string, limits: StoreLimits, ports: ClusterStorePorts) {
     this.#prefix = root;
     this.#limits = limits;
@@ -240,20 +244,23 @@ export class ClusterStore implements RegistryStore {
     return { ok: succeeded, index: revision };
   }
 
-  /** One that nobody keeps alive. */
+  /** The lease is never renewed. */
   async #grant(seconds: number): Promise<bigint> {
     const { client } = this.#ports;
     const request = { TTL: seconds, ID: 0n };
     return (await withErrorMapping(() => client.request(LeaseService.leaseGrant, request))).ID;
   }
 
-  /** A lease that stays behind ends by itself: a failure here changes nothing. */
+  /** Ignores errors, because the lease expires anyway. */
   async #revoke(lease: bigint): Promise<void> {
     if (lease === 0n) return;
     await this.#ports.client.leases.revoke(lease).catch(() => undefined);
   }
 
-  /** One watch over all tokens, made again for ever; after a gap everybody who waits looks again. */
+  /**
+   * Keeps one watch on all tokens open until the store is closed. After each reconnection, all
+   * listeners are notified.
+   */
   async #followChanges(): Promise<void> {
     const { probe } = this.#ports;
     let failed = 0;
@@ -296,7 +303,7 @@ async function withErrorMapping<T>(send: () => Promise<T>): Promise<T> {
 
 type Times = Pick<TokenRecord, 'createdMs' | 'expiresMs'>;
 
-/** Only for people to look at: whatever is there, nothing depends on it. */
+/** The times are informational, so invalid JSON is ignored. */
 function parseTimes(json: string): Times {
   const numberOf = (value: unknown): number | null => (typeof value === 'number' ? value : null);
   try {

@@ -1,8 +1,8 @@
 /**
- * The rows of a `LocalStore`. Values are JSON; the engine adds a checksum to each row.
+ * The storage format of `LocalStore`. Values are JSON, and the engine checksums each row.
  *
  *     meta              {"format":1,"index":17}
- *     t/<token>         {"size":3,"sizeIndex":4,"createdMs":1764000000000,"ttlMs":604800000,"removedIndex":0}
+ *     t/<token> {"size":3,"sizeIndex":4,"createdMs":1764000000000,"ttlMs":0,"removedIndex":0}
  *     m/<token>/<id>    {"value":"n1=http://10.0.0.1:2380","createdIndex":5,"modifiedIndex":5}
  */
 import { ConclaveError, decodeUtf8, encodeUtf8 } from '@conclave/base';
@@ -37,7 +37,7 @@ export function memberKey(token: string, id: string): Uint8Array {
   return encodeUtf8(`m/${token}/${id}`);
 }
 
-/** `[lo, hi)` of a token's members: no id holds a `/`, and `0` is the byte behind it. */
+/** Returns the range `[lo, hi)` of a token's members. `0` is the byte after `/`. */
 export function memberRange(token: string): { lo: Uint8Array; hi: Uint8Array } {
   return { lo: encodeUtf8(`m/${token}/`), hi: encodeUtf8(`m/${token}0`) };
 }

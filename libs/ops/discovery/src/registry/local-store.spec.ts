@@ -20,7 +20,7 @@ class RegistryHost {
   }
 }
 
-/** The engine as one process sees it: once that is dead, it asks for nothing more. */
+/** Wraps the engine so that a crashed process issues no further operations. */
 function engineOf(engine: Engine, isDead: () => boolean): Engine {
   return {
     get: (keys, done) => void (isDead() || engine.get(keys, done)),
@@ -40,7 +40,7 @@ const ids = async (store: LocalStore, token: string): Promise<string[]> => {
   return (record?.members ?? []).map((m) => m.id);
 };
 
-test('members stand in the order in which they registered, whatever their ids', async () => {
+test('orders members by registration, not by ID', async () => {
   const store = await new RegistryHost().open();
   await store.createToken('token-one', 3);
   for (const id of ['c', 'a', 'b']) await store.putMember('token-one', id, `v${id}`, 'create');
@@ -51,7 +51,7 @@ test('members stand in the order in which they registered, whatever their ids', 
   expect(await ids(store, 'token-one')).toEqual(['a', 'b', 'c']);
 });
 
-test('changes that do not fit are refused by name, and take no index', async () => {
+test('rejects invalid changes with a code, without using an index', async () => {
   const store = await new RegistryHost().open({
     tokensMax: 1,
     membersPerTokenMax: 1,
@@ -80,7 +80,7 @@ test('changes that do not fit are refused by name, and take no index', async () 
   ]);
 });
 
-test('an expired token is gone at once, is swept, and its name may be used again', async () => {
+test('hides and sweeps an expired token, and allows reusing its name', async () => {
   const host = new RegistryHost();
   const store = await host.open({ tokenTtlMs: 1_000 });
   await store.createToken('token-one', 3);
@@ -98,7 +98,7 @@ test('an expired token is gone at once, is swept, and its name may be used again
   expect((await (await host.open()).read('token-one')).record).toBeNull();
 });
 
-test('a registry of more rows than one scan brings is read whole', async () => {
+test('loads a registry that needs several scans', async () => {
   const host = new RegistryHost();
   const store = await host.open({ tokensMax: 2_000 });
   const made = Array.from({ length: 1_100 }, (_, i) => store.createToken(`token-${i}`, 3));
@@ -110,7 +110,7 @@ test('a registry of more rows than one scan brings is read whole', async () => {
   expect(await ids(again, 'token-1099')).toEqual(['a']);
 });
 
-test('who watches is told after the change can be read, and not after it stopped', async () => {
+test('notifies a listener once a change is readable, until it unsubscribes', async () => {
   const store = await new RegistryHost().open();
   await store.createToken('token-one', 3);
   const seen: number[] = [];
@@ -124,7 +124,7 @@ test('who watches is told after the change can be read, and not after it stopped
   expect(seen).toEqual([1]);
 });
 
-test('a failure of the engine ends everything, and nothing is acknowledged behind it', async () => {
+test('fails permanently after an engine error', async () => {
   const host = new RegistryHost();
   const store = await host.open();
   await store.createToken('token-one', 3);
@@ -138,7 +138,7 @@ test('a failure of the engine ends everything, and nothing is acknowledged behin
   expect(await store.isHealthy()).toBe(false);
 });
 
-test(`what was acknowledged survives crashes at any moment (SEED=${SEED})`, async () => {
+test(`acknowledged changes survive crashes at random points (SEED=${SEED})`, async () => {
   const random = new Random(SEED);
   const host = new RegistryHost();
   for (let life = 0; life < 30; life++) {
@@ -156,7 +156,7 @@ test(`what was acknowledged survives crashes at any moment (SEED=${SEED})`, asyn
       for (let i = 0; i < 5; i++) {
         const id = `${life}-${name}-${i}`;
         const changed = await store.putMember('token-one', id, 'v', 'create');
-        // An answer that comes after the crash reaches nobody.
+        // A response after the crash would not reach the client.
         if (isDead) return;
         if (changed.ok) acknowledged.add(id);
         if (changed.ok && random.chance(0.3)) {
@@ -174,7 +174,7 @@ test(`what was acknowledged survives crashes at any moment (SEED=${SEED})`, asyn
     }
     isDead = true;
     host.engine.crash(random.chance(0.5));
-    // Completions of a dead process never come.
+    // The workers of a crashed process may never finish.
     void Promise.allSettled(workers);
     const again = await host.open({ membersPerTokenMax: 1_000 });
     const survivors = new Set(await ids(again, 'token-one'));

@@ -1,10 +1,10 @@
 /**
- * `RegistryStore` on an engine of its own (RocksDB), all of it in memory as well.
+ * A `RegistryStore` in a local RocksDB engine, with a full copy in memory.
  *
- * A change is written as one batch and flushed before it is seen or acknowledged: RocksDB's own
- * write-ahead log is never trusted, so what a kill or a power loss leaves is exactly the last finished
- * flush. Changes go one at a time; what arrives meanwhile waits in a queue with a bound. Expired tokens
- * are invisible at once and removed by a sweep. The first failure of the engine is final.
+ * Each change is written as one batch and flushed before it becomes visible or is acknowledged. The
+ * store does not rely on RocksDB's write-ahead log, so a crash leaves exactly the last completed
+ * flush. Changes are serialized through a bounded queue. Expired tokens become invisible
+ * immediately, and `sweep` removes them. The first engine failure is permanent.
  */
 import {
   type Clock,
@@ -42,13 +42,13 @@ import {
 
 const QUEUE_MAX = 4_096;
 const SCAN_ROWS = 500;
-/** Removed in one batch by a sweep; the rest follows in the next. */
+/** The maximum number of tokens that one sweep removes. */
 const SWEEP_TOKENS_MAX = 100;
 
 export interface LocalStorePorts {
   readonly engine: Engine;
   readonly clock: Clock;
-  /** The engine failed: nothing can be acknowledged any more, so the process should end. */
+  /** Called if the engine fails. No further change can succeed, so the process should exit. */
   readonly failed: (message: string) => void;
 }
 
@@ -57,7 +57,7 @@ interface Token {
   readonly members: Map<string, MemberRecord>;
 }
 
-/** A change worked out but not made: what to write, and what to do in memory once that is durable. */
+/** The writes of a change, and the function that updates memory once they are durable. */
 interface PlannedChange {
   readonly ops: readonly EngineOp[];
   readonly token: string;
@@ -80,7 +80,9 @@ export class LocalStore implements RegistryStore {
     this.#ports = ports;
   }
 
-  /** Reads the whole registry. Rejects with a ConclaveError when it is corrupt or of another format. */
+  /**
+   * Loads the registry. Rejects with a `ConclaveError` if it is corrupt or has an unknown format.
+   */
   static async open(limits: StoreLimits, ports: LocalStorePorts): Promise<LocalStore> {
     const store = new LocalStore(limits, ports);
     const [meta] = await readEngine<readonly (Uint8Array | null)[]>((done) =>
@@ -131,7 +133,7 @@ export class LocalStore implements RegistryStore {
       const ttlMs = this.#limits.tokenTtlMs;
       const row = { size, sizeIndex: index, createdMs, ttlMs, removedIndex: 0 };
       const ops: EngineOp[] = [{ type: 'put', key: tokenKey(token), value: encodeRow(row) }];
-      // What an expired token of the same name left must not come back.
+      // Delete the members of an expired token with the same name.
       const { lo, hi } = memberRange(token);
       if (this.#tokens.has(token)) ops.unshift({ type: 'delete-range', lo, hi });
       return {
@@ -159,7 +161,7 @@ export class LocalStore implements RegistryStore {
       const grows = value.length - (before?.value.length ?? -id.length);
       if (this.#bytes + grows > this.#limits.bytesMax) return 'registry-full';
       const index = this.#index + 1;
-      // As in v2: `set` begins a node anew, `update` keeps where it stood.
+      // As in v2, `set` recreates the node and `update` keeps its creation index.
       const createdIndex = before !== null && mode === 'update' ? before.createdIndex : index;
       const row = { value, createdIndex, modifiedIndex: index };
       const member = { id, ...row };
@@ -206,7 +208,7 @@ export class LocalStore implements RegistryStore {
     });
   }
 
-  /** Removes tokens that are past their time; answers how many. */
+  /** Removes expired tokens, and returns their number. */
   async sweep(): Promise<number> {
     const over: string[] = [];
     for (const [token, { row }] of this.#tokens) {
@@ -215,7 +217,7 @@ export class LocalStore implements RegistryStore {
     }
     for (const token of over) {
       await this.#change(() => {
-        // It may have been made anew meanwhile.
+        // The token may have been recreated in the meantime.
         const found = this.#tokens.get(token);
         if (found === undefined || !this.#isExpired(found.row)) return 'no-token';
         return this.#planRemoval(token);
@@ -258,13 +260,16 @@ export class LocalStore implements RegistryStore {
     return row.ttlMs !== 0 && this.#ports.clock.wallMs() >= row.createdMs + row.ttlMs;
   }
 
-  /** Null too when the token is past its time. */
+  /** Returns null if the token does not exist or has expired. */
   #find(token: string): Token | null {
     const found = this.#tokens.get(token);
     return found === undefined || this.#isExpired(found.row) ? null : found;
   }
 
-  /** Plans when its turn has come, writes, flushes, and only then shows the change. */
+  /**
+   * Queues a change. It is planned when it reaches the front, and applied to memory after the
+   * flush.
+   */
   #change(plan: () => PlannedChange | RegistryRejection): Promise<RegistryChange> {
     if (this.#queued >= QUEUE_MAX) {
       return Promise.reject(new StoreError('too many pending writes'));

@@ -1,15 +1,15 @@
 /**
- * What a discovery service keeps: tokens, each with the size of the cluster to be and the members that
- * have registered. Two stores keep it: `LocalStore` (an engine of its own) and `ClusterStore` (any etcd
- * v3 cluster, so that several services share one registry).
+ * The registry holds tokens, each with a cluster size and the members that have registered.
+ * `LocalStore` keeps it in a local engine, and `ClusterStore` in an etcd v3 cluster that several
+ * services can share.
  *
- * Invariants of both: an answer is given only once the change is durable; an index is never reused and
- * grows with each change, so the order of `createdIndex` is the order in which members registered.
+ * Both acknowledge a change only when it is durable. The index increases with each change and is
+ * never reused, so `createdIndex` gives the registration order.
  */
 export interface MemberRecord {
-  /** The member's id as it wrote it: hex, unpadded. */
+  /** The ID that the member registered: hex, without padding. */
   readonly id: string;
-  /** `name=url[,name=url]`, as registered; never interpreted here. */
+  /** `name=url[,name=url]`. The store does not interpret it. */
   readonly value: string;
   readonly createdIndex: number;
   readonly modifiedIndex: number;
@@ -17,26 +17,26 @@ export interface MemberRecord {
 
 export interface TokenRecord {
   readonly token: string;
-  /** Members that the cluster begins with. */
+  /** The initial number of members. */
   readonly size: number;
   readonly sizeIndex: number;
-  /** Null where the store does not know it (a token that an operator put there by hand). */
+  /** Null if unknown, as for a token that an operator wrote directly to the backend. */
   readonly createdMs: number | null;
-  /** Null: never. */
+  /** Null if the token never expires. */
   readonly expiresMs: number | null;
-  /** Index of the last removal of a member; 0: none was removed. */
+  /** The index of the last member removal, or 0. */
   readonly removedIndex: number;
-  /** In the order of `createdIndex`. */
+  /** Sorted by `createdIndex`. */
   readonly members: readonly MemberRecord[];
 }
 
-/** One consistent look at a token, at the store's `index`. */
+/** A consistent read of a token at `index`. */
 export interface TokenView {
   readonly index: number;
   readonly record: TokenRecord | null;
 }
 
-/** `create`: only if it is new; `update`: only if it is there; `set`: either. */
+/** `create` requires a new member, `update` requires an existing one, and `set` accepts both. */
 export type PutMode = 'create' | 'update' | 'set';
 
 export type RegistryRejection =
@@ -60,9 +60,9 @@ export type RegistryChange =
 export interface StoreLimits {
   readonly tokensMax: number;
   readonly membersPerTokenMax: number;
-  /** Bytes of ids and values of all tokens; only a `LocalStore` bounds them itself. */
+  /** The total size of IDs and values. Only `LocalStore` enforces it. */
   readonly bytesMax: number;
-  /** Life of a token; 0: for ever. */
+  /** 0 means that tokens never expire. */
   readonly tokenTtlMs: number;
 }
 
@@ -73,23 +73,29 @@ export const DEFAULT_STORE_LIMITS: StoreLimits = Object.freeze({
   tokenTtlMs: 168 * 3_600_000,
 });
 
-/** Rejects with a `StoreError` when the store is not there: nothing is known about the change then. */
+/**
+ * Methods reject with a `StoreError` if the store is unavailable. The outcome of a change is then
+ * unknown.
+ */
 export interface RegistryStore {
   createToken(token: string, size: number): Promise<RegistryChange>;
   read(token: string): Promise<TokenView>;
   putMember(token: string, id: string, value: string, mode: PutMode): Promise<RegistryChange>;
   removeMember(token: string, id: string): Promise<RegistryChange>;
   removeToken(token: string): Promise<RegistryChange>;
-  /** Calls `changed` after each change of the token (and sometimes without one); answers how to stop. */
+  /**
+   * Calls `changed` after each change to the token, and sometimes spuriously. Returns a function
+   * that unsubscribes.
+   */
   watch(token: string, changed: () => void): () => void;
-  /** Whether a change could be made now. */
+  /** Reports whether the store can accept changes. */
   isHealthy(): Promise<boolean>;
-  /** For metrics; -1 where counting would cost a request. */
+  /** For metrics. -1 if counting would require a request. */
   readonly tokenCount: number;
   close(): Promise<void>;
 }
 
-/** The store cannot be reached, or does not know whether a change was made. */
+/** The store is unreachable, or the outcome of a change is unknown. */
 export class StoreError extends Error {
   override readonly name = 'StoreError';
 }

@@ -1,6 +1,6 @@
 import { AddressLimiter } from './address-limiter.js';
 
-test('a burst is let through, then the rate, each address for itself', () => {
+test('allows a burst and then the steady rate, per address', () => {
   const limiter = new AddressLimiter(2, 4);
   const taken = (address: string, nowMs: number): number => {
     let count = 0;
@@ -13,7 +13,7 @@ test('a burst is let through, then the rate, each address for itself', () => {
   expect(taken('a', 60_000)).toBe(4);
 });
 
-test('no rate is no limit', () => {
+test('applies no limit at a rate of 0', () => {
   const limiter = new AddressLimiter(0, 0);
   for (let i = 0; i < 10_000; i++) expect(limiter.take('a', 0)).toBe(true);
 });

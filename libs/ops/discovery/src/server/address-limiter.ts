@@ -1,6 +1,6 @@
 /**
- * Requests per client address: a bucket each, filled at a steady rate. The number of addresses kept has
- * a bound; the one that asked longest ago goes first, which costs it nothing but its history.
+ * A token-bucket rate limiter per client address. The number of buckets is bounded, and evicting
+ * the least recently used one only resets its limit.
  */
 const ADDRESSES_MAX = 10_000;
 
@@ -14,13 +14,13 @@ export class AddressLimiter {
   readonly #perMs: number;
   readonly #buckets = new Map<string, Bucket>();
 
-  /** `perSecond` 0: no limit. */
+  /** A `perSecond` of 0 disables the limit. */
   constructor(perSecond: number, burst: number) {
     this.#burst = burst;
     this.#perMs = perSecond / 1_000;
   }
 
-  /** False: too many for now. */
+  /** Returns false if the address has exceeded its rate. */
   take(address: string, nowMs: number): boolean {
     if (this.#perMs === 0) return true;
     const known = this.#buckets.get(address);
@@ -28,7 +28,7 @@ export class AddressLimiter {
     const gained = Math.max(0, nowMs - bucket.atMs) * this.#perMs;
     bucket.tokens = Math.min(this.#burst, bucket.tokens + gained);
     bucket.atMs = nowMs;
-    // A map keeps the order of insertion: the first is the one that asked longest ago.
+    // Reinsert the bucket, so that the map's first entry is the least recently used.
     this.#buckets.delete(address);
     this.#buckets.set(address, bucket);
     if (this.#buckets.size > ADDRESSES_MAX) {

@@ -28,7 +28,7 @@ describe('a discovery service', () => {
     );
   };
 
-  test('/new answers the URL of a new token as text', async () => {
+  test('/new returns the URL of a new token as text', async () => {
     const response = await server.request('GET', '/new?size=5');
     expect(response.status).toBe(200);
     expect(response.body).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/[0-9a-f]{32}$/);
@@ -47,11 +47,11 @@ describe('a discovery service', () => {
     ['/healthz', 200, 'OK'],
     ['/metrics', 200, 'metric 1\n'],
     ['/%zz', 400, 'the path has invalid percent-encoding\n'],
-  ])('GET %s answers %i', async (path, status, body) => {
+  ])('GET %s returns %i', async (path, status, body) => {
     expect(await server.request('GET', path)).toMatchObject({ status, body });
   });
 
-  test('a registration is etcd’s v2 create, and the directory hides _config', async () => {
+  test('registers with a v2 create, and hides _config in the listing', async () => {
     await createToken();
     const created = await join('a1');
     expect(created.status).toBe(201);
@@ -93,7 +93,7 @@ describe('a discovery service', () => {
     ['PUT', `${T}/ff?wait=true`, 'value=x', 400, 209, 'Invalid field', '"wait" can only be used'],
     ['DELETE', T, '', 403, 102, 'Not a file', KEY],
     ['DELETE', `${T}/_config/size`, '', 400, 107, 'Root is read only', 'size'],
-  ])('%s %s %s answers %i', async (method, path, form, status, code, message, cause) => {
+  ])('%s %s %s returns %i', async (method, path, form, status, code, message, cause) => {
     await createToken();
     await join('a1');
     const response = await server.request(method, path, form);
@@ -105,7 +105,7 @@ describe('a discovery service', () => {
     expect(response.headers['x-etcd-index']).toBe(String(error.index));
   });
 
-  test('a wait is answered by the next registration, or at once by one that is there', async () => {
+  test('completes a wait with the next registration, or immediately with an existing one', async () => {
     await createToken();
     let isBegun = false;
     const path = `${T}?recursive=true&wait=true&waitIndex=3`;
@@ -131,7 +131,7 @@ describe('a discovery service', () => {
     expect(server.http.waitingCount).toBe(0);
   });
 
-  test('the removal of a member is no event: who waits is sent to look again', async () => {
+  test('ends a wait without an event when a member is removed', async () => {
     await createToken();
     await join('a1');
     const path = `${T}?recursive=true&wait=true&waitIndex=4`;
@@ -146,7 +146,7 @@ describe('a discovery service', () => {
     expect(JSON.parse(now.body).node.nodes).toBeUndefined();
   });
 
-  test('a service that stops ends its waits without an event', async () => {
+  test('ends waits without an event on shutdown', async () => {
     await createToken();
     let begun: () => void = () => {};
     const isBegun = new Promise<void>((resolve) => (begun = resolve));
@@ -156,7 +156,7 @@ describe('a discovery service', () => {
     expect(await waiting).toMatchObject({ status: 200, body: '' });
   });
 
-  test('the JSON API makes, shows and removes clusters', async () => {
+  test('creates, returns and deletes clusters through the JSON API', async () => {
     const created = await server.request('POST', '/v1/clusters', '{"size":2,"token":"my-cluster"}');
     expect(created.status).toBe(201);
     expect(JSON.parse(created.body)).toMatchObject({
@@ -190,13 +190,13 @@ describe('a discovery service', () => {
     ['GET', '/v1/clusters/short', '', 400, 'bad-token'],
     ['GET', '/v1/other', '', 404, 'not-found'],
     ['DELETE', '/v1/clusters/no-such-token', '', 404, 'no-token'],
-  ])('%s %s %s answers %i', async (method, path, form, status, code) => {
+  ])('%s %s %s returns %i', async (method, path, form, status, code) => {
     const response = await server.request(method, path, form);
     expect(response.status).toBe(status);
     expect(JSON.parse(response.body).error.code).toBe(code);
   });
 
-  test('events tell the cluster after each change, and that it is gone', async () => {
+  test('streams an event for each change and for the deletion', async () => {
     await createToken(1);
     let begun: () => void = () => {};
     const isBegun = new Promise<void>((resolve) => (begun = resolve));
@@ -211,7 +211,7 @@ describe('a discovery service', () => {
   });
 });
 
-test('the page is at its two addresses, finds its parts beside either, and allows nothing from elsewhere', async () => {
+test('serves the page and its assets at both paths, with a restrictive CSP', async () => {
   const pagesFolder = mkdtempSync(join(tmpdir(), 'conclave-pages-'));
   writeFileSync(join(pagesFolder, 'discovery.html'), '<p>page</p>');
   writeFileSync(join(pagesFolder, 'discovery-ABCDEFGH.js'), 'script');
@@ -230,7 +230,7 @@ test('the page is at its two addresses, finds its parts beside either, and allow
 });
 
 describe('limits', () => {
-  test('a body, a value, and a number of waits that are too large are refused', async () => {
+  test('rejects an oversized body or value, and too many waits', async () => {
     const server = await TestDiscoveryServer.start({
       bodyBytesMax: 600,
       valueBytesMax: 100,
@@ -251,7 +251,7 @@ describe('limits', () => {
     await server.stop();
   });
 
-  test('a wait without an event ends after its time with an empty body', async () => {
+  test('ends a wait with an empty body after the timeout', async () => {
     const server = await TestDiscoveryServer.start({ waitMs: 20 });
     await server.request('PUT', `${T}/_config/size`, 'value=3');
     const response = await server.request('GET', `${T}?recursive=true&wait=true&waitIndex=9`);
@@ -260,7 +260,7 @@ describe('limits', () => {
     await server.stop();
   });
 
-  test('an address that asks too often gets 503 where etcd waits, 429 elsewhere', async () => {
+  test('rate-limits an address with 503 on v2 routes and 429 elsewhere', async () => {
     const server = await TestDiscoveryServer.start({ requestsPerSecond: 1 });
     for (let i = 0; i < 4; i++) await server.request('GET', '/version');
     expect((await server.request('GET', T)).status).toBe(503);
@@ -269,7 +269,7 @@ describe('limits', () => {
     await server.stop();
   });
 
-  test('tokens of one address have a rate of their own', async () => {
+  test('rate-limits token creation separately', async () => {
     const server = await TestDiscoveryServer.start({ tokensPerMinute: 2 });
     const status = async (method: string, path: string, form = ''): Promise<number> => {
       return (await server.request(method, path, form)).status;

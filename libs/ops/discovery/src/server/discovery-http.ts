@@ -1,11 +1,10 @@
 /**
- * Everything a discovery service answers over HTTP: which path is whose, limits per address, errors of
- * the store, and the end.
+ * The discovery service's HTTP handler: routing, rate limits, error handling and shutdown.
  *
- *     GET|PUT|POST /new?size=N       a new token's URL, as text
+ *     GET|PUT|POST /new?size=N       creates a token and returns its URL as text
  *     /TOKEN…                        v2 keys, for etcd's discovery client
- *     /v1/clusters…                  JSON
- *     / and /ui/TOKEN                the page
+ *     /v1/clusters…                  the JSON API
+ *     / and /ui/TOKEN                the web page
  *     /health /healthz /metrics /version /robots.txt
  */
 import { randomBytes } from 'node:crypto';
@@ -39,21 +38,21 @@ import { beginSpan, endSpan } from './request-span.js';
 import { PendingWaits } from './pending-waits.js';
 
 export interface DiscoveryHttpOptions {
-  /** `https://discovery.example.org`; null: what the client calls us. */
+  /** Such as `https://discovery.example.org`. If null, the request's Host header is used. */
   readonly advertiseUrl: string | null;
   readonly clusterSizeMax: number;
   readonly bodyBytesMax: number;
   readonly valueBytesMax: number;
-  /** Long polls and event streams at a time. */
+  /** The limit on concurrent long polls and event streams. */
   readonly waitingMax: number;
-  /** A long poll ends without an event after this long. */
+  /** The timeout of a long poll. */
   readonly waitMs: number;
-  /** Per address; 0: no limit. */
+  /** Per address. 0 disables the limit. */
   readonly requestsPerSecond: number;
-  /** Per address; 0: no limit. */
+  /** Per address. 0 disables the limit. */
   readonly tokensPerMinute: number;
   readonly version: string;
-  /** With the files of the page, as a build leaves them. */
+  /** The directory that contains the built web page. */
   readonly pagesFolder: string;
 }
 
@@ -63,7 +62,7 @@ export interface DiscoveryHttpPorts {
   readonly probe: Probe;
   /** The body of `/metrics`. */
   readonly exposition: () => string;
-  /** Absent or null: nothing is traced. */
+  /** Tracing is disabled if this is absent or null. */
   readonly tracer?: Tracer | null;
 }
 
@@ -80,12 +79,12 @@ export const DEFAULT_HTTP_OPTIONS: DiscoveryHttpOptions = Object.freeze({
   pagesFolder: CONSOLE_FOLDER,
 });
 
-/** How many requests an address may send at once before its rate counts. */
+/** The burst size, as a multiple of the per-second rate. */
 const BURST_FACTOR = 4;
 const TOKEN_BYTES = 16;
-/** Of keys: a registry has no in-order keys. */
+/** Excludes POST, because the registry has no in-order keys. */
 const METHODS = ['GET', 'HEAD', 'PUT', 'DELETE'] as const;
-/** The store of a registry may be a cluster that elects a leader. */
+/** Allows for a leader election in the backend cluster. */
 const RESPONSE_TIMEOUT_MS = 60_000;
 
 type RouteKind = 'new' | 'v2' | 'api' | 'page' | 'health' | 'metrics' | 'other';
@@ -110,7 +109,7 @@ export class DiscoveryHttp {
       waiting: this.#waiting,
       failed: (error) => this.#storeFailed(error),
     });
-    // Who knows a token may use it.
+    // There is no authentication. Knowing the token grants access.
     const caller = { metadata: EMPTY_METADATA, peer: peerAt('unix') };
     this.#keys = new KeysHttp(v2Limits(RESPONSE_TIMEOUT_MS), {
       handler,
@@ -128,12 +127,12 @@ export class DiscoveryHttp {
     this.#creations = new AddressLimiter(tokensPerMinute / 60, tokensPerMinute);
   }
 
-  /** Long polls and event streams open now. */
+  /** The number of open long polls and event streams. */
   get waitingCount(): number {
     return this.#waiting.count;
   }
 
-  /** Ends every wait, so that connections can close. */
+  /** Ends all long polls and event streams, so that connections can close. */
   close(): void {
     this.#waiting.close();
   }
@@ -165,7 +164,7 @@ export class DiscoveryHttp {
       .catch((error: unknown) => this.#failed(kind, error, response));
   }
 
-  /** Only health and metrics, for further listeners. */
+  /** Serves only health and metrics, for additional listeners. */
   handleMetrics(message: IncomingMessage, response: ServerResponse): void {
     readRequest(message, this.#options.bodyBytesMax)
       .then(async (read) => {
@@ -327,7 +326,7 @@ function routeKind(path: string): RouteKind {
   return first === 'v2' || isToken(first) ? 'v2' : 'other';
 }
 
-/** 503 sends etcd's discovery client into its back-off; any other answer would end it. */
+/** etcd's discovery client retries after a 503, but gives up on any other error. */
 function sendError(response: ServerResponse, error: KeyError): void {
   if (error.code === KeyErrorCode.RAFT_INTERNAL) sendKeyError(response, error, 503);
   else sendKeyError(response, error);

@@ -1,17 +1,17 @@
-/** One HTTP request, read whole: method, path, query, form or JSON body, and who asks. */
+/** Reads and parses an HTTP request, including its body. */
 import type { IncomingMessage } from 'node:http';
 
 export interface HttpRequest {
   readonly method: string;
-  /** Decoded, without query; begins with a slash. */
+  /** Decoded, with a leading slash and without the query. */
   readonly path: string;
   readonly query: URLSearchParams;
-  /** Null: no form was sent. */
+  /** Null unless the body is a form. */
   readonly form: URLSearchParams | null;
   readonly body: string;
-  /** As the client named us; null when that is no plausible host. */
+  /** The Host header, or null if it is invalid. */
   readonly host: string | null;
-  /** Address of the client, without its port. */
+  /** The client's address, without the port. */
   readonly address: string;
 }
 
@@ -22,7 +22,7 @@ export type ReadResult =
 const BODY_MS = 10_000;
 const HOST = /^(\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+)(:\d{1,5})?$/;
 
-/** Resolves once the body is here; null when the client went away before. */
+/** Resolves to null if the client disconnects before the body is complete. */
 export async function readRequest(
   message: IncomingMessage,
   bodyBytesMax: number,

@@ -1,13 +1,13 @@
 /**
- * The JSON API of a discovery service.
+ * The JSON API of the discovery service.
  *
- *     POST   /v1/clusters                      {"size":3} or {"size":3,"token":"…"}   -> 201, the cluster
- *     GET    /v1/clusters/TOKEN                                                      -> 200, the cluster
- *     GET    /v1/clusters/TOKEN/events         server-sent events: the cluster, after each change
- *     DELETE /v1/clusters/TOKEN                                                      -> 204
- *     DELETE /v1/clusters/TOKEN/members/ID                                           -> 204
+ *     POST   /v1/clusters                   {"size":3} or {"size":3,"token":"…"} -> 201, cluster
+ *     GET    /v1/clusters/TOKEN             -> 200, cluster
+ *     GET    /v1/clusters/TOKEN/events      -> a server-sent event after each change
+ *     DELETE /v1/clusters/TOKEN             -> 204
+ *     DELETE /v1/clusters/TOKEN/members/ID  -> 204
  *
- * There is no list of tokens: who knows a token may use it, so tokens are told to nobody.
+ * Tokens cannot be listed, because knowing a token grants access to it.
  */
 import type { ServerResponse } from 'node:http';
 import type { HttpRequest } from './http-request.js';
@@ -17,10 +17,10 @@ import type { PendingWaits } from './pending-waits.js';
 
 export interface JsonApiOptions {
   readonly clusterSizeMax: number;
-  /** The URL to be given as `--discovery`. */
+  /** Returns the value for `--discovery`. */
   readonly urlOf: (token: string, request: HttpRequest) => string;
   readonly newToken: () => string;
-  /** Creations by this client are within its limit. */
+  /** Applies the client's rate limit for creating tokens. */
   readonly mayCreate: (request: HttpRequest) => boolean;
 }
 
@@ -63,7 +63,7 @@ export function sendJsonError(
   sendJson(response, status, { error: { code, message } });
 }
 
-/** The cluster as people and programs want to see it. */
+/** Returns the API representation of a cluster, or null if the token does not exist. */
 function clusterJson(view: TokenView, url: string): Record<string, unknown> | null {
   const { record, index } = view;
   if (record === null) return null;
@@ -71,7 +71,7 @@ function clusterJson(view: TokenView, url: string): Record<string, unknown> | nu
     id: member.id,
     name: parseRegistration(member.value)?.name ?? null,
     peerURLs: parseRegistration(member.value)?.peerURLs ?? [],
-    // Later ones are told by etcd itself that the cluster is full.
+    // Later members fail with "cluster is full" on their own.
     isFounder: i < record.size,
     createdIndex: member.createdIndex,
   }));
@@ -102,7 +102,7 @@ export class JsonApi {
     this.#options = options;
   }
 
-  /** `path` begins with `/v1/`. Rejects with a `StoreError` when the store is not there. */
+  /** The path must start with `/v1/`. Rejects with a `StoreError` if the store is unavailable. */
   async handle(request: HttpRequest, response: ServerResponse): Promise<void> {
     const [, , kind, token, part, id, ...rest] = request.path.split('/');
     const { method } = request;
@@ -186,7 +186,7 @@ export class JsonApi {
     sendRejection(response, changed.code);
   }
 
-  /** One event now and one after each change; ends when the token goes. */
+  /** Sends an event immediately and after each change, until the token is deleted or expires. */
   async #events(token: string, request: HttpRequest, response: ServerResponse): Promise<void> {
     const first = await this.#store.read(token);
     if (first.record === null) {
@@ -206,7 +206,7 @@ export class JsonApi {
     let lastSent = '';
     const stop = this.#waiting.begin({
       token,
-      // A comment would keep proxies awake; the browser simply comes back instead.
+      // There are no keepalive comments. The browser reconnects when the stream ends.
       timeoutMs: 10 * 60_000,
       check: async () => {
         const view = await this.#store.read(token);

@@ -1,12 +1,14 @@
 /**
- * The page of a discovery service, which makes tokens and shows a cluster forming, live by server-sent
- * events. It is built beside the console, of the same parts, and served from the same folder.
+ * Maps request paths to the files of the discovery web page, which is built with the console and
+ * served from the same directory.
  */
 const PAGE = 'discovery.html';
-/** What it is made of, which it names beside itself. */
+/** The page loads its assets by relative URL. */
 const ASSET = /^[\w-]+\.(js|css|svg)$/;
 
-/** The file at a path: `/`, `/ui/TOKEN`, and parts beside either; null: the path is not the page's. */
+/**
+ * Returns the file for `/`, `/ui/TOKEN` or an asset beside either. Returns null for any other path.
+ */
 export function pageFileAt(path: string): string | null {
   const [, first = '', ...rest] = path.split('/');
   if (first === '' && rest.length === 0) return PAGE;

@@ -1,18 +1,15 @@
-/**
- * Long polls and event streams: each is one entry here, so that their number has a bound and a service
- * that stops can end them all.
- */
+/** Tracks long polls and event streams, to bound their number and to end them on shutdown. */
 import { timerMs } from '@conclave/base';
 
 import type { RegistryStore } from '../registry/registry-store.js';
 
 export interface WaitRequest {
   readonly token: string;
-  /** Ends after this long; 0: never. */
+  /** 0 disables the timeout. */
   readonly timeoutMs: number;
-  /** Looks at the store; true: the answer is given, the wait is over. Never called while it runs. */
+  /** Reads the store, and returns true if the response is complete. Never called concurrently. */
   readonly check: () => Promise<boolean>;
-  /** The time is over, the service stops, or `look` failed: end the answer. */
+  /** Ends the response after a timeout, on shutdown, or if `check` fails. */
   readonly abort: () => void;
 }
 
@@ -35,8 +32,8 @@ export class PendingWaits {
   }
 
   /**
-   * Looks at once, and again after each change, until the answer is given. Returns what stops it: the
-   * client has gone.
+   * Calls `check` immediately and after each change, until it returns true. Returns a function to
+   * call if the client disconnects.
    */
   begin(request: WaitRequest): () => void {
     let isSettled = false;
@@ -71,7 +68,7 @@ export class PendingWaits {
         () => abort(),
       );
     };
-    // First watched, then looked at: a change between the two is seen either way.
+    // Subscribe before the first check, so that no change is missed.
     const stop = this.#store.watch(request.token, check);
     const timer = request.timeoutMs > 0 ? setTimeout(abort, timerMs(request.timeoutMs)) : undefined;
     this.#ends.add(abort);

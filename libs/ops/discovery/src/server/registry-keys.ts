@@ -1,13 +1,13 @@
 /**
- * The registry as v2 keys below `/_etcd/registry`: what etcd's discovery client reads and writes. It answers the
- * Calls of `conclave.V2`, so that requests, errors and waits are those of every v2 store here.
+ * Exposes the registry as v2 keys under `/_etcd/registry`, for etcd's discovery client. It
+ * implements `conclave.V2`, so parsing, errors and waits behave as in a member's v2 API.
  *
- * Different from a plain v2 store, for the good of the cluster that forms:
- *   - waits are answered from what is registered, not from a window of history, so a restart of the
- *     service in the middle of a bootstrap loses nobody an event;
- *   - the removal of a member is never an event, which etcd would count as one more member: who waits is
- *     sent back to look at the whole again (503, on which etcd's client does just that);
- *   - the size of a token cannot be changed.
+ * It differs from a general v2 store in ways that protect a bootstrap:
+ * - Waits are served from the current registrations instead of an event history, so restarting the
+ *   service loses no events.
+ * - Removing a member produces no event on the token, because etcd would count it as another
+ *   member. A waiting client gets 503 instead, which makes it list the members again.
+ * - The size of a token cannot be changed.
  */
 import {
   EMPTY_BYTES,
@@ -38,7 +38,7 @@ import {
 } from './registry-nodes.js';
 import type { PendingWaits } from './pending-waits.js';
 
-/** What a path below the registry names. */
+/** The resource that a registry path refers to. */
 export type V2Target =
   | { readonly type: 'token'; readonly token: string }
   | { readonly type: 'config'; readonly token: string }
@@ -54,7 +54,7 @@ export interface RegistryKeysLimits {
 export interface RegistryKeysPorts {
   readonly store: RegistryStore;
   readonly waiting: PendingWaits;
-  /** The store did not answer; the client is told. */
+  /** Called when the store fails. The client also receives an error. */
   readonly failed: (error: StoreError) => void;
 }
 
@@ -68,7 +68,10 @@ const {
   TOO_MANY_PEERS,
 } = KeyErrorCode;
 
-/** Null: no path of a registry. `path` is decoded and begins with a slash; `/TOKEN` stands for the whole. */
+/**
+ * Returns null if the decoded `path` is not a registry path. `/TOKEN` is short for
+ * `/_etcd/registry/TOKEN`.
+ */
 export function v2Target(path: string): V2Target | null {
   const below = path.replace(/^(\/v2\/keys)?\/_etcd\/registry(?=\/)/, '');
   const [token, first, second, ...rest] = below.replace(/\/+$/, '').slice(1).split('/');
@@ -101,7 +104,7 @@ interface KeyResult {
   readonly error?: { readonly code: number; readonly cause: string };
 }
 
-/** One Call, and how it is answered. */
+/** Sends the responses of one call, and ignores any after the call has ended. */
 class KeyCall {
   readonly #call: ServerCall;
   isClosed = false;
@@ -191,7 +194,7 @@ export class RegistryKeys implements CallHandler {
     else await this.#put(target, request, reply);
   }
 
-  /** Answers how to stop it. */
+  /** Returns a function that cancels the wait. */
   async #wait(target: V2Target, request: V2Request, reply: KeyCall): Promise<() => void> {
     const nothing = (): void => undefined;
     const { index, record } = await this.#store.read(target.token);
@@ -218,7 +221,7 @@ export class RegistryKeys implements CallHandler {
         if (reply.isClosed) return true;
         const found = eventFrom(target, view, from, request.recursive);
         if (found === 'again' || found === 'gone') {
-          // Once the head is out, an empty body makes the client ask again, and be told then.
+          // After the headers are sent, an empty body makes the client retry and receive the error.
           if (isBegun) reply.end();
           else if (found === 'gone') reply.fail(KEY_NOT_FOUND, missing(target, view), view.index);
           else
@@ -271,7 +274,7 @@ export class RegistryKeys implements CallHandler {
     else reply.fail(TOO_MANY_PEERS, `${tokenPath(token)}: ${code}`, index);
   }
 
-  /** An operator's own token: `PUT …/TOKEN/_config/size value=3`. */
+  /** Creates an operator-chosen token: `PUT …/TOKEN/_config/size value=3`. */
   async #putSize(token: string, value: string, mode: PutMode, reply: KeyCall): Promise<void> {
     const size = /^\d{1,4}$/.test(value) ? Number(value) : 0;
     if (size < 1 || size > this.#limits.clusterSizeMax) {
@@ -321,7 +324,7 @@ export class RegistryKeys implements CallHandler {
   }
 }
 
-/** What a write asks for that a registry cannot do; null: nothing. */
+/** Returns the first field of a write that the registry does not support, or null. */
 function unsupportedField(request: V2Request): string | null {
   if (request.prevValue !== '') return 'prevValue';
   if (request.prevIndex !== 0) return 'prevIndex';
@@ -330,7 +333,7 @@ function unsupportedField(request: V2Request): string | null {
   return request.dir && request.method === 'PUT' ? 'dir' : null;
 }
 
-/** etcd names the first part of a path that is not there. */
+/** Like etcd, reports the first path component that does not exist. */
 function missing(target: V2Target, { record }: TokenView): string {
   return record === null ? tokenPath(target.token) : pathOf(target);
 }
@@ -355,7 +358,7 @@ function nodeOf(target: V2Target, { record }: TokenView): V2Event['node'] | null
   }
 }
 
-/** What a wait from index `from` is answered with; null: nothing yet. */
+/** Returns the result of a wait that starts at index `from`, or null if there is none yet. */
 function eventFrom(
   target: V2Target,
   { record }: TokenView,
@@ -366,7 +369,7 @@ function eventFrom(
   const { token, members, sizeIndex, removedIndex } = record;
   switch (target.type) {
     case 'token': {
-      // A wait on a directory that is not recursive is for the directory itself, which never changes.
+      // A non-recursive wait covers only the directory itself, which never changes.
       if (!isRecursive) return null;
       if (removedIndex >= from) return 'again';
       return earliest(token, members, from);

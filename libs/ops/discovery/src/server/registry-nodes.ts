@@ -1,4 +1,4 @@
-/** What is registered, as nodes and events of etcd's v2 keys API. */
+/** Converts registry records to the nodes and events of etcd's v2 keys API. */
 import type { MemberRecord, TokenRecord } from '../registry/registry-store.js';
 
 const REGISTRY = '/_etcd/registry';
@@ -35,7 +35,7 @@ export function memberNode(token: string, member: MemberRecord): V2Node {
   return { key: memberPath(token, member.id), value, modifiedIndex, createdIndex };
 }
 
-/** The token's directory; `_config` is hidden, as every name that begins with `_`. */
+/** Returns the token's directory. Like every name that starts with `_`, `_config` is hidden. */
 export function tokenNode(record: TokenRecord): V2Node {
   const nodes = record.members.map((member) => memberNode(record.token, member));
   return {
@@ -53,7 +53,7 @@ export function sizeNode(record: TokenRecord): V2Node {
   return { key: sizePath(record.token), value, modifiedIndex: index, createdIndex: index };
 }
 
-/** The first event of these members from index `from` on; null: none. */
+/** Returns the first event for these members at or after index `from`, or null. */
 export function earliest(
   token: string,
   members: readonly MemberRecord[],

@@ -17,11 +17,11 @@ test.each([
   ['api', '/v1/other', null],
   ['page', '/', null],
   ['health', '/health', null],
-])('a request of kind %s at %s is named %s', (kind, path, route) => {
+])('maps a %s request for %s to route %s', (kind, path, route) => {
   expect(routeOf(kind, path)).toBe(route);
 });
 
-test('a request continues its caller: name, context and status, and no token', async () => {
+test("continues the caller's trace and records the route and status, but not the token", async () => {
   const calls: RequestHeaders[] = [];
   const lines: string[] = [];
   const span: TraceSpan = {

@@ -1,6 +1,6 @@
 /**
- * The span of a request: continues the trace of the `traceparent` header. Named by what was asked for, never
- * by the path itself, because a path holds a token, and a token is a secret.
+ * Creates a request's span, continuing the trace in the `traceparent` header. Spans are named by
+ * route, because the path contains the secret token.
  */
 import type { IncomingMessage } from 'node:http';
 import { type Metadata, peerAt, TraceMetadata, type Tracer, type TraceSpan } from '@conclave/base';
@@ -15,7 +15,7 @@ const V2_ROUTES = Object.freeze({
   member: '/{token}/{member}',
 });
 
-/** Null: such requests have no span (pages, health, metrics, streams of events). */
+/** Returns null for requests that are not traced: pages, health, metrics and event streams. */
 export function routeOf(kind: string, path: string): string | null {
   switch (kind) {
     case 'new':
@@ -45,7 +45,7 @@ function contextOf({ headers }: IncomingMessage): Metadata {
   return metadata;
 }
 
-/** Null: the request is not traced. Whoever begins it ends it with `endSpan`. */
+/** Returns null if the request is not traced. Otherwise the caller must call `endSpan`. */
 export function beginSpan(
   tracer: Tracer | null,
   kind: string,

@@ -1,4 +1,4 @@
-/** A discovery service over a real socket, with its registry in memory. For tests. */
+/** A discovery service on a loopback socket, with an in-memory registry. */
 import { type Server, createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { NO_PROBE, type Tracer } from '@conclave/base';
@@ -54,7 +54,7 @@ export class TestDiscoveryServer {
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
-  /** `begun` is told when the head of the answer is here. */
+  /** `onHeaders` is called when the response headers arrive. */
   request(
     method: string,
     path: string,

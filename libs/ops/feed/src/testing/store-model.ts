@@ -1,11 +1,13 @@
-/** A store with its whole history, and watches of it that are served bit by bit. Naive on purpose. */
+/**
+ * A simple model of a store with its full history, and of watches that deliver it incrementally.
+ */
 import { type Random, encodeUtf8 } from '@conclave/base';
 import type { FeedChange } from '../message.js';
 
 export const RESERVED = '_own/';
 
 export class StoreModel {
-  /** Changes of revision i + 2; a store begins at revision 1. */
+  /** Element i holds the changes of revision i + 2, because a store starts at revision 1. */
   readonly history: FeedChange[][] = [];
   compactRevision = 0;
   readonly #random: Random;
@@ -42,7 +44,7 @@ export class StoreModel {
     return this.history[revision - 2] ?? [];
   }
 
-  /** The keys at a revision, without the feed's own. */
+  /** Returns the keys at a revision, excluding reserved ones. */
   view(revision: number): Map<string, string> {
     const view = new Map<string, string>();
     for (let r = 2; r <= revision; r++) for (const change of this.at(r)) applyTo(view, change);
@@ -56,7 +58,7 @@ export function applyTo(view: Map<string, string>, change: FeedChange): void {
   else view.set(change.key, String.fromCharCode(...change.value));
 }
 
-/** Where a watch is: the next change to hand out is number `sub` of `revision`. */
+/** A watch whose next event is change `#sub` of `#revision`. */
 export class WatchModel {
   readonly #store: StoreModel;
   #revision: number;
@@ -73,7 +75,7 @@ export class WatchModel {
     this.#paused = false;
   }
 
-  /** Hands out a piece: events, a progress report, or `compacted`. */
+  /** Delivers one response: events, a progress notification or a compaction. */
   step(
     random: Random,
     to: {

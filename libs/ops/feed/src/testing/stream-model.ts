@@ -1,6 +1,7 @@
 /**
- * JetStream as far as a publisher can tell, naive: one log, its duplicate window, the two expectations,
- * in the order in which nats-server 2.9 checks them. Connections deliver in order, late, or never.
+ * A simple model of JetStream: one log, its duplicate window and the two expectation headers,
+ * checked in the same order as in nats-server 2.9. Connections deliver messages in order, late or
+ * never.
  */
 import { type FeedMessage, type HeaderReader, readPosition } from '../message.js';
 import type { PublishExpectation, PublishResult, StreamTail } from '../session.js';
@@ -57,7 +58,7 @@ export class StreamModel {
     return { type: 'at', lastSequence, position };
   }
 
-  /** A start of the server; `lost` last messages were not on disk; ids are known within the window. */
+  /** Restarts the server, which loses the last `lost` messages and all IDs outside the window. */
   restart(lost: number, windowMessages: number): void {
     for (let i = 0; i < lost && this.messages.length > 0; i++) {
       this.messages.pop();
@@ -68,7 +69,7 @@ export class StreamModel {
     this.#lastId = last !== undefined && this.#ids.has(last.message.id) ? last.message.id : '';
   }
 
-  /** The duplicate window moved on. */
+  /** Shrinks the duplicate window to the last `windowMessages` messages. */
   forget(windowMessages: number): void {
     this.#ids.clear();
     for (const { message, sequence } of this.messages.slice(
@@ -78,7 +79,7 @@ export class StreamModel {
     }
   }
 
-  /** An operator empties it; sequences go on. */
+  /** Removes all messages without resetting the sequence. */
   purge(): void {
     this.messages.length = 0;
   }
@@ -90,7 +91,7 @@ interface Sent {
   readonly done: (result: PublishResult) => void;
 }
 
-/** One connection: what was sent arrives in order, and answers come back in order, or not at all. */
+/** A connection that delivers messages and acknowledgements in order, or not at all. */
 export class ConnectionModel {
   readonly #stream: StreamModel;
   readonly #out: Sent[] = [];
@@ -105,7 +106,7 @@ export class ConnectionModel {
     if (this.#open) this.#out.push(sent);
   }
 
-  /** One message reaches the server. */
+  /** Delivers one message to the server. */
   deliver(): boolean {
     const sent = this.#out.shift();
     if (sent === undefined) return false;
@@ -121,13 +122,13 @@ export class ConnectionModel {
     return acknowledge !== undefined;
   }
 
-  /** The client's end is gone; what is on its way may still arrive. */
+  /** Closes the client side. Messages in flight may still arrive. */
   drop(): void {
     this.#open = false;
     this.#back.length = 0;
   }
 
-  /** The server is gone, and all that was on its way. */
+  /** Closes both sides. Messages in flight are lost. */
   lose(): void {
     this.drop();
     this.#out.length = 0;

@@ -1,17 +1,17 @@
-/** A server with few keys, for tests of what asks it. */
+/** A fake server for key tree tests. */
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { type TreeRequest, TreeResponse, type TreeRow } from '@conclave/wire';
 
 const NOTHING = new Uint8Array(0);
-/** All keys, in folders. */
+/** Selects all keys, grouped into folders. */
 export const ROOT_QUERY = { folder: NOTHING, prefix: NOTHING, glob: NOTHING, delimiter: '/' };
 
-/** Answers `Insight.Tree` from a list of all keys. */
+/** Implements `Insight.Tree` on a list of keys. */
 export class FakeTreeServer {
   revision = 5;
   requestCount = 0;
-  /** What questions come to; null: they are answered. */
+  /** If set, every request fails with this error. */
   failure: Error | null = null;
   /** Older revisions are compacted. */
   oldest = 0;
