@@ -1,7 +1,7 @@
 /** Checks a permission ("Can ann read app/x?") as the user types, and explains the result. */
 import type { VNode } from 'preact';
 import { fieldToParam, paramToField, paramToKey } from '../key-param.js';
-import { Checkbox } from '../components/controls.js';
+import { Checkbox, Select } from '../components/controls.js';
 import { Card } from '../components/layout.js';
 import { updateParams, route } from '../route.js';
 import { useAccess } from './shared.js';
@@ -23,14 +23,8 @@ export function PermissionChecker(): VNode {
     updateParams(asPrefix ? { at: param, key: '' } : { key: param, at: '' }, 'replace');
   };
   const hasInput = who !== '' && bytes.length > 0;
-  const decision = hasInput
-    ? checkPermission(
-        state,
-        who,
-        operation,
-        isPrefix ? prefixSelection(bytes) : keySelection(bytes),
-      )
-    : null;
+  const range = isPrefix ? prefixSelection(bytes) : keySelection(bytes);
+  const decision = hasInput ? checkPermission(state, who, operation, range) : null;
   return (
     <Card title="Check permissions">
       <form class="try" onSubmit={(event) => event.preventDefault()}>
@@ -50,14 +44,15 @@ export function PermissionChecker(): VNode {
             <option key={name} value={name} />
           ))}
         </datalist>
-        <select
-          aria-label="Operation"
+        <Select
+          label="Operation"
           value={operation}
-          onChange={({ currentTarget }) => updateParams({ may: currentTarget.value }, 'replace')}
-        >
-          <option value="read">read</option>
-          <option value="write">write</option>
-        </select>
+          options={[
+            ['read', 'read'],
+            ['write', 'write'],
+          ]}
+          onChange={(value) => updateParams({ may: value }, 'replace')}
+        />
         <input
           class="mono key"
           aria-label="Key"

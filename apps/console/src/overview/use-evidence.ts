@@ -6,7 +6,7 @@ import { type ClusterSnapshot, restartEvidence } from './cluster-snapshot.js';
 const CHECK_MS = 500;
 
 /**
- * Renders again when `sight` becomes stale, even if no poll completes. The age is checked on an interval
+ * Renders again when `snapshot` becomes stale, even if no poll completes. The age is checked on an interval
  * because a single timeout would not account for the time that a computer spends asleep.
  */
 export function useEvidence(snapshot: ClusterSnapshot, hasPollFailed: boolean): RestartEvidence {

@@ -139,7 +139,7 @@ interface Faults {
   readonly purge: boolean;
 }
 
-function act(feed: FeedModel, errors: Faults): void {
+function act(feed: FeedModel, faults: Faults): void {
   const { random, store, stream, publishers, zombies } = feed;
   const publisher = publishers[random.below(publishers.length)] as Publisher;
   const dice = random.below(1_000);
@@ -149,8 +149,8 @@ function act(feed: FeedModel, errors: Faults): void {
   else if (dice < 76) stream.forget(random.below(4));
   else if (dice < 80) {
     feed.loseAll();
-    stream.restart(errors.tailLoss ? random.below(4) : 0, random.below(6));
-  } else if (dice < 82 && errors.purge) {
+    stream.restart(faults.tailLoss ? random.below(4) : 0, random.below(6));
+  } else if (dice < 82 && faults.purge) {
     feed.loseAll();
     stream.purge();
   } else if (dice < 110) feed.nowMs += random.below(100);
@@ -201,10 +201,10 @@ function verify(feed: FeedModel): void {
 const FIRST = process.env['SEED'] === undefined ? 1 : Number(process.env['SEED']);
 const SEEDS = process.env['SEED'] === undefined ? Number(process.env['SEEDS'] ?? 25) : 1;
 
-function runScenario(seed: number, errors: Faults): FeedModel {
+function runScenario(seed: number, faults: Faults): FeedModel {
   const feed = new FeedModel(seed);
   try {
-    for (let i = 0; i < 2_500; i++) act(feed, errors);
+    for (let i = 0; i < 2_500; i++) act(feed, faults);
     settle(feed);
     verify(feed);
   } catch (error) {

@@ -75,11 +75,11 @@ export function Conflict({ name, draft, theirs, mine, onResolved }: ConflictProp
 function Theirs({ entry }: { readonly entry: Entry }): VNode {
   const { keyBytes, revision } = entry;
   const value = useAuthor(keyBytes, revision);
-  const who = value === null || value.user === '' ? 'Their changes' : `Changes by ${value.user}`;
+  const title = value === null || value.user === '' ? 'Their changes' : `Changes by ${value.user}`;
   const when = value === null || value.timeMs === 0 ? '' : `, ${agoText(value.timeMs)}`;
   return (
     <>
-      {who}
+      {title}
       <span class="muted">
         {when}, revision {countText(revision)}
       </span>

@@ -73,9 +73,9 @@ describe('the v2 client', () => {
     ['an unknown token', `${T}x`, 'discovery: size key not found'],
     ['a URL that is not a discovery endpoint', '/version/', 'discovery: bad discovery endpoint'],
   ])('fails permanently for %s', async (_name, path, text) => {
-    const look = client(`${service.url}${path}`).read();
-    await expect(look).rejects.toThrow(DiscoveryError);
-    await expect(look).rejects.toThrow(text);
+    const pending = client(`${service.url}${path}`).read();
+    await expect(pending).rejects.toThrow(DiscoveryError);
+    await expect(pending).rejects.toThrow(text);
   });
 
   test('treats connection and server errors as transient', async () => {
