@@ -4,7 +4,12 @@ export { DiscoveryError, type TokenClient, joinCluster } from './client/join.js'
 export { LocalStore } from './registry/local-store.js';
 export { MemberFinder } from './client/member-finder.js';
 export { isToken, registrationOf } from './names.js';
-export { type RegistryStore, StoreError, type StoreLimits } from './registry/registry-store.js';
+export {
+  DEFAULT_STORE_LIMITS,
+  type RegistryStore,
+  StoreError,
+  type StoreLimits,
+} from './registry/registry-store.js';
 export { type SrvPorts, srvCluster } from './client/srv-records.js';
 export { DEFAULT_V2_CLIENT, V2TokenClient } from './client/v2-client.js';
 export { V3TokenClient } from './client/v3-client.js';
