@@ -1,13 +1,7 @@
 /** The state that all calls of one router share. Calls have no other reference to the router. */
-import type { Metadata, Probe } from '@conclave/base';
-import {
-  BACKUP_POSITION,
-  CallerMetadata,
-  EMPTY_METADATA,
-  ExtensionMetadata,
-  type StatusCode,
-} from '@conclave/base';
-import type { LinkEntry, MemberTable } from './members/member-table.js';
+import type { Probe, StatusCode } from '@conclave/base';
+import type { LinkEntry } from './members/member-link.js';
+import type { MemberTable } from './members/member-table.js';
 import type { ReadCache } from './cache/read-cache.js';
 import type { Chance, RouterOptions } from './options.js';
 import type { ReadTurns } from './members/read-balancer.js';
@@ -54,37 +48,6 @@ export interface RouterCore {
   admit(requiresLeader: boolean): CallRejection | null;
   /** Must be called exactly once when a call ends. */
   closed(): void;
-}
-
-/**
- * The metadata that is forwarded to members. In particular, a client's session metadata is dropped.
- */
-const FORWARDED: readonly string[] = [
-  'token',
-  'authorization',
-  'client-api-version',
-  'traceparent',
-  'tracestate',
-  BACKUP_POSITION,
-  ...Object.values(ExtensionMetadata),
-  CallerMetadata.COMMON_NAME,
-];
-
-export function forwardedMetadata(metadata: Metadata): Metadata {
-  if (metadata.size === 0) return EMPTY_METADATA;
-  let out: Map<string, string> | null = null;
-  for (const name of FORWARDED) {
-    const value = metadata.get(name);
-    if (value === undefined) continue;
-    out ??= new Map();
-    out.set(name, value);
-  }
-  return out ?? EMPTY_METADATA;
-}
-
-/** Reports whether the client set etcd's flag to fail fast without a leader. */
-export function wantsLeader(metadata: Metadata): boolean {
-  return metadata.get('hasleader') === 'true';
 }
 
 /**

@@ -23,11 +23,13 @@ import {
   type UnaryHandler,
   type UnaryResponder,
 } from '@conclave/base';
-import { type MethodRule, MethodRules } from '@conclave/wire';
-import { type CallRejection, type RouterCore, forwardedMetadata, wantsLeader } from './context.js';
+import { EtcdError, type MethodRule, MethodRules } from '@conclave/wire';
+import type { CallRejection, RouterCore } from './context.js';
+import { forwardedMetadata, wantsLeader } from './calls/metadata.js';
 import { KeepAliveCall } from './calls/keepalive-call.js';
 import { ReadCache } from './cache/read-cache.js';
-import { type MemberLink, type MemberReport, MemberTable } from './members/member-table.js';
+import type { MemberLink } from './members/member-link.js';
+import { type MemberReport, MemberTable } from './members/member-table.js';
 import { methodRule } from './calls/methods.js';
 import type { RouterOptions, RouterPorts } from './options.js';
 import { ReadTurns } from './members/read-balancer.js';
@@ -38,8 +40,8 @@ import { SharedMetadata } from './calls/shared-metadata.js';
 import type { CallRoute } from './calls/retrying-call.js';
 import { RoutedServerStream } from './calls/server-stream.js';
 import { RoutedUnaryCall } from './calls/unary-call.js';
-import { Texts } from './texts.js';
 import { Timers } from './timers.js';
+import { SharedStreamPool } from './watch/shared-stream.js';
 import { WatchCall } from './watch/watch-call.js';
 import { WatchShares } from './watch/watch-shares.js';
 
@@ -51,6 +53,7 @@ export class Router implements CallHandler {
   /** The calls that open or close sessions. */
   readonly #ownCalls = new Set<RoutedUnaryCall>();
   readonly #shares: WatchShares;
+  readonly #sharedStreams: SharedStreamPool;
   readonly #metadata = new SharedMetadata();
 
   constructor(options: RouterOptions, ports: RouterPorts) {
@@ -91,6 +94,7 @@ export class Router implements CallHandler {
       this.#openCalls++;
       return new WatchCall(this.#core, call, call.headers.metadata, false, null);
     });
+    this.#sharedStreams = new SharedStreamPool(this.#shares);
   }
 
   /** The number of calls in progress, including the router's own. */
@@ -119,7 +123,7 @@ export class Router implements CallHandler {
     }
     const forwarded = forwardedMetadata(headers.metadata);
     return rule.shape === 'watch'
-      ? new WatchCall(this.#core, call, forwarded, leaderWanted, this.#shares)
+      ? new WatchCall(this.#core, call, forwarded, leaderWanted, this.#sharedStreams)
       : new KeepAliveCall(this.#core, call, forwarded, leaderWanted);
   }
 
@@ -140,10 +144,10 @@ export class Router implements CallHandler {
 
   #admit(requiresLeader: boolean): CallRejection | null {
     if (this.#openCalls >= this.#options.callsMax) {
-      return { code: Status.RESOURCE_EXHAUSTED, text: Texts.TOO_MANY_REQUESTS };
+      return { code: Status.RESOURCE_EXHAUSTED, text: EtcdError.TOO_MANY_REQUESTS };
     }
     if (requiresLeader && !this.hasLeader)
-      return { code: Status.UNAVAILABLE, text: Texts.NO_LEADER };
+      return { code: Status.UNAVAILABLE, text: EtcdError.NO_LEADER };
     this.#openCalls++;
     return null;
   }
@@ -171,7 +175,7 @@ export class Router implements CallHandler {
    */
   #storeWentBack(): void {
     for (const stream of [...this.#core.streams]) {
-      stream.abort(Status.UNAVAILABLE, Texts.CONNECTION_LOST);
+      stream.abort(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
     }
   }
 
@@ -225,12 +229,13 @@ export class Router implements CallHandler {
     const { table, streams } = this.#core;
     if (streams.size === 0) return;
     if (table.noLinkForMs(now) > this.#options.orphanMs) {
-      for (const stream of [...streams]) stream.abort(Status.UNAVAILABLE, Texts.CONNECTION_LOST);
+      for (const stream of [...streams])
+        stream.abort(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
       return;
     }
     if (table.noLeaderForMs(now) < leaderLostMs(this.#options)) return;
     for (const stream of [...streams]) {
-      if (stream.wantsLeader) stream.abort(Status.UNAVAILABLE, Texts.NO_LEADER);
+      if (stream.wantsLeader) stream.abort(Status.UNAVAILABLE, EtcdError.NO_LEADER);
     }
   }
 

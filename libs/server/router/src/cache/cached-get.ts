@@ -7,10 +7,11 @@ import {
   type UnaryResponder,
   type UnaryServerCall,
 } from '@conclave/base';
+import { CREDENTIAL_NAMES } from '../calls/metadata.js';
 import type { CallRoute } from '../calls/retrying-call.js';
 import { RoutedUnaryCall } from '../calls/unary-call.js';
 import type { RouterCore } from '../context.js';
-import { CREDENTIAL_NAMES, type ClientCredentials, clientCredentials } from './permissions.js';
+import { type ClientCredentials, clientCredentials } from './permissions.js';
 import type { PendingGet } from './validation.js';
 
 /** Forwarded metadata that does not affect the content of a response. */

@@ -5,14 +5,8 @@
  * them again: they take effect for a batch only if the leader accepts the credentials for that batch and
  * reports the same auth version.
  */
-import { CallerMetadata, type Metadata, compareBytes, utf8Length } from '@conclave/base';
-
-/** The metadata from which a member determines the user. */
-export const CREDENTIAL_NAMES: readonly string[] = [
-  'token',
-  'authorization',
-  CallerMetadata.COMMON_NAME,
-];
+import { type Metadata, compareBytes, utf8Length } from '@conclave/base';
+import { CREDENTIAL_NAMES } from '../calls/metadata.js';
 
 /** The estimated memory of a map entry or a typed array, excluding its contents. */
 const OBJECT_BYTES = 128;

@@ -21,7 +21,8 @@
  */
 import { KeptAnswers, type Revision, Status, type StatusCode } from '@conclave/base';
 import { allocate } from '@conclave/wire';
-import type { LinkEntry, MemberTable } from '../members/member-table.js';
+import type { LinkEntry } from '../members/member-link.js';
+import type { MemberTable } from '../members/member-table.js';
 import type { ReadTurns } from '../members/read-balancer.js';
 import type { Seen } from '../members/revision-floor.js';
 import type { RouterOptions, RouterPorts } from '../options.js';

@@ -14,7 +14,7 @@ import {
   ChangesSinceResponse,
   DecodeError,
 } from '@conclave/wire';
-import type { LinkEntry } from '../members/member-table.js';
+import type { LinkEntry } from '../members/member-link.js';
 import { Scanner } from '../protobuf/scanner.js';
 import type { BatchReaders } from './batch-readers.js';
 import type { ClientCredentials } from './permissions.js';

@@ -15,7 +15,7 @@ import {
   type WriteSequence,
   withPlace,
 } from '@conclave/base';
-import type { LinkEntry } from '../members/member-table.js';
+import type { LinkEntry } from '../members/member-link.js';
 
 export interface AttemptOwner {
   answered(attempt: Attempt, bytes: Uint8Array | LongMessage): void;

@@ -12,7 +12,7 @@ import type {
   Metadata,
   StatusCode,
 } from '@conclave/base';
-import type { LinkEntry, LinkUser } from '../members/member-table.js';
+import type { LinkEntry, LinkUser } from '../members/member-link.js';
 
 export interface DownstreamOwner extends LinkUser {
   response(bytes: Uint8Array): void;

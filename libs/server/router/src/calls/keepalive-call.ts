@@ -15,11 +15,11 @@ import {
   Status,
   type StatusCode,
 } from '@conclave/base';
+import { EtcdError } from '@conclave/wire';
 import { type LinkWaiter, type LongStream, type RouterCore, retryDelayMs } from '../context.js';
 import { isBetter } from '../context.js';
 import { Downstream, type DownstreamOwner } from './downstream.js';
-import type { LinkEntry } from '../members/member-table.js';
-import { Texts } from '../texts.js';
+import type { LinkEntry } from '../members/member-link.js';
 import type { Timer } from '../timers.js';
 
 const METHOD = '/etcdserverpb.Lease/LeaseKeepAlive';
@@ -57,7 +57,7 @@ export class KeepAliveCall
     if (this.#done) return;
     if (!this.#unanswered.push(bytes)) {
       // The client kept sending although its input was paused.
-      this.abort(Status.RESOURCE_EXHAUSTED, Texts.TOO_MANY_REQUESTS);
+      this.abort(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
       return;
     }
     if (this.#unanswered.length === 1) this.#await();
@@ -169,7 +169,7 @@ export class KeepAliveCall
 
   /** The oldest pending request timed out. */
   fire(): void {
-    this.abort(Status.UNAVAILABLE, Texts.NO_LEADER);
+    this.abort(Status.UNAVAILABLE, EtcdError.NO_LEADER);
   }
 
   abort(code: StatusCode, message: string): void {

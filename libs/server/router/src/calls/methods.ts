@@ -4,7 +4,7 @@
  * inspecting the request.
  */
 import { METHOD_ROWS, type MethodRule, MethodRules } from '@conclave/wire';
-import { Scanner, withFields } from '../protobuf/scanner.js';
+import { Scanner, varintField, withFields } from '../protobuf/scanner.js';
 
 const { READ, READ_KEYS, READ_ANY, READ_SEEN, MANY_SEEN } = MethodRules;
 
@@ -41,29 +41,16 @@ export function classify(method: string, rule: MethodRule, request: Uint8Array):
     case '/conclave.V2/Do':
       return isV2Read(request) ? READ : rule;
     case '/etcdserverpb.Maintenance/Alarm':
-      return lastVarint(request, 1) === 0 ? READ_ANY : rule;
+      return varintField(request, 0, request.length, 1) === 0 ? READ_ANY : rule;
     case '/etcdserverpb.Cluster/MemberList':
-      return lastVarint(request, 1) === 0 ? rule : READ;
+      return varintField(request, 0, request.length, 1) === 0 ? rule : READ;
     default:
       return rule;
   }
 }
 
 function isSerializable(bytes: Uint8Array, lo: number, hi: number): boolean {
-  const scan = new Scanner(bytes, lo, hi);
-  let serializable = false;
-  while (scan.next()) if (scan.field === 7) serializable = scan.value !== 0;
-  return serializable && !scan.bad;
-}
-
-/**
- * Returns the last value of a varint field, 0 if it is missing, or -1 if the message is malformed.
- */
-function lastVarint(bytes: Uint8Array, field: number): number {
-  const scan = new Scanner(bytes);
-  let value = 0;
-  while (scan.next()) if (scan.field === field) value = scan.value;
-  return scan.bad ? -1 : value;
+  return (varintField(bytes, lo, hi, 7) ?? 0) !== 0;
 }
 
 /** Matches GET and HEAD by their first letter. Every other v2 method is a write. */
@@ -110,7 +97,7 @@ function txnReads(bytes: Uint8Array, lo: number, hi: number, depth: number): Txn
 
 /** Reports whether a LeaseGrantRequest lets the server choose the ID. */
 export function wantsLeaseId(request: Uint8Array): boolean {
-  return lastVarint(request, 2) === 0;
+  return varintField(request, 0, request.length, 2) === 0;
 }
 
 /**

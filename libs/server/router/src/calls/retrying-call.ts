@@ -26,15 +26,14 @@ import {
   type WriteSequence,
   hexId,
 } from '@conclave/base';
-import type { MethodRule } from '@conclave/wire';
+import { EtcdError, type MethodRule } from '@conclave/wire';
 import { answerRevision } from '../protobuf/response-revision.js';
 import { Attempt, type AttemptOwner } from './attempt.js';
 import { type LinkWaiter, type RouterCore, isBetter, retryDelayMs } from '../context.js';
-import type { LinkEntry, LinkUser } from '../members/member-table.js';
+import type { LinkEntry, LinkUser } from '../members/member-link.js';
 import { classify, wantsLeaseId, withLeaseId } from './methods.js';
 import type { SeenWaiter } from '../members/revision-floor.js';
 import type { SessionSlot, SessionWaiter } from './session.js';
-import { Texts } from '../texts.js';
 import type { Timer } from '../timers.js';
 
 /** Errors that a member returns before it proposes a write: quota, load and authentication. */
@@ -42,8 +41,8 @@ const BEFORE_THE_LOG: ReadonlySet<StatusCode | string> = new Set<StatusCode | st
   Status.RESOURCE_EXHAUSTED,
   Status.UNAUTHENTICATED,
   Status.PERMISSION_DENIED,
-  Texts.NO_USER,
-  Texts.NOT_FOR_LEARNER,
+  EtcdError.USER_EMPTY,
+  EtcdError.NOT_FOR_LEARNER,
 ]);
 
 /** What all calls with the same request headers share. */
@@ -152,7 +151,7 @@ export abstract class RetryingCall
   #takeSlot(): void {
     this.#phase = 'session';
     const slot = this.core.sessions.acquire(this);
-    if (slot === 'full') this.finish(Status.RESOURCE_EXHAUSTED, Texts.TOO_MANY_REQUESTS);
+    if (slot === 'full') this.finish(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
     else if (slot !== 'wait') this.sessionReady(slot);
   }
 
@@ -212,7 +211,7 @@ export abstract class RetryingCall
 
   newest(entry: LinkEntry | null): void {
     if (this.#phase !== 'newest') return;
-    if (entry === null) this.finish(Status.UNAVAILABLE, Texts.NO_LEADER);
+    if (entry === null) this.finish(Status.UNAVAILABLE, EtcdError.NO_LEADER);
     else this.#run(entry, entry.users, true);
   }
 
@@ -286,7 +285,7 @@ export abstract class RetryingCall
 
   attemptEnded(attempt: Attempt, code: StatusCode, message: string, origin: EndOrigin): void {
     if (attempt !== this.#attempt) return;
-    if (message === Texts.FUTURE_REVISION && this.#rule.target === 'seen' && !this.#isNewest) {
+    if (message === EtcdError.FUTURE_REVISION && this.#rule.target === 'seen' && !this.#isNewest) {
       return this.#isBehind(attempt);
     }
     attempt.span?.end(code === Status.OK ? '' : message);
@@ -295,13 +294,13 @@ export abstract class RetryingCall
     if (this.#sessionLost(code, message)) return;
     if (this.#mayRepeat(code, message, origin)) {
       this.#lastCode = origin === 'handler' ? code : Status.UNAVAILABLE;
-      this.#lastMessage = origin === 'handler' ? message : Texts.CONNECTION_LOST;
+      this.#lastMessage = origin === 'handler' ? message : EtcdError.TIMEOUT_CONNECTION_LOST;
       this.core.probe.count('conclave_router_retries_total', 1);
       this.#wait();
       return;
     }
     if (origin === 'handler') this.#answer(code, message);
-    else this.finish(Status.UNAVAILABLE, Texts.CONNECTION_LOST);
+    else this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
   }
 
   /**
@@ -314,7 +313,7 @@ export abstract class RetryingCall
       this.#outcomeUnknown &&
       this.#slot !== null &&
       (BEFORE_THE_LOG.has(code) || BEFORE_THE_LOG.has(message));
-    if (isUnsettled) this.finish(Status.UNAVAILABLE, Texts.TIMED_OUT);
+    if (isUnsettled) this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT);
     else this.finish(code, message);
   }
 
@@ -332,7 +331,7 @@ export abstract class RetryingCall
     if (unknown && !this.#outcomeUnknown) {
       // Every attempt was rejected, so the write can use a new session.
       this.#takeSlot();
-    } else this.finish(Status.UNAVAILABLE, Texts.TIMED_OUT);
+    } else this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT);
     return true;
   }
 
@@ -346,7 +345,7 @@ export abstract class RetryingCall
     if (origin === 'unsent') return true;
     if (this.#rule.repeat === 'unsent') return false;
     if (origin === 'lost' || code === Status.UNAVAILABLE) return true;
-    return code === Status.FAILED_PRECONDITION && message === Texts.NOT_FOR_LEARNER;
+    return code === Status.FAILED_PRECONDITION && message === EtcdError.NOT_FOR_LEARNER;
   }
 
   /**
@@ -396,8 +395,8 @@ export abstract class RetryingCall
     if (this.#lastCode !== Status.OK && this.#lastMessage !== '') {
       this.#answer(this.#lastCode, this.#lastMessage);
     } else if (this.core.table.linkCount === 0) {
-      this.finish(Status.UNAVAILABLE, Texts.CONNECTION_LOST);
-    } else this.finish(Status.UNAVAILABLE, Texts.TIMED_OUT);
+      this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
+    } else this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT);
   }
 
   /** Leaves the current attempt, which stays known as the member to avoid. */

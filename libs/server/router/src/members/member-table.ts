@@ -8,40 +8,13 @@
  * If this process's event loop stalls, the duration of the stall is added to every timestamp, so
  * that it does not count as silence.
  */
-import { type Channel, assert } from '@conclave/base';
+import { assert } from '@conclave/base';
 import type { LinkMember, MembersFrame, MethodTarget } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
-import { MemberReads } from './read-balancer.js';
+import { type LinkEntry, type LinkUser, type MemberLink, MemberReads } from './member-link.js';
 
 /** A member's report. An empty `members` means that the list is unchanged. */
 export type MemberReport = Pick<MembersFrame, 'leaderId' | 'term' | 'members'>;
-
-export interface MemberLink {
-  /** Identifies the connection. It is unique for the lifetime of the router. */
-  readonly linkId: number;
-  readonly memberId: bigint;
-  readonly channel: Channel;
-}
-
-/** A call that uses a link and can move to another one. */
-export interface LinkUser {
-  /** The link is no longer healthy. The call should move if there is a better link. */
-  reconsider(): void;
-}
-
-export interface LinkEntry extends MemberLink {
-  heardMs: number;
-  leaderId: bigint;
-  term: number;
-  learner: boolean;
-  /** A lower bound on the member's revision, from its responses. */
-  revision: number;
-  /** When the member lost its leader, or -1 if it has one. */
-  leaderlessMs: number;
-  /** The calls on this link, except for the balanced reads in `reads`. */
-  readonly users: Set<LinkUser>;
-  readonly reads: MemberReads;
-}
 
 export class MemberTable {
   readonly #options: RouterOptions;

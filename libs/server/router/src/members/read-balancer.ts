@@ -10,74 +10,9 @@
  * no read during a tick, it is probed with a request that needs the leader. If the probe times out,
  * its reads move to the leader, and it receives no more until a probe succeeds.
  */
-import { type Channel, type ClientCallEvents, EMPTY_BYTES, EMPTY_METADATA } from '@conclave/base';
-import type { LinkEntry, LinkUser, MemberTable } from './member-table.js';
-import { OPEN_READ } from '../calls/methods.js';
+import { Doubt, type LinkEntry, ReadTurn } from './member-link.js';
+import type { MemberTable } from './member-table.js';
 import type { RouterOptions, RouterPorts } from '../options.js';
-
-/** The reads of one event-loop iteration, and the member that serves them. */
-export class ReadTurn {
-  readonly entry: LinkEntry;
-  /** The reads that are still pending. */
-  readonly users = new Set<LinkUser>();
-
-  constructor(entry: LinkEntry) {
-    this.entry = entry;
-  }
-}
-
-/** Periodically tests whether a stalled follower can reach the leader. */
-class Doubt implements ClientCallEvents {
-  isOver = false;
-  ticks = 0;
-
-  tick(channel: Channel, { tickMs, silentMs }: RouterOptions): void {
-    const isDue = this.ticks++ % Math.ceil(silentMs / tickMs) === 0;
-    if (!isDue) return;
-    const call = channel.open(OPEN_READ, EMPTY_METADATA, silentMs, this);
-    call.send(EMPTY_BYTES);
-    call.halfClose();
-  }
-
-  message(): void {
-    this.isOver = true;
-  }
-
-  ended(): void {}
-
-  drained(): void {}
-}
-
-/** The balanced reads of one member. */
-export class MemberReads {
-  /** Oldest first. */
-  readonly turns = new Set<ReadTurn>();
-  lastTurnMs = 0;
-  /** No read in the oldest batch completed during the last tick. */
-  standsStill = false;
-  doubt: Doubt | null = null;
-  #oldest: ReadTurn | undefined;
-  #oldestCount = 0;
-
-  /** Returns the number of pending reads, and drops finished batches. */
-  count(): number {
-    let count = 0;
-    for (const turn of this.turns) {
-      if (turn.users.size === 0) this.turns.delete(turn);
-      count += turn.users.size;
-    }
-    return count;
-  }
-
-  tick(): void {
-    this.count();
-    const [oldest] = this.turns;
-    const count = oldest?.users.size ?? 0;
-    this.standsStill = count > 0 && oldest === this.#oldest && count === this.#oldestCount;
-    this.#oldest = oldest;
-    this.#oldestCount = count;
-  }
-}
 
 export class ReadTurns {
   readonly #options: RouterOptions;

@@ -19,7 +19,8 @@ import {
   type StatusCode,
 } from '@conclave/base';
 import { answerRevision } from '../protobuf/response-revision.js';
-import type { LinkEntry, MemberTable } from './member-table.js';
+import type { LinkEntry } from './member-link.js';
+import type { MemberTable } from './member-table.js';
 import { OPEN_READ } from '../calls/methods.js';
 import type { RouterOptions } from '../options.js';
 import { pushVarintField } from '../protobuf/scanner.js';

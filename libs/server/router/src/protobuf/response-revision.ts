@@ -1,5 +1,5 @@
 /** Extracts the revision from a response without decoding it. */
-import { Scanner } from './scanner.js';
+import { Scanner, varintField } from './scanner.js';
 
 const RANGE_STREAM = '/etcdserverpb.KV/RangeStream';
 const SNAPSHOT = '/etcdserverpb.Maintenance/Snapshot';
@@ -23,8 +23,5 @@ export function answerRevision(method: string, bytes: Uint8Array): number {
 
 /** Returns the revision in the ResponseHeader at `bytes[lo, hi)`, or 0 if it is malformed. */
 export function headerRevision(bytes: Uint8Array, lo: number, hi: number): number {
-  const scan = new Scanner(bytes, lo, hi);
-  let revision = 0;
-  while (scan.next()) if (scan.field === 3) revision = scan.value;
-  return scan.bad ? 0 : revision;
+  return varintField(bytes, lo, hi, 3) ?? 0;
 }

@@ -91,6 +91,22 @@ function toNumber(low: number, high: number): number {
   return n > NUMBER_MAX ? NUMBER_MAX : n < -NUMBER_MAX ? -NUMBER_MAX : n;
 }
 
+/**
+ * Returns the last value of a varint field, 0 if it is missing, or null if the message is
+ * malformed.
+ */
+export function varintField(
+  bytes: Uint8Array,
+  lo: number,
+  hi: number,
+  field: number,
+): number | null {
+  const scan = new Scanner(bytes, lo, hi);
+  let value = 0;
+  while (scan.next()) if (scan.field === field) value = scan.value;
+  return scan.bad ? null : value;
+}
+
 /** Appends a varint field. A negative value takes ten bytes, as for an int64. */
 export function pushVarintField(out: number[], field: number, value: number): void {
   pushVarint(out, field * 8);

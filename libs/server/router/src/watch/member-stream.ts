@@ -6,7 +6,7 @@ import type { EndOrigin, Metadata } from '@conclave/base';
 import { Status, type StatusCode } from '@conclave/base';
 import { type LinkWaiter, type RouterCore, isBetter, retryDelayMs } from '../context.js';
 import { Downstream, type DownstreamOwner } from '../calls/downstream.js';
-import type { LinkEntry } from '../members/member-table.js';
+import type { LinkEntry } from '../members/member-link.js';
 import type { Timer } from '../timers.js';
 
 export interface MemberStreamOwner {

@@ -32,7 +32,7 @@ export class SharedEvents {
   isForgotten = false;
   /** The encoded `header` field, including its tag and length. */
   readonly header: Uint8Array;
-  /** The encoded `events` fields, indexed by `Omit` flags. Null means that no event remains. */
+  /** The encoded `events` fields, indexed by `Omitted` flags. Null means that no event remains. */
   #views: (Uint8Array | null)[];
 
   /** Copies the events of `bytes`, which is an unfragmented WatchResponse. */
@@ -76,7 +76,7 @@ export class SharedEvents {
     return pieces.map((piece, i) => this.#response(id, piece, i < pieces.length - 1));
   }
 
-  /** Returns the events filtered by the `Omit` flags, or null if none remain. */
+  /** Returns the events filtered by the `Omitted` flags, or null if none remain. */
   view(without: number): Uint8Array | null {
     assert(!this.isForgotten, 'what is forgotten is not sent');
     const known = this.#views[without];

@@ -9,9 +9,13 @@
 import { ALIKE_BYTES_MAX, type ManyResponses, WatchCreateRequest } from '@conclave/wire';
 import { type SharedEvents, Without } from './shared-events.js';
 import type { SharedStream } from './shared-stream.js';
-import { Listeners, type SharedWatch } from './shared-watch.js';
+import {
+  Listeners,
+  type SharedWatch,
+  type SharedWatchClient,
+  type SharedWatcher,
+} from './shared-watch.js';
 import { type WatchResponseHead, progressResponse } from './watch-messages.js';
-import type { Watcher } from './watcher.js';
 
 /** Values of `WatchCreateRequest.filters`. */
 const FILTER_NO_PUT = 0;
@@ -22,8 +26,8 @@ export interface SharedSideOwner extends ManyResponses {
   /** The client has flow-control credit and is not in the middle of a fragmented response. */
   readonly isOpenForShared: boolean;
   sendShared(response: Uint8Array): void;
-  /** Cancels `watcher` with the member's cancel response for the shared watch. */
-  endShared(watcher: Watcher, lastWord: Uint8Array): void;
+  /** Cancels a watcher with the member's cancel response for the shared watch. */
+  endShared(id: number, lastWord: Uint8Array): void;
   /** Some watchers have left their shared watch and need their own again. */
   takeBack(): void;
   /**
@@ -32,7 +36,7 @@ export interface SharedSideOwner extends ManyResponses {
   sharedProgress(bytes: Uint8Array, head: WatchResponseHead): void;
 }
 
-export class SharedSide {
+export class SharedSide implements SharedWatchClient {
   /** The number of watchers that receive shared events. */
   size = 0;
   /** Set by `WatchSharing` while this subscriber is in its queue. */
@@ -50,7 +54,7 @@ export class SharedSide {
    * Moves `watcher` to a shared watch if that saves a watch or `force` is set. If this returns
    * true, the caller must cancel the watcher's own watch.
    */
-  take(watcher: Watcher, must: boolean): boolean {
+  take(watcher: SharedWatcher, must: boolean): boolean {
     const before = watcher.watch;
     if (before?.isAlone === true || before?.isPastFor(watcher) === true) this.forget(watcher);
     const watch = (watcher.watch ??= this.#interest(watcher));
@@ -81,7 +85,7 @@ export class SharedSide {
    * Finds the shared watch for the watcher's range, and records the options that the gateway
    * applies itself.
    */
-  #interest(watcher: Watcher): SharedWatch {
+  #interest(watcher: SharedWatcher): SharedWatch {
     const create = WatchCreateRequest.decode(watcher.create);
     const watch = this.#stream.watchOf(create);
     const { filters, fragment, prevKv, progressNotify } = create;
@@ -96,7 +100,7 @@ export class SharedSide {
   }
 
   /** Removes a watcher that was cancelled, rejected or ended. */
-  forget(watcher: Watcher): void {
+  forget(watcher: SharedWatcher): void {
     this.#leave(watcher);
     const { watch } = watcher;
     if (watch === null) return;
@@ -105,7 +109,7 @@ export class SharedSide {
     if (watch.interested === 0) this.#stream.leave(watch);
   }
 
-  #leave(watcher: Watcher): void {
+  #leave(watcher: SharedWatcher): void {
     const { listeners } = watcher;
     if (listeners === null) return;
     listeners.remove(watcher);
@@ -143,7 +147,7 @@ export class SharedSide {
   pump(most: number): number {
     if (!this.#owner.isOpenForShared) return 0;
     let left = most;
-    const lost: Watcher[] = [];
+    const lost: SharedWatcher[] = [];
     for (const listeners of this.#listeners.values()) {
       if (listeners.watch.isOver || listeners.at?.isForgotten === true) {
         listeners.passQuietTime();
@@ -157,13 +161,13 @@ export class SharedSide {
     return most - left + lost.length;
   }
 
-  #giveBack(watchers: readonly Watcher[]): void {
+  #giveBack(watchers: readonly SharedWatcher[]): void {
     let isWanted = false;
     for (const watcher of watchers) {
       const lastWord = watcher.watch?.lastWord ?? null;
       this.#leave(watcher);
       if (lastWord === null) isWanted = true;
-      else this.#owner.endShared(watcher, lastWord);
+      else this.#owner.endShared(watcher.id, lastWord);
     }
     if (isWanted) this.#owner.takeBack();
   }
@@ -178,7 +182,7 @@ export class SharedSide {
           this.#stream.shares.batch.flush();
           return left;
         }
-        const watcher = watchers[listeners.served++] as Watcher;
+        const watcher = watchers[listeners.served++] as SharedWatcher;
         if (!this.#sendAlike(events, watcher)) this.#send(events, watcher);
         left--;
       }
@@ -193,7 +197,7 @@ export class SharedSide {
    * The fast path, for a response that differs from those of other watchers only in its ID. Returns
    * false if it does not apply.
    */
-  #sendAlike(events: SharedEvents, watcher: Watcher): boolean {
+  #sendAlike(events: SharedEvents, watcher: SharedWatcher): boolean {
     const view = events.view(watcher.without);
     if (view === null || watcher.next > events.first) return false;
     const { fragmentBytesMax } = this.#stream;
@@ -205,7 +209,7 @@ export class SharedSide {
     return true;
   }
 
-  #send(events: SharedEvents, watcher: Watcher): void {
+  #send(events: SharedEvents, watcher: SharedWatcher): void {
     const { next } = watcher;
     if (events.last < next) return;
     watcher.delivered(events.last);
@@ -241,9 +245,9 @@ export class SharedSide {
   }
 
   /** Called when the client's stream ends. */
-  close(watchers: Iterable<Watcher>): void {
+  close(watchers: Iterable<SharedWatcher>): void {
     for (const watcher of watchers) this.forget(watcher);
     this.#stream.stopAsking(this);
-    this.#stream.shares.closed(this.#stream);
+    this.#stream.release();
   }
 }

@@ -6,6 +6,7 @@
  * The stream is open while it has a shared watch.
  */
 import {
+  ExtensionMetadata,
   type RequestHeaders,
   type Metadata,
   type ServerCall,
@@ -15,9 +16,9 @@ import {
   toByteString,
 } from '@conclave/base';
 import { WatchCreateRequest } from '@conclave/wire';
+import { CREDENTIAL_NAMES, selectMetadata } from '../calls/metadata.js';
 import { SharedEvents } from './shared-events.js';
-import type { SharedSide } from './shared-side.js';
-import { SharedWatch } from './shared-watch.js';
+import { SharedWatch, type SharedWatchClient, type SharedWatcher } from './shared-watch.js';
 import {
   type WatchResponseHead,
   cancelRequest,
@@ -26,31 +27,61 @@ import {
   readWatchResponse,
 } from './watch-messages.js';
 import type { WatchShares } from './watch-shares.js';
-import type { Watcher } from './watcher.js';
 
 /** The maximum size of the `watch_id` and `fragment` fields of a response. */
 const OWN_BYTES_MAX = 13;
 
+/** The metadata that determines which keys a member lets a client see. */
+const VISIBILITY_NAMES: readonly string[] = [
+  ...CREDENTIAL_NAMES,
+  ExtensionMetadata.KEY_GLOB,
+  ExtensionMetadata.KEY_GLOB_BIN,
+];
+
+/** The shared streams of one router, by credentials. */
+export class SharedStreamPool {
+  readonly #shares: WatchShares;
+  readonly #streams = new Map<string, { readonly stream: SharedStream; users: number }>();
+
+  constructor(shares: WatchShares) {
+    this.#shares = shares;
+  }
+
+  /** Returns the stream for a client's metadata. The caller must `release` it. */
+  acquire(metadata: Metadata): SharedStream {
+    const credentials = selectMetadata(metadata, VISIBILITY_NAMES);
+    const name = JSON.stringify([...credentials]);
+    const release = (): void => {
+      if (--entry.users === 0) this.#streams.delete(name);
+    };
+    const entry = this.#streams.get(name) ?? {
+      stream: new SharedStream(this.#shares, credentials, release),
+      users: 0,
+    };
+    this.#streams.set(name, entry);
+    entry.users++;
+    return entry.stream;
+  }
+}
+
 export class SharedStream implements ServerCall {
   readonly headers: RequestHeaders;
   readonly shares: WatchShares;
-  /** Derived from the credentials. */
-  readonly name: string;
+  /** Each client stream calls this once, when it ends. */
+  readonly release: () => void;
   /** The shared watches that have interested watchers, by range and options. */
   readonly #named = new Map<string, SharedWatch>();
   readonly #running = new Map<number, SharedWatch>();
   /** The subscribers that are waiting for a progress response. */
-  readonly #asking = new Set<SharedSide>();
+  readonly #asking = new Set<SharedWatchClient>();
   #call: ServerCallEvents | null = null;
   #nextId = 1;
   /** The IDs of the create requests that have no response yet. */
   readonly #creating = new Set<number>();
-  /** The number of client streams with these credentials. Set by `WatchSharing`. */
-  users = 0;
 
-  constructor(shares: WatchShares, name: string, metadata: Metadata) {
+  constructor(shares: WatchShares, metadata: Metadata, release: () => void) {
     this.shares = shares;
-    this.name = name;
+    this.release = release;
     const method = '/etcdserverpb.Watch/Watch';
     this.headers = { method, metadata, timeoutMs: null, peer: peerAt('router') };
   }
@@ -78,7 +109,7 @@ export class SharedStream implements ServerCall {
   }
 
   /** Creates the watch on a member, starting at the position of `first`. */
-  begin(watch: SharedWatch, first: Watcher): void {
+  begin(watch: SharedWatch, first: SharedWatcher): void {
     const id = this.#nextId++;
     // Members report no progress below the start revision, so the watch must start at an existing
     // revision.
@@ -109,12 +140,12 @@ export class SharedStream implements ServerCall {
     call?.cancelled();
   }
 
-  askProgress(side: SharedSide): void {
+  askProgress(side: SharedWatchClient): void {
     this.#asking.add(side);
     this.#call?.message(progressRequest());
   }
 
-  stopAsking(side: SharedSide): void {
+  stopAsking(side: SharedWatchClient): void {
     this.#asking.delete(side);
   }
 

@@ -11,11 +11,38 @@
  */
 import { assert } from '@conclave/base';
 import type { SharedEvents } from './shared-events.js';
-import type { SharedSide } from './shared-side.js';
-import type { Watcher } from './watcher.js';
+import type { WatchResponseHead } from './watch-messages.js';
 
 /** A joining watcher may be this far behind. The missed events are sent to it immediately. */
 const BEHIND_BYTES_MAX = 256 * 1024;
+
+/** The state of a watcher that sharing reads and maintains. */
+export interface SharedWatcher {
+  readonly id: number;
+  readonly create: Uint8Array;
+  /** The first revision that has not been delivered. */
+  readonly next: number;
+  /** The shared watch for its range, or null if none has been looked up. */
+  watch: SharedWatch | null;
+  /** The source of its events, or null while it has its own watch on a member. */
+  listeners: Listeners | null;
+  /** Its index in the subscription. */
+  place: number;
+  /** `Omitted` flags. */
+  without: number;
+  wantsFragments: boolean;
+  wantsProgress: boolean;
+  delivered(revision: number): void;
+}
+
+/** A client stream that receives shared events. `SharedSubscriber` implements it. */
+export interface SharedWatchClient {
+  isQueued: boolean;
+  readonly hasMore: boolean;
+  pump(most: number): number;
+  notify(watch: SharedWatch, bytes: Uint8Array, head: WatchResponseHead): void;
+  progress(bytes: Uint8Array, head: WatchResponseHead): void;
+}
 
 export class SharedWatch {
   /** The number of subscribed watchers. */
@@ -61,7 +88,7 @@ export class SharedWatch {
    * Reports whether the watch has ended and `watcher` has advanced far enough that a new shared
    * watch could succeed.
    */
-  isPastFor({ next }: Watcher): boolean {
+  isPastFor({ next }: SharedWatcher): boolean {
     return this.isOver && !this.isRefused && next > this.floor + 2;
   }
 
@@ -92,14 +119,14 @@ export class SharedWatch {
 /** The watchers of one client stream that receive events from one shared watch. */
 export class Listeners {
   readonly watch: SharedWatch;
-  readonly side: SharedSide;
+  readonly side: SharedWatchClient;
   /** The next events to deliver, or null if the watchers are up to date. */
   at: SharedEvents | null = null;
   /** The number of watchers that have already received `at`. */
   served = 0;
-  readonly watchers: Watcher[] = [];
+  readonly watchers: SharedWatcher[] = [];
 
-  constructor(watch: SharedWatch, side: SharedSide) {
+  constructor(watch: SharedWatch, side: SharedWatchClient) {
     this.watch = watch;
     this.side = side;
   }
@@ -108,7 +135,7 @@ export class Listeners {
    * Returns the events that a watcher needs before it can join, oldest first, or null if it is too
    * far behind.
    */
-  missedBy({ next }: Watcher): SharedEvents[] | null {
+  missedBy({ next }: SharedWatcher): SharedEvents[] | null {
     if (next <= this.watch.floor) return null;
     const missed: SharedEvents[] = [];
     let bytes = 0;
@@ -131,27 +158,27 @@ export class Listeners {
     for (const watcher of this.watchers) watcher.delivered(this.at.first - 1);
   }
 
-  add(watcher: Watcher): void {
+  add(watcher: SharedWatcher): void {
     assert(watcher.listeners === null, 'a watcher is fed from one place');
     watcher.listeners = this;
     watcher.place = this.watchers.length;
     this.watchers.push(watcher);
   }
 
-  remove(watcher: Watcher): void {
+  remove(watcher: SharedWatcher): void {
     assert(watcher.listeners === this, 'a watcher leaves where it is');
     watcher.listeners = null;
     let hole = watcher.place;
     if (hole < this.served) {
       this.served--;
-      this.#put(this.watchers[this.served] as Watcher, hole);
+      this.#put(this.watchers[this.served] as SharedWatcher, hole);
       hole = this.served;
     }
-    const last = this.watchers.pop() as Watcher;
+    const last = this.watchers.pop() as SharedWatcher;
     if (hole < this.watchers.length) this.#put(last, hole);
   }
 
-  #put(watcher: Watcher, place: number): void {
+  #put(watcher: SharedWatcher, place: number): void {
     this.watchers[place] = watcher;
     watcher.place = place;
   }

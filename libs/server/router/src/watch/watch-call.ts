@@ -15,7 +15,6 @@
  * Invariant: every live watcher is in `#watchers`.
  */
 import {
-  Fifo,
   type Metadata,
   type ServerCall,
   type ServerCallEvents,
@@ -24,17 +23,18 @@ import {
   assert,
   sendFramed,
 } from '@conclave/base';
+import { EtcdError } from '@conclave/wire';
 import type { LongStream, RouterCore } from '../context.js';
+import { CreateQueue } from './create-queue.js';
 import { MemberStream, type MemberStreamOwner } from './member-stream.js';
 import { SharedSide, type SharedSideOwner } from './shared-side.js';
-import { Texts } from '../texts.js';
+import type { SharedStreamPool } from './shared-stream.js';
 import {
   type WatchResponseHead,
   asCancelOf,
   cancelReason,
   cancelRequest,
   cancelResponse,
-  createRequest,
   progressRequest,
   readWatchCreate,
   readWatchRequest,
@@ -44,10 +44,13 @@ import {
   withRevision,
 } from './watch-messages.js';
 import { WatchProgress, type WatchProgressOwner } from './watch-progress.js';
-import type { WatchShares } from './watch-shares.js';
+import { WatcherTable } from './watcher-table.js';
 import { Watcher } from './watcher.js';
 
 const METHOD = '/etcdserverpb.Watch/Watch';
+/** etcd's cancel reasons. */
+const BAD_TOKEN_REASON = `rpc error: code = Unauthenticated desc = ${EtcdError.BAD_TOKEN}`;
+const DUPLICATE_ID_REASON = 'mvcc: duplicate watch ID provided on the WatchStream';
 
 export class WatchCall
   implements ServerCallEvents, MemberStreamOwner, LongStream, SharedSideOwner, WatchProgressOwner
@@ -55,18 +58,13 @@ export class WatchCall
   readonly wantsLeader: boolean;
   readonly #core: RouterCore;
   readonly #up: ServerCall;
-  readonly #watchers = new Map<number, Watcher>();
-  #queue = new Fifo<Watcher>();
-  #creating = new Fifo<Watcher>();
-  #createBytes = 0;
-  #nextId = 0;
+  readonly #watchers = new WatcherTable();
+  readonly #creates: CreateQueue;
   readonly #member: MemberStream;
   /** The client's input is paused. */
   #paused = false;
   /** The watcher whose fragmented response is partly delivered. */
   #group: Watcher | null = null;
-  /** The number of watchers that must be resumed before progress can be requested. */
-  #resuming = 0;
   /** The last ResponseHeader from a member, for responses that the router generates. */
   #header: Uint8Array = new Uint8Array(0);
   #revision = 0;
@@ -83,12 +81,13 @@ export class WatchCall
     up: ServerCall,
     metadata: Metadata,
     leaderWanted: boolean,
-    shares: WatchShares | null,
+    shares: SharedStreamPool | null,
   ) {
     this.#core = core;
-    this.#shared = shares === null ? null : new SharedSide(this, shares.streamFor(metadata));
+    this.#shared = shares === null ? null : new SharedSide(this, shares.acquire(metadata));
     this.#up = up;
     this.#member = new MemberStream(core, METHOD, metadata, this);
+    this.#creates = new CreateQueue(this.#member);
     this.wantsLeader = leaderWanted;
     this.#progress = new WatchProgress(core, this);
     core.streams.add(this);
@@ -137,29 +136,21 @@ export class WatchCall
     const head = readWatchCreate(create, 0, create.length);
     assert(head !== null, 'a create that decodes has a head');
     const { watchersPerStreamMax, watchBytesMax } = this.#core.options;
-    const full =
-      this.#watchers.size + this.#queue.length + this.#creating.length >= watchersPerStreamMax;
-    if (full || this.#createBytes + create.length > watchBytesMax) {
-      this.#up.send(refusedCreate(this.#header, Texts.TOO_MANY_REQUESTS));
+    const full = this.#watchers.size + this.#creates.length >= watchersPerStreamMax;
+    if (full || this.#watchers.createBytes + create.length > watchBytesMax) {
+      this.#up.send(refusedCreate(this.#header, EtcdError.TOO_MANY_REQUESTS));
       return;
     }
     const auto = head.watchId === 0;
-    const id = auto ? this.#takeId() : head.watchId;
+    const id = auto ? this.#watchers.takeId() : head.watchId;
     const seen = this.#core.seen.certainRevision;
     const watcher = new Watcher(id, create, Math.max(0, head.startRevision), auto, seen);
     // The member rejects a negative start revision, so it is forwarded unchanged.
     if (head.startRevision < 0) watcher.next = head.startRevision;
-    // If the ID is in use, the member rejects the request and the existing watcher continues.
-    if (!this.#watchers.has(id)) this.#watchers.set(id, watcher);
-    this.#createBytes += create.length;
-    this.#queue.push(watcher);
+    this.#watchers.add(watcher);
+    this.#creates.push(watcher);
     if (this.#member.isOpen) this.mayBeSent();
     else this.#member.retry();
-  }
-
-  #takeId(): number {
-    while (this.#watchers.has(this.#nextId)) this.#nextId++;
-    return this.#nextId++;
   }
 
   #cancel(id: number): void {
@@ -187,8 +178,7 @@ export class WatchCall
   }
 
   #forget(watcher: Watcher): void {
-    if (this.#watchers.get(watcher.id) === watcher) this.#watchers.delete(watcher.id);
-    this.#createBytes -= watcher.create.length;
+    this.#watchers.remove(watcher);
     this.#shared?.forget(watcher);
     if (this.#group === watcher) this.#groupEnded();
   }
@@ -199,17 +189,17 @@ export class WatchCall
   mayBeSent(): void {
     if (this.#group !== null && !this.#group.sent) {
       // Its entry in the queue is skipped later, because `sent` is then set.
-      this.#sendCreate(this.#group);
+      this.#creates.send(this.#group);
     }
-    while (this.#member.isOpen && !this.#member.isFull && this.#queue.length > 0) {
+    while (this.#member.isOpen && !this.#member.isFull && this.#creates.hasUnsent) {
       if (this.#group !== null) break;
-      const watcher = this.#queue.shift() as Watcher;
+      const watcher = this.#creates.shiftUnsent() as Watcher;
       if (watcher.sent) continue;
-      if (this.#isGone(watcher)) this.#isBack(watcher);
-      else this.#sendCreate(watcher);
+      if (this.#watchers.isRemoved(watcher)) this.#creates.finishResume(watcher);
+      else this.#creates.send(watcher);
     }
     this.#progress.mayBeSettled();
-    const full = this.#member.isFull && this.#queue.length > 0;
+    const full = this.#member.isFull && this.#creates.hasUnsent;
     if (full !== this.#paused) {
       this.#paused = full;
       if (full) this.#up.pauseInput();
@@ -217,55 +207,22 @@ export class WatchCall
     }
   }
 
-  /** Reports whether a confirmed watcher has since been removed. */
-  #isGone(watcher: Watcher): boolean {
-    return watcher.acknowledged && this.#watchers.get(watcher.id) !== watcher;
-  }
-
-  #sendCreate(watcher: Watcher): void {
-    const request = createRequest(watcher.create, watcher.id, watcher.start);
-    watcher.resumed();
-    this.#creating.push(watcher);
-    this.#member.send(request);
-    if (watcher.cancelled) this.#member.send(cancelRequest(watcher.id));
-  }
-
   /** Queues every live watcher to be created on the next member. */
   moved(): void {
     this.#core.probe.count('conclave_router_watch_resumes_total', 1);
-    const unanswered = new Fifo<Watcher>();
-    for (const from of [this.#creating, this.#queue]) {
-      for (let w = from.shift(); w !== undefined; w = from.shift()) {
-        if (!w.acknowledged) unanswered.push(w);
-      }
-    }
-    this.#resuming = 0;
+    const unconfirmed = this.#creates.reset();
     this.#progress.moved();
     for (const watcher of [...this.#watchers.values()]) {
       if (!watcher.acknowledged || watcher.listeners !== null) continue;
       watcher.sent = false;
       if (watcher.cancelled) this.#answerCancel(watcher);
-      else if (!watcher.dead) this.#again(watcher);
+      else if (!watcher.dead) this.#creates.pushResumed(watcher);
     }
-    for (let w = unanswered.shift(); w !== undefined; w = unanswered.shift()) this.#again(w);
-  }
-
-  #again(watcher: Watcher): void {
-    watcher.sent = false;
-    watcher.returning = true;
-    this.#resuming++;
-    this.#queue.push(watcher);
-  }
-
-  /** Records that a watcher no longer delays progress requests. */
-  #isBack(watcher: Watcher): void {
-    if (!watcher.returning) return;
-    watcher.returning = false;
-    this.#resuming--;
+    for (const watcher of unconfirmed) this.#creates.pushResumed(watcher);
   }
 
   get isSettled(): boolean {
-    return this.#member.isOpen && this.#resuming === 0 && this.#queue.length === 0;
+    return this.#member.isOpen && !this.#creates.isResuming && !this.#creates.hasUnsent;
   }
 
   // ---- Responses from the member
@@ -291,20 +248,20 @@ export class WatchCall
   }
 
   #created(bytes: Uint8Array, head: WatchResponseHead): void {
-    const watcher = this.#creating.shift();
+    const watcher = this.#creates.shiftSent();
     if (watcher === undefined || (!head.canceled && head.watchId !== watcher.id)) {
       return this.ended(Status.INTERNAL, 'unexpected watch creation response');
     }
     this.#header = bytes.slice(head.headerLo, head.headerHi);
     const first = !watcher.acknowledged;
     const { returning } = watcher;
-    this.#isBack(watcher);
+    this.#creates.finishResume(watcher);
     if (head.canceled) this.#refused(bytes, watcher, first);
     else if (this.#isTaken(watcher)) {
       // The member cannot detect the duplicate, because the watcher with that ID uses a shared
       // watch.
       this.#member.send(cancelRequest(watcher.id));
-      this.#refused(refusedCreate(this.#header, Texts.DUPLICATE_ID), watcher, first);
+      this.#refused(refusedCreate(this.#header, DUPLICATE_ID_REASON), watcher, first);
     } else {
       const now = watcher.created(head.revision);
       this.#own(watcher);
@@ -324,16 +281,16 @@ export class WatchCall
     const before = this.#watchers.get(watcher.id);
     if (before === watcher) return;
     if (before !== undefined) this.#forget(before);
-    this.#watchers.set(watcher.id, watcher);
+    this.#watchers.assignId(watcher);
   }
 
   #refused(bytes: Uint8Array, watcher: Watcher, first: boolean): void {
-    if (this.#isGone(watcher)) return;
-    if (!first && cancelReason(bytes) === Texts.BAD_TOKEN) {
+    if (this.#watchers.isRemoved(watcher)) return;
+    if (!first && cancelReason(bytes) === BAD_TOKEN_REASON) {
       // The token has expired. The client reconnects with a new token and resumes its watchers.
-      return this.ended(Status.UNAVAILABLE, Texts.CONNECTION_LOST);
+      return this.ended(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
     }
-    if (first && watcher.auto && this.#nextId === watcher.id + 1) this.#nextId = watcher.id;
+    if (first && watcher.auto) this.#watchers.returnId(watcher.id);
     this.#forget(watcher);
     this.#pass(first ? bytes : asCancelOf(bytes, watcher.id));
   }
@@ -404,7 +361,9 @@ export class WatchCall
     if (!sendFramed(this.#up, framed, count)) this.#fill();
   }
 
-  endShared(watcher: Watcher, lastWord: Uint8Array): void {
+  endShared(id: number, lastWord: Uint8Array): void {
+    const watcher = this.#watchers.get(id);
+    if (watcher === undefined) return;
     this.#forget(watcher);
     this.#pass(asCancelOf(lastWord, watcher.id));
   }
@@ -448,7 +407,7 @@ export class WatchCall
       this.#pass(bytes);
       return;
     }
-    if (head.watchId !== -1 || this.#resuming > 0) return;
+    if (head.watchId !== -1 || this.#creates.isResuming) return;
     // One response must cover all watchers, so the unshared ones move to the shared stream.
     const areOthersShared = this.#progress.isOwed && (this.#shared?.size ?? 0) > 0;
     for (const w of this.#watchers.values()) {
@@ -481,8 +440,7 @@ export class WatchCall
     this.#core.streams.delete(this);
     this.#shared?.close(this.#watchers.values());
     this.#watchers.clear();
-    this.#queue = new Fifo();
-    this.#creating = new Fifo();
+    this.#creates.reset();
     this.#core.closed();
   }
 }

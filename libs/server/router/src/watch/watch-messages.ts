@@ -5,7 +5,13 @@
  * A modification appends fields to the message, because the last value of a singular field wins.
  */
 import { DecodeError, WatchRequest } from '@conclave/wire';
-import { Scanner, pushVarintField, withFields, wrapField } from '../protobuf/scanner.js';
+import {
+  Scanner,
+  pushVarintField,
+  varintField,
+  withFields,
+  wrapField,
+} from '../protobuf/scanner.js';
 
 export type WatchRequestHead =
   | { readonly type: 'create'; readonly lo: number; readonly hi: number }
@@ -47,17 +53,6 @@ export function readWatchRequest(bytes: Uint8Array): WatchRequestHead {
     } else if (scan.field === 3) head = { type: 'progress' };
   }
   return scan.bad ? { type: 'bad' } : head;
-}
-
-/**
- * Returns the last value of a varint field, 0 if it is missing, or null if the message is
- * malformed.
- */
-function varintField(bytes: Uint8Array, lo: number, hi: number, field: number): number | null {
-  const scan = new Scanner(bytes, lo, hi);
-  let value = 0;
-  while (scan.next()) if (scan.field === field) value = scan.value;
-  return scan.bad ? null : value;
 }
 
 export interface WatchCreateHead {

@@ -9,10 +9,7 @@
  * watch.
  */
 import {
-  CallerMetadata,
-  ExtensionMetadata,
   Fifo,
-  type Metadata,
   type Probe,
   type Scheduler,
   type ServerCall,
@@ -21,23 +18,17 @@ import {
 import { WatchResponseBatch } from '@conclave/wire';
 import type { RouterOptions, RouterPorts } from '../options.js';
 import type { SharedEvents } from './shared-events.js';
-import type { SharedSide } from './shared-side.js';
-import { SharedStream } from './shared-stream.js';
-import type { SharedWatch } from './shared-watch.js';
+import type { SharedWatch, SharedWatchClient } from './shared-watch.js';
 
 /** The number of watchers that are served in one event-loop iteration. */
 const WATCHERS_A_TURN = 10_000;
 /** The estimated memory of a `SharedEvents`, excluding its events. */
 const KEPT_BYTES = 512;
 
-/** The metadata that determines which keys a member lets a client see. */
-const CREDENTIALS: readonly string[] = [
-  'token',
-  'authorization',
-  CallerMetadata.COMMON_NAME,
-  ExtensionMetadata.KEY_GLOB,
-  ExtensionMetadata.KEY_GLOB_BIN,
-];
+/** A stream to a member that can be paused while deliveries are pending. */
+interface PausableStream {
+  resume(): void;
+}
 
 export class WatchShares {
   readonly options: RouterOptions;
@@ -47,16 +38,14 @@ export class WatchShares {
   readonly batch = new WatchResponseBatch();
   readonly #scheduler: Scheduler;
   readonly #probe: Probe;
-  /** By credentials. */
-  readonly #streams = new Map<string, SharedStream>();
   /** The streams whose input is paused. */
-  readonly #paused = new Set<SharedStream>();
+  readonly #paused = new Set<PausableStream>();
   /** Oldest first. */
   readonly #kept = new Fifo<{ readonly watch: SharedWatch; readonly events: SharedEvents }>();
   #keptBytes = 0;
   /** The number of watches that sharing saves the members. */
   #saved = 0;
-  readonly #queue = new Fifo<SharedSide>();
+  readonly #queue = new Fifo<SharedWatchClient>();
   #isWorking = false;
   #isScheduled = false;
 
@@ -71,32 +60,10 @@ export class WatchShares {
     this.open = open;
   }
 
-  /** Returns the stream for a client's credentials. The caller must pass it to `closed` later. */
-  streamFor(metadata: Metadata): SharedStream {
-    const credentials = new Map<string, string>();
-    for (const name of CREDENTIALS) {
-      const value = metadata.get(name);
-      if (value !== undefined) credentials.set(name, value);
-    }
-    const name = JSON.stringify([...credentials]);
-    let stream = this.#streams.get(name);
-    if (stream === undefined) {
-      stream = new SharedStream(this, name, credentials);
-      this.#streams.set(name, stream);
-    }
-    stream.users++;
-    return stream;
-  }
-
-  closed(stream: SharedStream): void {
-    stream.users--;
-    if (stream.users === 0) this.#streams.delete(stream.name);
-  }
-
   /**
    * Returns true if deliveries are pending. `stream` must then pause until its `resume` is called.
    */
-  holds(stream: SharedStream): boolean {
+  holds(stream: PausableStream): boolean {
     if (this.#queue.length === 0) return false;
     this.#paused.add(stream);
     return true;
@@ -129,7 +96,7 @@ export class WatchShares {
     this.work();
   }
 
-  queue(side: SharedSide): void {
+  queue(side: SharedWatchClient): void {
     if (side.isQueued) return;
     side.isQueued = true;
     this.#queue.push(side);

@@ -6,11 +6,11 @@
  * resumes at the revision of its last event, and the first `partialEvents` events of that revision
  * are dropped. This works because all members order the events of a revision identically.
  */
-import type { Listeners, SharedWatch } from './shared-watch.js';
+import type { Listeners, SharedWatch, SharedWatcher } from './shared-watch.js';
 import type { WatchResponseHead } from './watch-messages.js';
 import { countEventsAt, dropEvents } from './watch-messages.js';
 
-export class Watcher {
+export class Watcher implements SharedWatcher {
   readonly id: number;
   /** A copy of the client's WatchCreateRequest. */
   readonly create: Uint8Array;

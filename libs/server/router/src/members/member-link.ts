@@ -1,0 +1,95 @@
+/** The router's state for one link to a member. */
+import { type Channel, type ClientCallEvents, EMPTY_BYTES, EMPTY_METADATA } from '@conclave/base';
+import { OPEN_READ } from '../calls/methods.js';
+import type { RouterOptions } from '../options.js';
+
+export interface MemberLink {
+  /** Identifies the connection. It is unique for the lifetime of the router. */
+  readonly linkId: number;
+  readonly memberId: bigint;
+  readonly channel: Channel;
+}
+
+/** A call that uses a link and can move to another one. */
+export interface LinkUser {
+  /** The link is no longer healthy. The call should move if there is a better link. */
+  reconsider(): void;
+}
+
+export interface LinkEntry extends MemberLink {
+  heardMs: number;
+  leaderId: bigint;
+  term: number;
+  learner: boolean;
+  /** A lower bound on the member's revision, from its responses. */
+  revision: number;
+  /** When the member lost its leader, or -1 if it has one. */
+  leaderlessMs: number;
+  /** The calls on this link, except for the balanced reads in `reads`. */
+  readonly users: Set<LinkUser>;
+  readonly reads: MemberReads;
+}
+
+/** The reads of one event-loop iteration, and the member that serves them. */
+export class ReadTurn {
+  readonly entry: LinkEntry;
+  /** The reads that are still pending. */
+  readonly users = new Set<LinkUser>();
+
+  constructor(entry: LinkEntry) {
+    this.entry = entry;
+  }
+}
+
+/** Periodically tests whether a stalled follower can reach the leader. */
+export class Doubt implements ClientCallEvents {
+  isOver = false;
+  ticks = 0;
+
+  tick(channel: Channel, { tickMs, silentMs }: RouterOptions): void {
+    const isDue = this.ticks++ % Math.ceil(silentMs / tickMs) === 0;
+    if (!isDue) return;
+    const call = channel.open(OPEN_READ, EMPTY_METADATA, silentMs, this);
+    call.send(EMPTY_BYTES);
+    call.halfClose();
+  }
+
+  message(): void {
+    this.isOver = true;
+  }
+
+  ended(): void {}
+
+  drained(): void {}
+}
+
+/** The balanced reads of one member. */
+export class MemberReads {
+  /** Oldest first. */
+  readonly turns = new Set<ReadTurn>();
+  lastTurnMs = 0;
+  /** No read in the oldest batch completed during the last tick. */
+  standsStill = false;
+  doubt: Doubt | null = null;
+  #oldest: ReadTurn | undefined;
+  #oldestCount = 0;
+
+  /** Returns the number of pending reads, and drops finished batches. */
+  count(): number {
+    let count = 0;
+    for (const turn of this.turns) {
+      if (turn.users.size === 0) this.turns.delete(turn);
+      count += turn.users.size;
+    }
+    return count;
+  }
+
+  tick(): void {
+    this.count();
+    const [oldest] = this.turns;
+    const count = oldest?.users.size ?? 0;
+    this.standsStill = count > 0 && oldest === this.#oldest && count === this.#oldestCount;
+    this.#oldest = oldest;
+    this.#oldestCount = count;
+  }
+}
