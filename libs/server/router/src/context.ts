@@ -3,11 +3,11 @@ import type { Probe, StatusCode } from '@conclave/base';
 import type { LinkEntry } from './members/member-link.js';
 import type { MemberTable } from './members/member-table.js';
 import type { ReadCache } from './cache/read-cache.js';
-import type { Chance, RouterOptions } from './options.js';
-import type { ReadTurns } from './members/read-balancer.js';
-import type { Seen } from './members/revision-floor.js';
+import type { RouterRandom, RouterOptions } from './options.js';
+import type { ReadBalancer } from './members/read-balancer.js';
+import type { RevisionFloor } from './members/revision-floor.js';
 import type { SessionPool } from './calls/session.js';
-import type { Timers } from './timers.js';
+import type { TimerWheel } from './timer-wheel.js';
 
 /** A call that is waiting for a member to become available. */
 export interface LinkWaiter {
@@ -30,15 +30,15 @@ export interface CallRejection {
   readonly text: string;
 }
 
-export interface RouterCore {
+export interface RouterContext {
   readonly options: RouterOptions;
-  readonly random: Chance;
+  readonly random: RouterRandom;
   readonly probe: Probe;
-  readonly table: MemberTable;
-  readonly seen: Seen;
-  readonly reads: ReadTurns;
+  readonly members: MemberTable;
+  readonly floor: RevisionFloor;
+  readonly reads: ReadBalancer;
   readonly cache: ReadCache;
-  readonly timers: Timers;
+  readonly timers: TimerWheel;
   readonly sessions: SessionPool;
   /** Calls for which no member is available. */
   readonly waiting: Set<LinkWaiter>;
@@ -54,13 +54,17 @@ export interface RouterCore {
  * Returns the delay before retry number `tries`, counted from 1: capped exponential backoff with
  * jitter.
  */
-export function retryDelayMs(core: RouterCore, tries: number): number {
-  const { retryDelayMs: first, retryDelayMaxMs: max } = core.options;
-  const whole = Math.min(max, first * 2 ** Math.min(tries - 1, 16));
-  return whole / 2 + (whole / 2) * core.random.fraction();
+export function retryDelayMs(context: RouterContext, tries: number): number {
+  const { retryDelayMs: first, retryDelayMaxMs: max } = context.options;
+  const capped = Math.min(max, first * 2 ** Math.min(tries - 1, 16));
+  return capped / 2 + (capped / 2) * context.random.fraction();
 }
 
 /** Reports whether a call on `entry` should move to `other`. */
-export function isBetter(core: RouterCore, other: LinkEntry | null, entry: LinkEntry): boolean {
-  return other !== null && other !== entry && core.table.isGood(other, core.now());
+export function shouldMove(
+  context: RouterContext,
+  other: LinkEntry | null,
+  entry: LinkEntry,
+): boolean {
+  return other !== null && other !== entry && context.members.isHealthy(other, context.now());
 }

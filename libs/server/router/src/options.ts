@@ -34,9 +34,9 @@ export interface RouterOptions {
    * This many reads of an event-loop iteration bypass the cache, unless the previous batch was
    * large. For so few reads, a validation costs more than it saves.
    */
-  readonly readsBeforeKept: number;
+  readonly readsBeforeCache: number;
   /** The memory for cached responses. */
-  readonly keptBytesMax: number;
+  readonly cacheBytesMax: number;
   /** The memory for the permissions of clients that use the read cache. */
   readonly permissionBytesMax: number;
   readonly callsMax: number;
@@ -68,8 +68,8 @@ export const DEFAULT_ROUTER_OPTIONS: RouterOptions = Object.freeze({
   progressRetryMs: 500,
   idleProgressMs: 30_000,
   readsAtLeader: 256,
-  readsBeforeKept: 1,
-  keptBytesMax: 64 * 1024 * 1024,
+  readsBeforeCache: 1,
+  cacheBytesMax: 64 * 1024 * 1024,
   permissionBytesMax: 16 * 1024 * 1024,
   callsMax: 100_000,
   sessionsMax: 16,
@@ -92,11 +92,11 @@ export function gatewayOptions(electionTimeoutMs: number): RouterOptions {
  * come from system entropy, because two routers with the same session ID would receive each other's
  * responses.
  */
-export type Chance = Pick<Random, 'uint64' | 'fraction'>;
+export type RouterRandom = Pick<Random, 'uint64' | 'fraction'>;
 
 export interface RouterPorts {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
-  readonly random: Chance;
+  readonly random: RouterRandom;
   readonly probe: Probe;
 }

@@ -24,7 +24,7 @@ function setUp(count = 3): { clock: SeededClock; model: SessionModel; cluster: F
 /** Records the requests that reach members, and responds as the test specifies. */
 class Script implements MemberService {
   readonly seen: { member: bigint; call: MemberCall; request: Uint8Array }[] = [];
-  answer: (call: MemberCall, request: Uint8Array, member: FakeMember) => void = () => {};
+  respond: (call: MemberCall, request: Uint8Array, member: FakeMember) => void = () => {};
 
   open(member: FakeMember, call: MemberCall): void {
     call.onMessage = (request) => {
@@ -32,7 +32,7 @@ class Script implements MemberService {
       if (call.method === SESSION_OPEN_METHOD) {
         call.send(new Uint8Array(0));
         call.end(Status.OK, '');
-      } else this.answer(call, request, member);
+      } else this.respond(call, request, member);
     };
   }
 
@@ -69,7 +69,7 @@ describe('routing', () => {
 
   test('serves a serializable read without a leader, and holds a linearizable read', () => {
     const { clock, script, cluster } = scripted();
-    script.answer = (call) => call.end(Status.OK, '');
+    script.respond = (call) => call.end(Status.OK, '');
     for (const m of cluster.members) m.hasQuorum = false;
     for (const m of cluster.members) cluster.report(m);
     const request = RangeRequest.encode(RangeRequest.create({ serializable: true }));
@@ -171,7 +171,7 @@ describe('failover', () => {
 
   test('retries reads immediately after a link is lost, and a Lock only if it was never sent', () => {
     const { clock, script, cluster } = scripted();
-    script.answer = (call, _request, member) => {
+    script.respond = (call, _request, member) => {
       if (member.id === 2n) call.end(Status.OK, '');
     };
     const read = cluster.call(RANGE).request(new Uint8Array(0));
@@ -206,7 +206,7 @@ describe('failover', () => {
 
   test('returns an error about the request without retrying', () => {
     const { clock, script, cluster } = scripted();
-    script.answer = (call) => call.end(Status.INVALID_ARGUMENT, 'etcdserver: key is not provided');
+    script.respond = (call) => call.end(Status.INVALID_ARGUMENT, 'etcdserver: key is not provided');
     const call = cluster.call(PUT).request(writeId(1));
     clock.run(500);
     expect(call.end).toMatchObject({
@@ -219,7 +219,7 @@ describe('failover', () => {
   test('cancels a cancelled call at the member and releases it', () => {
     const { clock, script, cluster } = scripted();
     let cancelled = 0;
-    script.answer = (call) => {
+    script.respond = (call) => {
       call.onCancel = () => cancelled++;
     };
     const call = cluster.call(PUT).request(writeId(1));
@@ -268,7 +268,7 @@ describe('sessions', () => {
   test('retries a write with the same session and sequence number', () => {
     const { clock, script, cluster } = scripted();
     let tries = 0;
-    script.answer = (call) => {
+    script.respond = (call) => {
       if (++tries < 3) call.end(Status.UNAVAILABLE, 'etcdserver: leader changed');
       else call.end(Status.OK, '');
     };
@@ -282,7 +282,7 @@ describe('sessions', () => {
   test('chooses one lease ID for all attempts of a grant without an ID', () => {
     const { clock, script, cluster } = scripted();
     let tries = 0;
-    script.answer = (call) => {
+    script.respond = (call) => {
       if (++tries === 1) call.end(Status.UNAVAILABLE, 'etcdserver: request timed out');
       else call.end(Status.OK, '');
     };
@@ -313,7 +313,7 @@ describe('sessions', () => {
   test('fails a write with an unknown session if an earlier attempt may have been applied', () => {
     const { clock, script, cluster } = scripted();
     let tries = 0;
-    script.answer = (call) => {
+    script.respond = (call) => {
       if (++tries === 1) call.end(Status.UNAVAILABLE, 'etcdserver: leader changed');
       else call.end(Status.FAILED_PRECONDITION, SESSION_UNKNOWN);
     };
@@ -338,7 +338,7 @@ describe('sessions', () => {
     (code, text) => {
       const { clock, script, cluster } = scripted();
       let tries = 0;
-      script.answer = (call) => {
+      script.respond = (call) => {
         if (++tries === 1) call.end(Status.UNAVAILABLE, 'etcdserver: leader changed');
         else call.end(code, text);
       };
@@ -359,10 +359,10 @@ describe('sessions', () => {
     const first = cluster.call(PUT).request(writeId(0));
     clock.run(100);
     expect(first.end?.code).toBe(Status.OK);
-    model.faults.lostAnswer = 1;
+    model.faults.lostResponse = 1;
     const stuck = cluster.call(PUT).request(writeId(1));
     clock.run(20);
-    model.faults.lostAnswer = 0;
+    model.faults.lostResponse = 0;
     const others = Array.from({ length: 5_000 }, (_, i) =>
       cluster.call(PUT).request(writeId(i + 2)),
     );
@@ -453,7 +453,7 @@ function exactlyOnce(seed: number): void {
   const model = new SessionModel(clock);
   const cluster = new FakeCluster(clock, 3, model).upAll();
   const { random } = clock;
-  model.faults = { lostAnswer: 0.05, twice: 0.1, late: 0.05, refusedFirst: 0.1 };
+  model.faults = { lostResponse: 0.05, twice: 0.1, late: 0.05, rejectedFirst: 0.1 };
   const calls = new Map<number, ReturnType<FakeCluster['call']>>();
   for (let round = 0; round < 60; round++) {
     for (let n = random.below(8); n > 0; n--) {

@@ -24,7 +24,7 @@ import {
   type UnaryResponder,
 } from '@conclave/base';
 import { EtcdError, type MethodRule, MethodRules } from '@conclave/wire';
-import type { CallRejection, RouterCore } from './context.js';
+import type { CallRejection, RouterContext } from './context.js';
 import { forwardedMetadata, wantsLeader } from './calls/metadata.js';
 import { KeepAliveCall } from './calls/keepalive-call.js';
 import { ReadCache } from './cache/read-cache.js';
@@ -32,48 +32,48 @@ import type { MemberLink } from './members/member-link.js';
 import { type MemberReport, MemberTable } from './members/member-table.js';
 import { methodRule } from './calls/methods.js';
 import type { RouterOptions, RouterPorts } from './options.js';
-import { ReadTurns } from './members/read-balancer.js';
+import { ReadBalancer } from './members/read-balancer.js';
 import { RouterUnaryHandler } from './calls/unary-handler.js';
-import { Seen, leaderLostMs } from './members/revision-floor.js';
+import { RevisionFloor, leaderLostMs } from './members/revision-floor.js';
 import { type Session, SessionPool } from './calls/session.js';
-import { SharedMetadata } from './calls/shared-metadata.js';
+import { MetadataInterner } from './calls/metadata-interner.js';
 import type { CallRoute } from './calls/retrying-call.js';
 import { RoutedServerStream } from './calls/server-stream.js';
 import { RoutedUnaryCall } from './calls/unary-call.js';
-import { Timers } from './timers.js';
+import { TimerWheel } from './timer-wheel.js';
 import { SharedStreamPool } from './watch/shared-stream.js';
 import { WatchCall } from './watch/watch-call.js';
-import { WatchShares } from './watch/watch-shares.js';
+import { WatchSharing } from './watch/watch-sharing.js';
 
 export class Router implements CallHandler {
   readonly #options: RouterOptions;
-  readonly #core: RouterCore;
+  readonly #context: RouterContext;
   #openCalls = 0;
   #lastTickMs: number;
   /** The calls that open or close sessions. */
-  readonly #ownCalls = new Set<RoutedUnaryCall>();
-  readonly #shares: WatchShares;
+  readonly #sessionCalls = new Set<RoutedUnaryCall>();
+  readonly #sharing: WatchSharing;
   readonly #sharedStreams: SharedStreamPool;
-  readonly #metadata = new SharedMetadata();
+  readonly #metadata = new MetadataInterner();
 
   constructor(options: RouterOptions, ports: RouterPorts) {
     const { clock, random, probe } = ports;
     const now = clock.monotonicMs();
     this.#options = options;
     this.#lastTickMs = now;
-    const timers = new Timers(options.tickMs, now);
-    const table = new MemberTable(options, now);
-    const seen = new Seen(options, table, () => this.#storeWentBack());
-    const reads = new ReadTurns(options, table, ports);
-    this.#core = {
+    const timers = new TimerWheel(options.tickMs, now);
+    const members = new MemberTable(options, now);
+    const floor = new RevisionFloor(options, members, () => this.#endStreamsAfterRestore());
+    const reads = new ReadBalancer(options, members, ports);
+    this.#context = {
       options,
       random,
       probe,
       timers,
-      table,
-      seen,
+      members,
+      floor,
       reads,
-      cache: new ReadCache(options, { table, seen, reads }, ports),
+      cache: new ReadCache(options, { members, floor, reads }, ports),
       sessions: new SessionPool(options.sessionsMax, options.writesWaitingMax, {
         random,
         open: (session, done) => this.#openSession(session, done),
@@ -90,11 +90,11 @@ export class Router implements CallHandler {
         this.#openCalls--;
       },
     };
-    this.#shares = new WatchShares(options, ports, (call) => {
+    this.#sharing = new WatchSharing(options, ports, (call) => {
       this.#openCalls++;
-      return new WatchCall(this.#core, call, call.headers.metadata, false, null);
+      return new WatchCall(this.#context, call, call.headers.metadata, false, null);
     });
-    this.#sharedStreams = new SharedStreamPool(this.#shares);
+    this.#sharedStreams = new SharedStreamPool(this.#sharing);
   }
 
   /** The number of calls in progress, including the router's own. */
@@ -104,7 +104,7 @@ export class Router implements CallHandler {
 
   /** True if a linked member has a leader. */
   get hasLeader(): boolean {
-    return this.#core.table.hasGood();
+    return this.#context.members.hasHealthy();
   }
 
   open(call: ServerCall): ServerCallEvents {
@@ -115,29 +115,31 @@ export class Router implements CallHandler {
     if (rule === undefined) {
       return rejectCall(call, Status.UNIMPLEMENTED, unknownMethod(headers.method));
     }
-    const leaderWanted = wantsLeader(headers.metadata);
-    const rejection = this.#admit(leaderWanted);
+    const requiresLeader = wantsLeader(headers.metadata);
+    const rejection = this.#admit(requiresLeader);
     if (rejection !== null) return rejectCall(call, rejection.code, rejection.text);
     if (rule.shape === 'server-stream') {
-      return new RoutedServerStream(this.#core, this.#route(headers, rule), call);
+      return new RoutedServerStream(this.#context, this.#route(headers, rule), call);
     }
     const forwarded = forwardedMetadata(headers.metadata);
     return rule.shape === 'watch'
-      ? new WatchCall(this.#core, call, forwarded, leaderWanted, this.#sharedStreams)
-      : new KeepAliveCall(this.#core, call, forwarded, leaderWanted);
+      ? new WatchCall(this.#context, call, forwarded, requiresLeader, this.#sharedStreams)
+      : new KeepAliveCall(this.#context, call, forwarded, requiresLeader);
   }
 
   unary(headers: RequestHeaders): UnaryHandler | null {
     const rule = methodRule(headers.method);
     if (rule?.shape !== 'unary') return null;
     const route = this.#route(headers, rule);
-    return new RouterUnaryHandler(this.#core, route, wantsLeader(headers.metadata));
+    return new RouterUnaryHandler(this.#context, route, wantsLeader(headers.metadata));
   }
 
   #route({ method, metadata, peer, trace }: RequestHeaders, rule: MethodRule): CallRoute {
     const forwarded = forwardedMetadata(metadata);
     // Trace context differs for every call, so it would only evict useful entries.
-    const shared = forwarded.has(TraceMetadata.PARENT) ? forwarded : this.#metadata.of(forwarded);
+    const shared = forwarded.has(TraceMetadata.PARENT)
+      ? forwarded
+      : this.#metadata.intern(forwarded);
     const address = rule.kind === 'write' ? peer.address : '';
     return { method, rule, metadata: shared, address, trace };
   }
@@ -154,8 +156,8 @@ export class Router implements CallHandler {
 
   /** Adds a link to a member. */
   linkUp(link: MemberLink): void {
-    this.#core.table.up(link, this.#core.now());
-    this.#wake();
+    this.#context.members.up(link, this.#context.now());
+    this.#retryWaiting();
   }
 
   /**
@@ -163,29 +165,29 @@ export class Router implements CallHandler {
    * same link.
    */
   linkDown(linkId: number): void {
-    const { table, seen } = this.#core;
-    table.down(linkId, this.#core.now());
+    const { members, floor } = this.#context;
+    members.down(linkId, this.#context.now());
     // The store can only be replaced while all members are down.
-    if (table.linkCount === 0) seen.doubt();
+    if (members.linkCount === 0) floor.markUnconfirmed();
   }
 
   /**
    * Ends all streams, because watchers would skip the revisions that are written again. Clients
    * choose where to resume.
    */
-  #storeWentBack(): void {
-    for (const stream of [...this.#core.streams]) {
+  #endStreamsAfterRestore(): void {
+    for (const stream of [...this.#context.streams]) {
       stream.abort(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
     }
   }
 
   /** Records a member's report, which also serves as its heartbeat. */
   memberReport(linkId: number, report: MemberReport): void {
-    const { table } = this.#core;
-    const term = table.leaderTerm;
-    const isNews = table.report(linkId, report, this.#core.now());
-    if (table.leaderTerm !== term) this.#newLeader();
-    if (isNews) this.#wake();
+    const { members } = this.#context;
+    const term = members.leaderTerm;
+    const hasChanged = members.report(linkId, report, this.#context.now());
+    if (members.leaderTerm !== term) this.#resendSessionCalls();
+    if (hasChanged) this.#retryWaiting();
   }
 
   /**
@@ -193,73 +195,73 @@ export class Router implements CallHandler {
    * leader, and a member proposes again only writes that already have a session. Both calls are
    * idempotent.
    */
-  #newLeader(): void {
-    for (const call of [...this.#ownCalls]) call.restart();
+  #resendSessionCalls(): void {
+    for (const call of [...this.#sessionCalls]) call.restart();
   }
 
   /** Must be called every `tickMs`. */
   tick(): void {
-    const now = this.#core.now();
+    const now = this.#context.now();
     const gap = now - this.#lastTickMs - this.#options.tickMs;
     this.#lastTickMs = now;
     // A gap of a few ticks is jitter. A longer gap means that this process stalled.
-    this.#core.table.tick(now, gap > 4 * this.#options.tickMs ? gap : 0);
-    this.#core.timers.advance(now);
-    this.#core.seen.tick(now);
-    this.#core.cache.tick(now);
-    if (this.#core.table.hasGood()) {
-      this.#core.sessions.prepare();
-      for (const user of this.#core.table.suspectUsers(now)) user.reconsider();
-      this.#core.reads.tick(now);
+    this.#context.members.tick(now, gap > 4 * this.#options.tickMs ? gap : 0);
+    this.#context.timers.advance(now);
+    this.#context.floor.tick(now);
+    this.#context.cache.tick(now);
+    if (this.#context.members.hasHealthy()) {
+      this.#context.sessions.prepare();
+      for (const user of this.#context.members.suspectUsers(now)) user.reconsider();
+      this.#context.reads.tick(now);
     }
     this.#endStreams(now);
-    this.#shares.tick();
-    this.#wake();
-    const { probe, table } = this.#core;
+    this.#sharing.tick();
+    this.#retryWaiting();
+    const { probe, members } = this.#context;
     probe.gauge('conclave_router_open_calls', this.#openCalls);
-    probe.gauge('conclave_router_links', table.linkCount);
+    probe.gauge('conclave_router_links', members.linkCount);
   }
 
-  #wake(): void {
-    if (this.#core.waiting.size === 0 || this.#core.table.linkCount === 0) return;
-    for (const waiter of [...this.#core.waiting]) waiter.retry();
+  #retryWaiting(): void {
+    if (this.#context.waiting.size === 0 || this.#context.members.linkCount === 0) return;
+    for (const waiter of [...this.#context.waiting]) waiter.retry();
   }
 
   #endStreams(now: number): void {
-    const { table, streams } = this.#core;
+    const { members, streams } = this.#context;
     if (streams.size === 0) return;
-    if (table.noLinkForMs(now) > this.#options.orphanMs) {
+    if (members.noLinkForMs(now) > this.#options.orphanMs) {
       for (const stream of [...streams])
         stream.abort(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
       return;
     }
-    if (table.noLeaderForMs(now) < leaderLostMs(this.#options)) return;
+    if (members.noLeaderForMs(now) < leaderLostMs(this.#options)) return;
     for (const stream of [...streams]) {
       if (stream.wantsLeader) stream.abort(Status.UNAVAILABLE, EtcdError.NO_LEADER);
     }
   }
 
   #openSession(session: Session, done: (ok: boolean) => void): void {
-    this.#core.probe.count('conclave_router_sessions_opened_total', 1);
-    this.#ownCall(SESSION_OPEN_METHOD, session, done);
+    this.#context.probe.count('conclave_router_sessions_opened_total', 1);
+    this.#sendSessionCall(SESSION_OPEN_METHOD, session, done);
   }
 
   /** Closes this router's sessions through the Raft log, at shutdown. */
   closeSessions(done: () => void): void {
-    const sessions = this.#core.sessions.takeAll();
-    let left = sessions.length;
-    if (left === 0) return done();
+    const sessions = this.#context.sessions.takeAll();
+    let remaining = sessions.length;
+    if (remaining === 0) return done();
     for (const session of sessions) {
-      this.#ownCall(SESSION_CLOSE_METHOD, session, () => {
-        left--;
-        if (left === 0) done();
+      this.#sendSessionCall(SESSION_CLOSE_METHOD, session, () => {
+        remaining--;
+        if (remaining === 0) done();
       });
     }
   }
 
-  #ownCall(method: string, session: Session, done: (ok: boolean) => void): void {
+  #sendSessionCall(method: string, session: Session, done: (ok: boolean) => void): void {
     const ended = (isOk: boolean): void => {
-      this.#ownCalls.delete(call);
+      this.#sessionCalls.delete(call);
       done(isOk);
     };
     const responder: UnaryResponder = {
@@ -275,8 +277,8 @@ export class Router implements CallHandler {
       trace: undefined,
     };
     this.#openCalls++;
-    const call = new RoutedUnaryCall(this.#core, route, responder, 0, 0);
-    this.#ownCalls.add(call);
+    const call = new RoutedUnaryCall(this.#context, route, responder, 0, 0);
+    this.#sessionCalls.add(call);
     call.start(EMPTY_BYTES, null);
   }
 }

@@ -10,7 +10,7 @@ import {
 import { CREDENTIAL_NAMES } from '../calls/metadata.js';
 import type { CallRoute } from '../calls/retrying-call.js';
 import { RoutedUnaryCall } from '../calls/unary-call.js';
-import type { RouterCore } from '../context.js';
+import type { RouterContext } from '../context.js';
 import { type ClientCredentials, clientCredentials } from './permissions.js';
 import type { PendingGet } from './validation.js';
 
@@ -34,12 +34,12 @@ export function isCacheable(metadata: Metadata): boolean {
 
 /** What the cacheable gets with the same request headers share. */
 export class GetRoute {
-  readonly core: RouterCore;
+  readonly context: RouterContext;
   readonly route: CallRoute;
   #credentials: ClientCredentials | null = null;
 
-  constructor(core: RouterCore, route: CallRoute) {
-    this.core = core;
+  constructor(context: RouterContext, route: CallRoute) {
+    this.context = context;
     this.route = route;
   }
 
@@ -86,34 +86,34 @@ export class CachedGet implements UnaryServerCall, PendingGet, UnaryResponder {
   }
 
   start(): void {
-    const { core } = this.#shared;
+    const { context } = this.#shared;
     // A validation can take `leaderlessMs` and then fail, which must not cost a client its deadline.
-    const hasTime = this.#timeoutMs === null || this.#timeoutMs > 2 * core.options.leaderlessMs;
-    if (hasTime && core.cache.enqueue(this, this.#key)) this.#enqueuedMs = core.now();
+    const hasTime = this.#timeoutMs === null || this.#timeoutMs > 2 * context.options.leaderlessMs;
+    if (hasTime && context.cache.enqueue(this, this.#key)) this.#enqueuedMs = context.now();
     else this.#forward(0);
   }
 
   hit(response: Uint8Array): void {
     this.isFinished = true;
-    this.#shared.core.closed();
+    this.#shared.context.closed();
     this.#responder.onResponse(this, response);
   }
 
   miss(): void {
-    this.#forward(this.#shared.core.now() - this.#enqueuedMs);
+    this.#forward(this.#shared.context.now() - this.#enqueuedMs);
   }
 
   #forward(elapsedMs: number): void {
-    const { core, route } = this.#shared;
-    this.#generation = core.cache.generation;
-    this.#forwarded = new RoutedUnaryCall(core, route, this, this.callId, this.#request.length);
+    const { context, route } = this.#shared;
+    this.#generation = context.cache.generation;
+    this.#forwarded = new RoutedUnaryCall(context, route, this, this.callId, this.#request.length);
     this.#forwarded.start(this.#request, this.#timeoutMs, elapsedMs);
   }
 
   onResponse(_call: UnaryServerCall, response: Uint8Array | LongMessage): void {
     this.isFinished = true;
     if (!(response instanceof LongMessage)) {
-      this.#shared.core.cache.store(this.#key, response, this.#generation);
+      this.#shared.context.cache.store(this.#key, response, this.#generation);
     }
     this.#responder.onResponse(this, response);
   }
@@ -126,7 +126,7 @@ export class CachedGet implements UnaryServerCall, PendingGet, UnaryResponder {
   cancel(): void {
     if (this.isFinished) return;
     this.isFinished = true;
-    if (this.#forwarded === null) this.#shared.core.closed();
+    if (this.#forwarded === null) this.#shared.context.closed();
     else this.#forwarded.cancel();
   }
 }

@@ -23,11 +23,11 @@ import { KeptAnswers, type Revision, Status, type StatusCode } from '@conclave/b
 import { allocate } from '@conclave/wire';
 import type { LinkEntry } from '../members/member-link.js';
 import type { MemberTable } from '../members/member-table.js';
-import type { ReadTurns } from '../members/read-balancer.js';
-import type { Seen } from '../members/revision-floor.js';
+import type { ReadBalancer } from '../members/read-balancer.js';
+import type { RevisionFloor } from '../members/revision-floor.js';
 import type { RouterOptions, RouterPorts } from '../options.js';
 import { headerRevision } from '../protobuf/response-revision.js';
-import { Scanner } from '../protobuf/scanner.js';
+import { FieldScanner } from '../protobuf/scanner.js';
 import { BatchReaders, READERS_BYTES_MAX } from './batch-readers.js';
 import { PermissionStore } from './permissions.js';
 import {
@@ -52,8 +52,8 @@ const NONE = -1;
 export class ReadCache implements ValidationOwner {
   readonly #options: RouterOptions;
   readonly #table: MemberTable;
-  readonly #floor: Seen;
-  readonly #reads: ReadTurns;
+  readonly #floor: RevisionFloor;
+  readonly #reads: ReadBalancer;
   readonly #ports: Pick<RouterPorts, 'clock' | 'scheduler' | 'probe'>;
   readonly #entries: KeptAnswers;
   readonly #permissions: PermissionStore;
@@ -78,15 +78,19 @@ export class ReadCache implements ValidationOwner {
 
   constructor(
     options: RouterOptions,
-    parts: { readonly table: MemberTable; readonly seen: Seen; readonly reads: ReadTurns },
+    parts: {
+      readonly members: MemberTable;
+      readonly floor: RevisionFloor;
+      readonly reads: ReadBalancer;
+    },
     ports: Pick<RouterPorts, 'clock' | 'scheduler' | 'probe'>,
   ) {
     this.#options = options;
-    this.#table = parts.table;
-    this.#floor = parts.seen;
+    this.#table = parts.members;
+    this.#floor = parts.floor;
     this.#reads = parts.reads;
     this.#ports = ports;
-    this.#entries = new KeptAnswers(options.keptBytesMax);
+    this.#entries = new KeptAnswers(options.cacheBytesMax);
     this.#permissions = new PermissionStore(options.permissionBytesMax);
   }
 
@@ -97,7 +101,7 @@ export class ReadCache implements ValidationOwner {
 
   /** Adds `get` to a batch, which later calls `hit` or `miss`. Returns false on an immediate miss. */
   enqueue(get: PendingGet, key: Uint8Array): boolean {
-    const isAlone = this.#reads.turnSize < this.#options.readsBeforeKept;
+    const isAlone = this.#reads.batchSize < this.#options.readsBeforeCache;
     if (this.#isSuspended || (isAlone && this.#lastBatchSize < BATCHING_THRESHOLD)) return false;
     if (this.#validAt === NONE || this.#entries.find(key) === null) return false;
     const floor = this.#floor.revision;
@@ -111,7 +115,7 @@ export class ReadCache implements ValidationOwner {
   store(key: Uint8Array, response: Uint8Array, generation: number): void {
     if (generation === NONE || generation !== this.generation) return;
     if (this.#entries.find(key) !== null) return;
-    const header = new Scanner(response);
+    const header = new FieldScanner(response);
     if (!header.next() || header.field !== 1) return;
     const revision = headerRevision(response, header.lo, header.hi);
     const bytes = response.length - header.hi;
@@ -127,7 +131,7 @@ export class ReadCache implements ValidationOwner {
     if (this.#isSuspended && nowMs >= this.#suspendedUntilMs) this.#isSuspended = false;
     for (const validation of this.#inFlight) {
       const isLate = nowMs - validation.startMs > this.#options.leaderlessMs;
-      if (!isLate && this.#table.isGood(validation.leader, nowMs)) continue;
+      if (!isLate && this.#table.isHealthy(validation.leader, nowMs)) continue;
       validation.cancel();
       this.#suspend();
       this.#abandon(validation);
@@ -143,11 +147,11 @@ export class ReadCache implements ValidationOwner {
     if (validation.generation !== this.#generation) return this.#abandon(validation);
     const { revision, response } = result;
     if (revision < validation.floor) {
-      this.#floor.doubt();
+      this.#floor.markUnconfirmed();
       this.#clear();
       return this.#abandon(validation);
     }
-    this.#floor.saw(validation.leader, revision);
+    this.#floor.record(validation.leader, revision);
     this.#isAuthEnabled = response.authVersion > 0;
     // Neither is set during an import, or by release 8a0dfd4 while authentication is enabled.
     if (!response.isOpen && !this.#isAuthEnabled) this.#suspend();

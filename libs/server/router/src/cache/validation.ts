@@ -15,7 +15,7 @@ import {
   DecodeError,
 } from '@conclave/wire';
 import type { LinkEntry } from '../members/member-link.js';
-import { Scanner } from '../protobuf/scanner.js';
+import { FieldScanner } from '../protobuf/scanner.js';
 import type { BatchReaders } from './batch-readers.js';
 import type { ClientCredentials } from './permissions.js';
 
@@ -107,7 +107,7 @@ export class CacheValidation implements UnaryClientCall {
 
 /** Returns null if the message is malformed. */
 function parseResult(message: Uint8Array): ValidationResult | null {
-  const first = new Scanner(message);
+  const first = new FieldScanner(message);
   if (!first.next() || first.field !== 1) return null;
   try {
     const response = ChangesSinceResponse.decode(message);

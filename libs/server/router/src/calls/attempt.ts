@@ -18,14 +18,14 @@ import {
 import type { LinkEntry } from '../members/member-link.js';
 
 export interface AttemptOwner {
-  answered(attempt: Attempt, bytes: Uint8Array | LongMessage): void;
+  responded(attempt: Attempt, bytes: Uint8Array | LongMessage): void;
   attemptEnded(attempt: Attempt, code: StatusCode, message: string, origin: EndOrigin): void;
 }
 
-export interface Asked {
+export interface AttemptRequest {
   readonly method: string;
   readonly metadata: Metadata;
-  readonly place: WriteSequence | null;
+  readonly writeSequence: WriteSequence | null;
   readonly timeoutMs: number | null;
   readonly request: Uint8Array;
 }
@@ -44,51 +44,56 @@ export class Attempt implements ClientCallEvents, UnaryClientCall {
   callId = 0;
   isSent = false;
   /** Null if the request was sent as a unary frame. */
-  #down: ClientCall | null = null;
+  #stream: ClientCall | null = null;
 
-  constructor(owner: AttemptOwner, entry: LinkEntry, span: TraceSpan | null, asked: Asked) {
+  constructor(
+    owner: AttemptOwner,
+    entry: LinkEntry,
+    span: TraceSpan | null,
+    fields: AttemptRequest,
+  ) {
     this.owner = owner;
     this.entry = entry;
     this.span = span;
-    this.method = asked.method;
-    this.metadata = asked.metadata;
-    this.writeSequence = asked.place;
-    this.timeoutMs = asked.timeoutMs;
-    this.request = asked.request;
+    this.method = fields.method;
+    this.metadata = fields.metadata;
+    this.writeSequence = fields.writeSequence;
+    this.timeoutMs = fields.timeoutMs;
+    this.request = fields.request;
   }
 
   /** Sends the request. The attempt may end before this method returns. */
-  begin(mayBeWhole: boolean): void {
+  begin(isUnary: boolean): void {
     const { channel } = this.entry;
-    if (mayBeWhole && channel.sendUnary?.(this) === true) return;
+    if (isUnary && channel.sendUnary?.(this) === true) return;
     const metadata = withPlace(this.metadata, this.writeSequence);
-    const down = channel.open(this.method, metadata, this.timeoutMs, this);
-    this.#down = down;
+    const stream = channel.open(this.method, metadata, this.timeoutMs, this);
+    this.#stream = stream;
     // A closed channel ends the attempt before `open` returns.
     if (this.owner === null) return;
-    down.send(this.request);
-    if (this.owner !== null) down.halfClose();
+    stream.send(this.request);
+    if (this.owner !== null) stream.halfClose();
   }
 
   cancel(): void {
-    if (this.#down === null) this.entry.channel.cancelUnary?.(this);
-    else this.#down.cancel();
+    if (this.#stream === null) this.entry.channel.cancelUnary?.(this);
+    else this.#stream.cancel();
   }
 
   pauseInput(): void {
-    this.#down?.pauseInput();
+    this.#stream?.pauseInput();
   }
 
   resumeInput(): void {
-    this.#down?.resumeInput();
+    this.#stream?.resumeInput();
   }
 
   message(bytes: Uint8Array): void {
-    this.owner?.answered(this, bytes);
+    this.owner?.responded(this, bytes);
   }
 
   longMessage(message: LongMessage): void {
-    this.owner?.answered(this, message);
+    this.owner?.responded(this, message);
   }
 
   ended(code: StatusCode, message: string, origin: EndOrigin = 'handler'): void {
@@ -98,7 +103,7 @@ export class Attempt implements ClientCallEvents, UnaryClientCall {
   drained(): void {}
 
   onResponse(message: Uint8Array | LongMessage): void {
-    this.owner?.answered(this, message);
+    this.owner?.responded(this, message);
     // Has no effect if the response has already finished the call.
     this.ended(Status.OK, '');
   }

@@ -41,7 +41,7 @@ export class Downstream implements ClientCallEvents {
     return this.#owner !== null;
   }
 
-  get isHeld(): boolean {
+  get isOwned(): boolean {
     return this.#owner !== null;
   }
 
@@ -61,7 +61,7 @@ export class Downstream implements ClientCallEvents {
     this.#call?.resumeInput();
   }
 
-  letGo(cancel: boolean): void {
+  release(cancel: boolean): void {
     const owner = this.#owner;
     if (owner === null) return;
     this.#owner = null;

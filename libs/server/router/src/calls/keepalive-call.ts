@@ -16,11 +16,11 @@ import {
   type StatusCode,
 } from '@conclave/base';
 import { EtcdError } from '@conclave/wire';
-import { type LinkWaiter, type LongStream, type RouterCore, retryDelayMs } from '../context.js';
-import { isBetter } from '../context.js';
+import { type LinkWaiter, type LongStream, type RouterContext, retryDelayMs } from '../context.js';
+import { shouldMove } from '../context.js';
 import { Downstream, type DownstreamOwner } from './downstream.js';
 import type { LinkEntry } from '../members/member-link.js';
-import type { Timer } from '../timers.js';
+import type { Timer } from '../timer-wheel.js';
 
 const METHOD = '/etcdserverpb.Lease/LeaseKeepAlive';
 /** etcd's error text from a deposed leader. Its status code is UNKNOWN. */
@@ -32,10 +32,10 @@ export class KeepAliveCall
   /** This object is the timer for the oldest pending request. */
   bucket = -1;
   readonly wantsLeader: boolean;
-  readonly #core: RouterCore;
-  readonly #up: ServerCall;
+  readonly #context: RouterContext;
+  readonly #client: ServerCall;
   readonly #metadata: Metadata;
-  readonly #unanswered: BoundedQueue<Uint8Array>;
+  readonly #pending: BoundedQueue<Uint8Array>;
   #down: Downstream | null = null;
   #lastLink = -1;
   #failures = 0;
@@ -44,48 +44,53 @@ export class KeepAliveCall
   #done = false;
   readonly #delay: Timer = { bucket: -1, fire: () => this.retry() };
 
-  constructor(core: RouterCore, up: ServerCall, metadata: Metadata, leaderWanted: boolean) {
-    this.#core = core;
-    this.#up = up;
+  constructor(
+    context: RouterContext,
+    client: ServerCall,
+    metadata: Metadata,
+    requiresLeader: boolean,
+  ) {
+    this.#context = context;
+    this.#client = client;
     this.#metadata = metadata;
-    this.wantsLeader = leaderWanted;
-    this.#unanswered = new BoundedQueue(core.options.keepAlivesMax);
-    core.streams.add(this);
+    this.wantsLeader = requiresLeader;
+    this.#pending = new BoundedQueue(context.options.keepAlivesMax);
+    context.streams.add(this);
   }
 
   message(bytes: Uint8Array): void {
     if (this.#done) return;
-    if (!this.#unanswered.push(bytes)) {
+    if (!this.#pending.push(bytes)) {
       // The client kept sending although its input was paused.
       this.abort(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
       return;
     }
-    if (this.#unanswered.length === 1) this.#await();
-    if (this.#unanswered.length * 2 > this.#unanswered.max) this.#pause();
+    if (this.#pending.length === 1) this.#startTimeout();
+    if (this.#pending.length * 2 > this.#pending.max) this.#pause();
     if (this.#down === null) this.retry();
     else if (!this.#down.send(bytes)) this.#pause();
   }
 
-  #await(): void {
-    this.#core.timers.set(this, this.#core.now() + this.#core.options.requestTimeoutMs);
+  #startTimeout(): void {
+    this.#context.timers.set(this, this.#context.now() + this.#context.options.requestTimeoutMs);
   }
 
   #pause(): void {
     if (this.#paused) return;
     this.#paused = true;
-    this.#up.pauseInput();
+    this.#client.pauseInput();
   }
 
   #resume(): void {
-    if (!this.#paused || this.#unanswered.length * 4 > this.#unanswered.max) return;
+    if (!this.#paused || this.#pending.length * 4 > this.#pending.max) return;
     this.#paused = false;
-    this.#up.resumeInput();
+    this.#client.resumeInput();
   }
 
   halfClosed(): void {
     if (this.#done) return;
     this.#halfClosed = true;
-    if (this.#unanswered.length === 0) this.#end(Status.OK, '');
+    if (this.#pending.length === 0) this.#end(Status.OK, '');
     else this.#down?.halfClose();
   }
 
@@ -99,16 +104,16 @@ export class KeepAliveCall
 
   retry(): void {
     if (this.#done || this.#down !== null || this.#delay.bucket >= 0) return;
-    if (this.#unanswered.length === 0) {
-      this.#core.waiting.delete(this);
+    if (this.#pending.length === 0) {
+      this.#context.waiting.delete(this);
       return;
     }
-    const entry = this.#core.table.pick('leader', this.#lastLink, this.#core.now());
+    const entry = this.#context.members.pick('leader', this.#lastLink, this.#context.now());
     if (entry === null) {
-      this.#core.waiting.add(this);
+      this.#context.waiting.add(this);
       return;
     }
-    this.#core.waiting.delete(this);
+    this.#context.waiting.delete(this);
     this.#connect(entry);
   }
 
@@ -117,27 +122,27 @@ export class KeepAliveCall
     this.#down = down;
     this.#lastLink = entry.linkId;
     let writable = down.open(METHOD, this.#metadata);
-    for (let n = this.#unanswered.length; n > 0 && down.isHeld; n--) {
+    for (let n = this.#pending.length; n > 0 && down.isOwned; n--) {
       // Rotate the queue once, which preserves the order.
-      const request = this.#unanswered.shift() as Uint8Array;
-      this.#unanswered.push(request);
+      const request = this.#pending.shift() as Uint8Array;
+      this.#pending.push(request);
       writable = down.send(request);
     }
-    if (!down.isHeld) return;
+    if (!down.isOwned) return;
     if (!writable) this.#pause();
     if (this.#halfClosed) down.halfClose();
   }
 
   response(bytes: Uint8Array): void {
-    if (this.#unanswered.shift() === undefined) {
+    if (this.#pending.shift() === undefined) {
       this.#end(Status.INTERNAL, 'unexpected keepalive response');
       return;
     }
     this.#failures = 0;
-    if (!this.#up.send(bytes)) this.#down?.pauseInput();
-    if (this.#unanswered.length > 0) this.#await();
+    if (!this.#client.send(bytes)) this.#down?.pauseInput();
+    if (this.#pending.length > 0) this.#startTimeout();
     else {
-      this.#core.timers.clear(this);
+      this.#context.timers.clear(this);
       if (this.#halfClosed) return this.#end(Status.OK, '');
     }
     this.#resume();
@@ -149,20 +154,21 @@ export class KeepAliveCall
 
   downstreamEnded(code: StatusCode, message: string, origin: EndOrigin): void {
     this.#detach(false);
-    const again = origin !== 'handler' || code === Status.UNAVAILABLE || message === NOT_PRIMARY;
-    if (!again) return this.#end(code, message);
-    this.#core.probe.count('conclave_router_retries_total', 1);
+    const shouldRetry =
+      origin !== 'handler' || code === Status.UNAVAILABLE || message === NOT_PRIMARY;
+    if (!shouldRetry) return this.#end(code, message);
+    this.#context.probe.count('conclave_router_retries_total', 1);
     this.#failures++;
     if (this.#failures === 1) return this.retry();
-    const delay = retryDelayMs(this.#core, this.#failures - 1);
-    this.#core.timers.set(this.#delay, this.#core.now() + delay);
+    const delay = retryDelayMs(this.#context, this.#failures - 1);
+    this.#context.timers.set(this.#delay, this.#context.now() + delay);
   }
 
   reconsider(): void {
     if (this.#down === null) return;
     const { entry } = this.#down;
-    const other = this.#core.table.pick('leader', entry.linkId, this.#core.now());
-    if (!isBetter(this.#core, other, entry)) return;
+    const other = this.#context.members.pick('leader', entry.linkId, this.#context.now());
+    if (!shouldMove(this.#context, other, entry)) return;
     this.#detach(true);
     this.#connect(other as LinkEntry);
   }
@@ -179,24 +185,24 @@ export class KeepAliveCall
   #detach(cancel: boolean): void {
     const down = this.#down;
     this.#down = null;
-    down?.letGo(cancel);
+    down?.release(cancel);
   }
 
   #end(code: StatusCode, message: string): void {
     if (this.#done) return;
     this.#close();
-    this.#up.end(code, message);
+    this.#client.end(code, message);
   }
 
   #close(): void {
     if (this.#done) return;
     this.#done = true;
     this.#detach(true);
-    this.#core.timers.clear(this);
-    this.#core.timers.clear(this.#delay);
-    this.#core.waiting.delete(this);
-    this.#core.streams.delete(this);
-    this.#unanswered.clear();
-    this.#core.closed();
+    this.#context.timers.clear(this);
+    this.#context.timers.clear(this.#delay);
+    this.#context.waiting.delete(this);
+    this.#context.streams.delete(this);
+    this.#pending.clear();
+    this.#context.closed();
   }
 }

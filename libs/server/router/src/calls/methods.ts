@@ -4,12 +4,12 @@
  * inspecting the request.
  */
 import { METHOD_ROWS, type MethodRule, MethodRules } from '@conclave/wire';
-import { Scanner, varintField, withFields } from '../protobuf/scanner.js';
+import { FieldScanner, varintField, withFields } from '../protobuf/scanner.js';
 
 const { READ, READ_KEYS, READ_ANY, READ_SEEN, MANY_SEEN } = MethodRules;
 
 /** A linearizable read that needs no credentials and returns the store's revision. */
-export const OPEN_READ = '/etcdserverpb.Auth/AuthStatus';
+export const ANONYMOUS_READ = '/etcdserverpb.Auth/AuthStatus';
 
 /** The methods that the router forwards for clients. */
 const ROUTED: ReadonlyMap<string, MethodRule> = new Map(
@@ -55,7 +55,7 @@ function isSerializable(bytes: Uint8Array, lo: number, hi: number): boolean {
 
 /** Matches GET and HEAD by their first letter. Every other v2 method is a write. */
 function isV2Read(request: Uint8Array): boolean {
-  const scan = new Scanner(request);
+  const scan = new FieldScanner(request);
   let initial = 0;
   while (scan.next()) if (scan.field === 2) initial = request[scan.lo] ?? 0;
   return !scan.bad && (initial === 0x47 || initial === 0x48);
@@ -72,12 +72,12 @@ const TXN_DEPTH_MAX = 16;
  */
 function txnReads(bytes: Uint8Array, lo: number, hi: number, depth: number): TxnReads {
   if (depth > TXN_DEPTH_MAX) return 'writes';
-  const scan = new Scanner(bytes, lo, hi);
+  const scan = new FieldScanner(bytes, lo, hi);
   let ranges = 0;
   let serializable = true;
   while (scan.next()) {
     if (scan.field !== 2 && scan.field !== 3) continue;
-    const op = new Scanner(bytes, scan.lo, scan.hi);
+    const op = new FieldScanner(bytes, scan.lo, scan.hi);
     while (op.next()) {
       if (op.field === 1) {
         ranges++;
@@ -113,8 +113,8 @@ export function withLeaseId(request: Uint8Array, id: bigint): Uint8Array {
 }
 
 /** Returns the key of a RangeRequest that has no other fields, and otherwise null. */
-export function keyOfGet(request: Uint8Array): Uint8Array | null {
-  const scan = new Scanner(request);
+export function singleGetKey(request: Uint8Array): Uint8Array | null {
+  const scan = new FieldScanner(request);
   const isAlone = scan.next() && scan.field === 1 && scan.hi === request.length;
   return isAlone && scan.hi > scan.lo ? request.subarray(scan.lo, scan.hi) : null;
 }

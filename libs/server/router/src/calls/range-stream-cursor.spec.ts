@@ -30,11 +30,11 @@ class Streaming implements MemberService {
 
   open(member: FakeMember, call: MemberCall): void {
     call.onMessage = (bytes) => {
-      if (call.method === RANGE_STREAM) this.#answer(member, call, RangeRequest.decode(bytes));
+      if (call.method === RANGE_STREAM) this.#respond(member, call, RangeRequest.decode(bytes));
     };
   }
 
-  #answer(member: FakeMember, call: MemberCall, request: RangeRequest): void {
+  #respond(member: FakeMember, call: MemberCall, request: RangeRequest): void {
     this.requests.push(request);
     const from = toByteString(request.key);
     const all = this.keys.filter((key) => key >= from);
@@ -50,15 +50,17 @@ class Streaming implements MemberService {
         count: all.length,
       };
       const rangeResponse = RangeResponse.create({ kvs, ...(isLast ? final : {}) });
-      const tells = at === 0 && !isLast && !this.isOlder && call.metadata.has(RESUMABLE);
-      call.send(RangeStreamResponse.encode({ rangeResponse, readRevision: tells ? REVISION : 0 }));
+      const reportsRevision = at === 0 && !isLast && !this.isOlder && call.metadata.has(RESUMABLE);
+      call.send(
+        RangeStreamResponse.encode({ rangeResponse, readRevision: reportsRevision ? REVISION : 0 }),
+      );
     }
     if (left === 0) this.lose(member);
     else call.end(Status.OK, '');
   }
 }
 
-function ask(store: Streaming, fields: Partial<RangeRequest> = {}) {
+function stream(store: Streaming, fields: Partial<RangeRequest> = {}) {
   const clock = new SeededClock(1);
   const cluster = new FakeCluster(clock, 3, store).upAll();
   store.lose = (member) => {
@@ -76,12 +78,12 @@ function ask(store: Streaming, fields: Partial<RangeRequest> = {}) {
   const call = cluster.call(RANGE_STREAM).request(RangeRequest.encode(request));
   clock.run(3_000);
   const messages = call.messages.map((bytes) => RangeStreamResponse.decode(bytes));
-  const answers = messages.map(({ rangeResponse }) => rangeResponse as RangeResponse);
+  const responses = messages.map(({ rangeResponse }) => rangeResponse as RangeResponse);
   return {
     end: call.end,
-    keys: answers.flatMap(({ kvs }) => kvs.map(({ key }) => toByteString(key))).join(''),
-    last: answers.at(-1),
-    told: messages.some(({ readRevision }) => readRevision !== 0),
+    keys: responses.flatMap(({ kvs }) => kvs.map(({ key }) => toByteString(key))).join(''),
+    last: responses.at(-1),
+    hasReadRevision: messages.some(({ readRevision }) => readRevision !== 0),
   };
 }
 
@@ -90,8 +92,8 @@ test.each([[[1]], [[2]], [[3]], [[1, 1]], [[2, 1]], [[1, 1, 1]], [[0, 2]]])(
   (losses) => {
     const store = new Streaming();
     store.losses = [...losses];
-    const { end, keys, last, told } = ask(store);
-    expect([end?.code, keys, told]).toEqual([Status.OK, 'abcdefg', false]);
+    const { end, keys, last, hasReadRevision } = stream(store);
+    expect([end?.code, keys, hasReadRevision]).toEqual([Status.OK, 'abcdefg', false]);
     expect(last).toMatchObject({ count: 7, more: false, header: { revision: REVISION } });
     expect(store.requests).toHaveLength(losses.length + 1);
     const revisions = store.requests.slice(1).map(({ revision }) => revision);
@@ -102,7 +104,7 @@ test.each([[[1]], [[2]], [[3]], [[1, 1]], [[2, 1]], [[1, 1, 1]], [[0, 2]]])(
 test('applies the limit and the count to the entire range after a member is lost', () => {
   const store = new Streaming();
   store.losses = [1];
-  const { keys, last } = ask(store, { limit: 5 });
+  const { keys, last } = stream(store, { limit: 5 });
   expect([keys, last?.count, last?.more]).toEqual(['abcde', 7, true]);
   expect(store.requests[1]).toMatchObject({ limit: 3 });
 });
@@ -110,7 +112,7 @@ test('applies the limit and the count to the entire range after a member is lost
 test('succeeds if the member is lost after the last message', () => {
   const store = new Streaming();
   store.losses = [4];
-  expect(ask(store)).toMatchObject({ end: { code: Status.OK }, keys: 'abcdefg' });
+  expect(stream(store)).toMatchObject({ end: { code: Status.OK }, keys: 'abcdefg' });
   expect(store.requests).toHaveLength(1);
 });
 
@@ -118,5 +120,5 @@ test('fails if the lost member did not report the read revision', () => {
   const store = new Streaming();
   store.isOlder = true;
   store.losses = [1];
-  expect(ask(store)).toMatchObject({ end: { code: Status.UNAVAILABLE }, keys: 'ab' });
+  expect(stream(store)).toMatchObject({ end: { code: Status.UNAVAILABLE }, keys: 'ab' });
 });

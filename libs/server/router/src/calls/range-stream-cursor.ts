@@ -3,16 +3,16 @@
  * key, at the revision that the first message reported.
  */
 import { RangeRequest, type RangeResponse, RangeStreamResponse } from '@conclave/wire';
-import { Scanner } from '../protobuf/scanner.js';
+import { FieldScanner } from '../protobuf/scanner.js';
 
 /** Field numbers in RangeStreamResponse, RangeResponse and KeyValue. */
-const ANSWER = 1;
+const RANGE_RESPONSE = 1;
 const READ_REVISION = 20_001;
 const HEADER = 1;
 const KVS = 2;
 const KEY = 1;
 
-export class RangePlace {
+export class RangeStreamCursor {
   readonly #request: Uint8Array;
   #revision = 0;
   #lastKey: Uint8Array | null = null;
@@ -30,7 +30,7 @@ export class RangePlace {
     return this.#revision;
   }
 
-  get canGoOn(): boolean {
+  get canResume(): boolean {
     return this.#revision > 0 && this.#lastKey !== null;
   }
 
@@ -40,8 +40,8 @@ export class RangePlace {
   }
 
   /** Returns the request for the next member. */
-  next(): Uint8Array {
-    if (!this.canGoOn) return this.#request;
+  nextRequest(): Uint8Array {
+    if (!this.canResume) return this.#request;
     this.#rowsBefore = this.#rows;
     const request = RangeRequest.decode(this.#request);
     const last = this.#lastKey as Uint8Array;
@@ -53,35 +53,35 @@ export class RangePlace {
   }
 
   /** Records a message from the member, and returns the message for the client. */
-  passed(bytes: Uint8Array): Uint8Array {
-    const message = new Scanner(bytes);
-    let told = bytes;
+  advance(bytes: Uint8Array): Uint8Array {
+    const message = new FieldScanner(bytes);
+    let forwarded = bytes;
     while (message.next()) {
-      if (message.field === ANSWER) this.#read(bytes, message.lo, message.hi);
+      if (message.field === RANGE_RESPONSE) this.#read(bytes, message.lo, message.hi);
       else if (message.field === READ_REVISION) {
         this.#revision = message.value;
-        told = bytes.subarray(0, message.tagAt);
+        forwarded = bytes.subarray(0, message.tagAt);
       }
     }
-    return this.#isComplete && this.#rowsBefore > 0 ? this.#counted(told) : told;
+    return this.#isComplete && this.#rowsBefore > 0 ? this.#withTotalCount(forwarded) : forwarded;
   }
 
   #read(bytes: Uint8Array, lo: number, hi: number): void {
-    const answer = new Scanner(bytes, lo, hi);
-    while (answer.next()) {
-      if (answer.field === HEADER) this.#isComplete = true;
-      if (answer.field !== KVS) continue;
+    const response = new FieldScanner(bytes, lo, hi);
+    while (response.next()) {
+      if (response.field === HEADER) this.#isComplete = true;
+      if (response.field !== KVS) continue;
       this.#rows++;
-      const kv = new Scanner(bytes, answer.lo, answer.hi);
+      const kv = new FieldScanner(bytes, response.lo, response.hi);
       if (kv.next() && kv.field === KEY) this.#lastKey = bytes.subarray(kv.lo, kv.hi);
     }
   }
 
   /** Adds the rows from earlier members to the count in the last message. */
-  #counted(bytes: Uint8Array): Uint8Array {
+  #withTotalCount(bytes: Uint8Array): Uint8Array {
     const message = RangeStreamResponse.decode(bytes);
-    const answer = message.rangeResponse as RangeResponse;
-    const rangeResponse = { ...answer, count: answer.count + this.#rowsBefore };
+    const response = message.rangeResponse as RangeResponse;
+    const rangeResponse = { ...response, count: response.count + this.#rowsBefore };
     return RangeStreamResponse.encode({ ...message, rangeResponse });
   }
 }

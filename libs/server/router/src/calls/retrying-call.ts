@@ -27,17 +27,17 @@ import {
   hexId,
 } from '@conclave/base';
 import { EtcdError, type MethodRule } from '@conclave/wire';
-import { answerRevision } from '../protobuf/response-revision.js';
+import { responseRevision } from '../protobuf/response-revision.js';
 import { Attempt, type AttemptOwner } from './attempt.js';
-import { type LinkWaiter, type RouterCore, isBetter, retryDelayMs } from '../context.js';
+import { type LinkWaiter, type RouterContext, shouldMove, retryDelayMs } from '../context.js';
 import type { LinkEntry, LinkUser } from '../members/member-link.js';
 import { classify, wantsLeaseId, withLeaseId } from './methods.js';
-import type { SeenWaiter } from '../members/revision-floor.js';
+import type { RevisionWaiter } from '../members/revision-floor.js';
 import type { SessionSlot, SessionWaiter } from './session.js';
-import type { Timer } from '../timers.js';
+import type { Timer } from '../timer-wheel.js';
 
 /** Errors that a member returns before it proposes a write: quota, load and authentication. */
-const BEFORE_THE_LOG: ReadonlySet<StatusCode | string> = new Set<StatusCode | string>([
+const PRE_PROPOSAL_ERRORS: ReadonlySet<StatusCode | string> = new Set<StatusCode | string>([
   Status.RESOURCE_EXHAUSTED,
   Status.UNAUTHENTICATED,
   Status.PERMISSION_DENIED,
@@ -59,11 +59,11 @@ export interface CallRoute {
 type Phase = 'request' | 'session' | 'link' | 'newest' | 'delay' | 'running' | 'done';
 
 export abstract class RetryingCall
-  implements AttemptOwner, LinkUser, LinkWaiter, SeenWaiter, SessionWaiter, Timer
+  implements AttemptOwner, LinkUser, LinkWaiter, RevisionWaiter, SessionWaiter, Timer
 {
   /** This object is the timer for the call's timeout. */
   bucket = -1;
-  protected readonly core: RouterCore;
+  protected readonly context: RouterContext;
   readonly #route: CallRoute;
   #rule: MethodRule;
   #request: Uint8Array | null = null;
@@ -73,29 +73,29 @@ export abstract class RetryingCall
   #users: Set<LinkUser> | null = null;
   #slot: SessionSlot | null = null;
   #delay: Timer | null = null;
-  #tries = 0;
+  #attempts = 0;
   /** The client has received a response message. */
   protected hasResponded = false;
   /** The revision floor when the call started. The client must not receive an older response. */
-  #seen = 0;
+  #floorAtStart = 0;
   /** The number of consecutive members that were lagging. */
-  #behind = 0;
+  #laggingMembers = 0;
   /**
    * The current attempt is at a member that is known to be up to date, so its response is final.
    */
-  #isNewest = false;
+  #isAuthoritative = false;
   /** An attempt of this write may have reached a member, and its response was not received. */
   #outcomeUnknown = false;
   /** Null if the client set no deadline, in which case the member applies its own. */
   #clientDeadlineMs: number | null = null;
-  #patienceMs = 0;
+  #timeoutMs = 0;
   /** The last error that caused a retry. The client receives it if the call times out. */
   #lastCode: StatusCode = Status.OK;
   #lastMessage = '';
 
   /** The call must have been counted in `openCalls`. */
-  constructor(core: RouterCore, route: CallRoute) {
-    this.core = core;
+  constructor(context: RouterContext, route: CallRoute) {
+    this.context = context;
     this.#route = route;
     this.#rule = route.rule;
   }
@@ -123,23 +123,23 @@ export abstract class RetryingCall
   /** `waitedMs` is the part of the client's timeout that has already elapsed. */
   start(request: Uint8Array, timeoutMs: number | null, waitedMs = 0): void {
     const { method } = this.#route;
-    const { requestTimeoutMs, requestTimeoutMaxMs } = this.core.options;
+    const { requestTimeoutMs, requestTimeoutMaxMs } = this.context.options;
     this.#rule = classify(method, this.#rule, request);
     this.#request = request;
-    this.#seen = this.core.seen.revision;
+    this.#floorAtStart = this.context.floor.revision;
     if (method === '/etcdserverpb.Lease/LeaseGrant' && wantsLeaseId(request)) {
       this.#request = withLeaseId(request, this.#leaseId());
     }
-    const now = this.core.now();
+    const now = this.context.now();
     this.#clientDeadlineMs = timeoutMs === null ? null : now + timeoutMs - waitedMs;
-    this.#patienceMs = Math.min(timeoutMs ?? requestTimeoutMs, requestTimeoutMaxMs) - waitedMs;
-    this.core.timers.set(this, now + this.#patienceMs);
+    this.#timeoutMs = Math.min(timeoutMs ?? requestTimeoutMs, requestTimeoutMaxMs) - waitedMs;
+    this.context.timers.set(this, now + this.#timeoutMs);
     if (this.#rule.repeat === 'session') this.#takeSlot();
     else this.retry();
   }
 
   #leaseId(): bigint {
-    const id = this.core.random.uint64() & 0x7fff_ffff_ffff_ffffn;
+    const id = this.context.random.uint64() & 0x7fff_ffff_ffff_ffffn;
     return id === 0n ? 1n : id;
   }
 
@@ -150,7 +150,7 @@ export abstract class RetryingCall
 
   #takeSlot(): void {
     this.#phase = 'session';
-    const slot = this.core.sessions.acquire(this);
+    const slot = this.context.sessions.acquire(this);
     if (slot === 'full') this.finish(Status.RESOURCE_EXHAUSTED, EtcdError.TOO_MANY_REQUESTS);
     else if (slot !== 'wait') this.sessionReady(slot);
   }
@@ -163,35 +163,35 @@ export abstract class RetryingCall
   /** Starts the next attempt, or waits until a member is available. */
   retry(): void {
     if (this.#phase === 'done' || this.#phase === 'running' || this.#phase === 'newest') return;
-    this.#behind = 0;
+    this.#laggingMembers = 0;
     // A stream reports its revision too late to switch to another member.
-    if (this.#rule.target === 'seen' && this.#rule.shape !== 'unary' && this.#seen > 0) {
-      return this.#askKnowing();
+    if (this.#rule.target === 'seen' && this.#rule.shape !== 'unary' && this.#floorAtStart > 0) {
+      return this.#sendToCaughtUp();
     }
-    const { reads, table, waiting } = this.core;
-    const now = this.core.now();
+    const { reads, members, waiting } = this.context;
+    const now = this.context.now();
     // Only the first attempt is balanced. Retries go to the leader.
-    const turn = this.#rule.target === 'voter' && this.#tries === 0 ? reads.join(now) : null;
+    const batch = this.#rule.target === 'voter' && this.#attempts === 0 ? reads.join(now) : null;
     const avoid = this.#attempt?.entry.linkId ?? -1;
-    const entry = turn?.entry ?? table.pick(this.#rule.target, avoid, now);
+    const entry = batch?.entry ?? members.pick(this.#rule.target, avoid, now);
     if (entry === null) {
       this.#phase = 'link';
       waiting.add(this);
       return;
     }
     waiting.delete(this);
-    this.#run(entry, turn?.users);
+    this.#run(entry, batch?.users);
   }
 
   /** Sends the call to a member that has reached the revision floor. */
-  #askKnowing(): void {
-    const { seen, table } = this.core;
-    const now = this.core.now();
-    this.core.waiting.delete(this);
-    const entry = this.#behind > 1 ? null : table.pickKnowing(this.#floor, now);
+  #sendToCaughtUp(): void {
+    const { floor, members } = this.context;
+    const now = this.context.now();
+    this.context.waiting.delete(this);
+    const entry = this.#laggingMembers > 1 ? null : members.pickAtRevision(this.#floor, now);
     if (entry !== null) return this.#run(entry);
     this.#phase = 'newest';
-    seen.newest(this, now);
+    floor.findUpToDate(this, now);
   }
 
   /**
@@ -199,33 +199,39 @@ export abstract class RetryingCall
    * revision.
    */
   get #floor(): number {
-    return Math.min(this.#seen, this.core.seen.revision);
+    return Math.min(this.#floorAtStart, this.context.floor.revision);
   }
 
   /**
    * After two lagging members, only the leader can determine whether the requested revision exists.
    */
-  get needs(): number {
-    return this.#behind > 1 ? Number.POSITIVE_INFINITY : this.#floor;
+  get requiredRevision(): number {
+    return this.#laggingMembers > 1 ? Number.POSITIVE_INFINITY : this.#floor;
   }
 
-  newest(entry: LinkEntry | null): void {
+  memberFound(entry: LinkEntry | null): void {
     if (this.#phase !== 'newest') return;
     if (entry === null) this.finish(Status.UNAVAILABLE, EtcdError.NO_LEADER);
     else this.#run(entry, entry.users, true);
   }
 
-  #run(entry: LinkEntry, users = entry.users, isNewest = false): void {
-    this.#tries++;
-    this.#isNewest = isNewest;
+  #run(entry: LinkEntry, users = entry.users, isAuthoritative = false): void {
+    this.#attempts++;
+    this.#isAuthoritative = isAuthoritative;
     const trace = this.#route.trace;
     const span = trace === undefined ? null : this.#beginSpan(trace, entry);
     const method = this.#route.method;
-    const place = this.#writePlace();
-    const metadata = this.#metadataOf(span, place);
+    const sequence = this.#writeSequence();
+    const metadata = this.#attemptMetadata(span, sequence);
     const request = this.nextRequest(this.#request as Uint8Array);
-    const asked = { method, metadata, place, timeoutMs: this.#timeLeft(), request };
-    const attempt = new Attempt(this, entry, span, asked);
+    const fields = {
+      method,
+      metadata,
+      writeSequence: sequence,
+      timeoutMs: this.#timeLeft(),
+      request,
+    };
+    const attempt = new Attempt(this, entry, span, fields);
     this.#attempt = attempt;
     this.#phase = 'running';
     this.#users = users;
@@ -233,16 +239,16 @@ export abstract class RetryingCall
     attempt.begin(this.#rule.shape === 'unary');
   }
 
-  #writePlace(): WriteSequence | null {
+  #writeSequence(): WriteSequence | null {
     const slot = this.#slot;
     if (slot === null) return null;
     return { sequence: slot.sequence, lowest: slot.session.lowest, address: this.#route.address };
   }
 
-  #metadataOf(span: TraceSpan | null, place: WriteSequence | null): Metadata {
+  #attemptMetadata(span: TraceSpan | null, sequence: WriteSequence | null): Metadata {
     const route = this.#route;
-    let metadata = this.#slot?.session.named(route.metadata) ?? route.metadata;
-    if (place === null && route.address !== '') {
+    let metadata = this.#slot?.session.addTo(route.metadata) ?? route.metadata;
+    if (sequence === null && route.address !== '') {
       metadata = new Map(metadata).set(CallerMetadata.ADDRESS, route.address);
     }
     if (span !== null) metadata = new Map(metadata).set(TraceMetadata.PARENT, span.traceparent);
@@ -252,54 +258,58 @@ export abstract class RetryingCall
   #beginSpan(trace: TraceSpan, entry: LinkEntry): TraceSpan {
     const span = trace.child('link');
     span.set('conclave.member.id', hexId(entry.memberId));
-    span.set('conclave.try', this.#tries);
+    span.set('conclave.try', this.#attempts);
     return span;
   }
 
   #timeLeft(): number | null {
     if (this.#clientDeadlineMs === null) return null;
-    return Math.max(1, Math.ceil(this.#clientDeadlineMs - this.core.now()));
+    return Math.max(1, Math.ceil(this.#clientDeadlineMs - this.context.now()));
   }
 
   /** Handles a response message of the current attempt. */
-  answered(attempt: Attempt, message: Uint8Array | LongMessage): void {
+  responded(attempt: Attempt, message: Uint8Array | LongMessage): void {
     const isLong = message instanceof LongMessage;
-    const revision = answerRevision(this.#route.method, isLong ? message.head : message);
+    const revision = responseRevision(this.#route.method, isLong ? message.head : message);
     if (revision > 0 && revision < this.#floor && !this.hasResponded) {
       const { target } = this.#rule;
-      if (target === 'leader' || target === 'voter') this.core.seen.doubt();
-      else if (target === 'seen' && !this.#isNewest) return this.#isBehind(attempt);
+      if (target === 'leader' || target === 'voter') this.context.floor.markUnconfirmed();
+      else if (target === 'seen' && !this.#isAuthoritative) return this.#skipLagging(attempt);
     }
-    this.core.seen.saw(attempt.entry, revision);
+    this.context.floor.record(attempt.entry, revision);
     this.deliver(attempt, message);
     this.hasResponded = true;
   }
 
   /** Abandons an attempt at a lagging member and tries another member. */
-  #isBehind(attempt: Attempt): void {
+  #skipLagging(attempt: Attempt): void {
     attempt.span?.end('behind');
     this.#detach(false);
-    this.#behind++;
-    this.#askKnowing();
+    this.#laggingMembers++;
+    this.#sendToCaughtUp();
   }
 
   attemptEnded(attempt: Attempt, code: StatusCode, message: string, origin: EndOrigin): void {
     if (attempt !== this.#attempt) return;
-    if (message === EtcdError.FUTURE_REVISION && this.#rule.target === 'seen' && !this.#isNewest) {
-      return this.#isBehind(attempt);
+    if (
+      message === EtcdError.FUTURE_REVISION &&
+      this.#rule.target === 'seen' &&
+      !this.#isAuthoritative
+    ) {
+      return this.#skipLagging(attempt);
     }
     attempt.span?.end(code === Status.OK ? '' : message);
     this.#detach(false);
     if (origin !== 'unsent' && this.#mayHaveHappened(code, origin)) this.#outcomeUnknown = true;
     if (this.#sessionLost(code, message)) return;
-    if (this.#mayRepeat(code, message, origin)) {
+    if (this.#mayRetry(code, message, origin)) {
       this.#lastCode = origin === 'handler' ? code : Status.UNAVAILABLE;
       this.#lastMessage = origin === 'handler' ? message : EtcdError.TIMEOUT_CONNECTION_LOST;
-      this.core.probe.count('conclave_router_retries_total', 1);
-      this.#wait();
+      this.context.probe.count('conclave_router_retries_total', 1);
+      this.#scheduleRetry();
       return;
     }
-    if (origin === 'handler') this.#answer(code, message);
+    if (origin === 'handler') this.#finishWithMemberStatus(code, message);
     else this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
   }
 
@@ -308,12 +318,12 @@ export abstract class RetryingCall
    * outcome of a write whose earlier attempt may have been applied: the quota, for example, may
    * have been sufficient then.
    */
-  #answer(code: StatusCode, message: string): void {
-    const isUnsettled =
+  #finishWithMemberStatus(code: StatusCode, message: string): void {
+    const isUnknown =
       this.#outcomeUnknown &&
       this.#slot !== null &&
-      (BEFORE_THE_LOG.has(code) || BEFORE_THE_LOG.has(message));
-    if (isUnsettled) this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT);
+      (PRE_PROPOSAL_ERRORS.has(code) || PRE_PROPOSAL_ERRORS.has(message));
+    if (isUnknown) this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT);
     else this.finish(code, message);
   }
 
@@ -326,7 +336,7 @@ export abstract class RetryingCall
     if (this.#slot === null || code !== Status.FAILED_PRECONDITION) return false;
     const unknown = message === SESSION_UNKNOWN;
     if (!unknown && message !== SEQUENCE_BELOW_MARK) return false;
-    if (unknown) this.core.sessions.invalidate(this.#slot.session);
+    if (unknown) this.context.sessions.invalidate(this.#slot.session);
     this.#dropSlot();
     if (unknown && !this.#outcomeUnknown) {
       // Every attempt was rejected, so the write can use a new session.
@@ -340,7 +350,7 @@ export abstract class RetryingCall
     return this.hasResponded && !this.canResume;
   }
 
-  #mayRepeat(code: StatusCode, message: string, origin: EndOrigin): boolean {
+  #mayRetry(code: StatusCode, message: string, origin: EndOrigin): boolean {
     if (this.#isBound) return false;
     if (origin === 'unsent') return true;
     if (this.#rule.repeat === 'unsent') return false;
@@ -351,29 +361,29 @@ export abstract class RetryingCall
   /**
    * Retries immediately the first time, at another member if possible, and with backoff after that.
    */
-  #wait(): void {
-    if (this.bucket < 0) this.core.timers.set(this, this.core.now() + this.#patienceMs);
-    if (this.#tries === 1) {
+  #scheduleRetry(): void {
+    if (this.bucket < 0) this.context.timers.set(this, this.context.now() + this.#timeoutMs);
+    if (this.#attempts === 1) {
       this.#phase = 'link';
       this.retry();
       return;
     }
     this.#phase = 'delay';
     this.#delay ??= { bucket: -1, fire: () => this.#phase === 'delay' && this.retry() };
-    const delay = retryDelayMs(this.core, this.#tries - 1);
-    this.core.timers.set(this.#delay, this.core.now() + delay);
+    const delay = retryDelayMs(this.context, this.#attempts - 1);
+    this.context.timers.set(this.#delay, this.context.now() + delay);
   }
 
   /** The member of the current attempt lost its leader or stopped responding. */
   reconsider(): void {
     if (this.#phase !== 'running' || this.#isBound || this.#rule.repeat === 'unsent') return;
     const attempt = this.#attempt as Attempt;
-    const { table } = this.core;
-    const other = table.pick(this.#rule.target, attempt.entry.linkId, this.core.now());
-    if (!isBetter(this.core, other, attempt.entry)) return;
+    const { members } = this.context;
+    const other = members.pick(this.#rule.target, attempt.entry.linkId, this.context.now());
+    if (!shouldMove(this.context, other, attempt.entry)) return;
     this.#detach(true);
     this.#outcomeUnknown = true;
-    this.core.probe.count('conclave_router_retries_total', 1);
+    this.context.probe.count('conclave_router_retries_total', 1);
     this.#run(other as LinkEntry);
   }
 
@@ -393,8 +403,8 @@ export abstract class RetryingCall
     if (this.#phase === 'running' && open) return;
     this.#detach(true);
     if (this.#lastCode !== Status.OK && this.#lastMessage !== '') {
-      this.#answer(this.#lastCode, this.#lastMessage);
-    } else if (this.core.table.linkCount === 0) {
+      this.#finishWithMemberStatus(this.#lastCode, this.#lastMessage);
+    } else if (this.context.members.linkCount === 0) {
       this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
     } else this.finish(Status.UNAVAILABLE, EtcdError.TIMEOUT);
   }
@@ -413,7 +423,7 @@ export abstract class RetryingCall
     if (this.#slot === null) return;
     const slot = this.#slot;
     this.#slot = null;
-    this.core.sessions.release(slot);
+    this.context.sessions.release(slot);
   }
 
   protected finish(code: StatusCode, message: string): void {
@@ -426,14 +436,14 @@ export abstract class RetryingCall
   #close(): void {
     if (this.#phase === 'done') return;
     this.#phase = 'done';
-    this.core.timers.clear(this);
-    if (this.#delay !== null) this.core.timers.clear(this.#delay);
-    this.core.waiting.delete(this);
-    this.core.seen.stopWaiting(this);
-    this.core.sessions.stopWaiting(this);
+    this.context.timers.clear(this);
+    if (this.#delay !== null) this.context.timers.clear(this.#delay);
+    this.context.waiting.delete(this);
+    this.context.floor.stopWaiting(this);
+    this.context.sessions.stopWaiting(this);
     this.#dropSlot();
     this.#request = null;
     this.#attempt = null;
-    this.core.closed();
+    this.context.closed();
   }
 }

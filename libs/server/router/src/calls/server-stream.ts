@@ -13,23 +13,23 @@ import {
   sendLong,
 } from '@conclave/base';
 import { KvService } from '@conclave/wire';
-import type { RouterCore } from '../context.js';
+import type { RouterContext } from '../context.js';
 import type { Attempt } from './attempt.js';
-import { RangePlace } from './range-stream-cursor.js';
+import { RangeStreamCursor } from './range-stream-cursor.js';
 import { type CallRoute, RetryingCall } from './retrying-call.js';
 
 export class RoutedServerStream extends RetryingCall implements ServerCallEvents {
   readonly #client: ServerCall;
   #isStarted = false;
   /** Set for a RangeStream. */
-  #cursor: RangePlace | null = null;
+  #cursor: RangeStreamCursor | null = null;
   /** The attempt that was paused because the client is out of flow-control credit. */
   #paused: Attempt | null = null;
 
-  constructor(core: RouterCore, route: CallRoute, client: ServerCall) {
+  constructor(context: RouterContext, route: CallRoute, client: ServerCall) {
     const isRange = route.method === KvService.rangeStream.path;
     const metadata = isRange ? new Map(route.metadata).set(RESUMABLE, '') : route.metadata;
-    super(core, { ...route, metadata });
+    super(context, { ...route, metadata });
     this.#client = client;
   }
 
@@ -37,7 +37,7 @@ export class RoutedServerStream extends RetryingCall implements ServerCallEvents
     if (this.#isStarted || this.isFinished) return;
     this.#isStarted = true;
     const { method, timeoutMs } = this.#client.headers;
-    if (method === KvService.rangeStream.path) this.#cursor = new RangePlace(request);
+    if (method === KvService.rangeStream.path) this.#cursor = new RangeStreamCursor(request);
     this.start(request, timeoutMs);
   }
 
@@ -63,21 +63,21 @@ export class RoutedServerStream extends RetryingCall implements ServerCallEvents
   }
 
   protected override get canResume(): boolean {
-    return this.#cursor?.canGoOn === true;
+    return this.#cursor?.canResume === true;
   }
 
   protected override nextRequest(original: Uint8Array): Uint8Array {
-    return this.#cursor?.next() ?? original;
+    return this.#cursor?.nextRequest() ?? original;
   }
 
   protected deliver(attempt: Attempt, response: Uint8Array | LongMessage): void {
     let message = response;
     if (this.#cursor !== null) {
-      message = this.#cursor.passed(message instanceof LongMessage ? message.join() : message);
-      this.core.seen.saw(attempt.entry, this.#cursor.revision);
+      message = this.#cursor.advance(message instanceof LongMessage ? message.join() : message);
+      this.context.floor.record(attempt.entry, this.#cursor.revision);
     }
     // The timeout applies only while the call waits for a first response or for another member.
-    if (!this.hasResponded) this.core.timers.clear(this);
+    if (!this.hasResponded) this.context.timers.clear(this);
     const client = this.#client;
     const hasCredit =
       message instanceof LongMessage ? sendLong(client, message) : client.send(message);

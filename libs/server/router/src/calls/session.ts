@@ -17,7 +17,7 @@ import {
   assert,
   assertLt,
 } from '@conclave/base';
-import type { Chance } from '../options.js';
+import type { RouterRandom } from '../options.js';
 
 export class Session {
   readonly id: bigint;
@@ -30,43 +30,43 @@ export class Session {
   readonly #finished = new Uint8Array(SESSION_WINDOW);
   /** The last argument of `addTo`, which most writes share. */
   #metadata: Metadata = EMPTY_METADATA;
-  #named: Metadata;
+  #withSession: Metadata;
 
   constructor(id: bigint) {
     this.id = id;
     this.name = id.toString(16).padStart(16, '0');
-    this.#named = new Map([[SessionMetadata.SESSION, this.name]]);
+    this.#withSession = new Map([[SessionMetadata.SESSION, this.name]]);
   }
 
   /**
    * Returns `metadata` with the session added. Consecutive calls with the same argument return the
    * same object.
    */
-  named(metadata: Metadata): Metadata {
+  addTo(metadata: Metadata): Metadata {
     if (metadata !== this.#metadata) {
-      this.#named = new Map(metadata).set(SessionMetadata.SESSION, this.name);
+      this.#withSession = new Map(metadata).set(SessionMetadata.SESSION, this.name);
       this.#metadata = metadata;
     }
-    return this.#named;
+    return this.#withSession;
   }
 
   get lowest(): number {
     return this.#lowest;
   }
 
-  hasRoom(): boolean {
+  hasCapacity(): boolean {
     return this.#next - this.#lowest < SESSION_WINDOW;
   }
 
   take(): number {
-    assert(this.hasRoom(), 'Session: a sequence is taken only when there is room');
+    assert(this.hasCapacity(), 'session window is full');
     return this.#next++;
   }
 
   /** Records that the write with this sequence number will not be retried. */
   release(sequence: number): void {
-    assertLt(sequence, this.#next, 'Session: only a taken sequence is released');
-    assert(sequence >= this.#lowest, 'Session: a sequence is released once');
+    assertLt(sequence, this.#next, 'released sequence number');
+    assert(sequence >= this.#lowest, 'sequence number was already released');
     this.#finished[sequence % SESSION_WINDOW] = 1;
     while (this.#lowest < this.#next && this.#finished[this.#lowest % SESSION_WINDOW] === 1) {
       this.#finished[this.#lowest % SESSION_WINDOW] = 0;
@@ -86,7 +86,7 @@ export interface SessionWaiter {
 }
 
 export interface SessionPoolPorts {
-  readonly random: Chance;
+  readonly random: RouterRandom;
   /** Opens the session through the Raft log, with retries, and reports the result. */
   open(session: Session, done: (ok: boolean) => void): void;
   /** Calls `again` after a delay. */
@@ -102,10 +102,10 @@ export class SessionPool {
   /** True while a session is being opened, and during the delay after a failure. */
   #opening = false;
   /** True once the process is shutting down. */
-  #ending = false;
+  #isShuttingDown = false;
 
   constructor(sessionsMax: number, waitingMax: number, ports: SessionPoolPorts) {
-    assert(sessionsMax >= 1, 'SessionPool: one session at least');
+    assert(sessionsMax >= 1, 'sessionsMax must be at least 1');
     this.#sessionsMax = sessionsMax;
     this.#waitingMax = waitingMax;
     this.#ports = ports;
@@ -113,7 +113,7 @@ export class SessionPool {
 
   /** Opens the first session before a write needs it. */
   prepare(): void {
-    if (this.#sessions.length === 0 && !this.#ending) this.#openMore();
+    if (this.#sessions.length === 0 && !this.#isShuttingDown) this.#openMore();
   }
 
   /**
@@ -147,7 +147,7 @@ export class SessionPool {
 
   /** Removes all sessions at shutdown, and returns those that must be closed. */
   takeAll(): readonly Session[] {
-    this.#ending = true;
+    this.#isShuttingDown = true;
     const open = this.#sessions.filter((s) => s.state === 'open');
     for (const s of open) s.state = 'dead';
     this.#sessions.length = 0;
@@ -161,7 +161,7 @@ export class SessionPool {
 
   #take(): SessionSlot | null {
     for (const session of this.#sessions) {
-      if (session.state === 'open' && session.hasRoom()) {
+      if (session.state === 'open' && session.hasCapacity()) {
         return { session, sequence: session.take() };
       }
     }
@@ -201,7 +201,7 @@ export class SessionPool {
   }
 }
 
-function nonZero(random: Chance): bigint {
+function nonZero(random: RouterRandom): bigint {
   for (;;) {
     const id = random.uint64();
     if (id !== 0n) return id;

@@ -6,7 +6,7 @@ import {
   type UnaryResponder,
   type UnaryServerCall,
 } from '@conclave/base';
-import type { RouterCore } from '../context.js';
+import type { RouterContext } from '../context.js';
 import type { Attempt } from './attempt.js';
 import { type CallRoute, RetryingCall } from './retrying-call.js';
 
@@ -17,13 +17,13 @@ export class RoutedUnaryCall extends RetryingCall implements UnaryServerCall {
   #response: Uint8Array | LongMessage | null = null;
 
   constructor(
-    core: RouterCore,
+    context: RouterContext,
     route: CallRoute,
     responder: UnaryResponder,
     callId: number,
     requestBytes: number,
   ) {
-    super(core, route);
+    super(context, route);
     this.#responder = responder;
     this.callId = callId;
     this.requestBytes = requestBytes;

@@ -11,7 +11,7 @@ const NO_CHANNEL = {} as Channel;
 type Applied = readonly [number, number];
 
 /** Members at URLs, and a pool that dials them. */
-class Places {
+class PoolFixture {
   readonly clock = new SeededClock(1);
   readonly pool: LinkPool;
   /** The member at each URL. Several URLs may lead to one member. */
@@ -101,7 +101,7 @@ class Places {
   }
 
   /** Makes the member at `url` report that the members are at `urls`. */
-  tell(url: string, [appliedTerm, appliedIndex]: Applied, ...urls: readonly string[]): void {
+  report(url: string, [appliedTerm, appliedIndex]: Applied, ...urls: readonly string[]): void {
     const members = urls.map((one) => {
       return { id: this.#ids.get(one) ?? 99n, name: one, linkUrls: [one], learner: false };
     });
@@ -112,81 +112,81 @@ class Places {
 }
 
 test('dials the members in a reported list, and drops those that are no longer listed', () => {
-  const places = new Places({ a: 1n, b: 2n, c: 3n }, 'a');
-  places.tell('a', [3, 9], 'a', 'b', 'c');
-  expect([places.linked, places.list.length]).toEqual(['a b c', 3]);
+  const fixture = new PoolFixture({ a: 1n, b: 2n, c: 3n }, 'a');
+  fixture.report('a', [3, 9], 'a', 'b', 'c');
+  expect([fixture.linked, fixture.list.length]).toEqual(['a b c', 3]);
   // An empty list means no change.
-  places.tell('a', [3, 10]);
-  expect(places.linked).toBe('a b c');
-  places.tell('b', [3, 11], 'b', 'c');
-  expect([places.linked, places.dialled]).toEqual(['a b c', 'a b c']);
-  places.tell('b', [3, 12], 'a', 'b');
-  expect([places.linked, places.dialled]).toEqual(['a b', 'a b']);
+  fixture.report('a', [3, 10]);
+  expect(fixture.linked).toBe('a b c');
+  fixture.report('b', [3, 11], 'b', 'c');
+  expect([fixture.linked, fixture.dialled]).toEqual(['a b c', 'a b c']);
+  fixture.report('b', [3, 12], 'a', 'b');
+  expect([fixture.linked, fixture.dialled]).toEqual(['a b', 'a b']);
 });
 
 test('ignores an older list from a lagging member', () => {
-  const places = new Places({ a: 1n, lagging: 2n, added: 3n, gone: 4n }, 'a');
-  places.tell('a', [3, 9], 'a', 'lagging', 'added');
-  places.tell('lagging', [3, 8], 'a', 'lagging', 'gone');
-  expect([places.linked, places.list]).toEqual(['a added lagging', []]);
+  const fixture = new PoolFixture({ a: 1n, lagging: 2n, added: 3n, gone: 4n }, 'a');
+  fixture.report('a', [3, 9], 'a', 'lagging', 'added');
+  fixture.report('lagging', [3, 8], 'a', 'lagging', 'gone');
+  expect([fixture.linked, fixture.list]).toEqual(['a added lagging', []]);
   // A list from an earlier term is older, whatever its index.
-  places.tell('lagging', [2, 99], 'a', 'lagging', 'gone');
-  expect([places.linked, places.list]).toEqual(['a added lagging', []]);
+  fixture.report('lagging', [2, 99], 'a', 'lagging', 'gone');
+  expect([fixture.linked, fixture.list]).toEqual(['a added lagging', []]);
   // The member has caught up and applied further entries.
-  places.tell('lagging', [3, 12], 'a', 'lagging', 'gone');
-  expect([places.linked, places.list.length]).toEqual(['a gone lagging', 3]);
+  fixture.report('lagging', [3, 12], 'a', 'lagging', 'gone');
+  expect([fixture.linked, fixture.list.length]).toEqual(['a gone lagging', 3]);
 });
 
 test('accepts a list without an applied index only while no linked member reports one', () => {
-  const places = new Places({ older: 1n, newer: 2n, b: 3n, c: 4n }, 'older');
-  places.tell('older', [0, 0], 'older', 'newer', 'b');
-  places.tell('newer', [3, 9], 'older', 'newer', 'c');
-  expect(places.linked).toBe('c newer older');
-  places.tell('older', [0, 0], 'older', 'newer', 'b');
-  expect(places.linked).toBe('c newer older');
-  places.stop('newer');
-  places.tell('older', [0, 0], 'older', 'b');
-  expect(places.linked).toBe('b older');
+  const fixture = new PoolFixture({ older: 1n, newer: 2n, b: 3n, c: 4n }, 'older');
+  fixture.report('older', [0, 0], 'older', 'newer', 'b');
+  fixture.report('newer', [3, 9], 'older', 'newer', 'c');
+  expect(fixture.linked).toBe('c newer older');
+  fixture.report('older', [0, 0], 'older', 'newer', 'b');
+  expect(fixture.linked).toBe('c newer older');
+  fixture.stop('newer');
+  fixture.report('older', [0, 0], 'older', 'b');
+  expect(fixture.linked).toBe('b older');
 });
 
 test('keeps the link to a member that moves until it stops, and then dials its new URL', () => {
-  const places = new Places({ a: 1n, before: 2n }, 'a');
-  places.tell('a', [3, 9], 'a', 'before');
-  places.start('after', 2n);
-  places.tell('a', [3, 10], 'a', 'after');
-  expect(places.linked).toBe('a before');
-  places.stop('before');
-  expect([places.linked, places.dialled]).toEqual(['a after', 'a after']);
+  const fixture = new PoolFixture({ a: 1n, before: 2n }, 'a');
+  fixture.report('a', [3, 9], 'a', 'before');
+  fixture.start('after', 2n);
+  fixture.report('a', [3, 10], 'a', 'after');
+  expect(fixture.linked).toBe('a before');
+  fixture.stop('before');
+  expect([fixture.linked, fixture.dialled]).toEqual(['a after', 'a after']);
 });
 
 test('uses one of two URLs for the same member, and falls back to the other', () => {
-  const places = new Places({ url: 1n, alias: 1n }, 'url', 'alias');
-  expect([places.linked, places.dialled]).toEqual(['url', 'url']);
-  places.stop('url');
-  expect(places.linked).toBe('alias');
+  const fixture = new PoolFixture({ url: 1n, alias: 1n }, 'url', 'alias');
+  expect([fixture.linked, fixture.dialled]).toEqual(['url', 'url']);
+  fixture.stop('url');
+  expect(fixture.linked).toBe('alias');
 });
 
 test('connects through a seed URL to a cluster that was restored under a new ID', () => {
-  const places = new Places({ a: 1n }, 'a');
-  places.tell('a', [3, 9], 'a');
-  places.stop('a');
-  places.clusterId = 8n;
-  places.start('a', 1n);
-  places.clock.run(ORPHAN_MS / 2);
-  expect(places.linked).toBe('');
-  places.clock.run(ORPHAN_MS);
-  expect(places.linked).toBe('a');
+  const fixture = new PoolFixture({ a: 1n }, 'a');
+  fixture.report('a', [3, 9], 'a');
+  fixture.stop('a');
+  fixture.clusterId = 8n;
+  fixture.start('a', 1n);
+  fixture.clock.run(ORPHAN_MS / 2);
+  expect(fixture.linked).toBe('');
+  fixture.clock.run(ORPHAN_MS);
+  expect(fixture.linked).toBe('a');
   // The applied index of the previous cluster is forgotten.
-  places.start('b', 2n);
-  places.tell('a', [1, 2], 'a', 'b');
-  expect(places.linked).toBe('a b');
+  fixture.start('b', 2n);
+  fixture.report('a', [1, 2], 'a', 'b');
+  expect(fixture.linked).toBe('a b');
 });
 
 test('dials nothing after close', () => {
-  const places = new Places({ url: 1n, alias: 1n, b: 2n }, 'url', 'alias');
-  places.tell('url', [3, 9], 'url', 'alias', 'b');
-  places.pool.close('the gateway stops');
-  places.clock.run(1_000);
-  places.pool.suggest(['c']);
-  expect([places.linked, places.dialled]).toEqual(['', '']);
+  const fixture = new PoolFixture({ url: 1n, alias: 1n, b: 2n }, 'url', 'alias');
+  fixture.report('url', [3, 9], 'url', 'alias', 'b');
+  fixture.pool.close('the gateway stops');
+  fixture.clock.run(1_000);
+  fixture.pool.suggest(['c']);
+  expect([fixture.linked, fixture.dialled]).toEqual(['', '']);
 });

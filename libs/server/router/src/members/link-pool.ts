@@ -28,12 +28,12 @@ export interface DialOwner {
   /** The cluster to connect to, or 0n for any. It is read for each attempt. */
   clusterId(): bigint;
   /** A member completed the handshake. Returns the owner of the link, or the reason to close it. */
-  met(member: MetMember): LinkOwner | string;
+  met(member: ConnectedMember): LinkOwner | string;
   /** The member rejected the handshake. The dialer will retry. */
   refused(code: RefusalCode): void;
 }
 
-export type MetMember = Pick<HelloAnswer, 'clusterId' | 'memberId' | 'name'>;
+export type ConnectedMember = Pick<HelloAnswer, 'clusterId' | 'memberId' | 'name'>;
 
 export interface LinkOwner {
   /** Called once, before the other methods. */
@@ -50,32 +50,32 @@ export interface LinkPoolPorts {
 }
 
 /** A URL that may lead to a member. */
-interface Place {
+interface PeerEndpoint {
   readonly url: string;
   readonly isSeed: boolean;
   /** False if the member has moved to another URL. This URL is dropped when its link ends. */
-  isTold: boolean;
+  isListed: boolean;
   /** The URL has led to a member of this cluster. */
   wasLinked: boolean;
   /** Null while the URL is parked. */
-  dialling: Dialling | null;
+  dial: Dialling | null;
   /** The member that this URL is linked to, or for which it is parked. */
   memberId: bigint;
 }
 
-const PLACES_MAX = 256;
+const ENDPOINTS_MAX = 256;
 
 export class LinkPool {
   readonly #options: Pick<RouterOptions, 'orphanMs'>;
   readonly #ports: LinkPoolPorts;
   readonly #router: Pick<Router, 'linkUp' | 'linkDown' | 'memberReport'>;
-  readonly #places = new Map<string, Place>();
+  readonly #endpoints = new Map<string, PeerEndpoint>();
   readonly #linked = new Set<bigint>();
   /** The links whose member has reported a nonzero applied index. */
-  readonly #dated = new Set<number>();
+  readonly #linksWithIndex = new Set<number>();
   /** The applied term and index of the newest member list. */
-  #toldTerm = 0;
-  #toldIndex = 0;
+  #listTerm = 0;
+  #listIndex = 0;
   #clusterId = 0n;
   /** When the last link ended. Only meaningful while there are no links. */
   #linklessSinceMs = 0;
@@ -105,22 +105,22 @@ export class LinkPool {
   }
 
   #add(url: string, isSeed: boolean): void {
-    const known = this.#places.get(url);
-    if (known !== undefined) known.isTold = true;
-    if (this.#closed || known !== undefined || this.#places.size >= PLACES_MAX) return;
-    const state = { isTold: true, wasLinked: false, dialling: null, memberId: 0n };
-    const place: Place = { url, isSeed, ...state };
-    this.#places.set(url, place);
-    this.#dial(place);
+    const known = this.#endpoints.get(url);
+    if (known !== undefined) known.isListed = true;
+    if (this.#closed || known !== undefined || this.#endpoints.size >= ENDPOINTS_MAX) return;
+    const state = { isListed: true, wasLinked: false, dial: null, memberId: 0n };
+    const endpoint: PeerEndpoint = { url, isSeed, ...state };
+    this.#endpoints.set(url, endpoint);
+    this.#dial(endpoint);
   }
 
-  #dial(place: Place): void {
-    place.memberId = 0n;
-    place.dialling = this.#ports.dial(place.url, {
+  #dial(endpoint: PeerEndpoint): void {
+    endpoint.memberId = 0n;
+    endpoint.dial = this.#ports.dial(endpoint.url, {
       clusterId: () => this.#clusterId,
-      met: (member) => this.#met(place, member),
+      met: (member) => this.#connected(endpoint, member),
       refused: (code) => {
-        if (code === 'other-cluster') this.#isReplaced(place);
+        if (code === 'other-cluster') this.#forgetReplacedCluster(endpoint);
       },
     });
   }
@@ -130,23 +130,26 @@ export class LinkPool {
    * assumed if a seed URL now leads to another cluster, and no member has been reachable for so
    * long that all streams have ended. A learned URL is no evidence, because addresses are reused.
    */
-  #isReplaced(place: Place): void {
+  #forgetReplacedCluster(endpoint: PeerEndpoint): void {
     const awayMs = this.#ports.clock.monotonicMs() - this.#linklessSinceMs;
-    if (!place.isSeed || !place.wasLinked || this.#linked.size > 0) return;
+    if (!endpoint.isSeed || !endpoint.wasLinked || this.#linked.size > 0) return;
     if (awayMs < this.#options.orphanMs) return;
     this.#ports.probe.log('warn', 'the endpoint now belongs to a different cluster', {
       'cluster-id': hexId(this.#clusterId),
-      url: place.url,
+      url: endpoint.url,
     });
     this.#clusterId = 0n;
-    this.#toldTerm = 0;
-    this.#toldIndex = 0;
-    for (const each of this.#places.values()) each.wasLinked = false;
+    this.#listTerm = 0;
+    this.#listIndex = 0;
+    for (const each of this.#endpoints.values()) each.wasLinked = false;
   }
 
-  #met(place: Place, { clusterId, memberId, name }: MetMember): LinkOwner | string {
+  #connected(
+    endpoint: PeerEndpoint,
+    { clusterId, memberId, name }: ConnectedMember,
+  ): LinkOwner | string {
     const { probe } = this.#ports;
-    const { url } = place;
+    const { url } = endpoint;
     if (this.#clusterId === 0n) this.#clusterId = clusterId;
     if (clusterId !== this.#clusterId) {
       const error = `${url} belongs to cluster ${hexId(clusterId)}`;
@@ -154,41 +157,41 @@ export class LinkPool {
       return error;
     }
     if (this.#linked.has(memberId)) {
-      place.dialling?.close('parked');
-      place.dialling = null;
-      place.memberId = memberId;
+      endpoint.dial?.close('parked');
+      endpoint.dial = null;
+      endpoint.memberId = memberId;
       return 'already connected to this member';
     }
     this.#linked.add(memberId);
-    place.memberId = memberId;
-    place.wasLinked = true;
+    endpoint.memberId = memberId;
+    endpoint.wasLinked = true;
     const linkId = this.#nextLinkId++;
     const id = hexId(memberId);
     probe.log('info', 'connected to member', { 'member-id': id, name, url });
     return {
       up: (channel) => this.#router.linkUp({ linkId, memberId, channel }),
       members: (frame) => {
-        const isNews = this.#isNews(linkId, frame);
-        if (isNews) this.#learn(frame);
-        this.#router.memberReport(linkId, isNews ? frame : { ...frame, members: [] });
+        const isCurrent = this.#isCurrentList(linkId, frame);
+        if (isCurrent) this.#applyList(frame);
+        this.#router.memberReport(linkId, isCurrent ? frame : { ...frame, members: [] });
       },
       closed: (error) => {
         this.#linked.delete(memberId);
         this.#linklessSinceMs = this.#ports.clock.monotonicMs();
-        this.#dated.delete(linkId);
-        place.memberId = 0n;
+        this.#linksWithIndex.delete(linkId);
+        endpoint.memberId = 0n;
         const level = this.#closed ? 'info' : 'warn';
         probe.log(level, 'lost connection to member', { 'member-id': id, url, error });
         this.#router.linkDown(linkId);
-        if (!place.isTold) this.#forget(place);
+        if (!endpoint.isListed) this.#forget(endpoint);
         this.#unpark(memberId);
       },
     };
   }
 
   #unpark(memberId: bigint): void {
-    for (const place of this.#places.values()) {
-      if (place.dialling === null && place.memberId === memberId) this.#dial(place);
+    for (const endpoint of this.#endpoints.values()) {
+      if (endpoint.dial === null && endpoint.memberId === memberId) this.#dial(endpoint);
     }
   }
 
@@ -197,37 +200,37 @@ export class LinkPool {
    * empty list means no change. A list without an applied index is accepted only while no linked
    * member has reported one.
    */
-  #isNews(linkId: number, { appliedTerm, appliedIndex, members }: MembersFrame): boolean {
-    if (appliedIndex > 0) this.#dated.add(linkId);
+  #isCurrentList(linkId: number, { appliedTerm, appliedIndex, members }: MembersFrame): boolean {
+    if (appliedIndex > 0) this.#linksWithIndex.add(linkId);
     if (members.length === 0) return false;
-    if (appliedIndex === 0) return this.#dated.size === 0;
-    if (appliedTerm < this.#toldTerm) return false;
-    if (appliedTerm === this.#toldTerm && appliedIndex < this.#toldIndex) return false;
-    this.#toldTerm = appliedTerm;
-    this.#toldIndex = appliedIndex;
+    if (appliedIndex === 0) return this.#linksWithIndex.size === 0;
+    if (appliedTerm < this.#listTerm) return false;
+    if (appliedTerm === this.#listTerm && appliedIndex < this.#listIndex) return false;
+    this.#listTerm = appliedTerm;
+    this.#listIndex = appliedIndex;
     return true;
   }
 
-  #learn({ members }: MembersFrame): void {
-    const told = new Set(members.flatMap((member) => member.linkUrls));
-    for (const [url, place] of this.#places) {
-      if (place.isSeed || told.has(url)) continue;
+  #applyList({ members }: MembersFrame): void {
+    const listed = new Set(members.flatMap((member) => member.linkUrls));
+    for (const [url, endpoint] of this.#endpoints) {
+      if (endpoint.isSeed || listed.has(url)) continue;
       // A member whose URL was updated listens on the old URL until it restarts.
-      const moves = members.some(({ id }) => id === place.memberId);
-      if (moves && place.dialling !== null) place.isTold = false;
-      else this.#forget(place);
+      const moves = members.some(({ id }) => id === endpoint.memberId);
+      if (moves && endpoint.dial !== null) endpoint.isListed = false;
+      else this.#forget(endpoint);
     }
-    for (const url of told) this.#add(url, false);
+    for (const url of listed) this.#add(url, false);
   }
 
-  #forget(place: Place): void {
-    this.#places.delete(place.url);
-    place.dialling?.close('the URL no longer belongs to a member');
+  #forget(endpoint: PeerEndpoint): void {
+    this.#endpoints.delete(endpoint.url);
+    endpoint.dial?.close('the URL no longer belongs to a member');
   }
 
   close(reason: string): void {
     this.#closed = true;
-    for (const place of this.#places.values()) place.dialling?.close(reason);
-    this.#places.clear();
+    for (const endpoint of this.#endpoints.values()) endpoint.dial?.close(reason);
+    this.#endpoints.clear();
   }
 }

@@ -1,6 +1,6 @@
 /** The router's state for one link to a member. */
 import { type Channel, type ClientCallEvents, EMPTY_BYTES, EMPTY_METADATA } from '@conclave/base';
-import { OPEN_READ } from '../calls/methods.js';
+import { ANONYMOUS_READ } from '../calls/methods.js';
 import type { RouterOptions } from '../options.js';
 
 export interface MemberLink {
@@ -17,7 +17,7 @@ export interface LinkUser {
 }
 
 export interface LinkEntry extends MemberLink {
-  heardMs: number;
+  lastReportMs: number;
   leaderId: bigint;
   term: number;
   learner: boolean;
@@ -31,7 +31,7 @@ export interface LinkEntry extends MemberLink {
 }
 
 /** The reads of one event-loop iteration, and the member that serves them. */
-export class ReadTurn {
+export class ReadBatch {
   readonly entry: LinkEntry;
   /** The reads that are still pending. */
   readonly users = new Set<LinkUser>();
@@ -42,20 +42,20 @@ export class ReadTurn {
 }
 
 /** Periodically tests whether a stalled follower can reach the leader. */
-export class Doubt implements ClientCallEvents {
-  isOver = false;
+export class FollowerProbe implements ClientCallEvents {
+  hasSucceeded = false;
   ticks = 0;
 
   tick(channel: Channel, { tickMs, silentMs }: RouterOptions): void {
     const isDue = this.ticks++ % Math.ceil(silentMs / tickMs) === 0;
     if (!isDue) return;
-    const call = channel.open(OPEN_READ, EMPTY_METADATA, silentMs, this);
+    const call = channel.open(ANONYMOUS_READ, EMPTY_METADATA, silentMs, this);
     call.send(EMPTY_BYTES);
     call.halfClose();
   }
 
   message(): void {
-    this.isOver = true;
+    this.hasSucceeded = true;
   }
 
   ended(): void {}
@@ -66,29 +66,29 @@ export class Doubt implements ClientCallEvents {
 /** The balanced reads of one member. */
 export class MemberReads {
   /** Oldest first. */
-  readonly turns = new Set<ReadTurn>();
-  lastTurnMs = 0;
+  readonly batches = new Set<ReadBatch>();
+  lastBatchMs = 0;
   /** No read in the oldest batch completed during the last tick. */
-  standsStill = false;
-  doubt: Doubt | null = null;
-  #oldest: ReadTurn | undefined;
+  isStalled = false;
+  probe: FollowerProbe | null = null;
+  #oldest: ReadBatch | undefined;
   #oldestCount = 0;
 
   /** Returns the number of pending reads, and drops finished batches. */
   count(): number {
     let count = 0;
-    for (const turn of this.turns) {
-      if (turn.users.size === 0) this.turns.delete(turn);
-      count += turn.users.size;
+    for (const batch of this.batches) {
+      if (batch.users.size === 0) this.batches.delete(batch);
+      count += batch.users.size;
     }
     return count;
   }
 
   tick(): void {
     this.count();
-    const [oldest] = this.turns;
+    const [oldest] = this.batches;
     const count = oldest?.users.size ?? 0;
-    this.standsStill = count > 0 && oldest === this.#oldest && count === this.#oldestCount;
+    this.isStalled = count > 0 && oldest === this.#oldest && count === this.#oldestCount;
     this.#oldest = oldest;
     this.#oldestCount = count;
   }

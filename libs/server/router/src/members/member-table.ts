@@ -42,12 +42,12 @@ export class MemberTable {
   }
 
   up(link: MemberLink, nowMs: number): void {
-    assert(!this.#links.has(link.linkId), 'MemberTable: a link comes up once');
+    assert(!this.#links.has(link.linkId), 'link ID is already in use');
     this.#links.set(link.linkId, {
       linkId: link.linkId,
       memberId: link.memberId,
       channel: link.channel,
-      heardMs: nowMs,
+      lastReportMs: nowMs,
       leaderId: 0n,
       term: 0,
       learner: this.#learners.has(link.memberId),
@@ -63,35 +63,35 @@ export class MemberTable {
   down(linkId: number, nowMs: number): void {
     this.#links.delete(linkId);
     if (this.#links.size === 0) this.#noLinkSinceMs = nowMs;
-    this.#watchLeader(nowMs);
+    this.#updateLeaderState(nowMs);
   }
 
   /** Records a report. Returns true if waiting calls should retry. */
   report(linkId: number, report: MemberReport, nowMs: number): boolean {
     const entry = this.#links.get(linkId);
     if (entry === undefined) return false;
-    const before = this.isGood(entry, nowMs);
+    const before = this.isHealthy(entry, nowMs);
     const changed = entry.leaderId !== report.leaderId;
-    entry.heardMs = nowMs;
+    entry.lastReportMs = nowMs;
     entry.term = report.term;
     entry.leaderId = report.leaderId;
     if (report.leaderId !== 0n) entry.leaderlessMs = -1;
     else if (entry.leaderlessMs < 0) entry.leaderlessMs = nowMs;
-    if (report.members.length > 0) this.#learn(report.members);
+    if (report.members.length > 0) this.#updateLearners(report.members);
     this.#leaderTerm = this.#newest(nowMs)?.term ?? this.#leaderTerm;
-    this.#watchLeader(nowMs);
-    return changed || before !== this.isGood(entry, nowMs);
+    this.#updateLeaderState(nowMs);
+    return changed || before !== this.isHealthy(entry, nowMs);
   }
 
-  #learn(members: readonly LinkMember[]): void {
+  #updateLearners(members: readonly LinkMember[]): void {
     this.#learners.clear();
     for (const m of members) if (m.learner) this.#learners.add(m.id);
     for (const e of this.#links.values()) e.learner = this.#learners.has(e.memberId);
   }
 
-  #watchLeader(nowMs: number): void {
+  #updateLeaderState(nowMs: number): void {
     for (const e of this.#links.values()) {
-      if (this.isGood(e, nowMs)) {
+      if (this.isHealthy(e, nowMs)) {
         this.#noLeaderSinceMs = -1;
         return;
       }
@@ -103,13 +103,13 @@ export class MemberTable {
   tick(nowMs: number, gapMs: number): void {
     if (gapMs > 0) {
       for (const e of this.#links.values()) {
-        e.heardMs += gapMs;
+        e.lastReportMs += gapMs;
         if (e.leaderlessMs >= 0) e.leaderlessMs += gapMs;
       }
       if (this.#noLeaderSinceMs >= 0) this.#noLeaderSinceMs += gapMs;
       if (this.#noLinkSinceMs >= 0) this.#noLinkSinceMs += gapMs;
     }
-    this.#watchLeader(nowMs);
+    this.#updateLeaderState(nowMs);
   }
 
   /**
@@ -121,21 +121,21 @@ export class MemberTable {
     for (const e of this.#links.values()) {
       if (!this.isSuspect(e, nowMs)) continue;
       for (const user of e.users) out.push(user);
-      for (const { users } of e.reads.turns) for (const user of users) out.push(user);
+      for (const { users } of e.reads.batches) for (const user of users) out.push(user);
     }
     return out;
   }
 
   isSuspect(entry: LinkEntry, nowMs: number): boolean {
-    if (nowMs - entry.heardMs > this.#options.silentMs) return true;
+    if (nowMs - entry.lastReportMs > this.#options.silentMs) return true;
     return entry.leaderlessMs >= 0 && nowMs - entry.leaderlessMs >= this.#options.leaderlessMs;
   }
 
-  isGood(entry: LinkEntry, nowMs: number): boolean {
-    return entry.leaderId !== 0n && nowMs - entry.heardMs <= this.#options.silentMs;
+  isHealthy(entry: LinkEntry, nowMs: number): boolean {
+    return entry.leaderId !== 0n && nowMs - entry.lastReportMs <= this.#options.silentMs;
   }
 
-  hasGood(): boolean {
+  hasHealthy(): boolean {
     return this.#noLeaderSinceMs < 0;
   }
 
@@ -158,14 +158,14 @@ export class MemberTable {
       const leader = this.leader(nowMs);
       if (leader !== null && leader.linkId !== avoid) return leader;
     }
-    return this.#pickRound(avoid, nowMs, true) ?? this.#pickLast(target, avoid, nowMs);
+    return this.#pickRoundRobin(avoid, nowMs, true) ?? this.#pickFallback(target, avoid, nowMs);
   }
 
   /** Returns the healthy link with the highest term. */
   #newest(nowMs: number): LinkEntry | null {
     let newest: LinkEntry | null = null;
     for (const e of this.#links.values()) {
-      if (this.isGood(e, nowMs) && e.term > (newest?.term ?? -1)) newest = e;
+      if (this.isHealthy(e, nowMs) && e.term > (newest?.term ?? -1)) newest = e;
     }
     return newest;
   }
@@ -174,7 +174,7 @@ export class MemberTable {
   leader(nowMs: number): LinkEntry | null {
     const leaderId = this.#newest(nowMs)?.leaderId;
     for (const e of this.#links.values()) {
-      if (e.memberId === leaderId && this.isGood(e, nowMs)) return e;
+      if (e.memberId === leaderId && this.isHealthy(e, nowMs)) return e;
     }
     return null;
   }
@@ -183,7 +183,12 @@ export class MemberTable {
    * Returns the next link in round-robin order whose member has reached `revision`. Unless
    * `healthyOnly` is set, a member without a leader also qualifies.
    */
-  #pickRound(avoid: number, nowMs: number, good: boolean, revision = 0): LinkEntry | null {
+  #pickRoundRobin(
+    avoid: number,
+    nowMs: number,
+    healthyOnly: boolean,
+    revision = 0,
+  ): LinkEntry | null {
     const n = this.#links.size;
     if (n === 0) return null;
     const start = this.#round++ % n;
@@ -192,30 +197,32 @@ export class MemberTable {
     for (const e of this.#links.values()) {
       const here = at++;
       if (e.linkId === avoid || e.learner || e.revision < revision) continue;
-      if (good ? !this.isGood(e, nowMs) : nowMs - e.heardMs > this.#options.silentMs) continue;
+      if (healthyOnly ? !this.isHealthy(e, nowMs) : nowMs - e.lastReportMs > this.#options.silentMs)
+        continue;
       if (here >= start) return e;
       found ??= e;
     }
     return found;
   }
 
-  #pickLast(target: MethodTarget, avoid: number, nowMs: number): LinkEntry | null {
+  #pickFallback(target: MethodTarget, avoid: number, nowMs: number): LinkEntry | null {
     const avoided = this.#links.get(avoid);
-    if (avoided !== undefined && this.isGood(avoided, nowMs)) return avoided;
-    return target === 'any' || target === 'seen' ? this.#pickRound(-1, nowMs, false) : null;
+    if (avoided !== undefined && this.isHealthy(avoided, nowMs)) return avoided;
+    return target === 'any' || target === 'seen' ? this.#pickRoundRobin(-1, nowMs, false) : null;
   }
 
   /** Returns a link whose member is known to have reached `revision`, or null. */
-  pickKnowing(revision: number, nowMs: number): LinkEntry | null {
+  pickAtRevision(revision: number, nowMs: number): LinkEntry | null {
     return (
-      this.#pickRound(-1, nowMs, true, revision) ?? this.#pickRound(-1, nowMs, false, revision)
+      this.#pickRoundRobin(-1, nowMs, true, revision) ??
+      this.#pickRoundRobin(-1, nowMs, false, revision)
     );
   }
 
   /** Returns the links to voting members that have reported recently, with or without a leader. */
   reachable(nowMs: number): LinkEntry[] {
     return [...this.#links.values()].filter(
-      (e) => !e.learner && nowMs - e.heardMs <= this.#options.silentMs,
+      (e) => !e.learner && nowMs - e.lastReportMs <= this.#options.silentMs,
     );
   }
 

@@ -3,7 +3,7 @@
 import { SESSION_OPEN_METHOD, Status } from '@conclave/base';
 import { RangeRequest } from '@conclave/wire';
 import {
-  type ClientSide,
+  type FakeClient,
   FakeCluster,
   type FakeMember,
   type MemberCall,
@@ -55,90 +55,90 @@ function setUp(): { clock: SeededClock; readers: Readers; cluster: FakeCluster }
 }
 
 /** Issues reads in one event-loop iteration. */
-function turn({ cluster }: { cluster: FakeCluster }, count: number): ClientSide[] {
+function batch({ cluster }: { cluster: FakeCluster }, count: number): FakeClient[] {
   const request = RangeRequest.encode(RangeRequest.create());
   return Array.from({ length: count }, () => cluster.call(RANGE).request(request));
 }
 
 /** Runs closed-loop clients, and returns the highest latency. */
-function load(stage: ReturnType<typeof setUp>, clients: number, ms: number): number {
-  const { clock, cluster } = stage;
+function load(fixture: ReturnType<typeof setUp>, clients: number, ms: number): number {
+  const { clock, cluster } = fixture;
   const until = clock.nowMs + ms;
   let longestMs = 0;
-  const ask = (): void => {
+  const read = (): void => {
     const fromMs = clock.nowMs;
     const call = cluster.call(RANGE);
     call.onMessage = () => {
       longestMs = Math.max(longestMs, clock.nowMs - fromMs);
-      if (clock.nowMs < until) clock.after(0, ask);
+      if (clock.nowMs < until) clock.after(0, read);
     };
     call.request(new Uint8Array(0));
   };
-  for (let i = 0; i < clients; i++) clock.after(i % 10, ask);
+  for (let i = 0; i < clients; i++) clock.after(i % 10, read);
   clock.run(ms + 1_000);
   expect(cluster.router.openCalls).toBe(0);
   return longestMs;
 }
 
 test('sends reads to the leader under light load', () => {
-  const stage = setUp();
-  load(stage, MANY / 2, 1_000);
-  expect(new Set(stage.readers.reads)).toEqual(new Set([1n]));
+  const fixture = setUp();
+  load(fixture, MANY / 2, 1_000);
+  expect(new Set(fixture.readers.reads)).toEqual(new Set([1n]));
 });
 
 test('spreads reads over all members under heavy load', () => {
-  const stage = setUp();
-  load(stage, CLIENTS, 1_000);
-  const { reads } = stage.readers;
+  const fixture = setUp();
+  load(fixture, CLIENTS, 1_000);
+  const { reads } = fixture.readers;
   for (const id of [1n, 2n, 3n]) {
-    expect(stage.readers.countOf(id) / reads.length).toBeGreaterThan(0.2);
+    expect(fixture.readers.countOf(id) / reads.length).toBeGreaterThan(0.2);
   }
 });
 
 test('sends the reads of one iteration to one member', () => {
-  const stage = setUp();
-  const { clock, readers } = stage;
+  const fixture = setUp();
+  const { clock, readers } = fixture;
   for (const id of [1n, 2n, 3n]) {
     readers.busy.add(id);
-    turn(stage, MANY);
+    batch(fixture, MANY);
     clock.run(20);
     expect(new Set(readers.reads.splice(0)).size).toBe(1);
   }
 });
 
 test('moves reads away from a follower that cannot reach the leader, until it recovers', () => {
-  const stage = setUp();
-  const { clock, readers } = stage;
+  const fixture = setUp();
+  const { clock, readers } = fixture;
   readers.cutOff.add(2n);
-  expect(load(stage, CLIENTS, 1_000)).toBeLessThan(500);
+  expect(load(fixture, CLIENTS, 1_000)).toBeLessThan(500);
   const before = readers.countOf(2n);
-  load(stage, CLIENTS, 1_000);
+  load(fixture, CLIENTS, 1_000);
   expect(readers.countOf(2n)).toBe(before);
   readers.cutOff.clear();
   clock.run(1_000);
-  load(stage, CLIENTS, 1_000);
+  load(fixture, CLIENTS, 1_000);
   expect(readers.countOf(2n)).toBeGreaterThan(before);
 });
 
 test('leaves a slow read at a follower that can reach the leader', () => {
-  const stage = setUp();
-  const { clock, readers } = stage;
+  const fixture = setUp();
+  const { clock, readers } = fixture;
   for (const id of [1n, 2n, 3n]) readers.busy.add(id);
-  const calls = [turn(stage, MANY)];
+  const calls = [batch(fixture, MANY)];
   clock.run(20);
-  calls.push(turn(stage, 1));
+  calls.push(batch(fixture, 1));
   clock.run(3_000);
   expect(calls.flat().every(({ end }) => end?.code === Status.OK)).toBe(true);
   expect(readers.reads).toHaveLength(MANY + 1);
 });
 
 test('sends reads to followers while a large range blocks the leader', () => {
-  const stage = setUp();
-  const { clock, readers } = stage;
+  const fixture = setUp();
+  const { clock, readers } = fixture;
   readers.busy.add(1n);
-  turn(stage, 1);
+  batch(fixture, 1);
   clock.run(200);
-  turn(stage, 1);
+  batch(fixture, 1);
   clock.run(200);
   expect(readers.reads[0]).toBe(1n);
   expect(readers.reads[1]).not.toBe(1n);

@@ -10,15 +10,15 @@
  * no read during a tick, it is probed with a request that needs the leader. If the probe times out,
  * its reads move to the leader, and it receives no more until a probe succeeds.
  */
-import { Doubt, type LinkEntry, ReadTurn } from './member-link.js';
+import { FollowerProbe, type LinkEntry, ReadBatch } from './member-link.js';
 import type { MemberTable } from './member-table.js';
 import type { RouterOptions, RouterPorts } from '../options.js';
 
-export class ReadTurns {
+export class ReadBalancer {
   readonly #options: RouterOptions;
   readonly #table: MemberTable;
   readonly #ports: Pick<RouterPorts, 'scheduler' | 'probe'>;
-  #turn: ReadTurn | null = null;
+  #batch: ReadBatch | null = null;
 
   constructor(
     options: RouterOptions,
@@ -31,26 +31,26 @@ export class ReadTurns {
   }
 
   /** The number of reads in this iteration's batch. */
-  get turnSize(): number {
-    return this.#turn?.users.size ?? 0;
+  get batchSize(): number {
+    return this.#batch?.users.size ?? 0;
   }
 
   /** Returns the batch for a new read, or null if no leader is linked. */
-  join(nowMs: number): ReadTurn | null {
-    if (this.#turn !== null) return this.#turn;
+  join(nowMs: number): ReadBatch | null {
+    if (this.#batch !== null) return this.#batch;
     const leader = this.#table.leader(nowMs);
     if (leader === null) return null;
-    const turn = new ReadTurn(this.#choose(leader, nowMs));
-    const { reads } = turn.entry;
-    reads.turns.add(turn);
-    reads.lastTurnMs = nowMs;
-    this.#turn = turn;
+    const batch = new ReadBatch(this.#choose(leader, nowMs));
+    const { reads } = batch.entry;
+    reads.batches.add(batch);
+    reads.lastBatchMs = nowMs;
+    this.#batch = batch;
     this.#ports.scheduler.yieldTo(() => {
-      this.#turn = null;
-      if (turn.entry === leader) return;
-      this.#ports.probe.count('conclave_router_reads_at_followers_total', turn.users.size);
+      this.#batch = null;
+      if (batch.entry === leader) return;
+      this.#ports.probe.count('conclave_router_reads_at_followers_total', batch.users.size);
     });
-    return turn;
+    return batch;
   }
 
   #choose(leader: LinkEntry, nowMs: number): LinkEntry {
@@ -60,17 +60,17 @@ export class ReadTurns {
     });
     const count = followers.reduce((sum, { reads }) => sum + reads.count(), leader.reads.count());
     // A stalled leader also counts as loaded, because a few large ranges can keep it busy.
-    if (count < this.#options.readsAtLeader && !leader.reads.standsStill) return leader;
+    if (count < this.#options.readsAtLeader && !leader.reads.isStalled) return leader;
     return followers.reduce((best, entry) => {
-      const [{ turns, lastTurnMs }, least] = [entry.reads, best.reads];
-      const isFreer = turns.size - least.turns.size || lastTurnMs - least.lastTurnMs;
-      return isFreer < 0 ? entry : best;
+      const [{ batches, lastBatchMs }, least] = [entry.reads, best.reads];
+      const order = batches.size - least.batches.size || lastBatchMs - least.lastBatchMs;
+      return order < 0 ? entry : best;
     }, leader);
   }
 
   #isStuck({ reads }: LinkEntry): boolean {
     const { tickMs, leaderlessMs } = this.#options;
-    return reads.doubt !== null && reads.doubt.ticks * tickMs > leaderlessMs;
+    return reads.probe !== null && reads.probe.ticks * tickMs > leaderlessMs;
   }
 
   /** Probes stalled followers, and moves the reads of those that cannot reach the leader. */
@@ -79,14 +79,14 @@ export class ReadTurns {
     for (const entry of this.#table.reachable(nowMs)) {
       const { reads } = entry;
       reads.tick();
-      const isFine = !reads.standsStill && !this.#isStuck(entry);
-      if (entry === leader || isFine || reads.doubt?.isOver === true) reads.doubt = null;
-      else reads.doubt ??= new Doubt();
-      reads.doubt?.tick(entry.channel, this.#options);
+      const isFine = !reads.isStalled && !this.#isStuck(entry);
+      if (entry === leader || isFine || reads.probe?.hasSucceeded === true) reads.probe = null;
+      else reads.probe ??= new FollowerProbe();
+      reads.probe?.tick(entry.channel, this.#options);
       // If the leader is stalled too, an election may be in progress, and the followers will learn
       // its result.
-      if (!this.#isStuck(entry) || leader === null || leader.reads.standsStill) continue;
-      for (const { users } of reads.turns) for (const user of [...users]) user.reconsider();
+      if (!this.#isStuck(entry) || leader === null || leader.reads.isStalled) continue;
+      for (const { users } of reads.batches) for (const user of [...users]) user.reconsider();
     }
   }
 }

@@ -7,9 +7,9 @@ import {
   RangeStreamResponse,
   ResponseHeader,
 } from '@conclave/wire';
-import { OPEN_READ } from '../calls/methods.js';
+import { ANONYMOUS_READ } from '../calls/methods.js';
 import {
-  type ClientSide,
+  type FakeClient,
   FakeCluster,
   type FakeMember,
   type MemberCall,
@@ -45,7 +45,7 @@ class Lagging implements MemberService {
       const header = ResponseHeader.create({ revision: ++this.revision });
       return this.#reply(call, PutResponse.encode(PutResponse.create({ header })));
     }
-    const isOpen = call.method === OPEN_READ;
+    const isOpen = call.method === ANONYMOUS_READ;
     const { serializable, revision, countOnly } = RangeRequest.decode(request);
     if (countOnly && this.isSecured && !isOpen) {
       return call.end(Status.INVALID_ARGUMENT, 'etcdserver: user name is empty');
@@ -60,10 +60,10 @@ class Lagging implements MemberService {
       const text = 'etcdserver: mvcc: required revision is a future revision';
       return call.end(Status.OUT_OF_RANGE, text);
     }
-    const answer = RangeResponse.create({ header: ResponseHeader.create({ revision: here }) });
-    if (call.method !== RANGE_STREAM) return this.#reply(call, RangeResponse.encode(answer));
+    const response = RangeResponse.create({ header: ResponseHeader.create({ revision: here }) });
+    if (call.method !== RANGE_STREAM) return this.#reply(call, RangeResponse.encode(response));
     call.send(streamed(RangeResponse.create()));
-    this.#reply(call, streamed(answer));
+    this.#reply(call, streamed(response));
   }
 
   #reply(call: MemberCall, bytes: Uint8Array): void {
@@ -76,14 +76,14 @@ function streamed(rangeResponse: RangeResponse): Uint8Array {
   return RangeStreamResponse.encode({ rangeResponse, readRevision: 0 });
 }
 
-interface Stage {
+interface Fixture {
   readonly clock: SeededClock;
   readonly store: Lagging;
   readonly cluster: FakeCluster;
 }
 
 /** Returns three members after one acknowledged write, which only the first has applied. */
-function written(): Stage {
+function written(): Fixture {
   const clock = new SeededClock(1);
   const store = new Lagging();
   const cluster = new FakeCluster(clock, 3, store).upAll();
@@ -95,12 +95,12 @@ function written(): Stage {
   return { clock, store, cluster };
 }
 
-function revisionOf(call: ClientSide): number | undefined {
+function revisionOf(call: FakeClient): number | undefined {
   expect(call.end?.code).toBe(Status.OK);
   return RangeResponse.decode(call.messages[0] as Uint8Array).header?.revision;
 }
 
-function withoutLeader({ cluster }: Stage): void {
+function withoutLeader({ cluster }: Fixture): void {
   for (const m of cluster.members) m.hasQuorum = false;
   for (const m of cluster.members) cluster.report(m);
 }
@@ -155,39 +155,43 @@ test('a stream goes to a member that has reached the floor', () => {
 
 describe('without a leader', () => {
   test('a member that has reached the floor serves serializable reads', () => {
-    const stage = written();
-    withoutLeader(stage);
-    stage.clock.run(5_000);
-    const reads = Array.from({ length: 5 }, () => stage.cluster.call(RANGE).request(SERIALIZABLE));
-    stage.clock.run(200);
+    const fixture = written();
+    withoutLeader(fixture);
+    fixture.clock.run(5_000);
+    const reads = Array.from({ length: 5 }, () =>
+      fixture.cluster.call(RANGE).request(SERIALIZABLE),
+    );
+    fixture.clock.run(200);
     expect(reads.map(revisionOf)).toEqual([11, 11, 11, 11, 11]);
   });
 
   test('that member is found after it reconnects', () => {
-    const stage = written();
-    const first = stage.cluster.members[0] as FakeMember;
-    stage.cluster.cut(first);
-    stage.cluster.up(first);
-    withoutLeader(stage);
-    const reads = Array.from({ length: 5 }, () => stage.cluster.call(RANGE).request(SERIALIZABLE));
-    stage.clock.run(300);
+    const fixture = written();
+    const first = fixture.cluster.members[0] as FakeMember;
+    fixture.cluster.cut(first);
+    fixture.cluster.up(first);
+    withoutLeader(fixture);
+    const reads = Array.from({ length: 5 }, () =>
+      fixture.cluster.call(RANGE).request(SERIALIZABLE),
+    );
+    fixture.clock.run(300);
     expect(reads.map(revisionOf)).toEqual([11, 11, 11, 11, 11]);
   });
 
   test('reads fail after three election timeouts if no member has reached the floor', () => {
-    const stage = written();
-    stage.cluster.cut(stage.cluster.members[0] as FakeMember);
-    withoutLeader(stage);
-    const early = stage.cluster.call(RANGE).request(SERIALIZABLE);
-    stage.clock.run(2_500);
+    const fixture = written();
+    fixture.cluster.cut(fixture.cluster.members[0] as FakeMember);
+    withoutLeader(fixture);
+    const early = fixture.cluster.call(RANGE).request(SERIALIZABLE);
+    fixture.clock.run(2_500);
     expect(early.end).toBeNull();
-    stage.clock.run(1_000);
-    const late = stage.cluster.call(RANGE).request(SERIALIZABLE);
-    stage.clock.run(200);
+    fixture.clock.run(1_000);
+    const late = fixture.cluster.call(RANGE).request(SERIALIZABLE);
+    fixture.clock.run(200);
     for (const { end } of [early, late]) {
       expect(end).toMatchObject({ code: Status.UNAVAILABLE, text: 'etcdserver: no leader' });
     }
-    expect(stage.cluster.router.openCalls).toBe(0);
+    expect(fixture.cluster.router.openCalls).toBe(0);
   });
 });
 

@@ -18,10 +18,10 @@ import {
   Status,
   type StatusCode,
 } from '@conclave/base';
-import { answerRevision } from '../protobuf/response-revision.js';
+import { responseRevision } from '../protobuf/response-revision.js';
 import type { LinkEntry } from './member-link.js';
 import type { MemberTable } from './member-table.js';
-import { OPEN_READ } from '../calls/methods.js';
+import { ANONYMOUS_READ } from '../calls/methods.js';
 import type { RouterOptions } from '../options.js';
 import { pushVarintField } from '../protobuf/scanner.js';
 
@@ -37,44 +37,44 @@ function rangeRequest(serializable: boolean): Uint8Array {
   return Uint8Array.from(fields);
 }
 
-export interface SeenWaiter {
+export interface RevisionWaiter {
   /** Without a leader, a member at this revision is sufficient. Infinity requires a leader. */
-  readonly needs: number;
+  readonly requiredRevision: number;
   /** Receives a sufficiently recent member, or null if there is none and no leader. */
-  newest(entry: LinkEntry | null): void;
+  memberFound(entry: LinkEntry | null): void;
 }
 
 /** A request for the revision of one member. */
-class Question implements ClientCallEvents {
+class RevisionQuery implements ClientCallEvents {
   readonly entry: LinkEntry;
   /** The floor when the request was sent. */
-  readonly seen: number;
+  readonly floor: number;
   readonly #timeoutMs: number;
-  readonly #answered: (question: Question, revision: number) => void;
-  #isOpenRead = false;
+  readonly #onRevision: (query: RevisionQuery, revision: number) => void;
+  #isAnonymousRead = false;
   #call: ClientCall | null = null;
   isOver = false;
 
   constructor(
     entry: LinkEntry,
-    seen: number,
+    floor: number,
     timeoutMs: number,
-    answered: (question: Question, revision: number) => void,
+    onRevision: (query: RevisionQuery, revision: number) => void,
   ) {
     this.entry = entry;
-    this.seen = seen;
+    this.floor = floor;
     this.#timeoutMs = timeoutMs;
-    this.#answered = answered;
+    this.#onRevision = onRevision;
   }
 
-  ask(method: string, request: Uint8Array): void {
+  send(method: string, request: Uint8Array): void {
     const call = this.entry.channel.open(method, EMPTY_METADATA, this.#timeoutMs, this);
     this.#call = call;
     call.send(request);
     call.halfClose();
   }
 
-  giveUp(): void {
+  cancel(): void {
     if (this.isOver) return;
     this.isOver = true;
     this.#call?.cancel();
@@ -83,7 +83,7 @@ class Question implements ClientCallEvents {
   message(bytes: Uint8Array): void {
     if (this.isOver) return;
     this.isOver = true;
-    this.#answered(this, answerRevision(RANGE, bytes));
+    this.#onRevision(this, responseRevision(RANGE, bytes));
   }
 
   /**
@@ -93,28 +93,28 @@ class Question implements ClientCallEvents {
    */
   ended(code: StatusCode): void {
     if (this.isOver) return;
-    const mayAskOpenly = code === Status.INVALID_ARGUMENT && !this.#isOpenRead;
-    this.isOver = !mayAskOpenly;
-    if (!mayAskOpenly) return;
-    this.#isOpenRead = true;
-    this.ask(OPEN_READ, EMPTY_BYTES);
+    const mayRetryAnonymously = code === Status.INVALID_ARGUMENT && !this.#isAnonymousRead;
+    this.isOver = !mayRetryAnonymously;
+    if (!mayRetryAnonymously) return;
+    this.#isAnonymousRead = true;
+    this.send(ANONYMOUS_READ, EMPTY_BYTES);
   }
 
   drained(): void {}
 }
 
-export class Seen {
+export class RevisionFloor {
   readonly #options: RouterOptions;
   readonly #table: MemberTable;
   readonly #lowered: () => void;
   #revision = 0;
   /** False if the store may have been replaced since the floor was recorded. */
-  #isCertain = true;
-  readonly #waiters = new Set<SeenWaiter>();
+  #isConfirmed = true;
+  readonly #waiters = new Set<RevisionWaiter>();
   /** The waiters that the queries in flight will serve. */
-  #served = new Set<SeenWaiter>();
-  #questions: Question[] = [];
-  #askedMs = 0;
+  #served = new Set<RevisionWaiter>();
+  #queries: RevisionQuery[] = [];
+  #queriedMs = 0;
 
   /** `lowered` is called when the store turns out to be at an earlier revision. */
   constructor(options: RouterOptions, table: MemberTable, lowered: () => void) {
@@ -131,12 +131,12 @@ export class Seen {
   /**
    * The floor, or 0 while it is unconfirmed. For callers that cannot recover from an invalid floor.
    */
-  get certainRevision(): number {
-    return this.#isCertain ? this.#revision : 0;
+  get confirmedRevision(): number {
+    return this.#isConfirmed ? this.#revision : 0;
   }
 
   /** Records the revision in a member's response. 0 means that the response had none. */
-  saw(entry: LinkEntry, revision: number): void {
+  record(entry: LinkEntry, revision: number): void {
     if (revision > entry.revision) entry.revision = revision;
     if (revision > this.#revision) this.#revision = revision;
   }
@@ -144,82 +144,82 @@ export class Seen {
   /**
    * Called if all links are lost, or if a linearizable read returned a revision below the floor.
    */
-  doubt(): void {
-    this.#isCertain = this.#revision === 0;
+  markUnconfirmed(): void {
+    this.#isConfirmed = this.#revision === 0;
   }
 
   /** Finds a member that is up to date as of now or later, and passes it to `waiter`. */
-  newest(waiter: SeenWaiter, nowMs: number): void {
+  findUpToDate(waiter: RevisionWaiter, nowMs: number): void {
     this.#waiters.add(waiter);
-    if (!this.#isAsking()) this.#ask(nowMs);
+    if (!this.#isQuerying()) this.#query(nowMs);
   }
 
-  stopWaiting(waiter: SeenWaiter): void {
+  stopWaiting(waiter: RevisionWaiter): void {
     this.#waiters.delete(waiter);
     this.#served.delete(waiter);
   }
 
   tick(nowMs: number): void {
-    if (this.#isAsking()) {
-      if (nowMs - this.#askedMs <= this.#options.silentMs) return;
-      for (const question of this.#questions) question.giveUp();
+    if (this.#isQuerying()) {
+      if (nowMs - this.#queriedMs <= this.#options.silentMs) return;
+      for (const query of this.#queries) query.cancel();
     }
     for (const waiter of this.#served) this.#waiters.add(waiter);
     this.#served.clear();
     const isWanted = this.#waiters.size > 0;
-    if (this.#table.hasGood()) {
-      if (isWanted || !this.#isCertain) this.#ask(nowMs);
+    if (this.#table.hasHealthy()) {
+      if (isWanted || !this.#isConfirmed) this.#query(nowMs);
     } else if (isWanted && this.#table.noLeaderForMs(nowMs) < leaderLostMs(this.#options)) {
-      this.#ask(nowMs);
-    } else this.#tell(this.#waiters, this.#table.pickKnowing(this.#revision, nowMs));
+      this.#query(nowMs);
+    } else this.#notify(this.#waiters, this.#table.pickAtRevision(this.#revision, nowMs));
   }
 
-  #isAsking(): boolean {
-    return this.#questions.some((question) => !question.isOver);
+  #isQuerying(): boolean {
+    return this.#queries.some((query) => !query.isOver);
   }
 
   /**
    * Queries the leader or a member that has one. Without a leader, it queries every member, because
    * one may be recent enough.
    */
-  #ask(nowMs: number): void {
-    const leader = this.#table.hasGood() ? this.#table.pick('leader', -1, nowMs) : null;
+  #query(nowMs: number): void {
+    const leader = this.#table.hasHealthy() ? this.#table.pick('leader', -1, nowMs) : null;
     const entries = leader === null ? this.#table.reachable(nowMs) : [leader];
-    this.#askedMs = nowMs;
+    this.#queriedMs = nowMs;
     this.#served = new Set(this.#waiters);
     this.#waiters.clear();
-    this.#questions = entries.map((entry) => {
-      const answered = leader === null ? this.#mayKnow : this.#knows;
-      return new Question(entry, this.#revision, this.#options.silentMs, answered);
+    this.#queries = entries.map((entry) => {
+      const onRevision = leader === null ? this.#onSerializable : this.#onLinearizable;
+      return new RevisionQuery(entry, this.#revision, this.#options.silentMs, onRevision);
     });
     const request = leader === null ? SERIALIZABLE : LINEARIZABLE;
-    for (const question of this.#questions) question.ask(RANGE, request);
+    for (const query of this.#queries) query.send(RANGE, request);
   }
 
-  readonly #knows = (question: Question, revision: number): void => {
+  readonly #onLinearizable = (query: RevisionQuery, revision: number): void => {
     if (revision === 0) return;
-    const wentBack = revision < question.seen;
+    const wentBack = revision < query.floor;
     if (wentBack) {
       this.#table.forgetRevisions();
       this.#revision = revision;
     }
-    this.#isCertain = true;
-    this.saw(question.entry, revision);
-    this.#tell(this.#served, question.entry);
+    this.#isConfirmed = true;
+    this.record(query.entry, revision);
+    this.#notify(this.#served, query.entry);
     if (wentBack) this.#lowered();
   };
 
-  readonly #mayKnow = (question: Question, revision: number): void => {
-    this.saw(question.entry, revision);
-    const content = [...this.#served].filter((waiter) => waiter.needs <= revision);
-    for (const waiter of content) this.#served.delete(waiter);
-    for (const waiter of content) waiter.newest(question.entry);
+  readonly #onSerializable = (query: RevisionQuery, revision: number): void => {
+    this.record(query.entry, revision);
+    const satisfied = [...this.#served].filter((waiter) => waiter.requiredRevision <= revision);
+    for (const waiter of satisfied) this.#served.delete(waiter);
+    for (const waiter of satisfied) waiter.memberFound(query.entry);
   };
 
-  #tell(waiters: Set<SeenWaiter>, entry: LinkEntry | null): void {
-    const told = [...waiters];
+  #notify(waiters: Set<RevisionWaiter>, entry: LinkEntry | null): void {
+    const notified = [...waiters];
     waiters.clear();
-    for (const waiter of told) waiter.newest(entry);
+    for (const waiter of notified) waiter.memberFound(entry);
   }
 }
 

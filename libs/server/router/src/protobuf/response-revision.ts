@@ -1,5 +1,5 @@
 /** Extracts the revision from a response without decoding it. */
-import { Scanner, varintField } from './scanner.js';
+import { FieldScanner, varintField } from './scanner.js';
 
 const RANGE_STREAM = '/etcdserverpb.KV/RangeStream';
 const SNAPSHOT = '/etcdserverpb.Maintenance/Snapshot';
@@ -8,15 +8,15 @@ const SNAPSHOT = '/etcdserverpb.Maintenance/Snapshot';
  * Returns `header.revision`, or 0 if there is no header. The header is field 1 of every response. A
  * RangeStream nests it one level deeper, and only in its last message.
  */
-export function answerRevision(method: string, bytes: Uint8Array): number {
+export function responseRevision(method: string, bytes: Uint8Array): number {
   // The messages of a snapshot are large and have no header.
   if (method === SNAPSHOT) return 0;
-  const outer = new Scanner(bytes);
+  const outer = new FieldScanner(bytes);
   if (!outer.next() || outer.field !== 1) return 0;
   if (method !== RANGE_STREAM) return headerRevision(bytes, outer.lo, outer.hi);
-  const answer = new Scanner(bytes, outer.lo, outer.hi);
-  while (answer.next()) {
-    if (answer.field === 1) return headerRevision(bytes, answer.lo, answer.hi);
+  const nested = new FieldScanner(bytes, outer.lo, outer.hi);
+  while (nested.next()) {
+    if (nested.field === 1) return headerRevision(bytes, nested.lo, nested.hi);
   }
   return 0;
 }

@@ -11,8 +11,8 @@ import {
   WatchResponse,
 } from '@conclave/wire';
 import { classify, methodRule, withLeaseId } from '../calls/methods.js';
-import { Scanner, pushVarintField } from './scanner.js';
-import { Timers, type Timer } from '../timers.js';
+import { FieldScanner, pushVarintField } from './scanner.js';
+import { TimerWheel, type Timer } from '../timer-wheel.js';
 import { createRequest, readWatchRequest, readWatchResponse } from '../watch/watch-messages.js';
 
 test.each([0, 1, 127, 128, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1, -1, -128, -(2 ** 40)])(
@@ -20,7 +20,7 @@ test.each([0, 1, 127, 128, 2 ** 32 - 1, 2 ** 32, 2 ** 53 - 1, -1, -128, -(2 ** 4
   (value) => {
     const out: number[] = [];
     pushVarintField(out, 3, value);
-    const scan = new Scanner(Uint8Array.from(out));
+    const scan = new FieldScanner(Uint8Array.from(out));
     expect([scan.next(), scan.field, scan.value, scan.next(), scan.bad]).toEqual([
       true,
       3,
@@ -119,7 +119,7 @@ test('summarizes a watch response without decoding its events', () => {
 });
 
 test('timers fire in order and never early, and may clear or set each other', () => {
-  const timers = new Timers(10, 0);
+  const timers = new TimerWheel(10, 0);
   const fired: string[] = [];
   const timer = (name: string, then: () => void = () => {}): Timer => ({
     bucket: -1,

@@ -10,7 +10,7 @@ import { NUMBER_MAX } from '@conclave/base';
 
 const TWO_32 = 0x1_0000_0000;
 
-export class Scanner {
+export class FieldScanner {
   /** The number of the current field. */
   field = 0;
   /** The offset of the current field's tag. */
@@ -101,7 +101,7 @@ export function varintField(
   hi: number,
   field: number,
 ): number | null {
-  const scan = new Scanner(bytes, lo, hi);
+  const scan = new FieldScanner(bytes, lo, hi);
   let value = 0;
   while (scan.next()) if (scan.field === field) value = scan.value;
   return scan.bad ? null : value;

@@ -135,11 +135,11 @@ export class FakeMember implements Channel {
   isSilent = false;
   delayMaxMs = 10;
   /** The probability that the link accepts a call as a unary frame. */
-  wholeChance = 0.5;
+  unaryProbability = 0.5;
   linkId = -1;
   readonly #clock: SeededClock;
   readonly #service: MemberService;
-  readonly #whole = new WeakMap<UnaryClientCall, ClientCall>();
+  readonly #unaryCalls = new WeakMap<UnaryClientCall, ClientCall>();
 
   constructor(clock: SeededClock, id: bigint, service: MemberService) {
     this.#clock = clock;
@@ -152,11 +152,11 @@ export class FakeMember implements Channel {
   }
 
   sendUnary(call: UnaryClientCall): boolean {
-    if (!this.#clock.random.chance(this.wholeChance)) return false;
-    const { method, metadata, writeSequence: place, timeoutMs, request } = call;
-    const answer = new WholeAnswer(call);
-    const opened = this.open(method, withPlace(metadata, place), timeoutMs, answer);
-    this.#whole.set(call, opened);
+    if (!this.#clock.random.chance(this.unaryProbability)) return false;
+    const { method, metadata, writeSequence, timeoutMs, request } = call;
+    const response = new UnaryResultAdapter(call);
+    const opened = this.open(method, withPlace(metadata, writeSequence), timeoutMs, response);
+    this.#unaryCalls.set(call, opened);
     opened.send(request);
     opened.halfClose();
     this.#clock.after(0, () => {
@@ -166,7 +166,7 @@ export class FakeMember implements Channel {
   }
 
   cancelUnary(call: UnaryClientCall): void {
-    this.#whole.get(call)?.cancel();
+    this.#unaryCalls.get(call)?.cancel();
   }
 
   open(
@@ -195,7 +195,7 @@ export class FakeMember implements Channel {
 }
 
 /** Converts the events of an opened call to the result of a unary call. */
-class WholeAnswer implements ClientCallEvents {
+class UnaryResultAdapter implements ClientCallEvents {
   readonly #call: UnaryClientCall;
   #message: Uint8Array | null = null;
 
@@ -218,7 +218,7 @@ class WholeAnswer implements ClientCallEvents {
 }
 
 /** The client's end of a call through the router. */
-export class ClientSide {
+export class FakeClient {
   readonly messages: Uint8Array[] = [];
   end: { code: StatusCode; text: string; atMs: number } | null = null;
   /** The client is out of flow-control credit. Call `events.drained` after clearing this. */
@@ -237,13 +237,13 @@ export class ClientSide {
         peer: peerAt('test'),
       },
       send: (bytes) => {
-        assert(this.end === null, 'no message after the end');
+        assert(this.end === null, 'message after the end of the call');
         this.messages.push(bytes);
         this.onMessage(bytes);
         return !this.isFull;
       },
       end: (code, text) => {
-        assert(this.end === null, 'a call ends once');
+        assert(this.end === null, 'call ended twice');
         this.end = { code, text, atMs: this.#clock.nowMs };
       },
       pauseInput() {},
@@ -337,7 +337,7 @@ export class FakeCluster {
     for (const m of this.members) this.report(m);
   }
 
-  call(method: string, options: ClientOptions = {}): ClientSide {
-    return new ClientSide(this.clock, this.router, method, options);
+  call(method: string, options: ClientOptions = {}): FakeClient {
+    return new FakeClient(this.clock, this.router, method, options);
   }
 }

@@ -17,10 +17,10 @@ import type { FakeMember, MemberCall, MemberService, SeededClock } from './fake-
 
 interface SessionState {
   mark: number;
-  readonly answers: Map<number, Uint8Array>;
+  readonly responses: Map<number, Uint8Array>;
 }
 
-type Outcome = { readonly answer: Uint8Array } | { readonly refused: string };
+type Outcome = { readonly response: Uint8Array } | { readonly refused: string };
 
 export class SessionModel implements MemberService {
   /** The number of times that each operation was applied. */
@@ -28,7 +28,7 @@ export class SessionModel implements MemberService {
   readonly sessions = new Map<string, SessionState>();
   revision = 1;
   /** The probability of each failure, per write. */
-  faults = { lostAnswer: 0, twice: 0, late: 0, refusedFirst: 0 };
+  faults = { lostResponse: 0, twice: 0, late: 0, rejectedFirst: 0 };
   readonly seenBy = new Map<bigint, number>();
   readonly #clock: SeededClock;
 
@@ -53,7 +53,7 @@ export class SessionModel implements MemberService {
       if (member.hasQuorum) this.#reply(call, Uint8Array.of(Number(member.id)));
       return;
     }
-    if (random.chance(this.faults.refusedFirst)) {
+    if (random.chance(this.faults.rejectedFirst)) {
       // The write fails but may still be proposed, so its outcome is unknown to the router.
       if (random.chance(0.5)) this.#propose(call, request, null);
       return call.end(Status.UNAVAILABLE, 'etcdserver: leader changed');
@@ -63,35 +63,35 @@ export class SessionModel implements MemberService {
       if (random.chance(0.5)) this.#clock.after(3_000, () => this.#apply(call, request));
       return;
     }
-    const answerTo = random.chance(this.faults.lostAnswer) ? null : call;
-    const answered = this.#propose(call, request, answerTo);
+    const respondTo = random.chance(this.faults.lostResponse) ? null : call;
+    const responded = this.#propose(call, request, respondTo);
     // A duplicate proposal. The member responds to whichever is applied first.
-    if (random.chance(this.faults.twice)) this.#propose(call, request, answerTo, answered);
+    if (random.chance(this.faults.twice)) this.#propose(call, request, respondTo, responded);
   }
 
   #openSession(member: FakeMember, call: MemberCall): void {
     if (!member.hasQuorum) return;
     const name = call.metadata.get(SessionMetadata.SESSION) as string;
-    assert(/^[0-9a-f]{16}$/.test(name), 'a session is 16 hex digits');
-    if (!this.sessions.has(name)) this.sessions.set(name, { mark: 1, answers: new Map() });
+    assert(/^[0-9a-f]{16}$/.test(name), 'session ID must be 16 hex digits');
+    if (!this.sessions.has(name)) this.sessions.set(name, { mark: 1, responses: new Map() });
     this.#reply(call, new Uint8Array(0));
   }
 
   #propose(
     call: MemberCall,
     request: Uint8Array,
-    answerTo: MemberCall | null,
-    answered = { done: false },
+    respondTo: MemberCall | null,
+    responded = { done: false },
   ): { done: boolean } {
     const late = this.#clock.random.chance(this.faults.late);
     this.#clock.after(late ? this.#clock.between(500, 8_000) : this.#clock.between(1, 15), () => {
       const outcome = this.#apply(call, request);
-      if (answerTo === null || answered.done) return;
-      answered.done = true;
-      if ('answer' in outcome) this.#reply(answerTo, outcome.answer);
-      else answerTo.end(Status.FAILED_PRECONDITION, outcome.refused);
+      if (respondTo === null || responded.done) return;
+      responded.done = true;
+      if ('response' in outcome) this.#reply(respondTo, outcome.response);
+      else respondTo.end(Status.FAILED_PRECONDITION, outcome.refused);
     });
-    return answered;
+    return responded;
   }
 
   /**
@@ -104,21 +104,25 @@ export class SessionModel implements MemberService {
     if (session === undefined) return { refused: SESSION_UNKNOWN };
     const sequence = Number(field(SessionMetadata.SEQUENCE));
     const lowest = Number(field(SessionMetadata.LOWEST));
-    assert(lowest >= 1 && lowest <= sequence, 'lowest is at most the sequence');
+    assert(lowest >= 1 && lowest <= sequence, 'lowest must be between 1 and the sequence number');
     if (lowest > session.mark) {
       session.mark = lowest;
-      for (const kept of session.answers.keys()) if (kept < lowest) session.answers.delete(kept);
+      for (const retained of session.responses.keys())
+        if (retained < lowest) session.responses.delete(retained);
     }
     if (sequence < session.mark) return { refused: SEQUENCE_BELOW_MARK };
-    const kept = session.answers.get(sequence);
-    if (kept !== undefined) return { answer: kept };
+    const retained = session.responses.get(sequence);
+    if (retained !== undefined) return { response: retained };
     const operation = readId(request);
     this.applied.set(operation, (this.applied.get(operation) ?? 0) + 1);
     this.revision++;
-    const answer = writeId(this.revision);
-    session.answers.set(sequence, answer);
-    assert(session.answers.size <= SESSION_WINDOW, 'a session keeps one window of answers');
-    return { answer };
+    const response = writeId(this.revision);
+    session.responses.set(sequence, response);
+    assert(
+      session.responses.size <= SESSION_WINDOW,
+      'session retains more responses than its window',
+    );
+    return { response };
   }
 
   #reply(call: MemberCall, bytes: Uint8Array): void {

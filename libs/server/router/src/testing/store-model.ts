@@ -18,15 +18,15 @@ interface Stored {
 }
 
 /** A response that has been computed but not sent. */
-export interface HeldAnswer {
-  readonly isQuestion: boolean;
+export interface HeldResponse {
+  readonly isValidation: boolean;
   leave(): void;
 }
 
 export class StoreModel implements MemberService {
   revision = 1;
   isOpen = true;
-  knowsQuestions = true;
+  supportsValidation = true;
   /** False for release 8a0dfd4, which ignores the readers in a validation request. */
   authorizesReaders = true;
   authVersion = 1;
@@ -39,9 +39,9 @@ export class StoreModel implements MemberService {
   keys = new Map<string, Stored>();
   changes: { key: string; revision: number }[] = [];
   gets = 0;
-  questions = 0;
+  validations = 0;
   /** If this is null, responses are sent immediately. */
-  held: HeldAnswer[] | null = null;
+  held: HeldResponse[] | null = null;
 
   put(key: string, value: string): void {
     this.revision++;
@@ -50,23 +50,23 @@ export class StoreModel implements MemberService {
   }
 
   /** Sends held responses in the given order. */
-  release(...answers: (HeldAnswer | undefined)[]): void {
-    for (const answer of answers) answer?.leave();
+  release(...responses: (HeldResponse | undefined)[]): void {
+    for (const response of responses) response?.leave();
   }
 
   open(_member: FakeMember, call: MemberCall): void {
     call.onMessage = (request) => {
-      const isQuestion = call.method === ChangesService.since.path;
-      const answer = isQuestion ? this.#since(request) : this.#get(call.method, request);
+      const isValidation = call.method === ChangesService.since.path;
+      const response = isValidation ? this.#since(request) : this.#get(call.method, request);
       const isDenied = call.method === KvService.range.path && !this.#allows(call, request);
       const leave = (): void => {
         if (isDenied) return call.end(Status.PERMISSION_DENIED, 'denied');
-        if (answer === null) return call.end(Status.UNIMPLEMENTED, 'unknown service');
-        call.send(answer);
+        if (response === null) return call.end(Status.UNIMPLEMENTED, 'unknown service');
+        call.send(response);
         call.end(Status.OK, '');
       };
       if (this.held === null || call.method.startsWith('/conclave.Session')) leave();
-      else this.held.push({ isQuestion, leave });
+      else this.held.push({ isValidation, leave });
     };
   }
 
@@ -92,8 +92,8 @@ export class StoreModel implements MemberService {
   }
 
   #since(request: Uint8Array): Uint8Array | null {
-    this.questions++;
-    if (!this.knowsQuestions) return null;
+    this.validations++;
+    if (!this.supportsValidation) return null;
     const { revision, readers } = ChangesSinceRequest.decode(request);
     const changed = this.changes.filter((change) => change.revision > revision);
     const keys = new Int32Array(changed.map(({ key }) => keyHash(encodeUtf8(key))));

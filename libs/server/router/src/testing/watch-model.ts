@@ -35,7 +35,7 @@ export class WatchModel implements MemberService {
   /** As in etcd, progress is not reported below the start revision of a watcher. */
   isStrict = false;
   /** If this is not empty, every create request is rejected with this reason. */
-  refusal = '';
+  rejection = '';
   readonly streams = new Set<ServedStream>();
   /** The number of watchers on all members. */
   watchers = 0;
@@ -150,7 +150,7 @@ class ServedStream {
     if (create.key.length === 1 && create.key[0] === 0xff) {
       return refuse('mvcc: watcher range is empty');
     }
-    if (this.#model.refusal !== '') return refuse(this.#model.refusal);
+    if (this.#model.rejection !== '') return refuse(this.#model.rejection);
     let id = create.watchId;
     if (id === 0) {
       while (this.#watchers.has(this.#nextId)) this.#nextId++;
@@ -170,7 +170,7 @@ class ServedStream {
 
   revoke(): void {
     for (const watchId of this.#watchers.keys()) {
-      const cancelReason = this.#model.refusal;
+      const cancelReason = this.#model.rejection;
       this.#send({ watchId, canceled: true, cancelReason }, this.#model.appliedAt(this.#member));
     }
     this.#model.watchers -= this.#watchers.size;
@@ -212,17 +212,17 @@ class ServedStream {
     }
     watcher.next = hi + 1;
     if (events.length === 0) {
-      const isTold = watcher.create.progressNotify && watcher.next > now;
-      if (isTold && this.#clock.random.chance(0.3)) this.#send({ watchId: watcher.id }, now);
+      const shouldNotify = watcher.create.progressNotify && watcher.next > now;
+      if (shouldNotify && this.#clock.random.chance(0.3)) this.#send({ watchId: watcher.id }, now);
       return;
     }
     // A batch of past events has the store's revision in its header. A live batch has that of its
     // events.
     const revision = hi === now ? now : this.#clock.random.chance(0.5) ? now : hi;
-    const piece = watcher.create.fragment ? this.#clock.between(1, 3) : events.length;
-    for (let at = 0; at < events.length; at += piece) {
-      const fragment = at + piece < events.length;
-      const part = events.slice(at, at + piece);
+    const fragmentSize = watcher.create.fragment ? this.#clock.between(1, 3) : events.length;
+    for (let at = 0; at < events.length; at += fragmentSize) {
+      const fragment = at + fragmentSize < events.length;
+      const part = events.slice(at, at + fragmentSize);
       this.#send({ watchId: watcher.id, fragment, events: part }, revision);
     }
   }
@@ -233,9 +233,9 @@ function typeOf(event: number): EventType {
   return event % 3 === 2 ? EventType.DELETE : EventType.PUT;
 }
 
-type Wish = Partial<Pick<WatchCreateRequest, 'filters'>>;
+type WatchOptions = Partial<Pick<WatchCreateRequest, 'filters'>>;
 
-function isWanted(event: number, { filters = [] }: Wish): boolean {
+function isWanted(event: number, { filters = [] }: WatchOptions): boolean {
   const unwanted = typeOf(event) === EventType.PUT ? 0 : 1;
   return !filters.some((filter) => Number(filter) === unwanted);
 }
@@ -268,7 +268,7 @@ export class WatchObserver {
       // Fragments are consecutive. Only a cancellation may interrupt them.
       if (r.canceled) this.#isOpen = false;
       else {
-        assert(!r.created && r.watchId === this.#current?.watchId, 'pieces come back to back');
+        assert(!r.created && r.watchId === this.#current?.watchId, 'fragments must be consecutive');
         this.#current?.events.push(...r.events);
         this.#isOpen = r.fragment;
         if (!r.fragment) this.#complete(this.#current as WatchResponse);
@@ -277,7 +277,7 @@ export class WatchObserver {
     }
     if (r.created && r.canceled) this.refused.push(r.cancelReason);
     else if (r.created) {
-      assert(!this.seen.has(r.watchId), 'created once');
+      assert(!this.seen.has(r.watchId), 'duplicate created response');
       this.created.push(r.watchId);
       this.seen.set(r.watchId, []);
     } else if (r.canceled) this.canceled.set(r.watchId, r);
@@ -293,12 +293,12 @@ export class WatchObserver {
       const counts = [...this.seen].map(([id, { length }]) => [id, length] as const);
       this.reports.push({ id: r.watchId, revision, seen: new Map(counts) });
       if (r.watchId !== -1) return;
-      assert(revision >= (this.progress.at(-1) ?? 0), 'progress never falls');
+      assert(revision >= (this.progress.at(-1) ?? 0), 'progress revision decreased');
       this.progress.push(revision);
       return;
     }
     const seen = this.seen.get(r.watchId);
-    assert(seen !== undefined, 'events only of a created watcher');
+    assert(seen !== undefined, 'events before the created response');
     for (const event of r.events) {
       seen.push(`${event.kv?.modRevision}.${event.kv?.key[0]}`);
       if (event.prevKv === null) continue;
@@ -317,12 +317,12 @@ export function expected(
   model: WatchModel,
   from: number,
   to = model.revision,
-  wish: Wish = {},
+  options: WatchOptions = {},
 ): string[] {
   const out: string[] = [];
   for (let r = Math.max(from, 2); r <= to; r++) {
     for (let i = 0; i < (model.history[r] as number); i++) {
-      if (isWanted(i, wish)) out.push(`${r}.${i}`);
+      if (isWanted(i, options)) out.push(`${r}.${i}`);
     }
   }
   return out;

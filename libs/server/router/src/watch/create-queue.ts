@@ -38,15 +38,15 @@ export class CreateQueue {
   /** Queues a watcher whose member was lost. */
   pushResumed(watcher: Watcher): void {
     watcher.sent = false;
-    watcher.returning = true;
+    watcher.isResuming = true;
     this.#resuming++;
     this.#unsent.push(watcher);
   }
 
   /** Records that a watcher no longer delays progress requests. */
   finishResume(watcher: Watcher): void {
-    if (!watcher.returning) return;
-    watcher.returning = false;
+    if (!watcher.isResuming) return;
+    watcher.isResuming = false;
     this.#resuming--;
   }
 

@@ -4,17 +4,17 @@
  */
 import type { EndOrigin, Metadata } from '@conclave/base';
 import { Status, type StatusCode } from '@conclave/base';
-import { type LinkWaiter, type RouterCore, isBetter, retryDelayMs } from '../context.js';
+import { type LinkWaiter, type RouterContext, shouldMove, retryDelayMs } from '../context.js';
 import { Downstream, type DownstreamOwner } from '../calls/downstream.js';
 import type { LinkEntry } from '../members/member-link.js';
-import type { Timer } from '../timers.js';
+import type { Timer } from '../timer-wheel.js';
 
 export interface MemberStreamOwner {
   /** The stream has been opened or has drained, and accepts messages. */
-  mayBeSent(): void;
+  writable(): void;
   /** The stream was lost, with everything that was sent on it. */
-  moved(): void;
-  answered(bytes: Uint8Array): void;
+  streamLost(): void;
+  responded(bytes: Uint8Array): void;
   /** The member ended the stream with an error that a retry would not fix. */
   ended(code: StatusCode, message: string): void;
 }
@@ -22,7 +22,7 @@ export interface MemberStreamOwner {
 export class MemberStream implements DownstreamOwner, LinkWaiter {
   /** The member is out of flow-control credit. */
   isFull = false;
-  readonly #core: RouterCore;
+  readonly #context: RouterContext;
   readonly #method: string;
   readonly #metadata: Metadata;
   readonly #owner: MemberStreamOwner;
@@ -32,8 +32,13 @@ export class MemberStream implements DownstreamOwner, LinkWaiter {
   #isClosed = false;
   readonly #delay: Timer = { bucket: -1, fire: () => this.retry() };
 
-  constructor(core: RouterCore, method: string, metadata: Metadata, owner: MemberStreamOwner) {
-    this.#core = core;
+  constructor(
+    context: RouterContext,
+    method: string,
+    metadata: Metadata,
+    owner: MemberStreamOwner,
+  ) {
+    this.#context = context;
     this.#method = method;
     this.#metadata = metadata;
     this.#owner = owner;
@@ -59,12 +64,12 @@ export class MemberStream implements DownstreamOwner, LinkWaiter {
   /** Opens the stream as soon as a member is available. */
   retry(): void {
     if (this.#isClosed || this.#down !== null || this.#delay.bucket >= 0) return;
-    const entry = this.#core.table.pick('any', this.#lastLink, this.#core.now());
+    const entry = this.#context.members.pick('any', this.#lastLink, this.#context.now());
     if (entry === null) {
-      this.#core.waiting.add(this);
+      this.#context.waiting.add(this);
       return;
     }
-    this.#core.waiting.delete(this);
+    this.#context.waiting.delete(this);
     this.#connect(entry);
   }
 
@@ -73,39 +78,39 @@ export class MemberStream implements DownstreamOwner, LinkWaiter {
     this.#down = down;
     this.#lastLink = entry.linkId;
     this.isFull = false;
-    if (down.open(this.#method, this.#metadata)) this.#owner.mayBeSent();
+    if (down.open(this.#method, this.#metadata)) this.#owner.writable();
   }
 
   /** Replaces the current stream with a new one. */
-  beginAnew(): void {
+  reopen(): void {
     this.#detach(true);
-    this.#owner.moved();
+    this.#owner.streamLost();
     this.retry();
   }
 
   reconsider(): void {
     if (this.#down === null) return;
     const { entry } = this.#down;
-    const other = this.#core.table.pick('any', entry.linkId, this.#core.now());
-    if (!isBetter(this.#core, other, entry)) return;
+    const other = this.#context.members.pick('any', entry.linkId, this.#context.now());
+    if (!shouldMove(this.#context, other, entry)) return;
     this.#detach(true);
-    this.#owner.moved();
+    this.#owner.streamLost();
     this.#connect(other as LinkEntry);
   }
 
   response(bytes: Uint8Array): void {
     this.#failures = 0;
-    this.#owner.answered(bytes);
+    this.#owner.responded(bytes);
   }
 
   /** Records a revision that the current member reported. */
-  saw(revision: number): void {
-    if (this.#down !== null) this.#core.seen.saw(this.#down.entry, revision);
+  recordRevision(revision: number): void {
+    if (this.#down !== null) this.#context.floor.record(this.#down.entry, revision);
   }
 
   downstreamDrained(): void {
     this.isFull = false;
-    this.#owner.mayBeSent();
+    this.#owner.writable();
   }
 
   downstreamEnded(code: StatusCode, message: string, origin: EndOrigin): void {
@@ -114,23 +119,23 @@ export class MemberStream implements DownstreamOwner, LinkWaiter {
       this.#owner.ended(code, message);
       return;
     }
-    this.#owner.moved();
+    this.#owner.streamLost();
     this.#failures++;
     if (this.#failures === 1) return this.retry();
-    const delay = retryDelayMs(this.#core, this.#failures - 1);
-    this.#core.timers.set(this.#delay, this.#core.now() + delay);
+    const delay = retryDelayMs(this.#context, this.#failures - 1);
+    this.#context.timers.set(this.#delay, this.#context.now() + delay);
   }
 
   close(): void {
     this.#isClosed = true;
     this.#detach(true);
-    this.#core.timers.clear(this.#delay);
-    this.#core.waiting.delete(this);
+    this.#context.timers.clear(this.#delay);
+    this.#context.waiting.delete(this);
   }
 
   #detach(cancel: boolean): void {
     const down = this.#down;
     this.#down = null;
-    down?.letGo(cancel);
+    down?.release(cancel);
   }
 }

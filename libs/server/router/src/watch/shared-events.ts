@@ -6,11 +6,11 @@
  * increase along the list, and no revision spans two nodes.
  */
 import { EMPTY_BYTES, assert, concatBytes } from '@conclave/base';
-import { Scanner, pushVarintField, wrapField } from '../protobuf/scanner.js';
-import { type WatchResponseHead, dropEvents, eventRevision } from './watch-messages.js';
+import { FieldScanner, pushVarintField, wrapField } from '../protobuf/scanner.js';
+import { type WatchResponseSummary, dropEvents, eventRevision } from './watch-messages.js';
 
 /** Bit flags for what a watcher omits. */
-export const Without = { PUTS: 1, DELETES: 2, PREVIOUS: 4 } as const;
+export const Omitted = { PUTS: 1, DELETES: 2, PREVIOUS: 4 } as const;
 
 const HEADER_FIELD = 1;
 const WATCH_ID_FIELD = 2;
@@ -26,24 +26,27 @@ export class SharedEvents {
   readonly last: number;
   /** The revision in the header. */
   readonly revision: number;
-  before: SharedEvents | null = null;
+  previous: SharedEvents | null = null;
   next: SharedEvents | null = null;
   /** The events have been evicted. A watcher that still needs them must use its own watch. */
-  isForgotten = false;
+  isEvicted = false;
   /** The encoded `header` field, including its tag and length. */
   readonly header: Uint8Array;
   /** The encoded `events` fields, indexed by `Omitted` flags. Null means that no event remains. */
   #views: (Uint8Array | null)[];
 
   /** Copies the events of `bytes`, which is an unfragmented WatchResponse. */
-  constructor(bytes: Uint8Array, head: WatchResponseHead) {
-    assert(head.events > 0 && !head.fragment, 'a shared watch gets whole revisions');
+  constructor(bytes: Uint8Array, head: WatchResponseSummary) {
+    assert(
+      head.events > 0 && !head.fragment,
+      'shared watch received an empty or fragmented response',
+    );
     this.revision = head.revision;
     this.last = head.lastRevision;
     this.header = wrapField(HEADER_FIELD, bytes.subarray(head.headerLo, head.headerHi));
-    const all = fieldsOf(bytes, (scan) => scan.field === EVENTS_FIELD);
+    const all = selectFields(bytes, (scan) => scan.field === EVENTS_FIELD);
     this.#views = [all];
-    const scan = new Scanner(all);
+    const scan = new FieldScanner(all);
     scan.next();
     this.first = eventRevision(all, scan.lo, scan.hi) ?? this.last;
   }
@@ -52,10 +55,10 @@ export class SharedEvents {
     return (this.#views[0] ?? EMPTY_BYTES).length;
   }
 
-  forget(): void {
-    this.isForgotten = true;
+  evict(): void {
+    this.isEvicted = true;
     this.#views = [];
-    if (this.next !== null) this.next.before = null;
+    if (this.next !== null) this.next.previous = null;
     // A slow client that references this node must not keep all later nodes alive.
     this.next = null;
   }
@@ -64,26 +67,26 @@ export class SharedEvents {
    * Returns the responses for one watcher, without events before the revision `from`. Several
    * responses are fragments, which must be sent consecutively.
    */
-  responses(id: number, without: number, from: number, fragmentBytesMax: number): Uint8Array[] {
-    let events = this.view(without);
+  responses(id: number, omitted: number, from: number, fragmentBytesMax: number): Uint8Array[] {
+    let events = this.view(omitted);
     if (events !== null && from > this.first) {
       const cut = dropEvents(events, (revision) => revision !== null && revision < from);
       events = cut.message.length === 0 ? null : cut.message;
     }
     if (events === null) return [];
     if (this.header.length + events.length < fragmentBytesMax) return [this.#response(id, events)];
-    const pieces = cutBetweenEvents(events, fragmentBytesMax - this.header.length);
-    return pieces.map((piece, i) => this.#response(id, piece, i < pieces.length - 1));
+    const fragments = splitFragments(events, fragmentBytesMax - this.header.length);
+    return fragments.map((fragment, i) => this.#response(id, fragment, i < fragments.length - 1));
   }
 
   /** Returns the events filtered by the `Omitted` flags, or null if none remain. */
-  view(without: number): Uint8Array | null {
-    assert(!this.isForgotten, 'what is forgotten is not sent');
-    const known = this.#views[without];
+  view(omitted: number): Uint8Array | null {
+    assert(!this.isEvicted, 'evicted events cannot be sent');
+    const known = this.#views[omitted];
     if (known !== undefined) return known;
-    const cut = withoutParts(this.#views[0] as Uint8Array, without);
+    const cut = filterEvents(this.#views[0] as Uint8Array, omitted);
     const view = cut.length === 0 ? null : cut;
-    this.#views[without] = view;
+    this.#views[omitted] = view;
     return view;
   }
 
@@ -101,9 +104,9 @@ export class SharedEvents {
 }
 
 /** Returns a copy of the fields for which `isWanted` returns true. */
-function fieldsOf(bytes: Uint8Array, isWanted: (scan: Scanner) => boolean): Uint8Array {
+function selectFields(bytes: Uint8Array, isWanted: (scan: FieldScanner) => boolean): Uint8Array {
   const out = new Uint8Array(bytes.length);
-  const scan = new Scanner(bytes);
+  const scan = new FieldScanner(bytes);
   let at = 0;
   while (scan.next()) {
     if (!isWanted(scan)) continue;
@@ -113,18 +116,18 @@ function fieldsOf(bytes: Uint8Array, isWanted: (scan: Scanner) => boolean): Uint
   return out.slice(0, at);
 }
 
-function withoutParts(events: Uint8Array, without: number): Uint8Array {
-  const wanted = fieldsOf(events, ({ lo, hi }) => {
-    const event = new Scanner(events, lo, hi);
+function filterEvents(events: Uint8Array, omitted: number): Uint8Array {
+  const wanted = selectFields(events, ({ lo, hi }) => {
+    const event = new FieldScanner(events, lo, hi);
     let isDelete = false;
     while (event.next()) if (event.field === TYPE_FIELD) isDelete = event.value !== 0;
-    return (without & (isDelete ? Without.DELETES : Without.PUTS)) === 0;
+    return (omitted & (isDelete ? Omitted.DELETES : Omitted.PUTS)) === 0;
   });
-  if ((without & Without.PREVIOUS) === 0) return wanted;
+  if ((omitted & Omitted.PREVIOUS) === 0) return wanted;
   const parts: Uint8Array[] = [];
-  const scan = new Scanner(wanted);
+  const scan = new FieldScanner(wanted);
   while (scan.next()) {
-    const event = fieldsOf(wanted.subarray(scan.lo, scan.hi), (part) => {
+    const event = selectFields(wanted.subarray(scan.lo, scan.hi), (part) => {
       return part.field !== PREVIOUS_FIELD;
     });
     parts.push(wrapField(EVENTS_FIELD, event));
@@ -133,15 +136,15 @@ function withoutParts(events: Uint8Array, without: number): Uint8Array {
 }
 
 /** Splits events into fragments below `bytesMax`. Each fragment has at least one event. */
-function cutBetweenEvents(events: Uint8Array, bytesMax: number): Uint8Array[] {
-  const pieces: Uint8Array[] = [];
-  const scan = new Scanner(events);
+function splitFragments(events: Uint8Array, bytesMax: number): Uint8Array[] {
+  const fragments: Uint8Array[] = [];
+  const scan = new FieldScanner(events);
   let from = 0;
   while (scan.next()) {
     if (scan.at - from < bytesMax || scan.tagAt === from) continue;
-    pieces.push(events.subarray(from, scan.tagAt));
+    fragments.push(events.subarray(from, scan.tagAt));
     from = scan.tagAt;
   }
-  pieces.push(events.subarray(from));
-  return pieces;
+  fragments.push(events.subarray(from));
+  return fragments;
 }

@@ -20,13 +20,13 @@ import { CREDENTIAL_NAMES, selectMetadata } from '../calls/metadata.js';
 import { SharedEvents } from './shared-events.js';
 import { SharedWatch, type SharedWatchClient, type SharedWatcher } from './shared-watch.js';
 import {
-  type WatchResponseHead,
+  type WatchResponseSummary,
   cancelRequest,
   createRequest,
   progressRequest,
   readWatchResponse,
 } from './watch-messages.js';
-import type { WatchShares } from './watch-shares.js';
+import type { WatchSharing } from './watch-sharing.js';
 
 /** The maximum size of the `watch_id` and `fragment` fields of a response. */
 const OWN_BYTES_MAX = 13;
@@ -40,22 +40,22 @@ const VISIBILITY_NAMES: readonly string[] = [
 
 /** The shared streams of one router, by credentials. */
 export class SharedStreamPool {
-  readonly #shares: WatchShares;
-  readonly #streams = new Map<string, { readonly stream: SharedStream; users: number }>();
+  readonly #sharing: WatchSharing;
+  readonly #streams = new Map<string, { readonly stream: SharedWatchStream; users: number }>();
 
-  constructor(shares: WatchShares) {
-    this.#shares = shares;
+  constructor(sharing: WatchSharing) {
+    this.#sharing = sharing;
   }
 
   /** Returns the stream for a client's metadata. The caller must `release` it. */
-  acquire(metadata: Metadata): SharedStream {
+  acquire(metadata: Metadata): SharedWatchStream {
     const credentials = selectMetadata(metadata, VISIBILITY_NAMES);
     const name = JSON.stringify([...credentials]);
     const release = (): void => {
       if (--entry.users === 0) this.#streams.delete(name);
     };
     const entry = this.#streams.get(name) ?? {
-      stream: new SharedStream(this.#shares, credentials, release),
+      stream: new SharedWatchStream(this.#sharing, credentials, release),
       users: 0,
     };
     this.#streams.set(name, entry);
@@ -64,30 +64,30 @@ export class SharedStreamPool {
   }
 }
 
-export class SharedStream implements ServerCall {
+export class SharedWatchStream implements ServerCall {
   readonly headers: RequestHeaders;
-  readonly shares: WatchShares;
+  readonly sharing: WatchSharing;
   /** Each client stream calls this once, when it ends. */
   readonly release: () => void;
   /** The shared watches that have interested watchers, by range and options. */
-  readonly #named = new Map<string, SharedWatch>();
+  readonly #byName = new Map<string, SharedWatch>();
   readonly #running = new Map<number, SharedWatch>();
   /** The subscribers that are waiting for a progress response. */
-  readonly #asking = new Set<SharedWatchClient>();
+  readonly #awaitingProgress = new Set<SharedWatchClient>();
   #call: ServerCallEvents | null = null;
   #nextId = 1;
   /** The IDs of the create requests that have no response yet. */
   readonly #creating = new Set<number>();
 
-  constructor(shares: WatchShares, metadata: Metadata, release: () => void) {
-    this.shares = shares;
+  constructor(sharing: WatchSharing, metadata: Metadata, release: () => void) {
+    this.sharing = sharing;
     this.release = release;
     const method = '/etcdserverpb.Watch/Watch';
     this.headers = { method, metadata, timeoutMs: null, peer: peerAt('router') };
   }
 
   get fragmentBytesMax(): number {
-    return this.shares.options.fragmentBytesMax - OWN_BYTES_MAX;
+    return this.sharing.options.fragmentBytesMax - OWN_BYTES_MAX;
   }
 
   // ---- Called by client streams
@@ -96,15 +96,15 @@ export class SharedStream implements ServerCall {
    * Returns the shared watch for a create request. A watch with previous values can serve any
    * watcher.
    */
-  watchOf(create: WatchCreateRequest): SharedWatch {
-    const name = nameOf(create);
-    const full = this.#named.get(`full ${name}`);
+  watchFor(create: WatchCreateRequest): SharedWatch {
+    const name = watchName(create);
+    const full = this.#byName.get(`full ${name}`);
     if (full !== undefined) return full;
-    const plain = this.#named.get(name);
+    const plain = this.#byName.get(name);
     if (plain !== undefined && !create.prevKv) return plain;
     const watch = new SharedWatch(create.prevKv ? `full ${name}` : name, create.prevKv);
-    this.#named.set(watch.name, watch);
-    if (plain !== undefined) plain.full = watch;
+    this.#byName.set(watch.name, watch);
+    if (plain !== undefined) plain.withPrevious = watch;
     return watch;
   }
 
@@ -124,14 +124,14 @@ export class SharedStream implements ServerCall {
       filters: progressNotify ? filters : [],
       prevKv: watch.hasPrevious,
     });
-    this.#call ??= this.shares.open(this);
+    this.#call ??= this.sharing.open(this);
     this.#creating.add(id);
     this.#call.message(createRequest(WatchCreateRequest.encode(create), id, start));
   }
 
   /** Cancels a watch that no watcher needs any more. */
   leave(watch: SharedWatch): void {
-    if (this.#named.get(watch.name) === watch) this.#named.delete(watch.name);
+    if (this.#byName.get(watch.name) === watch) this.#byName.delete(watch.name);
     if (this.#running.delete(watch.id)) this.#call?.message(cancelRequest(watch.id));
     if (this.#running.size > 0) return;
     const call = this.#call;
@@ -140,13 +140,13 @@ export class SharedStream implements ServerCall {
     call?.cancelled();
   }
 
-  askProgress(side: SharedWatchClient): void {
-    this.#asking.add(side);
+  requestProgress(client: SharedWatchClient): void {
+    this.#awaitingProgress.add(client);
     this.#call?.message(progressRequest());
   }
 
-  stopAsking(side: SharedWatchClient): void {
-    this.#asking.delete(side);
+  cancelProgress(client: SharedWatchClient): void {
+    this.#awaitingProgress.delete(client);
   }
 
   /** Resumes input from the member after the pending events were delivered. */
@@ -158,8 +158,8 @@ export class SharedStream implements ServerCall {
 
   send(bytes: Uint8Array): boolean {
     const head = readWatchResponse(bytes);
-    assert(head !== null, 'a response was read before it came here');
-    if (head.created && head.canceled) this.#refused();
+    assert(head !== null, 'validated watch response cannot be scanned');
+    if (head.created && head.canceled) this.#abandonUnconfirmed();
     else if (head.created) {
       this.#creating.delete(head.watchId);
       const watch = this.#running.get(head.watchId);
@@ -167,49 +167,49 @@ export class SharedStream implements ServerCall {
     } else if (head.canceled) {
       // A compaction only affects the watchers that are that far behind, so its response is not
       // forwarded.
-      this.#over(head.watchId, head.compactRevision > 0 ? null : bytes);
+      this.#endWatch(head.watchId, head.compactRevision > 0 ? null : bytes);
     } else if (head.events > 0) this.#events(bytes, head);
     else this.#progress(bytes, head);
-    return !this.shares.holds(this);
+    return !this.sharing.mustPause(this);
   }
 
   /** A rejection does not identify its watch, so every unconfirmed watch is abandoned. */
-  #refused(): void {
+  #abandonUnconfirmed(): void {
     const ids = [...this.#creating];
     this.#creating.clear();
     for (const id of ids) {
       this.#call?.message(cancelRequest(id));
       const watch = this.#running.get(id);
-      if (watch !== undefined) watch.isRefused = true;
-      this.#over(id);
+      if (watch !== undefined) watch.isRejected = true;
+      this.#endWatch(id);
     }
   }
 
-  #events(bytes: Uint8Array, head: WatchResponseHead): void {
+  #events(bytes: Uint8Array, head: WatchResponseSummary): void {
     const watch = this.#running.get(head.watchId);
-    if (watch !== undefined) this.shares.add(watch, new SharedEvents(bytes, head));
+    if (watch !== undefined) this.sharing.add(watch, new SharedEvents(bytes, head));
   }
 
-  #progress(bytes: Uint8Array, head: WatchResponseHead): void {
+  #progress(bytes: Uint8Array, head: WatchResponseSummary): void {
     const watch = this.#running.get(head.watchId);
     if (watch !== undefined) {
-      for (const { side } of watch.listeners) side.notify(watch, bytes, head);
+      for (const { client } of watch.subscriptions) client.notify(watch, bytes, head);
       return;
     }
-    const asking = [...this.#asking];
-    this.#asking.clear();
-    for (const side of asking) side.progress(bytes, head);
+    const waiting = [...this.#awaitingProgress];
+    this.#awaitingProgress.clear();
+    for (const client of waiting) client.progress(bytes, head);
   }
 
-  #over(id: number, lastWord: Uint8Array | null = null): void {
+  #endWatch(id: number, cancelResponse: Uint8Array | null = null): void {
     const watch = this.#running.get(id);
     if (watch === undefined) return;
     this.#running.delete(id);
-    watch.isOver = true;
-    watch.lastWord = lastWord;
-    if (this.#named.get(watch.name) === watch) this.#named.delete(watch.name);
-    for (const { side } of watch.listeners) this.shares.queue(side);
-    this.shares.work();
+    watch.hasEnded = true;
+    watch.cancelResponse = cancelResponse;
+    if (this.#byName.get(watch.name) === watch) this.#byName.delete(watch.name);
+    for (const { client } of watch.subscriptions) this.sharing.queue(client);
+    this.sharing.work();
   }
 
   /**
@@ -218,7 +218,7 @@ export class SharedStream implements ServerCall {
   end(): void {
     this.#call = null;
     this.#creating.clear();
-    for (const id of [...this.#running.keys()]) this.#over(id);
+    for (const id of [...this.#running.keys()]) this.#endWatch(id);
   }
 
   /** This stream applies no backpressure to create requests. */
@@ -228,7 +228,7 @@ export class SharedStream implements ServerCall {
 }
 
 /** Returns the same name for all requests that one watch on a member can serve. */
-function nameOf({ key, rangeEnd, filters, progressNotify }: WatchCreateRequest): string {
+function watchName({ key, rangeEnd, filters, progressNotify }: WatchCreateRequest): string {
   const range = `${key.length}:${toByteString(key)}${toByteString(rangeEnd)}`;
   // Whether a watcher is idle, and thus gets progress notifications, depends on its filters.
   return progressNotify ? `${[...filters].sort().join()}!${range}` : range;

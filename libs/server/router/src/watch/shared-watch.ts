@@ -11,10 +11,10 @@
  */
 import { assert } from '@conclave/base';
 import type { SharedEvents } from './shared-events.js';
-import type { WatchResponseHead } from './watch-messages.js';
+import type { WatchResponseSummary } from './watch-messages.js';
 
 /** A joining watcher may be this far behind. The missed events are sent to it immediately. */
-const BEHIND_BYTES_MAX = 256 * 1024;
+const CATCH_UP_BYTES_MAX = 256 * 1024;
 
 /** The state of a watcher that sharing reads and maintains. */
 export interface SharedWatcher {
@@ -25,11 +25,11 @@ export interface SharedWatcher {
   /** The shared watch for its range, or null if none has been looked up. */
   watch: SharedWatch | null;
   /** The source of its events, or null while it has its own watch on a member. */
-  listeners: Listeners | null;
+  subscription: Subscription | null;
   /** Its index in the subscription. */
-  place: number;
+  index: number;
   /** `Omitted` flags. */
-  without: number;
+  omitted: number;
   wantsFragments: boolean;
   wantsProgress: boolean;
   delivered(revision: number): void;
@@ -40,8 +40,8 @@ export interface SharedWatchClient {
   isQueued: boolean;
   readonly hasMore: boolean;
   pump(most: number): number;
-  notify(watch: SharedWatch, bytes: Uint8Array, head: WatchResponseHead): void;
-  progress(bytes: Uint8Array, head: WatchResponseHead): void;
+  notify(watch: SharedWatch, bytes: Uint8Array, head: WatchResponseSummary): void;
+  progress(bytes: Uint8Array, head: WatchResponseSummary): void;
 }
 
 export class SharedWatch {
@@ -50,26 +50,26 @@ export class SharedWatch {
   /** The number of watchers with this range, whether or not they are subscribed. */
   interested = 0;
   /** The watch of the same range with previous values, which can serve any watcher, or null. */
-  full: SharedWatch | null = null;
+  withPrevious: SharedWatch | null = null;
   /** The watch ID on the member, or 0 before the watch is started. */
   id = 0;
   /**
    * The member ended the watch. Its watchers return to their own watches, unless `cancelResponse`
    * is set.
    */
-  isOver = false;
+  hasEnded = false;
   /** The member rejected the create request. */
-  isRefused = false;
+  isRejected = false;
   /**
    * The member's response if it cancelled the watch for a reason that applies to all watchers, such
    * as a revoked permission.
    */
-  lastWord: Uint8Array | null = null;
+  cancelResponse: Uint8Array | null = null;
   /** The member has confirmed the watch, so its progress responses cover it. */
   isCreated = false;
   floor = 0;
   newest: SharedEvents | null = null;
-  readonly listeners = new Set<Listeners>();
+  readonly subscriptions = new Set<Subscription>();
   readonly name: string;
   /** The events include previous values. */
   readonly hasPrevious: boolean;
@@ -80,21 +80,21 @@ export class SharedWatch {
   }
 
   /** True if the watch was never started and the one with previous values can replace it. */
-  get isAlone(): boolean {
-    return this.id === 0 && this.full !== null && !this.full.isOver;
+  get isSuperseded(): boolean {
+    return this.id === 0 && this.withPrevious !== null && !this.withPrevious.hasEnded;
   }
 
   /**
    * Reports whether the watch has ended and `watcher` has advanced far enough that a new shared
    * watch could succeed.
    */
-  isPastFor({ next }: SharedWatcher): boolean {
-    return this.isOver && !this.isRefused && next > this.floor + 2;
+  isObsoleteFor({ next }: SharedWatcher): boolean {
+    return this.hasEnded && !this.isRejected && next > this.floor + 2;
   }
 
   /** `start` is the first revision that the watch receives. */
   begin(id: number, start: number): void {
-    assert(this.id === 0 && !this.isOver, 'a shared watch begins once');
+    assert(this.id === 0 && !this.hasEnded, 'shared watch was already started');
     this.id = id;
     this.floor = start - 1;
   }
@@ -102,33 +102,33 @@ export class SharedWatch {
   add(events: SharedEvents): void {
     const before = this.newest;
     if (before !== null) {
-      assert(before.last < events.first, 'events come in order, and no revision in two parts');
-      before.next = before.isForgotten ? null : events;
-      events.before = before.isForgotten ? null : before;
+      assert(before.last < events.first, 'shared events are out of order or split a revision');
+      before.next = before.isEvicted ? null : events;
+      events.previous = before.isEvicted ? null : before;
     }
     this.newest = events;
-    for (const listeners of this.listeners) listeners.at ??= events;
+    for (const subscriptions of this.subscriptions) subscriptions.at ??= events;
   }
 
-  forget(events: SharedEvents): void {
+  evict(events: SharedEvents): void {
     this.floor = events.last;
-    events.forget();
+    events.evict();
   }
 }
 
 /** The watchers of one client stream that receive events from one shared watch. */
-export class Listeners {
+export class Subscription {
   readonly watch: SharedWatch;
-  readonly side: SharedWatchClient;
+  readonly client: SharedWatchClient;
   /** The next events to deliver, or null if the watchers are up to date. */
   at: SharedEvents | null = null;
   /** The number of watchers that have already received `at`. */
   served = 0;
   readonly watchers: SharedWatcher[] = [];
 
-  constructor(watch: SharedWatch, side: SharedWatchClient) {
+  constructor(watch: SharedWatch, client: SharedWatchClient) {
     this.watch = watch;
-    this.side = side;
+    this.client = client;
   }
 
   /**
@@ -139,11 +139,11 @@ export class Listeners {
     if (next <= this.watch.floor) return null;
     const missed: SharedEvents[] = [];
     let bytes = 0;
-    let events = this.at === null ? this.watch.newest : this.at.before;
-    for (; events !== null && events.last >= next; events = events.before) {
-      if (events.isForgotten) return null;
+    let events = this.at === null ? this.watch.newest : this.at.previous;
+    for (; events !== null && events.last >= next; events = events.previous) {
+      if (events.isEvicted) return null;
       bytes += events.bytes;
-      if (bytes > BEHIND_BYTES_MAX) return null;
+      if (bytes > CATCH_UP_BYTES_MAX) return null;
       missed.push(events);
     }
     return missed.reverse();
@@ -153,22 +153,22 @@ export class Listeners {
    * Advances the watchers to just before `at`, so that a compaction of the idle revisions does not
    * cancel them.
    */
-  passQuietTime(): void {
+  skipIdleRevisions(): void {
     if (this.at === null) return;
     for (const watcher of this.watchers) watcher.delivered(this.at.first - 1);
   }
 
   add(watcher: SharedWatcher): void {
-    assert(watcher.listeners === null, 'a watcher is fed from one place');
-    watcher.listeners = this;
-    watcher.place = this.watchers.length;
+    assert(watcher.subscription === null, 'watcher is already subscribed');
+    watcher.subscription = this;
+    watcher.index = this.watchers.length;
     this.watchers.push(watcher);
   }
 
   remove(watcher: SharedWatcher): void {
-    assert(watcher.listeners === this, 'a watcher leaves where it is');
-    watcher.listeners = null;
-    let hole = watcher.place;
+    assert(watcher.subscription === this, 'watcher is not in this subscription');
+    watcher.subscription = null;
+    let hole = watcher.index;
     if (hole < this.served) {
       this.served--;
       this.#put(this.watchers[this.served] as SharedWatcher, hole);
@@ -178,8 +178,8 @@ export class Listeners {
     if (hole < this.watchers.length) this.#put(last, hole);
   }
 
-  #put(watcher: SharedWatcher, place: number): void {
-    this.watchers[place] = watcher;
-    watcher.place = place;
+  #put(watcher: SharedWatcher, index: number): void {
+    this.watchers[index] = watcher;
+    watcher.index = index;
   }
 }

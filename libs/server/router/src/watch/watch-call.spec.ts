@@ -2,7 +2,7 @@ import { Status } from '@conclave/base';
 import { WatchCreateRequest, WatchRequest, WatchResponse } from '@conclave/wire';
 import { seedOf } from '@conclave/testkit';
 import {
-  type ClientSide,
+  type FakeClient,
   FakeCluster,
   type FakeMember,
   SeededClock,
@@ -11,15 +11,15 @@ import { WatchModel, WatchObserver, expected } from '../testing/watch-model.js';
 
 const WATCH = '/etcdserverpb.Watch/Watch';
 
-interface Stage {
+interface Fixture {
   readonly clock: SeededClock;
   readonly model: WatchModel;
   readonly cluster: FakeCluster;
-  readonly client: ClientSide;
+  readonly client: FakeClient;
   readonly observer: WatchObserver;
 }
 
-function stage(seed = 1, count = 3): Stage {
+function setUp(seed = 1, count = 3): Fixture {
   const clock = new SeededClock(seed);
   const model = new WatchModel(clock);
   const cluster = new FakeCluster(clock, count, model).upAll();
@@ -29,18 +29,18 @@ function stage(seed = 1, count = 3): Stage {
   return { clock, model, cluster, client, observer };
 }
 
-function create(client: ClientSide, fields: Partial<WatchCreateRequest> = {}): void {
+function create(client: FakeClient, fields: Partial<WatchCreateRequest> = {}): void {
   const createRequest = WatchCreateRequest.create(fields);
   const requestUnion = { $case: 'createRequest' as const, createRequest };
   client.events.message(WatchRequest.encode({ requestUnion }));
 }
 
-function cancel(client: ClientSide, watchId: number): void {
+function cancel(client: FakeClient, watchId: number): void {
   const requestUnion = { $case: 'cancelRequest' as const, cancelRequest: { watchId } };
   client.events.message(WatchRequest.encode({ requestUnion }));
 }
 
-function progress(client: ClientSide): void {
+function progress(client: FakeClient): void {
   const requestUnion = { $case: 'progressRequest' as const, progressRequest: {} };
   client.events.message(WatchRequest.encode({ requestUnion }));
 }
@@ -53,7 +53,7 @@ function cutServing(cluster: FakeCluster): FakeMember {
 }
 
 test('resumes a watcher on another member without gaps, duplicates or a second created response', () => {
-  const { clock, model, cluster, client, observer } = stage();
+  const { clock, model, cluster, client, observer } = setUp();
   create(client);
   clock.run(100);
   for (let i = 0; i < 5; i++) model.commit(2);
@@ -66,7 +66,7 @@ test('resumes a watcher on another member without gaps, duplicates or a second c
 });
 
 test('resumes a watcher without a start revision that has received no events yet', () => {
-  const { clock, model, cluster, client, observer } = stage();
+  const { clock, model, cluster, client, observer } = setUp();
   model.commit(1);
   create(client);
   clock.run(100);
@@ -84,7 +84,7 @@ test.each([
 ])(
   'starts a watcher after the revision floor on a lagging member (fragments: %s, compaction: %s)',
   (fragment, skips) => {
-    const { clock, model, cluster, client, observer } = stage(1, 2);
+    const { clock, model, cluster, client, observer } = setUp(1, 2);
     create(client);
     clock.run(100);
     const serving = cluster.members.find((m) => [...m.calls].some((c) => c.method === WATCH));
@@ -115,7 +115,7 @@ test.each([
 );
 
 test('assigns IDs as etcd does, and preserves them across a failover', () => {
-  const { clock, cluster, client, observer } = stage();
+  const { clock, cluster, client, observer } = setUp();
   create(client, { watchId: 1 });
   create(client);
   create(client);
@@ -134,7 +134,7 @@ test('assigns IDs as etcd does, and preserves them across a failover', () => {
 });
 
 test('does not consume an ID for a rejected create request', () => {
-  const { clock, client, observer } = stage();
+  const { clock, client, observer } = setUp();
   create(client, { key: Uint8Array.of(0xff) });
   clock.run(50);
   create(client);
@@ -144,7 +144,7 @@ test('does not consume an ID for a rejected create request', () => {
 });
 
 test('responds to a cancel request that was lost with its member', () => {
-  const { clock, model, cluster, client, observer } = stage();
+  const { clock, model, cluster, client, observer } = setUp();
   create(client);
   create(client);
   clock.run(100);
@@ -159,7 +159,7 @@ test('responds to a cancel request that was lost with its member', () => {
 });
 
 test('reports a compaction once if a watcher resumes below the compacted revision', () => {
-  const { clock, model, cluster, client, observer } = stage();
+  const { clock, model, cluster, client, observer } = setUp();
   create(client);
   clock.run(100);
   for (let i = 0; i < 9; i++) model.commit(1);
@@ -181,17 +181,17 @@ test('reports a compaction once if a watcher resumes below the compacted revisio
 });
 
 test('ends the stream instead of cancelling watchers if the token has expired at a failover', () => {
-  const { clock, model, cluster, client, observer } = stage();
+  const { clock, model, cluster, client, observer } = setUp();
   create(client);
   clock.run(100);
-  model.refusal = 'rpc error: code = Unauthenticated desc = etcdserver: invalid auth token';
+  model.rejection = 'rpc error: code = Unauthenticated desc = etcdserver: invalid auth token';
   cutServing(cluster);
   clock.run(300);
   expect([client.end?.code, observer.canceled.size]).toEqual([Status.UNAVAILABLE, 0]);
 });
 
 test('reports progress only after all watchers have resumed, and never a lower revision', () => {
-  const { clock, model, cluster, client, observer } = stage();
+  const { clock, model, cluster, client, observer } = setUp();
   for (let i = 0; i < 10; i++) model.commit(1);
   create(client);
   create(client, { startRevision: 2 });
@@ -213,7 +213,7 @@ test('reports progress only after all watchers have resumed, and never a lower r
 });
 
 test('resumes an idle watcher at the revision of the stream, not of its last event', () => {
-  const { clock, model, cluster, client, observer } = stage();
+  const { clock, model, cluster, client, observer } = setUp();
   create(client);
   clock.run(100);
   // Revisions without events for this watcher.
@@ -229,7 +229,7 @@ test('resumes an idle watcher at the revision of the stream, not of its last eve
 });
 
 test('ends a stream if no member is reachable for orphanMs', () => {
-  const { clock, cluster, client } = stage();
+  const { clock, cluster, client } = setUp();
   create(client);
   clock.run(100);
   for (const m of cluster.members) cluster.cut(m);
@@ -241,7 +241,7 @@ test('ends a stream if no member is reachable for orphanMs', () => {
 });
 
 test('moves a stream within 2 s from a member that lost its quorum', () => {
-  const { clock, model, cluster, client, observer } = stage();
+  const { clock, model, cluster, client, observer } = setUp();
   create(client);
   clock.run(100);
   const serving = cluster.members.find((m) => m.calls.size > 0) as FakeMember;
@@ -268,14 +268,14 @@ test.each([
     'proto: wrong wireType = 0 for field Key',
   ],
 ])("ends the stream with etcd's error for a malformed request (%s)", (_what, bytes, why) => {
-  const { client } = stage();
+  const { client } = setUp();
   client.events.message(bytes);
   expect(client.end?.code).toBe(Status.INTERNAL);
   expect(client.end?.text).toBe(`grpc: failed to unmarshal the received message: ${why}`);
 });
 
 test('accepts a create request with an unknown group field', () => {
-  const { clock, client, observer } = stage();
+  const { clock, client, observer } = setUp();
   const body = [0x0a, 1, 0x61, 0xbb, 0x06, 0x08, 1, 0xbc, 0x06];
   client.events.message(Uint8Array.of(0x0a, body.length, ...body));
   clock.run(100);
@@ -284,7 +284,7 @@ test('accepts a create request with an unknown group field', () => {
 });
 
 test('resumes 5,000 watchers on one stream', () => {
-  const { clock, model, cluster, client, observer } = stage(1, 2);
+  const { clock, model, cluster, client, observer } = setUp(1, 2);
   for (const m of cluster.members) m.delayMaxMs = 1;
   for (let i = 0; i < 5_000; i++) create(client);
   clock.run(100);
@@ -301,7 +301,7 @@ test('resumes 5,000 watchers on one stream', () => {
  * fragments.
  */
 function reliableWatch(seed: number): void {
-  const { clock, model, cluster, client, observer } = stage(seed);
+  const { clock, model, cluster, client, observer } = setUp(seed);
   const { random } = clock;
   const starts = new Map<number, number>();
   let watchers = 0;

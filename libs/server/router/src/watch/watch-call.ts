@@ -24,14 +24,14 @@ import {
   sendFramed,
 } from '@conclave/base';
 import { EtcdError } from '@conclave/wire';
-import type { LongStream, RouterCore } from '../context.js';
+import type { LongStream, RouterContext } from '../context.js';
 import { CreateQueue } from './create-queue.js';
 import { MemberStream, type MemberStreamOwner } from './member-stream.js';
-import { SharedSide, type SharedSideOwner } from './shared-side.js';
+import { SharedSubscriber, type SharedSubscriberOwner } from './shared-subscriber.js';
 import type { SharedStreamPool } from './shared-stream.js';
 import {
-  type WatchResponseHead,
-  asCancelOf,
+  type WatchResponseSummary,
+  toCancellation,
   cancelReason,
   cancelRequest,
   cancelResponse,
@@ -40,7 +40,7 @@ import {
   readWatchRequest,
   readWatchResponse,
   readableRequest,
-  refusedCreate,
+  rejectedCreate,
   withRevision,
 } from './watch-messages.js';
 import { WatchProgress, type WatchProgressOwner } from './watch-progress.js';
@@ -53,18 +53,23 @@ const BAD_TOKEN_REASON = `rpc error: code = Unauthenticated desc = ${EtcdError.B
 const DUPLICATE_ID_REASON = 'mvcc: duplicate watch ID provided on the WatchStream';
 
 export class WatchCall
-  implements ServerCallEvents, MemberStreamOwner, LongStream, SharedSideOwner, WatchProgressOwner
+  implements
+    ServerCallEvents,
+    MemberStreamOwner,
+    LongStream,
+    SharedSubscriberOwner,
+    WatchProgressOwner
 {
   readonly wantsLeader: boolean;
-  readonly #core: RouterCore;
-  readonly #up: ServerCall;
+  readonly #context: RouterContext;
+  readonly #client: ServerCall;
   readonly #watchers = new WatcherTable();
   readonly #creates: CreateQueue;
   readonly #member: MemberStream;
   /** The client's input is paused. */
   #paused = false;
   /** The watcher whose fragmented response is partly delivered. */
-  #group: Watcher | null = null;
+  #partial: Watcher | null = null;
   /** The last ResponseHeader from a member, for responses that the router generates. */
   #header: Uint8Array = new Uint8Array(0);
   #revision = 0;
@@ -72,25 +77,25 @@ export class WatchCall
   /** The client is out of flow-control credit. */
   #isFull = false;
   /** Null if this is itself the stream of shared watches. */
-  readonly #shared: SharedSide | null;
+  readonly #shared: SharedSubscriber | null;
   readonly #progress: WatchProgress;
 
   /** If `sharing` is null, every watcher has its own watch on a member. */
   constructor(
-    core: RouterCore,
-    up: ServerCall,
+    context: RouterContext,
+    client: ServerCall,
     metadata: Metadata,
-    leaderWanted: boolean,
-    shares: SharedStreamPool | null,
+    requiresLeader: boolean,
+    sharing: SharedStreamPool | null,
   ) {
-    this.#core = core;
-    this.#shared = shares === null ? null : new SharedSide(this, shares.acquire(metadata));
-    this.#up = up;
-    this.#member = new MemberStream(core, METHOD, metadata, this);
+    this.#context = context;
+    this.#shared = sharing === null ? null : new SharedSubscriber(this, sharing.acquire(metadata));
+    this.#client = client;
+    this.#member = new MemberStream(context, METHOD, metadata, this);
     this.#creates = new CreateQueue(this.#member);
-    this.wantsLeader = leaderWanted;
-    this.#progress = new WatchProgress(core, this);
-    core.streams.add(this);
+    this.wantsLeader = requiresLeader;
+    this.#progress = new WatchProgress(context, this);
+    context.streams.add(this);
   }
 
   // ---- Requests from the client
@@ -110,12 +115,12 @@ export class WatchCall
         this.#cancel(head.watchId);
         return;
       case 'progress':
-        this.#progress.asked();
+        this.#progress.requested();
         return;
       case 'unknown':
         return;
       case 'bad':
-        assert(false, 'a request that decodes has a head');
+        assert(false, 'validated watch request cannot be scanned');
     }
   }
 
@@ -134,22 +139,22 @@ export class WatchCall
 
   #create(create: Uint8Array): void {
     const head = readWatchCreate(create, 0, create.length);
-    assert(head !== null, 'a create that decodes has a head');
-    const { watchersPerStreamMax, watchBytesMax } = this.#core.options;
+    assert(head !== null, 'validated create request cannot be scanned');
+    const { watchersPerStreamMax, watchBytesMax } = this.#context.options;
     const full = this.#watchers.size + this.#creates.length >= watchersPerStreamMax;
     if (full || this.#watchers.createBytes + create.length > watchBytesMax) {
-      this.#up.send(refusedCreate(this.#header, EtcdError.TOO_MANY_REQUESTS));
+      this.#client.send(rejectedCreate(this.#header, EtcdError.TOO_MANY_REQUESTS));
       return;
     }
     const auto = head.watchId === 0;
     const id = auto ? this.#watchers.takeId() : head.watchId;
-    const seen = this.#core.seen.certainRevision;
-    const watcher = new Watcher(id, create, Math.max(0, head.startRevision), auto, seen);
+    const floor = this.#context.floor.confirmedRevision;
+    const watcher = new Watcher(id, create, Math.max(0, head.startRevision), auto, floor);
     // The member rejects a negative start revision, so it is forwarded unchanged.
     if (head.startRevision < 0) watcher.next = head.startRevision;
     this.#watchers.add(watcher);
     this.#creates.push(watcher);
-    if (this.#member.isOpen) this.mayBeSent();
+    if (this.#member.isOpen) this.writable();
     else this.#member.retry();
   }
 
@@ -161,62 +166,62 @@ export class WatchCall
       return;
     }
     watcher.cancelled = true;
-    if (watcher.sent && watcher.listeners === null) {
+    if (watcher.sent && watcher.subscription === null) {
       this.#member.send(cancelRequest(id));
       return;
     }
     // The current member does not have the watcher. If it is unconfirmed, the cancel follows its
     // create request.
     if (!watcher.acknowledged) return;
-    this.#answerCancel(watcher);
+    this.#confirmCancel(watcher);
   }
 
-  #answerCancel(watcher: Watcher): void {
+  #confirmCancel(watcher: Watcher): void {
     this.#forget(watcher);
-    const revision = Math.max(this.#revision, this.#core.seen.certainRevision);
-    this.#up.send(cancelResponse(this.#header, revision, watcher.id));
+    const revision = Math.max(this.#revision, this.#context.floor.confirmedRevision);
+    this.#client.send(cancelResponse(this.#header, revision, watcher.id));
   }
 
   #forget(watcher: Watcher): void {
     this.#watchers.remove(watcher);
     this.#shared?.forget(watcher);
-    if (this.#group === watcher) this.#groupEnded();
+    if (this.#partial === watcher) this.#partialCompleted();
   }
 
   // ---- Creating watchers on the member
 
   /** Sends create requests while the member has flow-control credit. */
-  mayBeSent(): void {
-    if (this.#group !== null && !this.#group.sent) {
+  writable(): void {
+    if (this.#partial !== null && !this.#partial.sent) {
       // Its entry in the queue is skipped later, because `sent` is then set.
-      this.#creates.send(this.#group);
+      this.#creates.send(this.#partial);
     }
     while (this.#member.isOpen && !this.#member.isFull && this.#creates.hasUnsent) {
-      if (this.#group !== null) break;
+      if (this.#partial !== null) break;
       const watcher = this.#creates.shiftUnsent() as Watcher;
       if (watcher.sent) continue;
       if (this.#watchers.isRemoved(watcher)) this.#creates.finishResume(watcher);
       else this.#creates.send(watcher);
     }
-    this.#progress.mayBeSettled();
+    this.#progress.checkSettled();
     const full = this.#member.isFull && this.#creates.hasUnsent;
     if (full !== this.#paused) {
       this.#paused = full;
-      if (full) this.#up.pauseInput();
-      else this.#up.resumeInput();
+      if (full) this.#client.pauseInput();
+      else this.#client.resumeInput();
     }
   }
 
   /** Queues every live watcher to be created on the next member. */
-  moved(): void {
-    this.#core.probe.count('conclave_router_watch_resumes_total', 1);
+  streamLost(): void {
+    this.#context.probe.count('conclave_router_watch_resumes_total', 1);
     const unconfirmed = this.#creates.reset();
-    this.#progress.moved();
+    this.#progress.streamLost();
     for (const watcher of [...this.#watchers.values()]) {
-      if (!watcher.acknowledged || watcher.listeners !== null) continue;
+      if (!watcher.acknowledged || watcher.subscription !== null) continue;
       watcher.sent = false;
-      if (watcher.cancelled) this.#answerCancel(watcher);
-      else if (!watcher.dead) this.#creates.pushResumed(watcher);
+      if (watcher.cancelled) this.#confirmCancel(watcher);
+      else if (!watcher.isCompacted) this.#creates.pushResumed(watcher);
     }
     for (const watcher of unconfirmed) this.#creates.pushResumed(watcher);
   }
@@ -227,106 +232,106 @@ export class WatchCall
 
   // ---- Responses from the member
 
-  answered(bytes: Uint8Array): void {
+  responded(bytes: Uint8Array): void {
     const head = readWatchResponse(bytes);
     if (head === null) return this.ended(Status.INTERNAL, 'malformed watch response');
     if (head.revision > this.#revision) this.#revision = head.revision;
-    this.#member.saw(head.revision);
+    this.#member.recordRevision(head.revision);
     if (head.created) this.#created(bytes, head);
     else if (head.canceled) this.#canceled(bytes, head);
     else if (head.events > 0) this.#events(bytes, head);
-    else this.#progressCame(bytes, head);
+    else this.#progressResponse(bytes, head);
   }
 
-  #pass(bytes: Uint8Array): void {
-    if (!this.#up.send(bytes)) this.#fill();
+  #forward(bytes: Uint8Array): void {
+    if (!this.#client.send(bytes)) this.#pauseMember();
   }
 
-  #fill(): void {
+  #pauseMember(): void {
     this.#isFull = true;
     this.#member.pauseInput();
   }
 
-  #created(bytes: Uint8Array, head: WatchResponseHead): void {
+  #created(bytes: Uint8Array, head: WatchResponseSummary): void {
     const watcher = this.#creates.shiftSent();
     if (watcher === undefined || (!head.canceled && head.watchId !== watcher.id)) {
       return this.ended(Status.INTERNAL, 'unexpected watch creation response');
     }
     this.#header = bytes.slice(head.headerLo, head.headerHi);
     const first = !watcher.acknowledged;
-    const { returning } = watcher;
+    const { isResuming: wasResuming } = watcher;
     this.#creates.finishResume(watcher);
-    if (head.canceled) this.#refused(bytes, watcher, first);
+    if (head.canceled) this.#rejected(bytes, watcher, first);
     else if (this.#isTaken(watcher)) {
       // The member cannot detect the duplicate, because the watcher with that ID uses a shared
       // watch.
       this.#member.send(cancelRequest(watcher.id));
-      this.#refused(refusedCreate(this.#header, DUPLICATE_ID_REASON), watcher, first);
+      this.#rejected(rejectedCreate(this.#header, DUPLICATE_ID_REASON), watcher, first);
     } else {
       const now = watcher.created(head.revision);
-      this.#own(watcher);
-      if (first) this.#pass(now === head.revision ? bytes : withRevision(bytes, head, now));
+      this.#assignId(watcher);
+      if (first) this.#forward(now === head.revision ? bytes : withRevision(bytes, head, now));
       this.#share(watcher);
     }
-    if (returning) this.mayBeSent();
+    if (wasResuming) this.writable();
   }
 
   #isTaken(watcher: Watcher): boolean {
     const before = this.#watchers.get(watcher.id);
-    return before !== undefined && before !== watcher && before.listeners !== null;
+    return before !== undefined && before !== watcher && before.subscription !== null;
   }
 
   /** Assigns the ID to this watcher. Its previous owner has ended, or was lost with its member. */
-  #own(watcher: Watcher): void {
+  #assignId(watcher: Watcher): void {
     const before = this.#watchers.get(watcher.id);
     if (before === watcher) return;
     if (before !== undefined) this.#forget(before);
     this.#watchers.assignId(watcher);
   }
 
-  #refused(bytes: Uint8Array, watcher: Watcher, first: boolean): void {
+  #rejected(bytes: Uint8Array, watcher: Watcher, first: boolean): void {
     if (this.#watchers.isRemoved(watcher)) return;
     if (!first && cancelReason(bytes) === BAD_TOKEN_REASON) {
       // The token has expired. The client reconnects with a new token and resumes its watchers.
       return this.ended(Status.UNAVAILABLE, EtcdError.TIMEOUT_CONNECTION_LOST);
     }
-    if (first && watcher.auto) this.#watchers.returnId(watcher.id);
+    if (first && watcher.hasAutoId) this.#watchers.returnId(watcher.id);
     this.#forget(watcher);
-    this.#pass(first ? bytes : asCancelOf(bytes, watcher.id));
+    this.#forward(first ? bytes : toCancellation(bytes, watcher.id));
   }
 
-  #canceled(bytes: Uint8Array, head: WatchResponseHead): void {
+  #canceled(bytes: Uint8Array, head: WatchResponseSummary): void {
     const watcher = this.#watchers.get(head.watchId);
     // The client has already received the cancellation, or the watcher has moved to a shared watch.
-    if (watcher === undefined || !this.#isFedHere(watcher)) return;
+    if (watcher === undefined || !this.#hasOwnWatch(watcher)) return;
     if (watcher.cancelled) this.#forget(watcher);
     else if (head.compactRevision > 0 && head.compactRevision <= watcher.next) {
       // A lagging member started the watch earlier than the client needs. No required revision was
       // compacted.
-      return this.#member.beginAnew();
+      return this.#member.reopen();
     } else if (head.compactRevision === 0) this.#forget(watcher);
     else {
-      watcher.dead = true;
+      watcher.isCompacted = true;
       this.#shared?.forget(watcher);
-      watcher.groupOpen = false;
-      if (this.#group === watcher) this.#groupEnded();
+      watcher.isPartial = false;
+      if (this.#partial === watcher) this.#partialCompleted();
     }
-    this.#pass(bytes);
+    this.#forward(bytes);
   }
 
-  #events(bytes: Uint8Array, head: WatchResponseHead): void {
+  #events(bytes: Uint8Array, head: WatchResponseSummary): void {
     const watcher = this.#watchers.get(head.watchId);
-    if (watcher === undefined || watcher.dead || !this.#isFedHere(watcher)) return;
+    if (watcher === undefined || watcher.isCompacted || !this.#hasOwnWatch(watcher)) return;
     const message = watcher.deliver(bytes, head);
-    if (message !== null) this.#pass(message);
-    if (watcher.groupOpen) this.#group = watcher;
-    else if (this.#group === watcher) this.#groupEnded();
+    if (message !== null) this.#forward(message);
+    if (watcher.isPartial) this.#partial = watcher;
+    else if (this.#partial === watcher) this.#partialCompleted();
     this.#share(watcher);
   }
 
-  #groupEnded(): void {
-    this.#group = null;
-    if (this.#member.isOpen) this.mayBeSent();
+  #partialCompleted(): void {
+    this.#partial = null;
+    if (this.#member.isOpen) this.writable();
     this.#shared?.resume();
   }
 
@@ -336,48 +341,54 @@ export class WatchCall
    * Reports whether responses with the watcher's ID belong to it, and not to an earlier watch with
    * that ID.
    */
-  #isFedHere(watcher: Watcher): boolean {
-    return watcher.acknowledged && watcher.listeners === null;
+  #hasOwnWatch(watcher: Watcher): boolean {
+    return watcher.acknowledged && watcher.subscription === null;
   }
 
   /** Moves a watcher to a shared watch if other watchers have the same range or `force` is set. */
-  #share(watcher: Watcher, must = false): void {
-    if (this.#shared === null || !watcher.isWhole || watcher.cancelled || watcher.dead) return;
+  #share(watcher: Watcher, force = false): void {
+    if (
+      this.#shared === null ||
+      !watcher.isBetweenResponses ||
+      watcher.cancelled ||
+      watcher.isCompacted
+    )
+      return;
     // Delivering a response may have restarted the stream in the meantime.
-    if (watcher.returning || watcher.listeners !== null) return;
-    if (!this.#shared.take(watcher, must)) return;
+    if (watcher.isResuming || watcher.subscription !== null) return;
+    if (!this.#shared.take(watcher, force)) return;
     this.#member.send(cancelRequest(watcher.id));
   }
 
-  get isOpenForShared(): boolean {
-    return !this.#isFull && this.#group === null && !this.#done;
+  get acceptsShared(): boolean {
+    return !this.#isFull && this.#partial === null && !this.#done;
   }
 
   sendShared(response: Uint8Array): void {
-    this.#pass(response);
+    this.#forward(response);
   }
 
   sendMany(framed: Uint8Array, count: number): void {
-    if (!sendFramed(this.#up, framed, count)) this.#fill();
+    if (!sendFramed(this.#client, framed, count)) this.#pauseMember();
   }
 
-  endShared(id: number, lastWord: Uint8Array): void {
+  endShared(id: number, response: Uint8Array): void {
     const watcher = this.#watchers.get(id);
     if (watcher === undefined) return;
     this.#forget(watcher);
-    this.#pass(asCancelOf(lastWord, watcher.id));
+    this.#forward(toCancellation(response, watcher.id));
   }
 
-  takeBack(): void {
+  restoreOwnWatches(): void {
     // ID 0 comes from the member's counter and is available only once per stream, so a new stream
     // is needed.
-    this.#member.beginAnew();
+    this.#member.reopen();
   }
 
-  sharedProgress(bytes: Uint8Array, head: WatchResponseHead): void {
+  sharedProgress(bytes: Uint8Array, head: WatchResponseSummary): void {
     // The shared stream may use a member that lags behind what this client has seen.
     if (head.revision < this.#revision || this.#hasOwn) return;
-    if (this.#progress.tell(head.revision)) this.#pass(bytes);
+    if (this.#progress.accept(head.revision)) this.#forward(bytes);
   }
 
   /** True if some watchers are not shared. */
@@ -389,7 +400,7 @@ export class WatchCall
 
   requestProgress(): boolean {
     if (this.#shared === null || this.#hasOwn) this.#member.send(progressRequest());
-    else this.#shared.askProgress();
+    else this.#shared.requestProgress();
     return this.#shared !== null && this.#watchers.size > 0;
   }
 
@@ -397,27 +408,27 @@ export class WatchCall
     if (this.#hasOwn) this.#member.send(progressRequest());
   }
 
-  #progressCame(bytes: Uint8Array, head: WatchResponseHead): void {
+  #progressResponse(bytes: Uint8Array, head: WatchResponseSummary): void {
     const watcher = this.#watchers.get(head.watchId);
-    if (watcher !== undefined && !watcher.dead) {
-      if (!this.#isFedHere(watcher)) return;
+    if (watcher !== undefined && !watcher.isCompacted) {
+      if (!this.#hasOwnWatch(watcher)) return;
       // Drop a notification from a lagging member.
       if (head.revision + 1 < watcher.next) return;
       watcher.delivered(head.revision);
-      this.#pass(bytes);
+      this.#forward(bytes);
       return;
     }
     if (head.watchId !== -1 || this.#creates.isResuming) return;
     // One response must cover all watchers, so the unshared ones move to the shared stream.
     const areOthersShared = this.#progress.isOwed && (this.#shared?.size ?? 0) > 0;
     for (const w of this.#watchers.values()) {
-      if (w.dead || !this.#isFedHere(w)) continue;
+      if (w.isCompacted || !this.#hasOwnWatch(w)) continue;
       w.delivered(head.revision);
       this.#share(w, areOthersShared);
     }
     if (areOthersShared) {
-      if (!this.#hasOwn) this.#shared?.askProgress();
-    } else if (this.#progress.tell(head.revision)) this.#pass(bytes);
+      if (!this.#hasOwn) this.#shared?.requestProgress();
+    } else if (this.#progress.accept(head.revision)) this.#forward(bytes);
   }
 
   // ---- Closing
@@ -429,7 +440,7 @@ export class WatchCall
   ended(code: StatusCode, message: string): void {
     if (this.#done) return;
     this.#close();
-    this.#up.end(code, message);
+    this.#client.end(code, message);
   }
 
   #close(): void {
@@ -437,10 +448,10 @@ export class WatchCall
     this.#done = true;
     this.#member.close();
     this.#progress.close();
-    this.#core.streams.delete(this);
+    this.#context.streams.delete(this);
     this.#shared?.close(this.#watchers.values());
     this.#watchers.clear();
     this.#creates.reset();
-    this.#core.closed();
+    this.#context.closed();
   }
 }

@@ -6,14 +6,14 @@
  */
 import { DecodeError, WatchRequest } from '@conclave/wire';
 import {
-  Scanner,
+  FieldScanner,
   pushVarintField,
   varintField,
   withFields,
   wrapField,
 } from '../protobuf/scanner.js';
 
-export type WatchRequestHead =
+export type WatchRequestSummary =
   | { readonly type: 'create'; readonly lo: number; readonly hi: number }
   | { readonly type: 'cancel'; readonly watchId: number }
   | { readonly type: 'progress' }
@@ -41,9 +41,9 @@ export function readableRequest(bytes: Uint8Array): Uint8Array | string {
 }
 
 /** Determines the type of a request. As in etcd, the last member of the union wins. */
-export function readWatchRequest(bytes: Uint8Array): WatchRequestHead {
-  const scan = new Scanner(bytes);
-  let head: WatchRequestHead = { type: 'unknown' };
+export function readWatchRequest(bytes: Uint8Array): WatchRequestSummary {
+  const scan = new FieldScanner(bytes);
+  let head: WatchRequestSummary = { type: 'unknown' };
   while (scan.next()) {
     if (scan.field === 1) head = { type: 'create', lo: scan.lo, hi: scan.hi };
     else if (scan.field === 2) {
@@ -55,15 +55,19 @@ export function readWatchRequest(bytes: Uint8Array): WatchRequestHead {
   return scan.bad ? { type: 'bad' } : head;
 }
 
-export interface WatchCreateHead {
+export interface WatchCreateSummary {
   readonly startRevision: number;
   /** 0 lets the server choose the ID. */
   readonly watchId: number;
 }
 
 /** Reads the WatchCreateRequest in `bytes[lo, hi)`. Returns null if it is malformed. */
-export function readWatchCreate(bytes: Uint8Array, lo: number, hi: number): WatchCreateHead | null {
-  const scan = new Scanner(bytes, lo, hi);
+export function readWatchCreate(
+  bytes: Uint8Array,
+  lo: number,
+  hi: number,
+): WatchCreateSummary | null {
+  const scan = new FieldScanner(bytes, lo, hi);
   let startRevision = 0;
   let watchId = 0;
   while (scan.next()) {
@@ -94,7 +98,7 @@ export function progressRequest(): Uint8Array {
   return Uint8Array.of(3 * 8 + 2, 0);
 }
 
-export interface WatchResponseHead {
+export interface WatchResponseSummary {
   /** The ResponseHeader is `bytes[headerLo, headerHi)`. */
   readonly headerLo: number;
   readonly headerHi: number;
@@ -110,8 +114,8 @@ export interface WatchResponseHead {
 }
 
 /** Returns null if the message is malformed. */
-export function readWatchResponse(bytes: Uint8Array): WatchResponseHead | null {
-  const scan = new Scanner(bytes);
+export function readWatchResponse(bytes: Uint8Array): WatchResponseSummary | null {
+  const scan = new FieldScanner(bytes);
   const head = {
     headerLo: 0,
     headerHi: 0,
@@ -166,7 +170,7 @@ export function readWatchResponse(bytes: Uint8Array): WatchResponseHead | null {
 
 /** Returns `kv.mod_revision` of an Event, or null if it is malformed. */
 export function eventRevision(bytes: Uint8Array, lo: number, hi: number): number | null {
-  const scan = new Scanner(bytes, lo, hi);
+  const scan = new FieldScanner(bytes, lo, hi);
   let revision: number | null = 0;
   while (scan.next()) {
     if (scan.field === 2) revision = varintField(bytes, scan.lo, scan.hi, 3);
@@ -177,7 +181,7 @@ export function eventRevision(bytes: Uint8Array, lo: number, hi: number): number
 
 /** Returns `cancel_reason` as ASCII, or an empty string if it is missing. */
 export function cancelReason(bytes: Uint8Array): string {
-  const scan = new Scanner(bytes);
+  const scan = new FieldScanner(bytes);
   let reason = '';
   while (scan.next()) {
     if (scan.field === 6) reason = String.fromCharCode(...bytes.subarray(scan.lo, scan.hi));
@@ -187,7 +191,7 @@ export function cancelReason(bytes: Uint8Array): string {
 
 /** Returns the number of events at `revision`. */
 export function countEventsAt(bytes: Uint8Array, revision: number): number {
-  const scan = new Scanner(bytes);
+  const scan = new FieldScanner(bytes);
   let count = 0;
   while (scan.next()) {
     if (scan.field === 11 && eventRevision(bytes, scan.lo, scan.hi) === revision) count++;
@@ -203,7 +207,7 @@ export function dropEvents(
   isDropped: (revision: number | null) => boolean,
 ): { readonly message: Uint8Array; readonly dropped: number } {
   const out = new Uint8Array(bytes.length);
-  const scan = new Scanner(bytes);
+  const scan = new FieldScanner(bytes);
   let at = 0;
   let dropped = 0;
   while (scan.next()) {
@@ -220,13 +224,13 @@ export function dropEvents(
 /** Returns the response with a different revision in its header. */
 export function withRevision(
   bytes: Uint8Array,
-  { headerLo, headerHi }: WatchResponseHead,
+  { headerLo, headerHi }: WatchResponseSummary,
   revision: number,
 ): Uint8Array {
   const extra: number[] = [];
   pushVarintField(extra, 3, revision);
   const header = wrapField(1, withFields(bytes, headerLo, headerHi, extra));
-  const scan = new Scanner(bytes);
+  const scan = new FieldScanner(bytes);
   const rest: number[] = [];
   // Some clients use only the last header instead of merging them, so the old one is removed.
   while (scan.next()) if (scan.field !== 1) rest.push(...bytes.subarray(scan.tagAt, scan.at));
@@ -236,7 +240,7 @@ export function withRevision(
 /**
  * Converts a response, such as a rejection of a resumed watcher, to a cancellation of `watchId`.
  */
-export function asCancelOf(bytes: Uint8Array, watchId: number): Uint8Array {
+export function toCancellation(bytes: Uint8Array, watchId: number): Uint8Array {
   const extra: number[] = [];
   pushVarintField(extra, 2, watchId);
   pushVarintField(extra, 3, 0);
@@ -247,7 +251,7 @@ export function asCancelOf(bytes: Uint8Array, watchId: number): Uint8Array {
 /** Returns a progress notification for `watchId` with the header of `bytes`. */
 export function progressResponse(
   bytes: Uint8Array,
-  { headerLo, headerHi }: WatchResponseHead,
+  { headerLo, headerHi }: WatchResponseSummary,
   watchId: number,
 ): Uint8Array {
   const own: number[] = [];
@@ -264,13 +268,13 @@ export function cancelResponse(header: Uint8Array, revision: number, watchId: nu
   const withRevision: number[] = [];
   pushVarintField(withRevision, 3, revision);
   const message = wrapField(1, withFields(header, 0, header.length, withRevision));
-  return asCancelOf(message, watchId);
+  return toCancellation(message, watchId);
 }
 
 /**
  * Returns the router's own rejection of a create request: `created` and `canceled`, with the ID -1.
  */
-export function refusedCreate(header: Uint8Array, reason: string): Uint8Array {
+export function rejectedCreate(header: Uint8Array, reason: string): Uint8Array {
   const fields: number[] = [];
   pushVarintField(fields, 2, -1);
   pushVarintField(fields, 3, 1);

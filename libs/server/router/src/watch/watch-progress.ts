@@ -5,8 +5,8 @@
  * A response covers all watchers of the stream. It is therefore requested only when all watchers
  * exist on a member, and is requested again until a usable response arrives.
  */
-import type { RouterCore } from '../context.js';
-import type { Timer } from '../timers.js';
+import type { RouterContext } from '../context.js';
+import type { Timer } from '../timer-wheel.js';
 
 /** The limit on outstanding progress requests. Further requests get no response of their own. */
 const OWED_MAX = 1024;
@@ -27,26 +27,26 @@ export interface WatchProgressOwner {
 }
 
 export class WatchProgress {
-  readonly #core: RouterCore;
+  readonly #context: RouterContext;
   readonly #owner: WatchProgressOwner;
   #owed = 0;
   /** A request is waiting until every watcher has been created. */
   #isDeferred = false;
-  #told = 0;
-  readonly #again: Timer = { bucket: -1, fire: () => this.#ask(true) };
-  readonly #idle: Timer = { bucket: -1, fire: () => this.#askIdle() };
+  #reportedRevision = 0;
+  readonly #retry: Timer = { bucket: -1, fire: () => this.#request(true) };
+  readonly #idle: Timer = { bucket: -1, fire: () => this.#requestIdle() };
 
-  constructor(core: RouterCore, owner: WatchProgressOwner) {
-    this.#core = core;
+  constructor(context: RouterContext, owner: WatchProgressOwner) {
+    this.#context = context;
     this.#owner = owner;
-    this.#waitIdle();
+    this.#scheduleIdle();
   }
 
   /** Handles a progress request from the client. */
-  asked(): void {
+  requested(): void {
     if (this.#owed < OWED_MAX) this.#owed++;
     this.#isDeferred = !this.#owner.isSettled;
-    if (!this.#isDeferred) this.#ask(false);
+    if (!this.#isDeferred) this.#request(false);
   }
 
   get isOwed(): boolean {
@@ -54,51 +54,54 @@ export class WatchProgress {
   }
 
   /** The stream was lost, so outstanding requests must be sent to the next member. */
-  moved(): void {
+  streamLost(): void {
     this.#isDeferred = this.#owed > 0;
   }
 
   /** Called after watchers were created. */
-  mayBeSettled(): void {
-    if (this.#isDeferred && this.#owner.isSettled) this.#ask(true);
+  checkSettled(): void {
+    if (this.#isDeferred && this.#owner.isSettled) this.#request(true);
   }
 
   /**
    * Records a response. Returns false if the client must not receive it, because it is stale or was
    * not requested.
    */
-  tell(revision: number): boolean {
-    if (this.#owed === 0 || revision < this.#told) return false;
+  accept(revision: number): boolean {
+    if (this.#owed === 0 || revision < this.#reportedRevision) return false;
     this.#owed--;
-    this.#told = revision;
-    if (this.#owed === 0) this.#core.timers.clear(this.#again);
+    this.#reportedRevision = revision;
+    if (this.#owed === 0) this.#context.timers.clear(this.#retry);
     return true;
   }
 
   close(): void {
-    this.#core.timers.clear(this.#again);
-    this.#core.timers.clear(this.#idle);
+    this.#context.timers.clear(this.#retry);
+    this.#context.timers.clear(this.#idle);
   }
 
   /**
    * If `isRepeated` is set, the request is repeated until a usable response arrives. After a
    * failover, the first one may be stale.
    */
-  #ask(isRepeated: boolean): void {
+  #request(isRepeated: boolean): void {
     this.#isDeferred = false;
     if (this.#owed === 0) return;
     const mayFail = this.#owner.isSettled && this.#owner.requestProgress();
     if (!isRepeated && !mayFail) return;
-    const at = this.#core.now() + this.#core.options.progressRetryMs;
-    this.#core.timers.set(this.#again, at);
+    const at = this.#context.now() + this.#context.options.progressRetryMs;
+    this.#context.timers.set(this.#retry, at);
   }
 
-  #askIdle(): void {
+  #requestIdle(): void {
     if (this.#owner.isSettled) this.#owner.requestIdle();
-    this.#waitIdle();
+    this.#scheduleIdle();
   }
 
-  #waitIdle(): void {
-    this.#core.timers.set(this.#idle, this.#core.now() + this.#core.options.idleProgressMs);
+  #scheduleIdle(): void {
+    this.#context.timers.set(
+      this.#idle,
+      this.#context.now() + this.#context.options.idleProgressMs,
+    );
   }
 }

@@ -6,8 +6,8 @@
  * resumes at the revision of its last event, and the first `partialEvents` events of that revision
  * are dropped. This works because all members order the events of a revision identically.
  */
-import type { Listeners, SharedWatch, SharedWatcher } from './shared-watch.js';
-import type { WatchResponseHead } from './watch-messages.js';
+import type { Subscription, SharedWatch, SharedWatcher } from './shared-watch.js';
+import type { WatchResponseSummary } from './watch-messages.js';
 import { countEventsAt, dropEvents } from './watch-messages.js';
 
 export class Watcher implements SharedWatcher {
@@ -15,11 +15,11 @@ export class Watcher implements SharedWatcher {
   /** A copy of the client's WatchCreateRequest. */
   readonly create: Uint8Array;
   /** The router chose the ID. */
-  readonly auto: boolean;
+  readonly hasAutoId: boolean;
   /**
    * The revision floor at creation. A watcher without a start revision does not start before it.
    */
-  readonly seen: number;
+  readonly floor: number;
   /**
    * The first revision that has not been delivered. It is 0 until a member determines the start.
    */
@@ -29,23 +29,23 @@ export class Watcher implements SharedWatcher {
   /** The create request has been sent on the current stream. */
   sent = false;
   /** The watcher is being resumed, and the new member has not confirmed it yet. */
-  returning = false;
+  isResuming = false;
   /** The client has sent a cancel request. */
   cancelled = false;
   /**
    * The watcher was cancelled by a compaction. Its ID stays in use until the client cancels it too.
    */
-  dead = false;
+  isCompacted = false;
   /**
    * A fragmented response is partly delivered, up to `partialEvents` events of `partialRevision`.
    */
-  groupOpen = false;
-  groupRevision = 0;
-  groupEvents = 0;
+  isPartial = false;
+  partialRevision = 0;
+  partialEvents = 0;
   watch: SharedWatch | null = null;
-  listeners: Listeners | null = null;
-  place = 0;
-  without = 0;
+  subscription: Subscription | null = null;
+  index = 0;
+  omitted = 0;
   wantsFragments = false;
   wantsProgress = false;
   #skipRevision = 0;
@@ -56,19 +56,19 @@ export class Watcher implements SharedWatcher {
    */
   #dropBelow = 0;
 
-  constructor(id: number, create: Uint8Array, start: number, auto: boolean, seen: number) {
+  constructor(id: number, create: Uint8Array, start: number, hasAutoId: boolean, floor: number) {
     this.id = id;
     this.create = create;
     this.next = start;
-    this.auto = auto;
-    this.seen = seen;
+    this.hasAutoId = hasAutoId;
+    this.floor = floor;
   }
 
   /** Records the creation at `revision`. Returns the revision to report to the client. */
   created(revision: number): number {
     this.acknowledged = true;
     if (this.next !== 0) return revision;
-    const now = Math.max(revision, this.seen);
+    const now = Math.max(revision, this.floor);
     this.next = now + 1;
     if (revision < now) this.#dropBelow = this.next;
     return now;
@@ -76,25 +76,25 @@ export class Watcher implements SharedWatcher {
 
   /** The start revision for the next member. Call `resumed` when the request is sent. */
   get start(): number {
-    return this.groupOpen ? this.groupRevision : this.next;
+    return this.isPartial ? this.partialRevision : this.next;
   }
 
   /** True if the client has received complete responses up to `next`. */
-  get isWhole(): boolean {
-    return !this.groupOpen && this.#skipLeft === 0;
+  get isBetweenResponses(): boolean {
+    return !this.isPartial && this.#skipLeft === 0;
   }
 
   resumed(): void {
     this.sent = true;
     this.#dropBelow = 0;
-    this.#skipLeft = this.groupOpen ? this.groupEvents : 0;
-    this.#skipRevision = this.groupRevision;
+    this.#skipLeft = this.isPartial ? this.partialEvents : 0;
+    this.#skipRevision = this.partialRevision;
   }
 
   /**
    * Records a response with events. Returns the message for the client, or null if nothing remains.
    */
-  deliver(bytes: Uint8Array, head: WatchResponseHead): Uint8Array | null {
+  deliver(bytes: Uint8Array, head: WatchResponseSummary): Uint8Array | null {
     let message = bytes;
     if (this.#dropBelow > 0) {
       // Nothing has been delivered yet, so there is no fragmented response to complete.
@@ -115,28 +115,28 @@ export class Watcher implements SharedWatcher {
       this.#skipLeft = passed ? 0 : this.#skipLeft - cut.dropped;
       message = cut.message;
       // An empty fragment is only sent if it completes a partly delivered response.
-      if (cut.dropped === head.events && (head.fragment || !this.groupOpen)) return null;
+      if (cut.dropped === head.events && (head.fragment || !this.isPartial)) return null;
       if (cut.dropped === head.events) {
-        this.#closeGroup(head.lastRevision);
+        this.#completeResponse(head.lastRevision);
         return message;
       }
     }
-    if (head.fragment) this.#openGroup(message, head.lastRevision);
-    else this.#closeGroup(head.lastRevision);
+    if (head.fragment) this.#recordFragment(message, head.lastRevision);
+    else this.#completeResponse(head.lastRevision);
     return message;
   }
 
-  #openGroup(message: Uint8Array, revision: number): void {
+  #recordFragment(message: Uint8Array, revision: number): void {
     const here = countEventsAt(message, revision);
-    const before = this.groupOpen && this.groupRevision === revision ? this.groupEvents : 0;
-    this.groupOpen = true;
-    this.groupRevision = revision;
-    this.groupEvents = before + here;
+    const before = this.isPartial && this.partialRevision === revision ? this.partialEvents : 0;
+    this.isPartial = true;
+    this.partialRevision = revision;
+    this.partialEvents = before + here;
   }
 
-  #closeGroup(revision: number): void {
-    this.groupOpen = false;
-    this.groupEvents = 0;
+  #completeResponse(revision: number): void {
+    this.isPartial = false;
+    this.partialEvents = 0;
     this.delivered(revision);
   }
 

@@ -74,7 +74,7 @@ export class SimGateway implements Endpoint {
       ...{ ...usual, idleProgressMs: 3_000 },
       ...{ sharedBytesMax, readsAtLeader, fragmentBytesMax },
       // Few clients of a run ever come in the same turn.
-      ...{ readsBeforeKept: 0, keptBytesMax: 64 * 1024 },
+      ...{ readsBeforeCache: 0, cacheBytesMax: 64 * 1024 },
     };
     const core = new GatewayCore(
       options,

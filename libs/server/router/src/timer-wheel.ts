@@ -12,7 +12,7 @@ export interface Timer {
   fire(): void;
 }
 
-export class Timers {
+export class TimerWheel {
   readonly #tickMs: number;
   readonly #buckets = new Map<number, Set<Timer>>();
   /** All earlier buckets have fired. */
@@ -20,7 +20,7 @@ export class Timers {
   #size = 0;
 
   constructor(tickMs: number, nowMs: number) {
-    assert(tickMs > 0, 'Timers: a tick has a length');
+    assert(tickMs > 0, 'tickMs must be positive');
     this.#tickMs = tickMs;
     this.#next = Math.floor(nowMs / tickMs) + 1;
   }

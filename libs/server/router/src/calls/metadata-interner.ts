@@ -2,19 +2,19 @@
 import type { Metadata } from '@conclave/base';
 
 /** At this limit, the oldest entry is replaced. */
-const KINDS_MAX = 16;
+const ENTRIES_MAX = 16;
 /** Metadata with more names is not interned. */
 const NAMES_MAX = 8;
 
-export class SharedMetadata {
-  readonly #kinds: Metadata[] = [];
+export class MetadataInterner {
+  readonly #entries: Metadata[] = [];
   #next = 0;
 
-  of(metadata: Metadata): Metadata {
+  intern(metadata: Metadata): Metadata {
     if (metadata.size > NAMES_MAX) return metadata;
-    for (const kind of this.#kinds) if (isSame(kind, metadata)) return kind;
-    this.#kinds[this.#next] = metadata;
-    this.#next = (this.#next + 1) % KINDS_MAX;
+    for (const entry of this.#entries) if (isSame(entry, metadata)) return entry;
+    this.#entries[this.#next] = metadata;
+    this.#next = (this.#next + 1) % ENTRIES_MAX;
     return metadata;
   }
 }

@@ -7,45 +7,45 @@
  * Invariant: each of these watchers is in exactly one `Subscription`, and `size` counts them.
  */
 import { ALIKE_BYTES_MAX, type ManyResponses, WatchCreateRequest } from '@conclave/wire';
-import { type SharedEvents, Without } from './shared-events.js';
-import type { SharedStream } from './shared-stream.js';
+import { type SharedEvents, Omitted } from './shared-events.js';
+import type { SharedWatchStream } from './shared-stream.js';
 import {
-  Listeners,
+  Subscription,
   type SharedWatch,
   type SharedWatchClient,
   type SharedWatcher,
 } from './shared-watch.js';
-import { type WatchResponseHead, progressResponse } from './watch-messages.js';
+import { type WatchResponseSummary, progressResponse } from './watch-messages.js';
 
 /** Values of `WatchCreateRequest.filters`. */
 const FILTER_NO_PUT = 0;
 const FILTER_NO_DELETE = 1;
 
 /** The client's stream. */
-export interface SharedSideOwner extends ManyResponses {
+export interface SharedSubscriberOwner extends ManyResponses {
   /** The client has flow-control credit and is not in the middle of a fragmented response. */
-  readonly isOpenForShared: boolean;
+  readonly acceptsShared: boolean;
   sendShared(response: Uint8Array): void;
   /** Cancels a watcher with the member's cancel response for the shared watch. */
-  endShared(id: number, lastWord: Uint8Array): void;
+  endShared(id: number, response: Uint8Array): void;
   /** Some watchers have left their shared watch and need their own again. */
-  takeBack(): void;
+  restoreOwnWatches(): void;
   /**
    * Receives the response to `requestProgress`. All shared watchers of the stream are up to date.
    */
-  sharedProgress(bytes: Uint8Array, head: WatchResponseHead): void;
+  sharedProgress(bytes: Uint8Array, head: WatchResponseSummary): void;
 }
 
-export class SharedSide implements SharedWatchClient {
+export class SharedSubscriber implements SharedWatchClient {
   /** The number of watchers that receive shared events. */
   size = 0;
   /** Set by `WatchSharing` while this subscriber is in its queue. */
   isQueued = false;
-  readonly #owner: SharedSideOwner;
-  readonly #stream: SharedStream;
-  readonly #listeners = new Map<SharedWatch, Listeners>();
+  readonly #owner: SharedSubscriberOwner;
+  readonly #stream: SharedWatchStream;
+  readonly #subscriptions = new Map<SharedWatch, Subscription>();
 
-  constructor(owner: SharedSideOwner, stream: SharedStream) {
+  constructor(owner: SharedSubscriberOwner, stream: SharedWatchStream) {
     this.#owner = owner;
     this.#stream = stream;
   }
@@ -54,29 +54,30 @@ export class SharedSide implements SharedWatchClient {
    * Moves `watcher` to a shared watch if that saves a watch or `force` is set. If this returns
    * true, the caller must cancel the watcher's own watch.
    */
-  take(watcher: SharedWatcher, must: boolean): boolean {
+  take(watcher: SharedWatcher, force: boolean): boolean {
     const before = watcher.watch;
-    if (before?.isAlone === true || before?.isPastFor(watcher) === true) this.forget(watcher);
-    const watch = (watcher.watch ??= this.#interest(watcher));
-    if (watch.isOver || (watch.interested < 2 && !must) || !this.#owner.isOpenForShared)
+    if (before?.isSuperseded === true || before?.isObsoleteFor(watcher) === true)
+      this.forget(watcher);
+    const watch = (watcher.watch ??= this.#register(watcher));
+    if (watch.hasEnded || (watch.interested < 2 && !force) || !this.#owner.acceptsShared)
       return false;
     if (watch.id === 0) this.#stream.begin(watch, watcher);
     // Starting it fails immediately if no member is available.
-    if (watch.isOver) return false;
-    let listeners = this.#listeners.get(watch);
-    if (listeners === undefined) {
-      listeners = new Listeners(watch, this);
-      this.#listeners.set(watch, listeners);
-      watch.listeners.add(listeners);
+    if (watch.hasEnded) return false;
+    let subscription = this.#subscriptions.get(watch);
+    if (subscription === undefined) {
+      subscription = new Subscription(watch, this);
+      this.#subscriptions.set(watch, subscription);
+      watch.subscriptions.add(subscription);
     }
-    const missed = listeners.missedBy(watcher);
+    const missed = subscription.missedBy(watcher);
     if (missed === null) {
-      this.#dropEmpty(listeners);
+      this.#dropEmpty(subscription);
       return false;
     }
-    listeners.add(watcher);
+    subscription.add(watcher);
     this.size++;
-    this.#stream.shares.fed(watch, 1);
+    this.#stream.sharing.countWatcher(watch, 1);
     for (const events of missed) this.#send(events, watcher);
     return true;
   }
@@ -85,14 +86,14 @@ export class SharedSide implements SharedWatchClient {
    * Finds the shared watch for the watcher's range, and records the options that the gateway
    * applies itself.
    */
-  #interest(watcher: SharedWatcher): SharedWatch {
+  #register(watcher: SharedWatcher): SharedWatch {
     const create = WatchCreateRequest.decode(watcher.create);
-    const watch = this.#stream.watchOf(create);
+    const watch = this.#stream.watchFor(create);
     const { filters, fragment, prevKv, progressNotify } = create;
-    watcher.without =
-      (filters.includes(FILTER_NO_PUT) ? Without.PUTS : 0) +
-      (filters.includes(FILTER_NO_DELETE) ? Without.DELETES : 0) +
-      (prevKv ? 0 : Without.PREVIOUS);
+    watcher.omitted =
+      (filters.includes(FILTER_NO_PUT) ? Omitted.PUTS : 0) +
+      (filters.includes(FILTER_NO_DELETE) ? Omitted.DELETES : 0) +
+      (prevKv ? 0 : Omitted.PREVIOUS);
     watcher.wantsFragments = fragment;
     watcher.wantsProgress = progressNotify;
     watch.interested++;
@@ -110,85 +111,85 @@ export class SharedSide implements SharedWatchClient {
   }
 
   #leave(watcher: SharedWatcher): void {
-    const { listeners } = watcher;
-    if (listeners === null) return;
-    listeners.remove(watcher);
+    const { subscription } = watcher;
+    if (subscription === null) return;
+    subscription.remove(watcher);
     this.size--;
-    this.#stream.shares.fed(listeners.watch, -1);
-    this.#dropEmpty(listeners);
+    this.#stream.sharing.countWatcher(subscription.watch, -1);
+    this.#dropEmpty(subscription);
   }
 
-  #dropEmpty(listeners: Listeners): void {
-    if (listeners.watchers.length > 0) return;
-    this.#listeners.delete(listeners.watch);
-    listeners.watch.listeners.delete(listeners);
+  #dropEmpty(subscription: Subscription): void {
+    if (subscription.watchers.length > 0) return;
+    this.#subscriptions.delete(subscription.watch);
+    subscription.watch.subscriptions.delete(subscription);
   }
 
   /** Sends the events that arrived while the client was blocked. */
   resume(): void {
     if (this.size === 0) return;
-    this.#stream.shares.queue(this);
-    this.#stream.shares.work();
+    this.#stream.sharing.queue(this);
+    this.#stream.sharing.work();
   }
 
   /** True if events are pending and the client can receive them. */
   get hasMore(): boolean {
-    return this.#owner.isOpenForShared && !this.isUpToDate;
+    return this.#owner.acceptsShared && !this.isUpToDate;
   }
 
   get isUpToDate(): boolean {
-    for (const { at, watch } of this.#listeners.values()) {
-      if (at !== null || watch.isOver) return false;
+    for (const { at, watch } of this.#subscriptions.values()) {
+      if (at !== null || watch.hasEnded) return false;
     }
     return true;
   }
 
   /** Sends pending events to about `most` watchers, and returns the number served. */
   pump(most: number): number {
-    if (!this.#owner.isOpenForShared) return 0;
+    if (!this.#owner.acceptsShared) return 0;
     let left = most;
     const lost: SharedWatcher[] = [];
-    for (const listeners of this.#listeners.values()) {
-      if (listeners.watch.isOver || listeners.at?.isForgotten === true) {
-        listeners.passQuietTime();
-        for (const watcher of listeners.watchers) lost.push(watcher);
+    for (const subscription of this.#subscriptions.values()) {
+      if (subscription.watch.hasEnded || subscription.at?.isEvicted === true) {
+        subscription.skipIdleRevisions();
+        for (const watcher of subscription.watchers) lost.push(watcher);
         continue;
       }
-      left = this.#pumpOne(listeners, left);
-      if (left <= 0 || !this.#owner.isOpenForShared) break;
+      left = this.#pumpOne(subscription, left);
+      if (left <= 0 || !this.#owner.acceptsShared) break;
     }
-    if (lost.length > 0) this.#giveBack(lost);
+    if (lost.length > 0) this.#unshare(lost);
     return most - left + lost.length;
   }
 
-  #giveBack(watchers: readonly SharedWatcher[]): void {
+  #unshare(watchers: readonly SharedWatcher[]): void {
     let isWanted = false;
     for (const watcher of watchers) {
-      const lastWord = watcher.watch?.lastWord ?? null;
+      const response = watcher.watch?.cancelResponse ?? null;
       this.#leave(watcher);
-      if (lastWord === null) isWanted = true;
-      else this.#owner.endShared(watcher.id, lastWord);
+      if (response === null) isWanted = true;
+      else this.#owner.endShared(watcher.id, response);
     }
-    if (isWanted) this.#owner.takeBack();
+    if (isWanted) this.#owner.restoreOwnWatches();
   }
 
-  #pumpOne(listeners: Listeners, most: number): number {
+  #pumpOne(subscription: Subscription, most: number): number {
     let left = most;
-    const { watchers } = listeners;
-    while (listeners.at !== null && !listeners.at.isForgotten) {
-      const events = listeners.at;
-      while (listeners.served < watchers.length) {
-        if (left <= 0 || !this.#owner.isOpenForShared) {
-          this.#stream.shares.batch.flush();
+    const { watchers } = subscription;
+    while (subscription.at !== null && !subscription.at.isEvicted) {
+      const events = subscription.at;
+      while (subscription.served < watchers.length) {
+        if (left <= 0 || !this.#owner.acceptsShared) {
+          this.#stream.sharing.batch.flush();
           return left;
         }
-        const watcher = watchers[listeners.served++] as SharedWatcher;
-        if (!this.#sendAlike(events, watcher)) this.#send(events, watcher);
+        const watcher = watchers[subscription.served++] as SharedWatcher;
+        if (!this.#sendBatched(events, watcher)) this.#send(events, watcher);
         left--;
       }
-      this.#stream.shares.batch.flush();
-      listeners.served = 0;
-      listeners.at = events.next;
+      this.#stream.sharing.batch.flush();
+      subscription.served = 0;
+      subscription.at = events.next;
     }
     return left;
   }
@@ -197,15 +198,15 @@ export class SharedSide implements SharedWatchClient {
    * The fast path, for a response that differs from those of other watchers only in its ID. Returns
    * false if it does not apply.
    */
-  #sendAlike(events: SharedEvents, watcher: SharedWatcher): boolean {
-    const view = events.view(watcher.without);
+  #sendBatched(events: SharedEvents, watcher: SharedWatcher): boolean {
+    const view = events.view(watcher.omitted);
     if (view === null || watcher.next > events.first) return false;
     const { fragmentBytesMax } = this.#stream;
     const bytesMax = watcher.wantsFragments ? fragmentBytesMax : Infinity;
     if (view.length > ALIKE_BYTES_MAX || events.header.length + view.length >= bytesMax)
       return false;
     watcher.delivered(events.last);
-    this.#stream.shares.batch.add(this.#owner, events.header, watcher.id, view);
+    this.#stream.sharing.batch.add(this.#owner, events.header, watcher.id, view);
     return true;
   }
 
@@ -214,8 +215,8 @@ export class SharedSide implements SharedWatchClient {
     if (events.last < next) return;
     watcher.delivered(events.last);
     const fragmentBytesMax = watcher.wantsFragments ? this.#stream.fragmentBytesMax : Infinity;
-    const without = watcher.without;
-    for (const response of events.responses(watcher.id, without, next, fragmentBytesMax)) {
+    const omitted = watcher.omitted;
+    for (const response of events.responses(watcher.id, omitted, next, fragmentBytesMax)) {
       this.#owner.sendShared(response);
     }
   }
@@ -223,10 +224,11 @@ export class SharedSide implements SharedWatchClient {
   /**
    * Forwards a progress notification of `watch` to the watchers that requested such notifications.
    */
-  notify(watch: SharedWatch, bytes: Uint8Array, head: WatchResponseHead): void {
-    const listeners = this.#listeners.get(watch);
-    if (listeners === undefined || listeners.at !== null || !this.#owner.isOpenForShared) return;
-    for (const watcher of listeners.watchers) {
+  notify(watch: SharedWatch, bytes: Uint8Array, head: WatchResponseSummary): void {
+    const subscription = this.#subscriptions.get(watch);
+    if (subscription === undefined || subscription.at !== null || !this.#owner.acceptsShared)
+      return;
+    for (const watcher of subscription.watchers) {
       if (!watcher.wantsProgress || head.revision + 1 < watcher.next) continue;
       watcher.delivered(head.revision);
       this.#owner.sendShared(progressResponse(bytes, head, watcher.id));
@@ -234,20 +236,20 @@ export class SharedSide implements SharedWatchClient {
   }
 
   /** Requests progress from the member. A response, if any, is passed to `sharedProgress`. */
-  askProgress(): void {
-    this.#stream.askProgress(this);
+  requestProgress(): void {
+    this.#stream.requestProgress(this);
   }
 
-  progress(bytes: Uint8Array, head: WatchResponseHead): void {
+  progress(bytes: Uint8Array, head: WatchResponseSummary): void {
     if (!this.isUpToDate) this.pump(Infinity);
-    for (const { watch } of this.#listeners.values()) if (!watch.isCreated) return;
+    for (const { watch } of this.#subscriptions.values()) if (!watch.isCreated) return;
     if (this.isUpToDate) this.#owner.sharedProgress(bytes, head);
   }
 
   /** Called when the client's stream ends. */
   close(watchers: Iterable<SharedWatcher>): void {
     for (const watcher of watchers) this.forget(watcher);
-    this.#stream.stopAsking(this);
+    this.#stream.cancelProgress(this);
     this.#stream.release();
   }
 }

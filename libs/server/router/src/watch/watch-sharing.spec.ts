@@ -2,7 +2,7 @@ import { seedOf } from '@conclave/testkit';
 import { WatchCreateRequest, WatchRequest } from '@conclave/wire';
 import type { RouterOptions } from '../options.js';
 import {
-  type ClientSide,
+  type FakeClient,
   FakeCluster,
   type FakeMember,
   SeededClock,
@@ -12,10 +12,10 @@ import { WatchModel, WatchObserver, expected } from '../testing/watch-model.js';
 const WATCH = '/etcdserverpb.Watch/Watch';
 
 class Client {
-  readonly side: ClientSide;
+  readonly side: FakeClient;
   readonly observer = new WatchObserver();
   /** The create requests, by watch ID. */
-  readonly wishes = new Map<number, Partial<WatchCreateRequest>>();
+  readonly creates = new Map<number, Partial<WatchCreateRequest>>();
 
   constructor(cluster: FakeCluster, metadata: ReadonlyMap<string, string> = new Map()) {
     this.side = cluster.call(WATCH, { metadata });
@@ -23,7 +23,7 @@ class Client {
   }
 
   watch(fields: Partial<WatchCreateRequest> = {}): this {
-    this.wishes.set(this.wishes.size, fields);
+    this.creates.set(this.creates.size, fields);
     const createRequest = WatchCreateRequest.create(fields);
     this.#send({ $case: 'createRequest', createRequest });
     return this;
@@ -33,7 +33,7 @@ class Client {
     this.#send({ $case: 'cancelRequest', cancelRequest: { watchId } });
   }
 
-  askProgress(): void {
+  requestProgress(): void {
     this.#send({ $case: 'progressRequest', progressRequest: {} });
   }
 
@@ -52,7 +52,7 @@ class Client {
   }
 }
 
-function stage(options: Partial<RouterOptions> = {}, seed = 1) {
+function setUp(options: Partial<RouterOptions> = {}, seed = 1) {
   const clock = new SeededClock(seed);
   const model = new WatchModel(clock);
   const cluster = new FakeCluster(clock, 3, model, options).upAll();
@@ -71,7 +71,7 @@ function cutAll(cluster: FakeCluster, clock: SeededClock): void {
 }
 
 test('serves 100 watchers of one range with one watch, also after a failover', () => {
-  const { clock, model, cluster, clients } = stage();
+  const { clock, model, cluster, clients } = setUp();
   const all = clients(20);
   for (const client of all) for (let i = 0; i < 5; i++) client.watch();
   clock.run(200);
@@ -91,7 +91,7 @@ test('serves 100 watchers of one range with one watch, also after a failover', (
 });
 
 test('does not share between different credentials or key patterns', () => {
-  const { clock, model, clients } = stage();
+  const { clock, model, clients } = setUp();
   for (const metadata of [{ token: 'a' }, { token: 'b' }, { 'key-glob': 'a*' }]) {
     for (const client of clients(3, new Map(Object.entries(metadata)))) client.watch();
   }
@@ -102,8 +102,8 @@ test('does not share between different credentials or key patterns', () => {
 });
 
 test('applies the filters, previous values and fragments of each watcher', () => {
-  const { clock, model, clients } = stage({ fragmentBytesMax: 40 });
-  const wishes = [
+  const { clock, model, clients } = setUp({ fragmentBytesMax: 40 });
+  const creates = [
     { prevKv: true },
     {},
     { filters: [0] },
@@ -111,9 +111,9 @@ test('applies the filters, previous values and fragments of each watcher', () =>
     { fragment: true },
     { filters: [0, 1] },
   ];
-  const all = clients(wishes.length);
+  const all = clients(creates.length);
   for (const [i, client] of all.entries()) {
-    client.watch(wishes[i]);
+    client.watch(creates[i]);
     clock.run(100);
   }
   for (let i = 0; i < 5; i++) {
@@ -122,18 +122,18 @@ test('applies the filters, previous values and fragments of each watcher', () =>
   }
   expect(model.watchers).toBe(1);
   for (const [i, client] of all.entries()) {
-    const events = expected(model, 2, model.revision, wishes[i]);
+    const events = expected(model, 2, model.revision, creates[i]);
     expect(client.seen()).toEqual(events);
     expect(client.observer.previous.get(0) ?? 0).toBe(
-      wishes[i]?.prevKv === true ? events.length : 0,
+      creates[i]?.prevKv === true ? events.length : 0,
     );
   }
-  const pieces = (client: Client | undefined): number => client?.side.messages.length ?? 0;
-  expect(pieces(all[4])).toBeGreaterThan(pieces(all[1]));
+  const messageCount = (client: Client | undefined): number => client?.side.messages.length ?? 0;
+  expect(messageCount(all[4])).toBeGreaterThan(messageCount(all[1]));
 });
 
 test('a slow client blocks no other client and misses no events', () => {
-  const { clock, model, clients } = stage({ sharedBytesMax: 4_096 });
+  const { clock, model, clients } = setUp({ sharedBytesMax: 4_096 });
   const [slow, ...others] = clients(4) as [Client, ...Client[]];
   for (const client of [slow, ...others]) client.watch();
   clock.run(100);
@@ -157,7 +157,7 @@ test('a slow client blocks no other client and misses no events', () => {
 });
 
 test('a slow client is not cancelled by a compaction of idle revisions', () => {
-  const { clock, model, clients } = stage({ sharedBytesMax: 4_096 });
+  const { clock, model, clients } = setUp({ sharedBytesMax: 4_096 });
   const all = clients(4) as [Client, ...Client[]];
   for (const client of all) client.watch();
   clock.run(100);
@@ -180,7 +180,7 @@ test('a slow client is not cancelled by a compaction of idle revisions', () => {
 });
 
 test('shares a range again after its shared watch was compacted, and reports its progress', () => {
-  const { clock, model, clients } = stage();
+  const { clock, model, clients } = setUp();
   for (let i = 0; i < 6; i++) model.commit(1);
   model.compacted = 5;
   const all = clients(2);
@@ -191,23 +191,23 @@ test('shares a range again after its shared watch was compacted, and reports its
   model.commit(1);
   clock.run(300);
   expect(model.watchers).toBe(2);
-  for (const client of all) client.askProgress();
+  for (const client of all) client.requestProgress();
   clock.run(2_000);
   expect(all.map(({ observer }) => observer.progress)).toEqual([[8], [8]]);
 });
 
 test("forwards the member's reason to every watcher that loses its permission", () => {
-  const { clock, model, clients } = stage();
+  const { clock, model, clients } = setUp();
   const all = clients(3);
   for (const client of all) client.watch();
   clock.run(100);
   model.commit(1);
   clock.run(100);
   const reason = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied';
-  model.refusal = reason;
+  model.rejection = reason;
   model.revoke();
   // The router must not create the watchers again, which would now succeed.
-  model.refusal = '';
+  model.rejection = '';
   clock.run(200);
   for (const { observer } of all) {
     expect(observer.canceled.get(0)).toMatchObject({ cancelReason: reason, created: false });
@@ -215,7 +215,7 @@ test("forwards the member's reason to every watcher that loses its permission", 
 });
 
 test('reports progress for a stream with shared and unshared watchers', () => {
-  const { clock, model, clients } = stage();
+  const { clock, model, clients } = setUp();
   const [one, other] = clients(2) as [Client, Client];
   one.watch();
   other.watch();
@@ -224,42 +224,42 @@ test('reports progress for a stream with shared and unshared watchers', () => {
   clock.run(100);
   one.watch({ key: Uint8Array.of(7), startRevision: 2 });
   clock.run(200);
-  one.askProgress();
-  other.askProgress();
+  one.requestProgress();
+  other.requestProgress();
   clock.run(1_500);
   expect([one.observer.progress, other.observer.progress]).toEqual([[2], [2]]);
 });
 
 test('reports progress for a shared watch without events', () => {
-  const { clock, model, clients } = stage();
+  const { clock, model, clients } = setUp();
   model.isStrict = true;
   model.commit(1);
   const [client] = clients(1) as [Client];
-  client.watch().watch().askProgress();
+  client.watch().watch().requestProgress();
   clock.run(1_500);
   expect(client.observer.progress).toEqual([2]);
 });
 
 test('does not apply a progress response to a shared watch that started after the request', () => {
   for (let seed = 1; seed <= 40; seed++) {
-    const { clock, model, clients } = stage({}, seed);
+    const { clock, model, clients } = setUp({}, seed);
     const all = clients(2) as [Client, Client];
     for (const client of all) client.watch();
     clock.run(100);
     for (let i = 0; i < 20; i++) model.commit(2);
     clock.run(100);
-    all[0].askProgress();
+    all[0].requestProgress();
     for (const client of all) client.watch({ key: Uint8Array.of(7), startRevision: 2 });
     clock.run(2_000);
-    for (const client of all) judge(client, model);
+    for (const client of all) checkClient(client, model);
   }
 });
 
 test('does not confuse ranges with similar names', () => {
-  const { clock, model, clients } = stage();
+  const { clock, model, clients } = setUp();
   const [key, end] = [Uint8Array.of(1), Uint8Array.of(43)];
-  for (const wish of [{ key, prevKv: true }, { key, rangeEnd: end }, { key }]) {
-    for (const client of clients(2)) client.watch(wish);
+  for (const create of [{ key, prevKv: true }, { key, rangeEnd: end }, { key }]) {
+    for (const client of clients(2)) client.watch(create);
     clock.run(100);
   }
   model.commit(1);
@@ -268,7 +268,7 @@ test('does not confuse ranges with similar names', () => {
 });
 
 test('treats the ID of a shared watcher as in use', () => {
-  const { clock, model, clients } = stage();
+  const { clock, model, clients } = setUp();
   const all = clients(2);
   for (const client of all) client.watch({ watchId: 5 });
   clock.run(100);
@@ -292,13 +292,13 @@ test('treats the ID of a shared watcher as in use', () => {
 /** Runs clients that create watchers and read slowly, while links break and members lag. */
 function manyClients(seed: number): void {
   const limits = { sharedBytesMax: 6_000, fragmentBytesMax: 40 };
-  const { clock, model, cluster, clients } = stage(limits, seed);
+  const { clock, model, cluster, clients } = setUp(limits, seed);
   const { random } = clock;
   const all = clients(4);
   for (let round = 0; round < 80; round++) {
     for (let n = random.below(3); n > 0; n--) model.commit(random.below(6));
     const client = random.pick(all);
-    if (random.chance(0.3) && client.wishes.size < 5) {
+    if (random.chance(0.3) && client.creates.size < 5) {
       const startRevision = random.chance(0.4) ? 1 + random.below(model.revision + 3) : 0;
       const filters = random.chance(0.3) ? [random.below(2)] : [];
       client.watch({
@@ -309,7 +309,7 @@ function manyClients(seed: number): void {
         progressNotify: random.chance(0.3),
       });
     }
-    if (random.chance(0.1)) client.askProgress();
+    if (random.chance(0.1)) client.requestProgress();
     if (random.chance(0.1)) client.side.isFull = true;
     else if (client.side.isFull && random.chance(0.5)) client.read();
     const member = random.pick(cluster.members) as FakeMember;
@@ -322,28 +322,28 @@ function manyClients(seed: number): void {
   cluster.upAll();
   for (const client of all) client.read();
   clock.run(5_000);
-  for (const client of all) judge(client, model);
+  for (const client of all) checkClient(client, model);
   for (const client of all) client.side.events.cancelled();
   clock.run(1_000);
   expect([model.watchers, cluster.router.openCalls]).toEqual([0, 0]);
 }
 
-function judge({ side, wishes, observer }: Client, model: WatchModel): void {
+function checkClient({ side, creates, observer }: Client, model: WatchModel): void {
   expect(side.end).toBeNull();
   const starts = new Map<number, number>();
-  for (const [id, wish] of wishes) {
+  for (const [id, create] of creates) {
     const seen = observer.seen.get(id) as string[];
     const first = Number((seen[0] ?? `${model.revision + 1}`).split('.')[0]);
-    const from = (wish.startRevision ?? 0) > 0 ? (wish.startRevision as number) : first;
+    const from = (create.startRevision ?? 0) > 0 ? (create.startRevision as number) : first;
     starts.set(id, from);
-    expect({ id, seen }).toEqual({ id, seen: expected(model, from, model.revision, wish) });
-    const previous = wish.prevKv === true ? seen.length : 0;
+    expect({ id, seen }).toEqual({ id, seen: expected(model, from, model.revision, create) });
+    const previous = create.prevKv === true ? seen.length : 0;
     expect(observer.previous.get(id) ?? 0).toBe(previous);
   }
   for (const report of observer.reports) {
     for (const [id, count] of report.seen) {
       if (report.id !== -1 && report.id !== id) continue;
-      const before = expected(model, starts.get(id) as number, report.revision, wishes.get(id));
+      const before = expected(model, starts.get(id) as number, report.revision, creates.get(id));
       expect({ id, report, count }).toEqual({ id, report, count: Math.max(count, before.length) });
     }
   }

@@ -21,16 +21,16 @@ import type { SharedEvents } from './shared-events.js';
 import type { SharedWatch, SharedWatchClient } from './shared-watch.js';
 
 /** The number of watchers that are served in one event-loop iteration. */
-const WATCHERS_A_TURN = 10_000;
+const WATCHERS_PER_ITERATION = 10_000;
 /** The estimated memory of a `SharedEvents`, excluding its events. */
-const KEPT_BYTES = 512;
+const OVERHEAD_BYTES = 512;
 
 /** A stream to a member that can be paused while deliveries are pending. */
 interface PausableStream {
   resume(): void;
 }
 
-export class WatchShares {
+export class WatchSharing {
   readonly options: RouterOptions;
   /** Opens a watch stream that survives the loss of a member. */
   readonly open: (call: ServerCall) => ServerCallEvents;
@@ -41,8 +41,8 @@ export class WatchShares {
   /** The streams whose input is paused. */
   readonly #paused = new Set<PausableStream>();
   /** Oldest first. */
-  readonly #kept = new Fifo<{ readonly watch: SharedWatch; readonly events: SharedEvents }>();
-  #keptBytes = 0;
+  readonly #retained = new Fifo<{ readonly watch: SharedWatch; readonly events: SharedEvents }>();
+  #retainedBytes = 0;
   /** The number of watches that sharing saves the members. */
   #saved = 0;
   readonly #queue = new Fifo<SharedWatchClient>();
@@ -63,14 +63,14 @@ export class WatchShares {
   /**
    * Returns true if deliveries are pending. `stream` must then pause until its `resume` is called.
    */
-  holds(stream: PausableStream): boolean {
+  mustPause(stream: PausableStream): boolean {
     if (this.#queue.length === 0) return false;
     this.#paused.add(stream);
     return true;
   }
 
   /** Records that a watcher joined or left `watch`. */
-  fed(watch: SharedWatch, change: 1 | -1): void {
+  countWatcher(watch: SharedWatch, change: 1 | -1): void {
     const before = Math.max(0, watch.size - 1);
     watch.size += change;
     this.#saved += Math.max(0, watch.size - 1) - before;
@@ -85,34 +85,34 @@ export class WatchShares {
     watch.add(events);
     const saved = Math.max(0, watch.size - 1);
     this.#probe.count('etcd_grpc_proxy_events_coalescing_total', saved);
-    this.#kept.push({ watch, events });
-    this.#keptBytes += KEPT_BYTES + events.bytes;
-    while (this.#keptBytes > this.options.sharedBytesMax && this.#kept.length > 1) {
-      const oldest = this.#kept.shift() as { watch: SharedWatch; events: SharedEvents };
-      this.#keptBytes -= KEPT_BYTES + oldest.events.bytes;
-      oldest.watch.forget(oldest.events);
+    this.#retained.push({ watch, events });
+    this.#retainedBytes += OVERHEAD_BYTES + events.bytes;
+    while (this.#retainedBytes > this.options.sharedBytesMax && this.#retained.length > 1) {
+      const oldest = this.#retained.shift() as { watch: SharedWatch; events: SharedEvents };
+      this.#retainedBytes -= OVERHEAD_BYTES + oldest.events.bytes;
+      oldest.watch.evict(oldest.events);
     }
-    for (const { side } of watch.listeners) this.queue(side);
+    for (const { client } of watch.subscriptions) this.queue(client);
     this.work();
   }
 
-  queue(side: SharedWatchClient): void {
-    if (side.isQueued) return;
-    side.isQueued = true;
-    this.#queue.push(side);
+  queue(client: SharedWatchClient): void {
+    if (client.isQueued) return;
+    client.isQueued = true;
+    this.#queue.push(client);
   }
 
   /** Delivers as much as one event-loop iteration allows, and schedules the rest. */
   work(): void {
     if (this.#isWorking || this.#isScheduled) return;
     this.#isWorking = true;
-    let left = WATCHERS_A_TURN;
+    let left = WATCHERS_PER_ITERATION;
     while (left > 0) {
-      const side = this.#queue.shift();
-      if (side === undefined) break;
-      side.isQueued = false;
-      left -= 1 + side.pump(left);
-      if (side.hasMore) this.queue(side);
+      const client = this.#queue.shift();
+      if (client === undefined) break;
+      client.isQueued = false;
+      left -= 1 + client.pump(left);
+      if (client.hasMore) this.queue(client);
     }
     this.#isWorking = false;
     if (this.#queue.length === 0) {
