@@ -110,11 +110,7 @@ export const CALLS = [
     limit: 100,
     draw: { override: { ...ofWholeCalls.override, changesRights: true } },
     patches: [
-      patch(
-        'libs/server/api/src/kv.ts',
-        "api.access.keyRefusal(head, 'range', request)",
-        'null',
-      ),
+      patch('libs/server/api/src/kv.ts', "api.access.keyRefusal(head, 'range', request)", 'null'),
     ],
   },
 ];

@@ -15,7 +15,7 @@ export const SHARES = [
     draw,
     patches: [
       patch(
-        'libs/server/router/src/shared-watch.ts',
+        'libs/server/router/src/watch/shared-watch.ts',
         'missed.push(events);',
         'if (bytes > 0) missed.length = 0;',
       ),
@@ -28,7 +28,7 @@ export const SHARES = [
     draw,
     patches: [
       patch(
-        'libs/server/router/src/shared-watch.ts',
+        'libs/server/router/src/watch/shared-watch.ts',
         'if (next <= this.watch.floor) return null;',
         '',
       ),
@@ -41,7 +41,7 @@ export const SHARES = [
     draw,
     patches: [
       patch(
-        'libs/server/router/src/shared-side.ts',
+        'libs/server/router/src/watch/shared-subscriber.ts',
         'view === null || watcher.next > events.first',
         'view === null',
       ),

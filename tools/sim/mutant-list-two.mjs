@@ -124,9 +124,9 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'libs/server/router/src/single-call.ts',
-        'let metadata = this.#slot?.session.named(this.#metadata) ?? this.#metadata;',
-        'let metadata = this.#metadata;',
+        'libs/server/router/src/calls/retrying-call.ts',
+        'let metadata = this.#slot?.session.addTo(route.metadata) ?? route.metadata;',
+        'let metadata = route.metadata;',
       ),
     ],
   },
@@ -245,7 +245,7 @@ export const MUTANTS_TWO = [
     limit: 300,
     patches: [
       patch(
-        'libs/server/router/src/session.ts',
+        'libs/server/router/src/calls/session.ts',
         'while (this.#lowest < this.#next && this.#finished[this.#lowest % SESSION_WINDOW] === 1) {',
         'while (this.#lowest < this.#next) {',
       ),
@@ -269,9 +269,9 @@ export const MUTANTS_TWO = [
     limit: 300,
     patches: [
       patch(
-        'libs/server/router/src/watcher.ts',
-        'return this.groupOpen ? this.groupRevision : this.next;',
-        'return this.groupOpen ? this.groupRevision : this.next + (this.next > 0 ? 1 : 0);',
+        'libs/server/router/src/watch/watcher.ts',
+        'return this.isPartial ? this.partialRevision : this.next;',
+        'return this.isPartial ? this.partialRevision : this.next + (this.next > 0 ? 1 : 0);',
       ),
     ],
   },
@@ -303,7 +303,9 @@ export const MUTANTS_TWO = [
     id: '37',
     what: 'a gateway takes a member for linked after its link has ended',
     limit: 100,
-    patches: [patch('libs/server/router/src/link-pool.ts', 'this.#linked.delete(memberId);', '')],
+    patches: [
+      patch('libs/server/router/src/members/link-pool.ts', 'this.#linked.delete(memberId);', ''),
+    ],
   },
   {
     id: '38',
@@ -311,9 +313,9 @@ export const MUTANTS_TWO = [
     limit: 100,
     patches: [
       patch(
-        'libs/server/router/src/link-pool.ts',
-        'this.#router.memberReport(linkId, isNews',
-        'if (isNews) this.#router.memberReport(linkId, isNews',
+        'libs/server/router/src/members/link-pool.ts',
+        'this.#router.memberReport(linkId, isCurrent',
+        'if (isCurrent) this.#router.memberReport(linkId, isCurrent',
       ),
     ],
   },

@@ -83,10 +83,10 @@ export const WIRING = [
     limit: 100,
     draw: small({ newcomers: true, ...GATEWAYS }),
     patches: [
-      patch('libs/server/router/src/router.ts', 'this.#core.sessions.prepare();', ''),
+      patch('libs/server/router/src/router.ts', 'this.#context.sessions.prepare();', ''),
       patch(
         'libs/server/router/src/router.ts',
-        'if (table.leaderTerm !== term) this.#newLeader();',
+        'if (members.leaderTerm !== term) this.#resendSessionCalls();',
         '',
       ),
     ],
@@ -136,8 +136,8 @@ export const WIRING = [
     draw: small({ ...MOVES, ...GATEWAYS }, { kinds: ['kill', 'isolate'] }),
     patches: [
       patch(
-        'libs/server/router/src/link-pool.ts',
-        'for (const url of told) this.#add(url, false);',
+        'libs/server/router/src/members/link-pool.ts',
+        'for (const url of listed) this.#add(url, false);',
         '',
       ),
     ],
@@ -169,7 +169,7 @@ export const WIRING = [
     draw: small(GATEWAYS),
     patches: [
       patch(
-        'libs/server/router/src/seen.ts',
+        'libs/server/router/src/members/revision-floor.ts',
         'get revision(): number {\n    return this.#revision;',
         'get revision(): number {\n    return 0;',
       ),
