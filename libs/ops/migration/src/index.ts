@@ -1,15 +1,15 @@
-export { type BackupOptions, BackupState } from './backup-state.js';
-export { EtcdDirectory } from './data-directory.js';
-export { EtcdDirectoryState } from './directory-state.js';
-export { writeRows } from './engine-writes.js';
-export { parseRelease } from './etcd-release.js';
-export { EtcdEntryType, isV2 } from './logged-request.js';
+export { type BackupOptions, BackupState } from './restore/backup-state.js';
+export { EtcdDirectory } from './etcd-files/data-directory.js';
+export { EtcdDirectoryState } from './restore/directory-state.js';
+export { writeRows } from './restore/engine-writes.js';
+export { parseRelease } from './etcd-files/etcd-release.js';
+export { EtcdEntryType, isV2 } from './etcd-files/logged-request.js';
 export {
   type NewMember,
   type NewMemberReport,
   type StateSource,
   makeMember,
-} from './new-member.js';
-export { openDatabase } from './open-database.js';
-export { convertRestoredDirectory } from './restored-directory.js';
-export { EtcdSnapshot } from './snapshot-state.js';
+} from './restore/new-member.js';
+export { openDatabase } from './etcd-files/open-database.js';
+export { convertRestoredDirectory } from './restore/restored-directory.js';
+export { EtcdSnapshot } from './restore/snapshot-state.js';

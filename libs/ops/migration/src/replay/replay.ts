@@ -15,10 +15,15 @@ import {
 } from '@conclave/statemachine';
 import type { EtcdDatabase } from '@conclave/storage';
 import { AlarmMember, DecodeError, RequestField, decodeInternalRaftRequest } from '@conclave/wire';
-import type { EtcdDirectory } from './data-directory.js';
-import { type EtcdRelease, formatRelease, isSameMinor, parseRelease } from './etcd-release.js';
-import type { InstalledEtcd } from './installed-etcd.js';
-import { EtcdEntryType, isV2, withHashedPassword } from './logged-request.js';
+import type { EtcdDirectory } from '../etcd-files/data-directory.js';
+import {
+  type EtcdRelease,
+  formatRelease,
+  isSameMinor,
+  parseRelease,
+} from '../etcd-files/etcd-release.js';
+import type { InstalledEtcd } from '../etcd-files/installed-etcd.js';
+import { EtcdEntryType, isV2, withHashedPassword } from '../etcd-files/logged-request.js';
 import { ReplayMachine } from './replay-machine.js';
 import {
   type Outcome,

@@ -7,8 +7,8 @@ import * as path from 'node:path';
 import { EMPTY_BYTES, type Index, crc32c, decodeUtf8 } from '@conclave/base';
 import { V2Store, applyEtcdRequest, readEtcdStore } from '@conclave/v2';
 import { DecodeError, EtcdSnapFile, EtcdSnapshot, V2Request } from '@conclave/wire';
-import { EtcdEntryType, changesMembers, isV2 } from './logged-request.js';
-import type { EtcdWal } from './wal.js';
+import { EtcdEntryType, changesMembers, isV2 } from '../etcd-files/logged-request.js';
+import type { EtcdWal } from '../etcd-files/wal.js';
 
 const VERSION_KEY = '/0/version';
 const SNAP_NAME = /^[0-9a-f]{16}-[0-9a-f]{16}\.snap$/;

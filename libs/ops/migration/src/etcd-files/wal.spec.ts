@@ -1,7 +1,7 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { WalWriter } from './testing/wal-writer.js';
+import { WalWriter } from '../testing/wal-writer.js';
 import { EtcdWal } from './wal.js';
 
 const root = fs.mkdtempSync(join(tmpdir(), 'wal-'));

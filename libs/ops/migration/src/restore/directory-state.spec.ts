@@ -22,10 +22,10 @@ import {
   User,
   encodeInternalRaftRequest,
 } from '@conclave/wire';
-import { NO_PROGRESS } from './progress-reporter.js';
+import { NO_PROGRESS } from '../progress-reporter.js';
 import { EtcdDirectoryState } from './directory-state.js';
-import { WalWriter } from './testing/wal-writer.js';
-import { numberBytes, textRow, writeDatabase } from './testing/write-database.js';
+import { WalWriter } from '../testing/wal-writer.js';
+import { numberBytes, textRow, writeDatabase } from '../testing/write-database.js';
 
 const SCHEDULER = { yieldTo: (task: () => void): void => void setImmediate(task) };
 const BAR = NO_PROGRESS;

@@ -16,13 +16,13 @@ import * as path from 'node:path';
 import type { KnownPeer } from '@conclave/member';
 import { MemberDirectory, holdsEtcd, holdsMember } from '@conclave/storage';
 import { WalConfChange } from '@conclave/wire';
-import { ConfChangeType, type EtcdPlaces } from './data-directory.js';
-import { lockDirectory } from './file-lock.js';
-import { EtcdEntryType } from './logged-request.js';
+import { ConfChangeType, type EtcdPlaces } from '../etcd-files/data-directory.js';
+import { lockDirectory } from '../etcd-files/file-lock.js';
+import { EtcdEntryType } from '../etcd-files/logged-request.js';
 import { type NewCluster, type NewMemberReport, fillMember, syncDirectory } from './new-member.js';
-import { NO_PROGRESS } from './progress-reporter.js';
+import { NO_PROGRESS } from '../progress-reporter.js';
 import { EtcdSnapshot } from './snapshot-state.js';
-import { EtcdWal } from './wal.js';
+import { EtcdWal } from '../etcd-files/wal.js';
 
 const CONVERTING = 'member.etcd-converting';
 const RETAINED = 'member.etcd';

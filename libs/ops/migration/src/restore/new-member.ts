@@ -25,7 +25,7 @@ import { bumpedRevisionRow } from '@conclave/mvcc';
 import { StateMachine, restoredRows } from '@conclave/statemachine';
 import { MemberDirectory, RESTORING, clusterId, makeDirectory, memberId } from '@conclave/storage';
 import { ended, writeRows } from './engine-writes.js';
-import type { ProgressReporter } from './progress-reporter.js';
+import type { ProgressReporter } from '../progress-reporter.js';
 
 /** Of a log that nothing is written to yet; a start makes room as its flags say. */
 const LOG_SEGMENT_BYTES = 4 * 1024 * 1024;

@@ -9,7 +9,7 @@ import { FEATURE_SUPPORTED, STATE_FORMAT, survivesRestore } from '@conclave/stat
 import { readBackupFile, readBackupHead } from '@conclave/storage';
 import { RowWriter } from './engine-writes.js';
 import type { FilledState, StateSource } from './new-member.js';
-import type { ProgressReporter } from './progress-reporter.js';
+import type { ProgressReporter } from '../progress-reporter.js';
 
 export interface BackupOptions {
   readonly file: string;

@@ -25,7 +25,7 @@ import {
   hasKnownRules,
   isSameMinor,
   rulesOf,
-} from './etcd-release.js';
+} from '../etcd-files/etcd-release.js';
 
 export type Outcome =
   | { readonly type: 'accepted' }

@@ -9,8 +9,8 @@ import { type EtcdDatabase, readOwnHead, readOwnRows } from '@conclave/storage';
 import { type BackupOptions, refuseNewer } from './backup-state.js';
 import { RowWriter } from './engine-writes.js';
 import type { FilledState, StateSource } from './new-member.js';
-import type { ProgressReporter } from './progress-reporter.js';
-import { openDatabase } from './open-database.js';
+import type { ProgressReporter } from '../progress-reporter.js';
+import { openDatabase } from '../etcd-files/open-database.js';
 import { takeState } from './taken-state.js';
 
 export class EtcdSnapshot implements StateSource {

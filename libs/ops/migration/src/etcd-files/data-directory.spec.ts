@@ -11,8 +11,8 @@ import {
   WalConfChange,
 } from '@conclave/wire';
 import { EtcdDirectory } from './data-directory.js';
-import { WalWriter } from './testing/wal-writer.js';
-import { takeV2Keys } from './v2-keys.js';
+import { WalWriter } from '../testing/wal-writer.js';
+import { takeV2Keys } from '../replay/v2-keys.js';
 
 const ADD_NODE = 0;
 const REMOVE_NODE = 1;

@@ -25,7 +25,7 @@ import {
   RequestHeader,
   encodeInternalRaftRequest,
 } from '@conclave/wire';
-import { writeOps, writeRows } from './engine-writes.js';
+import { writeOps, writeRows } from '../restore/engine-writes.js';
 
 const BATCH_BYTES = 4 * 1024 * 1024;
 const BATCH_ENTRIES = 1_000;

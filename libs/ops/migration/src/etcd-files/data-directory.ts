@@ -15,7 +15,7 @@ import { type EtcdDatabase, type Progress } from '@conclave/storage';
 import { WalConfChange } from '@conclave/wire';
 import { EtcdEntryType } from './logged-request.js';
 import { openDatabase } from './open-database.js';
-import { type SavedState, clusterVersion, newestSaved } from './v2-keys.js';
+import { type SavedState, clusterVersion, newestSaved } from '../replay/v2-keys.js';
 import { EtcdWal } from './wal.js';
 
 export const ConfChangeType = { ADD_NODE: 0, REMOVE_NODE: 1, ADD_LEARNER: 3 } as const;

@@ -9,7 +9,7 @@ import { type ByteString, toByteString } from '@conclave/base';
 import { keyRangeOf } from '@conclave/mvcc';
 import type { Command } from '@conclave/statemachine';
 import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '@conclave/wire';
-import type { ApplyRules } from './etcd-release.js';
+import type { ApplyRules } from '../etcd-files/etcd-release.js';
 
 type Denial = AuthErrorCode | null;
 type Access = 'read' | 'write';

@@ -3,13 +3,13 @@ import type { Engine, Revision } from '@conclave/base';
 import { FEATURE_SUPPORTED, v2Rows } from '@conclave/statemachine';
 import { RowWriter } from './engine-writes.js';
 import type { FilledState, StateSource } from './new-member.js';
-import type { ProgressReporter } from './progress-reporter.js';
-import { EtcdDirectory, type EtcdPlaces } from './data-directory.js';
-import type { EtcdRelease } from './etcd-release.js';
-import { findInstalledEtcd } from './installed-etcd.js';
-import { replay } from './replay.js';
+import type { ProgressReporter } from '../progress-reporter.js';
+import { EtcdDirectory, type EtcdPlaces } from '../etcd-files/data-directory.js';
+import type { EtcdRelease } from '../etcd-files/etcd-release.js';
+import { findInstalledEtcd } from '../etcd-files/installed-etcd.js';
+import { replay } from '../replay/replay.js';
 import { takeState } from './taken-state.js';
-import { takeV2Keys } from './v2-keys.js';
+import { takeV2Keys } from '../replay/v2-keys.js';
 
 /** Of a store that nothing was written to. */
 const FIRST_REVISION = 1;
