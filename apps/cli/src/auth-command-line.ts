@@ -1,6 +1,5 @@
 /** `user ...`, `role ...` and `auth ...`, read into a value; words and texts of faults are etcdctl's. */
-import { encodeUtf8, fromByteString, toByteString } from '@conclave/base';
-import { prefixEnd } from '@conclave/mvcc';
+import { encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import { PermissionType } from '@conclave/wire';
 import { TypedFault } from './command-fault.js';
 import type { Flags } from './verb-flags.js';
@@ -159,11 +158,5 @@ function readKeys(given: string, end: string | undefined, flags: Flags): Permitt
     return { key, rangeEnd: encodeUtf8(end) };
   }
   if (isOpen) return { key, rangeEnd: ZERO };
-  return { key, rangeEnd: isPrefix ? endOfPrefix(key) : encodeUtf8('') };
-}
-
-/** As an end of a permission. */
-export function endOfPrefix(prefix: Uint8Array): Uint8Array {
-  const end = prefixEnd(toByteString(prefix));
-  return end === null ? ZERO : fromByteString(end);
+  return { key, rangeEnd: isPrefix ? prefixRangeEnd(key) : encodeUtf8('') };
 }

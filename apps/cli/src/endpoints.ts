@@ -7,22 +7,12 @@
  * A user logs in once, before the first request. A token that a member no longer takes (it was idle for long,
  * or users were changed meanwhile) is replaced once for each request: such a request was refused, not begun.
  */
-import { type Metadata, Status } from '@conclave/base';
-import { GrpcCallError, type GrpcChannel, type GrpcStream } from '@conclave/grpc';
-import { Client, ClientError } from '@conclave/sdk';
+import type { GrpcChannel, GrpcStream } from '@conclave/grpc';
+import { Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import type { MethodDescriptor } from '@conclave/wire';
 import type { Connection } from './connection.js';
 import { ObservedChannel } from './hints/failure-log.js';
 import { askSecret } from './secret-input.js';
-
-export interface AskOptions {
-  /** Milliseconds; the connection's command timeout by default. */
-  readonly timeoutMs?: number;
-  /** Besides what shows who asks. */
-  readonly metadata?: Metadata;
-  /** Ends the request, and the call rejects with its reason. */
-  readonly signal?: AbortSignal;
-}
 
 /** The user could not log in; the message is the server's. */
 export class LoginError extends Error {}
@@ -30,6 +20,11 @@ export class LoginError extends Error {}
 /** How a failed request is shown: the server's own words. */
 export function failureText(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
+}
+
+/** Returns true if the request may succeed at another endpoint or at a later time. */
+export function isUnavailable(error: unknown): boolean {
+  return error instanceof ClientError && (error.code === 'unavailable' || error.code === 'timeout');
 }
 
 export class Endpoints {
@@ -43,9 +38,9 @@ export class Endpoints {
     let password = login?.password ?? null;
     this.#client = new Client({
       endpoints,
-      dial: (url) => this.channel(url),
+      dial: (url) => this.#channel(url),
       timeoutMs: commandTimeoutMs,
-      roundsMax: 1,
+      maxAttemptsPerEndpoint: 1,
       token,
       user:
         login === null
@@ -67,11 +62,11 @@ export class Endpoints {
 
   /** From here on asks at these; what they are asked first is the first one. */
   use(urls: readonly string[]): void {
-    this.#client.useEndpoints(urls);
+    this.#client.setEndpoints(urls);
   }
 
   /** The channel to one endpoint; this object closes it. */
-  channel(url: string): GrpcChannel {
+  #channel(url: string): GrpcChannel {
     const known = this.#channels.get(url);
     if (known !== undefined) return known;
     const { tls, dialTimeoutMs, answerBytesMax } = this.#connection;
@@ -86,45 +81,45 @@ export class Endpoints {
     return channel;
   }
 
-  /** Asks one endpoint. Rejects with a `GrpcCallError`, or a `LoginError`. */
+  /** Sends a request to one endpoint. Rejects with a `ClientError` or a `LoginError`. */
   askAt<Q, R>(
     url: string,
     method: MethodDescriptor<Q, R>,
     request: Partial<Q>,
-    options: AskOptions = {},
+    options: RequestOptions = {},
   ): Promise<R> {
-    return this.#asked(() => this.#client.request(method, request, { ...options, endpoint: url }));
+    return this.ask(method, request, { ...options, endpoint: url });
   }
 
-  /** Asks whoever answers. Rejects with the last `GrpcCallError`, or a `LoginError`. */
-  ask<Q, R>(
+  /** Tries each endpoint in turn. Rejects with the last `ClientError`, or a `LoginError`. */
+  async ask<Q, R>(
     method: MethodDescriptor<Q, R>,
     request: Partial<Q>,
-    options: AskOptions = {},
+    options: RequestOptions = {},
   ): Promise<R> {
-    return this.#asked(() => this.#client.request(method, request, options));
+    return (await this.client()).request(method, request, options);
   }
 
-  /** A stream at one endpoint. Rejects with a `LoginError`. */
-  async stream(url: string, method: string, metadata: Metadata): Promise<GrpcStream> {
-    const all = new Map([...metadata, ...(await this.#loggedIn())]);
-    return this.channel(url).stream(method, { metadata: all });
+  /** Calls a server-streaming RPC. Throws a `ClientError` or a `LoginError`. */
+  async *requestStream<Q, R>(
+    method: MethodDescriptor<Q, R>,
+    request: Partial<Q>,
+    options: RequestOptions,
+  ): AsyncGenerator<R, void> {
+    yield* (await this.client()).requestStream(method, request, options);
   }
 
-  async #asked<R>(ask: () => Promise<R>): Promise<R> {
-    await this.#loggedIn();
+  /** Opens a bidirectional stream, which the client library has no method for. */
+  async openStream(url: string, method: string): Promise<GrpcStream> {
+    const metadata = await (await this.client()).credentials();
+    return this.#channel(url).stream(method, { metadata });
+  }
+
+  /** Logs in if necessary, and returns the client. Rejects with a `LoginError`. */
+  async client(): Promise<Client> {
     try {
-      return await ask();
-    } catch (error) {
-      if (!(error instanceof ClientError)) throw error;
-      throw new GrpcCallError(error.status ?? Status.UNKNOWN, error.message, error.origin);
-    }
-  }
-
-  /** Where authentication is off, whoever asks is nobody, as for etcdctl. */
-  async #loggedIn(): Promise<Metadata> {
-    try {
-      return await this.#client.credentials();
+      await this.#client.credentials();
+      return this.#client;
     } catch (error) {
       throw new LoginError(failureText(error));
     }

@@ -10,9 +10,9 @@
  * What can be judged is judged before the first step (`replace-check.ts` of room `insight`). Each step is found done or not in the list of members, so the same command goes on after a cut.
  */
 import { hexId } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
 import { newcomerOf, replaceFault } from '@conclave/diagnostics';
-import { EtcdError, ClusterService, type Member } from '@conclave/wire';
+import { ClientError } from '@conclave/sdk';
+import { ClusterService, EtcdError, type Member } from '@conclave/wire';
 import type { Endpoints } from './endpoints.js';
 import { type Printer, doneText, startingText } from './member-text.js';
 import { addLearner, promoteWhenReady } from './newcomer.js';
@@ -49,7 +49,7 @@ export async function replaceMember(
     try {
       return await replaceOnce(verb, endpoints, printer, run);
     } catch (error) {
-      const isPassing = error instanceof GrpcCallError && PASSING.includes(error.message);
+      const isPassing = error instanceof ClientError && PASSING.includes(error.message);
       if (!isPassing || tries === TRIES_MAX) throw error;
       printer.say(`${error.message}; retrying`);
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));

@@ -2,18 +2,17 @@
  * A learner that was added: waits until its process runs and has caught up, then makes it a voter. Told
  * on the way is what a human waits for; a line is said again only when it changes.
  */
-import { Status, hexId } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
+import { hexId } from '@conclave/base';
 import { newcomerState } from '@conclave/diagnostics';
 import {
-  EtcdError,
   ClusterService,
+  EtcdError,
   type MemberAddResponse,
   type MemberListResponse,
   type MemberPromoteResponse,
   type ResponseHeader,
 } from '@conclave/wire';
-import type { Endpoints } from './endpoints.js';
+import { type Endpoints, isUnavailable } from './endpoints.js';
 import { surveyed } from './survey.js';
 
 const LOOK_MS = 500;
@@ -125,12 +124,8 @@ async function tryPromote(
   try {
     return await endpoints.ask(ClusterService.memberPromote, { ID: id });
   } catch (error) {
-    const { code, message } = error as GrpcCallError;
-    const isNotYet =
-      message.includes('in sync with leader') ||
-      code === Status.UNAVAILABLE ||
-      code === Status.DEADLINE_EXCEEDED;
-    if (!(error instanceof GrpcCallError) || !isNotYet) throw error;
+    const { message } = error as Error;
+    if (!isUnavailable(error) && !message.includes('in sync with leader')) throw error;
     progress(`${hexId(id)}: ${message}`);
     return null;
   }

@@ -28,6 +28,12 @@ export class Output {
     if (this.#pending.length >= BATCH_CHARS) this.flush();
   }
 
+  /** Writes a line immediately. It is bound, so it can be passed as a callback. */
+  readonly print = (text: string): void => {
+    this.line(text);
+    this.flush();
+  };
+
   /** At once, without an end of line. */
   text(text: string): void {
     this.#pending += text;

@@ -1,8 +1,8 @@
 /** Who answers: the Status of each member at its client URLs, asked all at once. */
 import { Status, type StatusCode } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
 import type { Seen } from '@conclave/diagnostics';
-import { type Member, MaintenanceService, type StatusResponse } from '@conclave/wire';
+import { ClientError } from '@conclave/sdk';
+import { MaintenanceService, type Member, type StatusResponse } from '@conclave/wire';
 import { type Endpoints, LoginError } from './endpoints.js';
 
 const STATUS_MS = 2_000;
@@ -39,6 +39,6 @@ async function statusOf(endpoints: Endpoints, member: Member): Promise<StatusRes
 
 function isRefusal(error: unknown): boolean {
   if (error instanceof LoginError) return true;
-  if (!(error instanceof GrpcCallError) || error.origin !== 'handler') return false;
-  return REFUSALS.includes(error.code);
+  if (!(error instanceof ClientError) || error.origin !== 'handler') return false;
+  return error.status !== null && REFUSALS.includes(error.status);
 }

@@ -4,7 +4,7 @@
  * A file is read to its end first: one that is damaged or cut changes nothing. Doing it again writes only
  * what is not there yet, so an import that broke off is gone on with by the same command.
  */
-import { encodeUtf8, shownBytes } from '@conclave/base';
+import { encodeUtf8, prefixRangeEnd, shownBytes } from '@conclave/base';
 import {
   type ImportRules,
   Importer,
@@ -15,7 +15,6 @@ import {
   renamed,
   safeJson,
 } from '@conclave/diff-export';
-import { endOfPrefix } from '../auth-command-line.js';
 import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';
 import { countText } from '../count-text.js';
@@ -152,5 +151,5 @@ export function rangeOfFile(facts: LinesFacts | null, renaming: Renaming): KeyRa
   const common = beginsWith(held, prefix) ? held : beginsWith(prefix, held) ? prefix : null;
   if (common === null) throw fault('--prefix does not overlap the prefix of the file');
   const key = renamed(common, renaming) ?? common;
-  return key.length === 0 ? ALL_KEYS : { key, rangeEnd: endOfPrefix(key) };
+  return key.length === 0 ? ALL_KEYS : { key, rangeEnd: prefixRangeEnd(key) };
 }

@@ -1,5 +1,5 @@
 import { Status, type StatusCode } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
+import { ClientError } from '@conclave/sdk';
 import { Author, type AuthorsRequest } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
 import { authorFields, authorText, withAuthors } from './key-authors.js';
@@ -44,7 +44,7 @@ test.each<[StatusCode, string[]]>([
   [Status.UNAVAILABLE, ['failed']],
 ])('status %d for authors leaves the history complete', async (code, warnings) => {
   const result = await history(() => {
-    throw new GrpcCallError(code, 'failed', 'handler');
+    throw new ClientError('unknown', 'failed', { status: code });
   });
   expect(result).toEqual({ users: Array.from({ length: EVENTS }), warnings });
 });

@@ -1,6 +1,6 @@
 /** Adds the author and time to the events of a key, from the members' audit logs. */
 import { Status, shownText } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
+import { ClientError } from '@conclave/sdk';
 import { type Author, InsightService } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
 import type { KeyEvent } from './key-events.js';
@@ -31,8 +31,8 @@ export async function* withAuthors(
         ({ authors } = await endpoints.ask(InsightService.authors, { key, revisions }));
       }
     } catch (error) {
-      if (!(error instanceof GrpcCallError)) throw error;
-      if (error.code !== Status.UNIMPLEMENTED) warn(error.message);
+      if (!(error instanceof ClientError)) throw error;
+      if (error.status !== Status.UNIMPLEMENTED) warn(error.message);
       isAvailable = false;
     }
     for (const event of batch) {

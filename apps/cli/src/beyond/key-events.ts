@@ -3,17 +3,7 @@
  * does and ends where it is now.
  */
 import { EMPTY_BYTES } from '@conclave/base';
-import {
-  EventType,
-  type KeyValue,
-  KvService,
-  WatchCreateRequest,
-  WatchProgressRequest,
-  WatchRequest,
-  WatchResponse,
-  WatchService,
-} from '@conclave/wire';
-import type { GrpcStream } from '@conclave/grpc';
+import { EventType, type KeyValue, KvService } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
 import { keyAt } from './key-pages.js';
 
@@ -59,16 +49,12 @@ async function* eventsFrom(
   key: Uint8Array,
   { from, last, revision }: Stretch,
 ): AsyncGenerator<KeyEvent, number | null> {
-  const stream = await endpoints.stream(endpoints.current, WatchService.watch.path, HAS_LEADER);
-  const createRequest = WatchCreateRequest.create({ key, startRevision: from, fragment: true });
-  await stream.send(
-    WatchRequest.encode({ requestUnion: { $case: 'createRequest', createRequest } }),
-  );
-  const asking = last === null ? setInterval(() => void askProgress(stream), ASK_MS) : undefined;
+  const client = await endpoints.client();
+  const watch = client.requestWatch({ key, startRevision: from, fragment: true });
+  const asking = last === null ? setInterval(() => watch.requestProgress(), ASK_MS) : undefined;
   let isQuiet = false;
   try {
-    for await (const bytes of stream) {
-      const response = WatchResponse.decode(bytes);
+    for await (const response of watch) {
       if (response.canceled) {
         if (response.compactRevision > 0) return response.compactRevision;
         throw new Error(`the server canceled the watch: ${response.cancelReason}`);
@@ -79,7 +65,7 @@ async function* eventsFrom(
         else yield { type: 'delete', revision: kv.modRevision };
         if (kv.modRevision === last) return null;
       }
-      const isWord = !response.created && response.events.length === 0;
+      const isWord = response.events.length === 0;
       if (isWord && isQuiet) return null;
       isQuiet = isWord;
     }
@@ -87,13 +73,4 @@ async function* eventsFrom(
     clearInterval(asking);
   }
   throw new Error('the watch closed before the history was complete');
-}
-
-const HAS_LEADER = new Map([['hasleader', 'true']]);
-
-async function askProgress(stream: GrpcStream): Promise<void> {
-  const progressRequest = WatchProgressRequest.create();
-  await stream.send(
-    WatchRequest.encode({ requestUnion: { $case: 'progressRequest', progressRequest } }),
-  );
 }

@@ -1,5 +1,5 @@
-import { EMPTY_METADATA, Status, decodeUtf8, encodeUtf8 } from '@conclave/base';
-import { GrpcCallError, type GrpcStream } from '@conclave/grpc';
+import { decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { ClientError } from '@conclave/sdk';
 import { KeyValue, RangeRequest, RangeResponse, RangeStreamResponse } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
 import { keysOf } from './key-pages.js';
@@ -30,25 +30,14 @@ class OneMember {
     return Promise.resolve(RangeResponse.create({ header, kvs: found, more, count: rest.length }));
   }
 
-  stream(_url: string, _path: string, _metadata: typeof EMPTY_METADATA): Promise<GrpcStream> {
-    let rest: readonly KeyValue[] = [];
-    const send = (bytes: Uint8Array): Promise<void> => {
-      const request = RangeRequest.decode(bytes);
-      this.asked.push(`stream at ${request.revision}`);
-      rest = this.#from(request);
-      return Promise.resolve();
-    };
-    const breaksAfter = this.#breaksAfter;
-    async function* messages(): AsyncGenerator<Uint8Array> {
-      for (let sent = 0; rest.length > 0; sent++) {
-        if (sent === breaksAfter) throw new GrpcCallError(Status.UNAVAILABLE, 'gone', 'lost');
-        const rangeResponse = RangeResponse.create({ kvs: rest.slice(0, 10) });
-        rest = rest.slice(10);
-        yield RangeStreamResponse.encode({ rangeResponse, readRevision: 0 });
-      }
+  *requestStream(_method: unknown, request: RangeRequest): Generator<RangeStreamResponse> {
+    this.asked.push(`stream at ${request.revision}`);
+    let rest = this.#from(request);
+    for (let sent = 0; rest.length > 0; sent++) {
+      if (sent === this.#breaksAfter) throw new ClientError('unavailable', 'connection lost');
+      yield { rangeResponse: RangeResponse.create({ kvs: rest.slice(0, 10) }), readRevision: 0 };
+      rest = rest.slice(10);
     }
-    const stream = { send, end() {}, [Symbol.asyncIterator]: () => messages() };
-    return Promise.resolve(stream as unknown as GrpcStream);
   }
 
   #from({ key }: RangeRequest): readonly KeyValue[] {

@@ -5,9 +5,9 @@
  * The first page is asked for. The rest comes as a stream where there is one (Conclave, etcd from 3.7 on), as
  * fast as it is taken; else, or if that breaks off, page by page.
  */
-import { EMPTY_BYTES, EMPTY_METADATA, Status, concatBytes } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
+import { EMPTY_BYTES, Status, concatBytes } from '@conclave/base';
 import { PageLimit } from '@conclave/diff-export';
+import { ClientError } from '@conclave/sdk';
 import { type KeyValue, KvService, type RangeRequest, type RangeResponse } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
 import type { KeyRange } from './own-line.js';
@@ -68,21 +68,18 @@ async function* streamedPages(
   fields: Partial<RangeRequest> & Pick<RangeRequest, 'key'>,
   place: Omit<KeyPage, 'kvs'>,
 ): AsyncGenerator<KeyPage, Uint8Array | null> {
-  const { path, request, response } = KvService.rangeStream;
   let from = fields.key;
   try {
-    const stream = await endpoints.stream(endpoints.current, path, EMPTY_METADATA);
-    await stream.send(request.encode(request.create(fields)));
-    stream.end();
-    for await (const bytes of stream) {
-      const kvs = response.decode(bytes).rangeResponse?.kvs ?? [];
+    const options = { endpoint: endpoints.current };
+    for await (const response of endpoints.requestStream(KvService.rangeStream, fields, options)) {
+      const kvs = response.rangeResponse?.kvs ?? [];
       yield { ...place, kvs };
       const last = kvs.at(-1);
       if (last !== undefined) from = behind(last);
     }
     return null;
   } catch (error) {
-    if (error instanceof GrpcCallError) return from;
+    if (error instanceof ClientError) return from;
     throw error;
   }
 }
@@ -127,7 +124,7 @@ async function compactedTold(
   try {
     return await ask();
   } catch (error) {
-    const isOutOfRange = error instanceof GrpcCallError && error.code === Status.OUT_OF_RANGE;
+    const isOutOfRange = error instanceof ClientError && error.status === Status.OUT_OF_RANGE;
     if (!isOutOfRange) throw error;
     if (error.message.includes('compacted')) throw new CompactedError(revision);
     throw new Error(`revision ${revision} is a future revision`, { cause: error });

@@ -1,6 +1,5 @@
 /** What commands that etcdctl does not have read of a line alike: the cluster, keys, the form of output. */
-import { EMPTY_BYTES, encodeUtf8 } from '@conclave/base';
-import { endOfPrefix } from '../auth-command-line.js';
+import { EMPTY_BYTES, encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import type { CommandFault } from '../command-fault.js';
 import { EXIT_USAGE } from '../commands/usage-fault.js';
 import { type Connection, type Environment, readConnection, settingOf } from '../connection.js';
@@ -51,7 +50,7 @@ export function readRange(flags: Flags): KeyRange | string {
   if (word === undefined || (word === '' && flags.bool('prefix'))) return ALL_KEYS;
   if (word === '') return 'KEY must not be empty';
   const key = encodeUtf8(word);
-  return { key, rangeEnd: flags.bool('prefix') ? endOfPrefix(key) : EMPTY_BYTES };
+  return { key, rangeEnd: flags.bool('prefix') ? prefixRangeEnd(key) : EMPTY_BYTES };
 }
 
 /** A revision: a number above 0. */

@@ -2,9 +2,8 @@
  * `check perf` and `check datascale`: whether a cluster bears a load, and what memory its data
  * costs.
  */
-import { encodeUtf8 } from '@conclave/base';
+import { encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import { KvService, MaintenanceService } from '@conclave/wire';
-import { endOfPrefix } from '../auth-command-line.js';
 import { EXIT_FORMAT, ExitFault } from '../command-fault.js';
 import { failureText } from '../endpoints.js';
 import { CHECK_DATASCALE, CHECK_PERF } from '../flag-table.js';
@@ -138,7 +137,7 @@ function tellFaults(faults: LoadResult['faults'], out: Place['out']): void {
 
 function keysOf(prefix: string): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
   const key = encodeUtf8(prefix);
-  return { key, rangeEnd: endOfPrefix(key) };
+  return { key, rangeEnd: prefixRangeEnd(key) };
 }
 
 /** `advice`: how etcdctl says it. */

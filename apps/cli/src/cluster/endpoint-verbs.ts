@@ -1,6 +1,6 @@
 /** `endpoint health`, `status`, `hashkv` and `defrag`: each endpoint is asked for itself. */
 import { Status, encodeUtf8 } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
+import { ClientError } from '@conclave/sdk';
 import {
   AlarmAction,
   type HashKVResponse,
@@ -118,7 +118,7 @@ async function healthOf({ name, url }: NamedEndpoint, { endpoints }: Place): Pro
     await endpoints.askAt(url, KvService.range, { key: KEY });
   } catch (error) {
     // Who is refused was heard, and the answer is the cluster's.
-    const isRefused = error instanceof GrpcCallError && error.code === Status.PERMISSION_DENIED;
+    const isRefused = error instanceof ClientError && error.status === Status.PERMISSION_DENIED;
     if (!isRefused) fault = failureText(error);
   }
   const took = goDuration(performance.now() - startMs);

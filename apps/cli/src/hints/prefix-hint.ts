@@ -1,6 +1,5 @@
-import { shownBytes } from '@conclave/base';
+import { prefixRangeEnd, shownBytes } from '@conclave/base';
 import { KvService } from '@conclave/wire';
-import { endOfPrefix } from '../auth-command-line.js';
 import type { KeyRange } from '../beyond/own-line.js';
 import { countText } from '../count-text.js';
 import type { Endpoints } from '../endpoints.js';
@@ -14,7 +13,7 @@ export async function suggestPrefix(
   err: Output,
 ): Promise<void> {
   if (rangeEnd.length > 0) return;
-  const request = { key, rangeEnd: endOfPrefix(key), limit: 1, keysOnly: true };
+  const request = { key, rangeEnd: prefixRangeEnd(key), limit: 1, keysOnly: true };
   // The user may have permission for the key but not for the prefix.
   const response = await endpoints.ask(KvService.range, request).catch(() => null);
   const first = response?.kvs[0];

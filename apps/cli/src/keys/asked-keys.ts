@@ -1,9 +1,8 @@
 /**
  * Which keys a line names: one, a range, those of a prefix, all from one on, or those of a pattern.
  */
-import { EMPTY_BYTES, fromByteString, toByteString } from '@conclave/base';
+import { EMPTY_BYTES, fromByteString, prefixRangeEnd, toByteString } from '@conclave/base';
 import { KeyGlob } from '@conclave/mvcc';
-import { endOfPrefix } from '../auth-command-line.js';
 import { TypedFault } from '../command-fault.js';
 import type { Line } from '../verb.js';
 
@@ -48,7 +47,7 @@ export function namedKeys(
   if (reach === 'one') return { key, rangeEnd: EMPTY_BYTES, glob: null };
   // There is no empty key: here it stands for all there are.
   if (key.length === 0) return { key: ZERO, rangeEnd: ZERO, glob: null };
-  return { key, rangeEnd: reach === 'open' ? ZERO : endOfPrefix(key), glob: null };
+  return { key, rangeEnd: reach === 'open' ? ZERO : prefixRangeEnd(key), glob: null };
 }
 
 /** Keys of a pattern. Throws a `TypedFault`. */

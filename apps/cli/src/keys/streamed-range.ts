@@ -1,10 +1,10 @@
 /** A range that comes in pieces, put together again: no member has to hold all of it at once. */
 import { type Metadata, Status } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
-import { KvService, RangeRequest, RangeResponse, RangeStreamResponse } from '@conclave/wire';
+import { ClientError } from '@conclave/sdk';
+import { KvService, RangeRequest, RangeResponse } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
 
-/** At the first endpoint that answers. Rejects with the last `GrpcCallError`. */
+/** At the first endpoint that answers. Rejects with the last `ClientError`. */
 export async function streamedRange(
   endpoints: Endpoints,
   request: RangeRequest,
@@ -14,7 +14,7 @@ export async function streamedRange(
     try {
       return await rangeAt(endpoints, url, request, metadata);
     } catch (error) {
-      const isLost = error instanceof GrpcCallError && error.code === Status.UNAVAILABLE;
+      const isLost = error instanceof ClientError && error.status === Status.UNAVAILABLE;
       if (!isLost || i === endpoints.urls.length - 1) throw error;
     }
   }
@@ -27,12 +27,10 @@ async function rangeAt(
   request: RangeRequest,
   metadata: Metadata,
 ): Promise<RangeResponse> {
-  const stream = await endpoints.stream(url, KvService.rangeStream.path, metadata);
-  await stream.send(RangeRequest.encode(request));
-  stream.end();
   const whole = RangeResponse.create();
-  for await (const bytes of stream) {
-    const piece = RangeStreamResponse.decode(bytes).rangeResponse;
+  const options = { endpoint: url, metadata };
+  const responses = endpoints.requestStream(KvService.rangeStream, request, options);
+  for await (const { rangeResponse: piece } of responses) {
     if (piece === null) continue;
     // A loop: a piece may hold more keys than a call takes arguments.
     for (const kv of piece.kvs) whole.kvs.push(kv);

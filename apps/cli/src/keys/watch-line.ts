@@ -6,7 +6,14 @@ import { goQuote } from '../print/go-quote.js';
 import type { Line } from '../verb.js';
 import { numberOf } from '../verb-flags.js';
 import { type AskedKeys, matching, namedKeys } from './asked-keys.js';
-import type { WatchAsked } from './watching.js';
+
+export interface WatchAsked {
+  readonly keys: AskedKeys;
+  /** 0 starts at the next change. */
+  readonly revision: number;
+  readonly prevKv: boolean;
+  readonly progressNotify: boolean;
+}
 
 const COUNT = 'bad number of arguments';
 const STAR = 0x2a;

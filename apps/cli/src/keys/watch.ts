@@ -1,7 +1,8 @@
 /**
  * `watch`: prints events as they come, or runs a command for each; with `-i` the watches are typed.
  */
-import { decodeUtf8, fromByteString } from '@conclave/base';
+import { decodeUtf8, fromByteString, toByteString } from '@conclave/base';
+import type { RawWatch } from '@conclave/sdk';
 import { EtcdError, EventType, WatchResponse } from '@conclave/wire';
 import { ExitFault } from '../command-fault.js';
 import { WATCH } from '../flag-table.js';
@@ -9,9 +10,10 @@ import { goQuote } from '../print/go-quote.js';
 import { runCommand } from '../run-command.js';
 import type { Place, Verb } from '../verb.js';
 import { readVerbFlags } from '../verb-flags.js';
+import type { AskedKeys } from './asked-keys.js';
+import { metadataOf } from './get.js';
 import { inputFault, wordsOf } from './go-words.js';
-import { KeysFault, keysOfEnvironment, readWatch } from './watch-line.js';
-import { type WatchAsked, Watching } from './watching.js';
+import { KeysFault, type WatchAsked, keysOfEnvironment, readWatch } from './watch-line.js';
 
 const EXIT_CANCELED = 5;
 const LINE_BYTES_MAX = 1024 * 1024;
@@ -39,30 +41,41 @@ export const watchVerb: Verb<WatchVerb> = {
   },
   run: async (verb, place) => {
     if (verb.asked === null) return typedWatches(verb, place);
-    await new Watching(place.endpoints, verb.asked).run(teller(place, verb.command));
+    await printWatch(await openWatch(verb.asked, place), verb.asked.keys, verb.command, place);
     if (!place.out.gone) throw new ExitFault('watch is canceled by the server', EXIT_CANCELED);
   },
 };
 
-/** False: nobody reads any more. */
-function teller(
-  place: Place,
+async function openWatch(options: WatchAsked, { endpoints }: Place): Promise<RawWatch> {
+  const { keys, revision, prevKv, progressNotify } = options;
+  const { key, rangeEnd } = keys;
+  const request = { key, rangeEnd, startRevision: revision, prevKv, progressNotify };
+  return (await endpoints.client()).requestWatch(request, { metadata: metadataOf(keys) });
+}
+
+/** Prints responses until the watch ends or standard output is closed. */
+async function printWatch(
+  watch: RawWatch,
+  { glob }: AskedKeys,
   command: readonly string[],
-): (response: WatchResponse) => Promise<boolean> {
-  const { out, err, printer } = place;
-  return async (response) => {
-    const revision = response.header?.revision ?? 0;
-    if (response.canceled) {
-      err.line(`watch was canceled (${reasonOf(response)})`);
-      err.flush();
-    } else if (response.events.length === 0) {
-      out.line(`progress notify: ${revision}`);
-      out.flush();
+  { out, err, printer }: Place,
+): Promise<void> {
+  for await (let response of watch) {
+    if (response.canceled) err.print(`watch was canceled (${reasonOf(response)})`);
+    else if (response.events.length === 0) {
+      out.print(`progress notify: ${response.header?.revision ?? 0}`);
+    } else if (glob !== null) {
+      // etcd and older members ignore the pattern.
+      const events = response.events.filter(
+        ({ kv }) => kv !== null && glob.matches.matches(toByteString(kv.key)),
+      );
+      if (events.length === 0) continue;
+      response = { ...response, events };
     }
     printer.show(WatchResponse, response);
     if (command.length > 0) await runForEach(response, command);
-    return !out.gone;
-  };
+    if (out.gone) return;
+  }
 }
 
 async function runForEach(
@@ -76,14 +89,8 @@ async function runForEach(
       ETCD_WATCH_KEY: goQuote(kv?.key ?? ''),
       ETCD_WATCH_VALUE: goQuote(kv?.value ?? ''),
     });
-    if (fault !== null) throw new CommandFailed(command, fault);
-  }
-}
-
-/** The command of a watch has failed: there is no telling what it has done, so the watch ends. */
-class CommandFailed extends ExitFault {
-  constructor(command: readonly string[], fault: string) {
-    super(`command [${command.map(goQuote).join(' ')}] error (${fault})`, 1);
+    if (fault === null) continue;
+    throw new ExitFault(`command [${command.map(goQuote).join(' ')}] error (${fault})`, 1);
   }
 }
 
@@ -94,26 +101,25 @@ function reasonOf({ compactRevision, cancelReason }: WatchResponse): string {
 
 /** Watches go on while further ones are typed; the end of the input ends all. */
 async function typedWatches(verb: WatchVerb, place: Place): Promise<void> {
-  const watches: Watching[] = [];
+  const watches: RawWatch[] = [];
   let fail: (error: unknown) => void = () => undefined;
   const failed = new Promise<never>((_resolve, reject) => (fail = reject));
-  const take = (line: string): void => {
-    const asked = readTyped(line, verb, place);
-    if (asked === 'progress') for (const watch of watches) watch.askProgress().catch(fail);
-    else if (asked !== null) {
-      const watch = new Watching(place.endpoints, asked.watch);
-      watches.push(watch);
-      watch.run(teller(place, asked.command)).catch(fail);
-    }
-  };
   const typed = (async () => {
-    for await (const line of typedLines()) take(line);
+    for await (const line of typedLines()) {
+      const asked = readTyped(line, verb, place);
+      if (asked === 'progress') for (const watch of watches) watch.requestProgress();
+      else if (asked !== null) {
+        const watch = await openWatch(asked.watch, place);
+        watches.push(watch);
+        printWatch(watch, asked.watch.keys, asked.command, place).catch(fail);
+      }
+    }
     throw inputFault('error reading watch request line: EOF');
   })();
   try {
     await Promise.race([failed, typed]);
   } finally {
-    for (const watch of watches) watch.stop();
+    for (const watch of watches) watch.close();
     process.stdin.destroy();
   }
 }

@@ -1,6 +1,9 @@
 /** `lease ...`: grants, ends, renews leases and tells about them. */
+import { once } from 'node:events';
 import { decodeUtf8 } from '@conclave/base';
+import type { Client, Lease } from '@conclave/sdk';
 import {
+  EtcdError,
   LeaseGrantRequest,
   LeaseGrantResponse,
   LeaseKeepAliveResponse,
@@ -10,11 +13,14 @@ import {
   LeaseTimeToLiveResponse,
 } from '@conclave/wire';
 import { EXIT_CONNECTION, TypedFault, orElse } from '../command-fault.js';
+import { failureText, isUnavailable } from '../endpoints.js';
 import { LEASE_KEEP_ALIVE, LEASE_TTL } from '../flag-table.js';
 import { parseGoInt } from '../go-int.js';
 import { leaseText } from '../print/simple.js';
 import type { Line, Verb } from '../verb.js';
-import { KeepAlive } from './keep-alive.js';
+
+/** etcd's client assumes this TTL until it has received the first response. */
+const FIRST_RENEWAL_TIMEOUT_MS = 5_000;
 
 function onlyWord({ words }: Line, otherwise: string): string {
   const [first, ...more] = words;
@@ -84,18 +90,43 @@ export const keepAliveVerb: Verb<{ readonly id: bigint; readonly isOnce: boolean
     isOnce: line.flags.bool('once'),
   }),
   run: async ({ id, isOnce }, { endpoints, printer, out }) => {
-    const renewals = new KeepAlive(endpoints, id);
-    if (isOnce) {
-      const answer = await orElse(renewals.once(), EXIT_CONNECTION);
-      return printer.show(LeaseKeepAliveResponse, answer);
-    }
-    const lost = renewals.untilLost((answer) => {
-      printer.show(LeaseKeepAliveResponse, answer);
-      return !out.gone;
-    });
-    await orElse(lost, EXIT_CONNECTION);
-    if (printer.form !== 'simple') return;
-    out.line(`lease ${leaseText(id)} expired or revoked.`);
-    out.flush();
+    const client = await endpoints.client();
+    const print = (response: LeaseKeepAliveResponse): void => {
+      printer.show(LeaseKeepAliveResponse, response);
+      if (out.gone) client.close();
+    };
+    if (isOnce) return void (await orElse(startRenewing(client, id, print), EXIT_CONNECTION));
+    await orElse(renewUntilLost(client, id, print), EXIT_CONNECTION);
+    if (printer.form === 'simple') out.print(`lease ${leaseText(id)} expired or revoked.`);
   },
 };
+
+type OnRenewal = (response: LeaseKeepAliveResponse) => void;
+
+/** Rejects with the error of the last attempt, as etcdctl prints it. */
+function startRenewing(client: Client, id: bigint, onRenewal: OnRenewal): Promise<Lease> {
+  return client.leases
+    .keepAlive(id, { timeoutMs: FIRST_RENEWAL_TIMEOUT_MS, onRenewal })
+    .catch((error: Error) => Promise.reject(error.cause ?? error));
+}
+
+/** Resolves when the lease has expired or must be assumed to have, or the client is closed. */
+async function renewUntilLost(client: Client, id: bigint, onRenewal: OnRenewal): Promise<void> {
+  let failure: unknown = null;
+  try {
+    const { signal } = await startRenewing(client, id, (response) => {
+      try {
+        onRenewal(response);
+      } catch (error) {
+        failure = error;
+        client.close();
+      }
+    });
+    if (!signal.aborted) await once(signal, 'abort');
+    failure ??= (signal.reason as Error).cause ?? null;
+  } catch (error) {
+    failure = error;
+  }
+  const isLost = isUnavailable(failure) || failureText(failure) === EtcdError.LEASE_NOT_FOUND;
+  if (failure !== null && !isLost) throw failure;
+}

@@ -1,19 +1,12 @@
 /** `elect`: stands for election and leads until a signal comes, or tells who leads. */
-import { EMPTY_METADATA, Status, assertDefined } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
-import {
-  ElectionService,
-  KvService,
-  LeaderRequest,
-  LeaderResponse,
-  RangeResponse,
-} from '@conclave/wire';
+import { Status, assertDefined } from '@conclave/base';
+import { ClientError } from '@conclave/sdk';
+import { ElectionService, KvService, RangeResponse } from '@conclave/wire';
 import { TypedFault } from '../command-fault.js';
 import { ELECT } from '../flag-table.js';
 import type { Place, Verb } from '../verb.js';
-import { Session } from './session.js';
+import { DEFAULT_TTL_SECONDS, withSession } from './session.js';
 
-const TTL_SECONDS = 60;
 const RETRY_MS = 500;
 
 interface ElectAsked {
@@ -43,23 +36,18 @@ export const electVerb: Verb<ElectAsked> = {
     proposal === null ? observe(name, place) : campaign(name, proposal, place),
 };
 
-async function campaign(name: Uint8Array, value: Uint8Array, place: Place): Promise<void> {
-  const { endpoints, printer } = place;
-  const session = await Session.open(endpoints, TTL_SECONDS);
-  try {
-    const request = { name, value, lease: session.lease };
+function campaign(
+  name: Uint8Array,
+  value: Uint8Array,
+  { endpoints, printer }: Place,
+): Promise<void> {
+  return withSession(endpoints, DEFAULT_TTL_SECONDS, async (session) => {
+    const request = { name, value, lease: session.lease.id };
     const { leader } = await session.acquire(ElectionService.campaign, request);
     const { key } = assertDefined(leader, 'a completed campaign returns the leader key');
     printer.show(RangeResponse, await endpoints.ask(KvService.range, { key }));
-    const lost = session.lost.then(() => 'lost');
-    if ((await Promise.race([lost, session.stopped])) === 'lost') {
-      throw new Error('elect: session expired');
-    }
-  } catch (error) {
-    await session.end().catch(() => undefined);
-    throw error;
-  }
-  await session.end();
+    await session.hold('elect: session expired');
+  });
 }
 
 /**
@@ -79,11 +67,8 @@ async function observe(name: Uint8Array, { endpoints, printer, out }: Place): Pr
   for (let tried = 0; ; tried++) {
     const url = assertDefined(urls[tried % urls.length], 'an endpoint');
     try {
-      const stream = await endpoints.stream(url, ElectionService.observe.path, EMPTY_METADATA);
-      await stream.send(LeaderRequest.encode({ name }));
-      stream.end();
-      for await (const bytes of stream) {
-        const { header, kv } = LeaderResponse.decode(bytes);
+      const leaders = endpoints.requestStream(ElectionService.observe, { name }, { endpoint: url });
+      for await (const { header, kv } of leaders) {
         isKnown = true;
         // After a change of members the same one is told again.
         if (kv === null || kv.modRevision <= told) continue;
@@ -93,7 +78,7 @@ async function observe(name: Uint8Array, { endpoints, printer, out }: Place): Pr
       }
     } catch (error) {
       if (isStopped) return;
-      const isLost = error instanceof GrpcCallError && error.code === Status.UNAVAILABLE;
+      const isLost = error instanceof ClientError && error.status === Status.UNAVAILABLE;
       if (!isLost || (!isKnown && tried + 1 >= urls.length)) throw error;
     }
     if (isStopped) return;

@@ -6,10 +6,7 @@ import { LOCK } from '../flag-table.js';
 import { runCommand } from '../run-command.js';
 import type { Place, Verb } from '../verb.js';
 import { numberOf } from '../verb-flags.js';
-import { Session } from './session.js';
-
-/** As etcd's client takes a time to live of 0. */
-const TTL_SECONDS = 60;
+import { DEFAULT_TTL_SECONDS, type Session, withSession } from './session.js';
 
 interface LockAsked {
   readonly name: Uint8Array;
@@ -29,39 +26,21 @@ export const lockVerb: Verb<LockAsked> = {
     const ttl = numberOf(flags, 'ttl');
     return {
       name,
-      ttlSeconds: ttl > 0 ? ttl : TTL_SECONDS,
+      ttlSeconds: ttl > 0 ? ttl : DEFAULT_TTL_SECONDS,
       command: command.map((w) => decodeUtf8(w)),
     };
   },
-  run: async ({ name, ttlSeconds, command }, place) => {
-    const session = await Session.open(place.endpoints, ttlSeconds);
-    try {
-      const { key, header } = await session.acquire(LockService.lock, {
-        name,
-        lease: session.lease,
-      });
-      if (command.length === 0) await hold(session, key, place);
-      else await runLocked(session, key, header?.revision ?? 0, command, place);
-    } catch (error) {
-      // It ends by itself in the end; the fault is what is to be told.
-      await session.end().catch(() => undefined);
-      throw error;
-    }
-    await session.end();
-  },
+  run: ({ name, ttlSeconds, command }, place) =>
+    withSession(place.endpoints, ttlSeconds, async (session) => {
+      const request = { name, lease: session.lease.id };
+      const { key, header } = await session.acquire(LockService.lock, request);
+      if (command.length > 0) return runLocked(session, key, header?.revision ?? 0, command, place);
+      const response = await place.endpoints.ask(KvService.range, { key });
+      if (response.kvs.length === 0) throw new Error('lock lost on init');
+      place.printer.show(RangeResponse, response);
+      await session.hold('session expired');
+    }),
 };
-
-async function hold(
-  session: Session,
-  key: Uint8Array,
-  { endpoints, printer }: Place,
-): Promise<void> {
-  const answer = await endpoints.ask(KvService.range, { key });
-  if (answer.kvs.length === 0) throw new Error('lock lost on init');
-  printer.show(RangeResponse, answer);
-  const lost = session.lost.then(() => 'lost');
-  if ((await Promise.race([lost, session.stopped])) === 'lost') throw new Error('session expired');
-}
 
 async function runLocked(
   session: Session,
@@ -71,7 +50,7 @@ async function runLocked(
   { err }: Place,
 ): Promise<void> {
   let isRunning = true;
-  void session.lost.then(() => {
+  void session.lease.lost.then(() => {
     if (!isRunning) return;
     err.line(
       'Warning: the lock was lost while the command is still running; another client may now hold it',

@@ -1,80 +1,72 @@
-/** A lease that is kept while a lock or a leadership is held, and what may end that. */
+/**
+ * The lease behind `lock` and `elect`. The client library keeps it alive, and the server's Lock and
+ * Election services do the queueing. The library's own recipes are not used because they differ from
+ * etcdctl: they queue again after losing the lease, and reject keys without a lease under the name.
+ */
+import { once } from 'node:events';
+import { setTimeout as pause } from 'node:timers/promises';
 import { assertDefined } from '@conclave/base';
-import { LeaseGrantRequest, LeaseService, type MethodDescriptor } from '@conclave/wire';
-import { type Endpoints, failureText } from '../endpoints.js';
-import { KeepAlive, LEASE_IS_GONE, isPassing } from '../lease/keep-alive.js';
+import type { Lease } from '@conclave/sdk';
+import type { MethodDescriptor } from '@conclave/wire';
+import { type Endpoints, isUnavailable } from '../endpoints.js';
 
+/** The TTL that etcd's client uses if none is given. */
+export const DEFAULT_TTL_SECONDS = 60;
 const RETRY_MS = 500;
-/** For as long as it takes: what waits for a lock may wait for days. */
-const WAIT_MS = Infinity;
 
+/** Runs `work` with a new lease, and then revokes the lease, which releases whatever it holds. */
+export async function withSession(
+  endpoints: Endpoints,
+  ttl: number,
+  work: (session: Session) => Promise<void>,
+): Promise<void> {
+  const lease = await (await endpoints.client()).lease({ ttl });
+  try {
+    await work(new Session(endpoints, lease));
+  } catch (error) {
+    // The lease expires anyway, and the first error is the one to report.
+    await lease.revoke().catch(() => undefined);
+    throw error;
+  }
+  await lease.revoke();
+}
+
+/** While a session exists, SIGINT and SIGTERM interrupt its waits instead of ending the process. */
 export class Session {
-  readonly lease: bigint;
-  /** Resolves when the lease is gone: what it held may be another's by now. */
-  readonly lost: Promise<void>;
-  /** Resolves with the first SIGINT or SIGTERM, which then no longer end the process. */
-  readonly stopped: Promise<void>;
+  readonly lease: Lease;
   readonly #endpoints: Endpoints;
-  readonly #renewals: KeepAlive;
-  readonly #stop = new AbortController();
+  readonly #interrupt = new AbortController();
 
-  private constructor(endpoints: Endpoints, lease: bigint) {
+  constructor(endpoints: Endpoints, lease: Lease) {
     this.#endpoints = endpoints;
     this.lease = lease;
-    this.#renewals = new KeepAlive(endpoints, lease);
-    this.lost = this.#renewals.untilLost(() => true);
-    // Whoever waits for it hears of it; nobody has to.
-    this.lost.catch(() => undefined);
-    this.stopped = new Promise((resolve) => {
-      for (const signal of ['SIGINT', 'SIGTERM']) {
-        process.on(signal, () => {
-          this.#stop.abort(new Error('context canceled'));
-          resolve();
-        });
-      }
-    });
-  }
-
-  static async open(endpoints: Endpoints, ttlSeconds: number): Promise<Session> {
-    const request = LeaseGrantRequest.create({ TTL: ttlSeconds });
-    const { ID } = await endpoints.ask(LeaseService.leaseGrant, request);
-    return new Session(endpoints, ID);
+    const interrupt = (): void => this.#interrupt.abort(new Error('context canceled'));
+    process.on('SIGINT', interrupt).on('SIGTERM', interrupt);
   }
 
   /**
-   * Asks for what may have to be waited for. A member that goes away meanwhile is replaced by
-   * another one: the place in the queue belongs to the lease. Rejects after a signal.
+   * Calls Lock or Campaign without a timeout, and rejects if interrupted. The position in the queue
+   * belongs to the lease, so the call can be repeated at another member.
    */
   async acquire<Q, R>(method: MethodDescriptor<Q, R>, request: Partial<Q>): Promise<R> {
     const { urls } = this.#endpoints;
-    const { signal } = this.#stop;
-    for (let tried = 0; ; tried++) {
-      const url = assertDefined(urls[tried % urls.length], 'an endpoint');
+    const { signal } = this.#interrupt;
+    for (let attempt = 0; ; attempt++) {
+      const url = assertDefined(urls[attempt % urls.length], 'an endpoint');
       try {
-        return await this.#endpoints.askAt(url, method, request, { timeoutMs: WAIT_MS, signal });
+        return await this.#endpoints.askAt(url, method, request, { timeoutMs: Infinity, signal });
       } catch (error) {
         signal.throwIfAborted();
-        if (!isPassing(error)) throw error;
+        if (!isUnavailable(error)) throw error;
       }
-      await Promise.race([this.stopped, new Promise((resolve) => setTimeout(resolve, RETRY_MS))]);
+      await pause(RETRY_MS, undefined, { signal }).catch(() => undefined);
     }
   }
 
-  /** Gives back all that the lease holds, at once, at whichever endpoint answers. */
-  async end(): Promise<void> {
-    this.#renewals.stop();
-    let last: unknown = null;
-    for (const url of this.#endpoints.urls) {
-      try {
-        await this.#endpoints.askAt(url, LeaseService.leaseRevoke, { ID: this.lease });
-        return;
-      } catch (error) {
-        // An answer may have been lost, but not what it was about.
-        if (failureText(error) === LEASE_IS_GONE) return;
-        if (!isPassing(error)) throw error;
-        last = error;
-      }
-    }
-    throw last;
+  /** Resolves when interrupted. Rejects with `lostMessage` if the lease is lost first. */
+  async hold(lostMessage: string): Promise<void> {
+    const { signal } = this.#interrupt;
+    if (!signal.aborted) await Promise.race([this.lease.lost, once(signal, 'abort')]);
+    if (!signal.aborted) throw new Error(lostMessage);
   }
 }

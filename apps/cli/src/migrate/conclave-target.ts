@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Status } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
+import { ClientError } from '@conclave/sdk';
 import {
   type HashKVResponse,
   ImportRequest,
@@ -15,8 +15,8 @@ import {
   type ImportVersion,
   Lease,
 } from '@conclave/wire';
-import { type Revision, bytesOf, leasesIn } from './history.js';
 import type { ProgressBar } from '../snapshot/progress-bar.js';
+import { type Revision, bytesOf, leasesIn } from './history.js';
 import { type Side, isTooLarge } from './side.js';
 import type { SourceSnapshot } from './source-snapshot.js';
 import { ORPHAN_TTL, StaleTargetError, type Target } from './target.js';
@@ -66,7 +66,7 @@ export class ConclaveTarget implements Target {
     try {
       return await target.ask(ImportService.state, {});
     } catch (error) {
-      if (error instanceof GrpcCallError && error.code === Status.UNIMPLEMENTED) return null;
+      if (error instanceof ClientError && error.status === Status.UNIMPLEMENTED) return null;
       throw error;
     }
   }
@@ -229,7 +229,7 @@ async function begin(target: Side): Promise<ImportResponse> {
     try {
       return await target.ask(ImportService.step, { id, step: ImportStep.BEGIN });
     } catch (error) {
-      const isEarly = error instanceof GrpcCallError && error.code === Status.UNIMPLEMENTED;
+      const isEarly = error instanceof ClientError && error.status === Status.UNIMPLEMENTED;
       if (!isEarly || tried === FEATURE_TRIES) throw error;
       await pause(FEATURE_RETRY_MS);
     }
@@ -252,14 +252,14 @@ async function end(
 
 /** Adds the rejected revisions, and the fix where it is known, to the target's error. */
 function copyFailure(error: unknown, versions: readonly ImportVersion[]): unknown {
-  if (!(error instanceof GrpcCallError) || versions.length === 0) return error;
+  if (!(error instanceof ClientError) || versions.length === 0) return error;
   const [first, last] = [versions[0]?.kv?.modRevision, versions.at(-1)?.kv?.modRevision];
   const revisions = first === last ? `revision ${first}` : `revisions ${first} to ${last}`;
   const hasBumpMarker = versions.some(({ kv }) => kv?.key.length === 0);
   let fix = '';
   if (isTooLarge(error))
     fix = '. Set --max-request-bytes on --to (members and gateways) as high as on --from';
-  else if (hasBumpMarker && error.code === Status.FAILED_PRECONDITION) {
+  else if (hasBumpMarker && error.status === Status.FAILED_PRECONDITION) {
     fix = '. --from was restored with --bump-revision: upgrade all members of --to to this release';
   }
   return new Error(`--to rejected ${revisions}: ${error.message}${fix}`);

@@ -24,10 +24,10 @@ async function read(...responses: Partial<WatchResponse>[]): Promise<string[]> {
 
 const [a, b, c] = ['a', 'b', 'c'].map((key) => String(encodeUtf8(key)));
 
-test('changes are numbered within their revision, also over the fragments of a response', async () => {
+test('changes are numbered within their revision', async () => {
   const first = [change(EventType.PUT, 'a', 5), change(EventType.DELETE, 'b', 5)];
   const rest = [change(EventType.PUT, 'c', 5), change(EventType.PUT, 'a', 6)];
-  expect(await read({ fragment: true, events: first }, { events: rest }, {})).toEqual([
+  expect(await read({ events: [...first, ...rest] }, {})).toEqual([
     `5: 0${a} 1${b} 2${c}; 6: 0${a}`,
     '',
   ]);

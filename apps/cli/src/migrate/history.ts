@@ -26,7 +26,6 @@ export class OvertakenError extends Error {}
 export async function* revisionsOf(
   responses: AsyncIterable<WatchResponse>,
 ): AsyncGenerator<readonly Revision[]> {
-  let events: Event[] = [];
   for await (const response of responses) {
     if (response.canceled) {
       if (response.compactRevision > 0) {
@@ -36,10 +35,7 @@ export async function* revisionsOf(
       }
       return;
     }
-    events = events.length === 0 ? response.events : events.concat(response.events);
-    if (response.fragment) continue;
-    yield byRevision(events);
-    events = [];
+    yield byRevision(response.events);
   }
 }
 

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { GrpcStream } from '@conclave/grpc';
 import { LeaseKeepAliveRequest, LeaseService } from '@conclave/wire';
-import { type Side, isPassing } from './side.js';
+import type { Side } from './side.js';
 
 const PERIOD_MS = 250;
 
@@ -50,24 +50,21 @@ export class LeaseKeeper {
 
   async #run(): Promise<void> {
     while (!this.#isClosed) {
-      try {
-        await this.#renew();
-      } catch (error) {
-        // Leases that end meanwhile are found out where the clusters are compared.
-        if (!isPassing(error) && !this.#isClosed) return;
-      }
+      // A lease that expires during an outage is detected when the clusters are compared.
+      await this.#renew().catch(() => undefined);
       await pause(PERIOD_MS);
     }
   }
 
   async #renew(): Promise<void> {
-    const stream = await this.#side.stream(LeaseService.leaseKeepAlive.path);
+    const url = await this.#side.nextEndpoint();
+    const stream = await this.#side.endpoints.openStream(url, LeaseService.leaseKeepAlive.path);
     this.#stream = stream;
-    const ended: { fault: Error | null } = { fault: null };
-    const answers = (async () => {
+    let hasEnded = false;
+    const responses = (async () => {
       for await (const _ of stream);
-    })().catch((error: Error) => void (ended.fault = error));
-    while (!this.#isClosed && ended.fault === null) {
+    })().catch(() => void (hasEnded = true));
+    while (!this.#isClosed && !hasEnded) {
       const nowMs = performance.now();
       for (const [ID, lease] of this.#leases) {
         if (lease.dueMs > nowMs) continue;
@@ -77,8 +74,7 @@ export class LeaseKeeper {
       await pause(PERIOD_MS);
     }
     stream.cancel();
-    await answers;
+    await responses;
     for (const lease of this.#leases.values()) lease.dueMs = 0;
-    if (ended.fault !== null) throw ended.fault;
   }
 }

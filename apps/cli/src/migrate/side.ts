@@ -5,22 +5,19 @@
  * and a migration that runs for days goes on behind that.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { EMPTY_METADATA, type Metadata, Status, toByteString } from '@conclave/base';
-import { GrpcCallError, type GrpcStream } from '@conclave/grpc';
+import { Status, toByteString } from '@conclave/base';
+import { ClientError } from '@conclave/sdk';
 import {
-  EtcdError,
   AlarmAction,
   AlarmType,
   AuthService,
+  EtcdError,
   type HashKVResponse,
   KvService,
   LeaseService,
   MaintenanceService,
   type MethodDescriptor,
-  WatchCreateRequest,
-  WatchRequest,
   WatchResponse,
-  WatchService,
 } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
 
@@ -96,7 +93,7 @@ export class Side {
       await this.ask(KvService.range, { key: FIRST_KEY, countOnly: true, revision });
       return false;
     } catch (error) {
-      if (error instanceof GrpcCallError && error.code === Status.OUT_OF_RANGE) return true;
+      if (error instanceof ClientError && error.status === Status.OUT_OF_RANGE) return true;
       throw error;
     }
   }
@@ -123,37 +120,24 @@ export class Side {
   async compactRevision(known: number): Promise<number> {
     const revision = Math.max(1, known);
     if (!(await this.isCompacted(revision))) return known;
-    const stream = await this.#watch({ startRevision: revision });
-    const timer = setTimeout(() => stream.cancel(), PROBE_TIMEOUT_MS);
+    const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
     try {
-      for await (const bytes of stream) {
-        const { compactRevision, canceled } = WatchResponse.decode(bytes);
+      for await (const { canceled, compactRevision } of this.watch(revision, signal)) {
         if (canceled) return compactRevision;
       }
-      return known;
     } catch (error) {
-      if (error instanceof GrpcCallError && error.code === Status.CANCELLED) return known;
-      throw error;
-    } finally {
-      clearTimeout(timer);
+      if (!signal.aborted) throw error;
     }
+    return known;
   }
 
-  /**
-   * Every response of a watch over all keys from `revision` on; ends with an error when it is
-   * stopped.
-   */
+  /** Watches all keys from `revision` on. Throws the signal's reason when it aborts. */
   async *watch(revision: number, signal: AbortSignal): AsyncGenerator<WatchResponse> {
-    const create = { startRevision: revision, progressNotify: true, fragment: true };
-    const stream = await this.#watch(create);
-    const stop = (): void => stream.cancel();
-    signal.addEventListener('abort', stop);
-    if (signal.aborted) stop();
-    try {
-      for await (const bytes of stream) yield WatchResponse.decode(bytes);
-    } finally {
-      signal.removeEventListener('abort', stop);
-    }
+    // This waits for an unavailable cluster, whereas a new watch would fail.
+    await this.revision();
+    const request = { key: FIRST_KEY, rangeEnd: FIRST_KEY, progressNotify: true, fragment: true };
+    const client = await this.endpoints.client();
+    yield* client.requestWatch({ ...request, startRevision: revision }, { signal });
   }
 
   async leases(): Promise<Set<bigint>> {
@@ -182,7 +166,7 @@ export class Side {
       const { enabled, authRevision } = await this.ask(AuthService.authStatus, {});
       return { enabled, revision: Math.max(1, authRevision) };
     } catch (error) {
-      if (error instanceof GrpcCallError && error.code === Status.UNIMPLEMENTED) return null;
+      if (error instanceof ClientError && error.status === Status.UNIMPLEMENTED) return null;
       throw error;
     }
   }
@@ -224,33 +208,23 @@ export class Side {
     });
   }
 
-  /** A stream at the next endpoint in turn. */
-  async stream(method: string, metadata: Metadata = EMPTY_METADATA): Promise<GrpcStream> {
-    // A member that was restarted may have forgotten who we are: only a request logs in again.
+  /** Returns the endpoint for the next stream, in round-robin order. */
+  async nextEndpoint(): Promise<string> {
+    // A restarted member may reject the token, and only a unary request logs in again.
     await this.revision();
     const { urls } = this.endpoints;
-    return this.endpoints.stream(urls[this.#at++ % urls.length] as string, method, metadata);
-  }
-
-  async #watch(create: Partial<WatchCreateRequest>): Promise<GrpcStream> {
-    const stream = await this.stream(WatchService.watch.path, new Map([['hasleader', 'true']]));
-    const createRequest = { key: FIRST_KEY, rangeEnd: FIRST_KEY, ...create };
-    const request = WatchCreateRequest.create(createRequest);
-    await stream.send(
-      WatchRequest.encode({ requestUnion: { $case: 'createRequest', createRequest: request } }),
-    );
-    return stream;
+    return urls[this.#at++ % urls.length] as string;
   }
 }
 
 /** Whether a request exceeded the server's --max-request-bytes, or its gRPC message limit. */
-export function isTooLarge({ message }: GrpcCallError): boolean {
+export function isTooLarge({ message }: ClientError): boolean {
   return /request is too large|message larger than max/.test(message);
 }
 
 /** Whether it may go well another time: nobody was reached, or nobody leads. */
 export function isPassing(error: unknown): boolean {
-  if (!(error instanceof GrpcCallError) || isTooLarge(error)) return false;
-  if (error.code === Status.UNAVAILABLE || error.code === Status.DEADLINE_EXCEEDED) return true;
+  if (!(error instanceof ClientError) || isTooLarge(error)) return false;
+  if (error.status === Status.UNAVAILABLE || error.status === Status.DEADLINE_EXCEEDED) return true;
   return error.origin !== 'handler' || error.message === EtcdError.TOO_MANY_REQUESTS;
 }

@@ -15,8 +15,6 @@ import {
   Lease,
   MaintenanceService,
   Role,
-  SnapshotRequest,
-  SnapshotResponse,
   User,
 } from '@conclave/wire';
 import type { ProgressBar } from '../snapshot/progress-bar.js';
@@ -112,14 +110,12 @@ export class SourceSnapshot {
 
 /** All that one endpoint sends; the SHA-256 at its end is compared by whoever opens the file. */
 async function receive(source: Side, file: string, bar: ProgressBar): Promise<void> {
-  const stream = await source.stream(MaintenanceService.snapshot.path);
-  await stream.send(SnapshotRequest.encode({}));
-  stream.end();
+  const options = { endpoint: await source.nextEndpoint() };
+  const responses = source.endpoints.requestStream(MaintenanceService.snapshot, {}, options);
   const fd = fs.openSync(file, 'w', 0o600);
   try {
     let bytes = 0;
-    for await (const message of stream) {
-      const { blob, remainingBytes } = SnapshotResponse.decode(message);
+    for await (const { blob, remainingBytes } of responses) {
       for (let at = 0; at < blob.length;) at += fs.writeSync(fd, blob, at);
       bytes += blob.length;
       bar.show(bytes, bytes + remainingBytes);

@@ -12,7 +12,7 @@ test('a target that is compacted further than its source fails the switch and is
     hash: () => Promise.resolve(HashKVResponse.create({ compactRevision: -1 })),
     leases: () => Promise.resolve(new Set()),
     ttlsOf: () => Promise.resolve(new Map()),
-    stream: () => Promise.reject(new Error('there are no leases to renew')),
+    nextEndpoint: () => Promise.reject(new Error('there are no leases to renew')),
   };
   const open = jest.fn();
   const target: Partial<Target> = {

@@ -6,10 +6,10 @@
  * Invariants: one page of keys or one response of the watch is held at a time; a revision of the
  * source is one transaction there, unless it is larger than one may be.
  */
-import { concatBytes } from '@conclave/base';
+import { concatBytes, prefixRangeEnd } from '@conclave/base';
 import {
-  EtcdError,
   DeleteRangeRequest,
+  EtcdError,
   type Event,
   EventType,
   KvService,
@@ -19,8 +19,6 @@ import {
   TxnRequest,
 } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
-import { namedKeys } from '../keys/asked-keys.js';
-import { Watching, deliveredRevision } from '../keys/watching.js';
 import type { Side } from '../migrate/side.js';
 
 const PAGE_KEYS = 1_000;
@@ -58,28 +56,29 @@ export class Mirror {
 
   /** Resolves when the source has ended the watch, with its reason. */
   async run(): Promise<string> {
-    const { prefix, revision } = this.#options;
+    const { revision } = this.#options;
     if (revision > 1) this.revision = revision - 1;
     else this.revision = await this.#copy();
-    const keys = namedKeys(prefix, undefined, 'prefix');
-    const asked = { keys, revision: this.revision + 1, prevKv: false, progressNotify: true };
-    let reason = '';
-    await new Watching(this.#from, asked).run(async (response) => {
-      if (response.canceled) {
-        const isCompacted = response.compactRevision > 0;
-        reason = isCompacted ? EtcdError.COMPACTED : response.cancelReason;
-        return false;
-      }
-      await this.#follow(response.events);
-      this.revision = Math.max(this.revision, deliveredRevision(response));
-      return true;
-    });
-    return reason;
+    const request = { ...this.#range, startRevision: this.revision + 1, progressNotify: true };
+    for await (const response of (await this.#from.client()).requestWatch(request)) {
+      const { canceled, compactRevision, cancelReason, events, header } = response;
+      if (canceled) return compactRevision > 0 ? EtcdError.COMPACTED : cancelReason;
+      await this.#follow(events);
+      // While the watch catches up, the header's revision is ahead of its events.
+      const delivered = events.at(-1)?.kv?.modRevision ?? header?.revision ?? 0;
+      this.revision = Math.max(this.revision, delivered);
+    }
+    return 'the connection was closed';
+  }
+
+  get #range(): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
+    const { prefix } = this.#options;
+    return { key: prefix.length === 0 ? ZERO : prefix, rangeEnd: prefixRangeEnd(prefix) };
   }
 
   /** All keys at one revision, which is answered. */
   async #copy(): Promise<number> {
-    const { key: first, rangeEnd } = namedKeys(this.#options.prefix, undefined, 'prefix');
+    const { key: first, rangeEnd } = this.#range;
     let key = first;
     let revision = 0;
     let limit = 100;

@@ -1,8 +1,8 @@
 /** `-w simple`: what a human reads first, and most scripts. */
-import { decodeUtf8, equalBytes, hexId } from '@conclave/base';
+import { decodeUtf8, equalBytes, hexId, prefixRangeEnd } from '@conclave/base';
 import {
-  AlarmResponse,
   type AlarmMember,
+  AlarmResponse,
   AuthDisableResponse,
   AuthEnableResponse,
   AuthRoleAddResponse,
@@ -41,7 +41,6 @@ import {
   TxnResponse,
   WatchResponse,
 } from '@conclave/wire';
-import { endOfPrefix } from '../auth-command-line.js';
 import { enumName } from './enum-name.js';
 import { memberCells } from './member-cells.js';
 import { type Page, type Writer, type Writers, on, writeOperation } from './page.js';
@@ -125,7 +124,7 @@ function permittedText({ key, rangeEnd }: Permission): string {
   const name = decodeUtf8(key);
   if (rangeEnd.length === 0) return name;
   const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
-  const isPrefix = key.length > 0 && equalBytes(endOfPrefix(key), rangeEnd);
+  const isPrefix = key.length > 0 && equalBytes(prefixRangeEnd(key), rangeEnd);
   const end = isOpen ? '<open ended>' : `${decodeUtf8(rangeEnd)})`;
   return `[${name}, ${end}${isPrefix ? ` (prefix ${name})` : ''}`;
 }

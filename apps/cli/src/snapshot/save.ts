@@ -8,18 +8,17 @@
  * Invariants: FILE is there only once all of it is durable and its sum is right; FILE.part holds the first
  * bytes of exactly one backup, which its own head names.
  */
-import { createHash, type Hash } from 'node:crypto';
+import { type Hash, createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { BACKUP_POSITION, EMPTY_METADATA, Status } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
+import { ClientError } from '@conclave/sdk';
 import { readBackupHead } from '@conclave/storage';
-import { SnapshotRequest, SnapshotResponse } from '@conclave/wire';
+import { MaintenanceService, SnapshotResponse } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
 import type { ProgressBar } from './progress-bar.js';
 
-const METHOD = '/etcdserverpb.Maintenance/Snapshot';
 /** Connections without a byte received, in a row. */
 const FRUITLESS_MAX = 6;
 const RETRY_MS_MAX = 2_000;
@@ -62,15 +61,15 @@ async function receive(
     try {
       return await receiveFrom(url, part, endpoints, bar);
     } catch (error) {
-      if (!(error instanceof GrpcCallError)) throw error;
-      if (error.code === Status.FAILED_PRECONDITION && part.bytes > 0) {
+      if (!(error instanceof ClientError)) throw error;
+      if (error.status === Status.FAILED_PRECONDITION && part.bytes > 0) {
         bar.end();
         say(`${url} cannot resume the partial snapshot; starting over`);
         part.startOver();
         continue;
       }
       const mayReturn =
-        error.code === Status.UNAVAILABLE || error.code === Status.RESOURCE_EXHAUSTED;
+        error.status === Status.UNAVAILABLE || error.status === Status.RESOURCE_EXHAUSTED;
       fruitless = part.bytes > before ? 1 : fruitless + 1;
       const kept =
         part.bytes > 0 ? `; the ${part.bytes} bytes received so far are in ${part.path}` : '';
@@ -90,12 +89,13 @@ async function receiveFrom(
   bar: ProgressBar,
 ): Promise<SaveReport> {
   const metadata = part.place === null ? EMPTY_METADATA : new Map([[BACKUP_POSITION, part.place]]);
-  const stream = await endpoints.stream(url, METHOD, metadata);
-  await stream.send(SnapshotRequest.encode({}));
-  stream.end();
+  const responses = endpoints.requestStream(
+    MaintenanceService.snapshot,
+    {},
+    { endpoint: url, metadata },
+  );
   let held: SnapshotResponse | null = null;
-  for await (const bytes of stream) {
-    const message = SnapshotResponse.decode(bytes);
+  for await (const message of responses) {
     if (held !== null) {
       part.add(held.blob);
       bar.show(part.bytes, part.bytes + held.remainingBytes);

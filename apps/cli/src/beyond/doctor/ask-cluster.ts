@@ -1,7 +1,14 @@
 /** Gathers the facts of a cluster, by the endpoints that were given and by all that its list names. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Status } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
+import {
+  type ClusterFacts,
+  type MemberFacts,
+  type PrefixFacts,
+  byName,
+  isShortOfSpace,
+} from '@conclave/diagnostics';
+import { ClientError } from '@conclave/sdk';
 import {
   AlarmAction,
   AuthService,
@@ -14,13 +21,6 @@ import {
 } from '@conclave/wire';
 import type { Connection } from '../../connection.js';
 import { type Endpoints, LoginError, failureText } from '../../endpoints.js';
-import {
-  type ClusterFacts,
-  type MemberFacts,
-  type PrefixFacts,
-  byName,
-  isShortOfSpace,
-} from '@conclave/diagnostics';
 import { askMember, isRefused, pageAt, statusAt } from './ask-member.js';
 
 const READ_MS = 3_000;
@@ -140,7 +140,7 @@ async function isAuthOn(endpoints: Endpoints): Promise<boolean> {
     return (await endpoints.ask(AuthService.authStatus, {})).enabled;
   } catch (error) {
     if (isRefused(error)) return true;
-    if (!(error instanceof GrpcCallError) || error.code !== Status.UNIMPLEMENTED) throw error;
+    if (!(error instanceof ClientError) || error.status !== Status.UNIMPLEMENTED) throw error;
   }
   try {
     await endpoints.ask(AuthService.userList, {});

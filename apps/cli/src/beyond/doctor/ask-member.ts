@@ -3,12 +3,12 @@ import { request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
 import type { TLSSocket } from 'node:tls';
 import { Status, type StatusCode } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
+import { type MemberFacts, MetricsText } from '@conclave/diagnostics';
+import { ClientError } from '@conclave/sdk';
 import { httpDialOptions, peerCertificate } from '@conclave/sockets';
 import { MaintenanceService, type Member, type StatusResponse } from '@conclave/wire';
 import type { Connection } from '../../connection.js';
 import { type Endpoints, LoginError, failureText } from '../../endpoints.js';
-import { type MemberFacts, MetricsText } from '@conclave/diagnostics';
 
 const ASK_MS = 2_000;
 const BODY_BYTES_MAX = 32 * 1024 * 1024;
@@ -115,7 +115,7 @@ const REFUSALS: readonly StatusCode[] = [
 ];
 
 export function isRefused(error: unknown): boolean {
-  return error instanceof GrpcCallError && REFUSALS.includes(error.code);
+  return error instanceof ClientError && error.status !== null && REFUSALS.includes(error.status);
 }
 
 /** A text is why there is none. Rejects where we may not ask, which another member would say, too. */

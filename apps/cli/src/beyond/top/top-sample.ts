@@ -1,10 +1,5 @@
 /** What members tell of their load, once; two of these make rates. */
 import { Status, hexId } from '@conclave/base';
-import { GrpcCallError } from '@conclave/grpc';
-import { ClusterService, InsightService } from '@conclave/wire';
-import type { Connection } from '../../connection.js';
-import type { Endpoints } from '../../endpoints.js';
-import { askMember, isRefused, pageAt } from '../doctor/ask-member.js';
 import {
   type MemberFacts,
   type MetricsText,
@@ -17,6 +12,11 @@ import {
   nameOf,
   toTenth,
 } from '@conclave/diagnostics';
+import { ClientError } from '@conclave/sdk';
+import { ClusterService, InsightService } from '@conclave/wire';
+import type { Connection } from '../../connection.js';
+import type { Endpoints } from '../../endpoints.js';
+import { askMember, isRefused, pageAt } from '../doctor/ask-member.js';
 import type { MemberRow, TopView } from './top-view.js';
 
 export interface TopSample {
@@ -67,12 +67,12 @@ async function fetchTop(
       : endpoints.askAt(url, InsightService.top, request));
     return lookOf(json);
   } catch (error) {
-    if (!(error instanceof GrpcCallError)) throw error;
+    if (!(error instanceof ClientError)) throw error;
     if (url === null) return null;
     // The RPC requires the root role, but --enable-debug-top serves the same data to every user.
     const page = await pageAt(`${url}/debug/top?limit=${ROWS_MAX}`, connection);
     if (page?.status === 200) return lookOf(page.body);
-    if (error.code === Status.UNIMPLEMENTED) return 'not supported by this server';
+    if (error.status === Status.UNIMPLEMENTED) return 'not supported by this server';
     return isRefused(error) ? 'the root role is required; pass --user root' : error.message;
   }
 }
