@@ -8,6 +8,7 @@
  * or users were changed meanwhile) is replaced once for each request: such a request was refused, not begun.
  */
 import type { GrpcChannel, GrpcStream } from '@conclave/grpc';
+import type { ClusterConnection } from '@conclave/migration/online';
 import { Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import type { MethodDescriptor } from '@conclave/wire';
 import type { Connection } from './connection.js';
@@ -27,7 +28,7 @@ export function isUnavailable(error: unknown): boolean {
   return error instanceof ClientError && (error.code === 'unavailable' || error.code === 'timeout');
 }
 
-export class Endpoints {
+export class Endpoints implements ClusterConnection {
   readonly #connection: Connection;
   readonly #channels = new Map<string, GrpcChannel>();
   readonly #client: Client;

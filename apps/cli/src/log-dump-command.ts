@@ -1,8 +1,11 @@
 /** `conclavectl log dump`: reads the command line and does it. */
+import { dumpLine } from '@conclave/log';
+import { type MemberLogOptions, readMemberLog } from '@conclave/migration/offline';
 import type { Run } from './commands/command.js';
 import { EXIT_USAGE } from './commands/usage-fault.js';
+import { decodedLine } from './entry-text.js';
 import { LOG_DUMP } from './flag-table.js';
-import { type LogDumpOptions, logDump } from './log-dump.js';
+import type { Output } from './output.js';
 import { type Flags, readFlags } from './verb-flags.js';
 
 const EXIT_TROUBLE = 1;
@@ -22,6 +25,20 @@ export const logDumpCommand: Run = async ({ args, out, err }) => {
   trouble(found);
   return EXIT_TROUBLE;
 };
+
+export interface LogDumpOptions extends MemberLogOptions {
+  /** Prints request types instead of bytes. */
+  readonly decode: boolean;
+}
+
+/** Prints the log up to the first error. Returns that error's message, or null. */
+export function logDump(options: LogDumpOptions, out: Output): string | null {
+  const error = readMemberLog(options, (entry) => {
+    if (!out.gone) out.line(options.decode ? decodedLine(entry) : dumpLine(entry));
+  });
+  out.flush();
+  return error;
+}
 
 /** A text is wrong usage. */
 export function readLogDump(args: readonly string[]): LogDumpOptions | string {

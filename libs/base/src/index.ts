@@ -33,7 +33,7 @@ export { parsePeerUrls } from './peer-urls.js';
 export { Random } from './random.js';
 export { cutText, linesTextOf, shownBytes, shownText, textOf } from './shown-text.js';
 export { shellWord } from './shell-word.js';
-export { bytesText } from './size-text.js';
+export { bytesText, countText } from './size-text.js';
 export { sortSliced } from './sliced-sort.js';
 export { STATUS_NAMES } from './status-names.js';
 export { TIMER_MS_MAX, timerMs } from './timer-ms.js';

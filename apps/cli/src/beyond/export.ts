@@ -1,8 +1,8 @@
 /** `conclavectl export [KEY] [--prefix] [--rev N]`: keys and values at one revision, as lines of JSON. */
+import { countText } from '@conclave/base';
 import { entryLine, headLine } from '@conclave/diff-export';
 import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';
-import { countText } from '../count-text.js';
 import { Endpoints } from '../endpoints.js';
 import { EXPORT } from '../flag-table.js';
 import { suggestPrefix } from '../hints/prefix-hint.js';

@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { compareBytes, equalBytes, shownBytes } from '@conclave/base';
 import type { FileEntry, ImportStore } from '@conclave/diff-export';
+import { isPassing } from '@conclave/migration/online';
 import {
   DeleteRangeRequest,
   type KeyValue,
@@ -10,7 +11,6 @@ import {
   type TxnResponse,
 } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
-import { isPassing } from '../migrate/side.js';
 import { keyAt, keysOf } from './key-pages.js';
 import type { KeyRange } from './own-line.js';
 

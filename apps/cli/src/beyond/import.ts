@@ -4,7 +4,7 @@
  * A file is read to its end first: one that is damaged or cut changes nothing. Doing it again writes only
  * what is not there yet, so an import that broke off is gone on with by the same command.
  */
-import { encodeUtf8, prefixRangeEnd, shownBytes } from '@conclave/base';
+import { countText, encodeUtf8, prefixRangeEnd, shownBytes } from '@conclave/base';
 import {
   type ImportRules,
   Importer,
@@ -17,7 +17,6 @@ import {
 } from '@conclave/diff-export';
 import type { CommandFault } from '../command-fault.js';
 import type { Environment } from '../connection.js';
-import { countText } from '../count-text.js';
 import { Endpoints } from '../endpoints.js';
 import { IMPORT } from '../flag-table.js';
 import type { Output } from '../output.js';

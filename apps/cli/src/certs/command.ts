@@ -1,8 +1,9 @@
 /** `conclavectl certs init|renew|revoke`: reads the command line, does it, and tells the flags that use the files. */
 import { resolve } from 'node:path';
-import { countText } from '../count-text.js';
+import { countText } from '@conclave/base';
 import { CERTS } from '../flag-table.js';
 import type { Output } from '../output.js';
+import { type Flags, readFlags } from '../verb-flags.js';
 import {
   CertificateFault,
   type CertificateOptions,
@@ -20,7 +21,6 @@ import {
   renewRevocations,
   revokeCertificates,
 } from './revocations.js';
-import { type Flags, readFlags } from '../verb-flags.js';
 
 const EXIT_TROUBLE = 1;
 const EXIT_USAGE = 2;

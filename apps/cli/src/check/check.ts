@@ -8,7 +8,7 @@ import { EXIT_FORMAT, ExitFault } from '../command-fault.js';
 import { failureText } from '../endpoints.js';
 import { CHECK_DATASCALE, CHECK_PERF } from '../flag-table.js';
 import { goQuote } from '../print/go-quote.js';
-import { ProgressBar } from '../snapshot/progress-bar.js';
+import { progressBar } from '../snapshot/progress-bar.js';
 import type { Line, Place, Verb } from '../verb.js';
 import { Load, type LoadResult } from './load.js';
 import { residentBytes } from './resident-bytes.js';
@@ -156,7 +156,7 @@ async function watched(
   forMs: number | null,
   { err }: Place,
 ): Promise<LoadResult | null> {
-  const bar = new ProgressBar('puts', process.stderr.isTTY ? err : null, String);
+  const bar = progressBar('puts', err, String);
   const stop = new AbortController();
   let isInterrupted = false;
   const interrupt = (): void => {

@@ -154,7 +154,7 @@ export const defragVerb: Verb<DefragAsked> = {
   run: async ({ dataDir, ...asked }, place) => {
     const { endpoints, out, err } = place;
     if (dataDir !== null) {
-      const { defragData } = await import('../etcdutl/data-verbs.js');
+      const { defragData } = await import('../etcdutl/file-verbs.js');
       await defragData(dataDir, err);
       return 0;
     }

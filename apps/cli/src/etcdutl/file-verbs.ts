@@ -1,18 +1,24 @@
 /** `hashkv FILE`, and `migrate --target-version`, with the words, outputs and exit codes of etcdutl. */
 import * as fs from 'node:fs';
-import { openDatabase } from '@conclave/migration';
-import { type Progress, readBackupFile } from '@conclave/storage';
+import * as path from 'node:path';
+import { bytesText } from '@conclave/base';
+import {
+  type FileHash,
+  MINOR_MIN,
+  defragmentDataDirectory,
+  hashSnapshotFile,
+  migrateStorage,
+} from '@conclave/migration/offline';
 import { EXIT_FORMAT, ExitFault, TypedFault } from '../command-fault.js';
 import { askCluster } from '../commands/ask-cluster.js';
 import type { Run } from '../commands/command.js';
-import { type FileHash, fileHash } from '../etcd/hash-kv.js';
+import { failureText } from '../endpoints.js';
 import { FILE_HASH, MIGRATE_STORAGE, WRITE_OUT } from '../flag-table.js';
+import type { Output } from '../output.js';
 import { type Form, isForm } from '../print/printer.js';
 import { tableLines } from '../print/table.js';
-import { ProgressBar } from '../snapshot/progress-bar.js';
-import { isDatabase } from '../snapshot/restore.js';
+import { progressBar } from '../snapshot/progress-bar.js';
 import { numberOf, readVerbFlags } from '../verb-flags.js';
-import { migrateStorage, readTarget } from './data-verbs.js';
 
 const EXIT_TROUBLE = 1;
 
@@ -29,32 +35,13 @@ export const runFileHash: Run = (call) =>
     if (form === 'protobuf') {
       throw new ExitFault('protobuf not supported as output format', EXIT_FORMAT);
     }
-    const bar = new ProgressBar('reading', process.stderr.isTTY ? call.err : null);
-    const show = (bytes: number, of: number): void => bar.show(bytes, of);
-    const hash = await hashOf(file, numberOf(flags, 'rev'), show).finally(() => bar.end());
+    const bar = progressBar('reading', call.err);
+    const hash = await hashSnapshotFile(file, numberOf(flags, 'rev'), bar.show).finally(() =>
+      bar.end(),
+    );
     for (const line of hashLines(hash, form)) call.out.line(line);
     call.out.flush();
   });
-
-async function hashOf(file: string, revision: number, onProgress: Progress): Promise<FileHash> {
-  if (!fs.existsSync(file)) throw new Error(`stat ${file}: no such file or directory`);
-  if (!isDatabase(file)) {
-    const { head, end } = await readBackupFile(file);
-    if (revision !== 0 && revision !== head.revision) {
-      throw new Error(
-        `${file} uses an older backup format that has a hash only for revision ${head.revision}; omit --rev`,
-      );
-    }
-    const { compactRevision } = head;
-    return { hash: end.hash ?? 0, hashRevision: head.revision, compactRevision };
-  }
-  const database = openDatabase(file);
-  try {
-    return await fileHash(database, revision, onProgress);
-  } finally {
-    database.close();
-  }
-}
 
 function hashLines(found: FileHash, form: Form): readonly string[] {
   const { hash, hashRevision, compactRevision } = found;
@@ -87,5 +74,42 @@ export const runStorageMigration: Run = (call) =>
     const dataDir = flags.text('data-dir');
     if (dataDir === '') throw new TypedFault('--data-dir must not be empty');
     const minor = readTarget(flags.text('target-version'));
-    await migrateStorage({ dataDir, minor, force: flags.bool('force') }, call.err);
+    const previous = await migrateStorage({ dataDir, minor, force: flags.bool('force') });
+    call.err.print(
+      previous === minor
+        ? `storage version up-to-date: 3.${minor}`
+        : `updated storage version: 3.${previous} to 3.${minor}`,
+    );
   });
+
+/** Throws a `TypedFault`. */
+export function readTarget(version: string): number {
+  const [, major, minor] = /^(\d{1,3})\.(\d{1,3})$/.exec(version) ?? [];
+  if (major === undefined) {
+    throw new TypedFault(
+      `wrong target version format, expected "X.Y", got ${JSON.stringify(version)}`,
+    );
+  }
+  if (major !== '3' || Number(minor) < MINOR_MIN) {
+    throw new TypedFault(`target version "${version}" not supported. Minimal "3.5"`);
+  }
+  return Number(minor);
+}
+
+/** `defrag --data-dir`. */
+export async function defragData(dataDir: string, err: Output): Promise<void> {
+  if (fs.existsSync(path.join(dataDir, 'member', 'identity'))) {
+    return err.print(
+      `nothing to do: ${dataDir} is a Conclave data directory, and Conclave reclaims space automatically`,
+    );
+  }
+  const bar = progressBar('defragmenting', err);
+  try {
+    const { file, before, after } = await defragmentDataDirectory(dataDir, bar.show).finally(() =>
+      bar.end(),
+    );
+    err.print(`defragmented ${file} from ${bytesText(before)} to ${bytesText(after)}`);
+  } catch (error) {
+    throw new Error(`Failed to defragment etcd data[${dataDir}] (${failureText(error)})`);
+  }
+}

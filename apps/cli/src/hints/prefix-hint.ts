@@ -1,7 +1,6 @@
-import { prefixRangeEnd, shownBytes } from '@conclave/base';
+import { countText, prefixRangeEnd, shownBytes } from '@conclave/base';
 import { KvService } from '@conclave/wire';
 import type { KeyRange } from '../beyond/own-line.js';
-import { countText } from '../count-text.js';
 import type { Endpoints } from '../endpoints.js';
 import type { Output } from '../output.js';
 import { printHint } from './print-hint.js';

@@ -2,10 +2,11 @@
 import { EtcdDirectoryState, makeMember, parseRelease } from '@conclave/migration';
 import { MIGRATE_FILES } from '../flag-table.js';
 import type { Output } from '../output.js';
-import { bar, troubleText } from '../snapshot/command.js';
+import { troubleText } from '../snapshot/command.js';
 import { madeLines, readNewMember } from '../snapshot/new-member-flags.js';
-import { migrateLive, readLiveMigration } from './live.js';
+import { progressBar } from '../snapshot/progress-bar.js';
 import { readFlags } from '../verb-flags.js';
+import { migrateLive, readLiveMigration } from './live.js';
 
 const EXIT_TROUBLE = 1;
 const EXIT_USAGE = 2;
@@ -56,7 +57,7 @@ async function migrateFiles(
   if (dataDir === '') return 'migrate requires --from-data-dir DIR, or --from LIST and --to LIST';
   const member = readNewMember(flags);
   if (typeof member === 'string') return member;
-  const progress = bar('migrating', err);
+  const progress = progressBar('migrating', err);
   const walDir = flags.given('wal-dir') ?? null;
   const version = flags.given('etcd-version');
   const release = version === undefined ? null : parseRelease(version);

@@ -1,15 +1,19 @@
 /** `conclavectl migrate --from LIST --to LIST`: reads the command line and does it. */
+import {
+  type MigrationOptions,
+  Side,
+  abortMigration,
+  migrate,
+  openAlone,
+} from '@conclave/migration/online';
 import { type Connection, type Environment, prefixedFlags, readConnection } from '../connection.js';
 import { Endpoints } from '../endpoints.js';
 import { CONNECTION, type CliFlag, MIGRATE_LIVE } from '../flag-table.js';
 import type { Output } from '../output.js';
 import { troubleText } from '../snapshot/command.js';
-import { type MigrationOptions, migrate } from './migration.js';
-import { abortMigration, interruptedText, recoveryText } from './recovery.js';
-import { Report } from './report.js';
-import { Side } from './side.js';
-import { openAlone } from './switch.js';
 import { type Flags, readFlags } from '../verb-flags.js';
+import { interruptedText, recoveryText } from './recovery.js';
+import { Report } from './report.js';
 
 /** From a signal to the end. */
 const END_MS = 3_000;

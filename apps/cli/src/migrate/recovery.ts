@@ -2,25 +2,11 @@
  * Ways out of a live migration that failed or was interrupted. The target rejects writes until the
  * migration is either completed or aborted, so every failure names both.
  */
+import type { Side } from '@conclave/migration/online';
 import { ImportService } from '@conclave/wire';
-import { ConclaveTarget } from './conclave-target.js';
-import type { Report } from './report.js';
-import type { Side } from './side.js';
 
 /** The target may be the reason for the failure, so it gets one short attempt. */
 const STATE_TIMEOUT_MS = 2_000;
-
-/** `conclavectl migrate abort`. Throws an Error for the operator. */
-export async function abortMigration(target: Side, report: Report): Promise<void> {
-  const state = await ConclaveTarget.stateOf(target);
-  if (state === null) {
-    throw new Error('--to is not a Conclave cluster: to discard its copy, delete its data');
-  }
-  if (state.id === '') throw new Error('no migration is in progress on --to; nothing was changed');
-  const revision = await ConclaveTarget.discard(target);
-  report.say(`migration aborted: --to is empty at revision ${revision} and accepts writes`);
-  if (revision > 1) report.say('to migrate again, start --to on empty data directories');
-}
 
 export function interruptedText(target: Side): string {
   return `interrupted\n${commandsText(target, 'run the same command again')}`;

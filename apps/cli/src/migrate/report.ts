@@ -2,6 +2,7 @@
  * What a migration tells: sentences for everybody, and on a terminal one line that is drawn again
  * and again.
  */
+import type { MigrationReporter } from '@conclave/migration/online';
 import type { Output } from '../output.js';
 import { ProgressBar } from '../snapshot/progress-bar.js';
 
@@ -14,7 +15,7 @@ interface Sample {
   readonly held: number;
 }
 
-export class Report {
+export class Report implements MigrationReporter {
   readonly #out: Output;
   /** Null: nobody looks. */
   readonly #terminal: Output | null;

@@ -1,14 +1,13 @@
 /** `make-mirror`: reads what is to be mirrored where, and tells how far it is. */
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { Mirror, type MirrorOptions, Side } from '@conclave/migration/online';
 import { ExitFault, TypedFault } from '../command-fault.js';
 import { type Connection, prefixedFlags, readConnection } from '../connection.js';
 import { Endpoints } from '../endpoints.js';
 import { MIRROR } from '../flag-table.js';
-import { Side } from '../migrate/side.js';
 import { askSecret } from '../secret-input.js';
 import type { Place, Verb } from '../verb.js';
 import { type Flags, numberOf } from '../verb-flags.js';
-import { Mirror, type MirrorOptions } from './mirror.js';
 
 const REPORT_MS = 30_000;
 

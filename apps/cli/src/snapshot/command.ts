@@ -3,16 +3,17 @@
  * of etcdctl and etcdutl.
  */
 import { resolve } from 'node:path';
+import { type RestoreOptions, restoreSnapshot } from '@conclave/migration';
+import { readSnapshotStatus } from '@conclave/migration/offline';
+import { saveSnapshot } from '@conclave/migration/online';
 import { readConnection, settingOf } from '../connection.js';
 import { Endpoints } from '../endpoints.js';
 import { CONNECTION, RESTORE } from '../flag-table.js';
 import { Output } from '../output.js';
-import { madeLines, readNewMember } from './new-member-flags.js';
-import { ProgressBar } from './progress-bar.js';
-import { type RestoreOptions, restoreSnapshot } from './restore.js';
-import { saveSnapshot } from './save.js';
-import { STATUS_FORMATS, type StatusFormat, snapshotStatus } from './status.js';
 import { type Flags, readFlags } from '../verb-flags.js';
+import { madeLines, readNewMember } from './new-member-flags.js';
+import { progressBar } from './progress-bar.js';
+import { STATUS_FORMATS, type StatusFormat, etcdLines, statusLines } from './status.js';
 
 const EXIT_TROUBLE = 1;
 const EXIT_USAGE = 2;
@@ -85,7 +86,7 @@ async function save(args: readonly string[], { out, err }: Outputs): Promise<str
       err.line(text);
       err.flush();
     };
-    const { version } = await saveSnapshot(file, endpoints, bar('saving', err), say);
+    const { version } = await saveSnapshot(file, endpoints, progressBar('saving', err), say);
     out.line(`Snapshot saved at ${file}`);
     if (version !== '') out.line(`Server version ${version}`);
     return null;
@@ -102,13 +103,13 @@ async function status(args: readonly string[], { out, err }: Outputs): Promise<s
   const format = settingOf(flags, process.env, 'write-out');
   if (!STATUS_FORMATS.includes(format))
     return `--write-out must be one of ${STATUS_FORMATS.join(', ')}, got "${format}"`;
-  const progress = bar('reading', err);
-  const show = (bytes: number, of: number): void => progress.show(bytes, of);
-  try {
-    await snapshotStatus(file, format as StatusFormat, out, show);
-  } finally {
-    progress.end();
-  }
+  const progress = progressBar('reading', err);
+  const found = await readSnapshotStatus(file, progress.show).finally(() => progress.end());
+  const lines =
+    'head' in found
+      ? statusLines(found, format as StatusFormat)
+      : etcdLines(found, format as StatusFormat);
+  for (const line of lines) out.line(line);
   return null;
 }
 
@@ -117,7 +118,7 @@ async function restore(args: readonly string[], { out, err }: Outputs): Promise<
   if (typeof flags === 'string') return flags;
   const options = restoreOptions(flags);
   if (typeof options === 'string') return options;
-  const report = await restoreSnapshot(options, bar('restoring', err));
+  const report = await restoreSnapshot(options, progressBar('restoring', err));
   for (const line of madeLines('restored', report, options)) out.line(line);
   return null;
 }
@@ -136,9 +137,4 @@ export function restoreOptions(flags: Flags): RestoreOptions | string {
 function oneFile(flags: Flags): string | null {
   const [file, ...more] = flags.words;
   return file === undefined || file === '' || more.length > 0 ? null : file;
-}
-
-/** On a terminal only: a file that gets our words should hold sentences. */
-export function bar(label: string, err: Output): ProgressBar {
-  return new ProgressBar(label, process.stderr.isTTY ? err : null);
 }

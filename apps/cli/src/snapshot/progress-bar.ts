@@ -5,6 +5,15 @@ import type { Output } from '../output.js';
 const WIDTH = 30;
 const PERIOD_MS = 100;
 
+/** Returns a bar that is drawn on standard error if that is a terminal. */
+export function progressBar(
+  label: string,
+  err: Output,
+  format?: (amount: number) => string,
+): ProgressBar {
+  return new ProgressBar(label, process.stderr.isTTY ? err : null, format);
+}
+
 export class ProgressBar {
   readonly #out: Output | null;
   readonly #label: string;
@@ -21,7 +30,7 @@ export class ProgressBar {
     this.#out = out;
   }
 
-  show(done: number, of: number): void {
+  readonly show = (done: number, of: number): void => {
     if (this.#out === null) return;
     this.#from ??= done;
     const nowMs = performance.now();
@@ -37,7 +46,7 @@ export class ProgressBar {
     const text = `${this.#label} [${bar}] ${percent}% ${amounts}`;
     this.#out.text(`\r${text}\x1b[K`);
     this.#drawn = true;
-  }
+  };
 
   end(): void {
     if (this.#drawn) this.#out?.text('\n');

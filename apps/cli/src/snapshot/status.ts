@@ -1,50 +1,15 @@
 /** `snapshot status FILE`: what is in a backup or in a snapshot of etcd, after all of it was read and compared. */
 import { bytesText } from '@conclave/base';
-import { openDatabase } from '@conclave/migration';
-import {
-  type CheckedBackup,
-  type Progress,
-  checkDatabase,
-  readBackupFile,
-} from '@conclave/storage';
-import { type DatabaseStatus, databaseStatus } from '../etcd/database-status.js';
-import type { Output } from '../output.js';
-import { isDatabase } from './restore.js';
+import type { DatabaseStatus } from '@conclave/migration/offline';
+import type { CheckedBackup } from '@conclave/storage';
+import { tableLines } from '../print/table.js';
 
 export type StatusFormat = 'simple' | 'json' | 'table' | 'fields';
 
 export const STATUS_FORMATS: readonly string[] = ['simple', 'json', 'table', 'fields'];
 
-/** Throws with a text for the operator. */
-export async function snapshotStatus(
-  file: string,
-  format: StatusFormat,
-  out: Output,
-  onProgress: Progress = () => undefined,
-): Promise<void> {
-  const lines = isDatabase(file)
-    ? await databaseLines(file, format, onProgress)
-    : statusLines(await readBackupFile(file), format);
-  for (const line of lines) out.line(line);
-}
-
-async function databaseLines(
-  file: string,
-  format: StatusFormat,
-  onProgress: Progress,
-): Promise<readonly string[]> {
-  const database = openDatabase(file);
-  try {
-    const backup = await checkDatabase(database, onProgress);
-    if (backup !== null) return statusLines(backup, format);
-    return etcdLines(await databaseStatus(database, onProgress), format);
-  } finally {
-    database.close();
-  }
-}
-
 /** As etcdutl prints them. */
-function etcdLines(status: DatabaseStatus, format: StatusFormat): readonly string[] {
+export function etcdLines(status: DatabaseStatus, format: StatusFormat): readonly string[] {
   const { hash, revision, totalKey, totalSize, version } = status;
   switch (format) {
     case 'json':
@@ -58,7 +23,7 @@ function etcdLines(status: DatabaseStatus, format: StatusFormat): readonly strin
         `"Version" : ${version}`,
       ];
     case 'table':
-      return table(HEADS, cellsOf(status));
+      return tableLines(HEADS, [cellsOf(status)]);
     case 'simple':
       return [cellsOf(status).join(', ')];
   }
@@ -71,7 +36,7 @@ function cellsOf({ hash, revision, totalKey, totalSize, version }: DatabaseStatu
 }
 
 /** etcdctl's fields; ours behind them in JSON and fields. The hash is HashKV: see `endpoint hashkv`. */
-function statusLines(info: CheckedBackup, format: StatusFormat): readonly string[] {
+export function statusLines(info: CheckedBackup, format: StatusFormat): readonly string[] {
   const { head, end, bytes, sha256 } = info;
   const { revision, version } = head;
   const totals = { revision, totalKey: end.versions, totalSize: bytes, version };
@@ -95,19 +60,8 @@ function statusLines(info: CheckedBackup, format: StatusFormat): readonly string
           `"${name[0]?.toUpperCase()}${name.slice(1)}" : ${typeof value === 'string' ? JSON.stringify(value) : value}`,
       );
     case 'table':
-      return table(HEADS, cells);
+      return tableLines(HEADS, [cells]);
     case 'simple':
       return [cells.join(', ')];
   }
-}
-
-function table(heads: readonly string[], cells: readonly string[]): readonly string[] {
-  const widths = heads.map((head, i) => Math.max(head.length, cells[i]?.length ?? 0) + 2);
-  const rule = `+${widths.map((width) => '-'.repeat(width)).join('+')}+`;
-  const head = heads.map((text, i) => {
-    const left = Math.floor(((widths[i] as number) - text.length) / 2);
-    return (' '.repeat(left) + text).padEnd(widths[i] as number);
-  });
-  const row = cells.map((text, i) => `${text} `.padStart(widths[i] as number));
-  return [rule, `|${head.join('|')}|`, rule, `|${row.join('|')}|`, rule];
 }

@@ -10,7 +10,7 @@ export { type StorageCode, storageError } from './disk-trouble.js';
 export { EtcdDatabase, type Progress } from './etcd-database.js';
 export { FileBlobStore } from './file-blob-store.js';
 export { FileLogDisk } from './file-log-disk.js';
-export { type FileSystem, NODE_FS } from './file-system.js';
+export { type FileSystem, NODE_FS, syncDirectorySync, writeAllSync } from './file-system.js';
 export { readOwnHead, readOwnRows } from './own-bucket.js';
 export { RocksEngine } from './rocks-engine.js';
 export { makeDataDirectory, makeDirectory } from './make-directory.js';

@@ -23,9 +23,17 @@ import {
 } from '@conclave/member';
 import { bumpedRevisionRow } from '@conclave/mvcc';
 import { StateMachine, restoredRows } from '@conclave/statemachine';
-import { MemberDirectory, RESTORING, clusterId, makeDirectory, memberId } from '@conclave/storage';
-import { ended, writeRows } from './engine-writes.js';
+import {
+  MemberDirectory,
+  NODE_FS,
+  RESTORING,
+  clusterId,
+  makeDirectory,
+  memberId,
+  syncDirectorySync,
+} from '@conclave/storage';
 import type { ProgressReporter } from '../progress-reporter.js';
+import { ended, writeRows } from './engine-writes.js';
 
 /** Of a log that nothing is written to yet; a start makes room as its flags say. */
 const LOG_SEGMENT_BYTES = 4 * 1024 * 1024;
@@ -89,10 +97,11 @@ export async function makeMember(
     makeDirectories(dataDir, made);
     const report = await build(path.join(dataDir, RESTORING), source, member, bar);
     fs.renameSync(path.join(dataDir, RESTORING, 'member'), path.join(dataDir, 'member'));
-    for (const directory of [dataDir, path.join(dataDir, RESTORING)]) syncDirectory(directory);
+    for (const directory of [dataDir, path.join(dataDir, RESTORING)])
+      syncDirectorySync(NODE_FS, directory);
     fs.rmdirSync(path.join(dataDir, RESTORING));
     for (const directory of [dataDir, ...made.map((name) => path.dirname(name))])
-      syncDirectory(directory);
+      syncDirectorySync(NODE_FS, directory);
     return report;
   } catch (error) {
     fs.rmSync(path.join(dataDir, RESTORING), { recursive: true, force: true });
@@ -135,7 +144,7 @@ async function build(
 ): Promise<NewMemberReport> {
   // What a killed run left is of no use. `directory` goes last: it says that `member` is no member's.
   makeDirectory(directory);
-  syncDirectory(path.dirname(directory));
+  syncDirectorySync(NODE_FS, path.dirname(directory));
   const moved = path.join(path.dirname(directory), 'member');
   for (const left of [moved, directory]) fs.rmSync(left, { recursive: true, force: true });
   const home = await MemberDirectory.open(directory, walDir ?? null);
@@ -232,10 +241,4 @@ function compare(state: StateReport, { revision, hash }: FilledState): void {
   if (hash !== null && state.hash !== hash) {
     throw new Error(`the restored state has hash ${state.hash}, but the backup records ${hash}`);
   }
-}
-
-export function syncDirectory(directory: string): void {
-  const fd = fs.openSync(directory, 'r');
-  fs.fsyncSync(fd);
-  fs.closeSync(fd);
 }

@@ -14,15 +14,21 @@
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import type { KnownPeer } from '@conclave/member';
-import { MemberDirectory, holdsEtcd, holdsMember } from '@conclave/storage';
+import {
+  MemberDirectory,
+  NODE_FS,
+  holdsEtcd,
+  holdsMember,
+  syncDirectorySync,
+} from '@conclave/storage';
 import { WalConfChange } from '@conclave/wire';
 import { ConfChangeType, type EtcdPlaces } from '../etcd-files/data-directory.js';
 import { lockDirectory } from '../etcd-files/file-lock.js';
 import { EtcdEntryType } from '../etcd-files/logged-request.js';
-import { type NewCluster, type NewMemberReport, fillMember, syncDirectory } from './new-member.js';
-import { NO_PROGRESS } from '../progress-reporter.js';
-import { EtcdSnapshot } from './snapshot-state.js';
 import { EtcdWal } from '../etcd-files/wal.js';
+import { NO_PROGRESS } from '../progress-reporter.js';
+import { type NewCluster, type NewMemberReport, fillMember } from './new-member.js';
+import { EtcdSnapshot } from './snapshot-state.js';
 
 const CONVERTING = 'member.etcd-converting';
 const RETAINED = 'member.etcd';
@@ -78,7 +84,7 @@ async function convert(places: EtcdPlaces, onStart: () => void): Promise<Convers
     if (from === member) {
       if (isInterrupted) retain(dataDir);
       fs.renameSync(member, converting);
-      syncDirectory(dataDir);
+      syncDirectorySync(NODE_FS, dataDir);
     }
     const report = await createMember(places, source, cluster);
     return { ...report, retained: retain(dataDir) };
@@ -131,7 +137,7 @@ function retain(dataDir: string): string {
   let name = RETAINED;
   for (let n = 2; names.has(name); n++) name = `${RETAINED}.${n}`;
   fs.renameSync(path.join(dataDir, CONVERTING), path.join(dataDir, name));
-  syncDirectory(dataDir);
+  syncDirectorySync(NODE_FS, dataDir);
   return path.join(dataDir, name);
 }
 

@@ -7,9 +7,16 @@ import {
   encodeUtf8,
   toByteString,
 } from '@conclave/base';
-import { EtcdBucket, decodeKeyRevision } from '@conclave/bbolt';
-import type { EtcdDatabase, Progress } from '@conclave/storage';
+import { EtcdBucket } from '@conclave/bbolt';
+import {
+  type CheckedBackup,
+  type EtcdDatabase,
+  type Progress,
+  checkDatabase,
+  readBackupFile,
+} from '@conclave/storage';
 import { KeyValue } from '@conclave/wire';
+import { isDatabase, keyRevisionOf, withDatabase } from '../etcd-files/open-database.js';
 
 export interface DatabaseStatus {
   /** CRC-32C over each bucket's name, and the keys and values in it. */
@@ -22,53 +29,45 @@ export interface DatabaseStatus {
   readonly version: string;
 }
 
-/** Throws an Error for the operator. */
-export async function databaseStatus(
+/** Reads and verifies a whole snapshot file. Returns a `CheckedBackup` if Conclave wrote it. */
+export async function readSnapshotStatus(
+  file: string,
+  onProgress: Progress,
+): Promise<CheckedBackup | DatabaseStatus> {
+  if (!isDatabase(file)) return readBackupFile(file);
+  return withDatabase(file, async (database) => {
+    return (await checkDatabase(database, onProgress)) ?? databaseStatus(database, onProgress);
+  });
+}
+
+async function databaseStatus(
   database: EtcdDatabase,
   onProgress: Progress,
 ): Promise<DatabaseStatus> {
   if (database.hasSum) await database.compareSum(onProgress);
-  const keys = new KeyCount(database);
+  const liveKeys = new Set<ByteString>();
+  let revision: Revision = 0;
   let hash = 0;
   for (const bucket of database.buckets) {
     hash = crc32c(encodeUtf8(bucket), hash);
     for await (const rows of database.rows(bucket, onProgress)) {
       for (const { key, value } of rows) {
         hash = crc32c(value, crc32c(key, hash));
-        if (bucket === EtcdBucket.key) keys.add(key, value);
+        if (bucket !== EtcdBucket.key) continue;
+        const { main, tombstone } = keyRevisionOf(database, key);
+        revision = main;
+        const name = toByteString(KeyValue.decode(value).key);
+        if (tombstone) liveKeys.delete(name);
+        else liveKeys.add(name);
       }
     }
   }
   const version = await database.value(EtcdBucket.meta, 'storageVersion');
   return {
     hash,
-    revision: keys.revision,
-    totalKey: keys.alive,
+    revision,
+    totalKey: liveKeys.size,
     totalSize: database.bytes,
     version: version === null ? '' : decodeUtf8(version),
   };
-}
-
-class KeyCount {
-  readonly #database: EtcdDatabase;
-  readonly #alive = new Set<ByteString>();
-  revision: Revision = 0;
-
-  constructor(database: EtcdDatabase) {
-    this.#database = database;
-  }
-
-  get alive(): number {
-    return this.#alive.size;
-  }
-
-  add(key: Uint8Array, value: Uint8Array): void {
-    const at = decodeKeyRevision(key);
-    if (at === null)
-      throw this.#database.refusal('the database is corrupt: a key version has no revision');
-    this.revision = at.main;
-    const name = toByteString(KeyValue.decode(value).key);
-    if (at.tombstone) this.#alive.delete(name);
-    else this.#alive.add(name);
-  }
 }

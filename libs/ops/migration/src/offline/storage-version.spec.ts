@@ -2,19 +2,17 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
-import { openDatabase } from '@conclave/migration';
 import { WalWriter, numberBytes, textRow, writeDatabase } from '@conclave/migration/testing';
 import {
   ClusterVersionSetRequest,
   RequestField,
-  encodeInternalRaftRequest,
   RequestHeader,
+  encodeInternalRaftRequest,
 } from '@conclave/wire';
-import { Output } from '../output.js';
-import { migrateStorage, readTarget } from './data-verbs.js';
+import { openDatabase } from '../etcd-files/open-database.js';
+import { migrateStorage } from './storage-version.js';
 
 let dataDir = '';
-const err = new Output(fs.openSync('/dev/null', 'w'));
 
 /** A directory whose log still has a cluster version behind the state. */
 beforeEach(() => {
@@ -49,8 +47,8 @@ async function meta(): Promise<Record<string, string>> {
   return found;
 }
 
-const to = (minor: number, force = false): Promise<void> =>
-  migrateStorage({ dataDir, minor, force }, err);
+const to = (minor: number, force = false): Promise<number> =>
+  migrateStorage({ dataDir, minor, force });
 
 test('storage of 3.5 gets a version when it becomes that of a newer release, and nothing else changes', async () => {
   write(null);
@@ -72,11 +70,4 @@ test('an older release than the cluster had agreed on is refused, and the file s
   const before = fs.readFileSync(file());
   await expect(to(5)).rejects.toThrow('cannot downgrade storage, WAL contains newer entries');
   expect(fs.readFileSync(file())).toEqual(before);
-});
-
-test.each([
-  ['3', 'wrong target version format, expected "X.Y", got "3"'],
-  ['3.4', 'target version "3.4" not supported. Minimal "3.5"'],
-])('the target %s is refused', (text, fault) => {
-  expect(() => readTarget(text)).toThrow(fault);
 });

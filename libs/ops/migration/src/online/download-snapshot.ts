@@ -14,10 +14,10 @@ import * as path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { BACKUP_POSITION, EMPTY_METADATA, Status } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
-import { readBackupHead } from '@conclave/storage';
+import { NODE_FS, readBackupHead, syncDirectorySync, writeAllSync } from '@conclave/storage';
 import { MaintenanceService, SnapshotResponse } from '@conclave/wire';
-import type { Endpoints } from '../endpoints.js';
-import type { ProgressBar } from './progress-bar.js';
+import type { ProgressReporter } from '../progress-reporter.js';
+import type { ClusterConnection } from './cluster-connection.js';
 
 /** Connections without a byte received, in a row. */
 const FRUITLESS_MAX = 6;
@@ -33,8 +33,8 @@ export interface SaveReport {
 /** Throws with a text for the operator. `say`: what happens meanwhile. */
 export async function saveSnapshot(
   file: string,
-  endpoints: Endpoints,
-  bar: ProgressBar,
+  endpoints: ClusterConnection,
+  bar: ProgressReporter,
   say: (text: string) => void,
 ): Promise<SaveReport> {
   const part = new Part(`${file}.part`);
@@ -51,8 +51,8 @@ export async function saveSnapshot(
 
 async function receive(
   part: Part,
-  endpoints: Endpoints,
-  bar: ProgressBar,
+  endpoints: ClusterConnection,
+  bar: ProgressReporter,
   say: (text: string) => void,
 ): Promise<SaveReport> {
   for (let fruitless = 0, tried = 0; ; tried++) {
@@ -85,8 +85,8 @@ async function receive(
 async function receiveFrom(
   url: string,
   part: Part,
-  endpoints: Endpoints,
-  bar: ProgressBar,
+  endpoints: ClusterConnection,
+  bar: ProgressReporter,
 ): Promise<SaveReport> {
   const metadata = part.place === null ? EMPTY_METADATA : new Map([[BACKUP_POSITION, part.place]]);
   const responses = endpoints.requestStream(
@@ -148,9 +148,7 @@ class Part {
   }
 
   add(bytes: Uint8Array): void {
-    for (let at = 0; at < bytes.length;) {
-      at += fs.writeSync(this.#fd, bytes, at, bytes.length - at, this.#bytes + at);
-    }
+    writeAllSync(NODE_FS, this.#fd, bytes, this.#bytes);
     this.#sha.update(bytes);
     this.#bytes += bytes.length;
   }
@@ -180,9 +178,7 @@ class Part {
   finish(file: string): void {
     fs.fsyncSync(this.#fd);
     fs.renameSync(this.path, file);
-    const directory = fs.openSync(path.dirname(path.resolve(file)), 'r');
-    fs.fsyncSync(directory);
-    fs.closeSync(directory);
+    syncDirectorySync(NODE_FS, path.dirname(path.resolve(file)));
   }
 
   close(): void {

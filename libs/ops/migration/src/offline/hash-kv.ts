@@ -3,10 +3,12 @@
  * and, in order of revision, every stored version that counts. At or before the compacted revision only that
  * one of a key counts which is its value at the revision asked for; where no key has one, all do.
  */
+import * as fs from 'node:fs';
 import { type ByteString, type Revision, crc32c, encodeUtf8, toByteString } from '@conclave/base';
-import { EtcdBucket, type KeyRevision, decodeKeyRevision } from '@conclave/bbolt';
-import type { EtcdDatabase, Progress } from '@conclave/storage';
+import { EtcdBucket } from '@conclave/bbolt';
+import { type EtcdDatabase, type Progress, readBackupFile } from '@conclave/storage';
 import { KeyValue } from '@conclave/wire';
+import { isDatabase, keyRevisionOf, withDatabase } from '../etcd-files/open-database.js';
 
 export interface FileHash {
   readonly hash: number;
@@ -16,7 +18,26 @@ export interface FileHash {
 }
 
 /** `revision` 0: the newest. Throws an Error for the operator. */
-export async function fileHash(
+export async function hashSnapshotFile(
+  file: string,
+  revision: number,
+  onProgress: Progress,
+): Promise<FileHash> {
+  if (!fs.existsSync(file)) throw new Error(`stat ${file}: no such file or directory`);
+  if (!isDatabase(file)) {
+    const { head, end } = await readBackupFile(file);
+    if (revision !== 0 && revision !== head.revision) {
+      throw new Error(
+        `${file} uses an older backup format that has a hash only for revision ${head.revision}; omit --rev`,
+      );
+    }
+    const { compactRevision } = head;
+    return { hash: end.hash ?? 0, hashRevision: head.revision, compactRevision };
+  }
+  return withDatabase(file, (database) => fileHash(database, revision, onProgress));
+}
+
+async function fileHash(
   database: EtcdDatabase,
   revision: Revision,
   onProgress: Progress,
@@ -35,7 +56,7 @@ export async function fileHash(
   let hash = crc32c(encodeUtf8('key'));
   for await (const rows of database.rows(EtcdBucket.key, onProgress)) {
     for (const { key, value } of rows) {
-      const at = placeOf(database, key);
+      const at = keyRevisionOf(database, key);
       if (at.main > hashRevision) break;
       const isOld = at.main <= compactRevision;
       const isKept = alive.size === 0 ? !(at.tombstone && at.main === compactRevision) : false;
@@ -58,7 +79,7 @@ async function survey(database: EtcdDatabase, revision: Revision): Promise<Surve
   let current: Revision = 0;
   for await (const rows of database.rows(EtcdBucket.key)) {
     for (const { key, value } of rows) {
-      const at = placeOf(database, key);
+      const at = keyRevisionOf(database, key);
       current = at.main;
       if (at.main > revision) continue;
       const name = toByteString(KeyValue.decode(value).key);
@@ -67,10 +88,4 @@ async function survey(database: EtcdDatabase, revision: Revision): Promise<Surve
     }
   }
   return { current, alive: new Set(values.values()) };
-}
-
-function placeOf(database: EtcdDatabase, key: Uint8Array): KeyRevision {
-  const at = decodeKeyRevision(key);
-  if (at === null) throw database.refusal('the database is corrupt: a key version has no revision');
-  return at;
 }

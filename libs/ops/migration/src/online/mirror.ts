@@ -18,8 +18,8 @@ import {
   type RequestOp,
   TxnRequest,
 } from '@conclave/wire';
-import type { Endpoints } from '../endpoints.js';
-import type { Side } from '../migrate/side.js';
+import type { ClusterConnection } from './cluster-connection.js';
+import type { Side } from './side.js';
 
 const PAGE_KEYS = 1_000;
 /** Aimed at: the next page is as many keys as the last one lets expect in so many bytes. */
@@ -42,13 +42,13 @@ export class Mirror {
   total = 0;
   /** All up to it is there; 0: not all there were at the start. */
   revision = 0;
-  readonly #from: Endpoints;
+  readonly #from: ClusterConnection;
   readonly #to: Side;
   readonly #options: MirrorOptions;
   #ops: RequestOp[] = [];
   #opsBytes = 0;
 
-  constructor(from: Endpoints, to: Side, options: MirrorOptions) {
+  constructor(from: ClusterConnection, to: Side, options: MirrorOptions) {
     this.#from = from;
     this.#to = to;
     this.#options = options;

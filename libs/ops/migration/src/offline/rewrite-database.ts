@@ -16,7 +16,14 @@ import {
   encodeRoot,
 } from '@conclave/bbolt';
 import { CONCLAVE_BUCKET } from '@conclave/snapshot';
-import type { EtcdDatabase, Progress } from '@conclave/storage';
+import {
+  type EtcdDatabase,
+  NODE_FS,
+  type Progress,
+  syncDirectorySync,
+  writeAllSync,
+} from '@conclave/storage';
+import { withDatabase } from '../etcd-files/open-database.js';
 
 const META_PAGES = 2;
 /** A page has room for so many elements. */
@@ -37,7 +44,7 @@ export async function rewriteDatabase(
     let next = META_PAGES;
     const put = (bytes: Uint8Array): number => {
       const page = next;
-      writeAt(fd, bytes, page * PAGE_BYTES);
+      writeAllSync(NODE_FS, fd, bytes, page * PAGE_BYTES);
       next += bytes.length / PAGE_BYTES;
       return page;
     };
@@ -57,7 +64,7 @@ export async function rewriteDatabase(
       roots.set(bucket, tree?.root ?? null);
     }
     const root = put(encodeRoot(next, roots));
-    writeAt(fd, encodeMetaPages(root, next), 0);
+    writeAllSync(NODE_FS, fd, encodeMetaPages(root, next), 0);
     fs.fsyncSync(fd);
     fs.renameSync(part, database.path);
   } catch (error) {
@@ -66,13 +73,18 @@ export async function rewriteDatabase(
   } finally {
     fs.closeSync(fd);
   }
-  const directory = fs.openSync(path.dirname(database.path), 'r');
-  fs.fsyncSync(directory);
-  fs.closeSync(directory);
+  syncDirectorySync(NODE_FS, path.dirname(database.path));
 }
 
-function writeAt(fd: number, bytes: Uint8Array, at: number): void {
-  for (let done = 0; done < bytes.length;) {
-    done += fs.writeSync(fd, bytes, done, bytes.length - done, at + done);
-  }
+/** Defragments a stopped etcd's database. Returns its path and its sizes in bytes. */
+export async function defragmentDataDirectory(
+  dataDir: string,
+  onProgress: Progress,
+): Promise<{ readonly file: string; readonly before: number; readonly after: number }> {
+  const file = path.join(dataDir, 'member', 'snap', 'db');
+  const before = fs.statSync(file).size;
+  await withDatabase(file, (database) =>
+    rewriteDatabase(database, (_bucket, rows) => rows, onProgress),
+  );
+  return { file, before, after: fs.statSync(file).size };
 }

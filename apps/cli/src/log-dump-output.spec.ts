@@ -18,7 +18,7 @@ import {
   encodeConfChange,
   encodeInternalRaftRequest,
 } from '@conclave/wire';
-import { logDump } from './log-dump.js';
+import { logDump } from './log-dump-command.js';
 import { Output } from './output.js';
 
 const IDENTITY = { clusterId: 1n, memberId: 0xabcn, incarnation: 3n };

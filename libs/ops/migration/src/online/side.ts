@@ -19,7 +19,7 @@ import {
   type MethodDescriptor,
   WatchResponse,
 } from '@conclave/wire';
-import type { Endpoints } from '../endpoints.js';
+import type { ClusterConnection } from './cluster-connection.js';
 
 const RETRY_MS = 500;
 /** Of a side that never answered: its address is wrong, perhaps. */
@@ -34,14 +34,14 @@ const TOGETHER = 32;
 const FIRST_KEY = Uint8Array.of(0);
 
 export class Side {
-  readonly endpoints: Endpoints;
+  readonly endpoints: ClusterConnection;
   /** For messages: `--from` or `--to`. */
   readonly name: string;
   readonly #say: (text: string) => void;
   #at = 0;
   #hasAnswered = false;
 
-  constructor(name: string, endpoints: Endpoints, say: (text: string) => void) {
+  constructor(name: string, endpoints: ClusterConnection, say: (text: string) => void) {
     this.name = name;
     this.endpoints = endpoints;
     this.#say = say;

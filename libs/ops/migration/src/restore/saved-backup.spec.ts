@@ -8,13 +8,13 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { NO_PROBE } from '@conclave/base';
 import { restoredWith } from '@conclave/member';
-import { EtcdSnapshot, writeRows } from '@conclave/migration';
 import { StateMachine, restoredRows } from '@conclave/statemachine';
 import { MemoryEngine } from '@conclave/testkit';
-import { ProgressBar } from './progress-bar.js';
+import { NO_PROGRESS } from '../progress-reporter.js';
+import { writeRows } from './engine-writes.js';
+import { EtcdSnapshot } from './snapshot-state.js';
 
 const SCHEDULER = { yieldTo: (task: () => void): void => void setImmediate(task) };
-const BAR = new ProgressBar('', null);
 const LEASE = 0x79d7ac838a267af7n;
 
 const directory = fs.mkdtempSync(join(tmpdir(), 'saved-backup-'));
@@ -27,9 +27,9 @@ async function restored(name: string): Promise<StateMachine> {
     file,
     gunzipSync(fs.readFileSync(join(__dirname, '../../testdata', `${name}.gz`))),
   );
-  const state = await EtcdSnapshot.open({ file, skipHashCheck: false }, BAR);
+  const state = await EtcdSnapshot.open({ file, skipHashCheck: false }, NO_PROGRESS);
   const engine = new MemoryEngine(SCHEDULER);
-  await state.fill(engine, BAR).finally(() => state.close());
+  await state.fill(engine, NO_PROGRESS).finally(() => state.close());
   const rows = restoredRows({ ...restoredWith([1n]).cut, feature: state.feature, members: [] });
   await writeRows(engine, rows);
   return new Promise((resolve, reject) => {

@@ -9,17 +9,17 @@
  */
 import { EMPTY_BYTES } from '@conclave/base';
 import {
+  DeleteRangeRequest,
   type HashKVResponse,
+  type KeyValue,
   KvService,
   LeaseService,
   PutRequest,
-  DeleteRangeRequest,
   type RequestOp,
-  type KeyValue,
 } from '@conclave/wire';
+import type { Side } from '../side.js';
 import { type Revision, leasesIn } from './history.js';
 import { LeaseKeeper } from './lease-keeper.js';
-import type { Side } from './side.js';
 import { ORPHAN_TTL, type Target } from './target.js';
 
 /** etcd's default of --max-txn-ops. */

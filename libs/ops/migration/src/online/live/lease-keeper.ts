@@ -1,8 +1,8 @@
 /** Keeps leases of a cluster alive for as long as a migration needs them, whoever holds them. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { GrpcStream } from '@conclave/grpc';
 import { LeaseKeepAliveRequest, LeaseService } from '@conclave/wire';
-import type { Side } from './side.js';
+import type { BidirectionalStream } from '../cluster-connection.js';
+import type { Side } from '../side.js';
 
 const PERIOD_MS = 250;
 
@@ -11,7 +11,7 @@ export class LeaseKeeper {
   /** Seconds, and when each is renewed next. */
   readonly #leases = new Map<bigint, { readonly ttl: number; dueMs: number }>();
   #isClosed = false;
-  #stream: GrpcStream | null = null;
+  #stream: BidirectionalStream | null = null;
 
   constructor(side: Side) {
     this.#side = side;

@@ -6,12 +6,11 @@
  * write to the target.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { shownBytes } from '@conclave/base';
+import { countText, shownBytes } from '@conclave/base';
 import { EventType, ImportService, ImportStep } from '@conclave/wire';
-import { countText } from '../count-text.js';
+import type { Side } from '../side.js';
 import { LeaseKeeper } from './lease-keeper.js';
-import type { Report } from './report.js';
-import type { Side } from './side.js';
+import type { MigrationReporter } from './migration-reporter.js';
 import { type Target, areComparable } from './target.js';
 
 /** Without a new revision for so long, the source counts as quiet. */
@@ -30,7 +29,7 @@ export interface SwitchParts {
 
 export async function switchOver(
   { source, target, stopsWrites }: SwitchParts,
-  report: Report,
+  report: MigrationReporter,
   signal: AbortSignal,
 ): Promise<void> {
   if (stopsWrites) {
@@ -62,7 +61,7 @@ export async function switchOver(
 }
 
 /** Lets clients write to a target whose source is no more; what it had not yet told is lost. */
-export async function openAlone(target: Side, report: Report): Promise<void> {
+export async function openAlone(target: Side, report: MigrationReporter): Promise<void> {
   const state = await target.ask(ImportService.state, {});
   const { id, copying, revision } = state;
   if (id === '') throw new Error('no migration is in progress on --to; it already accepts writes');
@@ -82,7 +81,7 @@ export async function openAlone(target: Side, report: Report): Promise<void> {
 async function quietRevision(
   source: Side,
   target: Target,
-  report: Report,
+  report: MigrationReporter,
   signal: AbortSignal,
 ): Promise<number> {
   let revision = await source.revision();
@@ -113,7 +112,7 @@ async function quietRevision(
 async function makeEqual(
   { source, target, keeper }: { source: Side; target: Target; keeper: LeaseKeeper },
   revision: number,
-  report: Report,
+  report: MigrationReporter,
 ): Promise<boolean> {
   await keeper.follow();
   await target.setLeases(keeper.ttls);

@@ -3,12 +3,12 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import type { NewMemberReport } from '@conclave/migration';
-import { ProgressBar } from './progress-bar.js';
-import { restoreSnapshot } from './restore.js';
-import { snapshotStatus } from './status.js';
+import { readSnapshotStatus } from '../offline/database-status.js';
+import { NO_PROGRESS } from '../progress-reporter.js';
+import type { NewMemberReport } from './new-member.js';
+import { restoreSnapshot } from './restore-snapshot.js';
 
-const SAMPLES = join(__dirname, '../../../../libs/ops/migration/testdata/etcd-snapshots');
+const SAMPLES = join(__dirname, '../../testdata/etcd-snapshots');
 const names = ['etcd-3.4.23', 'etcd-3.8.0-alpha'];
 
 const root = fs.mkdtempSync(join(tmpdir(), 'restore-'));
@@ -21,7 +21,7 @@ function restore(file: string, more: object = {}): Promise<NewMemberReport> {
     ...{ file, dataDir: at('restored'), name: 'a', initialCluster: [{ name: 'a', peerURLs }] },
     ...{ token: 't', bumpRevision: 0, skipHashCheck: false, ...more },
   };
-  return restoreSnapshot(options, new ProgressBar('', null));
+  return restoreSnapshot(options, NO_PROGRESS);
 }
 
 afterEach(() => fs.rmSync(at('restored'), { recursive: true, force: true }));
@@ -94,6 +94,6 @@ test('a snapshot that is cut or damaged anywhere is refused, and leaves nothing'
 test('a directory in place of a file is told the command that takes one', async () => {
   const refusal = `${root} is a directory, not a snapshot file`;
   await expect(restore(root)).rejects.toThrow(refusal);
-  const status = snapshotStatus(root, 'simple', { line: () => undefined } as never);
+  const status = readSnapshotStatus(root, () => undefined);
   await expect(status).rejects.toThrow(refusal);
 });

@@ -5,9 +5,7 @@
 import * as fs from 'node:fs';
 import * as os from 'node:os';
 import * as path from 'node:path';
-import { decodeKeyRevision } from '@conclave/bbolt';
-import { openDatabase } from '@conclave/migration';
-import type { EtcdDatabase } from '@conclave/storage';
+import { type EtcdDatabase, NODE_FS, writeAllSync } from '@conclave/storage';
 import {
   type ImportUsers,
   type ImportVersion,
@@ -17,8 +15,9 @@ import {
   Role,
   User,
 } from '@conclave/wire';
-import type { ProgressBar } from '../snapshot/progress-bar.js';
-import type { Side } from './side.js';
+import { keyRevisionOf, openDatabase } from '../../etcd-files/open-database.js';
+import type { ProgressReporter } from '../../progress-reporter.js';
+import type { Side } from '../side.js';
 
 export class SourceSnapshot {
   /** The file and its directory. */
@@ -36,7 +35,7 @@ export class SourceSnapshot {
   static async take(
     source: Side,
     parent: string | null,
-    bar: ProgressBar,
+    bar: ProgressReporter,
   ): Promise<SourceSnapshot> {
     const directory = fs.mkdtempSync(path.join(parent ?? os.tmpdir(), 'conclave-migrate-'));
     const remove = (): void => {
@@ -63,15 +62,13 @@ export class SourceSnapshot {
     }
   }
 
-  async *versions(bar: ProgressBar): AsyncGenerator<readonly ImportVersion[]> {
+  async *versions(bar: ProgressReporter): AsyncGenerator<readonly ImportVersion[]> {
     for await (const rows of this.#database.rows('key', (bytes, of) => bar.show(bytes, of))) {
       yield rows.map(({ key, value }) => {
-        const place = decodeKeyRevision(key);
-        if (place === null)
-          throw this.#database.refusal('the database is corrupt: a key version has no revision');
+        const { main, sub } = keyRevisionOf(this.#database, key);
         const kv = KeyValue.decode(value);
         // A deletion is stored with its key alone.
-        return { kv: { ...kv, modRevision: place.main }, sub: place.sub };
+        return { kv: { ...kv, modRevision: main }, sub };
       });
     }
   }
@@ -109,14 +106,14 @@ export class SourceSnapshot {
 }
 
 /** All that one endpoint sends; the SHA-256 at its end is compared by whoever opens the file. */
-async function receive(source: Side, file: string, bar: ProgressBar): Promise<void> {
+async function receive(source: Side, file: string, bar: ProgressReporter): Promise<void> {
   const options = { endpoint: await source.nextEndpoint() };
   const responses = source.endpoints.requestStream(MaintenanceService.snapshot, {}, options);
   const fd = fs.openSync(file, 'w', 0o600);
   try {
     let bytes = 0;
     for await (const { blob, remainingBytes } of responses) {
-      for (let at = 0; at < blob.length;) at += fs.writeSync(fd, blob, at);
+      writeAllSync(NODE_FS, fd, blob, bytes);
       bytes += blob.length;
       bar.show(bytes, bytes + remainingBytes);
     }

@@ -5,11 +5,11 @@
  * again.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import type { Side } from '../side.js';
 import { ConclaveTarget } from './conclave-target.js';
 import { EtcdTarget } from './etcd-target.js';
 import { OvertakenError, revisionsOf } from './history.js';
-import type { Report } from './report.js';
-import type { Side } from './side.js';
+import type { MigrationReporter } from './migration-reporter.js';
 import { SourceSnapshot } from './source-snapshot.js';
 import { switchOver } from './switch.js';
 import { StaleTargetError, type Target, areComparable } from './target.js';
@@ -39,7 +39,7 @@ export async function migrate(
   source: Side,
   target: Side,
   options: MigrationOptions,
-  report: Report,
+  report: MigrationReporter,
 ): Promise<void> {
   let { startsOver } = options;
   for (;;) {
@@ -63,12 +63,24 @@ export async function migrate(
   }
 }
 
+/** `conclavectl migrate abort`. Throws an Error for the operator. */
+export async function abortMigration(target: Side, report: MigrationReporter): Promise<void> {
+  const state = await ConclaveTarget.stateOf(target);
+  if (state === null) {
+    throw new Error('--to is not a Conclave cluster: to discard its copy, delete its data');
+  }
+  if (state.id === '') throw new Error('no migration is in progress on --to; nothing was changed');
+  const revision = await ConclaveTarget.discard(target);
+  report.say(`migration aborted: --to is empty at revision ${revision} and accepts writes`);
+  if (revision > 1) report.say('to migrate again, start --to on empty data directories');
+}
+
 /** The target as it can follow; null: it was opened already. */
 async function prepare(
   source: Side,
   target: Side,
   { tempDir, startsOver, signal }: MigrationOptions,
-  report: Report,
+  report: MigrationReporter,
 ): Promise<Target | null> {
   const ports = {
     source,
@@ -158,9 +170,9 @@ class Follower {
   readonly #source: Side;
   readonly #target: Target;
   readonly #options: MigrationOptions;
-  readonly #report: Report;
+  readonly #report: MigrationReporter;
 
-  constructor(source: Side, target: Target, options: MigrationOptions, report: Report) {
+  constructor(source: Side, target: Target, options: MigrationOptions, report: MigrationReporter) {
     this.#source = source;
     this.#target = target;
     this.#options = options;

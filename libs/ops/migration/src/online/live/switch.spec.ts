@@ -1,6 +1,6 @@
 import { HashKVResponse } from '@conclave/wire';
-import type { Report } from './report.js';
-import type { Side } from './side.js';
+import type { Side } from '../side.js';
+import type { MigrationReporter } from './migration-reporter.js';
 import { switchOver } from './switch.js';
 import type { Target } from './target.js';
 
@@ -23,10 +23,10 @@ test('a target that is compacted further than its source fails the switch and is
     hash: () => Promise.resolve(HashKVResponse.create({ compactRevision: 5 })),
     open,
   };
-  const report: Partial<Report> = { say: () => undefined };
+  const report: Partial<MigrationReporter> = { say: () => undefined };
   const parts = { source: source as Side, target: target as Target, stopsWrites: false };
-  await expect(switchOver(parts, report as Report, new AbortController().signal)).rejects.toThrow(
-    'compact --from at revision 5 and switch again',
-  );
+  await expect(
+    switchOver(parts, report as MigrationReporter, new AbortController().signal),
+  ).rejects.toThrow('compact --from at revision 5 and switch again');
   expect(open).not.toHaveBeenCalled();
 });

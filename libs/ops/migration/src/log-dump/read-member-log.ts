@@ -3,22 +3,18 @@
  * while the member runs.
  */
 import { ConclaveError } from '@conclave/base';
-import { type DumpedEntry, type LogIdentity, dumpLine, dumpLog } from '@conclave/log';
+import { type DumpedEntry, type LogIdentity, dumpLog } from '@conclave/log';
 import { readMemberFilesSync } from '@conclave/storage';
-import { decodedLine } from './entry-text.js';
 import { FrozenLogDisk } from './frozen-log-disk.js';
-import type { Output } from './output.js';
 
 /** A member that runs may replace its log between two looks at it. */
 const ATTEMPTS = 3;
 
-export interface LogDumpOptions {
+export interface MemberLogOptions {
   readonly dataDir: string;
   /** First and last index printed, both included. */
   readonly from: number;
   readonly to: number;
-  /** Names instead of bytes. */
-  readonly decode: boolean;
   /** Also entries that a later leader overwrote. */
   readonly all: boolean;
 }
@@ -30,7 +26,10 @@ interface Opened {
 }
 
 /** Prints the log; null, or what is wrong with it. Entries before the trouble have been printed. */
-export function logDump(options: LogDumpOptions, out: Output): string | null {
+export function readMemberLog(
+  options: MemberLogOptions,
+  visit: (entry: DumpedEntry) => void,
+): string | null {
   for (let left = ATTEMPTS - 1; ; left--) {
     let opened: Opened;
     try {
@@ -45,10 +44,8 @@ export function logDump(options: LogDumpOptions, out: Output): string | null {
       let ordinal = 0;
       const printed = dump(opened, (entry) => {
         const shown = survivors.has(entry.index, ordinal++) || options.all;
-        if (!shown || out.gone || entry.index < options.from || entry.index > options.to) return;
-        out.line(options.decode ? decodedLine(entry) : dumpLine(entry));
+        if (shown && entry.index >= options.from && entry.index <= options.to) visit(entry);
       });
-      out.flush();
       return printed.ok ? null : printed.message;
     } finally {
       opened.disk.closeSync();

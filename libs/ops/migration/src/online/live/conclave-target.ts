@@ -15,9 +15,9 @@ import {
   type ImportVersion,
   Lease,
 } from '@conclave/wire';
-import type { ProgressBar } from '../snapshot/progress-bar.js';
+import type { ProgressReporter } from '../../progress-reporter.js';
+import { type Side, isTooLarge } from '../side.js';
 import { type Revision, bytesOf, leasesIn } from './history.js';
-import { type Side, isTooLarge } from './side.js';
 import type { SourceSnapshot } from './source-snapshot.js';
 import { ORPHAN_TTL, StaleTargetError, type Target } from './target.js';
 
@@ -77,7 +77,7 @@ export class ConclaveTarget implements Target {
   }
 
   /** Fills the cluster from a snapshot, in place of what an import before has brought. */
-  static async fill(ports: ConclaveTargetPorts, bar: ProgressBar): Promise<Filled> {
+  static async fill(ports: ConclaveTargetPorts, bar: ProgressReporter): Promise<Filled> {
     const { target } = ports;
     const snapshot = await ports.snapshot();
     try {
