@@ -1,24 +1,24 @@
-import { PermissionType } from '@conclave/wire';
-import { type AuthVerb, readAccess } from './auth-command-line.js';
-import { revokedKeysText } from './auth-text.js';
+import { readNewUser, readPermissionRange, revokedKeysText } from './auth-command-line.js';
+import { dispatch } from './commands/dispatch.js';
 import { ROLE, USER } from './flag-table.js';
-import { readVerbFlags } from './verb-flags.js';
+import type { Output } from './output.js';
+import { type Flags, readVerbFlags } from './verb-flags.js';
 
-/** Words between blanks; `''` is an empty one. */
-function read(line: string): AuthVerb {
+/** Splits at spaces; `''` is an empty argument. */
+function parse(line: string): Flags {
   const args = line.split(' ').map((word) => (word === "''" ? '' : word));
-  return readAccess(readVerbFlags(args, [...USER, ...ROLE]));
+  return readVerbFlags(args, [...USER, ...ROLE]);
 }
 
 test.each([
-  ['user add a:b:c', 'a', { from: 'line', text: 'b:c' }],
-  ['user add a:b --new-user-password c', 'a:b', { from: 'line', text: 'c' }],
-  ['user add a:b --no-password', 'a:b', { from: 'nowhere' }],
-  ['user add a', 'a', { from: 'questions' }],
-  ['user add a --interactive=false', 'a', { from: 'input' }],
-  ['user passwd a:b', 'a:b', { from: 'questions' }],
-])('%s', (line, name, password) => {
-  expect(read(line)).toMatchObject({ name, password });
+  ['a:b:c', 'a', { from: 'arguments', text: 'b:c' }],
+  ['a:b --new-user-password c', 'a:b', { from: 'arguments', text: 'c' }],
+  ['a:b --no-password', 'a:b', { from: 'none' }],
+  ['a', 'a', { from: 'prompt' }],
+  ['a --interactive=false', 'a', { from: 'stdin' }],
+])('user add %s', (line, name, password) => {
+  const flags = parse(line);
+  expect(readNewUser(flags.words[0] ?? '', flags)).toEqual({ name, password });
 });
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'));
@@ -34,18 +34,20 @@ test.each([
   ["'' --from-key", '\0', '\0'],
 ])('a permission on %s', (words, key, rangeEnd) => {
   const keys = { key: bytes(key), rangeEnd: bytes(rangeEnd) };
-  expect(read(`role grant-permission r readWrite ${words}`)).toMatchObject({
-    ...{ role: 'r', permType: PermissionType.READWRITE, keys },
-  });
-  expect(read(`role revoke-permission r ${words}`)).toMatchObject({ role: 'r', keys });
+  const flags = parse(words);
+  expect(readPermissionRange(flags.words[0] ?? '', flags.words[1], flags)).toEqual(keys);
 });
 
 test.each([
-  ['user', 'unknown command: user'],
   ['role grant-permission r all k', 'invalid permission type: all'],
   ['auth status now', 'auth status command does not accept any arguments'],
-])('%s is refused: %s', (line, text) => {
-  expect(() => read(line)).toThrow(text);
+])('rejects %s', async (line, message) => {
+  const print = jest.fn();
+  const err = { print } as unknown as Output;
+  const args = line.split(' ');
+  const exitCode = await dispatch({ args, program: 'conclavectl', environment: {}, out: err, err });
+  expect(exitCode).toBe(128);
+  expect(print).toHaveBeenCalledWith(expect.stringContaining(message));
 });
 
 test('keys that a role has lost are told as they were written', () => {

@@ -1,105 +1,182 @@
 /** `user ...`, `role ...` and `auth ...`: asks the cluster, prints what came of it. */
-import { unreachable } from '@conclave/base';
-import { EtcdError, AuthRoleGetResponse, AuthService } from '@conclave/wire';
-import { type AuthVerb, type NewPassword, readAccess } from './auth-command-line.js';
-import { revokedKeysText } from './auth-text.js';
-import { askAndShow, mustHaveForm } from './cluster/shown.js';
-import { TypedFault } from './command-fault.js';
-import { failureText } from './endpoints.js';
+import { AuthService, EtcdError, type MethodDescriptor, PermissionType } from '@conclave/wire';
+import {
+  type NewPassword,
+  passwordInput,
+  readNewUser,
+  readPermissionRange,
+  revokedKeysText,
+} from './auth-command-line.js';
+import { TypedFault, failureText } from './command-fault.js';
+import type { Run } from './commands/command.js';
 import { ROLE, USER } from './flag-table.js';
+import { requireForm } from './print/printer.js';
 import { askSecret, readLine } from './secret-input.js';
-import type { Place, Verb } from './verb.js';
+import { type Line, type Place, etcdctlCommand, rpcCommand } from './verb.js';
 
-/** All of them: the first two words of the line tell which. */
-export const accessVerb: Verb<AuthVerb> = {
-  flags: [...USER, ...ROLE],
-  answer: null,
-  read: ({ flags }) => readAccess(flags),
-  run: async (verb, place) => {
-    await runAccess(verb, place);
-  },
+const FLAGS = [...USER, ...ROLE];
+
+const PERMISSIONS: Readonly<Record<string, PermissionType>> = {
+  READ: PermissionType.READ,
+  WRITE: PermissionType.WRITE,
+  READWRITE: PermissionType.READWRITE,
 };
 
-async function runAccess(verb: AuthVerb, place: Place): Promise<unknown> {
-  const { endpoints, out } = place;
-  const say = (text: string): void => {
-    out.line(text);
-    out.flush();
-  };
-  switch (verb.verb) {
-    case 'user add':
-      return addUser(verb.name, verb.password, place);
-    case 'user passwd': {
-      mustHaveForm(place, AuthService.userChangePassword.response);
-      const { name } = verb;
-      const password = await passwordOf(name, verb.password);
-      return askAndShow(place, AuthService.userChangePassword, { name, password });
-    }
-    case 'user get':
-      if (verb.detail) return showInDetail(verb.name, place);
-      return askAndShow(place, AuthService.userGet, { name: verb.name }, { user: verb.name });
-    case 'user delete':
-      return askAndShow(place, AuthService.userDelete, { name: verb.name }, { user: verb.name });
-    case 'user grant-role': {
-      const { name: user, role } = verb;
-      return askAndShow(place, AuthService.userGrantRole, { user, role }, { user, role });
-    }
-    case 'user revoke-role': {
-      const { name, role } = verb;
-      return askAndShow(place, AuthService.userRevokeRole, { name, role }, { user: name, role });
-    }
-    case 'user list':
-      return askAndShow(place, AuthService.userList, {});
-    case 'role list':
-      return askAndShow(place, AuthService.roleList, {});
-    case 'role add':
-      return askAndShow(place, AuthService.roleAdd, { name: verb.role }, { role: verb.role });
-    case 'role delete':
-      return askAndShow(place, AuthService.roleDelete, { role: verb.role }, { role: verb.role });
-    case 'role get':
-      return askAndShow(place, AuthService.roleGet, { role: verb.role }, { role: verb.role });
-    case 'role grant-permission': {
-      const { role, permType, keys } = verb;
-      const request = { name: role, perm: { permType, ...keys } };
-      return askAndShow(place, AuthService.roleGrantPermission, request, { role });
-    }
-    case 'role revoke-permission': {
-      const { role, given, keys } = verb;
-      const asked = { role, keys: revokedKeysText(given, keys) };
-      return askAndShow(place, AuthService.roleRevokePermission, { role, ...keys }, asked);
-    }
-    case 'auth enable':
-      await enable(place);
-      return say('Authentication Enabled');
-    case 'auth disable':
-      await endpoints.ask(AuthService.authDisable, {});
-      return say('Authentication Disabled');
-    case 'auth status':
-      return askAndShow(place, AuthService.authStatus, {});
-    default:
-      return unreachable(verb);
-  }
+function noArguments({ words }: Line, command: string): void {
+  if (words.length === 0) return;
+  const reason = command.startsWith('auth') ? 'does not accept any' : 'requires no';
+  throw new TypedFault(`${command} command ${reason} arguments`);
 }
 
-async function addUser(name: string, from: NewPassword, place: Place): Promise<unknown> {
-  mustHaveForm(place, AuthService.userAdd.response);
-  const options = { noPassword: from.from === 'nowhere' };
-  const request = { name, password: await passwordOf(name, from), options };
-  return askAndShow(place, AuthService.userAdd, request, { user: name });
+function nameArgument({ flags }: Line, kind: 'user' | 'role', action: string): string {
+  const [name, ...more] = flags.words;
+  if (name !== undefined && more.length === 0) return name;
+  throw new TypedFault(`${kind} ${action} command requires ${kind} name as its argument`);
 }
 
-/** The name, and each role as `role get` shows it. */
-async function showInDetail(name: string, place: Place): Promise<void> {
-  const { endpoints, out } = place;
-  mustHaveForm(place, AuthRoleGetResponse);
-  const { roles } = await endpoints.ask(AuthService.userGet, { name });
-  out.line(`User: ${name}`);
-  for (const role of roles) {
-    out.line('');
-    await askAndShow(place, AuthService.roleGet, { role }, { role });
-  }
-  out.flush();
+function userAndRole({ flags }: Line, command: string): { user: string; role: string } {
+  const [user, role, ...more] = flags.words;
+  if (user !== undefined && role !== undefined && more.length === 0) return { user, role };
+  throw new TypedFault(`${command} requires user name and role name as its argument`);
 }
+
+export const authEnable = etcdctlCommand({
+  flags: FLAGS,
+  answer: null,
+  read: (line) => noArguments(line, 'auth enable'),
+  run: async (_options, place) => {
+    await enable(place);
+    place.out.print('Authentication Enabled');
+  },
+});
+
+export const authDisable = etcdctlCommand({
+  flags: FLAGS,
+  answer: null,
+  read: (line) => noArguments(line, 'auth disable'),
+  run: async (_options, { endpoints, out }) => {
+    await endpoints.ask(AuthService.authDisable, {});
+    out.print('Authentication Disabled');
+  },
+});
+
+export const authStatus = listCommand(AuthService.authStatus, 'auth status');
+export const userList = listCommand(AuthService.userList, 'user list');
+export const roleList = listCommand(AuthService.roleList, 'role list');
+
+function listCommand<Q, R extends object>(method: MethodDescriptor<Q, R>, command: string): Run {
+  return rpcCommand(method, FLAGS, (line) => {
+    noArguments(line, command);
+    return [{}];
+  });
+}
+
+export const userAdd = etcdctlCommand({
+  flags: FLAGS,
+  answer: AuthService.userAdd.response,
+  read: (line) => readNewUser(nameArgument(line, 'user', 'add'), line.flags),
+  run: async ({ name, password }, { endpoints, printer }) => {
+    const options = { noPassword: password.from === 'none' };
+    const request = { name, password: passwordOf(name, password), options };
+    const response = await endpoints.ask(AuthService.userAdd, request);
+    printer.show(AuthService.userAdd.response, response, { user: name });
+  },
+});
+
+export const userPasswd = etcdctlCommand({
+  flags: FLAGS,
+  answer: AuthService.userChangePassword.response,
+  read: (line) => ({
+    name: nameArgument(line, 'user', 'passwd'),
+    password: passwordInput(line.flags),
+  }),
+  run: async ({ name, password }, { endpoints, printer }) => {
+    const method = AuthService.userChangePassword;
+    const request = { name, password: passwordOf(name, password) };
+    printer.show(method.response, await endpoints.ask(method, request));
+  },
+});
+
+export const userGet = etcdctlCommand({
+  flags: FLAGS,
+  answer: null,
+  read: (line) => ({ name: nameArgument(line, 'user', 'get'), detail: line.flags.bool('detail') }),
+  run: async ({ name, detail }, { endpoints, printer, out }) => {
+    const { userGet, roleGet } = AuthService;
+    requireForm(printer.form, detail ? roleGet.response : userGet.response);
+    const response = await endpoints.ask(userGet, { name });
+    if (!detail) return printer.show(userGet.response, response, { user: name });
+    out.print(`User: ${name}`);
+    for (const role of response.roles) {
+      out.line('');
+      printer.show(roleGet.response, await endpoints.ask(roleGet, { role }), { role });
+    }
+  },
+});
+
+export const userDelete = rpcCommand(AuthService.userDelete, FLAGS, (line) => {
+  const name = nameArgument(line, 'user', 'delete');
+  return [{ name }, { user: name }];
+});
+
+export const userGrantRole = rpcCommand(AuthService.userGrantRole, FLAGS, (line) => {
+  const names = userAndRole(line, 'user grant command');
+  return [names, names];
+});
+
+export const userRevokeRole = rpcCommand(AuthService.userRevokeRole, FLAGS, (line) => {
+  const names = userAndRole(line, 'user revoke-role');
+  return [{ name: names.user, role: names.role }, names];
+});
+
+export const roleAdd = rpcCommand(AuthService.roleAdd, FLAGS, (line) => {
+  const role = nameArgument(line, 'role', 'add');
+  return [{ name: role }, { role }];
+});
+
+export const roleDelete = rpcCommand(AuthService.roleDelete, FLAGS, (line) => {
+  const role = nameArgument(line, 'role', 'delete');
+  return [{ role }, { role }];
+});
+
+export const roleGet = rpcCommand(AuthService.roleGet, FLAGS, (line) => {
+  const role = nameArgument(line, 'role', 'get');
+  return [{ role }, { role }];
+});
+
+export const roleGrantPermission = rpcCommand(
+  AuthService.roleGrantPermission,
+  FLAGS,
+  ({ flags }) => {
+    const [role, type, key, end] = flags.words;
+    if (role === undefined || type === undefined || key === undefined) {
+      throw new TypedFault(
+        'role grant command requires role name, permission type, and key [endkey] as its argument',
+      );
+    }
+    const permType = PERMISSIONS[type.toUpperCase()];
+    if (permType === undefined) throw new TypedFault(`invalid permission type: ${type}`);
+    return [{ name: role, perm: { permType, ...readPermissionRange(key, end, flags) } }, { role }];
+  },
+);
+
+export const roleRevokePermission = rpcCommand(
+  AuthService.roleRevokePermission,
+  FLAGS,
+  ({ flags }) => {
+    const [role, key, end] = flags.words;
+    if (role === undefined || key === undefined) {
+      throw new TypedFault(
+        'role revoke-permission command requires role name and key [endkey] as its argument',
+      );
+    }
+    const range = readPermissionRange(key, end, flags);
+    return [
+      { role, ...range },
+      { role, keys: revokedKeysText(key, range) },
+    ];
+  },
+);
 
 /** Where only its role is missing, user root gets it: nobody could enable authentication otherwise. */
 async function enable({ endpoints }: Place): Promise<void> {
@@ -115,15 +192,15 @@ async function enable({ endpoints }: Place): Promise<void> {
   }
 }
 
-async function passwordOf(name: string, password: NewPassword): Promise<string> {
+function passwordOf(name: string, password: NewPassword): string {
   switch (password.from) {
-    case 'line':
+    case 'arguments':
       return password.text;
-    case 'nowhere':
+    case 'none':
       return '';
-    case 'input':
+    case 'stdin':
       return readLine();
-    case 'questions': {
+    case 'prompt': {
       const first = askSecret(`Password of ${name}: `);
       if (first === '') throw new TypedFault('empty password');
       const again = askSecret(`Type password of ${name} again for confirmation: `);

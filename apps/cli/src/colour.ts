@@ -1,6 +1,5 @@
 /** Colours where a human looks and wants them: not in a pipe or a file, nor with NO_COLOR. */
-
-type Environment = Readonly<Record<string, string | undefined>>;
+import type { Environment } from './commands/command.js';
 
 export interface Colours {
   /** A heading, or what a line is about. */

@@ -1,42 +1,62 @@
-/** What is wrong with a command line, in etcdctl's words and with its exit codes. */
-import { LoginError, failureText } from './endpoints.js';
+/** Errors and exit codes. The codes are etcdctl's, except for `EXIT_USAGE`. */
 
-export interface CommandFault {
-  readonly type: 'etcdctl-fault';
-  readonly text: string;
-  readonly exitCode: number;
-}
+export const EXIT_ERROR = 1;
+export const EXIT_BAD_CONNECTION = 2;
+/** Invalid arguments to a subcommand that etcdctl does not have. */
+export const EXIT_USAGE = 2;
+export const EXIT_INVALID_INPUT = 3;
+/** A flag has an unsupported value. */
+export const EXIT_BAD_FEATURE = 4;
+const EXIT_BAD_ARGS = 128;
 
-export const EXIT_FORMAT = 4;
-export const EXIT_ARGUMENTS = 128;
-
-/** Trouble with an exit code of its own. */
+/** An error with its own exit code. Any other error exits with `EXIT_ERROR`. */
 export class ExitFault extends Error {
   readonly exitCode: number;
 
-  constructor(text: string, exitCode: number) {
-    super(text);
+  constructor(message: string, exitCode: number) {
+    super(message);
     this.exitCode = exitCode;
   }
 }
 
-/** A fault of what was typed, not of the cluster. */
+/** Invalid arguments to a subcommand that etcdctl also has. */
 export class TypedFault extends ExitFault {
-  constructor(text: string) {
-    super(text, EXIT_ARGUMENTS);
+  constructor(message: string) {
+    super(message, EXIT_BAD_ARGS);
   }
 }
 
-/** etcdctl's: it has no connection, or an answer was none. */
-export const EXIT_CONNECTION = 2;
+/** Invalid arguments to a subcommand that etcdctl does not have. */
+export class UsageError extends ExitFault {
+  constructor(message: string) {
+    super(message, EXIT_USAGE);
+  }
+}
 
-/** The answer, or its fault with an exit code, and with words before it, as etcdctl has them. */
-export async function orElse<T>(answer: Promise<T>, exitCode: number, before = ''): Promise<T> {
+/** Authentication failed. The message is the server's. */
+export class LoginError extends ExitFault {
+  constructor(message: string) {
+    super(message, EXIT_BAD_CONNECTION);
+  }
+}
+
+export function failureText(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** Returns a parser's result, or throws a `UsageError` if the result is an error message. */
+export function orUsageError<T>(result: T | string): T {
+  if (typeof result === 'string') throw new UsageError(result);
+  return result;
+}
+
+/** Gives a failed request an exit code and, optionally, etcdctl's prefix for its message. */
+export async function orElse<T>(response: Promise<T>, exitCode: number, prefix = ''): Promise<T> {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
-    if (error instanceof LoginError || error instanceof ExitFault) throw error;
+    if (error instanceof ExitFault) throw error;
     const text = failureText(error);
-    throw new ExitFault(before === '' ? text : `${before} (${text})`, exitCode);
+    throw new ExitFault(prefix === '' ? text : `${prefix} (${text})`, exitCode);
   }
 }

@@ -4,13 +4,12 @@
  * flag is not given.
  */
 import { NO_TLS_FILES } from '@conclave/base';
-import { Tls } from '@conclave/sockets';
 import { FlagReader, parseBool, parseWaitMs } from '@conclave/process';
+import { Tls } from '@conclave/sockets';
+import type { Environment } from './commands/command.js';
 import { CONNECTION, type ConnectionFlagName, type KnownFlag } from './flag-table.js';
 import { parseGoInt } from './go-int.js';
 import type { HintContext } from './hints/failure-log.js';
-
-export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** A user of the cluster. */
 export interface Login {

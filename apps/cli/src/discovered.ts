@@ -2,10 +2,10 @@
  * `--discovery-srv DOMAIN`: endpoints from the SRV records of `_etcd-client-ssl._tcp` and
  * `_etcd-client._tcp`, as a line that names them.
  */
-import { askCluster } from './commands/ask-cluster.js';
-import type { Call, Run } from './commands/command.js';
 import { ExitFault } from './command-fault.js';
-import { type Environment, settingOf } from './connection.js';
+import type { Environment, Run } from './commands/command.js';
+import { withEtcdctlErrors } from './commands/report-errors.js';
+import { settingOf } from './connection.js';
 import { CONNECTION } from './flag-table.js';
 import type { Output } from './output.js';
 import { readVerbFlags } from './verb-flags.js';
@@ -27,13 +27,10 @@ const byDns: ResolveSrv = async (name) => {
 };
 
 /** Runs a command at the endpoints that were found. */
-export async function runDiscovered(run: Run, call: Call): Promise<number> {
-  let exitCode = 0;
-  const fault = await askCluster({ type: 'discovery' }, call, async () => {
-    const args = await withDiscovered(call.args, call.environment, call.err);
-    exitCode = await run({ ...call, args });
+export function withDiscovery(run: Run): Run {
+  return withEtcdctlErrors(async (call) => {
+    return run({ ...call, args: await withDiscovered(call.args, call.environment, call.err) });
   });
-  return fault === 0 ? exitCode : fault;
 }
 
 /** The same line where no domain is named. Rejects with an `ExitFault` where nothing is found. */

@@ -8,7 +8,8 @@ import {
   MaintenanceService,
   Member,
 } from '@conclave/wire';
-import { Endpoints, LoginError } from './endpoints.js';
+import { LoginError } from './command-fault.js';
+import { Endpoints } from './endpoints.js';
 import { surveyed } from './survey.js';
 
 const OLD = 'etcdserver: revision of auth store is old';

@@ -11,17 +11,10 @@ import type { GrpcChannel, GrpcStream } from '@conclave/grpc';
 import type { ClusterConnection } from '@conclave/migration/online';
 import { Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import type { MethodDescriptor } from '@conclave/wire';
+import { LoginError, failureText } from './command-fault.js';
 import type { Connection } from './connection.js';
 import { ObservedChannel } from './hints/failure-log.js';
 import { askSecret } from './secret-input.js';
-
-/** The user could not log in; the message is the server's. */
-export class LoginError extends Error {}
-
-/** How a failed request is shown: the server's own words. */
-export function failureText(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
 
 /** Returns true if the request may succeed at another endpoint or at a later time. */
 export function isUnavailable(error: unknown): boolean {

@@ -1,30 +1,21 @@
 /** `conclavectl log dump`: reads the command line and does it. */
 import { dumpLine } from '@conclave/log';
 import { type MemberLogOptions, readMemberLog } from '@conclave/migration/offline';
-import type { Run } from './commands/command.js';
-import { EXIT_USAGE } from './commands/usage-fault.js';
+import { failureText, orUsageError } from './command-fault.js';
+import { withFileErrors } from './commands/report-errors.js';
 import { decodedLine } from './entry-text.js';
 import { LOG_DUMP } from './flag-table.js';
 import type { Output } from './output.js';
 import { type Flags, readFlags } from './verb-flags.js';
 
-const EXIT_TROUBLE = 1;
-
-export const logDumpCommand: Run = async ({ args, out, err }) => {
-  const trouble = (text: string): void => {
-    err.line(`conclavectl: ${text}`);
-    err.flush();
-  };
-  const options = readLogDump(args.slice(2));
-  if (typeof options === 'string') {
-    trouble(`${options}; see \`conclavectl help log dump\``);
-    return EXIT_USAGE;
-  }
-  const found = logDump(options, out);
-  if (found === null) return 0;
-  trouble(found);
-  return EXIT_TROUBLE;
-};
+export const logDumpCommand = withFileErrors(
+  'log dump',
+  async ({ args, out }) => {
+    const error = logDump(orUsageError(readLogDump(args)), out);
+    if (error !== null) throw new Error(error);
+  },
+  failureText,
+);
 
 export interface LogDumpOptions extends MemberLogOptions {
   /** Prints request types instead of bytes. */

@@ -22,8 +22,7 @@ dispatch({ args, program, environment: process.env, ...outputs }).then(
   (error: NodeJS.ErrnoException) => {
     // Any other fault that comes here is ours, and its place in the code is wanted.
     if (error.syscall !== 'write') throw error;
-    outputs.err.line(`conclavectl: ${error.message}`);
-    outputs.err.flush();
+    outputs.err.print(`conclavectl: ${error.message}`);
     process.exitCode = 1;
   },
 );

@@ -84,7 +84,7 @@ async function replaceOnce(
     const answer = await endpoints.ask(ClusterService.memberRemove, { ID: id });
     printer.print(doneText(id, 'removed from', answer.header));
   } else printer.say(`${hexId(id)} is not in the member list; skipping its removal`);
-  const say = (line: string): void => printer.say(line);
+  const { say } = printer;
   if (newcomer === undefined) {
     const { member, header } = await addLearner(endpoints, verb.peerURLs, say);
     if (member === null) throw new Error('the MemberAdd response contains no member');

@@ -6,9 +6,9 @@ import type { Member, ResponseHeader } from '@conclave/wire';
 /** Where a command's words go. */
 export interface Printer {
   /** To standard output. */
-  print(text: string): void;
+  readonly print: (text: string) => void;
   /** To standard error: what a human waits for. */
-  say(text: string): void;
+  readonly say: (text: string) => void;
 }
 
 /** `Member ID added to cluster CID`, padded as etcdctl pads. */

@@ -3,7 +3,8 @@ import { Status, type StatusCode } from '@conclave/base';
 import type { Seen } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { MaintenanceService, type Member, type StatusResponse } from '@conclave/wire';
-import { type Endpoints, LoginError } from './endpoints.js';
+import { LoginError } from './command-fault.js';
+import type { Endpoints } from './endpoints.js';
 
 const STATUS_MS = 2_000;
 /** How a member says that it knows who asks and does not like it. */

@@ -12,12 +12,9 @@ import {
   parseBool,
   parseDurationMs,
 } from '@conclave/process';
-import { ExitFault } from './command-fault.js';
+import { EXIT_BAD_FEATURE, EXIT_ERROR, ExitFault } from './command-fault.js';
 import type { CliFlag, KnownFlag } from './flag-table.js';
 import { parseGoInt } from './go-int.js';
-
-/** etcdctl's exit code for a command line that cannot be parsed. */
-const EXIT_FLAGS = 1;
 
 export type Flags = CommandLine<KnownFlag>;
 
@@ -45,7 +42,7 @@ export function readVerbFlags(args: readonly string[], table: readonly CliFlag[]
     missingValue: (_flag, name) =>
       `flag needs an argument: ${name.length === 1 ? `'${name}' in -${name}` : `--${name}`}`,
   });
-  if (typeof flags === 'string') throw new ExitFault(flags, EXIT_FLAGS);
+  if (typeof flags === 'string') throw new ExitFault(flags, EXIT_ERROR);
   return flags;
 }
 
@@ -106,4 +103,11 @@ export function numberOf(flags: Flags, name: FlagName<KnownFlag, 'int'>): number
   if (typeof value === 'string') return 0;
   const max = BigInt(Number.MAX_SAFE_INTEGER);
   return Number(value > max ? max : value < -max ? -max : value);
+}
+
+/** Reads `--consistency`. */
+export function isSerializable(flags: Flags): boolean {
+  const consistency = flags.text('consistency');
+  if (consistency === 'l' || consistency === 's') return consistency === 's';
+  throw new ExitFault(`unknown consistency flag ${JSON.stringify(consistency)}`, EXIT_BAD_FEATURE);
 }

@@ -3,15 +3,16 @@
  * done, and then the cluster asked. Faults are thrown, with etcdctl's words and exit codes.
  */
 import { parseBool } from '@conclave/process';
-import type { Codec } from '@conclave/wire';
-import { askCluster } from './commands/ask-cluster.js';
+import type { Codec, MethodDescriptor } from '@conclave/wire';
+import { TypedFault } from './command-fault.js';
 import type { Call, Run } from './commands/command.js';
-import { EXIT_FORMAT, ExitFault, TypedFault } from './command-fault.js';
+import { withEtcdctlErrors } from './commands/report-errors.js';
 import { type Connection, readConnection, settingOf } from './connection.js';
 import { Endpoints } from './endpoints.js';
 import { CONNECTION, type CliFlag } from './flag-table.js';
 import type { Output } from './output.js';
-import { Printer, formFault, isForm } from './print/printer.js';
+import type { Asked } from './print/page.js';
+import { Printer, readForm, requireForm } from './print/printer.js';
 import { type Flags, readVerbFlags } from './verb-flags.js';
 import { wordBytes } from './word-bytes.js';
 
@@ -41,32 +42,41 @@ export interface Verb<T> {
   run(asked: T, place: Place): Promise<number | void>;
 }
 
-/** `words`: how many the command itself has. */
-export function runVerb<T>(verb: Verb<T>, words: number): Run {
-  return async (call) => {
-    let exitCode = 0;
-    const fault = await askCluster({ type: 'verb' }, call, async () => {
-      const flags = readVerbFlags(call.args.slice(words), [...CONNECTION, ...verb.flags]);
-      const asked = verb.read({ flags, words: wordBytes(flags.words) }, call);
-      const place = placeOf(flags, call, verb.answer);
-      try {
-        exitCode = (await verb.run(asked, place)) ?? 0;
-      } finally {
-        place.endpoints.close();
-      }
-    });
-    return fault === 0 ? exitCode : fault;
-  };
+export function etcdctlCommand<T>(verb: Verb<T>): Run {
+  return withEtcdctlErrors(async (call) => {
+    const flags = readVerbFlags(call.args, [...CONNECTION, ...verb.flags]);
+    const asked = verb.read({ flags, words: wordBytes(flags.words) }, call);
+    const place = placeOf(flags, call, verb.answer);
+    try {
+      return await verb.run(asked, place);
+    } finally {
+      place.endpoints.close();
+    }
+  });
+}
+
+/** Defines a subcommand that sends one request and prints the response. */
+export function rpcCommand<Q, R extends object>(
+  method: MethodDescriptor<Q, R>,
+  flags: readonly CliFlag[],
+  read: (line: Line) => readonly [request: Partial<Q>, details?: Asked],
+): Run {
+  return etcdctlCommand({
+    flags,
+    answer: method.response,
+    read,
+    run: async ([request, details], { endpoints, printer }) => {
+      printer.show(method.response, await endpoints.ask(method, request), details);
+    },
+  });
 }
 
 function placeOf(flags: Flags, call: Call, answer: Verb<unknown>['answer']): Place {
   const { out, err, environment } = call;
   const connection = readConnection(flags, environment);
   if (typeof connection === 'string') throw new TypedFault(connection);
-  const form = settingOf(flags, environment, 'write-out');
-  if (!isForm(form)) throw new ExitFault('unsupported output format', EXIT_FORMAT);
-  const fault = answer === null ? null : formFault(form, answer);
-  if (fault !== null) throw new ExitFault(fault, EXIT_FORMAT);
+  const form = readForm(settingOf(flags, environment, 'write-out'));
+  if (answer !== null) requireForm(form, answer);
   const hex = parseBool(settingOf(flags, environment, 'hex')) === true;
   const printer = new Printer(form, hex, out);
   return { endpoints: new Endpoints(connection), connection, printer, out, err };

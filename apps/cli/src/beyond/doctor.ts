@@ -15,51 +15,26 @@ import {
 } from '@conclave/diagnostics';
 import { safeJson } from '@conclave/diff-export';
 import type { Colours } from '../colour.js';
-import type { CommandFault } from '../command-fault.js';
-import type { Environment } from '../connection.js';
-import { Endpoints } from '../endpoints.js';
+import { UsageError } from '../command-fault.js';
 import { DOCTOR } from '../flag-table.js';
-import type { Output } from '../output.js';
 import { askCluster } from './doctor/ask-cluster.js';
-import { type OwnLine, readOwnLine, usageFault } from './own-line.js';
+import { type NativeContext, nativeCommand } from './own-line.js';
 
-export interface DoctorCommand {
-  readonly type: 'doctor';
-  readonly line: OwnLine;
-  readonly hashes: boolean;
-}
+const EXIT_UNKNOWN = 3;
 
-export const EXIT_UNKNOWN = 3;
+export const doctorCommand = nativeCommand(DOCTOR, runDoctor, EXIT_UNKNOWN);
 
-export function readDoctor(
-  args: readonly string[],
-  environment: Environment,
-): DoctorCommand | CommandFault {
-  const line = readOwnLine(args, environment, DOCTOR);
-  if (typeof line === 'string') return usageFault(line, EXIT_UNKNOWN);
-  const [word] = line.flags.words;
-  if (word !== undefined) return usageFault(`unexpected argument ${word}`, EXIT_UNKNOWN);
-  return { type: 'doctor', line, hashes: line.flags.bool('hash') };
-}
-
-/** The exit code. */
-export async function runDoctor(
-  { line, hashes }: DoctorCommand,
-  out: Output,
-  colours: Colours,
-): Promise<number> {
-  const endpoints = new Endpoints(line.connection);
-  try {
-    const facts = await askCluster(endpoints, line.connection, { hashes });
-    const findings = findingsOf(facts);
-    const writesRejected = writeOutageOf(findings) !== null;
-    if (line.isJson) out.line(safeJson({ status: worstOf(findings), writesRejected, findings }));
-    else out.line(reportOf(facts, findings, colours));
-    out.flush();
-    return Math.max(0, LEVELS.indexOf(worstOf(findings) ?? 'note'));
-  } finally {
-    endpoints.close();
-  }
+async function runDoctor(context: NativeContext): Promise<number> {
+  const { flags, endpoints, connection, isJson, colours, out } = context;
+  const [word] = flags.words;
+  if (word !== undefined) throw new UsageError(`unexpected argument ${word}`);
+  const facts = await askCluster(endpoints, connection, { hashes: flags.bool('hash') });
+  const findings = findingsOf(facts);
+  const writesRejected = writeOutageOf(findings) !== null;
+  if (isJson) out.line(safeJson({ status: worstOf(findings), writesRejected, findings }));
+  else out.line(reportOf(facts, findings, colours));
+  out.flush();
+  return Math.max(0, LEVELS.indexOf(worstOf(findings) ?? 'note'));
 }
 
 function worstOf(findings: readonly Finding[]): Level | null {

@@ -3,8 +3,7 @@
  *
  * Invariant: what was typed is never lost. It stays in its file until it is stored, or nothing was changed.
  */
-import { EMPTY_BYTES, encodeUtf8, equalBytes, shownBytes } from '@conclave/base';
-import { type KeyValue, KvService, PutRequest, RangeRequest } from '@conclave/wire';
+import { EMPTY_BYTES, equalBytes, shownBytes } from '@conclave/base';
 import {
   type EditForm,
   fromEdit,
@@ -13,63 +12,34 @@ import {
   toEdit,
   unchangedSince,
 } from '@conclave/diff-export';
-import type { Colours } from '../colour.js';
-import type { CommandFault } from '../command-fault.js';
-import type { Environment } from '../connection.js';
-import { Endpoints, failureText } from '../endpoints.js';
-import type { Output } from '../output.js';
+import { type KeyValue, KvService, PutRequest, RangeRequest } from '@conclave/wire';
+import { coloursFor } from '../colour.js';
+import { failureText } from '../command-fault.js';
 import { readLine } from '../secret-input.js';
 import { valueLines } from './change-text.js';
 import { EditFile, openEditor } from './editor.js';
 import { keyAt } from './key-pages.js';
-import { type OwnLine, readOwnLine, usageFault } from './own-line.js';
+import { type NativeContext, nativeCommand, readSingleKey } from './own-line.js';
 
-export interface EditCommand {
-  readonly type: 'edit';
-  readonly line: OwnLine;
-  readonly key: Uint8Array;
-  readonly hex: boolean;
-}
-
-export function readEdit(
-  args: readonly string[],
-  environment: Environment,
-): EditCommand | CommandFault {
-  const line = readOwnLine(args, environment, []);
-  if (typeof line === 'string') return usageFault(line);
-  const [word = '', more] = line.flags.words;
-  if (word === '' || more !== undefined)
-    return usageFault('edit requires exactly one KEY argument');
-  return { type: 'edit', line, key: encodeUtf8(word), hex: line.flags.bool('hex') };
-}
-
-export interface EditPlace {
-  readonly out: Output;
-  readonly err: Output;
-  readonly environment: Environment;
-  readonly colours: Colours;
-}
-
-export async function runEdit({ line, key, hex }: EditCommand, place: EditPlace): Promise<void> {
-  const endpoints = new Endpoints(line.connection);
-  try {
-    const found = await keyAt(endpoints, key, 0);
-    const edit = toEdit(found?.value ?? null, hex);
-    if (edit === null) {
-      const size = found?.value.length ?? 0;
-      throw new Error(
-        `the value (${size} bytes) is binary or contains control characters; use --hex to edit it`,
-      );
-    }
-    const isJson = !hex && indentedJson(edit.text) !== null;
-    const file = new EditFile(`${shownBytes(key)}${isJson ? '.json' : ''}`);
-    file.text = edit.text;
-    const session = new EditSession(endpoints, { key, file, form: edit.form, isJson }, place);
-    await session.run({ kv: found, text: edit.text });
-  } finally {
-    endpoints.close();
+export const editCommand = nativeCommand([], async (context) => {
+  const { endpoints, environment } = context;
+  const key = readSingleKey(context);
+  const hex = context.flags.bool('hex');
+  const place = { ...context, colours: coloursFor(process.stderr.isTTY, environment) };
+  const found = await keyAt(endpoints, key, 0);
+  const edit = toEdit(found?.value ?? null, hex);
+  if (edit === null) {
+    const size = found?.value.length ?? 0;
+    throw new Error(
+      `the value (${size} bytes) is binary or contains control characters; use --hex to edit it`,
+    );
   }
-}
+  const isJson = !hex && indentedJson(edit.text) !== null;
+  const file = new EditFile(`${shownBytes(key)}${isJson ? '.json' : ''}`);
+  file.text = edit.text;
+  const session = new EditSession({ key, file, form: edit.form, isJson }, place);
+  await session.run({ kv: found, text: edit.text });
+});
 
 interface Edited {
   readonly key: Uint8Array;
@@ -86,12 +56,10 @@ interface Base {
 }
 
 class EditSession {
-  readonly #endpoints: Endpoints;
   readonly #edited: Edited;
-  readonly #place: EditPlace;
+  readonly #place: NativeContext;
 
-  constructor(endpoints: Endpoints, edited: Edited, place: EditPlace) {
-    this.#endpoints = endpoints;
+  constructor(edited: Edited, place: NativeContext) {
     this.#edited = edited;
     this.#place = place;
   }
@@ -119,7 +87,7 @@ class EditSession {
       const value = await this.#typed();
       if (value === null) return false;
       if (equalBytes(value, base.kv?.value ?? EMPTY_BYTES)) {
-        this.#say('no changes made');
+        this.#place.err.print('no changes made');
         return true;
       }
       const next = await this.#stored(value, base);
@@ -154,8 +122,7 @@ class EditSession {
     for (;;) {
       const answer = await this.#store(value, seen);
       if (typeof answer === 'number') {
-        this.#place.out.line(`${shownBytes(key)} saved at revision ${answer}`);
-        this.#place.out.flush();
+        this.#place.out.print(`${shownBytes(key)} saved at revision ${answer}`);
         return true;
       }
       this.#showOther(seen, answer.kv);
@@ -166,7 +133,7 @@ class EditSession {
       const theirs = toEdit(seen?.value ?? null, this.#edited.form.hex)?.text ?? null;
       const both = theirs === null ? null : joined(base.text, file.text, theirs);
       if (both !== null) file.text = both;
-      this.#say(
+      this.#place.err.print(
         both === null
           ? 'the changes conflict; reopening your version without the other change'
           : 'merged both changes',
@@ -183,7 +150,7 @@ class EditSession {
     const { key } = this.#edited;
     const requestPut = PutRequest.create({ key, value, ignoreLease: seen !== null });
     const requestRange = RangeRequest.create({ key });
-    const { succeeded, header, responses } = await this.#endpoints.ask(KvService.txn, {
+    const { succeeded, header, responses } = await this.#place.endpoints.ask(KvService.txn, {
       compare: [unchangedSince(key, seen?.modRevision ?? 0)],
       success: [{ request: { $case: 'requestPut', requestPut } }],
       failure: [{ request: { $case: 'requestRange', requestRange } }],
@@ -199,20 +166,17 @@ class EditSession {
     const { colours } = this.#place;
     const key = shownBytes(this.#edited.key);
     const what = now === null ? 'deleted' : `changed (revision ${now.modRevision})`;
-    this.#say(colours.strong(`${key} was ${what} by another client while you were editing:`));
-    for (const line of valueLines(seen, now, colours)) this.#say(line);
+    this.#place.err.print(
+      colours.strong(`${key} was ${what} by another client while you were editing:`),
+    );
+    for (const line of valueLines(seen, now, colours)) this.#place.err.print(line);
   }
 
   /** One letter; '' for Enter and where nobody answers. */
   #ask(what: string, choices: string): string {
     // Now, for an interrupt here ends us without another word.
-    this.#say(`${what}; your edits are in ${this.#edited.file.path}`);
+    this.#place.err.print(`${what}; your edits are in ${this.#edited.file.path}`);
     this.#place.err.text(`(${choices}, Enter: cancel) `);
     return readLine().trim().toLowerCase().slice(0, 1);
-  }
-
-  #say(text: string): void {
-    this.#place.err.line(text);
-    this.#place.err.flush();
   }
 }

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { Environment } from '../connection.js';
+import type { Environment } from '../commands/command.js';
 
 const SIGNALS = ['SIGINT', 'SIGQUIT'] as const;
 const NO_COMMAND = 127;

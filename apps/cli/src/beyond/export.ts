@@ -1,51 +1,16 @@
 /** `conclavectl export [KEY] [--prefix] [--rev N]`: keys and values at one revision, as lines of JSON. */
 import { countText } from '@conclave/base';
 import { entryLine, headLine } from '@conclave/diff-export';
-import type { CommandFault } from '../command-fault.js';
-import type { Environment } from '../connection.js';
-import { Endpoints } from '../endpoints.js';
 import { EXPORT } from '../flag-table.js';
 import { suggestPrefix } from '../hints/prefix-hint.js';
-import type { Output } from '../output.js';
+import { ALL_KEYS, type KeyRange } from '../keys/key-range.js';
 import { ProgressBar } from '../snapshot/progress-bar.js';
 import { keyPages } from './key-pages.js';
-import {
-  ALL_KEYS,
-  type KeyRange,
-  type OwnLine,
-  readOwnLine,
-  readRange,
-  readRevision,
-  usageFault,
-} from './own-line.js';
+import { nativeCommand, readKeyRange, readRevision } from './own-line.js';
 
-export interface ExportCommand {
-  readonly type: 'export';
-  readonly line: OwnLine;
-  readonly range: KeyRange;
-  /** 0: the newest. */
-  readonly revision: number;
-}
-
-export function readExport(
-  args: readonly string[],
-  environment: Environment,
-): ExportCommand | CommandFault {
-  const line = readOwnLine(args, environment, EXPORT);
-  if (typeof line === 'string') return usageFault(line);
-  const range = readRange(line.flags);
-  if (typeof range === 'string') return usageFault(range);
-  const rev = line.flags.given('rev');
-  const revision = rev === undefined ? 0 : readRevision(rev);
-  if (typeof revision === 'string') return usageFault(revision);
-  return { type: 'export', line, range, revision };
-}
-
-export async function runExport(
-  { line, range, revision }: ExportCommand,
-  { out, err }: { readonly out: Output; readonly err: Output },
-): Promise<void> {
-  const endpoints = new Endpoints(line.connection);
+export const exportCommand = nativeCommand(EXPORT, async ({ flags, endpoints, out, err }) => {
+  const range = readKeyRange(flags);
+  const revision = readRevision(flags.given('rev'));
   const isWatched = process.stderr.isTTY && !process.stdout.isTTY;
   const bar = new ProgressBar('exporting', isWatched ? err : null, (keys) =>
     countText(keys, 'key'),
@@ -67,15 +32,13 @@ export async function runExport(
     if (done !== all) throw new Error(`incomplete export: expected ${all} keys, received ${done}`);
     if (all === 0) {
       bar.end();
-      err.line('Warning: no keys matched; the export is empty');
-      err.flush();
+      err.print('Warning: no keys matched; the export is empty');
       await suggestPrefix(endpoints, range, err);
     }
   } finally {
     bar.end();
-    endpoints.close();
   }
-}
+});
 
 /** Null: a single key. */
 function prefixOf(range: KeyRange): Uint8Array | null {

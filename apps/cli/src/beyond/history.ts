@@ -1,63 +1,31 @@
 /** `conclavectl history KEY`: every retained revision of a key, oldest first, with its author and diff. */
-import { encodeUtf8, hexId, shownBytes } from '@conclave/base';
-import type { KeyValue } from '@conclave/wire';
+import { hexId, shownBytes } from '@conclave/base';
 import { bytesFields, safeJson, valueFields } from '@conclave/diff-export';
+import type { KeyValue } from '@conclave/wire';
 import type { Colours } from '../colour.js';
-import type { CommandFault } from '../command-fault.js';
-import type { Environment } from '../connection.js';
-import { Endpoints } from '../endpoints.js';
-import type { Output } from '../output.js';
 import { valueLines } from './change-text.js';
 import { type AuthoredEvent, authorFields, authorText, withAuthors } from './key-authors.js';
 import { keyEvents } from './key-events.js';
-import { type OwnLine, readOwnLine, usageFault } from './own-line.js';
+import { nativeCommand, readSingleKey } from './own-line.js';
 
-export interface HistoryCommand {
-  readonly type: 'history';
-  readonly line: OwnLine;
-  readonly key: Uint8Array;
-}
-
-export function readHistory(
-  args: readonly string[],
-  environment: Environment,
-): HistoryCommand | CommandFault {
-  const line = readOwnLine(args, environment, []);
-  if (typeof line === 'string') return usageFault(line);
-  const [word = '', more] = line.flags.words;
-  if (word === '' || more !== undefined)
-    return usageFault('history requires exactly one KEY argument');
-  return { type: 'history', line, key: encodeUtf8(word) };
-}
-
-export async function runHistory(
-  { line, key }: HistoryCommand,
-  { out, err }: { readonly out: Output; readonly err: Output },
-  colours: Colours,
-): Promise<void> {
-  const endpoints = new Endpoints(line.connection);
+export const historyCommand = nativeCommand([], async (context) => {
+  const { endpoints, isJson, colours, out, err } = context;
+  const key = readSingleKey(context);
   let before: KeyValue | null = null;
   let isKnown = false;
   const warn = (reason: string): void => {
-    err.line(`Warning: authors and times are unavailable: ${reason}`);
-    err.flush();
+    err.print(`Warning: authors and times are unavailable: ${reason}`);
   };
-  try {
-    for await (const change of withAuthors(endpoints, key, keyEvents(endpoints, key), warn)) {
-      const { event } = change;
-      isKnown ||= event.type !== 'compacted' || event.kv !== null;
-      out.line(line.isJson ? eventJson(change, key) : eventText(change, before, colours));
-      out.flush();
-      if (out.gone) return;
-      before = event.type === 'delete' ? null : event.kv;
-    }
-  } finally {
-    endpoints.close();
+  for await (const change of withAuthors(endpoints, key, keyEvents(endpoints, key), warn)) {
+    const { event } = change;
+    isKnown ||= event.type !== 'compacted' || event.kv !== null;
+    out.print(isJson ? eventJson(change, key) : eventText(change, before, colours));
+    if (out.gone) return;
+    before = event.type === 'delete' ? null : event.kv;
   }
   if (isKnown) return;
-  err.line(`${shownBytes(key)}: key not found in any retained revision`);
-  err.flush();
-}
+  err.print(`${shownBytes(key)}: key not found in any retained revision`);
+});
 
 function eventJson({ event, author }: AuthoredEvent, key: Uint8Array): string {
   const { type, revision } = event;

@@ -12,7 +12,7 @@ import {
   renamed,
   validateImportFile,
 } from '@conclave/diff-export';
-import { troubleText } from '../snapshot/command.js';
+import { troubleText } from '../commands/report-errors.js';
 
 const CHUNK_BYTES = 256 * 1024;
 

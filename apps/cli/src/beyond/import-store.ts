@@ -11,8 +11,8 @@ import {
   type TxnResponse,
 } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
+import type { KeyRange } from '../keys/key-range.js';
 import { keyAt, keysOf } from './key-pages.js';
-import type { KeyRange } from './own-line.js';
 
 const TRIES = 30;
 const RETRY_MS = 500;

@@ -15,19 +15,16 @@ import {
   renamed,
   safeJson,
 } from '@conclave/diff-export';
-import type { CommandFault } from '../command-fault.js';
-import type { Environment } from '../connection.js';
-import { Endpoints } from '../endpoints.js';
+import { UsageError } from '../command-fault.js';
 import { IMPORT } from '../flag-table.js';
-import type { Output } from '../output.js';
+import { ALL_KEYS, type KeyRange } from '../keys/key-range.js';
 import { ProgressBar } from '../snapshot/progress-bar.js';
+import type { Flags } from '../verb-flags.js';
 import { entriesOf, fileFacts } from './import-file.js';
 import { PatientStore, othersIn } from './import-store.js';
-import { ALL_KEYS, type KeyRange, type OwnLine, readOwnLine, usageFault } from './own-line.js';
+import { nativeCommand } from './own-line.js';
 
-export interface ImportCommand {
-  readonly type: 'import';
-  readonly line: OwnLine;
+interface ImportOptions {
   /** Null: standard input. */
   readonly path: string | null;
   readonly renaming: Renaming;
@@ -40,29 +37,25 @@ const TXN_OPS_MAX = 100_000;
 /** Transactions that are under way at once. */
 const TOGETHER = 4;
 
-export function readImport(
-  args: readonly string[],
-  environment: Environment,
-): ImportCommand | CommandFault {
-  const line = readOwnLine(args, environment, IMPORT);
-  if (typeof line === 'string') return usageFault(line);
-  const { flags } = line;
+function readImport(flags: Flags): ImportOptions {
   const [path, more] = flags.words;
   if (path === undefined)
-    return usageFault('import requires a FILE argument, or - for standard input');
-  if (more !== undefined) return usageFault(`unexpected argument: ${more}`);
+    throw new UsageError('import requires a FILE argument, or - for standard input');
+  if (more !== undefined) throw new UsageError(`unexpected argument: ${more}`);
   const ops = flags.text('max-txn-ops');
   const txnOps = /^\d{1,6}$/.test(ops) ? Number(ops) : 0;
   if (txnOps < 2 || txnOps > TXN_OPS_MAX) {
-    return usageFault(`--max-txn-ops must be an integer from 2 to ${TXN_OPS_MAX}, got ${ops}`);
+    throw new UsageError(`--max-txn-ops must be an integer from 2 to ${TXN_OPS_MAX}, got ${ops}`);
   }
   const destination = flags.given('dest-prefix');
   const deletesOthers = flags.bool('delete-others');
   if (deletesOthers && path === '-') {
-    return usageFault('--delete-others requires a FILE; it cannot be used with standard input');
+    throw new UsageError('--delete-others requires a FILE; it cannot be used with standard input');
   }
   return {
-    ...{ type: 'import', line, path: path === '-' ? null : path, deletesOthers, txnOps },
+    path: path === '-' ? null : path,
+    deletesOthers,
+    txnOps,
     renaming: {
       prefix: encodeUtf8(flags.text('prefix')),
       destination: destination === undefined ? null : encodeUtf8(destination),
@@ -71,17 +64,15 @@ export function readImport(
   };
 }
 
-export async function runImport(
-  { line, path, renaming, rules, deletesOthers, txnOps }: ImportCommand,
-  { out, err }: { readonly out: Output; readonly err: Output },
-): Promise<void> {
+export const importCommand = nativeCommand(IMPORT, async (context) => {
+  const { endpoints, isJson, out, err } = context;
+  const { path, renaming, rules, deletesOthers, txnOps } = readImport(context.flags);
   const facts = path === null ? null : await fileFacts(path);
   const others = deletesOthers ? rangeOfFile(facts, renaming) : null;
-  const endpoints = new Endpoints(line.connection);
   const bar = new ProgressBar('importing', process.stderr.isTTY && facts !== null ? err : null);
   const tell = (change: 'put' | 'delete', key: Uint8Array): void => {
     if (!rules.dryRun) return;
-    const text = line.isJson
+    const text = isJson
       ? safeJson({ change, ...bytesFields('key', key) })
       : `would ${change} ${shownBytes(key)}`;
     out.line(text);
@@ -107,17 +98,15 @@ export async function runImport(
     bar.end();
     if (importer.counts.written + importer.counts.left === 0) {
       const filter = renaming.prefix.length === 0 ? '' : ' that match --prefix';
-      err.line(`Warning: the input contains no keys${filter}`);
-      err.flush();
+      err.print(`Warning: the input contains no keys${filter}`);
     }
     const counts = { ...importer.counts, deleted };
-    out.line(line.isJson ? JSON.stringify(counts) : countsText(counts, rules));
+    out.line(isJson ? JSON.stringify(counts) : countsText(counts, rules));
   } finally {
     bar.end();
     out.flush();
-    endpoints.close();
   }
-}
+});
 
 interface ImportCounts {
   readonly written: number;

@@ -2,8 +2,8 @@ import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { KeyValue, RangeRequest, RangeResponse, RangeStreamResponse } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
+import { ALL_KEYS } from '../keys/key-range.js';
 import { keysOf } from './key-pages.js';
-import { ALL_KEYS } from './own-line.js';
 
 const KEYS = 1_000;
 const REVISION = 7;

@@ -10,7 +10,7 @@ import { PageLimit } from '@conclave/diff-export';
 import { ClientError } from '@conclave/sdk';
 import { type KeyValue, KvService, type RangeRequest, type RangeResponse } from '@conclave/wire';
 import type { Endpoints } from '../endpoints.js';
-import type { KeyRange } from './own-line.js';
+import { type KeyRange, ZERO } from '../keys/key-range.js';
 
 export interface PageOptions {
   /** 0: the newest, which all pages then have. */
@@ -25,8 +25,6 @@ export interface KeyPage {
   /** Keys of the whole range. */
   readonly count: number;
 }
-
-const ZERO = Uint8Array.of(0);
 
 /** Rejects with a `CompactedError` if the revision is not kept, or was compacted meanwhile. */
 export async function* keyPages(

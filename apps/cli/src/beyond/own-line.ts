@@ -1,61 +1,65 @@
-/** What commands that etcdctl does not have read of a line alike: the cluster, keys, the form of output. */
+/** The common part of the subcommands that use a cluster and that etcdctl does not have. */
 import { EMPTY_BYTES, encodeUtf8, prefixRangeEnd } from '@conclave/base';
-import type { CommandFault } from '../command-fault.js';
-import { EXIT_USAGE } from '../commands/usage-fault.js';
-import { type Connection, type Environment, readConnection, settingOf } from '../connection.js';
+import { type Colours, coloursFor } from '../colour.js';
+import { UsageError, orUsageError } from '../command-fault.js';
+import type { Call, Run } from '../commands/command.js';
+import { withEtcdctlErrors } from '../commands/report-errors.js';
+import { type Connection, readConnection, settingOf } from '../connection.js';
+import { Endpoints } from '../endpoints.js';
 import { CONNECTION, type CliFlag } from '../flag-table.js';
+import { ALL_KEYS, type KeyRange } from '../keys/key-range.js';
 import { type Flags, readFlags } from '../verb-flags.js';
 
-export interface OwnLine {
+export interface NativeContext extends Call {
   readonly flags: Flags;
   readonly connection: Connection;
+  /** Connects on its first request. */
+  readonly endpoints: Endpoints;
   readonly isJson: boolean;
+  /** For standard output. */
+  readonly colours: Colours;
 }
 
-/** Keys as a request names them. */
-export interface KeyRange {
-  readonly key: Uint8Array;
-  /** Empty: the one key. */
-  readonly rangeEnd: Uint8Array;
+/** `run` resolves with the exit code, or with nothing for 0. `failureCode` applies to every error. */
+export function nativeCommand(
+  ownFlags: readonly CliFlag[],
+  run: (context: NativeContext) => Promise<number | void>,
+  failureCode?: number,
+): Run {
+  return withEtcdctlErrors(async (call) => {
+    const flags = orUsageError(readFlags(call.args, [...CONNECTION, ...ownFlags]));
+    const connection = orUsageError(readConnection(flags, call.environment));
+    const format = settingOf(flags, call.environment, 'write-out');
+    if (format !== 'simple' && format !== 'json') {
+      throw new UsageError(`--write-out must be simple or json for this command, got ${format}`);
+    }
+    const endpoints = new Endpoints(connection);
+    const colours = coloursFor(process.stdout.isTTY, call.environment);
+    const context = { ...call, flags, connection, endpoints, colours, isJson: format === 'json' };
+    return run(context).finally(() => endpoints.close());
+  }, failureCode);
 }
 
-const ZERO = Uint8Array.of(0);
-export const ALL_KEYS: KeyRange = { key: ZERO, rangeEnd: ZERO };
-
-export function usageFault(text: string, exitCode = EXIT_USAGE): CommandFault {
-  return { type: 'etcdctl-fault', text, exitCode };
-}
-
-/** `args`: the name of the command first. */
-export function readOwnLine(
-  args: readonly string[],
-  environment: Environment,
-  own: readonly CliFlag[],
-): OwnLine | string {
-  const flags = readFlags(args.slice(1), [...CONNECTION, ...own]);
-  if (typeof flags === 'string') return flags;
-  const connection = readConnection(flags, environment);
-  if (typeof connection === 'string') return connection;
-  const format = settingOf(flags, environment, 'write-out');
-  if (format !== 'simple' && format !== 'json') {
-    return `--write-out must be simple or json for this command, got ${format}`;
-  }
-  return { flags, connection, isJson: format === 'json' };
-}
-
-/** `KEY`, `KEY --prefix`, or nothing: all keys. */
-export function readRange(flags: Flags): KeyRange | string {
+/** Parses `KEY`, `KEY --prefix`, or no argument for all keys. */
+export function readKeyRange(flags: Flags): KeyRange {
   const [word, more] = flags.words;
-  if (more !== undefined) return `unexpected argument: ${more}`;
+  if (more !== undefined) throw new UsageError(`unexpected argument: ${more}`);
   if (word === undefined || (word === '' && flags.bool('prefix'))) return ALL_KEYS;
-  if (word === '') return 'KEY must not be empty';
+  if (word === '') throw new UsageError('KEY must not be empty');
   const key = encodeUtf8(word);
   return { key, rangeEnd: flags.bool('prefix') ? prefixRangeEnd(key) : EMPTY_BYTES };
 }
 
-/** A revision: a number above 0. */
-export function readRevision(text: string): number | string {
+export function readSingleKey({ flags, path }: NativeContext): Uint8Array {
+  const [word = '', more] = flags.words;
+  if (word !== '' && more === undefined) return encodeUtf8(word);
+  throw new UsageError(`${path.join(' ')} requires exactly one KEY argument`);
+}
+
+/** Parses a value of `--rev`. Returns 0, the current revision, if there is none. */
+export function readRevision(text: string | undefined): number {
+  if (text === undefined) return 0;
   const revision = /^\d{1,16}$/.test(text) ? Number(text) : 0;
-  const isOne = revision > 0 && Number.isSafeInteger(revision);
-  return isOne ? revision : `--rev must be a positive integer, got ${text}`;
+  if (revision > 0 && Number.isSafeInteger(revision)) return revision;
+  throw new UsageError(`--rev must be a positive integer, got ${text}`);
 }

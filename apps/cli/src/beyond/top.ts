@@ -5,23 +5,15 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { cutText } from '@conclave/base';
-import { parseWaitMs } from '@conclave/process';
 import { safeJson } from '@conclave/diff-export';
+import { parseWaitMs } from '@conclave/process';
 import type { Colours } from '../colour.js';
-import type { CommandFault } from '../command-fault.js';
-import type { Environment } from '../connection.js';
-import { Endpoints, failureText } from '../endpoints.js';
+import { UsageError, failureText } from '../command-fault.js';
 import { TOP } from '../flag-table.js';
 import type { Output } from '../output.js';
-import { type OwnLine, readOwnLine, usageFault } from './own-line.js';
+import { nativeCommand } from './own-line.js';
 import { type TopSample, takeSample, viewOf } from './top/top-sample.js';
 import { topLines } from './top/top-view.js';
-
-export interface TopCommand {
-  readonly type: 'top';
-  readonly line: OwnLine;
-  readonly intervalMs: number;
-}
 
 const INTERVAL_MS_MIN = 500;
 const COLUMNS = 100;
@@ -33,43 +25,25 @@ const REST_OF_LINE = '\x1b[K';
 const REST_OF_SCREEN = '\x1b[J';
 const INTERRUPT = '\x03';
 
-export function readTop(
-  args: readonly string[],
-  environment: Environment,
-): TopCommand | CommandFault {
-  const line = readOwnLine(args, environment, TOP);
-  if (typeof line === 'string') return usageFault(line);
-  const [word] = line.flags.words;
-  if (word !== undefined) return usageFault(`unexpected argument: ${word}`);
-  const interval = line.flags.text('interval');
+export const topCommand = nativeCommand(TOP, async (context) => {
+  const { flags, endpoints, connection, isJson, colours, out } = context;
+  const [word] = flags.words;
+  if (word !== undefined) throw new UsageError(`unexpected argument: ${word}`);
+  const interval = flags.text('interval');
   const intervalMs = parseWaitMs(interval);
   if (intervalMs === null || intervalMs < INTERVAL_MS_MIN) {
-    return usageFault(`--interval must be a duration of at least 500ms, got ${interval}`);
+    throw new UsageError(`--interval must be a duration of at least 500ms, got ${interval}`);
   }
-  return { type: 'top', line, intervalMs };
-}
-
-export async function runTop(
-  { line, intervalMs }: TopCommand,
-  out: Output,
-  colours: Colours,
-): Promise<void> {
-  const endpoints = new Endpoints(line.connection);
-  const sample = (): Promise<TopSample> => takeSample(endpoints, line.connection);
-  try {
-    const first = await sample();
-    if (process.stdout.isTTY && !line.isJson) {
-      return await live(first, { sample, intervalMs, out, colours });
-    }
-    await pause(intervalMs);
-    const view = viewOf(await sample(), first);
-    const size = { columns: COLUMNS, rows: null };
-    out.line(line.isJson ? safeJson(view) : topLines(view, size, colours).join('\n'));
-    out.flush();
-  } finally {
-    endpoints.close();
+  const sample = (): Promise<TopSample> => takeSample(endpoints, connection);
+  const first = await sample();
+  if (process.stdout.isTTY && !isJson) {
+    return live(first, { sample, intervalMs, out, colours });
   }
-}
+  await pause(intervalMs);
+  const view = viewOf(await sample(), first);
+  const size = { columns: COLUMNS, rows: null };
+  out.print(isJson ? safeJson(view) : topLines(view, size, colours).join('\n'));
+});
 
 interface Screen {
   readonly sample: () => Promise<TopSample>;

@@ -1,11 +1,12 @@
 /** `conclavectl certs init|renew|revoke`: reads the command line, does it, and tells the flags that use the files. */
 import { resolve } from 'node:path';
 import { countText } from '@conclave/base';
+import { failureText, orUsageError } from '../command-fault.js';
+import type { Call } from '../commands/command.js';
+import { withFileErrors } from '../commands/report-errors.js';
 import { CERTS } from '../flag-table.js';
-import type { Output } from '../output.js';
 import { type Flags, readFlags } from '../verb-flags.js';
 import {
-  CertificateFault,
   type CertificateOptions,
   type MadeCertificates,
   PEER_NAME,
@@ -22,42 +23,16 @@ import {
   revokeCertificates,
 } from './revocations.js';
 
-const EXIT_TROUBLE = 1;
-const EXIT_USAGE = 2;
 const DAYS_MAX = 3_650;
 
-interface Outputs {
-  readonly out: Output;
-  readonly err: Output;
-}
+export const certsCommand = withFileErrors('certs', runCerts, failureText);
 
-/** The exit code. */
-export async function certsCommand(
-  args: readonly string[],
-  { out, err }: Outputs,
-): Promise<number> {
-  try {
-    const read = readCerts(args);
-    if (typeof read === 'string') {
-      err.line(`conclavectl: ${read}; see \`conclavectl help certs\``);
-      return EXIT_USAGE;
-    }
-    if (read.verb === 'revoke') {
-      out.line(revocationText(await revokeCertificates(read.options)));
-      return 0;
-    }
-    const made = await (read.verb === 'init' ? initCertificates : renewCertificates)(read.options);
-    await renewRevocations(read.options.directory, read.options.days);
-    out.line(reportOf(made));
-    return 0;
-  } catch (error) {
-    if (!(error instanceof CertificateFault) && !(error as NodeJS.ErrnoException).code) throw error;
-    err.line(`conclavectl: ${(error as Error).message}`);
-    return EXIT_TROUBLE;
-  } finally {
-    out.flush();
-    err.flush();
-  }
+async function runCerts({ path, args, out }: Call): Promise<void> {
+  const { verb, options } = orUsageError(readCerts([...path.slice(1), ...args]));
+  if (verb === 'revoke') return out.line(revocationText(await revokeCertificates(options)));
+  const made = await (verb === 'init' ? initCertificates : renewCertificates)(options);
+  await renewRevocations(options.directory, options.days);
+  out.line(reportOf(made));
 }
 
 type CertsCommand =

@@ -4,16 +4,15 @@
  */
 import { encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import { KvService, MaintenanceService } from '@conclave/wire';
-import { EXIT_FORMAT, ExitFault } from '../command-fault.js';
-import { failureText } from '../endpoints.js';
+import { EXIT_BAD_FEATURE, EXIT_INVALID_INPUT, ExitFault, failureText } from '../command-fault.js';
 import { CHECK_DATASCALE, CHECK_PERF } from '../flag-table.js';
+import type { KeyRange } from '../keys/key-range.js';
 import { goQuote } from '../print/go-quote.js';
 import { progressBar } from '../snapshot/progress-bar.js';
-import type { Line, Place, Verb } from '../verb.js';
+import { type Line, type Place, etcdctlCommand } from '../verb.js';
 import { Load, type LoadResult } from './load.js';
 import { residentBytes } from './resident-bytes.js';
 
-const EXIT_INPUT = 3;
 const SECONDS = 60;
 const CLEANING_MS = 30_000;
 const SLOWEST_SECONDS = 0.5;
@@ -36,7 +35,7 @@ interface CheckAsked {
 function readCheck({ flags }: Line): CheckAsked {
   const load = flags.text('load');
   const model = ALIASES[load];
-  if (model === undefined) throw new ExitFault(`unknown load option ${load}`, EXIT_FORMAT);
+  if (model === undefined) throw new ExitFault(`unknown load option ${load}`, EXIT_BAD_FEATURE);
   return {
     model,
     prefix: flags.text('prefix'),
@@ -45,7 +44,7 @@ function readCheck({ flags }: Line): CheckAsked {
   };
 }
 
-export const perfVerb: Verb<CheckAsked> = {
+export const perfVerb = etcdctlCommand<CheckAsked>({
   flags: CHECK_PERF,
   answer: null,
   read: readCheck,
@@ -65,7 +64,7 @@ export const perfVerb: Verb<CheckAsked> = {
     await cleanUp(asked, place);
     return judge(result, rate, place);
   },
-};
+});
 
 /** No script may take it for a check that was passed. */
 function interrupted(): ExitFault {
@@ -89,12 +88,11 @@ function judge(result: LoadResult, rate: number, { out }: Place): number {
   );
   out.line(isEven ? `PASS: Stddev is ${deviation}` : `Stddev too high: ${deviation}`);
   const isPassed = faults.size === 0 && isFast && isSteady && isEven;
-  out.line(isPassed ? 'PASS' : 'FAIL');
-  out.flush();
+  out.print(isPassed ? 'PASS' : 'FAIL');
   return isPassed ? 0 : 1;
 }
 
-export const datascaleVerb: Verb<CheckAsked> = {
+export const datascaleVerb = etcdctlCommand<CheckAsked>({
   flags: CHECK_DATASCALE,
   answer: null,
   read: readCheck,
@@ -104,11 +102,10 @@ export const datascaleVerb: Verb<CheckAsked> = {
     await wantEmpty(prefix, 'etcdctl del --prefix %s', place);
     const before = await residentBytes(connection);
     const [total, clients] = [PUTS[model], CLIENTS[model]];
-    out.line(
+    out.print(
       `Start data scale check for work load [${total} key-value pairs, 1024 bytes per key-value, ` +
         `${clients} concurrent clients].`,
     );
-    out.flush();
     const sizes = { keyBytes: 512, valueBytes: 512 };
     const load = new Load(connection, {
       ...{ prefix: encodeUtf8(prefix), clients, rate: Infinity, ...sizes },
@@ -123,11 +120,10 @@ export const datascaleVerb: Verb<CheckAsked> = {
       return 1;
     }
     const used = ((after - before) / (1024 * 1024)).toFixed(2);
-    out.line(`PASS: Approximate system memory used : ${used} MB.`);
-    out.flush();
+    out.print(`PASS: Approximate system memory used : ${used} MB.`);
     return 0;
   },
-};
+});
 
 function tellFaults(faults: LoadResult['faults'], out: Place['out']): void {
   if (faults.size === 0) return;
@@ -135,7 +131,7 @@ function tellFaults(faults: LoadResult['faults'], out: Place['out']): void {
   for (const [text, times] of faults) out.line(`FAIL: ERROR(${text}) -> ${times}`);
 }
 
-function keysOf(prefix: string): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
+function keysOf(prefix: string): KeyRange {
   const key = encodeUtf8(prefix);
   return { key, rangeEnd: prefixRangeEnd(key) };
 }
@@ -146,7 +142,7 @@ async function wantEmpty(prefix: string, advice: string, { endpoints }: Place): 
   if (kvs.length === 0) return;
   const remedy = advice.replace('%s', prefix);
   const text = `prefix ${goQuote(prefix)} has keys. Delete with ${remedy} first`;
-  throw new ExitFault(text, EXIT_INPUT);
+  throw new ExitFault(text, EXIT_INVALID_INPUT);
 }
 
 /** Draws how far it is. Null: interrupted, so there is no result, but there are keys. */
@@ -178,28 +174,24 @@ async function watched(
 }
 
 async function cleanUp(asked: CheckAsked, { endpoints, out }: Place): Promise<void> {
-  const say = (text: string): void => {
-    out.line(text);
-    out.flush();
-  };
   const options = { timeoutMs: CLEANING_MS };
   let revision = 0;
   try {
     const answer = await endpoints.ask(KvService.deleteRange, keysOf(asked.prefix), options);
     revision = answer.header?.revision ?? 0;
   } catch (error) {
-    return say(`FAIL: Cleanup failed during key deletion: ERROR(${failureText(error)})`);
+    return out.print(`FAIL: Cleanup failed during key deletion: ERROR(${failureText(error)})`);
   }
   if (asked.compacts) {
-    say(`Compacting with revision ${revision}`);
+    out.print(`Compacting with revision ${revision}`);
     await endpoints.ask(KvService.compact, { revision, physical: true }, options);
-    say(`Compacted with revision ${revision}`);
+    out.print(`Compacted with revision ${revision}`);
   }
   if (!asked.defragments) return;
   for (const url of endpoints.urls) {
     const name = goQuote(url.replace(/^https?:\/\//, ''));
-    say(`Defragmenting ${name}`);
+    out.print(`Defragmenting ${name}`);
     await endpoints.askAt(url, MaintenanceService.defragment, {}, options);
-    say(`Defragmented ${name}`);
+    out.print(`Defragmented ${name}`);
   }
 }

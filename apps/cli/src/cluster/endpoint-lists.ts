@@ -1,14 +1,13 @@
 /** What `endpoint health`, `status` and `hashkv` print: a row for each endpoint, in the forms of etcdctl. */
-import { hexId, bytesText } from '@conclave/base';
+import { bytesText, hexId } from '@conclave/base';
 import { HashKVResponse, StatusResponse } from '@conclave/wire';
-import { EXIT_FORMAT, ExitFault } from '../command-fault.js';
-import type { Output } from '../output.js';
 import { headerFields } from '../print/fields.js';
 import { goQuote } from '../print/go-quote.js';
 import { messageJson } from '../print/json.js';
 import { Page } from '../print/page.js';
 import type { Form } from '../print/printer.js';
 import { tableLines } from '../print/table.js';
+import type { Place } from '../verb.js';
 
 export interface Health {
   readonly endpoint: string;
@@ -31,12 +30,6 @@ interface ListForms<T> {
   fields(row: T, page: Page): void;
 }
 
-/** There is no message to encode. */
-export function refuseProtobuf(form: Form): void {
-  if (form !== 'protobuf') return;
-  throw new ExitFault('protobuf not supported as output format', EXIT_FORMAT);
-}
-
 function write<T>(forms: ListForms<T>, rows: readonly T[], form: Form, page: Page): void {
   switch (form) {
     case 'json':
@@ -56,7 +49,7 @@ function write<T>(forms: ListForms<T>, rows: readonly T[], form: Form, page: Pag
   }
 }
 
-const STATUS: ListForms<AnswerOf<StatusResponse>> = {
+export const STATUS_LIST: ListForms<AnswerOf<StatusResponse>> = {
   heads: [
     ...['ENDPOINT', 'ID', 'VERSION', 'STORAGE VERSION', 'DB SIZE', 'IN USE'],
     ...['PERCENTAGE NOT IN USE', 'QUOTA', 'IS LEADER', 'IS LEARNER', 'RAFT TERM', 'RAFT INDEX'],
@@ -97,7 +90,7 @@ const STATUS: ListForms<AnswerOf<StatusResponse>> = {
   },
 };
 
-const HASHES: ListForms<AnswerOf<HashKVResponse>> = {
+export const HASH_LIST: ListForms<AnswerOf<HashKVResponse>> = {
   heads: ['ENDPOINT', 'HASH', 'HASH REVISION'],
   cells: ({ endpoint, answer }) => [endpoint, String(answer.hash), String(answer.hashRevision)],
   json: ({ endpoint, answer }) =>
@@ -122,30 +115,18 @@ const HEALTH: ListForms<Health> = {
   },
 };
 
-/** Where lists go. */
-export interface ListPlace {
-  readonly form: Form;
-  readonly hex: boolean;
-  readonly out: Output;
-  readonly err: Output;
-}
-
-function shown<T>(forms: ListForms<T>, rows: readonly T[], { form, hex, out }: ListPlace): void {
-  const page = new Page(hex, out);
-  write(forms, rows, form, page);
+export function showList<T>(
+  forms: ListForms<T>,
+  rows: readonly T[],
+  { printer, out }: Place,
+): void {
+  const page = new Page(printer.hex, out);
+  write(forms, rows, printer.form, page);
   page.end();
 }
 
-export function showStatus(rows: readonly AnswerOf<StatusResponse>[], place: ListPlace): void {
-  shown(STATUS, rows, place);
-}
-
-export function showHashes(rows: readonly AnswerOf<HashKVResponse>[], place: ListPlace): void {
-  shown(HASHES, rows, place);
-}
-
-export function showHealth(rows: readonly Health[], place: ListPlace): void {
-  if (place.form !== 'simple') return shown(HEALTH, rows, place);
+export function showHealth(rows: readonly Health[], place: Place): void {
+  if (place.printer.form !== 'simple') return showList(HEALTH, rows, place);
   for (const { endpoint, took, error } of rows) {
     if (error === '') {
       place.out.line(`${endpoint} is healthy: successfully committed proposal: took = ${took}`);

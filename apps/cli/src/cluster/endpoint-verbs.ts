@@ -1,28 +1,21 @@
 /** `endpoint health`, `status`, `hashkv` and `defrag`: each endpoint is asked for itself. */
 import { Status, encodeUtf8 } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
-import {
-  AlarmAction,
-  type HashKVResponse,
-  KvService,
-  MaintenanceService,
-  type StatusResponse,
-} from '@conclave/wire';
-import { ExitFault } from '../command-fault.js';
-import { failureText } from '../endpoints.js';
+import { AlarmAction, KvService, MaintenanceService } from '@conclave/wire';
+import { EXIT_ERROR, ExitFault, failureText } from '../command-fault.js';
 import { DEFRAG, ENDPOINTS, HASHKV } from '../flag-table.js';
 import { goDuration } from '../go-duration.js';
 import { enumName } from '../print/enum-name.js';
-import type { Place, Verb } from '../verb.js';
+import { unsupportedForm } from '../print/printer.js';
+import { type Place, etcdctlCommand } from '../verb.js';
 import { numberOf } from '../verb-flags.js';
 import {
   type AnswerOf,
+  HASH_LIST,
   type Health,
-  type ListPlace,
-  refuseProtobuf,
-  showHashes,
+  STATUS_LIST,
   showHealth,
-  showStatus,
+  showList,
 } from './endpoint-lists.js';
 import {
   type EndpointsAsked,
@@ -31,84 +24,75 @@ import {
   readEndpoints,
 } from './endpoints-asked.js';
 
-const EXIT_TROUBLE = 1;
 /** Any will do, so long as the cluster has to agree on the answer. */
 const KEY = encodeUtf8('health');
 
-function listPlace({ printer, out, err }: Place): ListPlace {
-  refuseProtobuf(printer.form);
-  return { form: printer.form, hex: printer.hex, out, err };
+/** Returns the endpoints of a subcommand that prints a list, which has no protobuf encoding. */
+function listedEndpoints(asked: EndpointsAsked, place: Place): Promise<readonly NamedEndpoint[]> {
+  if (place.printer.form === 'protobuf') throw unsupportedForm('protobuf');
+  return endpointsOf(asked, place);
 }
 
-/** Tells on standard error who failed, and how. */
+/** Queries each endpoint in turn, prints each failure, and returns the last failure's message. */
 async function answersOf<T>(
-  asked: readonly NamedEndpoint[],
-  { err }: Place,
+  asked: EndpointsAsked,
+  place: Place,
   what: string,
   ask: (url: string) => Promise<T>,
 ): Promise<{ readonly answers: readonly AnswerOf<T>[]; readonly fault: string | null }> {
   const answers: AnswerOf<T>[] = [];
   let fault: string | null = null;
-  for (const { name, url } of asked) {
+  for (const { name, url } of await listedEndpoints(asked, place)) {
     try {
       answers.push({ endpoint: name, answer: await ask(url) });
     } catch (error) {
       fault = failureText(error);
-      err.line(`Failed to get the ${what} of endpoint ${name} (${fault})`);
-      err.flush();
+      place.err.print(`Failed to get the ${what} of endpoint ${name} (${fault})`);
     }
   }
   return { answers, fault };
 }
 
-export const statusVerb: Verb<EndpointsAsked> = {
+export const statusVerb = etcdctlCommand({
   flags: ENDPOINTS,
   answer: null,
   read: readEndpoints,
   run: async (asked, place) => {
-    const list = listPlace(place);
-    const ask = (url: string): Promise<StatusResponse> =>
-      place.endpoints.askAt(url, MaintenanceService.status, {});
-    const { answers, fault } = await answersOf(
-      await endpointsOf(asked, place),
-      place,
-      'status',
-      ask,
+    const { answers, fault } = await answersOf(asked, place, 'status', (url) =>
+      place.endpoints.askAt(url, MaintenanceService.status, {}),
     );
-    showStatus(answers, list);
-    return fault === null ? 0 : EXIT_TROUBLE;
+    showList(STATUS_LIST, answers, place);
+    return fault === null ? 0 : EXIT_ERROR;
   },
-};
+});
 
-export const hashKvVerb: Verb<EndpointsAsked & { readonly revision: number }> = {
+export const hashKvVerb = etcdctlCommand({
   flags: HASHKV,
   answer: null,
   read: (line, call) => ({ ...readEndpoints(line, call), revision: numberOf(line.flags, 'rev') }),
   run: async ({ revision, ...asked }, place) => {
-    const list = listPlace(place);
-    const ask = (url: string): Promise<HashKVResponse> =>
-      place.endpoints.askAt(url, MaintenanceService.hashKV, { revision });
-    const { answers, fault } = await answersOf(await endpointsOf(asked, place), place, 'hash', ask);
-    showHashes(answers, list);
-    if (fault !== null) throw new ExitFault(fault, EXIT_TROUBLE);
+    const { answers, fault } = await answersOf(asked, place, 'hash', (url) =>
+      place.endpoints.askAt(url, MaintenanceService.hashKV, { revision }),
+    );
+    showList(HASH_LIST, answers, place);
+    if (fault !== null) throw new Error(fault);
   },
-};
+});
 
-export const healthVerb: Verb<EndpointsAsked> = {
+export const healthVerb = etcdctlCommand<EndpointsAsked>({
   flags: ENDPOINTS,
   answer: null,
   read: readEndpoints,
   run: async (asked, place) => {
-    const list = listPlace(place);
     const rows = await Promise.all(
-      (await endpointsOf(asked, place)).map((endpoint) => healthOf(endpoint, place)),
+      (await listedEndpoints(asked, place)).map((endpoint) => healthOf(endpoint, place)),
     );
-    showHealth(rows, list);
+    showHealth(rows, place);
     if (rows.some(({ error }) => error !== '')) {
-      throw new ExitFault('unhealthy cluster', EXIT_TROUBLE);
+      throw new ExitFault('unhealthy cluster', EXIT_ERROR);
     }
   },
-};
+});
 
 /** Healthy is who commits, and has no alarm. */
 async function healthOf({ name, url }: NamedEndpoint, { endpoints }: Place): Promise<Health> {
@@ -141,13 +125,13 @@ interface DefragAsked extends EndpointsAsked {
   readonly dataDir: string | null;
 }
 
-export const defragVerb: Verb<DefragAsked> = {
+export const defragVerb = etcdctlCommand<DefragAsked>({
   flags: DEFRAG,
   answer: null,
   read: (line, call) => {
     const dataDir = line.flags.given('data-dir') || null;
     if (dataDir === null && call.program === 'etcdutl') {
-      throw new ExitFault('required flag(s) "data-dir" not set', EXIT_TROUBLE);
+      throw new ExitFault('required flag(s) "data-dir" not set', EXIT_ERROR);
     }
     return { ...readEndpoints(line, call), dataDir };
   },
@@ -164,15 +148,13 @@ export const defragVerb: Verb<DefragAsked> = {
       const took = (): string => `took ${goDuration(performance.now() - startMs)}`;
       try {
         await endpoints.askAt(url, MaintenanceService.defragment, {});
-        out.line(`Finished defragmenting etcd member[${name}]. ${took()}`);
-        out.flush();
+        out.print(`Finished defragmenting etcd member[${name}]. ${took()}`);
       } catch (error) {
         const text = failureText(error);
-        err.line(`Failed to defragment etcd member[${name}]. ${took()}. (${text})`);
-        err.flush();
-        exitCode = EXIT_TROUBLE;
+        err.print(`Failed to defragment etcd member[${name}]. ${took()}. (${text})`);
+        exitCode = EXIT_ERROR;
       }
     }
     return exitCode;
   },
-};
+});

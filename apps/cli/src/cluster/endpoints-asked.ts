@@ -1,8 +1,8 @@
 /** Which endpoints a verb asks one by one: those given, or with `--cluster` all that the members announce. */
 import { ClusterService } from '@conclave/wire';
+import { failureText } from '../command-fault.js';
 import type { Call } from '../commands/command.js';
 import { endpointNames, settingOf } from '../connection.js';
-import { failureText } from '../endpoints.js';
 import type { Line, Place } from '../verb.js';
 
 export interface EndpointsAsked {

@@ -4,35 +4,28 @@ import {
   AlarmAction,
   AlarmResponse,
   DowngradeAction,
-  DowngradeResponse,
   KvService,
   MaintenanceService,
   MoveLeaderResponse,
 } from '@conclave/wire';
-import { ExitFault, TypedFault } from '../command-fault.js';
+import { EXIT_ERROR, ExitFault, TypedFault } from '../command-fault.js';
+import type { Run } from '../commands/command.js';
 import { COMPACTION } from '../flag-table.js';
 import { parseGoInt } from '../go-int.js';
-import type { Line, Verb } from '../verb.js';
+import { type Line, etcdctlCommand, rpcCommand } from '../verb.js';
 import { readMemberId } from './member-id.js';
-import { askAndShow } from './shown.js';
-
-const EXIT_TROUBLE = 1;
 
 function noWords({ words }: Line, command: string): void {
   if (words.length > 0) throw new TypedFault(`${command} command accepts no arguments`);
 }
 
-export const alarmListVerb: Verb<void> = {
-  flags: [],
-  answer: AlarmResponse,
-  read: (line) => noWords(line, 'alarm list'),
-  run: async (_asked, place) => {
-    await askAndShow(place, MaintenanceService.alarm, { action: AlarmAction.GET });
-  },
-};
+export const alarmListVerb = rpcCommand(MaintenanceService.alarm, [], (line) => {
+  noWords(line, 'alarm list');
+  return [{ action: AlarmAction.GET }];
+});
 
 /** All there are, one by one; what was disarmed is shown. */
-export const alarmDisarmVerb: Verb<void> = {
+export const alarmDisarmVerb = etcdctlCommand({
   flags: [],
   answer: AlarmResponse,
   read: (line) => noWords(line, 'alarm disarm'),
@@ -51,9 +44,9 @@ export const alarmDisarmVerb: Verb<void> = {
     }
     printer.show(AlarmResponse, disarmed);
   },
-};
+});
 
-export const compactionVerb: Verb<{ readonly revision: number; readonly physical: boolean }> = {
+export const compactionVerb = etcdctlCommand({
   flags: COMPACTION,
   answer: null,
   read: ({ words, flags }) => {
@@ -62,51 +55,37 @@ export const compactionVerb: Verb<{ readonly revision: number; readonly physical
       throw new TypedFault('compaction command needs 1 argument');
     }
     const revision = parseGoInt(decodeUtf8(word), 10);
-    if (typeof revision === 'string') throw new ExitFault(revision, EXIT_TROUBLE);
+    if (typeof revision === 'string') throw new ExitFault(revision, EXIT_ERROR);
     return { revision: Number(revision), physical: flags.bool('physical') };
   },
   // In every form the same words.
   run: async (request, { endpoints, out }) => {
     await endpoints.ask(KvService.compact, request);
-    out.line(`compacted revision ${request.revision}`);
-    out.flush();
+    out.print(`compacted revision ${request.revision}`);
   },
-};
+});
 
-function downgrade(action: 'validate' | 'enable'): Verb<string> {
-  return {
-    flags: [],
-    answer: DowngradeResponse,
-    read: ({ words }) => {
-      const [version, ...more] = words.map((word) => decodeUtf8(word));
-      if (version === undefined) throw new TypedFault('TARGET_VERSION not provided');
-      if (more.length > 0) throw new TypedFault('too many arguments');
-      if (version === '') throw new TypedFault('target version not provided');
-      return version;
-    },
-    run: async (version, place) => {
-      const code = action === 'validate' ? DowngradeAction.VALIDATE : DowngradeAction.ENABLE;
-      const request = { action: code, version };
-      await askAndShow(place, MaintenanceService.downgrade, request, { action });
-    },
-  };
+function downgrade(action: 'validate' | 'enable'): Run {
+  return rpcCommand(MaintenanceService.downgrade, [], ({ words }) => {
+    const [version, ...more] = words.map((word) => decodeUtf8(word));
+    if (version === undefined) throw new TypedFault('TARGET_VERSION not provided');
+    if (more.length > 0) throw new TypedFault('too many arguments');
+    if (version === '') throw new TypedFault('target version not provided');
+    const code = action === 'validate' ? DowngradeAction.VALIDATE : DowngradeAction.ENABLE;
+    return [{ action: code, version }, { action }];
+  });
 }
 
 export const downgradeValidateVerb = downgrade('validate');
 export const downgradeEnableVerb = downgrade('enable');
 
-export const downgradeCancelVerb: Verb<void> = {
-  flags: [],
-  answer: DowngradeResponse,
-  read: () => undefined,
-  run: async (_asked, place) => {
-    const request = { action: DowngradeAction.CANCEL };
-    await askAndShow(place, MaintenanceService.downgrade, request, { action: 'cancel' });
-  },
-};
+export const downgradeCancelVerb = rpcCommand(MaintenanceService.downgrade, [], () => [
+  { action: DowngradeAction.CANCEL },
+  { action: 'cancel' },
+]);
 
 /** Only the leader can hand over, so it is looked for among the endpoints given. */
-export const moveLeaderVerb: Verb<bigint> = {
+export const moveLeaderVerb = etcdctlCommand({
   flags: [],
   answer: MoveLeaderResponse,
   read: ({ words }) => {
@@ -126,4 +105,4 @@ export const moveLeaderVerb: Verb<bigint> = {
     }
     throw new TypedFault(`no leader endpoint given at [${endpoints.urls.join(' ')}]`);
   },
-};
+});

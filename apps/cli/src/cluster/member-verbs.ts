@@ -2,29 +2,20 @@
 import { decodeUtf8 } from '@conclave/base';
 import { joiningText } from '@conclave/diagnostics';
 import { parseWaitMs } from '@conclave/process';
-import { ClusterService, MemberAddResponse, MemberListResponse } from '@conclave/wire';
-import { EXIT_FORMAT, ExitFault, TypedFault } from '../command-fault.js';
+import { ClusterService, MemberAddResponse } from '@conclave/wire';
+import { TypedFault } from '../command-fault.js';
 import { MEMBER } from '../flag-table.js';
 import { type ReplaceAsked, replaceMember } from '../member-replace.js';
 import { doneText } from '../member-text.js';
 import { addLearner, promoteWhenReady } from '../newcomer.js';
-import type { Line, Place, Verb } from '../verb.js';
+import { unsupportedForm } from '../print/printer.js';
+import { type Line, type Place, etcdctlCommand, rpcCommand } from '../verb.js';
+import { isSerializable } from '../verb-flags.js';
 import { readMemberId } from './member-id.js';
-import { askAndShow } from './shown.js';
 
-export const memberListVerb: Verb<{ readonly linearizable: boolean }> = {
-  flags: MEMBER,
-  answer: MemberListResponse,
-  read: ({ flags }) => {
-    const consistency = flags.text('consistency');
-    if (consistency === 'l' || consistency === 's') return { linearizable: consistency === 'l' };
-    const text = `unknown consistency flag ${JSON.stringify(consistency)}`;
-    throw new ExitFault(text, EXIT_FORMAT);
-  },
-  run: async (request, place) => {
-    await askAndShow(place, ClusterService.memberList, request);
-  },
-};
+export const memberListVerb = rpcCommand(ClusterService.memberList, MEMBER, ({ flags }) => [
+  { linearizable: !isSerializable(flags) },
+]);
 
 function peerURLsOf({ flags }: Line): readonly string[] {
   const urls = flags
@@ -52,7 +43,7 @@ interface AddAsked {
   readonly plain: boolean;
 }
 
-export const memberAddVerb: Verb<AddAsked> = {
+export const memberAddVerb = etcdctlCommand<AddAsked>({
   flags: MEMBER,
   answer: MemberAddResponse,
   read: (line, { program }) => {
@@ -69,29 +60,28 @@ export const memberAddVerb: Verb<AddAsked> = {
   },
   run: async ({ name, peerURLs, learner, waitMs, plain }, place) => {
     const { endpoints, printer, out } = place;
-    const say = (text: string): void => {
-      place.err.line(text);
-      place.err.flush();
-    };
     const request = { peerURLs: [...peerURLs], isLearner: learner };
     const answer = await (plain
       ? endpoints.ask(ClusterService.memberAdd, request)
-      : addLearner(endpoints, peerURLs, say));
+      : addLearner(endpoints, peerURLs, place.err.print));
     const { member } = answer;
     if (member === null) throw new Error('the MemberAdd response contains no member');
     printer.show(MemberAddResponse, answer);
     if (printer.form === 'simple') {
-      out.line(`\n${joiningText(name, member, answer.members)}`);
-      out.flush();
+      out.print(`\n${joiningText(name, member, answer.members)}`);
     }
     if (learner || plain) return;
-    say(
+    place.err.print(
       'Start the new member with these settings and its listen URLs. It will be promoted once it has caught up.',
     );
-    const promoted = await promoteWhenReady(endpoints, { id: member.ID, waitMs, say });
-    say(doneText(member.ID, 'promoted in', promoted));
+    const promoted = await promoteWhenReady(endpoints, {
+      id: member.ID,
+      waitMs,
+      say: place.err.print,
+    });
+    place.err.print(doneText(member.ID, 'promoted in', promoted));
   },
-};
+});
 
 function idOf({ words }: Line): bigint {
   const [word, ...more] = words.map((one) => decodeUtf8(one));
@@ -99,34 +89,22 @@ function idOf({ words }: Line): bigint {
   return readMemberId(word, (reason) => `bad member ID arg (${reason}), expecting ID in Hex`);
 }
 
-export const memberRemoveVerb: Verb<bigint> = {
-  flags: MEMBER,
-  answer: null,
-  read: idOf,
-  run: async (ID, place) => {
-    await askAndShow(place, ClusterService.memberRemove, { ID }, { id: ID });
-  },
-};
+export const memberRemoveVerb = rpcCommand(ClusterService.memberRemove, MEMBER, (line) => {
+  const id = idOf(line);
+  return [{ ID: id }, { id }];
+});
 
-export const memberPromoteVerb: Verb<bigint> = {
-  flags: MEMBER,
-  answer: null,
-  read: idOf,
-  run: async (ID, place) => {
-    await askAndShow(place, ClusterService.memberPromote, { ID }, { id: ID });
-  },
-};
+export const memberPromoteVerb = rpcCommand(ClusterService.memberPromote, MEMBER, (line) => {
+  const id = idOf(line);
+  return [{ ID: id }, { id }];
+});
 
-export const memberUpdateVerb: Verb<{ readonly ID: bigint; readonly peerURLs: string[] }> = {
-  flags: MEMBER,
-  answer: null,
-  read: (line) => ({ ID: idOf(line), peerURLs: [...peerURLsOf(line)] }),
-  run: async (request, place) => {
-    await askAndShow(place, ClusterService.memberUpdate, request, { id: request.ID });
-  },
-};
+export const memberUpdateVerb = rpcCommand(ClusterService.memberUpdate, MEMBER, (line) => {
+  const id = idOf(line);
+  return [{ ID: id, peerURLs: [...peerURLsOf(line)] }, { id }];
+});
 
-export const memberReplaceVerb: Verb<ReplaceAsked> = {
+export const memberReplaceVerb = etcdctlCommand<ReplaceAsked>({
   flags: MEMBER,
   answer: null,
   read: (line) => ({
@@ -137,13 +115,7 @@ export const memberReplaceVerb: Verb<ReplaceAsked> = {
     waitMs: waitMsOf(line),
   }),
   run: (asked, { endpoints, out, err, printer }: Place) => {
-    if (printer.form === 'table') {
-      throw new ExitFault('table not supported as output format', EXIT_FORMAT);
-    }
-    const to = (output: typeof out) => (text: string) => {
-      output.line(text);
-      output.flush();
-    };
-    return replaceMember(asked, endpoints, { print: to(out), say: to(err) });
+    if (printer.form === 'table') throw unsupportedForm(printer.form);
+    return replaceMember(asked, endpoints, { print: out.print, say: err.print });
   },
-};
+});

@@ -30,12 +30,20 @@ export function programOf(name: string | undefined): Program | null {
   return PROGRAMS.find((known) => known === name) ?? null;
 }
 
-export interface Call extends Outputs {
-  /** The words of the command first, whole and in their order; behind them all else as it was written. */
+/** One run of the program. */
+export interface Invocation extends Outputs {
   readonly args: readonly string[];
   readonly program: Program;
-  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly environment: Environment;
 }
+
+/** An invocation of one subcommand. `args` has the remaining arguments, in their original order. */
+export interface Call extends Invocation {
+  /** The name of the subcommand: `['member', 'add']`. */
+  readonly path: readonly string[];
+}
+
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Does a command; the exit code. */
 export type Run = (call: Call) => Promise<number>;
@@ -61,6 +69,13 @@ export interface Command {
   readonly hidden?: boolean;
   /** Loads the command's code, which nothing else may load: that is why a start is quick. */
   readonly load: () => Promise<Run>;
+}
+
+/** Returns a function that makes the `load` of a row from the name of one of a module's exports. */
+export function loaderFor<Name extends string>(
+  importModule: () => Promise<Readonly<Record<Name, unknown>>>,
+): (name: Name) => Command['load'] {
+  return (name) => async () => (await importModule())[name] as Run;
 }
 
 /** `file` and `dir` are completed by the shell, the rest by asking the cluster; a list is the words themselves. */

@@ -1,16 +1,17 @@
 /** From a line to the command that it calls, or to its help. */
+import { EXIT_USAGE } from '../command-fault.js';
 import { CONNECTION_SWITCHES } from '../flag-table.js';
 import { printHint } from '../hints/print-hint.js';
-import { type Call, type Command, programOf } from './command.js';
+import { type Call, type Command, type Invocation, programOf } from './command.js';
 import { COMMANDS } from './command-table.js';
 import { findCommand } from './find-command.js';
-import { EXIT_USAGE, unknownCommand } from './usage-fault.js';
+import { unknownCommand } from './usage-fault.js';
 
 const HELP = ['--help', '-help', '-h'];
 const VERSION = ['--version', '-version'];
 
 /** The exit code. `call.args`: the line as it was written. */
-export async function dispatch(call: Call): Promise<number> {
+export async function dispatch(call: Invocation): Promise<number> {
   const { args, program, err } = call;
   const other = program === 'conclavectl' ? programOf(args[0]) : null;
   if (other !== null) return dispatch({ ...call, program: other, args: args.slice(1) });
@@ -24,24 +25,21 @@ export async function dispatch(call: Call): Promise<number> {
       return unknownCommand(call, found);
     case 'command': {
       if (found.command.hidden || !isAsked(HELP)) {
-        return runCommand(found.command, { ...call, args: found.args });
+        const path = found.command.path.split(' ');
+        return runCommand(found.command, { ...call, path, args: found.args.slice(path.length) });
       }
-      return (await utility()).runHelp({
-        ...call,
-        args: ['help', ...found.command.path.split(' ')],
-      });
+      return showHelp(call, found.command.path);
     }
     case 'family': {
       const { path } = found;
       if (path === '' && isAsked(VERSION)) {
-        return (await utility()).runVersion({ ...call, args: ['version'] });
-      }
-      if (path !== '' || isAsked(HELP) || program !== 'conclavectl') {
-        return (await utility()).runHelp({
+        return (await import('./utility-run.js')).runVersion({
           ...call,
-          args: ['help', ...path.split(' ')].filter(Boolean),
+          path: ['version'],
+          args: [],
         });
       }
+      if (path !== '' || isAsked(HELP) || program !== 'conclavectl') return showHelp(call, path);
       err.line('conclavectl: no command given');
       printHint(err, 'run `conclavectl help` for a list of commands.');
       return EXIT_USAGE;
@@ -53,7 +51,7 @@ async function runCommand(command: Command, call: Call): Promise<number> {
   const run = await command.load();
   const exitCode =
     command.connects === true && namesDomain(call.args, call.environment)
-      ? await (await import('../discovered.js')).runDiscovered(run, call)
+      ? await (await import('../discovered.js')).withDiscovery(run)(call)
       : await run(call);
   if (exitCode !== 0) {
     const { connectionHints } = await import('../hints/connection-hints.js');
@@ -68,6 +66,7 @@ function namesDomain(args: readonly string[], environment: Call['environment']):
   return isNamed || Object.keys(environment).some((name) => name.endsWith('CTL_DISCOVERY_SRV'));
 }
 
-async function utility(): Promise<typeof import('./utility-run.js')> {
-  return import('./utility-run.js');
+async function showHelp(call: Invocation, topic: string): Promise<number> {
+  const { runHelp } = await import('./utility-run.js');
+  return runHelp({ ...call, path: ['help'], args: topic.split(' ').filter(Boolean) });
 }

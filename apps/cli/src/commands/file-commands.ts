@@ -9,27 +9,11 @@ import {
   RESTORE,
   WRITE_OUT,
 } from '../flag-table.js';
-import type { Command, Run } from './command.js';
+import { type Command, loaderFor } from './command.js';
 
-const snapshot = async (): Promise<Run> => {
-  const { snapshotCommand } = await import('../snapshot/command.js');
-  return (call) => snapshotCommand(call.args.slice(1), call);
-};
-const migrate = async (): Promise<Run> => {
-  const { migrateCommand } = await import('../migrate/command.js');
-  const { runStorageMigration } = await import('../etcdutl/file-verbs.js');
-  // Etcdutl has a command of this name, which no other flag of ours can mean.
-  const isOfStorage = (arg: string): boolean => /^--?target-version(=|$)/.test(arg);
-  return (call) =>
-    call.program === 'etcdutl' || call.args.some(isOfStorage)
-      ? runStorageMigration(call)
-      : migrateCommand(call.args.slice(1), call);
-};
-const certs = async (): Promise<Run> => {
-  const { certsCommand } = await import('../certs/command.js');
-  return (call) => certsCommand(call.args.slice(1), call);
-};
-const dump = async (): Promise<Run> => (await import('../log-dump-command.js')).logDumpCommand;
+const snapshot = loaderFor(() => import('../snapshot/command.js'));
+const migrate: Command['load'] = async () => (await import('../migrate/command.js')).migrateCommand;
+const certs: Command['load'] = async () => (await import('../certs/command.js')).certsCommand;
 
 export const FILE_COMMANDS: readonly Command[] = [
   {
@@ -43,7 +27,7 @@ it to disk and renames it to FILE. If the download is interrupted, run the comma
 it.`,
     examples: ['snapshot save backup.db --endpoints 10.0.0.1:2379'],
     words: ['file', 'none'],
-    load: snapshot,
+    load: snapshot('snapshotSave'),
   },
   {
     path: 'snapshot status',
@@ -55,7 +39,7 @@ it.`,
 etcd snapshot.`,
     examples: ['snapshot status backup.db -w table'],
     words: ['file', 'none'],
-    load: snapshot,
+    load: snapshot('snapshotStatus'),
   },
   {
     path: 'snapshot restore',
@@ -66,7 +50,7 @@ etcd snapshot.`,
     about: 'Creates one member of a new cluster. Restore every member from the same file.',
     examples: ['snapshot restore backup.db --data-dir /var/lib/conclave'],
     words: ['file', 'none'],
-    load: snapshot,
+    load: snapshot('snapshotRestore'),
   },
   {
     path: 'hashkv',
@@ -138,7 +122,7 @@ and changes nothing if no migration is in progress.`,
 InternalRaftRequest) or conf (a membership change). The command is read-only and takes no lock, so
 the member can be running.`,
     examples: ['log dump --data-dir /var/lib/conclave --decode'],
-    load: dump,
+    load: async () => (await import('../log-dump-command.js')).logDumpCommand,
   },
   {
     path: 'certs init',

@@ -1,13 +1,6 @@
 /** Beyond etcdctl: the rows of what looks into a cluster, and of keys as files and in an editor. */
 import { DIFF, DOCTOR, EXPORT, IMPORT, TOP } from '../flag-table.js';
-import type { Command, Run } from './command.js';
-
-type Name = Exclude<keyof typeof import('./insight-run.js'), 'default'>;
-
-const load =
-  (name: Name): (() => Promise<Run>) =>
-  async () =>
-    (await import('./insight-run.js'))[name];
+import type { Command } from './command.js';
 
 export const INSIGHT_COMMANDS: readonly Command[] = [
   {
@@ -24,7 +17,7 @@ Exit codes follow the Nagios convention: 0 healthy, 1 warning, 2 critical, 3 the
 run.`,
     examples: ['doctor --endpoints 10.0.0.1:2379', 'doctor -w json'],
     words: ['none'],
-    load: load('runDoctorCall'),
+    load: async () => (await import('../beyond/doctor.js')).doctorCommand,
   },
   {
     path: 'top',
@@ -37,7 +30,7 @@ run.`,
 authentication enabled, prefixes, clients and watches require the root role.`,
     examples: ['top', 'top -w json'],
     words: ['none'],
-    load: load('runTopCall'),
+    load: async () => (await import('../beyond/top.js')).topCommand,
   },
   {
     path: 'diff',
@@ -50,7 +43,7 @@ authentication enabled, prefixes, clients and watches require the root role.`,
       'If KEY is omitted, compares all keys. If B is omitted, compares A with the latest revision.',
     examples: ['diff --rev 120 --rev 135 app/ --prefix', 'diff --rev 120 --keys-only'],
     words: ['key', 'none'],
-    load: load('runDiffCall'),
+    load: async () => (await import('../beyond/diff.js')).diffCommand,
   },
   {
     path: 'history',
@@ -63,7 +56,7 @@ change shows its time, user and client address if a member still has them in its
 does not record these.`,
     examples: ['history app/config'],
     words: ['key', 'none'],
-    load: load('runHistoryCall'),
+    load: async () => (await import('../beyond/history.js')).historyCommand,
   },
   {
     path: 'edit',
@@ -76,7 +69,7 @@ in the meantime. On a conflict, shows the other change and lets you edit again o
 Unsaved edits are kept in a temporary file. Use --hex to edit a binary value.`,
     examples: ['edit app/config'],
     words: ['key', 'none'],
-    load: load('runEditCall'),
+    load: async () => (await import('../beyond/edit.js')).editCommand,
   },
   {
     path: 'export',
@@ -89,7 +82,7 @@ Unsaved edits are kept in a temporary file. Use --hex to edit a binary value.`,
       'Writes the keys to standard output, as of a single revision. If KEY is omitted, exports all keys.',
     examples: ['export app/ --prefix > app.jsonl'],
     words: ['key', 'none'],
-    load: load('runExportCall'),
+    load: async () => (await import('../beyond/export.js')).exportCommand,
   },
   {
     path: 'import',
@@ -107,6 +100,6 @@ you can run the command again to resume an interrupted import. Leases are not im
       'import app.jsonl --delete-others',
     ],
     words: ['file', 'none'],
-    load: load('runImportCall'),
+    load: async () => (await import('../beyond/import.js')).importCommand,
   },
 ];

@@ -11,20 +11,9 @@ import {
   TXN,
   WATCH,
 } from '../flag-table.js';
-import type { Command, Run } from './command.js';
+import { type Command, loaderFor } from './command.js';
 
-const load =
-  (name: keyof typeof import('./keys-run.js')): (() => Promise<Run>) =>
-  async () =>
-    (await import('./keys-run.js'))[name];
-
-const LEASE_RUNS = {
-  grant: 'runGrant',
-  revoke: 'runRevoke',
-  timetolive: 'runTimeToLive',
-  list: 'runLeases',
-  'keep-alive': 'runKeepAlive',
-} as const;
+const leases = loaderFor(() => import('../lease/leases.js'));
 
 const PATTERNS = `In a pattern, * matches any characters except /, ** matches any characters, ? matches one
 character except /, and \\ escapes the next character.`;
@@ -40,7 +29,7 @@ export const KEY_COMMANDS: readonly Command[] = [
     about: `With END, gets the range [KEY, END). ${PATTERNS}`,
     examples: ['get app/config', 'get --prefix app/', "get --glob 'app/*/port' --print-value-only"],
     words: ['key', 'key'],
-    load: load('runGet'),
+    load: async () => (await import('../keys/get.js')).getVerb,
   },
   {
     path: 'put',
@@ -53,7 +42,7 @@ export const KEY_COMMANDS: readonly Command[] = [
 VALUE begins with a dash, put -- before it.`,
     examples: ['put app/port 8080', 'put app/logo < logo.png', 'put -- app/offset -1'],
     words: ['key', 'none'],
-    load: load('runPut'),
+    load: async () => (await import('../keys/put.js')).putVerb,
   },
   {
     path: 'del',
@@ -64,7 +53,7 @@ VALUE begins with a dash, put -- before it.`,
     connects: true,
     examples: ['del app/port', 'del --prefix app/'],
     words: ['key', 'key'],
-    load: load('runDel'),
+    load: async () => (await import('../keys/del.js')).delVerb,
   },
   {
     path: 'txn',
@@ -86,7 +75,7 @@ it otherwise:
   get app/port`,
     examples: ['txn < change.txt'],
     words: ['none'],
-    load: load('runTxn'),
+    load: async () => (await import('../keys/txn.js')).txnVerb,
   },
   {
     path: 'watch',
@@ -101,13 +90,25 @@ COMMAND runs for each event, with ETCD_WATCH_KEY, ETCD_WATCH_VALUE, ETCD_WATCH_E
 ETCD_WATCH_REVISION in its environment.`,
     examples: ['watch --prefix app/ --rev 100', "watch 'app/*/port'"],
     words: ['key', 'key'],
-    load: load('runWatch'),
+    load: async () => (await import('../keys/watch.js')).watchVerb,
   },
-  lease('grant', 'TTL', 'Creates a lease with a TTL in seconds'),
-  lease('revoke', 'ID', 'Revokes a lease and deletes its keys'),
-  lease('timetolive', 'ID', 'Shows the remaining TTL of a lease', LEASE_TTL),
-  lease('list', '', 'Lists all active leases'),
-  lease('keep-alive', 'ID', 'Renews a lease until interrupted', LEASE_KEEP_ALIVE),
+  lease('grant', leases('grantVerb'), 'TTL', 'Creates a lease with a TTL in seconds'),
+  lease('revoke', leases('revokeVerb'), 'ID', 'Revokes a lease and deletes its keys'),
+  lease(
+    'timetolive',
+    leases('timeToLiveVerb'),
+    'ID',
+    'Shows the remaining TTL of a lease',
+    LEASE_TTL,
+  ),
+  lease('list', leases('listVerb'), '', 'Lists all active leases'),
+  lease(
+    'keep-alive',
+    leases('keepAliveVerb'),
+    'ID',
+    'Renews a lease until interrupted',
+    LEASE_KEEP_ALIVE,
+  ),
   {
     path: 'lock',
     usage: 'NAME [COMMAND ARG...]',
@@ -120,7 +121,7 @@ environment, then releases the lock and exits with the command's exit code. If C
 put -- before it. Without COMMAND, prints the lock key and holds the lock until interrupted.`,
     examples: ['lock jobs/nightly ./backup.sh', 'lock jobs/nightly -- rsync -a data/ host:data/'],
     words: ['key', 'none'],
-    load: load('runLock'),
+    load: async () => (await import('../lock/lock.js')).lockVerb,
   },
   {
     path: 'elect',
@@ -132,20 +133,17 @@ put -- before it. Without COMMAND, prints the lock key and holds the lock until 
     about: 'Once elected, prints the leader key and remains the leader until interrupted.',
     examples: ['elect api/leader host-1', 'elect api/leader --listen'],
     words: ['key', 'none'],
-    load: load('runElect'),
+    load: async () => (await import('../lock/elect.js')).electVerb,
   },
 ];
 
 function lease(
-  verb: 'grant' | 'revoke' | 'timetolive' | 'list' | 'keep-alive',
+  name: string,
+  load: Command['load'],
   usage: string,
   summary: string,
   flags: readonly CliFlag[] = [],
 ): Command {
-  const path = `lease ${verb}`;
-  const name = LEASE_RUNS[verb];
-  return {
-    ...{ path, usage, summary, group: 'keys', flags, connects: true },
-    ...{ words: ['none'], load: load(name) },
-  };
+  const path = `lease ${name}`;
+  return { path, usage, summary, group: 'keys', flags, connects: true, words: ['none'], load };
 }

@@ -1,9 +1,7 @@
 /** How a line that nobody understands is answered. */
+import { EXIT_ERROR, EXIT_USAGE } from '../command-fault.js';
 import { printHint } from '../hints/print-hint.js';
 import type { Call } from './command.js';
-
-export const EXIT_USAGE = 2;
-const EXIT_TROUBLE = 1;
 
 export function unknownCommand(
   { program, err }: Pick<Call, 'program' | 'err'>,
@@ -21,5 +19,5 @@ export function unknownCommand(
       ? `run \`${program} help\` for a list of commands.`
       : `did you mean \`${program} ${meant}\`?`,
   );
-  return isOwn ? EXIT_USAGE : EXIT_TROUBLE;
+  return isOwn ? EXIT_USAGE : EXIT_ERROR;
 }

@@ -1,11 +1,8 @@
 /** About the program itself: the rows of `version`, `help`, `options` and `completion`. */
 import { CHECK_DATASCALE, CHECK_PERF, MIRROR } from '../flag-table.js';
-import type { Command, Run } from './command.js';
+import { type Command, loaderFor } from './command.js';
 
-const load =
-  (name: 'runVersion' | 'runHelp' | 'runOptions' | 'runCompletion'): (() => Promise<Run>) =>
-  async () =>
-    (await import('./utility-run.js'))[name];
+const load = loaderFor(() => import('./utility-run.js'));
 
 export const UTILITY_COMMANDS: readonly Command[] = [
   {
@@ -84,7 +81,7 @@ number of mirrored keys every 30 seconds. Leases are not copied. Retries while t
 unavailable.`,
     examples: ['make-mirror --prefix app/ 10.0.1.1:2379'],
     words: ['none'],
-    load: async () => (await import('./work-run.js')).runMirror,
+    load: async () => (await import('../mirror/make-mirror.js')).mirrorVerb,
   },
   {
     path: 'check perf',
@@ -97,7 +94,7 @@ unavailable.`,
 fails if a request fails, throughput is 90% of the target or less, a request takes longer than 500
 ms, or the standard deviation of latency exceeds 100 ms.`,
     words: ['none'],
-    load: async () => (await import('./work-run.js')).runPerf,
+    load: async () => (await import('../check/check.js')).perfVerb,
   },
   {
     path: 'check datascale',
@@ -109,6 +106,6 @@ ms, or the standard deviation of latency exceeds 100 ms.`,
     about:
       'The loads s, m, l and xl write 10,000, 100,000, 1,000,000 and 3,000,000 key-value pairs of 1 KiB.',
     words: ['none'],
-    load: async () => (await import('./work-run.js')).runDatascale,
+    load: async () => (await import('../check/check.js')).datascaleVerb,
   },
 ];

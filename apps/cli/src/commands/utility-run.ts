@@ -1,21 +1,21 @@
 /** `help`, `options` and `version`. */
 import { CONCLAVE_VERSION, ETCD_VERSION } from '@conclave/process';
 import { coloursFor } from '../colour.js';
+import { EXIT_USAGE } from '../command-fault.js';
 import { SCRIPTS, completionScript } from '../completion/scripts.js';
 import { CONNECTION, CONNECTION_SWITCHES } from '../flag-table.js';
+import { readFlags } from '../verb-flags.js';
 import type { Call, Program, Run } from './command.js';
 import { COMMANDS } from './command-table.js';
 import { findCommand } from './find-command.js';
 import { Help } from './help.js';
-import { EXIT_USAGE, unknownCommand } from './usage-fault.js';
-import { readFlags } from '../verb-flags.js';
+import { unknownCommand } from './usage-fault.js';
 
 /** As etcdctl says it: without the patch. */
 const API_VERSION = ETCD_VERSION.replace(/\.\d+$/, '');
 
 function print({ out }: Call, text: string): number {
-  out.line(text);
-  out.flush();
+  out.print(text);
   return 0;
 }
 
@@ -25,9 +25,8 @@ export function helpFor(program: Program): Help {
 
 /** Flags change nothing here, but those of a connection may have a value behind them. */
 function wordsBehind({ args }: Call): readonly string[] {
-  const rest = args.slice(1);
-  const flags = readFlags(rest, CONNECTION);
-  return typeof flags === 'string' ? rest.filter((arg) => !arg.startsWith('-')) : flags.words;
+  const flags = readFlags(args, CONNECTION);
+  return typeof flags === 'string' ? args.filter((arg) => !arg.startsWith('-')) : flags.words;
 }
 
 /** `help`, or of the command whose words follow. */
@@ -49,22 +48,20 @@ export const runHelp: Run = async (call) => {
 export const runOptions: Run = async (call) => print(call, helpFor(call.program).options());
 
 export const runCompletion: Run = async (call) => {
-  const [shell = '', ...more] = call.args.slice(1);
+  const [shell = '', ...more] = call.args;
   const script = more.length > 0 ? null : completionScript(shell, call.program);
   if (script !== null) return print(call, script);
   const given = shell === '' ? '' : `, got ${[shell, ...more].join(' ')}`;
-  call.err.line(
+  call.err.print(
     `conclavectl: completion requires one of ${[...SCRIPTS.keys()].join(', ')}${given}`,
   );
-  call.err.flush();
   return EXIT_USAGE;
 };
 
 export const runVersion: Run = async (call) => {
   const [more] = wordsBehind(call);
   if (more !== undefined) {
-    call.err.line(`conclavectl: unexpected argument: ${more}`);
-    call.err.flush();
+    call.err.print(`conclavectl: unexpected argument: ${more}`);
     return EXIT_USAGE;
   }
   const { program } = call;

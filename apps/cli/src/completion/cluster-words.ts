@@ -2,11 +2,12 @@
 import { decodeUtf8, encodeUtf8, fromByteString, hexId, toByteString } from '@conclave/base';
 import { prefixEnd } from '@conclave/mvcc';
 import { AuthService, ClusterService, KvService } from '@conclave/wire';
-import { type Environment, readConnection } from '../connection.js';
+import type { Environment } from '../commands/command.js';
+import { readConnection } from '../connection.js';
 import { Endpoints } from '../endpoints.js';
 import { CONNECTION } from '../flag-table.js';
-import type { Candidate } from './complete.js';
 import { readFlags } from '../verb-flags.js';
+import type { Candidate } from './complete.js';
 
 /** Who has to wait longer types it. */
 const TIMEOUT_MS = 400;

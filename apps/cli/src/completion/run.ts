@@ -12,8 +12,7 @@ const NO_SPACE = 2;
 const NO_FILES = 4;
 const DIRECTORIES = 16;
 
-export const runComplete: Run = async ({ args, out, environment }) => {
-  const line = args.slice(1);
+export const runComplete: Run = async ({ args: line, out, environment }) => {
   // `conclavectl etcdctl ...`
   const words = line.length > 1 && programOf(line[0]) !== null ? line.slice(1) : line;
   const wanted = wantedAt(words, COMMANDS);
@@ -36,7 +35,6 @@ export const runComplete: Run = async ({ args, out, environment }) => {
   };
   const [candidates, told] = await answer();
   for (const { text, about } of candidates) out.line(about === '' ? text : `${text}\t${about}`);
-  out.line(`:${told}`);
-  out.flush();
+  out.print(`:${told}`);
   return 0;
 };

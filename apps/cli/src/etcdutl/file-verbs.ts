@@ -9,39 +9,31 @@ import {
   hashSnapshotFile,
   migrateStorage,
 } from '@conclave/migration/offline';
-import { EXIT_FORMAT, ExitFault, TypedFault } from '../command-fault.js';
-import { askCluster } from '../commands/ask-cluster.js';
-import type { Run } from '../commands/command.js';
-import { failureText } from '../endpoints.js';
+import { EXIT_ERROR, ExitFault, TypedFault, failureText } from '../command-fault.js';
+import { withEtcdctlErrors } from '../commands/report-errors.js';
 import { FILE_HASH, MIGRATE_STORAGE, WRITE_OUT } from '../flag-table.js';
 import type { Output } from '../output.js';
-import { type Form, isForm } from '../print/printer.js';
+import { type Form, readForm, unsupportedForm } from '../print/printer.js';
 import { tableLines } from '../print/table.js';
 import { progressBar } from '../snapshot/progress-bar.js';
 import { numberOf, readVerbFlags } from '../verb-flags.js';
 
-const EXIT_TROUBLE = 1;
-
-export const runFileHash: Run = (call) =>
-  askCluster({ type: 'hashkv' }, call, async () => {
-    const flags = readVerbFlags(call.args.slice(1), [...FILE_HASH, ...WRITE_OUT]);
-    const [file, ...more] = flags.words;
-    if (file === undefined || more.length > 0) {
-      const count = flags.words.length;
-      throw new ExitFault(`accepts 1 arg(s), received ${count}`, EXIT_TROUBLE);
-    }
-    const form = flags.text('write-out');
-    if (!isForm(form)) throw new ExitFault('unsupported output format', EXIT_FORMAT);
-    if (form === 'protobuf') {
-      throw new ExitFault('protobuf not supported as output format', EXIT_FORMAT);
-    }
-    const bar = progressBar('reading', call.err);
-    const hash = await hashSnapshotFile(file, numberOf(flags, 'rev'), bar.show).finally(() =>
-      bar.end(),
-    );
-    for (const line of hashLines(hash, form)) call.out.line(line);
-    call.out.flush();
-  });
+export const runFileHash = withEtcdctlErrors(async (call) => {
+  const flags = readVerbFlags(call.args, [...FILE_HASH, ...WRITE_OUT]);
+  const [file, ...more] = flags.words;
+  if (file === undefined || more.length > 0) {
+    const count = flags.words.length;
+    throw new ExitFault(`accepts 1 arg(s), received ${count}`, EXIT_ERROR);
+  }
+  const form = readForm(flags.text('write-out'));
+  if (form === 'protobuf') throw unsupportedForm(form);
+  const bar = progressBar('reading', call.err);
+  const hash = await hashSnapshotFile(file, numberOf(flags, 'rev'), bar.show).finally(() =>
+    bar.end(),
+  );
+  for (const line of hashLines(hash, form)) call.out.line(line);
+  call.out.flush();
+});
 
 function hashLines(found: FileHash, form: Form): readonly string[] {
   const { hash, hashRevision, compactRevision } = found;
@@ -63,24 +55,23 @@ function hashLines(found: FileHash, form: Form): readonly string[] {
 }
 
 /** `migrate` with `--target-version`: the storage of an etcd made that of another release. */
-export const runStorageMigration: Run = (call) =>
-  askCluster({ type: 'migrate' }, call, async () => {
-    const flags = readVerbFlags(call.args.slice(1), MIGRATE_STORAGE);
-    const missing = (['data-dir', 'target-version'] as const).filter((name) => !flags.isSet(name));
-    if (missing.length > 0) {
-      const names = missing.map((name) => JSON.stringify(name)).join(', ');
-      throw new ExitFault(`required flag(s) ${names} not set`, EXIT_TROUBLE);
-    }
-    const dataDir = flags.text('data-dir');
-    if (dataDir === '') throw new TypedFault('--data-dir must not be empty');
-    const minor = readTarget(flags.text('target-version'));
-    const previous = await migrateStorage({ dataDir, minor, force: flags.bool('force') });
-    call.err.print(
-      previous === minor
-        ? `storage version up-to-date: 3.${minor}`
-        : `updated storage version: 3.${previous} to 3.${minor}`,
-    );
-  });
+export const runStorageMigration = withEtcdctlErrors(async (call) => {
+  const flags = readVerbFlags(call.args, MIGRATE_STORAGE);
+  const missing = (['data-dir', 'target-version'] as const).filter((name) => !flags.isSet(name));
+  if (missing.length > 0) {
+    const names = missing.map((name) => JSON.stringify(name)).join(', ');
+    throw new ExitFault(`required flag(s) ${names} not set`, EXIT_ERROR);
+  }
+  const dataDir = flags.text('data-dir');
+  if (dataDir === '') throw new TypedFault('--data-dir must not be empty');
+  const minor = readTarget(flags.text('target-version'));
+  const previous = await migrateStorage({ dataDir, minor, force: flags.bool('force') });
+  call.err.print(
+    previous === minor
+      ? `storage version up-to-date: 3.${minor}`
+      : `updated storage version: 3.${previous} to 3.${minor}`,
+  );
+});
 
 /** Throws a `TypedFault`. */
 export function readTarget(version: string): number {

@@ -1,7 +1,7 @@
 import { countText, prefixRangeEnd, shownBytes } from '@conclave/base';
 import { KvService } from '@conclave/wire';
-import type { KeyRange } from '../beyond/own-line.js';
 import type { Endpoints } from '../endpoints.js';
+import type { KeyRange } from '../keys/key-range.js';
 import type { Output } from '../output.js';
 import { printHint } from './print-hint.js';
 

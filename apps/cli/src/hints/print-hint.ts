@@ -2,6 +2,5 @@ import type { Output } from '../output.js';
 
 /** A hint has its own line on standard error, so that the error before it keeps etcd's exact text. */
 export function printHint(err: Output, hint: string): void {
-  err.line(`Hint: ${hint}`);
-  err.flush();
+  err.print(`Hint: ${hint}`);
 }

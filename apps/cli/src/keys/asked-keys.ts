@@ -5,16 +5,13 @@ import { EMPTY_BYTES, fromByteString, prefixRangeEnd, toByteString } from '@conc
 import { KeyGlob } from '@conclave/mvcc';
 import { TypedFault } from '../command-fault.js';
 import type { Line } from '../verb.js';
+import { type KeyRange, ZERO } from './key-range.js';
 
 /** Keys as a request names them. */
-export interface AskedKeys {
-  readonly key: Uint8Array;
-  readonly rangeEnd: Uint8Array;
+export interface AskedKeys extends KeyRange {
   /** Of these, the ones that match. */
   readonly glob: { readonly pattern: string; readonly matches: KeyGlob } | null;
 }
-
-const ZERO = Uint8Array.of(0);
 
 /** Of `get` and `del`. Throws a `TypedFault`. */
 export function readKeys({ flags, words }: Line): AskedKeys {

@@ -3,7 +3,7 @@ import { DeleteRangeRequest, DeleteRangeResponse, KvService } from '@conclave/wi
 import { TypedFault } from '../command-fault.js';
 import { DEL } from '../flag-table.js';
 import { goQuote } from '../print/go-quote.js';
-import type { Line, Verb } from '../verb.js';
+import { type Line, etcdctlCommand } from '../verb.js';
 import { readKeys } from './asked-keys.js';
 
 /** So long a human has to stop it. */
@@ -15,20 +15,19 @@ interface DelAsked {
   readonly warning: string | null;
 }
 
-export const delVerb: Verb<DelAsked> = {
+export const delVerb = etcdctlCommand<DelAsked>({
   flags: DEL,
   answer: DeleteRangeResponse,
   read: readDel,
   run: async ({ request, warning }, { endpoints, printer, err }) => {
     if (warning !== null) {
-      err.line(warning);
-      err.flush();
+      err.print(warning);
       // Where nobody reads the warning, nobody could heed it.
       if (process.stderr.isTTY) await new Promise((resolve) => setTimeout(resolve, GRACE_MS));
     }
     printer.show(DeleteRangeResponse, await endpoints.ask(KvService.deleteRange, request));
   },
-};
+});
 
 /** Throws a `TypedFault`. */
 export function readDel(line: Line): DelAsked {

@@ -7,11 +7,11 @@
  */
 import { EMPTY_METADATA, ExtensionMetadata, type Metadata, toByteString } from '@conclave/base';
 import { KvService, RangeRequest, RangeResponse, SortOrder, SortTarget } from '@conclave/wire';
-import { EXIT_FORMAT, ExitFault, TypedFault } from '../command-fault.js';
+import { EXIT_BAD_FEATURE, ExitFault, TypedFault } from '../command-fault.js';
 import { GET } from '../flag-table.js';
 import { printHint } from '../hints/print-hint.js';
-import type { Line, Place, Verb } from '../verb.js';
-import { numberOf } from '../verb-flags.js';
+import { type Line, type Place, etcdctlCommand } from '../verb.js';
+import { isSerializable, numberOf } from '../verb-flags.js';
 import { type AskedKeys, readKeys } from './asked-keys.js';
 import { streamedRange } from './streamed-range.js';
 
@@ -36,7 +36,7 @@ const TARGETS: Readonly<Record<string, SortTarget>> = {
   VERSION: SortTarget.VERSION,
 };
 
-export const getVerb: Verb<GetAsked> = {
+export const getVerb = etcdctlCommand<GetAsked>({
   flags: GET,
   answer: RangeResponse,
   read: (line) => {
@@ -63,7 +63,7 @@ export const getVerb: Verb<GetAsked> = {
       printHint(place.err, 'no key has this exact name. Add --glob to use it as a pattern.');
     }
   },
-};
+});
 
 /** Of `get` itself, and of one in a transaction. Throws an `ExitFault`. */
 export function readRange(line: Line, keys: AskedKeys): RangeRequest {
@@ -79,10 +79,7 @@ export function readRange(line: Line, keys: AskedKeys): RangeRequest {
       '`--keys-only` and `--count-only` cannot be set at the same time, choose one',
     );
   }
-  const consistency = flags.text('consistency');
-  if (!['l', 's'].includes(consistency)) {
-    throw valueFault(`unknown consistency flag ${JSON.stringify(consistency)}`);
-  }
+  const serializable = isSerializable(flags);
   const sortOrder = ORDERS[flags.text('order').toUpperCase()];
   if (sortOrder === undefined) throw valueFault(`bad sort order ${flags.text('order')}`);
   const sortTarget = TARGETS[flags.text('sort-by').toUpperCase()];
@@ -92,7 +89,7 @@ export function readRange(line: Line, keys: AskedKeys): RangeRequest {
   const isSorted = sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND;
   return RangeRequest.create({
     ...{ key: keys.key, rangeEnd: keys.rangeEnd, keysOnly },
-    ...{ countOnly, serializable: consistency === 's' },
+    ...{ countOnly, serializable },
     ...{ limit: numberOf(flags, 'limit'), revision: Math.max(0, numberOf(flags, 'rev')) },
     ...{ sortOrder: isSorted ? SortOrder.NONE : sortOrder, sortTarget },
     ...bounds(line, 'create'),
@@ -114,7 +111,7 @@ function bounds({ flags }: Line, of: 'create' | 'mod'): Partial<RangeRequest> {
 }
 
 function valueFault(text: string): ExitFault {
-  return new ExitFault(text, EXIT_FORMAT);
+  return new ExitFault(text, EXIT_BAD_FEATURE);
 }
 
 export function metadataOf({ glob }: AskedKeys): Metadata {

@@ -3,11 +3,10 @@
  * strings here are strings of bytes.
  */
 import { encodeUtf8, toByteString } from '@conclave/base';
-import { ExitFault } from '../command-fault.js';
+import { EXIT_INVALID_INPUT, ExitFault } from '../command-fault.js';
 
 /** Etcdctl's own, with blanks as Go's expressions know them. */
 const WORDS = /"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*[^'"\t\n\f\r ]?/g;
-const EXIT_INPUT = 3;
 
 const NAMED: Readonly<Record<string, string>> = {
   ...{ a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' },
@@ -16,7 +15,7 @@ const NAMED: Readonly<Record<string, string>> = {
 
 /** What is wrong with the input of `txn` and `watch -i`. */
 export function inputFault(text: string): ExitFault {
-  return new ExitFault(text, EXIT_INPUT);
+  return new ExitFault(text, EXIT_INVALID_INPUT);
 }
 
 /** The words of a line. Throws an `ExitFault`. */

@@ -1,30 +1,24 @@
 /** `put`: a value from the line or from standard input, of which every byte counts. */
 import { EMPTY_BYTES } from '@conclave/base';
-import { KvService, PutRequest, PutResponse } from '@conclave/wire';
+import { KvService, PutRequest } from '@conclave/wire';
 import { TypedFault } from '../command-fault.js';
 import { PUT } from '../flag-table.js';
 import { parseGoInt } from '../go-int.js';
 import { readAllInput } from '../standard-input.js';
-import type { Line, Verb } from '../verb.js';
+import { type Line, rpcCommand } from '../verb.js';
 
 /** Far beyond the largest request that any member takes. */
 const VALUE_BYTES_MAX = 512 * 1024 * 1024;
 const USAGE = 'put command needs 1 argument and input from stdin or 2 arguments';
 
-export const putVerb: Verb<PutRequest> = {
-  flags: PUT,
-  answer: PutResponse,
-  read: (line) =>
-    readPut(line, () => {
-      const value = readAllInput(VALUE_BYTES_MAX);
-      if (value.length > VALUE_BYTES_MAX)
-        throw new TypedFault('the value exceeds the limit of 512 MiB');
-      return value;
-    }),
-  run: async (request, { endpoints, printer }) => {
-    printer.show(PutResponse, await endpoints.ask(KvService.put, request));
-  },
-};
+export const putVerb = rpcCommand(KvService.put, PUT, (line) => [readPut(line, readValue)]);
+
+function readValue(): Uint8Array {
+  const value = readAllInput(VALUE_BYTES_MAX);
+  if (value.length > VALUE_BYTES_MAX)
+    throw new TypedFault('the value exceeds the limit of 512 MiB');
+  return value;
+}
 
 /**
  * `input`: the value where the line has none; empty: there is none either. Throws a `TypedFault`.

@@ -7,7 +7,7 @@ import { KvService, type RequestOp, TxnRequest, TxnResponse } from '@conclave/wi
 import { TypedFault } from '../command-fault.js';
 import { DEL, GET, PUT, TXN } from '../flag-table.js';
 import { InputLines } from '../standard-input.js';
-import type { Line, Verb } from '../verb.js';
+import { type Line, etcdctlCommand } from '../verb.js';
 import { type Flags, readVerbFlags } from '../verb-flags.js';
 import { readKeys } from './asked-keys.js';
 import { readCompare } from './compare-text.js';
@@ -39,7 +39,7 @@ function readGet(line: Line): ReturnType<typeof readRange> {
   return readRange(line, keys);
 }
 
-export const txnVerb: Verb<boolean> = {
+export const txnVerb = etcdctlCommand({
   flags: TXN,
   answer: TxnResponse,
   read: ({ flags, words }) => {
@@ -60,7 +60,7 @@ export const txnVerb: Verb<boolean> = {
     });
     printer.show(TxnResponse, await endpoints.ask(KvService.txn, request));
   },
-};
+});
 
 function readPart<T>(input: InputLines, read: (line: string) => T): T[] {
   const all: T[] = [];

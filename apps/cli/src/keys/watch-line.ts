@@ -1,7 +1,7 @@
 /** What a line of `watch` asks for, on the command line or typed into `watch -i`. */
 import { encodeUtf8 } from '@conclave/base';
 import { TypedFault } from '../command-fault.js';
-import type { Environment } from '../connection.js';
+import type { Environment } from '../commands/command.js';
 import { goQuote } from '../print/go-quote.js';
 import type { Line } from '../verb.js';
 import { numberOf } from '../verb-flags.js';

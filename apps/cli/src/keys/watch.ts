@@ -8,7 +8,7 @@ import { ExitFault } from '../command-fault.js';
 import { WATCH } from '../flag-table.js';
 import { goQuote } from '../print/go-quote.js';
 import { runCommand } from '../run-command.js';
-import type { Place, Verb } from '../verb.js';
+import { type Place, etcdctlCommand } from '../verb.js';
 import { readVerbFlags } from '../verb-flags.js';
 import type { AskedKeys } from './asked-keys.js';
 import { metadataOf } from './get.js';
@@ -26,7 +26,7 @@ interface WatchVerb {
   readonly hasPatterns: boolean;
 }
 
-export const watchVerb: Verb<WatchVerb> = {
+export const watchVerb = etcdctlCommand<WatchVerb>({
   flags: WATCH,
   answer: WatchResponse,
   read: ({ flags, words }, { args, environment, program }) => {
@@ -44,7 +44,7 @@ export const watchVerb: Verb<WatchVerb> = {
     await printWatch(await openWatch(verb.asked, place), verb.asked.keys, verb.command, place);
     if (!place.out.gone) throw new ExitFault('watch is canceled by the server', EXIT_CANCELED);
   },
-};
+});
 
 async function openWatch(options: WatchAsked, { endpoints }: Place): Promise<RawWatch> {
   const { keys, revision, prevKv, progressNotify } = options;
@@ -144,8 +144,7 @@ interface Typed {
 function readTyped(line: string, verb: WatchVerb, { err }: Place): Typed | 'progress' | null {
   const shown = decodeUtf8(fromByteString(line));
   const refused = (text: string): null => {
-    err.line(text);
-    err.flush();
+    err.print(text);
     return null;
   };
   const [first, ...args] = wordsOf(line);

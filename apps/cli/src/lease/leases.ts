@@ -12,12 +12,12 @@ import {
   LeaseService,
   LeaseTimeToLiveResponse,
 } from '@conclave/wire';
-import { EXIT_CONNECTION, TypedFault, orElse } from '../command-fault.js';
-import { failureText, isUnavailable } from '../endpoints.js';
+import { EXIT_BAD_CONNECTION, TypedFault, failureText, orElse } from '../command-fault.js';
+import { isUnavailable } from '../endpoints.js';
 import { LEASE_KEEP_ALIVE, LEASE_TTL } from '../flag-table.js';
 import { parseGoInt } from '../go-int.js';
 import { leaseText } from '../print/simple.js';
-import type { Line, Verb } from '../verb.js';
+import { type Line, etcdctlCommand } from '../verb.js';
 
 /** etcd's client assumes this TTL until it has received the first response. */
 const FIRST_RENEWAL_TIMEOUT_MS = 5_000;
@@ -34,7 +34,7 @@ function leaseOf(line: Line, otherwise: string): bigint {
   throw new TypedFault(`bad lease ID arg (${id}), expecting ID in Hex`);
 }
 
-export const grantVerb: Verb<LeaseGrantRequest> = {
+export const grantVerb = etcdctlCommand<LeaseGrantRequest>({
   flags: [],
   answer: LeaseGrantResponse,
   read: (line) => {
@@ -46,9 +46,9 @@ export const grantVerb: Verb<LeaseGrantRequest> = {
     const asked = endpoints.ask(LeaseService.leaseGrant, request);
     printer.show(LeaseGrantResponse, await orElse(asked, 1, 'failed to grant lease'));
   },
-};
+});
 
-export const revokeVerb: Verb<bigint> = {
+export const revokeVerb = etcdctlCommand({
   flags: [],
   answer: LeaseRevokeResponse,
   read: (line) => leaseOf(line, 'lease revoke command needs 1 argument'),
@@ -56,9 +56,9 @@ export const revokeVerb: Verb<bigint> = {
     const asked = endpoints.ask(LeaseService.leaseRevoke, { ID: id });
     printer.show(LeaseRevokeResponse, await orElse(asked, 1, 'failed to revoke lease'), { id });
   },
-};
+});
 
-export const timeToLiveVerb: Verb<{ readonly ID: bigint; readonly keys: boolean }> = {
+export const timeToLiveVerb = etcdctlCommand({
   flags: LEASE_TTL,
   answer: LeaseTimeToLiveResponse,
   read: (line) => ({
@@ -67,22 +67,22 @@ export const timeToLiveVerb: Verb<{ readonly ID: bigint; readonly keys: boolean 
   }),
   run: async (request, { endpoints, printer }) => {
     const asked = endpoints.ask(LeaseService.leaseTimeToLive, request);
-    const answer = await orElse(asked, EXIT_CONNECTION);
+    const answer = await orElse(asked, EXIT_BAD_CONNECTION);
     printer.show(LeaseTimeToLiveResponse, answer, { withKeys: request.keys });
   },
-};
+});
 
-export const listVerb: Verb<null> = {
+export const listVerb = etcdctlCommand({
   flags: [],
   answer: LeaseLeasesResponse,
   read: () => null,
   run: async (_asked, { endpoints, printer }) => {
     const asked = endpoints.ask(LeaseService.leaseLeases, {});
-    printer.show(LeaseLeasesResponse, await orElse(asked, EXIT_CONNECTION));
+    printer.show(LeaseLeasesResponse, await orElse(asked, EXIT_BAD_CONNECTION));
   },
-};
+});
 
-export const keepAliveVerb: Verb<{ readonly id: bigint; readonly isOnce: boolean }> = {
+export const keepAliveVerb = etcdctlCommand({
   flags: LEASE_KEEP_ALIVE,
   answer: LeaseKeepAliveResponse,
   read: (line) => ({
@@ -95,11 +95,11 @@ export const keepAliveVerb: Verb<{ readonly id: bigint; readonly isOnce: boolean
       printer.show(LeaseKeepAliveResponse, response);
       if (out.gone) client.close();
     };
-    if (isOnce) return void (await orElse(startRenewing(client, id, print), EXIT_CONNECTION));
-    await orElse(renewUntilLost(client, id, print), EXIT_CONNECTION);
+    if (isOnce) return void (await orElse(startRenewing(client, id, print), EXIT_BAD_CONNECTION));
+    await orElse(renewUntilLost(client, id, print), EXIT_BAD_CONNECTION);
     if (printer.form === 'simple') out.print(`lease ${leaseText(id)} expired or revoked.`);
   },
-};
+});
 
 type OnRenewal = (response: LeaseKeepAliveResponse) => void;
 

@@ -4,7 +4,7 @@ import { ClientError } from '@conclave/sdk';
 import { ElectionService, KvService, RangeResponse } from '@conclave/wire';
 import { TypedFault } from '../command-fault.js';
 import { ELECT } from '../flag-table.js';
-import type { Place, Verb } from '../verb.js';
+import { type Place, etcdctlCommand } from '../verb.js';
 import { DEFAULT_TTL_SECONDS, withSession } from './session.js';
 
 const RETRY_MS = 500;
@@ -15,7 +15,7 @@ interface ElectAsked {
   readonly proposal: Uint8Array | null;
 }
 
-export const electVerb: Verb<ElectAsked> = {
+export const electVerb = etcdctlCommand<ElectAsked>({
   flags: ELECT,
   answer: RangeResponse,
   read: ({ flags, words }) => {
@@ -34,7 +34,7 @@ export const electVerb: Verb<ElectAsked> = {
   },
   run: ({ name, proposal }, place) =>
     proposal === null ? observe(name, place) : campaign(name, proposal, place),
-};
+});
 
 function campaign(
   name: Uint8Array,

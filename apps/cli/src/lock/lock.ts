@@ -4,7 +4,7 @@ import { KvService, LockService, RangeResponse } from '@conclave/wire';
 import { ExitFault, TypedFault } from '../command-fault.js';
 import { LOCK } from '../flag-table.js';
 import { runCommand } from '../run-command.js';
-import type { Place, Verb } from '../verb.js';
+import { type Place, etcdctlCommand } from '../verb.js';
 import { numberOf } from '../verb-flags.js';
 import { DEFAULT_TTL_SECONDS, type Session, withSession } from './session.js';
 
@@ -15,7 +15,7 @@ interface LockAsked {
   readonly command: readonly string[];
 }
 
-export const lockVerb: Verb<LockAsked> = {
+export const lockVerb = etcdctlCommand<LockAsked>({
   flags: LOCK,
   answer: RangeResponse,
   read: ({ flags, words }) => {
@@ -40,7 +40,7 @@ export const lockVerb: Verb<LockAsked> = {
       place.printer.show(RangeResponse, response);
       await session.hold('session expired');
     }),
-};
+});
 
 async function runLocked(
   session: Session,
@@ -52,10 +52,9 @@ async function runLocked(
   let isRunning = true;
   void session.lease.lost.then(() => {
     if (!isRunning) return;
-    err.line(
+    err.print(
       'Warning: the lock was lost while the command is still running; another client may now hold it',
     );
-    err.flush();
   });
   const { exitCode, fault } = await runCommand(command, {
     ETCD_LOCK_KEY: decodeUtf8(key),

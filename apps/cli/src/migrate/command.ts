@@ -1,68 +1,41 @@
 /** `conclavectl migrate`: out of the files of an etcd, or live (`live.ts`). */
 import { EtcdDirectoryState, makeMember, parseRelease } from '@conclave/migration';
+import { UsageError, orUsageError } from '../command-fault.js';
+import type { Call, Run } from '../commands/command.js';
+import { withFileErrors } from '../commands/report-errors.js';
+import { runStorageMigration } from '../etcdutl/file-verbs.js';
 import { MIGRATE_FILES } from '../flag-table.js';
-import type { Output } from '../output.js';
-import { troubleText } from '../snapshot/command.js';
 import { madeLines, readNewMember } from '../snapshot/new-member-flags.js';
 import { progressBar } from '../snapshot/progress-bar.js';
 import { readFlags } from '../verb-flags.js';
 import { migrateLive, readLiveMigration } from './live.js';
 
-const EXIT_TROUBLE = 1;
-const EXIT_USAGE = 2;
+/** Which of three operations `migrate` performs depends on its flags. */
+export const migrateCommand: Run = (call) => {
+  const args = [...call.path.slice(1), ...call.args];
+  const has = (pattern: RegExp): boolean => args.some((arg) => pattern.test(arg));
+  if (has(/^--?target-version(=|$)/)) return runStorageMigration({ ...call, args });
+  const action = has(/^--?(from|to)(=|$)|^(switch|abort)$/) ? migrateRunning : migrateFiles;
+  return withFileErrors('migrate', action)({ ...call, args });
+};
 
-interface Outputs {
-  readonly out: Output;
-  readonly err: Output;
+function migrateRunning({ args, environment, out, err }: Call): Promise<void> {
+  return migrateLive(orUsageError(readLiveMigration(args, environment)), out, err);
 }
 
-/** The exit code. */
-export async function migrateCommand(args: readonly string[], outputs: Outputs): Promise<number> {
-  const { out, err } = outputs;
-  try {
-    const isLive = args.some((arg) => /^--?(from|to)(=|$)|^(switch|abort)$/.test(arg));
-    const fault = await (isLive ? migrateRunning : migrateFiles)(args, outputs);
-    if (fault === null) return 0;
-    err.line(`conclavectl: ${fault}; see \`conclavectl help migrate\``);
-    return EXIT_USAGE;
-  } catch (error) {
-    err.line(`conclavectl: ${troubleText(error)}`);
-    return EXIT_TROUBLE;
-  } finally {
-    out.flush();
-    err.flush();
-  }
-}
-
-/** A text is wrong usage. */
-async function migrateRunning(
-  args: readonly string[],
-  { out, err }: Outputs,
-): Promise<string | null> {
-  const plan = readLiveMigration(args, process.env);
-  if (typeof plan === 'string') return plan;
-  await migrateLive(plan, out, err);
-  return null;
-}
-
-/** A text is wrong usage. */
-async function migrateFiles(
-  args: readonly string[],
-  { out, err }: Outputs,
-): Promise<string | null> {
-  const flags = readFlags(args, MIGRATE_FILES);
-  if (typeof flags === 'string') return flags;
-  if (flags.words.length > 0) return `unexpected argument "${flags.words[0]}"`;
+async function migrateFiles({ args, out, err }: Call): Promise<void> {
+  const flags = orUsageError(readFlags(args, MIGRATE_FILES));
+  if (flags.words.length > 0) throw new UsageError(`unexpected argument "${flags.words[0]}"`);
   const dataDir = flags.text('from-data-dir');
-  if (dataDir === '') return 'migrate requires --from-data-dir DIR, or --from LIST and --to LIST';
-  const member = readNewMember(flags);
-  if (typeof member === 'string') return member;
+  if (dataDir === '')
+    throw new UsageError('migrate requires --from-data-dir DIR, or --from LIST and --to LIST');
+  const member = orUsageError(readNewMember(flags));
   const progress = progressBar('migrating', err);
   const walDir = flags.given('wal-dir') ?? null;
   const version = flags.given('etcd-version');
   const release = version === undefined ? null : parseRelease(version);
   if (version !== undefined && release === null) {
-    return `--etcd-version must be a full version such as 3.5.21, got "${version}"`;
+    throw new UsageError(`--etcd-version must be a full version such as 3.5.21, got "${version}"`);
   }
   const source = { dataDir, walDir, release, searchPath: process.env['PATH'] ?? '' };
   let state: EtcdDirectoryState | undefined;
@@ -71,5 +44,4 @@ async function migrateFiles(
   const report = await makeMember(member, open, progress);
   for (const line of madeLines('migrated', report, member)) out.line(line);
   for (const line of state?.notices ?? []) err.line(line);
-  return null;
 }

@@ -6,11 +6,12 @@ import {
   migrate,
   openAlone,
 } from '@conclave/migration/online';
-import { type Connection, type Environment, prefixedFlags, readConnection } from '../connection.js';
+import type { Environment } from '../commands/command.js';
+import { troubleText } from '../commands/report-errors.js';
+import { type Connection, prefixedFlags, readConnection } from '../connection.js';
 import { Endpoints } from '../endpoints.js';
 import { CONNECTION, type CliFlag, MIGRATE_LIVE } from '../flag-table.js';
 import type { Output } from '../output.js';
-import { troubleText } from '../snapshot/command.js';
 import { type Flags, readFlags } from '../verb-flags.js';
 import { interruptedText, recoveryText } from './recovery.js';
 import { Report } from './report.js';
@@ -101,8 +102,7 @@ export async function migrateLive(
   const stops = new AbortController();
   const exit = (): void => {
     report.end();
-    err.line(`conclavectl: ${source === null ? 'interrupted' : interruptedText(target)}`);
-    err.flush();
+    err.print(`conclavectl: ${source === null ? 'interrupted' : interruptedText(target)}`);
     process.exit(1);
   };
   let exitTimer: NodeJS.Timeout | undefined;

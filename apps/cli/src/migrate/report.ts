@@ -34,8 +34,7 @@ export class Report implements MigrationReporter {
 
   say(text: string): void {
     this.end();
-    this.#out.line(text);
-    this.#out.flush();
+    this.#out.print(text);
   }
 
   /** How far the target is, and its source. */

@@ -6,7 +6,7 @@ import { type Connection, prefixedFlags, readConnection } from '../connection.js
 import { Endpoints } from '../endpoints.js';
 import { MIRROR } from '../flag-table.js';
 import { askSecret } from '../secret-input.js';
-import type { Place, Verb } from '../verb.js';
+import { type Place, etcdctlCommand } from '../verb.js';
 import { type Flags, numberOf } from '../verb-flags.js';
 
 const REPORT_MS = 30_000;
@@ -16,7 +16,7 @@ interface MirrorAsked {
   readonly options: MirrorOptions;
 }
 
-export const mirrorVerb: Verb<MirrorAsked> = {
+export const mirrorVerb = etcdctlCommand<MirrorAsked>({
   flags: MIRROR,
   answer: null,
   read: ({ flags, words }) => {
@@ -41,7 +41,7 @@ export const mirrorVerb: Verb<MirrorAsked> = {
     return { to: destinationOf(decodeUtf8(destination), flags), options };
   },
   run: mirror,
-};
+});
 
 /** The flags of a connection, as `--dest-cert` and so on. */
 function destinationOf(endpoints: string, flags: Flags): Connection {
@@ -61,20 +61,17 @@ async function mirror({ to, options }: MirrorAsked, place: Place): Promise<void>
     dialTimeoutMs,
     flagPrefix: 'dest-',
   });
-  const say = (text: string): void => {
-    err.line(text);
-    err.flush();
-  };
-  const copy = new Mirror(endpoints, new Side('the destination', destination, say), options);
+  const copy = new Mirror(endpoints, new Side('the destination', destination, err.print), options);
   const timer = setInterval(() => {
-    out.line(String(copy.total));
-    out.flush();
+    out.print(String(copy.total));
   }, REPORT_MS);
   try {
     throw new ExitFault(await copy.run(), 1);
   } catch (error) {
     if (copy.revision > 0) {
-      say(`Mirrored up to revision ${copy.revision}. To resume, pass --rev ${copy.revision + 1}.`);
+      err.print(
+        `Mirrored up to revision ${copy.revision}. To resume, pass --rev ${copy.revision + 1}.`,
+      );
     }
     throw error;
   } finally {

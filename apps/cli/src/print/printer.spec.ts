@@ -19,7 +19,7 @@ import {
 import { Output } from '../output.js';
 import { goQuote } from './go-quote.js';
 import type { Asked } from './page.js';
-import { type Form, Printer, formFault } from './printer.js';
+import { type Form, Printer, requireForm } from './printer.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-print-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -116,9 +116,9 @@ test('in JSON ids are in hex where they are of members alone', () => {
 });
 
 test('a form that an answer does not have is refused in the words of etcdctl', () => {
-  expect(formFault('table', RangeResponse)).toBe('table not supported as output format');
-  expect(formFault('protobuf', LeaseRevokeResponse)).not.toBeNull();
-  expect(formFault('table', MemberListResponse)).toBeNull();
+  expect(() => requireForm('table', RangeResponse)).toThrow('table not supported as output format');
+  expect(() => requireForm('protobuf', LeaseRevokeResponse)).toThrow('not supported');
+  expect(() => requireForm('table', MemberListResponse)).not.toThrow();
 });
 
 test('texts are quoted as Go does', () => {

@@ -4,6 +4,7 @@
  * what it was told.
  */
 import { type Codec, LeaseRevokeResponse } from '@conclave/wire';
+import { EXIT_BAD_FEATURE, ExitFault } from '../command-fault.js';
 import type { Output } from '../output.js';
 import { FIELDS } from './fields.js';
 import { writeJson } from './json.js';
@@ -15,8 +16,15 @@ import { TABLES } from './table.js';
 export const FORMS = ['simple', 'json', 'fields', 'protobuf', 'table'] as const;
 export type Form = (typeof FORMS)[number];
 
-export function isForm(text: string): text is Form {
-  return (FORMS as readonly string[]).includes(text);
+/** Parses the value of `--write-out`. */
+export function readForm(text: string): Form {
+  const form = FORMS.find((known) => known === text);
+  if (form === undefined) throw new ExitFault('unsupported output format', EXIT_BAD_FEATURE);
+  return form;
+}
+
+export function unsupportedForm(form: Form): ExitFault {
+  return new ExitFault(`${form} not supported as output format`, EXIT_BAD_FEATURE);
 }
 
 const BY_KIND: Readonly<Record<Exclude<Form, 'json' | 'protobuf'>, Writers>> = {
@@ -25,14 +33,14 @@ const BY_KIND: Readonly<Record<Exclude<Form, 'json' | 'protobuf'>, Writers>> = {
   table: TABLES,
 };
 
-/** Etcdctl's refusal of a form that an answer does not have; null: it has it. */
-export function formFault(form: Form, answer: Pick<Codec<unknown>, 'typeName'>): string | null {
+/** Throws if etcdctl cannot print this type of response in `form`. */
+export function requireForm(form: Form, answer: Pick<Codec<unknown>, 'typeName'>): void {
   const isThere =
     form === 'json' ||
     (form === 'protobuf'
       ? answer.typeName !== LeaseRevokeResponse.typeName
       : BY_KIND[form].has(answer.typeName));
-  return isThere ? null : `${form} not supported as output format`;
+  if (!isThere) throw unsupportedForm(form);
 }
 
 export class Printer {
@@ -47,14 +55,14 @@ export class Printer {
     this.#out = out;
   }
 
-  /** Prints at once. The form must be one that this answer has: see `formFault`. */
+  /** Prints at once. The form must be one that this answer has: see `requireForm`. */
   show<T extends object>(codec: Codec<T>, message: T, asked: Asked = {}): void {
     const page = new Page(this.hex, this.#out, asked);
     if (this.form === 'json') writeJson(codec.typeName, message, page);
     else if (this.form === 'protobuf') writeProtobuf(codec, message, page);
     else {
       const write = BY_KIND[this.form].get(codec.typeName) as Writer<T> | undefined;
-      if (write === undefined) throw new Error(formFault(this.form, codec) ?? '');
+      if (write === undefined) throw unsupportedForm(this.form);
       write(message, page);
     }
     page.end();

@@ -2,10 +2,12 @@ import { mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { bytesText } from '@conclave/base';
-import { Output } from '../output.js';
-import { restoreOptions, snapshotCommand, troubleText } from './command.js';
+import { dispatch } from '../commands/dispatch.js';
+import { troubleText } from '../commands/report-errors.js';
 import { RESTORE } from '../flag-table.js';
+import { Output } from '../output.js';
 import { readFlags } from '../verb-flags.js';
+import { restoreOptions } from './command.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-snapshot-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -70,7 +72,7 @@ test.each([
     'must be a non-negative integer',
   ],
 ])('restore refuses %s', (_, args, reason) => {
-  expect(read(...args)).toContain(reason);
+  expect(() => read(...args)).toThrow(reason);
 });
 
 test('sizes are told as etcdctl tells them', () => {
@@ -98,8 +100,10 @@ test.each([
   const log = join(directory, 'log');
   const output = new Output(openSync(log, 'w'));
   const flags = ['--endpoints', '10.2.0.9:2379', '--cacert=ca.crt', '--user', 'root:pw', '--debug'];
-  const args = [verb, ...flags, ...more, join(directory, 'none.db')];
+  const args = ['snapshot', verb, ...flags, ...more, join(directory, 'none.db')];
   // Its line was understood, so the file is what it misses.
-  expect(await snapshotCommand(args, { out: output, err: output })).toBe(1);
+  expect(
+    await dispatch({ args, program: 'conclavectl', environment: {}, out: output, err: output }),
+  ).toBe(1);
   expect(readFileSync(log, 'utf8')).toContain('none.db: no such file');
 });

@@ -4,9 +4,8 @@ import type { DatabaseStatus } from '@conclave/migration/offline';
 import type { CheckedBackup } from '@conclave/storage';
 import { tableLines } from '../print/table.js';
 
-export type StatusFormat = 'simple' | 'json' | 'table' | 'fields';
-
-export const STATUS_FORMATS: readonly string[] = ['simple', 'json', 'table', 'fields'];
+export const STATUS_FORMATS = ['simple', 'json', 'table', 'fields'] as const;
+type StatusFormat = (typeof STATUS_FORMATS)[number];
 
 /** As etcdutl prints them. */
 export function etcdLines(status: DatabaseStatus, format: StatusFormat): readonly string[] {

@@ -19,8 +19,9 @@ import {
   type Member,
   type StatusResponse,
 } from '@conclave/wire';
+import { LoginError, failureText } from '../../command-fault.js';
 import type { Connection } from '../../connection.js';
-import { type Endpoints, LoginError, failureText } from '../../endpoints.js';
+import type { Endpoints } from '../../endpoints.js';
 import { askMember, isRefused, pageAt, statusAt } from './ask-member.js';
 
 const READ_MS = 3_000;

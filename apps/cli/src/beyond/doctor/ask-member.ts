@@ -7,8 +7,9 @@ import { type MemberFacts, MetricsText } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { httpDialOptions, peerCertificate } from '@conclave/sockets';
 import { MaintenanceService, type Member, type StatusResponse } from '@conclave/wire';
+import { LoginError, failureText } from '../../command-fault.js';
 import type { Connection } from '../../connection.js';
-import { type Endpoints, LoginError, failureText } from '../../endpoints.js';
+import type { Endpoints } from '../../endpoints.js';
 
 const ASK_MS = 2_000;
 const BODY_BYTES_MAX = 32 * 1024 * 1024;
