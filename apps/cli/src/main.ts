@@ -6,8 +6,8 @@
 import { basename } from 'node:path';
 import { programOf } from './commands/command.js';
 import { dispatch } from './commands/dispatch.js';
-import { mayHoldPassword } from './password-words.js';
-import { Output } from './output.js';
+import { mayHoldPassword } from './flags/password-arguments.js';
+import { Output } from './terminal/output.js';
 
 const [, called = '', ...args] = process.argv;
 // Everybody on the machine can list the words that a process was started with.

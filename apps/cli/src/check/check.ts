@@ -4,12 +4,17 @@
  */
 import { encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import { KvService, MaintenanceService } from '@conclave/wire';
-import { EXIT_BAD_FEATURE, EXIT_INVALID_INPUT, ExitFault, failureText } from '../command-fault.js';
-import { CHECK_DATASCALE, CHECK_PERF } from '../flag-table.js';
+import {
+  EXIT_BAD_FEATURE,
+  EXIT_INVALID_INPUT,
+  ExitFault,
+  failureText,
+} from '../subcommand/errors.js';
+import { CHECK_DATASCALE, CHECK_PERF } from '../flags/flag-table.js';
 import type { KeyRange } from '../keys/key-range.js';
 import { goQuote } from '../print/go-quote.js';
-import { progressBar } from '../snapshot/progress-bar.js';
-import { type Line, type Place, etcdctlCommand } from '../verb.js';
+import { progressBar } from '../terminal/progress-bar.js';
+import { type Line, type Place, etcdctlCommand } from '../subcommand/etcdctl-command.js';
 import { Load, type LoadResult } from './load.js';
 import { residentBytes } from './resident-bytes.js';
 

@@ -1,9 +1,9 @@
 /** Puts of one size, as many at once as there are clients, and what they took. */
 import { randomBytes } from 'node:crypto';
 import { KvService } from '@conclave/wire';
-import { failureText } from '../command-fault.js';
-import type { Connection } from '../connection.js';
-import { Endpoints } from '../endpoints.js';
+import { failureText } from '../subcommand/errors.js';
+import type { Connection } from '../connection/connection-settings.js';
+import { Endpoints } from '../connection/endpoints.js';
 
 /** More share one another's: a connection carries many requests at once. */
 const CONNECTIONS_MAX = 16;

@@ -2,8 +2,8 @@
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { httpDialOptions } from '@conclave/sockets';
-import { ExitFault } from '../command-fault.js';
-import type { Connection } from '../connection.js';
+import { ExitFault } from '../subcommand/errors.js';
+import type { Connection } from '../connection/connection-settings.js';
 
 const METRIC = 'process_resident_memory_bytes';
 const BODY_BYTES_MAX = 16 * 1024 * 1024;

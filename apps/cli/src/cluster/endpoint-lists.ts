@@ -4,10 +4,10 @@ import { HashKVResponse, StatusResponse } from '@conclave/wire';
 import { headerFields } from '../print/fields.js';
 import { goQuote } from '../print/go-quote.js';
 import { messageJson } from '../print/json.js';
-import { Page } from '../print/page.js';
+import { Page } from '../print/print-buffer.js';
 import type { Form } from '../print/printer.js';
 import { tableLines } from '../print/table.js';
-import type { Place } from '../verb.js';
+import type { Place } from '../subcommand/etcdctl-command.js';
 
 export interface Health {
   readonly endpoint: string;

@@ -1,5 +1,5 @@
 /** A member's id as it is written on a line: in hex, without a sign. */
-import { TypedFault } from '../command-fault.js';
+import { TypedFault } from '../subcommand/errors.js';
 
 /** Throws a `TypedFault`, whose text `told` makes of Go's reason. */
 export function readMemberId(word: string, told: (reason: string) => string): bigint {

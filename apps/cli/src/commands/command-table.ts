@@ -1,11 +1,11 @@
 /** Every command there is. A new one is a row here, and in no other place. */
-import { ACCESS_COMMANDS } from './access-commands.js';
-import { CLUSTER_COMMANDS } from './cluster-commands.js';
+import { ACCESS_COMMANDS } from './table/auth.js';
+import { CLUSTER_COMMANDS } from './table/cluster.js';
 import type { Command } from './command.js';
-import { FILE_COMMANDS } from './file-commands.js';
-import { INSIGHT_COMMANDS } from './insight-commands.js';
-import { KEY_COMMANDS } from './key-commands.js';
-import { UTILITY_COMMANDS } from './utility-commands.js';
+import { FILE_COMMANDS } from './table/files.js';
+import { INSIGHT_COMMANDS } from './table/diagnostics.js';
+import { KEY_COMMANDS } from './table/keys.js';
+import { UTILITY_COMMANDS } from './table/utility.js';
 
 export const COMMANDS: readonly Command[] = [
   ...KEY_COMMANDS,

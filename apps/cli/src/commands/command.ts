@@ -2,8 +2,8 @@
  * What a command of `conclavectl` is: a row of `command-table.ts`. Dispatch, help, completion and the
  * manual page read nothing else, so a command is added by its row.
  */
-import type { CliFlag } from '../flag-table.js';
-import type { Output } from '../output.js';
+import type { CliFlag } from '../flags/flag-table.js';
+import type { Output } from '../terminal/output.js';
 
 /** Sections of the help, in their order. */
 export const GROUPS = {

@@ -1,11 +1,11 @@
 /** From a line to the command that it calls, or to its help. */
-import { EXIT_USAGE } from '../command-fault.js';
-import { CONNECTION_SWITCHES } from '../flag-table.js';
+import { EXIT_USAGE } from '../subcommand/errors.js';
+import { CONNECTION_SWITCHES } from '../flags/flag-table.js';
 import { printHint } from '../hints/print-hint.js';
 import { type Call, type Command, type Invocation, programOf } from './command.js';
 import { COMMANDS } from './command-table.js';
 import { findCommand } from './find-command.js';
-import { unknownCommand } from './usage-fault.js';
+import { unknownCommand } from './unknown-command.js';
 
 const HELP = ['--help', '-help', '-h'];
 const VERSION = ['--version', '-version'];
@@ -33,7 +33,7 @@ export async function dispatch(call: Invocation): Promise<number> {
     case 'family': {
       const { path } = found;
       if (path === '' && isAsked(VERSION)) {
-        return (await import('./utility-run.js')).runVersion({
+        return (await import('./builtin-commands.js')).runVersion({
           ...call,
           path: ['version'],
           args: [],
@@ -51,7 +51,7 @@ async function runCommand(command: Command, call: Call): Promise<number> {
   const run = await command.load();
   const exitCode =
     command.connects === true && namesDomain(call.args, call.environment)
-      ? await (await import('../discovered.js')).withDiscovery(run)(call)
+      ? await (await import('../connection/srv-discovery.js')).withDiscovery(run)(call)
       : await run(call);
   if (exitCode !== 0) {
     const { connectionHints } = await import('../hints/connection-hints.js');
@@ -67,6 +67,6 @@ function namesDomain(args: readonly string[], environment: Call['environment']):
 }
 
 async function showHelp(call: Invocation, topic: string): Promise<number> {
-  const { runHelp } = await import('./utility-run.js');
+  const { runHelp } = await import('./builtin-commands.js');
   return runHelp({ ...call, path: ['help'], args: topic.split(' ').filter(Boolean) });
 }

@@ -1,4 +1,4 @@
-import { CONNECTION_SWITCHES } from '../flag-table.js';
+import { CONNECTION_SWITCHES } from '../flags/flag-table.js';
 import { COMMANDS } from './command-table.js';
 import { findCommand } from './find-command.js';
 

@@ -1,6 +1,6 @@
 /** What `help` and `--help` print, out of the table of commands, with the structure of etcdctl's. */
-import type { Colours } from '../colour.js';
-import { CONNECTION, linesOf } from '../flag-table.js';
+import type { Colours } from '../terminal/colour.js';
+import { CONNECTION, linesOf } from '../flags/flag-table.js';
 import { type Command, GROUPS, type Program } from './command.js';
 
 const ABOUT: Readonly<Record<Program, string>> = {

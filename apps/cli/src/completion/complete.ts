@@ -1,6 +1,6 @@
 /** What may stand at the end of a line that is being typed: from the table of commands alone. */
 import type { Command, WordKind } from '../commands/command.js';
-import { CONNECTION, type CliFlag } from '../flag-table.js';
+import { CONNECTION, type CliFlag } from '../flags/flag-table.js';
 
 export interface Candidate {
   readonly text: string;

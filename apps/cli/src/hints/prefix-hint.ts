@@ -1,8 +1,8 @@
 import { countText, prefixRangeEnd, shownBytes } from '@conclave/base';
 import { KvService } from '@conclave/wire';
-import type { Endpoints } from '../endpoints.js';
+import type { Endpoints } from '../connection/endpoints.js';
 import type { KeyRange } from '../keys/key-range.js';
-import type { Output } from '../output.js';
+import type { Output } from '../terminal/output.js';
 import { printHint } from './print-hint.js';
 
 /** Suggests `--prefix` if `range` is a single key that does not exist but is a prefix of other keys. */

@@ -1,9 +1,9 @@
 /** A condition of `txn`: `mod("key") > "0"`. All strings here are strings of bytes. */
 import { fromByteString } from '@conclave/base';
 import { Compare, CompareResult, CompareTarget } from '@conclave/wire';
-import { parseGoInt } from '../go-int.js';
+import { parseGoInt } from '../flags/go-int.js';
 import { goQuote } from '../print/go-quote.js';
-import { inputFault, unquote } from './go-words.js';
+import { inputFault, unquote } from './split-input-line.js';
 
 const RESULTS: Readonly<Record<string, CompareResult>> = {
   '=': CompareResult.EQUAL,

@@ -1,10 +1,10 @@
 /** `del`: removes a key or many. */
 import { DeleteRangeRequest, DeleteRangeResponse, KvService } from '@conclave/wire';
-import { TypedFault } from '../command-fault.js';
-import { DEL } from '../flag-table.js';
+import { TypedFault } from '../subcommand/errors.js';
+import { DEL } from '../flags/flag-table.js';
 import { goQuote } from '../print/go-quote.js';
-import { type Line, etcdctlCommand } from '../verb.js';
-import { readKeys } from './asked-keys.js';
+import { type Line, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { readKeys } from './key-selection.js';
 
 /** So long a human has to stop it. */
 const GRACE_MS = 2_000;

@@ -7,12 +7,12 @@
  */
 import { EMPTY_METADATA, ExtensionMetadata, type Metadata, toByteString } from '@conclave/base';
 import { KvService, RangeRequest, RangeResponse, SortOrder, SortTarget } from '@conclave/wire';
-import { EXIT_BAD_FEATURE, ExitFault, TypedFault } from '../command-fault.js';
-import { GET } from '../flag-table.js';
+import { EXIT_BAD_FEATURE, ExitFault, TypedFault } from '../subcommand/errors.js';
+import { GET } from '../flags/flag-table.js';
 import { printHint } from '../hints/print-hint.js';
-import { type Line, type Place, etcdctlCommand } from '../verb.js';
-import { isSerializable, numberOf } from '../verb-flags.js';
-import { type AskedKeys, readKeys } from './asked-keys.js';
+import { type Line, type Place, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { isSerializable, numberOf } from '../flags/parse-flags.js';
+import { type AskedKeys, readKeys } from './key-selection.js';
 import { streamedRange } from './streamed-range.js';
 
 interface GetAsked {

@@ -1,11 +1,11 @@
 /** `put`: a value from the line or from standard input, of which every byte counts. */
 import { EMPTY_BYTES } from '@conclave/base';
 import { KvService, PutRequest } from '@conclave/wire';
-import { TypedFault } from '../command-fault.js';
-import { PUT } from '../flag-table.js';
-import { parseGoInt } from '../go-int.js';
-import { readAllInput } from '../standard-input.js';
-import { type Line, rpcCommand } from '../verb.js';
+import { TypedFault } from '../subcommand/errors.js';
+import { PUT } from '../flags/flag-table.js';
+import { parseGoInt } from '../flags/go-int.js';
+import { readAllInput } from '../terminal/standard-input.js';
+import { type Line, rpcCommand } from '../subcommand/etcdctl-command.js';
 
 /** Far beyond the largest request that any member takes. */
 const VALUE_BYTES_MAX = 512 * 1024 * 1024;

@@ -2,7 +2,7 @@
 import { type Metadata, Status } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { KvService, RangeRequest, RangeResponse } from '@conclave/wire';
-import type { Endpoints } from '../endpoints.js';
+import type { Endpoints } from '../connection/endpoints.js';
 
 /** At the first endpoint that answers. Rejects with the last `ClientError`. */
 export async function streamedRange(

@@ -2,7 +2,7 @@
 import { toByteString } from '@conclave/base';
 import { CompareResult, CompareTarget } from '@conclave/wire';
 import { readCompare } from './compare-text.js';
-import { unquote, wordsOf } from './go-words.js';
+import { unquote, wordsOf } from './split-input-line.js';
 import { readOperation } from './txn.js';
 
 test('a condition names a key, what of it is compared, how, and with what', () => {

@@ -4,16 +4,16 @@
  */
 import { decodeUtf8, fromByteString } from '@conclave/base';
 import { KvService, type RequestOp, TxnRequest, TxnResponse } from '@conclave/wire';
-import { TypedFault } from '../command-fault.js';
-import { DEL, GET, PUT, TXN } from '../flag-table.js';
-import { InputLines } from '../standard-input.js';
-import { type Line, etcdctlCommand } from '../verb.js';
-import { type Flags, readVerbFlags } from '../verb-flags.js';
-import { readKeys } from './asked-keys.js';
+import { TypedFault } from '../subcommand/errors.js';
+import { DEL, GET, PUT, TXN } from '../flags/flag-table.js';
+import { InputLines } from '../terminal/standard-input.js';
+import { type Line, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { type Flags, readVerbFlags } from '../flags/parse-flags.js';
+import { readKeys } from './key-selection.js';
 import { readCompare } from './compare-text.js';
 import { readDel } from './del.js';
 import { readRange } from './get.js';
-import { inputFault, wordsOf } from './go-words.js';
+import { inputFault, wordsOf } from './split-input-line.js';
 import { readPut } from './put.js';
 
 const LINE_BYTES_MAX = 512 * 1024 * 1024;

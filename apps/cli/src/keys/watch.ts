@@ -4,16 +4,16 @@
 import { decodeUtf8, fromByteString, toByteString } from '@conclave/base';
 import type { RawWatch } from '@conclave/sdk';
 import { EtcdError, EventType, WatchResponse } from '@conclave/wire';
-import { ExitFault } from '../command-fault.js';
-import { WATCH } from '../flag-table.js';
+import { ExitFault } from '../subcommand/errors.js';
+import { WATCH } from '../flags/flag-table.js';
 import { goQuote } from '../print/go-quote.js';
-import { runCommand } from '../run-command.js';
-import { type Place, etcdctlCommand } from '../verb.js';
-import { readVerbFlags } from '../verb-flags.js';
-import type { AskedKeys } from './asked-keys.js';
+import { runCommand } from '../terminal/child-process.js';
+import { type Place, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { readVerbFlags } from '../flags/parse-flags.js';
+import type { AskedKeys } from './key-selection.js';
 import { metadataOf } from './get.js';
-import { inputFault, wordsOf } from './go-words.js';
-import { KeysFault, type WatchAsked, keysOfEnvironment, readWatch } from './watch-line.js';
+import { inputFault, wordsOf } from './split-input-line.js';
+import { KeysFault, type WatchAsked, keysOfEnvironment, readWatch } from './watch-arguments.js';
 
 const EXIT_CANCELED = 5;
 const LINE_BYTES_MAX = 1024 * 1024;

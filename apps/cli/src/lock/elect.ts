@@ -2,9 +2,9 @@
 import { Status, assertDefined } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { ElectionService, KvService, RangeResponse } from '@conclave/wire';
-import { TypedFault } from '../command-fault.js';
-import { ELECT } from '../flag-table.js';
-import { type Place, etcdctlCommand } from '../verb.js';
+import { TypedFault } from '../subcommand/errors.js';
+import { ELECT } from '../flags/flag-table.js';
+import { type Place, etcdctlCommand } from '../subcommand/etcdctl-command.js';
 import { DEFAULT_TTL_SECONDS, withSession } from './session.js';
 
 const RETRY_MS = 500;

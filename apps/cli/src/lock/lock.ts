@@ -1,11 +1,11 @@
 /** `lock`: holds a lock while a command runs, or until a signal comes. */
 import { decodeUtf8 } from '@conclave/base';
 import { KvService, LockService, RangeResponse } from '@conclave/wire';
-import { ExitFault, TypedFault } from '../command-fault.js';
-import { LOCK } from '../flag-table.js';
-import { runCommand } from '../run-command.js';
-import { type Place, etcdctlCommand } from '../verb.js';
-import { numberOf } from '../verb-flags.js';
+import { ExitFault, TypedFault } from '../subcommand/errors.js';
+import { LOCK } from '../flags/flag-table.js';
+import { runCommand } from '../terminal/child-process.js';
+import { type Place, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { numberOf } from '../flags/parse-flags.js';
 import { DEFAULT_TTL_SECONDS, type Session, withSession } from './session.js';
 
 interface LockAsked {

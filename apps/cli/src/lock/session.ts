@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { assertDefined } from '@conclave/base';
 import type { Lease } from '@conclave/sdk';
 import type { MethodDescriptor } from '@conclave/wire';
-import { type Endpoints, isUnavailable } from '../endpoints.js';
+import { type Endpoints, isUnavailable } from '../connection/endpoints.js';
 
 /** The TTL that etcd's client uses if none is given. */
 export const DEFAULT_TTL_SECONDS = 60;

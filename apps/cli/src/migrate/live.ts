@@ -7,14 +7,18 @@ import {
   openAlone,
 } from '@conclave/migration/online';
 import type { Environment } from '../commands/command.js';
-import { troubleText } from '../commands/report-errors.js';
-import { type Connection, prefixedFlags, readConnection } from '../connection.js';
-import { Endpoints } from '../endpoints.js';
-import { CONNECTION, type CliFlag, MIGRATE_LIVE } from '../flag-table.js';
-import type { Output } from '../output.js';
-import { type Flags, readFlags } from '../verb-flags.js';
-import { interruptedText, recoveryText } from './recovery.js';
-import { Report } from './report.js';
+import { troubleText } from '../subcommand/report-errors.js';
+import {
+  type Connection,
+  prefixedFlags,
+  readConnection,
+} from '../connection/connection-settings.js';
+import { Endpoints } from '../connection/endpoints.js';
+import { CONNECTION, type CliFlag, MIGRATE_LIVE } from '../flags/flag-table.js';
+import type { Output } from '../terminal/output.js';
+import { type Flags, readFlags } from '../flags/parse-flags.js';
+import { interruptedText, recoveryText } from './recovery-text.js';
+import { Report } from './console-reporter.js';
 
 /** From a signal to the end. */
 const END_MS = 3_000;

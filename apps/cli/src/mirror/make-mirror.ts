@@ -1,13 +1,17 @@
 /** `make-mirror`: reads what is to be mirrored where, and tells how far it is. */
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { Mirror, type MirrorOptions, Side } from '@conclave/migration/online';
-import { ExitFault, TypedFault } from '../command-fault.js';
-import { type Connection, prefixedFlags, readConnection } from '../connection.js';
-import { Endpoints } from '../endpoints.js';
-import { MIRROR } from '../flag-table.js';
-import { askSecret } from '../secret-input.js';
-import { type Place, etcdctlCommand } from '../verb.js';
-import { type Flags, numberOf } from '../verb-flags.js';
+import { ExitFault, TypedFault } from '../subcommand/errors.js';
+import {
+  type Connection,
+  prefixedFlags,
+  readConnection,
+} from '../connection/connection-settings.js';
+import { Endpoints } from '../connection/endpoints.js';
+import { MIRROR } from '../flags/flag-table.js';
+import { askSecret } from '../terminal/secret-input.js';
+import { type Place, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { type Flags, numberOf } from '../flags/parse-flags.js';
 
 const REPORT_MS = 30_000;
 

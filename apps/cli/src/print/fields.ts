@@ -31,7 +31,7 @@ import {
 } from '@conclave/wire';
 import { enumName } from './enum-name.js';
 import { goQuote } from './go-quote.js';
-import { type Page, type Writer, type Writers, on, writeOperation } from './page.js';
+import { type Page, type Writer, type Writers, on, writeOperation } from './print-buffer.js';
 import { leaseText } from './simple.js';
 
 function field(page: Page, name: string, value: string | number | bigint | boolean): void {

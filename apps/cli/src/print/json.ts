@@ -15,7 +15,7 @@ import {
   type ResponseHeader,
   WatchResponse,
 } from '@conclave/wire';
-import { type Page, type Writers, on } from './page.js';
+import { type Page, type Writers, on } from './print-buffer.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 

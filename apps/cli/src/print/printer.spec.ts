@@ -16,9 +16,9 @@ import {
   TxnResponse,
   WatchResponse,
 } from '@conclave/wire';
-import { Output } from '../output.js';
+import { Output } from '../terminal/output.js';
 import { goQuote } from './go-quote.js';
-import type { Asked } from './page.js';
+import type { Asked } from './print-buffer.js';
 import { type Form, Printer, requireForm } from './printer.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-print-'));

@@ -4,11 +4,11 @@
  * what it was told.
  */
 import { type Codec, LeaseRevokeResponse } from '@conclave/wire';
-import { EXIT_BAD_FEATURE, ExitFault } from '../command-fault.js';
-import type { Output } from '../output.js';
+import { EXIT_BAD_FEATURE, ExitFault } from '../subcommand/errors.js';
+import type { Output } from '../terminal/output.js';
 import { FIELDS } from './fields.js';
 import { writeJson } from './json.js';
-import { type Asked, Page, type Writer, type Writers } from './page.js';
+import { type Asked, Page, type Writer, type Writers } from './print-buffer.js';
 import { writeProtobuf } from './protobuf.js';
 import { SIMPLE } from './simple.js';
 import { TABLES } from './table.js';

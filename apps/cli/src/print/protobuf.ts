@@ -8,7 +8,7 @@ import {
   ResponseHeader,
   WatchResponse,
 } from '@conclave/wire';
-import { type Page, type Writer, type Writers, on } from './page.js';
+import { type Page, type Writer, type Writers, on } from './print-buffer.js';
 
 /** Of an answer about leases etcdctl writes the header alone, and so do we. */
 const header: Writer<{ readonly header: ResponseHeader | null }> = (answer, page) =>

@@ -43,7 +43,7 @@ import {
 } from '@conclave/wire';
 import { enumName } from './enum-name.js';
 import { memberCells } from './member-cells.js';
-import { type Page, type Writer, type Writers, on, writeOperation } from './page.js';
+import { type Page, type Writer, type Writers, on, writeOperation } from './print-buffer.js';
 
 /** As etcdctl pads the id of a lease. */
 export function leaseText(id: bigint): string {

@@ -1,7 +1,7 @@
 /** `-w table`: rows between rules. */
 import { MemberListResponse } from '@conclave/wire';
 import { MEMBER_HEADS, memberCells } from './member-cells.js';
-import { type Writers, on } from './page.js';
+import { type Writers, on } from './print-buffer.js';
 
 /** Heads are centred, cells end at the right. */
 export function tableLines(

@@ -1,7 +1,7 @@
 /** The flags of every command that makes a member of a new cluster, and what it says at its end. */
 import * as path from 'node:path';
 import type { NewMember, NewMemberReport } from '@conclave/migration';
-import type { Flags } from '../verb-flags.js';
+import type { Flags } from '../flags/parse-flags.js';
 
 /** A text is what is wrong. */
 export function readNewMember(flags: Flags): NewMember | string {

@@ -5,4 +5,4 @@ export type { MigrationReporter } from './live/migration-reporter.js';
 export { type MigrationOptions, abortMigration, migrate } from './live/migration.js';
 export { openAlone } from './live/switch.js';
 export { Mirror, type MirrorOptions } from './mirror.js';
-export { Side, isPassing } from './side.js';
+export { Side, isPassing } from './remote-cluster.js';

@@ -19,7 +19,7 @@ import {
   TxnRequest,
 } from '@conclave/wire';
 import type { ClusterConnection } from './cluster-connection.js';
-import type { Side } from './side.js';
+import type { Side } from './remote-cluster.js';
 
 const PAGE_KEYS = 1_000;
 /** Aimed at: the next page is as many keys as the last one lets expect in so many bytes. */

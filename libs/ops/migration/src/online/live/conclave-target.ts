@@ -16,7 +16,7 @@ import {
   Lease,
 } from '@conclave/wire';
 import type { ProgressReporter } from '../../progress-reporter.js';
-import { type Side, isTooLarge } from '../side.js';
+import { type Side, isTooLarge } from '../remote-cluster.js';
 import { type Revision, bytesOf, leasesIn } from './history.js';
 import type { SourceSnapshot } from './source-snapshot.js';
 import { ORPHAN_TTL, StaleTargetError, type Target } from './target.js';

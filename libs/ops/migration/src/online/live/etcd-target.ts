@@ -17,7 +17,7 @@ import {
   PutRequest,
   type RequestOp,
 } from '@conclave/wire';
-import type { Side } from '../side.js';
+import type { Side } from '../remote-cluster.js';
 import { type Revision, leasesIn } from './history.js';
 import { LeaseKeeper } from './lease-keeper.js';
 import { ORPHAN_TTL, type Target } from './target.js';

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { LeaseKeepAliveRequest, LeaseService } from '@conclave/wire';
 import type { BidirectionalStream } from '../cluster-connection.js';
-import type { Side } from '../side.js';
+import type { Side } from '../remote-cluster.js';
 
 const PERIOD_MS = 250;
 

@@ -5,7 +5,7 @@
  * again.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Side } from '../side.js';
+import type { Side } from '../remote-cluster.js';
 import { ConclaveTarget } from './conclave-target.js';
 import { EtcdTarget } from './etcd-target.js';
 import { OvertakenError, revisionsOf } from './history.js';

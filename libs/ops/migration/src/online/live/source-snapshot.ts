@@ -17,7 +17,7 @@ import {
 } from '@conclave/wire';
 import { keyRevisionOf, openDatabase } from '../../etcd-files/open-database.js';
 import type { ProgressReporter } from '../../progress-reporter.js';
-import type { Side } from '../side.js';
+import type { Side } from '../remote-cluster.js';
 
 export class SourceSnapshot {
   /** The file and its directory. */

@@ -1,5 +1,5 @@
 import { HashKVResponse } from '@conclave/wire';
-import type { Side } from '../side.js';
+import type { Side } from '../remote-cluster.js';
 import type { MigrationReporter } from './migration-reporter.js';
 import { switchOver } from './switch.js';
 import type { Target } from './target.js';

@@ -8,7 +8,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { countText, shownBytes } from '@conclave/base';
 import { EventType, ImportService, ImportStep } from '@conclave/wire';
-import type { Side } from '../side.js';
+import type { Side } from '../remote-cluster.js';
 import { LeaseKeeper } from './lease-keeper.js';
 import type { MigrationReporter } from './migration-reporter.js';
 import { type Target, areComparable } from './target.js';

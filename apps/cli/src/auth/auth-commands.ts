@@ -1,0 +1,216 @@
+/** `user ...`, `role ...` and `auth ...`: asks the cluster, prints what came of it. */
+import { AuthService, EtcdError, type MethodDescriptor, PermissionType } from '@conclave/wire';
+import {
+  type NewPassword,
+  passwordInput,
+  readNewUser,
+  readPermissionRange,
+  revokedKeysText,
+} from './auth-arguments.js';
+import { TypedFault, failureText } from '../subcommand/errors.js';
+import type { Run } from '../commands/command.js';
+import { ROLE, USER } from '../flags/flag-table.js';
+import { requireForm } from '../print/printer.js';
+import { askSecret, readLine } from '../terminal/secret-input.js';
+import {
+  type Line,
+  type Place,
+  etcdctlCommand,
+  rpcCommand,
+} from '../subcommand/etcdctl-command.js';
+
+const FLAGS = [...USER, ...ROLE];
+
+const PERMISSIONS: Readonly<Record<string, PermissionType>> = {
+  READ: PermissionType.READ,
+  WRITE: PermissionType.WRITE,
+  READWRITE: PermissionType.READWRITE,
+};
+
+function noArguments({ words }: Line, command: string): void {
+  if (words.length === 0) return;
+  const reason = command.startsWith('auth') ? 'does not accept any' : 'requires no';
+  throw new TypedFault(`${command} command ${reason} arguments`);
+}
+
+function nameArgument({ flags }: Line, kind: 'user' | 'role', action: string): string {
+  const [name, ...more] = flags.words;
+  if (name !== undefined && more.length === 0) return name;
+  throw new TypedFault(`${kind} ${action} command requires ${kind} name as its argument`);
+}
+
+function userAndRole({ flags }: Line, command: string): { user: string; role: string } {
+  const [user, role, ...more] = flags.words;
+  if (user !== undefined && role !== undefined && more.length === 0) return { user, role };
+  throw new TypedFault(`${command} requires user name and role name as its argument`);
+}
+
+export const authEnable = etcdctlCommand({
+  flags: FLAGS,
+  answer: null,
+  read: (line) => noArguments(line, 'auth enable'),
+  run: async (_options, place) => {
+    await enable(place);
+    place.out.print('Authentication Enabled');
+  },
+});
+
+export const authDisable = etcdctlCommand({
+  flags: FLAGS,
+  answer: null,
+  read: (line) => noArguments(line, 'auth disable'),
+  run: async (_options, { endpoints, out }) => {
+    await endpoints.ask(AuthService.authDisable, {});
+    out.print('Authentication Disabled');
+  },
+});
+
+export const authStatus = listCommand(AuthService.authStatus, 'auth status');
+export const userList = listCommand(AuthService.userList, 'user list');
+export const roleList = listCommand(AuthService.roleList, 'role list');
+
+function listCommand<Q, R extends object>(method: MethodDescriptor<Q, R>, command: string): Run {
+  return rpcCommand(method, FLAGS, (line) => {
+    noArguments(line, command);
+    return [{}];
+  });
+}
+
+export const userAdd = etcdctlCommand({
+  flags: FLAGS,
+  answer: AuthService.userAdd.response,
+  read: (line) => readNewUser(nameArgument(line, 'user', 'add'), line.flags),
+  run: async ({ name, password }, { endpoints, printer }) => {
+    const options = { noPassword: password.from === 'none' };
+    const request = { name, password: passwordOf(name, password), options };
+    const response = await endpoints.ask(AuthService.userAdd, request);
+    printer.show(AuthService.userAdd.response, response, { user: name });
+  },
+});
+
+export const userPasswd = etcdctlCommand({
+  flags: FLAGS,
+  answer: AuthService.userChangePassword.response,
+  read: (line) => ({
+    name: nameArgument(line, 'user', 'passwd'),
+    password: passwordInput(line.flags),
+  }),
+  run: async ({ name, password }, { endpoints, printer }) => {
+    const method = AuthService.userChangePassword;
+    const request = { name, password: passwordOf(name, password) };
+    printer.show(method.response, await endpoints.ask(method, request));
+  },
+});
+
+export const userGet = etcdctlCommand({
+  flags: FLAGS,
+  answer: null,
+  read: (line) => ({ name: nameArgument(line, 'user', 'get'), detail: line.flags.bool('detail') }),
+  run: async ({ name, detail }, { endpoints, printer, out }) => {
+    const { userGet, roleGet } = AuthService;
+    requireForm(printer.form, detail ? roleGet.response : userGet.response);
+    const response = await endpoints.ask(userGet, { name });
+    if (!detail) return printer.show(userGet.response, response, { user: name });
+    out.print(`User: ${name}`);
+    for (const role of response.roles) {
+      out.line('');
+      printer.show(roleGet.response, await endpoints.ask(roleGet, { role }), { role });
+    }
+  },
+});
+
+export const userDelete = rpcCommand(AuthService.userDelete, FLAGS, (line) => {
+  const name = nameArgument(line, 'user', 'delete');
+  return [{ name }, { user: name }];
+});
+
+export const userGrantRole = rpcCommand(AuthService.userGrantRole, FLAGS, (line) => {
+  const names = userAndRole(line, 'user grant command');
+  return [names, names];
+});
+
+export const userRevokeRole = rpcCommand(AuthService.userRevokeRole, FLAGS, (line) => {
+  const names = userAndRole(line, 'user revoke-role');
+  return [{ name: names.user, role: names.role }, names];
+});
+
+export const roleAdd = rpcCommand(AuthService.roleAdd, FLAGS, (line) => {
+  const role = nameArgument(line, 'role', 'add');
+  return [{ name: role }, { role }];
+});
+
+export const roleDelete = rpcCommand(AuthService.roleDelete, FLAGS, (line) => {
+  const role = nameArgument(line, 'role', 'delete');
+  return [{ role }, { role }];
+});
+
+export const roleGet = rpcCommand(AuthService.roleGet, FLAGS, (line) => {
+  const role = nameArgument(line, 'role', 'get');
+  return [{ role }, { role }];
+});
+
+export const roleGrantPermission = rpcCommand(
+  AuthService.roleGrantPermission,
+  FLAGS,
+  ({ flags }) => {
+    const [role, type, key, end] = flags.words;
+    if (role === undefined || type === undefined || key === undefined) {
+      throw new TypedFault(
+        'role grant command requires role name, permission type, and key [endkey] as its argument',
+      );
+    }
+    const permType = PERMISSIONS[type.toUpperCase()];
+    if (permType === undefined) throw new TypedFault(`invalid permission type: ${type}`);
+    return [{ name: role, perm: { permType, ...readPermissionRange(key, end, flags) } }, { role }];
+  },
+);
+
+export const roleRevokePermission = rpcCommand(
+  AuthService.roleRevokePermission,
+  FLAGS,
+  ({ flags }) => {
+    const [role, key, end] = flags.words;
+    if (role === undefined || key === undefined) {
+      throw new TypedFault(
+        'role revoke-permission command requires role name and key [endkey] as its argument',
+      );
+    }
+    const range = readPermissionRange(key, end, flags);
+    return [
+      { role, ...range },
+      { role, keys: revokedKeysText(key, range) },
+    ];
+  },
+);
+
+/** Where only its role is missing, user root gets it: nobody could enable authentication otherwise. */
+async function enable({ endpoints }: Place): Promise<void> {
+  try {
+    await endpoints.ask(AuthService.authEnable, {});
+  } catch (error) {
+    if (failureText(error) !== EtcdError.ROOT_ROLE_MISSING) throw error;
+    await endpoints.ask(AuthService.roleAdd, { name: 'root' }).catch((fault: unknown) => {
+      if (failureText(fault) !== EtcdError.ROLE_EXISTS) throw fault;
+    });
+    await endpoints.ask(AuthService.userGrantRole, { user: 'root', role: 'root' });
+    await endpoints.ask(AuthService.authEnable, {});
+  }
+}
+
+function passwordOf(name: string, password: NewPassword): string {
+  switch (password.from) {
+    case 'arguments':
+      return password.text;
+    case 'none':
+      return '';
+    case 'stdin':
+      return readLine();
+    case 'prompt': {
+      const first = askSecret(`Password of ${name}: `);
+      if (first === '') throw new TypedFault('empty password');
+      const again = askSecret(`Type password of ${name} again for confirmation: `);
+      if (first !== again) throw new TypedFault('given passwords are different');
+      return first;
+    }
+  }
+}

@@ -1,0 +1,38 @@
+/** Which endpoints a verb asks one by one: those given, or with `--cluster` all that the members announce. */
+import { ClusterService } from '@conclave/wire';
+import { failureText } from '../subcommand/errors.js';
+import type { Call } from '../commands/command.js';
+import { endpointNames, settingOf } from '../connection/connection-settings.js';
+import type { Line, Place } from '../subcommand/etcdctl-command.js';
+
+export interface EndpointsAsked {
+  /** As they were written; so they are told. */
+  readonly names: readonly string[];
+  readonly ofCluster: boolean;
+}
+
+export interface NamedEndpoint {
+  readonly name: string;
+  readonly url: string;
+}
+
+export function readEndpoints({ flags }: Line, { environment }: Call): EndpointsAsked {
+  const names = endpointNames(settingOf(flags, environment, 'endpoints'));
+  return { names, ofCluster: flags.bool('cluster') };
+}
+
+export async function endpointsOf(
+  { names, ofCluster }: EndpointsAsked,
+  { endpoints }: Place,
+): Promise<readonly NamedEndpoint[]> {
+  if (!ofCluster) return endpoints.urls.map((url, i) => ({ name: names[i] ?? url, url }));
+  try {
+    const { members } = await endpoints.ask(ClusterService.memberList, { linearizable: true });
+    return members.flatMap(({ clientURLs }) =>
+      clientURLs.map((name) => ({ name, url: name.replace(/\/$/, '') })),
+    );
+  } catch (error) {
+    const text = failureText(error);
+    throw new Error(`failed to fetch endpoints from etcd cluster member list: ${text}`);
+  }
+}

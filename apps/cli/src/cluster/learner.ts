@@ -1,0 +1,132 @@
+/**
+ * A learner that was added: waits until its process runs and has caught up, then makes it a voter. Told
+ * on the way is what a human waits for; a line is said again only when it changes.
+ */
+import { hexId } from '@conclave/base';
+import { newcomerState } from '@conclave/diagnostics';
+import {
+  ClusterService,
+  EtcdError,
+  type MemberAddResponse,
+  type MemberListResponse,
+  type MemberPromoteResponse,
+  type ResponseHeader,
+} from '@conclave/wire';
+import { type Endpoints, isUnavailable } from '../connection/endpoints.js';
+import { surveyed } from './member-status.js';
+
+const LOOK_MS = 500;
+const UNHEALTHY_MS = 12_000;
+
+export interface Newcomer {
+  readonly id: bigint;
+  readonly waitMs: number;
+  say(line: string): void;
+}
+
+/**
+ * Answers the header of the answer that shows it as a voter; rejects with what hinders it for good, or
+ * that it took too long.
+ */
+export async function promoteWhenReady(
+  endpoints: Endpoints,
+  { id, waitMs, say }: Newcomer,
+): Promise<ResponseHeader | null> {
+  const deadlineMs = performance.now() + waitMs;
+  let said = '';
+  const progress = (line: string): void => {
+    if (line !== said) say(line);
+    said = line;
+  };
+  for (;;) {
+    const state = await look(endpoints, id);
+    if (state.type === 'voter') return state.header;
+    progress(`${hexId(id)}: ${state.text}`);
+    if (state.type === 'ready') {
+      const promoted = await tryPromote(endpoints, id, progress);
+      if (promoted !== null) return promoted.header;
+    }
+    if (performance.now() > deadlineMs) {
+      throw new Error(
+        `timed out waiting for the learner to catch up (${said}); ` +
+          `when it has, run \`conclavectl member promote ${hexId(id)}\``,
+      );
+    }
+    await new Promise((done) => setTimeout(done, LOOK_MS));
+  }
+}
+
+/**
+ * Adds a learner. Links count as healthy after five seconds (`--strict-reconfig-check`), so for a while
+ * an unhealthy cluster is asked again.
+ */
+export async function addLearner(
+  endpoints: Endpoints,
+  peerURLs: readonly string[],
+  say: (line: string) => void,
+): Promise<MemberAddResponse> {
+  const deadlineMs = performance.now() + UNHEALTHY_MS;
+  for (let said = false; ; said = true) {
+    try {
+      const request = { peerURLs: [...peerURLs], isLearner: true };
+      return await endpoints.ask(ClusterService.memberAdd, request);
+    } catch (error) {
+      const isPassing = (error as Error).message === EtcdError.UNHEALTHY_CLUSTER;
+      if (!isPassing || performance.now() > deadlineMs) throw error;
+      if (!said) {
+        say('the cluster is unhealthy; waiting until all members have been connected for 5s');
+        const silent = await silentMembers(endpoints);
+        if (silent !== '') say(`no response from ${silent}`);
+      }
+      await new Promise((done) => setTimeout(done, LOOK_MS));
+    }
+  }
+}
+
+/** Those that do not answer from here, by name; empty: all do, or nobody can tell. */
+async function silentMembers(endpoints: Endpoints): Promise<string> {
+  try {
+    const { members } = await endpoints.ask(ClusterService.memberList, { linearizable: false });
+    const seen = await surveyed(endpoints, members);
+    const silent = seen.filter(({ status }) => status === null);
+    return silent.map(({ member }) => `${member.name} (${hexId(member.ID)})`).join(', ');
+  } catch {
+    return '';
+  }
+}
+
+type State =
+  | { readonly type: 'waiting' | 'ready'; readonly text: string }
+  | { readonly type: 'voter'; readonly header: ResponseHeader | null };
+
+async function look(endpoints: Endpoints, id: bigint): Promise<State> {
+  let answer: MemberListResponse;
+  try {
+    answer = await endpoints.ask(ClusterService.memberList, { linearizable: true });
+  } catch (error) {
+    return { type: 'waiting', text: `cannot list members: ${(error as Error).message}` };
+  }
+  const { members, header } = answer;
+  const isStarted = members.some((m) => m.ID === id && m.isLearner && m.name !== '');
+  const seen = isStarted
+    ? await surveyed(endpoints, members)
+    : members.map((member) => ({ member, status: null }));
+  const state = newcomerState(id, seen);
+  if (state.type === 'removed') throw new Error(`member ${hexId(id)} was removed from the cluster`);
+  return state.type === 'voter' ? { ...state, header } : state;
+}
+
+async function tryPromote(
+  endpoints: Endpoints,
+  id: bigint,
+  progress: (line: string) => void,
+): Promise<MemberPromoteResponse | null> {
+  try {
+    return await endpoints.ask(ClusterService.memberPromote, { ID: id });
+  } catch (error) {
+    const { message } = error as Error;
+    if (!isUnavailable(error) && !message.includes('in sync with leader')) throw error;
+    progress(`${hexId(id)}: ${message}`);
+    return null;
+  }
+}

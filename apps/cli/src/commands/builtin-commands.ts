@@ -1,0 +1,70 @@
+/** `help`, `options` and `version`. */
+import { CONCLAVE_VERSION, ETCD_VERSION } from '@conclave/process';
+import { coloursFor } from '../terminal/colour.js';
+import { EXIT_USAGE } from '../subcommand/errors.js';
+import { SCRIPTS, completionScript } from '../completion/scripts.js';
+import { CONNECTION, CONNECTION_SWITCHES } from '../flags/flag-table.js';
+import { readFlags } from '../flags/parse-flags.js';
+import type { Call, Program, Run } from './command.js';
+import { COMMANDS } from './command-table.js';
+import { findCommand } from './find-command.js';
+import { Help } from './help.js';
+import { unknownCommand } from './unknown-command.js';
+
+/** As etcdctl says it: without the patch. */
+const API_VERSION = ETCD_VERSION.replace(/\.\d+$/, '');
+
+function print({ out }: Call, text: string): number {
+  out.print(text);
+  return 0;
+}
+
+export function helpFor(program: Program): Help {
+  return new Help(program, COMMANDS, coloursFor(process.stdout.isTTY, process.env));
+}
+
+/** Flags change nothing here, but those of a connection may have a value behind them. */
+function wordsBehind({ args }: Call): readonly string[] {
+  const flags = readFlags(args, CONNECTION);
+  return typeof flags === 'string' ? args.filter((arg) => !arg.startsWith('-')) : flags.words;
+}
+
+/** `help`, or of the command whose words follow. */
+export const runHelp: Run = async (call) => {
+  const words = wordsBehind(call);
+  const help = helpFor(call.program);
+  if (words.length === 0) return print(call, help.all());
+  const found = findCommand(words, COMMANDS, CONNECTION_SWITCHES);
+  switch (found.type) {
+    case 'command':
+      return print(call, help.one(found.command));
+    case 'family':
+      return print(call, help.family(found.path));
+    case 'unknown':
+      return unknownCommand(call, found);
+  }
+};
+
+export const runOptions: Run = async (call) => print(call, helpFor(call.program).options());
+
+export const runCompletion: Run = async (call) => {
+  const [shell = '', ...more] = call.args;
+  const script = more.length > 0 ? null : completionScript(shell, call.program);
+  if (script !== null) return print(call, script);
+  const given = shell === '' ? '' : `, got ${[shell, ...more].join(' ')}`;
+  call.err.print(
+    `conclavectl: completion requires one of ${[...SCRIPTS.keys()].join(', ')}${given}`,
+  );
+  return EXIT_USAGE;
+};
+
+export const runVersion: Run = async (call) => {
+  const [more] = wordsBehind(call);
+  if (more !== undefined) {
+    call.err.print(`conclavectl: unexpected argument: ${more}`);
+    return EXIT_USAGE;
+  }
+  const { program } = call;
+  const version = program === 'conclavectl' ? CONCLAVE_VERSION : ETCD_VERSION;
+  return print(call, `${program} version: ${version}\nAPI version: ${API_VERSION}`);
+};

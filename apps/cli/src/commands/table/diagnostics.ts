@@ -1,0 +1,105 @@
+/** Beyond etcdctl: the rows of what looks into a cluster, and of keys as files and in an editor. */
+import { DIFF, DOCTOR, EXPORT, IMPORT, TOP } from '../../flags/flag-table.js';
+import type { Command } from '../command.js';
+
+export const INSIGHT_COMMANDS: readonly Command[] = [
+  {
+    path: 'doctor',
+    usage: '',
+    summary: 'Diagnoses cluster problems and recommends fixes',
+    group: 'insight',
+    flags: DOCTOR,
+    connects: true,
+    about: `Checks the given endpoints and every member in the member list, without changing any
+data. Each finding describes the problem, its impact and the recommended action.
+
+Exit codes follow the Nagios convention: 0 healthy, 1 warning, 2 critical, 3 the check could not
+run.`,
+    examples: ['doctor --endpoints 10.0.0.1:2379', 'doctor -w json'],
+    words: ['none'],
+    load: async () => (await import('../../doctor/doctor.js')).doctorCommand,
+  },
+  {
+    path: 'top',
+    usage: '[--interval DURATION]',
+    summary: 'Shows the busiest prefixes, clients and watches in real time',
+    group: 'insight',
+    flags: TOP,
+    connects: true,
+    about: `Press q to quit. If standard output is not a terminal, one sample is printed. With
+authentication enabled, prefixes, clients and watches require the root role.`,
+    examples: ['top', 'top -w json'],
+    words: ['none'],
+    load: async () => (await import('../../top/top.js')).topCommand,
+  },
+  {
+    path: 'diff',
+    usage: '--rev A [--rev B] [KEY [--prefix]]',
+    summary: 'Shows the keys that were added, changed or deleted between two revisions',
+    group: 'insight',
+    flags: DIFF,
+    connects: true,
+    about:
+      'If KEY is omitted, compares all keys. If B is omitted, compares A with the latest revision.',
+    examples: ['diff --rev 120 --rev 135 app/ --prefix', 'diff --rev 120 --keys-only'],
+    words: ['key', 'none'],
+    load: async () => (await import('../../data/diff.js')).diffCommand,
+  },
+  {
+    path: 'history',
+    usage: 'KEY',
+    summary: 'Shows the changes to a key, with their author and time',
+    group: 'insight',
+    connects: true,
+    about: `Lists changes oldest first, including deletions, back to the last compaction. Each
+change shows its time, user and client address if a member still has them in its audit log. etcd
+does not record these.`,
+    examples: ['history app/config'],
+    words: ['key', 'none'],
+    load: async () => (await import('../../data/history.js')).historyCommand,
+  },
+  {
+    path: 'edit',
+    usage: 'KEY',
+    summary: 'Edits the value of a key in your editor',
+    group: 'keys',
+    connects: true,
+    about: `Opens the value in $VISUAL, $EDITOR or vi, and saves it only if the key has not changed
+in the meantime. On a conflict, shows the other change and lets you edit again or overwrite it.
+Unsaved edits are kept in a temporary file. Use --hex to edit a binary value.`,
+    examples: ['edit app/config'],
+    words: ['key', 'none'],
+    load: async () => (await import('../../data/edit.js')).editCommand,
+  },
+  {
+    path: 'export',
+    usage: '[KEY [--prefix]]',
+    summary: 'Exports keys and values as JSON Lines',
+    group: 'files',
+    flags: EXPORT,
+    connects: true,
+    about:
+      'Writes the keys to standard output, as of a single revision. If KEY is omitted, exports all keys.',
+    examples: ['export app/ --prefix > app.jsonl'],
+    words: ['key', 'none'],
+    load: async () => (await import('../../data/export.js')).exportCommand,
+  },
+  {
+    path: 'import',
+    usage: 'FILE|-',
+    summary: 'Imports keys from a Conclave, etcdctl or Consul export',
+    group: 'files',
+    flags: IMPORT,
+    connects: true,
+    about: `Reads the output of conclavectl export, etcdctl get -w json or consul kv export, in
+UTF-8 or UTF-16. Use - to read standard input. Keys that already have the same value are skipped, so
+you can run the command again to resume an interrupted import. Leases are not imported.`,
+    examples: [
+      'import app.jsonl --dry-run',
+      'import app.jsonl --prefix app/ --dest-prefix copy/',
+      'import app.jsonl --delete-others',
+    ],
+    words: ['file', 'none'],
+    load: async () => (await import('../../data/import.js')).importCommand,
+  },
+];

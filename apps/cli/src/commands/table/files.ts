@@ -1,0 +1,163 @@
+/** Files: the rows of backups, migration, logs and certificates. */
+import {
+  CERTS,
+  FILE_HASH,
+  LOG_DUMP,
+  MIGRATE_FILES,
+  MIGRATE_LIVE,
+  MIGRATE_STORAGE,
+  RESTORE,
+  WRITE_OUT,
+} from '../../flags/flag-table.js';
+import { type Command, loaderFor } from '../command.js';
+
+const snapshot = loaderFor(() => import('../../snapshot/snapshot-commands.js'));
+const migrate: Command['load'] = async () =>
+  (await import('../../migrate/migrate-command.js')).migrateCommand;
+const certs: Command['load'] = async () =>
+  (await import('../../certs/certs-command.js')).certsCommand;
+
+export const FILE_COMMANDS: readonly Command[] = [
+  {
+    path: 'snapshot save',
+    usage: 'FILE',
+    summary: 'Saves a backup of the cluster to a file',
+    group: 'files',
+    connects: true,
+    about: `Downloads a snapshot from one member to FILE.part, verifies its SHA-256 checksum, syncs
+it to disk and renames it to FILE. If the download is interrupted, run the command again to resume
+it.`,
+    examples: ['snapshot save backup.db --endpoints 10.0.0.1:2379'],
+    words: ['file', 'none'],
+    load: snapshot('snapshotSave'),
+  },
+  {
+    path: 'snapshot status',
+    usage: 'FILE',
+    summary: 'Verifies a backup and prints a summary',
+    group: 'files',
+    flags: WRITE_OUT,
+    about: `Prints the hash, revision, total keys, total size and version of a Conclave backup or
+etcd snapshot.`,
+    examples: ['snapshot status backup.db -w table'],
+    words: ['file', 'none'],
+    load: snapshot('snapshotStatus'),
+  },
+  {
+    path: 'snapshot restore',
+    usage: 'FILE --data-dir DIR',
+    summary: 'Restores a backup into a new data directory',
+    group: 'files',
+    flags: RESTORE,
+    about: 'Creates one member of a new cluster. Restore every member from the same file.',
+    examples: ['snapshot restore backup.db --data-dir /var/lib/conclave'],
+    words: ['file', 'none'],
+    load: snapshot('snapshotRestore'),
+  },
+  {
+    path: 'hashkv',
+    usage: 'FILE',
+    summary: 'Prints the hash of the key-value history in a snapshot file',
+    group: 'files',
+    flags: [...FILE_HASH, ...WRITE_OUT],
+    about: `FILE is a snapshot or a copy of etcd's member/snap/db. Prints the hash, the hash
+revision and the compact revision. The hash matches the output of endpoint hashkv if both revisions
+are the same.`,
+    examples: ['hashkv backup.db'],
+    words: ['file', 'none'],
+    load: async () => (await import('../../etcdutl/etcdutl-commands.js')).runFileHash,
+  },
+  {
+    path: 'migrate',
+    usage: '--from-data-dir DIR --data-dir DIR | --from LIST --to LIST',
+    summary: 'Migrates an etcd cluster to Conclave, offline or live',
+    group: 'files',
+    flags: [...MIGRATE_FILES, ...MIGRATE_LIVE, ...MIGRATE_STORAGE.slice(1)],
+    about: `Offline: --from-data-dir converts the data directory of a stopped etcd member into the
+data directory of one member of a new Conclave cluster. The source is not modified.
+
+Live: --from and --to copy a running etcd or Conclave cluster into an empty Conclave cluster,
+preserving revisions, and then replicate changes until you run migrate switch. If the target is
+etcd, it must have been restored from a snapshot of the source. Connection flags such as --cacert
+apply to both clusters; add the prefix from- or to-, as in --to-cacert, to set one for a single
+cluster.
+
+With --target-version, runs etcdutl migrate: changes the storage version of the etcd data directory
+given by --data-dir.`,
+    examples: [
+      'migrate --from-data-dir /var/lib/etcd --data-dir /var/lib/conclave',
+      'migrate --from 10.0.0.1:2379 --to 10.0.0.2:2379',
+    ],
+    words: [['switch', 'abort'], 'none'],
+    load: migrate,
+  },
+  {
+    path: 'migrate switch',
+    usage: '--from LIST --to LIST',
+    summary: 'Completes a live migration and enables writes on the target',
+    group: 'files',
+    flags: MIGRATE_LIVE,
+    about: `Waits until writes to the source have stopped, verifies that both clusters have the same
+data, and then enables client writes on the target. Accepts the same connection flags as migrate.`,
+    examples: ['migrate switch --from 10.0.0.1:2379 --to 10.0.0.2:2379 --stop-writes'],
+    load: migrate,
+  },
+  {
+    path: 'migrate abort',
+    usage: '--to LIST',
+    summary: 'Abandons a live migration and empties its target',
+    group: 'files',
+    flags: MIGRATE_LIVE.filter(({ name }) => name === 'to'),
+    about: `Deletes the keys, leases, users and roles that the migration has copied to --to, which
+then accepts writes again. It takes the connection flags of migrate, does not contact the source,
+and changes nothing if no migration is in progress.`,
+    examples: ['migrate abort --to 10.0.0.2:2379'],
+    load: migrate,
+  },
+  {
+    path: 'log dump',
+    usage: '--data-dir DIR [--from N] [--to N] [--decode] [--all]',
+    summary: "Prints the entries of a member's Raft log",
+    group: 'files',
+    flags: LOG_DUMP,
+    about: `Prints one line per entry: index, term, type and base64 data. The type is norm (an
+InternalRaftRequest) or conf (a membership change). The command is read-only and takes no lock, so
+the member can be running.`,
+    examples: ['log dump --data-dir /var/lib/conclave --decode'],
+    load: async () => (await import('../../log-dump/log-dump-command.js')).logDumpCommand,
+  },
+  {
+    path: 'certs init',
+    usage: 'DIR --hosts LIST [--users LIST]',
+    summary: 'Creates a CA and certificates for members, gateways and users',
+    group: 'files',
+    flags: CERTS,
+    about:
+      'Prints the flags that configure each program to use the files. The CA is valid for 10 years.',
+    examples: ['certs init certs --hosts a.example.org,10.0.0.1 --users root,alice'],
+    words: ['dir', 'none'],
+    load: certs,
+  },
+  {
+    path: 'certs renew',
+    usage: 'DIR [--hosts LIST] [--users LIST]',
+    summary: 'Reissues all certificates with the existing CA',
+    group: 'files',
+    flags: CERTS,
+    about:
+      '--hosts replaces the list of hosts, and --users adds users. Members and gateways load the new files without a restart.',
+    words: ['dir', 'none'],
+    load: certs,
+  },
+  {
+    path: 'certs revoke',
+    usage: 'DIR USER...',
+    summary: 'Revokes the client certificates of users',
+    group: 'files',
+    flags: CERTS.filter(({ name }) => name === 'days'),
+    about:
+      'Adds each certificate to DIR/revoked.crl. USER can also be the path of a certificate file.',
+    words: ['dir', 'file'],
+    load: certs,
+  },
+];

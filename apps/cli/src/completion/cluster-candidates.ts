@@ -1,0 +1,110 @@
+/** Keys, members and the like, as the cluster of the line knows them; quick, quiet, or not at all. */
+import { decodeUtf8, encodeUtf8, fromByteString, hexId, toByteString } from '@conclave/base';
+import { prefixEnd } from '@conclave/mvcc';
+import { AuthService, ClusterService, KvService } from '@conclave/wire';
+import type { Environment } from '../commands/command.js';
+import { readConnection } from '../connection/connection-settings.js';
+import { Endpoints } from '../connection/endpoints.js';
+import { CONNECTION } from '../flags/flag-table.js';
+import { readFlags } from '../flags/parse-flags.js';
+import type { Candidate } from './complete.js';
+
+/** Who has to wait longer types it. */
+const TIMEOUT_MS = 400;
+const CANDIDATES_MAX = 100;
+
+type Kind = 'key' | 'member' | 'user' | 'role' | 'endpoint';
+
+/** `words`: of the line; the last one is being typed. */
+export async function knownToCluster(
+  kind: Kind,
+  words: readonly string[],
+  environment: Environment,
+): Promise<readonly Candidate[]> {
+  const connection = connectionOf(words.slice(0, -1), environment);
+  if (connection === null) return [];
+  const timeouts = { commandTimeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
+  const endpoints = new Endpoints({ ...connection, ...timeouts });
+  try {
+    return await found(kind, (words.at(-1) ?? '').replace(/^--[^=]+=/, ''), endpoints);
+  } catch {
+    // A line that is being typed is no place for messages.
+    return [];
+  } finally {
+    endpoints.close();
+  }
+}
+
+/** Null: there is none, or a password would have to be asked for. */
+function connectionOf(
+  words: readonly string[],
+  environment: Environment,
+): (ReturnType<typeof readConnection> & object) | null {
+  const taken: string[] = [];
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at] as string;
+    const [, name = '', , value] = /^--?([^=]+)(=([\s\S]*))?$/.exec(word) ?? [];
+    const flag = CONNECTION.find((known) => known.name === name);
+    if (flag === undefined) continue;
+    taken.push(word);
+    if (flag.type !== 'bool' && value === undefined) taken.push(words[++at] ?? '');
+  }
+  const flags = readFlags(taken, CONNECTION);
+  if (typeof flags === 'string') return null;
+  const connection = readConnection(flags, environment);
+  if (typeof connection === 'string' || connection.login?.password === null) return null;
+  return connection;
+}
+
+async function found(
+  kind: Kind,
+  typed: string,
+  endpoints: Endpoints,
+): Promise<readonly Candidate[]> {
+  const named = (names: readonly string[]): readonly Candidate[] =>
+    names.map((text) => ({ text, about: '' })).filter(({ text }) => text.startsWith(typed));
+  switch (kind) {
+    case 'key':
+      return keysFrom(typed, endpoints);
+    case 'user':
+      return named((await endpoints.ask(AuthService.userList, {})).users);
+    case 'role':
+      return named((await endpoints.ask(AuthService.roleList, {})).roles);
+    case 'member':
+    case 'endpoint': {
+      const { members } = await endpoints.ask(ClusterService.memberList, { linearizable: false });
+      if (kind === 'member') {
+        return members
+          .map(({ ID, name }) => ({ text: hexId(ID), about: name }))
+          .filter(({ text }) => text.startsWith(typed));
+      }
+      const before = typed.replace(/[^,]*$/, '');
+      return named(members.flatMap((m) => m.clientURLs.map((url) => before + url)));
+    }
+  }
+}
+
+/** Up to the next slash, as a directory is completed; one request for each candidate. */
+async function keysFrom(typed: string, endpoints: Endpoints): Promise<readonly Candidate[]> {
+  const start = toByteString(encodeUtf8(typed));
+  const rangeEnd = fromByteString(prefixEnd(start) ?? '\0');
+  const until = performance.now() + TIMEOUT_MS;
+  const candidates: Candidate[] = [];
+  let from = start === '' ? '\0' : start;
+  while (candidates.length < CANDIDATES_MAX && performance.now() < until) {
+    const request = { key: fromByteString(from), rangeEnd, limit: 1 };
+    const options = { ...request, keysOnly: true, serializable: true };
+    const [kv] = (await endpoints.ask(KvService.range, options)).kvs;
+    if (kv === undefined) break;
+    const key = toByteString(kv.key);
+    const slash = key.indexOf('/', start.length);
+    const upTo = slash < 0 ? key : key.slice(0, slash + 1);
+    const text = decodeUtf8(fromByteString(upTo));
+    // What a shell would read as more than one line, or not as typed, is no help.
+    if (/^[^\s\p{C}]+$/u.test(text)) candidates.push({ text, about: '' });
+    const next = slash < 0 ? `${key}\0` : prefixEnd(upTo);
+    if (next === null) break;
+    from = next;
+  }
+  return candidates;
+}

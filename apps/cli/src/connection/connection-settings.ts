@@ -1,0 +1,140 @@
+/**
+ * The flags by which every command that talks to a cluster finds it and says who asks: etcdctl's
+ * names, and its environment (`ETCDCTL_ENDPOINTS` and so on; `CONCLAVECTL_` goes before it) where a
+ * flag is not given.
+ */
+import { NO_TLS_FILES } from '@conclave/base';
+import { FlagReader, parseBool, parseWaitMs } from '@conclave/process';
+import { Tls } from '@conclave/sockets';
+import type { Environment } from '../commands/command.js';
+import { CONNECTION, type ConnectionFlagName, type KnownFlag } from '../flags/flag-table.js';
+import { parseGoInt } from '../flags/go-int.js';
+import type { HintContext } from '../hints/failure-log.js';
+
+/** A user of the cluster. */
+export interface Login {
+  readonly name: string;
+  /** Null: it is asked for when it is needed. */
+  readonly password: string | null;
+}
+
+export interface Connection extends HintContext {
+  /** URLs, one at least. */
+  readonly endpoints: readonly string[];
+  readonly commandTimeoutMs: number;
+  readonly dialTimeoutMs: number;
+  /** Null: https endpoints are judged by the authorities of the system. */
+  readonly tls: Tls | null;
+  /** Null: nobody, or whom the client certificate names. */
+  readonly login: Login | null;
+  /** A signed token that tells who asks, in place of a login. */
+  readonly token?: string;
+  /** Bytes of the largest answer that is taken. */
+  readonly answerBytesMax?: number;
+}
+
+const ENDPOINTS_MAX = 100;
+
+/** Returns the value of a connection flag, or else of its environment variable, or else its default. */
+export function settingOf(
+  flags: FlagReader<KnownFlag>,
+  environment: Environment,
+  name: ConnectionFlagName,
+): string {
+  const variable = name.toUpperCase().replaceAll('-', '_');
+  const inherited = environment[`CONCLAVECTL_${variable}`] || environment[`ETCDCTL_${variable}`];
+  return flags.given(name) ?? (inherited || flags.text(name));
+}
+
+/**
+ * Returns the connection flags for a second cluster. A flag such as `--${prefix}cert` becomes
+ * `--cert`. If `inherits` is true, a flag without the prefix applies unless it is overridden.
+ */
+export function prefixedFlags(
+  flags: FlagReader<KnownFlag>,
+  prefix: string,
+  endpoints: string,
+  inherits: boolean,
+): FlagReader<KnownFlag> {
+  const settings = new Map<string, string>();
+  for (const { name } of CONNECTION) {
+    const own = flags.given((prefix + name) as KnownFlag['name']);
+    const value = own ?? (inherits ? flags.given(name) : undefined);
+    if (value !== undefined) settings.set(name, value);
+  }
+  return new FlagReader<KnownFlag>(CONNECTION, settings.set('endpoints', endpoints));
+}
+
+/** As they are written in `--endpoints`. */
+export function endpointNames(list: string): readonly string[] {
+  const names = list.split(',').map((text) => text.trim().replace(/\/$/, ''));
+  return names.filter((text) => text !== '');
+}
+
+/** A text is what is wrong. */
+export function readConnection(
+  flags: FlagReader<KnownFlag>,
+  environment: Environment,
+): Connection | string {
+  const of = (name: ConnectionFlagName): string => settingOf(flags, environment, name);
+  const badDuration = (name: ConnectionFlagName): string =>
+    `--${name} must be a duration such as 5s, got ${of(name)}`;
+  const tls = readTls(of);
+  if (typeof tls === 'string') return tls;
+  const endpoints = endpointNames(of('endpoints')).map((text) =>
+    text.includes('://') ? text : `${tls === null ? 'http' : 'https'}://${text}`,
+  );
+  if (endpoints.length === 0) return '--endpoints must list at least one endpoint';
+  if (endpoints.length > ENDPOINTS_MAX)
+    return `--endpoints must list at most ${ENDPOINTS_MAX} endpoints`;
+  for (const url of endpoints) {
+    if (!/^https?:\/\/[^/?#\s]+$/.test(url) || !URL.canParse(url))
+      return `--endpoints: ${url} is not a valid host:port or http(s) URL`;
+  }
+  const commandTimeoutMs = parseWaitMs(of('command-timeout'));
+  if (commandTimeoutMs === null) return badDuration('command-timeout');
+  const dialTimeoutMs = parseWaitMs(of('dial-timeout'));
+  if (dialTimeoutMs === null) return badDuration('dial-timeout');
+  const answerBytesMax = parseGoInt(of('max-recv-bytes'), 0);
+  if (typeof answerBytesMax === 'string') return `--max-recv-bytes: ${answerBytesMax}`;
+  const token = of('auth-jwt-token');
+  const login = token === '' ? loginOf(of('user'), of('password')) : null;
+  return {
+    ...{ endpoints, commandTimeoutMs, dialTimeoutMs, tls, login },
+    ...(token === '' ? {} : { token }),
+    ...(of('cert') === '' ? {} : { hasClientCertificate: true }),
+    ...(answerBytesMax <= 0n ? {} : { answerBytesMax: Number(answerBytesMax) }),
+  };
+}
+
+/**
+ * `user` is `name` or `name:password`; with a password beside it all of it is the name, as for
+ * etcdctl.
+ */
+function loginOf(user: string, password: string): Login | null {
+  if (user === '') return null;
+  if (password !== '') return { name: user, password };
+  const colon = user.indexOf(':');
+  if (colon < 0) return { name: user, password: null };
+  return { name: user.slice(0, colon), password: user.slice(colon + 1) };
+}
+
+/** Null: plain text, unless an endpoint says https. */
+function readTls(of: (name: ConnectionFlagName) => string): Tls | string | null {
+  const anyServer = parseBool(of('insecure-skip-tls-verify'));
+  const isPlain = parseBool(of('insecure-transport'));
+  const badBoolean = (name: ConnectionFlagName): string =>
+    `--${name} must be true or false, got ${of(name)}`;
+  if (anyServer === null) return badBoolean('insecure-skip-tls-verify');
+  if (isPlain === null) return badBoolean('insecure-transport');
+  const [certFile, keyFile, trustedCaFile] = [of('cert'), of('key'), of('cacert')];
+  if ((certFile === '') !== (keyFile === '')) {
+    return `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`;
+  }
+  if (certFile + trustedCaFile === '' && !anyServer && isPlain) return null;
+  try {
+    return new Tls({ ...NO_TLS_FILES, certFile, keyFile, trustedCaFile }, { anyServer });
+  } catch (error) {
+    return (error as Error).message;
+  }
+}

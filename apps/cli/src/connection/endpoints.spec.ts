@@ -1,0 +1,127 @@
+import { type ServerHttp2Stream, createServer } from 'node:http2';
+import type { AddressInfo } from 'node:net';
+import { Status } from '@conclave/base';
+import {
+  AuthService,
+  AuthenticateResponse,
+  ClusterService,
+  MaintenanceService,
+  Member,
+} from '@conclave/wire';
+import { LoginError } from '../subcommand/errors.js';
+import { Endpoints } from './endpoints.js';
+import { surveyed } from '../cluster/member-status.js';
+
+const OLD = 'etcdserver: revision of auth store is old';
+const NOBODY = 'etcdserver: user name is empty';
+
+/** A member of a few lines: it takes one token, the newest. */
+class TokenMember {
+  readonly #server = createServer();
+  readonly asked: string[] = [];
+  tokens = 0;
+  /** How it refuses any other token. */
+  refusal: readonly [code: number, text: string] = [Status.UNAUTHENTICATED, 'invalid auth token'];
+  loginFault = '';
+
+  async start(): Promise<Endpoints> {
+    this.#server.on('stream', (stream, head) => {
+      const method = String(head[':path']);
+      this.asked.push(method.slice(method.lastIndexOf('/') + 1));
+      stream.resume();
+      if (method === AuthService.authenticate.path) return this.#login(stream);
+      if (head['token'] !== `token-${this.tokens}`) return answer(stream, ...this.refusal);
+      return answer(stream, Status.OK, '');
+    });
+    await new Promise<void>((done) => this.#server.listen(0, '127.0.0.1', done));
+    return new Endpoints({
+      endpoints: [this.url],
+      commandTimeoutMs: 30_000,
+      dialTimeoutMs: 30_000,
+      tls: null,
+      login: { name: 'ann', password: 'secret' },
+    });
+  }
+
+  get url(): string {
+    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+  }
+
+  #login(stream: ServerHttp2Stream): void {
+    if (this.loginFault !== '') return answer(stream, Status.INVALID_ARGUMENT, this.loginFault);
+    const token = `token-${++this.tokens}`;
+    answer(stream, Status.OK, '', AuthenticateResponse.encode({ header: null, token }));
+  }
+
+  close(): void {
+    this.#server.close();
+  }
+}
+
+function answer(
+  stream: ServerHttp2Stream,
+  code: number,
+  text: string,
+  body: Uint8Array = new Uint8Array(0),
+): void {
+  const head = Buffer.alloc(5);
+  head.writeUInt32BE(body.length, 1);
+  stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
+  stream.on('wantTrailers', () =>
+    stream.sendTrailers({ 'grpc-status': code, 'grpc-message': text }),
+  );
+  stream.end(code === Status.OK ? Buffer.concat([head, Buffer.from(body)]) : undefined);
+}
+
+describe('a user', () => {
+  let member: TokenMember;
+  let endpoints: Endpoints;
+
+  beforeEach(async () => {
+    member = new TokenMember();
+    endpoints = await member.start();
+  });
+  afterEach(() => {
+    endpoints.close();
+    member.close();
+  });
+
+  const list = (): Promise<unknown> => endpoints.ask(ClusterService.memberList, {});
+
+  test('logs in once, however much is asked', async () => {
+    await Promise.all([list(), list()]);
+    await list();
+    expect(member.asked.toSorted()).toEqual([
+      'Authenticate',
+      'MemberList',
+      'MemberList',
+      'MemberList',
+    ]);
+  });
+
+  test.each([
+    ['an unknown token', [Status.UNAUTHENTICATED, 'etcdserver: invalid auth token'] as const],
+    ['users who changed', [Status.INVALID_ARGUMENT, OLD] as const],
+    ['authentication just enabled', [Status.INVALID_ARGUMENT, NOBODY] as const],
+  ])('logs in again for %s, also for what may be done once only', async (_why, refusal) => {
+    await list();
+    member.refusal = refusal;
+    member.tokens++;
+    await endpoints.ask(ClusterService.memberRemove, { ID: 1n });
+    expect(member.asked.slice(2)).toEqual(['MemberRemove', 'Authenticate', 'MemberRemove']);
+  });
+
+  test('who may not log in is told why, and nothing is asked', async () => {
+    member.loginFault = 'etcdserver: authentication failed, invalid user ID or password';
+    await expect(list()).rejects.toThrow(new LoginError(member.loginFault));
+    expect(member.asked).toEqual(['Authenticate']);
+  });
+
+  test('a member that refuses who asks is not taken for a silent one', async () => {
+    member.refusal = [Status.PERMISSION_DENIED, 'etcdserver: permission denied'];
+    await endpoints.ask(MaintenanceService.status, {});
+    member.tokens++;
+    const known = Member.create({ ID: 1n, clientURLs: [member.url] });
+    await expect(surveyed(endpoints, [known])).rejects.toThrow('permission denied');
+  });
+});

@@ -1,0 +1,85 @@
+/**
+ * `--discovery-srv DOMAIN`: endpoints from the SRV records of `_etcd-client-ssl._tcp` and
+ * `_etcd-client._tcp`, as a line that names them.
+ */
+import { ExitFault } from '../subcommand/errors.js';
+import type { Environment, Run } from '../commands/command.js';
+import { withEtcdctlErrors } from '../subcommand/report-errors.js';
+import { settingOf } from './connection-settings.js';
+import { CONNECTION } from '../flags/flag-table.js';
+import type { Output } from '../terminal/output.js';
+import { readVerbFlags } from '../flags/parse-flags.js';
+
+export interface SrvRecord {
+  readonly name: string;
+  readonly port: number;
+}
+
+/** Rejects where there are none. */
+export type ResolveSrv = (name: string) => Promise<readonly SrvRecord[]>;
+
+const RECORDS_MAX = 64;
+const NAMES = ['discovery-srv', 'discovery-srv-name', 'insecure-discovery'] as const;
+
+const byDns: ResolveSrv = async (name) => {
+  const { Resolver } = await import('node:dns/promises');
+  return new Resolver({ timeout: 2_000, tries: 2 }).resolveSrv(name);
+};
+
+/** Runs a command at the endpoints that were found. */
+export function withDiscovery(run: Run): Run {
+  return withEtcdctlErrors(async (call) => {
+    return run({ ...call, args: await withDiscovered(call.args, call.environment, call.err) });
+  });
+}
+
+/** The same line where no domain is named. Rejects with an `ExitFault` where nothing is found. */
+export async function withDiscovered(
+  args: readonly string[],
+  environment: Environment,
+  err: Output,
+  resolve = byDns,
+): Promise<readonly string[]> {
+  const flags = flagsOf(args);
+  const [domain, serviceName, isPlain] = NAMES.map((name) => settingOf(flags, environment, name));
+  if (domain === '') return args;
+  const suffix = serviceName === '' ? '' : `-${serviceName}`;
+  const found: string[] = [];
+  const faults: string[] = [];
+  for (const [service, scheme] of [
+    [`etcd-client-ssl${suffix}`, 'https'],
+    [`etcd-client${suffix}`, 'http'],
+  ]) {
+    try {
+      const records = await resolve(`_${service}._tcp.${domain}`);
+      for (const { name, port } of records.slice(0, RECORDS_MAX)) {
+        const url = `${scheme}://${name.replace(/\.$/, '')}:${port}`;
+        if (scheme === 'https' || isPlain === 'true') found.push(url);
+        else err.line(`ignoring discovered insecure endpoint "${url}"`);
+      }
+    } catch (error) {
+      faults.push(`error querying DNS SRV records for _${service} ${(error as Error).message}`);
+    }
+  }
+  err.flush();
+  if (found.length === 0)
+    throw new ExitFault(faults.join('; ') || 'no endpoints found in the SRV records', 1);
+  const end = args.indexOf('--');
+  const at = end < 0 ? args.length : end;
+  return [...args.slice(0, at), `--endpoints=${found.join(',')}`, ...args.slice(at)];
+}
+
+/**
+ * Of the flags of a connection those that tell where to look; what else is there does not matter.
+ */
+function flagsOf(args: readonly string[]): ReturnType<typeof readVerbFlags> {
+  const own = CONNECTION.filter(({ name }) => NAMES.some((known) => known === name));
+  const end = args.indexOf('--');
+  const said = (end < 0 ? args : args.slice(0, end)).flatMap((arg, at, all) => {
+    const name = /^--?([a-z][a-z-]*)/.exec(arg)?.[1] ?? '';
+    const flag = own.find((one) => one.name === name || one.short === name);
+    if (flag === undefined) return [];
+    return arg.includes('=') || flag.value === '' ? [arg] : [arg, all[at + 1] ?? ''];
+  });
+  return readVerbFlags(said, own);
+}

@@ -1,0 +1,18 @@
+import { encodeUtf8 } from '@conclave/base';
+import { KeyValue } from '@conclave/wire';
+import { coloursFor } from '../terminal/colour.js';
+import { changeJson, changeText } from './change-text.js';
+
+test('a change steers no terminal, whether it is shown to people or as JSON', () => {
+  // The second one begins a command for terminals that know one byte for `ESC [`.
+  const after = KeyValue.create({
+    key: encodeUtf8('a\x1b[31m\u009b31m'),
+    value: encodeUtf8('b\x1b[31m\u009b31m'),
+  });
+  const change = { before: null, after };
+  const shown = [changeJson(change, false), changeText(change, false, coloursFor(false, {}))];
+  for (const text of shown) {
+    for (const control of ['\x1b', '\u009b']) expect(text).not.toContain(control);
+  }
+  expect(JSON.parse(shown[0] as string)).toMatchObject({ key: 'a\x1b[31m\u009b31m' });
+});

@@ -1,0 +1,50 @@
+/**
+ * `conclavectl diff --rev A [--rev B] [KEY]`: which keys came, changed and went between two revisions.
+ *
+ * Keys alone are read at both; values only of keys that changed. So a comparison costs the names, not the
+ * data, and holds a page of each.
+ */
+import { changesBetween, kindOf } from '@conclave/diff-export';
+import type { KeyValue } from '@conclave/wire';
+import { UsageError } from '../subcommand/errors.js';
+import { DIFF } from '../flags/flag-table.js';
+import { suggestPrefix } from '../hints/prefix-hint.js';
+import { workAhead } from './map-concurrently.js';
+import { changeJson, changeText } from './change-text.js';
+import { keyAt, keysOf, newestRevision } from './key-pages.js';
+import { nativeCommand, readKeyRange, readRevision } from '../subcommand/native-command.js';
+
+/** Keys whose values are asked for at once. */
+const TOGETHER = 16;
+
+export const diffCommand = nativeCommand(DIFF, async (context) => {
+  const { flags, endpoints, isJson, colours, out, err } = context;
+  const range = readKeyRange(flags);
+  const [first, second, ...more] = flags.all('rev');
+  if (first === undefined)
+    throw new UsageError('diff requires --rev, the revision to compare from');
+  if (more.length > 0) throw new UsageError('--rev can be given at most twice');
+  const from = readRevision(first);
+  const to = readRevision(second) || (await newestRevision(endpoints));
+  const keysOnly = flags.bool('keys-only');
+  const counts = { added: 0, changed: 0, deleted: 0 };
+  const keys = (revision: number): AsyncIterable<KeyValue> =>
+    keysOf(endpoints, range, { revision, keysOnly: true });
+  const withValue = async (kv: KeyValue | null, revision: number): Promise<KeyValue | null> =>
+    kv === null || keysOnly ? kv : keyAt(endpoints, kv.key, revision);
+  const changes = workAhead(changesBetween(keys(from), keys(to)), TOGETHER, async (change) => {
+    const { before, after } = change;
+    const [old, now] = await Promise.all([withValue(before, from), withValue(after, to)]);
+    return { before: old, after: now };
+  });
+  for await (const change of changes) {
+    counts[kindOf(change)]++;
+    if (isJson) out.line(changeJson(change, keysOnly));
+    else out.line(changeText(change, keysOnly, colours));
+    if (out.gone) return;
+  }
+  out.flush();
+  const { added, changed, deleted } = counts;
+  err.print(`revision ${from} to ${to}: ${added} added, ${changed} changed, ${deleted} deleted`);
+  if (added + changed + deleted === 0) await suggestPrefix(endpoints, range, err);
+});

@@ -1,0 +1,182 @@
+/**
+ * `conclavectl edit KEY`: a value in the user's editor, written only if nobody else has changed it meanwhile.
+ *
+ * Invariant: what was typed is never lost. It stays in its file until it is stored, or nothing was changed.
+ */
+import { EMPTY_BYTES, equalBytes, shownBytes } from '@conclave/base';
+import {
+  type EditForm,
+  fromEdit,
+  indentedJson,
+  joined,
+  toEdit,
+  unchangedSince,
+} from '@conclave/diff-export';
+import { type KeyValue, KvService, PutRequest, RangeRequest } from '@conclave/wire';
+import { coloursFor } from '../terminal/colour.js';
+import { failureText } from '../subcommand/errors.js';
+import { readLine } from '../terminal/secret-input.js';
+import { valueLines } from './change-text.js';
+import { EditFile, openEditor } from './editor.js';
+import { keyAt } from './key-pages.js';
+import { type NativeContext, nativeCommand, readSingleKey } from '../subcommand/native-command.js';
+
+export const editCommand = nativeCommand([], async (context) => {
+  const { endpoints, environment } = context;
+  const key = readSingleKey(context);
+  const hex = context.flags.bool('hex');
+  const place = { ...context, colours: coloursFor(process.stderr.isTTY, environment) };
+  const found = await keyAt(endpoints, key, 0);
+  const edit = toEdit(found?.value ?? null, hex);
+  if (edit === null) {
+    const size = found?.value.length ?? 0;
+    throw new Error(
+      `the value (${size} bytes) is binary or contains control characters; use --hex to edit it`,
+    );
+  }
+  const isJson = !hex && indentedJson(edit.text) !== null;
+  const file = new EditFile(`${shownBytes(key)}${isJson ? '.json' : ''}`);
+  file.text = edit.text;
+  const session = new EditSession({ key, file, form: edit.form, isJson }, place);
+  await session.run({ kv: found, text: edit.text });
+});
+
+interface Edited {
+  readonly key: Uint8Array;
+  readonly file: EditFile;
+  readonly form: EditForm;
+  /** It was, so it should be afterwards. */
+  readonly isJson: boolean;
+}
+
+/** What an edit begins with: the key as it was last seen, null: not there; and its value for the editor. */
+interface Base {
+  readonly kv: KeyValue | null;
+  readonly text: string;
+}
+
+class EditSession {
+  readonly #edited: Edited;
+  readonly #place: NativeContext;
+
+  constructor(edited: Edited, place: NativeContext) {
+    this.#edited = edited;
+    this.#place = place;
+  }
+
+  /** Rejects with where the text is, if there is one. */
+  async run(base: Base): Promise<void> {
+    const { file } = this.#edited;
+    let why = 'the value was not saved';
+    try {
+      if (await this.#rounds(base)) return file.remove();
+    } catch (error) {
+      why = failureText(error);
+    }
+    if (file.text === base.text) {
+      file.remove();
+      throw new Error(why);
+    }
+    throw new Error(`${why}; your edits are in ${file.path}`);
+  }
+
+  /** True: the file is of no more use. */
+  async #rounds(first: Base): Promise<boolean> {
+    let base = first;
+    for (;;) {
+      const value = await this.#typed();
+      if (value === null) return false;
+      if (equalBytes(value, base.kv?.value ?? EMPTY_BYTES)) {
+        this.#place.err.print('no changes made');
+        return true;
+      }
+      const next = await this.#stored(value, base);
+      if (typeof next === 'boolean') return next;
+      base = next;
+    }
+  }
+
+  /** What comes out of the editor; null: the user gave up on it. */
+  async #typed(): Promise<Uint8Array | null> {
+    const { file, form, isJson } = this.#edited;
+    for (;;) {
+      await openEditor(file.path, this.#place.environment);
+      const { text } = file;
+      const value = fromEdit(text, form);
+      if (typeof value !== 'string') {
+        if (!isJson || indentedJson(text) !== null) return value;
+        const answer = this.#ask(
+          'the value is no longer valid JSON',
+          'e: edit again, s: save anyway',
+        );
+        if (answer === 's') return value;
+        if (answer !== 'e') return null;
+      } else if (this.#ask(value, 'e: edit again') !== 'e') return null;
+    }
+  }
+
+  /** True: it is stored; false: the user gave up; else what the next edit begins with. */
+  async #stored(value: Uint8Array, base: Base): Promise<boolean | Base> {
+    const { key, file } = this.#edited;
+    let seen = base.kv;
+    for (;;) {
+      const answer = await this.#store(value, seen);
+      if (typeof answer === 'number') {
+        this.#place.out.print(`${shownBytes(key)} saved at revision ${answer}`);
+        return true;
+      }
+      this.#showOther(seen, answer.kv);
+      seen = answer.kv;
+      const choice = this.#ask('not saved yet', 'e: edit again, o: overwrite');
+      if (choice === 'o') continue;
+      if (choice !== 'e') return false;
+      const theirs = toEdit(seen?.value ?? null, this.#edited.form.hex)?.text ?? null;
+      const both = theirs === null ? null : joined(base.text, file.text, theirs);
+      if (both !== null) file.text = both;
+      this.#place.err.print(
+        both === null
+          ? 'the changes conflict; reopening your version without the other change'
+          : 'merged both changes',
+      );
+      return { kv: seen, text: theirs ?? '' };
+    }
+  }
+
+  /** The revision; or what is there instead of what was seen. */
+  async #store(
+    value: Uint8Array,
+    seen: KeyValue | null,
+  ): Promise<number | { readonly kv: KeyValue | null }> {
+    const { key } = this.#edited;
+    const requestPut = PutRequest.create({ key, value, ignoreLease: seen !== null });
+    const requestRange = RangeRequest.create({ key });
+    const { succeeded, header, responses } = await this.#place.endpoints.ask(KvService.txn, {
+      compare: [unchangedSince(key, seen?.modRevision ?? 0)],
+      success: [{ request: { $case: 'requestPut', requestPut } }],
+      failure: [{ request: { $case: 'requestRange', requestRange } }],
+    });
+    if (succeeded) return header?.revision ?? 0;
+    const response = responses[0]?.response;
+    return {
+      kv: response?.$case === 'responseRange' ? (response.responseRange.kvs[0] ?? null) : null,
+    };
+  }
+
+  #showOther(seen: KeyValue | null, now: KeyValue | null): void {
+    const { colours } = this.#place;
+    const key = shownBytes(this.#edited.key);
+    const what = now === null ? 'deleted' : `changed (revision ${now.modRevision})`;
+    this.#place.err.print(
+      colours.strong(`${key} was ${what} by another client while you were editing:`),
+    );
+    for (const line of valueLines(seen, now, colours)) this.#place.err.print(line);
+  }
+
+  /** One letter; '' for Enter and where nobody answers. */
+  #ask(what: string, choices: string): string {
+    // Now, for an interrupt here ends us without another word.
+    this.#place.err.print(`${what}; your edits are in ${this.#edited.file.path}`);
+    this.#place.err.text(`(${choices}, Enter: cancel) `);
+    return readLine().trim().toLowerCase().slice(0, 1);
+  }
+}

@@ -1,0 +1,47 @@
+/** `conclavectl export [KEY] [--prefix] [--rev N]`: keys and values at one revision, as lines of JSON. */
+import { countText } from '@conclave/base';
+import { entryLine, headLine } from '@conclave/diff-export';
+import { EXPORT } from '../flags/flag-table.js';
+import { suggestPrefix } from '../hints/prefix-hint.js';
+import { ALL_KEYS, type KeyRange } from '../keys/key-range.js';
+import { ProgressBar } from '../terminal/progress-bar.js';
+import { keyPages } from './key-pages.js';
+import { nativeCommand, readKeyRange, readRevision } from '../subcommand/native-command.js';
+
+export const exportCommand = nativeCommand(EXPORT, async ({ flags, endpoints, out, err }) => {
+  const range = readKeyRange(flags);
+  const revision = readRevision(flags.given('rev'));
+  const isWatched = process.stderr.isTTY && !process.stdout.isTTY;
+  const bar = new ProgressBar('exporting', isWatched ? err : null, (keys) =>
+    countText(keys, 'key'),
+  );
+  try {
+    let all = -1;
+    let done = 0;
+    for await (const page of keyPages(endpoints, range, { revision, keysOnly: false })) {
+      if (all < 0) {
+        all = page.count;
+        out.line(headLine({ revision: page.revision, keys: all, prefix: prefixOf(range) }));
+      }
+      for (const kv of page.kvs) out.line(entryLine(kv));
+      out.flush();
+      if (out.gone) return;
+      done += page.kvs.length;
+      bar.show(done, all);
+    }
+    if (done !== all) throw new Error(`incomplete export: expected ${all} keys, received ${done}`);
+    if (all === 0) {
+      bar.end();
+      err.print('Warning: no keys matched; the export is empty');
+      await suggestPrefix(endpoints, range, err);
+    }
+  } finally {
+    bar.end();
+  }
+});
+
+/** Null: a single key. */
+function prefixOf(range: KeyRange): Uint8Array | null {
+  if (range === ALL_KEYS) return new Uint8Array(0);
+  return range.rangeEnd.length === 0 ? null : range.key;
+}

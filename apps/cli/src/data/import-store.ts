@@ -1,0 +1,85 @@
+/** The cluster that an import writes to: asked again while members come and go. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { compareBytes, equalBytes, shownBytes } from '@conclave/base';
+import type { FileEntry, ImportStore } from '@conclave/diff-export';
+import { isPassing } from '@conclave/migration/online';
+import {
+  DeleteRangeRequest,
+  type KeyValue,
+  KvService,
+  TxnRequest,
+  type TxnResponse,
+} from '@conclave/wire';
+import type { Endpoints } from '../connection/endpoints.js';
+import type { KeyRange } from '../keys/key-range.js';
+import { keyAt, keysOf } from './key-pages.js';
+
+const TRIES = 30;
+const RETRY_MS = 500;
+
+export class PatientStore implements ImportStore {
+  readonly #endpoints: Endpoints;
+
+  constructor(endpoints: Endpoints) {
+    this.#endpoints = endpoints;
+  }
+
+  keyNow(key: Uint8Array): Promise<KeyValue | null> {
+    return this.#patiently(() => keyAt(this.#endpoints, key, 0));
+  }
+
+  async commit(request: TxnRequest, entries: readonly FileEntry[]): Promise<TxnResponse> {
+    try {
+      return await this.#patiently(() => this.#endpoints.ask(KvService.txn, request));
+    } catch (error) {
+      const { message } = error as Error;
+      if (message.includes('too many operations')) {
+        throw new Error(`${message}; set --max-txn-ops to the cluster's limit`, { cause: error });
+      }
+      const first = entries[0];
+      if (first === undefined || !message.includes('too large')) throw error;
+      const text = `${shownBytes(first.key)}: ${message} (${first.value.length} bytes)`;
+      throw new Error(text, { cause: error });
+    }
+  }
+
+  async delete(keys: readonly Uint8Array[]): Promise<void> {
+    const success = keys.map((key) => {
+      const requestDeleteRange = DeleteRangeRequest.create({ key });
+      return { request: { $case: 'requestDeleteRange' as const, requestDeleteRange } };
+    });
+    await this.commit(TxnRequest.create({ success }), []);
+  }
+
+  async #patiently<R>(ask: () => Promise<R>): Promise<R> {
+    for (let tried = 1; ; tried++) {
+      try {
+        return await ask();
+      } catch (error) {
+        if (!isPassing(error) || tried === TRIES) throw error;
+        await pause(RETRY_MS);
+      }
+    }
+  }
+}
+
+/** The keys in the range that are not among `kept`, which are in order; `size` at a time. */
+export async function* othersIn(
+  endpoints: Endpoints,
+  { range, kept }: { readonly range: KeyRange; readonly kept: AsyncIterable<FileEntry> },
+  size: number,
+): AsyncGenerator<readonly Uint8Array[], void> {
+  const wanted = kept[Symbol.asyncIterator]();
+  let next = await wanted.next();
+  let others: Uint8Array[] = [];
+  for await (const { key } of keysOf(endpoints, range, { revision: 0, keysOnly: true })) {
+    while (!next.done && compareBytes(next.value.key, key) < 0) next = await wanted.next();
+    if (!next.done && equalBytes(next.value.key, key)) continue;
+    others.push(key);
+    if (others.length < size) continue;
+    yield others;
+    others = [];
+  }
+  if (others.length > 0) yield others;
+  await wanted.return?.();
+}

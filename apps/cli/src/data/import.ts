@@ -1,0 +1,143 @@
+/**
+ * `conclavectl import FILE`: writes what `export` has written.
+ *
+ * A file is read to its end first: one that is damaged or cut changes nothing. Doing it again writes only
+ * what is not there yet, so an import that broke off is gone on with by the same command.
+ */
+import { countText, encodeUtf8, prefixRangeEnd, shownBytes } from '@conclave/base';
+import {
+  type ImportRules,
+  Importer,
+  type LinesFacts,
+  type Renaming,
+  beginsWith,
+  bytesFields,
+  renamed,
+  safeJson,
+} from '@conclave/diff-export';
+import { UsageError } from '../subcommand/errors.js';
+import { IMPORT } from '../flags/flag-table.js';
+import { ALL_KEYS, type KeyRange } from '../keys/key-range.js';
+import { ProgressBar } from '../terminal/progress-bar.js';
+import type { Flags } from '../flags/parse-flags.js';
+import { entriesOf, fileFacts } from './import-file.js';
+import { PatientStore, othersIn } from './import-store.js';
+import { nativeCommand } from '../subcommand/native-command.js';
+
+interface ImportOptions {
+  /** Null: standard input. */
+  readonly path: string | null;
+  readonly renaming: Renaming;
+  readonly rules: ImportRules;
+  readonly deletesOthers: boolean;
+  readonly txnOps: number;
+}
+
+const TXN_OPS_MAX = 100_000;
+/** Transactions that are under way at once. */
+const TOGETHER = 4;
+
+function readImport(flags: Flags): ImportOptions {
+  const [path, more] = flags.words;
+  if (path === undefined)
+    throw new UsageError('import requires a FILE argument, or - for standard input');
+  if (more !== undefined) throw new UsageError(`unexpected argument: ${more}`);
+  const ops = flags.text('max-txn-ops');
+  const txnOps = /^\d{1,6}$/.test(ops) ? Number(ops) : 0;
+  if (txnOps < 2 || txnOps > TXN_OPS_MAX) {
+    throw new UsageError(`--max-txn-ops must be an integer from 2 to ${TXN_OPS_MAX}, got ${ops}`);
+  }
+  const destination = flags.given('dest-prefix');
+  const deletesOthers = flags.bool('delete-others');
+  if (deletesOthers && path === '-') {
+    throw new UsageError('--delete-others requires a FILE; it cannot be used with standard input');
+  }
+  return {
+    path: path === '-' ? null : path,
+    deletesOthers,
+    txnOps,
+    renaming: {
+      prefix: encodeUtf8(flags.text('prefix')),
+      destination: destination === undefined ? null : encodeUtf8(destination),
+    },
+    rules: { onlyAbsent: flags.bool('only-absent'), dryRun: flags.bool('dry-run') },
+  };
+}
+
+export const importCommand = nativeCommand(IMPORT, async (context) => {
+  const { endpoints, isJson, out, err } = context;
+  const { path, renaming, rules, deletesOthers, txnOps } = readImport(context.flags);
+  const facts = path === null ? null : await fileFacts(path);
+  const others = deletesOthers ? rangeOfFile(facts, renaming) : null;
+  const bar = new ProgressBar('importing', process.stderr.isTTY && facts !== null ? err : null);
+  const tell = (change: 'put' | 'delete', key: Uint8Array): void => {
+    if (!rules.dryRun) return;
+    const text = isJson
+      ? safeJson({ change, ...bytesFields('key', key) })
+      : `would ${change} ${shownBytes(key)}`;
+    out.line(text);
+  };
+  try {
+    const width = facts?.isSorted === true ? TOGETHER : 1;
+    const store = new PatientStore(endpoints);
+    const importer = new Importer(store, rules, { txnOps, width }, (key) => tell('put', key));
+    for await (const entry of entriesOf(path, renaming)) {
+      await importer.add(entry);
+      bar.show(entry.bytesRead, facts?.bytes ?? 0);
+    }
+    await importer.flush();
+    let deleted = 0;
+    if (others !== null) {
+      const kept = entriesOf(path, renaming);
+      for await (const keys of othersIn(endpoints, { range: others, kept }, txnOps)) {
+        if (!rules.dryRun) await store.delete(keys);
+        for (const key of keys) tell('delete', key);
+        deleted += keys.length;
+      }
+    }
+    bar.end();
+    if (importer.counts.written + importer.counts.left === 0) {
+      const filter = renaming.prefix.length === 0 ? '' : ' that match --prefix';
+      err.print(`Warning: the input contains no keys${filter}`);
+    }
+    const counts = { ...importer.counts, deleted };
+    out.line(isJson ? JSON.stringify(counts) : countsText(counts, rules));
+  } finally {
+    bar.end();
+    out.flush();
+  }
+});
+
+interface ImportCounts {
+  readonly written: number;
+  readonly left: number;
+  readonly deleted: number;
+}
+
+function countsText({ written, left, deleted }: ImportCounts, rules: ImportRules): string {
+  const parts = [
+    `${countText(written, 'key')} ${rules.dryRun ? 'would be written' : 'written'}`,
+    `${countText(left)} ${rules.onlyAbsent ? 'already present' : 'unchanged'}`,
+    ...(deleted === 0
+      ? []
+      : [`${countText(deleted)} ${rules.dryRun ? 'would be deleted' : 'deleted'}`]),
+  ];
+  return parts.join(', ') + (rules.dryRun ? ' (dry run)' : '');
+}
+
+/** All keys that the file would hold, as they are called in the cluster. Throws where nobody can know. */
+export function rangeOfFile(facts: LinesFacts | null, renaming: Renaming): KeyRange {
+  const fault = (why: string): Error => new Error(`--delete-others: ${why}. Nothing was changed`);
+  const held = facts?.head?.prefix ?? null;
+  if (held === null)
+    throw fault(
+      'the file has no header line with a prefix; create it with conclavectl export --prefix',
+    );
+  if (facts?.isSorted !== true) throw fault('the keys in the file are not sorted');
+  const { prefix } = renaming;
+  // Of the two the narrower one.
+  const common = beginsWith(held, prefix) ? held : beginsWith(prefix, held) ? prefix : null;
+  if (common === null) throw fault('--prefix does not overlap the prefix of the file');
+  const key = renamed(common, renaming) ?? common;
+  return key.length === 0 ? ALL_KEYS : { key, rangeEnd: prefixRangeEnd(key) };
+}

@@ -1,0 +1,130 @@
+/**
+ * All keys of a range, in their order and as they were at one revision: however many there are, a few
+ * megabytes of them are held at once.
+ *
+ * The first page is asked for. The rest comes as a stream where there is one (Conclave, etcd from 3.7 on), as
+ * fast as it is taken; else, or if that breaks off, page by page.
+ */
+import { EMPTY_BYTES, Status, concatBytes } from '@conclave/base';
+import { PageLimit } from '@conclave/diff-export';
+import { ClientError } from '@conclave/sdk';
+import { type KeyValue, KvService, type RangeRequest, type RangeResponse } from '@conclave/wire';
+import type { Endpoints } from '../connection/endpoints.js';
+import { type KeyRange, ZERO } from '../keys/key-range.js';
+
+export interface PageOptions {
+  /** 0: the newest, which all pages then have. */
+  readonly revision: number;
+  readonly keysOnly: boolean;
+}
+
+export interface KeyPage {
+  readonly kvs: readonly KeyValue[];
+  /** That of all pages. */
+  readonly revision: number;
+  /** Keys of the whole range. */
+  readonly count: number;
+}
+
+/** Rejects with a `CompactedError` if the revision is not kept, or was compacted meanwhile. */
+export async function* keyPages(
+  endpoints: Endpoints,
+  { key, rangeEnd }: KeyRange,
+  { revision, keysOnly }: PageOptions,
+): AsyncGenerator<KeyPage, void> {
+  const limit = new PageLimit(keysOnly);
+  let at = revision;
+  let from = key;
+  let all: number | null = null;
+  for (;;) {
+    const request = { key: from, rangeEnd, limit: limit.value, revision: at, keysOnly };
+    const answer = await compactedTold(at, () => endpoints.ask(KvService.range, request));
+    if (at === 0) at = answer.header?.revision ?? 0;
+    const { kvs, more } = answer;
+    const isFirst = all === null;
+    const count = (all ??= answer.count);
+    yield { kvs, revision: at, count };
+    const last = kvs.at(-1);
+    if (!more || last === undefined) return;
+    from = behind(last);
+    limit.learn(kvs);
+    if (!isFirst) continue;
+    const fields = { key: from, rangeEnd, revision: at, keysOnly };
+    const rest = yield* streamedPages(endpoints, fields, { revision: at, count });
+    if (rest === null) return;
+    from = rest;
+  }
+}
+
+function behind({ key }: KeyValue): Uint8Array {
+  return concatBytes([key, ZERO]);
+}
+
+/** Returns from where on more is to be asked for, whatever the reason; null: all came. */
+async function* streamedPages(
+  endpoints: Endpoints,
+  fields: Partial<RangeRequest> & Pick<RangeRequest, 'key'>,
+  place: Omit<KeyPage, 'kvs'>,
+): AsyncGenerator<KeyPage, Uint8Array | null> {
+  let from = fields.key;
+  try {
+    const options = { endpoint: endpoints.current };
+    for await (const response of endpoints.requestStream(KvService.rangeStream, fields, options)) {
+      const kvs = response.rangeResponse?.kvs ?? [];
+      yield { ...place, kvs };
+      const last = kvs.at(-1);
+      if (last !== undefined) from = behind(last);
+    }
+    return null;
+  } catch (error) {
+    if (error instanceof ClientError) return from;
+    throw error;
+  }
+}
+
+export async function* keysOf(
+  endpoints: Endpoints,
+  range: KeyRange,
+  options: PageOptions,
+): AsyncGenerator<KeyValue, void> {
+  for await (const { kvs } of keyPages(endpoints, range, options)) yield* kvs;
+}
+
+export async function newestRevision(endpoints: Endpoints): Promise<number> {
+  const { header } = await endpoints.ask(KvService.range, { key: ZERO, countOnly: true });
+  return header?.revision ?? 0;
+}
+
+/** One key as it was; null: it was not there. */
+export async function keyAt(
+  endpoints: Endpoints,
+  key: Uint8Array,
+  revision: number,
+): Promise<KeyValue | null> {
+  const request = { key, rangeEnd: EMPTY_BYTES, revision };
+  const answer = await compactedTold(revision, () => endpoints.ask(KvService.range, request));
+  return answer.kvs[0] ?? null;
+}
+
+export class CompactedError extends Error {
+  constructor(revision: number) {
+    super(
+      `revision ${revision} has been compacted; ` +
+        'run `conclavectl history KEY` to see the oldest available revision',
+    );
+  }
+}
+
+async function compactedTold(
+  revision: number,
+  ask: () => Promise<RangeResponse>,
+): Promise<RangeResponse> {
+  try {
+    return await ask();
+  } catch (error) {
+    const isOutOfRange = error instanceof ClientError && error.status === Status.OUT_OF_RANGE;
+    if (!isOutOfRange) throw error;
+    if (error.message.includes('compacted')) throw new CompactedError(revision);
+    throw new Error(`revision ${revision} is a future revision`, { cause: error });
+  }
+}

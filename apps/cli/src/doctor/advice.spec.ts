@@ -1,0 +1,19 @@
+import { readFileSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { COMMANDS } from '../commands/command-table.js';
+import { findCommand } from '../commands/find-command.js';
+
+const CHECKS = join(__dirname, '../../../../../libs/ops/diagnostics/src');
+
+test('every command that is to help is there', () => {
+  const files = readdirSync(CHECKS).filter((name) => name.startsWith('check-'));
+  const text = files.map((name) => readFileSync(join(CHECKS, name), 'utf8')).join();
+  const named = [...text.matchAll(/conclavectl ([a-z][a-z -]*[a-z])/g)].map(
+    ([, words]) => words ?? '',
+  );
+  expect(named.length).toBeGreaterThan(10);
+  const unknown = named.filter(
+    (words) => findCommand(words.split(' '), COMMANDS, []).type !== 'command',
+  );
+  expect(unknown).toEqual([]);
+});

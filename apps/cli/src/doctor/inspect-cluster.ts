@@ -1,0 +1,194 @@
+/** Gathers the facts of a cluster, by the endpoints that were given and by all that its list names. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { Status } from '@conclave/base';
+import {
+  type ClusterFacts,
+  type MemberFacts,
+  type PrefixFacts,
+  byName,
+  isShortOfSpace,
+} from '@conclave/diagnostics';
+import { ClientError } from '@conclave/sdk';
+import {
+  AlarmAction,
+  AuthService,
+  ClusterService,
+  KvService,
+  LeaseService,
+  MaintenanceService,
+  type Member,
+  type StatusResponse,
+} from '@conclave/wire';
+import { LoginError, failureText } from '../subcommand/errors.js';
+import type { Connection } from '../connection/connection-settings.js';
+import type { Endpoints } from '../connection/endpoints.js';
+import { askMember, isRefused, pageAt, statusAt } from './inspect-member.js';
+
+const READ_MS = 3_000;
+const HASH_MS = 60_000;
+/** All data are read for a hash: beyond it only if it is asked for. */
+const HASH_BYTES_MAX = 256 * 1024 * 1024;
+/** An election that is under way is no trouble yet. */
+const ELECTION_TRIES = 4;
+const ELECTION_MS = 750;
+
+export interface AskedFor {
+  /** Hashes are compared whatever they cost. */
+  readonly hashes: boolean;
+}
+
+/** Only `silent` where no endpoint answers. Rejects with a `LoginError`. */
+export async function askCluster(
+  endpoints: Endpoints,
+  connection: Connection,
+  { hashes }: AskedFor,
+): Promise<ClusterFacts | Pick<ClusterFacts, 'silent'>> {
+  const { answers, silent } = await askEndpoints(endpoints, connection);
+  if (answers.size === 0) return { silent };
+  endpoints.use([...answers.keys()]);
+  // As the member knows it: without a quorum nobody may say more.
+  const { members: listed } = await endpoints.ask(ClusterService.memberList, {
+    linearizable: false,
+  });
+  const seen = await askMembers(endpoints, connection, listed, answers);
+  const [readFault, { alarms, writeFault }, authEnabled, leases, members] = await Promise.all([
+    readFaultOf(endpoints),
+    listAlarms(endpoints),
+    allowed(() => isAuthOn(endpoints)),
+    allowed(async () => (await endpoints.ask(LeaseService.leaseLeases, {})).leases.length),
+    hashes || isSmall(seen) ? withHashes(endpoints, seen) : seen,
+  ]);
+  const facts = { members, silent, readFault, writeFault, alarms, authEnabled, leases };
+  return {
+    ...facts,
+    prefixes: isShortOfSpace(members, alarms) ? await prefixesOf(members, connection) : null,
+    backup: null,
+    showedCertificate: (connection.tls?.files.certFile ?? '') !== '',
+    nowMs: Date.now(),
+  };
+}
+
+async function askEndpoints(
+  endpoints: Endpoints,
+  connection: Connection,
+): Promise<{ answers: Map<string, StatusResponse>; silent: { url: string; fault: string }[] }> {
+  const answers = new Map<string, StatusResponse>();
+  const silent: { url: string; fault: string }[] = [];
+  await Promise.all(
+    connection.endpoints.map(async (url) => {
+      const said = await statusAt(endpoints, url);
+      if (typeof said === 'string') silent.push({ url, fault: said });
+      else answers.set(url, said);
+    }),
+  );
+  return { answers, silent };
+}
+
+async function askMembers(
+  endpoints: Endpoints,
+  connection: Connection,
+  members: readonly Member[],
+  answers: ReadonlyMap<string, StatusResponse>,
+): Promise<readonly MemberFacts[]> {
+  let known = answers;
+  for (let tried = 1; ; tried++) {
+    const seen = await Promise.all(
+      members.map((member) => askMember(endpoints, connection, member, known)),
+    );
+    const isLed = seen.every(({ status }) => status?.leader !== 0n);
+    if (isLed || tried === ELECTION_TRIES) return seen.toSorted(byName);
+    await pause(ELECTION_MS);
+    known = (await askEndpoints(endpoints, connection)).answers;
+  }
+}
+
+/** Null where we may not ask. */
+async function allowed<T>(ask: () => Promise<T>): Promise<T | null> {
+  try {
+    return await ask();
+  } catch (error) {
+    if (error instanceof LoginError) throw error;
+    return null;
+  }
+}
+
+/** Listing alarms goes through the Raft log, so it also tests the write path without changing data. */
+async function listAlarms(
+  endpoints: Endpoints,
+): Promise<Pick<ClusterFacts, 'alarms' | 'writeFault'>> {
+  try {
+    const { alarms } = await endpoints.ask(MaintenanceService.alarm, { action: AlarmAction.GET });
+    return { alarms, writeFault: '' };
+  } catch (error) {
+    if (error instanceof LoginError) throw error;
+    return { alarms: null, writeFault: isRefused(error) ? null : failureText(error) };
+  }
+}
+
+async function readFaultOf(endpoints: Endpoints): Promise<string | null> {
+  const request = { key: Uint8Array.of(0), countOnly: true };
+  try {
+    await endpoints.ask(KvService.range, request, { timeoutMs: READ_MS });
+    return '';
+  } catch (error) {
+    return isRefused(error) ? null : failureText(error);
+  }
+}
+
+/** Before 3.5 no request tells it, but one that everybody may make only while it is off. */
+async function isAuthOn(endpoints: Endpoints): Promise<boolean> {
+  try {
+    return (await endpoints.ask(AuthService.authStatus, {})).enabled;
+  } catch (error) {
+    if (isRefused(error)) return true;
+    if (!(error instanceof ClientError) || error.status !== Status.UNIMPLEMENTED) throw error;
+  }
+  try {
+    await endpoints.ask(AuthService.userList, {});
+    return false;
+  } catch (error) {
+    if (isRefused(error)) return true;
+    throw error;
+  }
+}
+
+function isSmall(members: readonly MemberFacts[]): boolean {
+  return members.every(({ status }) => (status?.dbSizeInUse ?? 0) <= HASH_BYTES_MAX);
+}
+
+/**
+ * Hashes of all at the newest revision that all have. One member after the other: each reads its
+ * whole store, and the others can serve meanwhile.
+ */
+async function withHashes(
+  endpoints: Endpoints,
+  members: readonly MemberFacts[],
+): Promise<readonly MemberFacts[]> {
+  const revisions = members.flatMap(({ status }) => status?.header?.revision ?? []);
+  const revision = Math.min(...revisions);
+  const hashed: MemberFacts[] = [];
+  for (const one of members) {
+    const { url } = one;
+    const ask = { timeoutMs: HASH_MS };
+    const hash =
+      url === null
+        ? null
+        : await allowed(() => endpoints.askAt(url, MaintenanceService.hashKV, { revision }, ask));
+    hashed.push({ ...one, hash });
+  }
+  return hashed;
+}
+
+/** Of the first member that tells. */
+async function prefixesOf(
+  members: readonly MemberFacts[],
+  connection: Connection,
+): Promise<readonly PrefixFacts[] | null> {
+  for (const { url } of members) {
+    const page = url === null ? null : await pageAt(`${url}/debug/top?limit=5`, connection);
+    if (page?.status !== 200) continue;
+    const { prefixes } = JSON.parse(page.body) as { readonly prefixes?: readonly PrefixFacts[] };
+    return prefixes ?? null;
+  }
+  return null;
+}

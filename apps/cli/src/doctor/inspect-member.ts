@@ -1,0 +1,151 @@
+/** What one member tells of itself: its Status, its metrics, and the clock and certificate beside them. */
+import { request as plainRequest } from 'node:http';
+import { request as tlsRequest } from 'node:https';
+import type { TLSSocket } from 'node:tls';
+import { Status, type StatusCode } from '@conclave/base';
+import { type MemberFacts, MetricsText } from '@conclave/diagnostics';
+import { ClientError } from '@conclave/sdk';
+import { httpDialOptions, peerCertificate } from '@conclave/sockets';
+import { MaintenanceService, type Member, type StatusResponse } from '@conclave/wire';
+import { LoginError, failureText } from '../subcommand/errors.js';
+import type { Connection } from '../connection/connection-settings.js';
+import type { Endpoints } from '../connection/endpoints.js';
+
+const ASK_MS = 2_000;
+const BODY_BYTES_MAX = 32 * 1024 * 1024;
+
+export interface Page {
+  readonly status: number;
+  readonly body: string;
+  /** The clock of who answered before ours, in milliseconds; null: it did not tell the time. */
+  readonly clockMs: number | null;
+  readonly certificateEndMs: number | null;
+}
+
+/** A GET by HTTP; null: there was no answer, whatever the reason. */
+export function pageAt(url: string, { tls }: Connection): Promise<Page | null> {
+  const target = new URL(url);
+  const isTls = target.protocol === 'https:';
+  const host = target.hostname.replace(/^\[|\]$/g, '');
+  return new Promise((resolve) => {
+    const none = (): void => resolve(null);
+    try {
+      const trust = isTls && tls !== null ? tls.dialOptions(host) : {};
+      const options = { timeout: ASK_MS, ...httpDialOptions(target, trust) };
+      const request = (isTls ? tlsRequest : plainRequest)(target, options);
+      const deadline = setTimeout(() => request.destroy(), 2 * ASK_MS);
+      request.on('timeout', () => request.destroy());
+      request.on('error', none);
+      request.on('close', () => {
+        clearTimeout(deadline);
+        none();
+      });
+      request.on('response', (response) => {
+        const clockMs = clockOf(response.headers.date, Date.now());
+        const certificateEndMs = isTls ? endOf(response.socket as TLSSocket) : null;
+        const parts: Buffer[] = [];
+        let bytes = 0;
+        response.on('data', (part: Buffer) => {
+          bytes += part.length;
+          if (bytes > BODY_BYTES_MAX) request.destroy();
+          else parts.push(part);
+        });
+        response.on('error', none);
+        response.on('end', () => {
+          const body = Buffer.concat(parts).toString();
+          resolve({ status: response.statusCode ?? 0, body, clockMs, certificateEndMs });
+        });
+      });
+      request.end();
+    } catch {
+      none();
+    }
+  });
+}
+
+/** The header has whole seconds, so the middle of its second is meant. */
+function clockOf(date: string | undefined, nowMs: number): number | null {
+  const ms = Date.parse(date ?? '');
+  return Number.isNaN(ms) ? null : ms + 500 - nowMs;
+}
+
+function endOf(socket: TLSSocket): number | null {
+  try {
+    return peerCertificate(socket)?.notAfterMs ?? null;
+  } catch {
+    // With --insecure-skip-tls-verify, the certificate may be malformed.
+    return null;
+  }
+}
+
+/** `others`: endpoints that lead to some member, with what that one said. */
+export async function askMember(
+  endpoints: Endpoints,
+  connection: Connection,
+  member: Member,
+  others: ReadonlyMap<string, StatusResponse>,
+): Promise<MemberFacts> {
+  const faults: string[] = [];
+  const urls = member.clientURLs.map((url) => url.replace(/\/$/, ''));
+  let found: { readonly url: string; readonly status: StatusResponse } | null = null;
+  for (const url of urls) {
+    const status = others.get(url) ?? (await statusAt(endpoints, url));
+    if (typeof status === 'string') faults.push(`${url}: ${status}`);
+    else if (status.header?.memberId !== member.ID)
+      faults.push(`${url}: a different member responded`);
+    else found ??= { url, status };
+  }
+  // A forwarded port, or a name that only we know.
+  for (const [url, status] of others) {
+    if (status.header?.memberId === member.ID) found ??= { url, status };
+  }
+  const known = { member, faults, hash: null };
+  if (found === null) {
+    return { ...known, url: null, status: null, ...NOTHING };
+  }
+  return { ...known, ...found, ...(await metricsAt(found.url, connection, member)) };
+}
+
+const NOTHING = { metrics: null, clockMs: null, certificateEndMs: null };
+
+/** How a member says that it knows who asks, or does not, and that it is not for him. */
+const REFUSALS: readonly StatusCode[] = [
+  Status.INVALID_ARGUMENT,
+  Status.UNAUTHENTICATED,
+  Status.PERMISSION_DENIED,
+];
+
+export function isRefused(error: unknown): boolean {
+  return error instanceof ClientError && error.status !== null && REFUSALS.includes(error.status);
+}
+
+/** A text is why there is none. Rejects where we may not ask, which another member would say, too. */
+export async function statusAt(
+  endpoints: Endpoints,
+  url: string,
+): Promise<StatusResponse | string> {
+  if (!/^https?:\/\/[^/?#\s]+$/.test(url)) return 'not a valid client URL';
+  try {
+    return await endpoints.askAt(url, MaintenanceService.status, {}, { timeoutMs: ASK_MS });
+  } catch (error) {
+    if (error instanceof LoginError) throw error;
+    if (isRefused(error))
+      throw new Error(`${failureText(error)}; run the command with --user root`);
+    return failureText(error);
+  }
+}
+
+async function metricsAt(
+  url: string,
+  connection: Connection,
+  member: Member,
+): Promise<Pick<MemberFacts, 'metrics' | 'clockMs' | 'certificateEndMs'>> {
+  const page = await pageAt(`${url}/metrics`, connection);
+  if (page === null) return NOTHING;
+  const { clockMs, certificateEndMs } = page;
+  const metrics = page.status === 200 ? new MetricsText(page.body) : null;
+  // A gateway has metrics of its own, and passes a Status on.
+  const id = metrics?.label('etcd_server_id', 'server_id') ?? null;
+  if (id !== member.ID.toString(16)) return { ...NOTHING, certificateEndMs };
+  return { metrics, clockMs, certificateEndMs };
+}

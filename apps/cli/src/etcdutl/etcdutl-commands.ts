@@ -1,0 +1,106 @@
+/** `hashkv FILE`, and `migrate --target-version`, with the words, outputs and exit codes of etcdutl. */
+import * as fs from 'node:fs';
+import * as path from 'node:path';
+import { bytesText } from '@conclave/base';
+import {
+  type FileHash,
+  MINOR_MIN,
+  defragmentDataDirectory,
+  hashSnapshotFile,
+  migrateStorage,
+} from '@conclave/migration/offline';
+import { EXIT_ERROR, ExitFault, TypedFault, failureText } from '../subcommand/errors.js';
+import { withEtcdctlErrors } from '../subcommand/report-errors.js';
+import { FILE_HASH, MIGRATE_STORAGE, WRITE_OUT } from '../flags/flag-table.js';
+import type { Output } from '../terminal/output.js';
+import { type Form, readForm, unsupportedForm } from '../print/printer.js';
+import { tableLines } from '../print/table.js';
+import { progressBar } from '../terminal/progress-bar.js';
+import { numberOf, readVerbFlags } from '../flags/parse-flags.js';
+
+export const runFileHash = withEtcdctlErrors(async (call) => {
+  const flags = readVerbFlags(call.args, [...FILE_HASH, ...WRITE_OUT]);
+  const [file, ...more] = flags.words;
+  if (file === undefined || more.length > 0) {
+    const count = flags.words.length;
+    throw new ExitFault(`accepts 1 arg(s), received ${count}`, EXIT_ERROR);
+  }
+  const form = readForm(flags.text('write-out'));
+  if (form === 'protobuf') throw unsupportedForm(form);
+  const bar = progressBar('reading', call.err);
+  const hash = await hashSnapshotFile(file, numberOf(flags, 'rev'), bar.show).finally(() =>
+    bar.end(),
+  );
+  for (const line of hashLines(hash, form)) call.out.line(line);
+  call.out.flush();
+});
+
+function hashLines(found: FileHash, form: Form): readonly string[] {
+  const { hash, hashRevision, compactRevision } = found;
+  const cells = [hash, hashRevision, compactRevision].map(String);
+  switch (form) {
+    case 'json':
+      return [JSON.stringify({ hash, hashRevision, compactRevision })];
+    case 'fields':
+      return [
+        `"Hash" : ${hash}`,
+        `"Hash revision" : ${hashRevision}`,
+        `"Compact revision" : ${compactRevision}`,
+      ];
+    case 'table':
+      return tableLines(['HASH', 'HASH REVISION', 'COMPACT REVISION'], [cells]);
+    default:
+      return [cells.join(', ')];
+  }
+}
+
+/** `migrate` with `--target-version`: the storage of an etcd made that of another release. */
+export const runStorageMigration = withEtcdctlErrors(async (call) => {
+  const flags = readVerbFlags(call.args, MIGRATE_STORAGE);
+  const missing = (['data-dir', 'target-version'] as const).filter((name) => !flags.isSet(name));
+  if (missing.length > 0) {
+    const names = missing.map((name) => JSON.stringify(name)).join(', ');
+    throw new ExitFault(`required flag(s) ${names} not set`, EXIT_ERROR);
+  }
+  const dataDir = flags.text('data-dir');
+  if (dataDir === '') throw new TypedFault('--data-dir must not be empty');
+  const minor = readTarget(flags.text('target-version'));
+  const previous = await migrateStorage({ dataDir, minor, force: flags.bool('force') });
+  call.err.print(
+    previous === minor
+      ? `storage version up-to-date: 3.${minor}`
+      : `updated storage version: 3.${previous} to 3.${minor}`,
+  );
+});
+
+/** Throws a `TypedFault`. */
+export function readTarget(version: string): number {
+  const [, major, minor] = /^(\d{1,3})\.(\d{1,3})$/.exec(version) ?? [];
+  if (major === undefined) {
+    throw new TypedFault(
+      `wrong target version format, expected "X.Y", got ${JSON.stringify(version)}`,
+    );
+  }
+  if (major !== '3' || Number(minor) < MINOR_MIN) {
+    throw new TypedFault(`target version "${version}" not supported. Minimal "3.5"`);
+  }
+  return Number(minor);
+}
+
+/** `defrag --data-dir`. */
+export async function defragData(dataDir: string, err: Output): Promise<void> {
+  if (fs.existsSync(path.join(dataDir, 'member', 'identity'))) {
+    return err.print(
+      `nothing to do: ${dataDir} is a Conclave data directory, and Conclave reclaims space automatically`,
+    );
+  }
+  const bar = progressBar('defragmenting', err);
+  try {
+    const { file, before, after } = await defragmentDataDirectory(dataDir, bar.show).finally(() =>
+      bar.end(),
+    );
+    err.print(`defragmented ${file} from ${bytesText(before)} to ${bytesText(after)}`);
+  } catch (error) {
+    throw new Error(`Failed to defragment etcd data[${dataDir}] (${failureText(error)})`);
+  }
+}

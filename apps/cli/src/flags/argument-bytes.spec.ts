@@ -1,0 +1,20 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { wordBytes } from './argument-bytes.js';
+
+const directory = mkdtempSync(join(tmpdir(), 'conclave-words-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+test('words that are no UTF-8 keep their bytes, or are refused', () => {
+  const file = join(directory, 'cmdline');
+  writeFileSync(file, Buffer.from('node\0get\0a\xff\0\xfeb\0\xffb\0', 'latin1'));
+  expect(wordBytes(['a\ufffd', 'ä'], file)).toEqual([
+    Buffer.from([0x61, 0xff]),
+    new Uint8Array([0xc3, 0xa4]),
+  ]);
+  // Two words that look alike.
+  expect(() => wordBytes(['\ufffdb'], file)).toThrow('is not valid UTF-8');
+  expect(() => wordBytes(['c\ufffd'], file)).toThrow('is not valid UTF-8');
+  expect(() => wordBytes(['a\ufffd'], join(directory, 'none'))).toThrow('is not valid UTF-8');
+});

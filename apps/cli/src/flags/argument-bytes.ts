@@ -1,0 +1,33 @@
+/**
+ * Words of the command line as bytes. Node hands them over as text, in which bytes that are no
+ * UTF-8 are lost: a key of such bytes would be another key. The system still knows them.
+ */
+import { readFileSync } from 'node:fs';
+import { encodeUtf8 } from '@conclave/base';
+import { TypedFault } from '../subcommand/errors.js';
+
+const LOST = '\ufffd';
+
+/** Throws a `TypedFault` where a word cannot be had as it was given. */
+export function wordBytes(words: readonly string[], file = '/proc/self/cmdline'): Uint8Array[] {
+  if (!words.some((word) => word.includes(LOST))) return words.map(encodeUtf8);
+  const given = linesOf(file);
+  return words.map((word) => {
+    if (!word.includes(LOST)) return encodeUtf8(word);
+    const [bytes, ...more] = given.filter((one) => one.toString() === word);
+    if (bytes !== undefined && more.every((one) => one.equals(bytes))) return bytes;
+    throw new TypedFault(
+      `${JSON.stringify(word)} is not valid UTF-8; use the txn command, which accepts escapes such as "\\xff"`,
+    );
+  });
+}
+
+function linesOf(file: string): readonly Buffer[] {
+  let text: string;
+  try {
+    text = readFileSync(file, 'latin1');
+  } catch {
+    return [];
+  }
+  return text.split('\0').map((word) => Buffer.from(word, 'latin1'));
+}

@@ -1,0 +1,73 @@
+/** What a line of `watch` asks for, on the command line or typed into `watch -i`. */
+import { encodeUtf8 } from '@conclave/base';
+import { TypedFault } from '../subcommand/errors.js';
+import type { Environment } from '../commands/command.js';
+import { goQuote } from '../print/go-quote.js';
+import type { Line } from '../subcommand/etcdctl-command.js';
+import { numberOf } from '../flags/parse-flags.js';
+import { type AskedKeys, matching, namedKeys } from './key-selection.js';
+
+export interface WatchAsked {
+  readonly keys: AskedKeys;
+  /** 0 starts at the next change. */
+  readonly revision: number;
+  readonly prevKv: boolean;
+  readonly progressNotify: boolean;
+}
+
+const COUNT = 'bad number of arguments';
+const STAR = 0x2a;
+
+/** Keys that the environment names in place of the line; empty: none. */
+export function keysOfEnvironment(environment: Environment): readonly Uint8Array[] {
+  const [key = '', end = ''] = ['KEY', 'RANGE_END'].map(
+    (name) => environment[`ETCDCTL_WATCH_${name}`],
+  );
+  if (key !== '') return [key, end].filter((word) => word !== '').map(encodeUtf8);
+  if (end === '') return [];
+  throw new TypedFault(
+    `ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END=${goQuote(end)}`,
+  );
+}
+
+/** Keys that exclude each other. Where watches are typed, the next line may be better. */
+export class KeysFault extends TypedFault {}
+
+export interface WatchLine extends Line {
+  /** What is run for each event: all behind `--`; null: there is no `--`. */
+  readonly command: readonly string[] | null;
+}
+
+/** `hasPatterns`: a key with a `*` in it is one. Throws a `TypedFault`. */
+export function readWatch(
+  { flags, words, command }: WatchLine,
+  preset: readonly Uint8Array[],
+  hasPatterns: boolean,
+): WatchAsked {
+  if (command?.length === 0) throw new TypedFault(`${COUNT} (found separator --, but no commands)`);
+  if (preset.length > 0 && words.length > 0) {
+    throw new TypedFault(`${COUNT} (found conflicting environment key)`);
+  }
+  const [key, end, ...more] = preset.length > 0 ? preset : words;
+  if (key === undefined || more.length > 0) throw new TypedFault(COUNT);
+  const isPrefix = flags.bool('prefix');
+  if (end !== undefined && isPrefix) {
+    throw new KeysFault('`range_end` and `--prefix` are mutually exclusive');
+  }
+  const isName = flags.given('glob') === 'false' || end !== undefined || isPrefix;
+  const isPattern = flags.bool('glob') || (hasPatterns && !isName && key.includes(STAR));
+  return {
+    keys: isPattern
+      ? patternOf(key, end, isPrefix)
+      : namedKeys(key, end, isPrefix ? 'prefix' : 'one'),
+    revision: Math.max(0, numberOf(flags, 'rev')),
+    prevKv: flags.bool('prev-kv'),
+    progressNotify: flags.bool('progress-notify'),
+  };
+}
+
+function patternOf(key: Uint8Array, end: Uint8Array | undefined, isPrefix: boolean): AskedKeys {
+  if (isPrefix || end !== undefined)
+    throw new KeysFault('--glob cannot be combined with --prefix or a range end');
+  return matching(key);
+}

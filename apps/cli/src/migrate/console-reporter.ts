@@ -1,0 +1,64 @@
+/**
+ * What a migration tells: sentences for everybody, and on a terminal one line that is drawn again
+ * and again.
+ */
+import type { MigrationReporter } from '@conclave/migration/online';
+import type { Output } from '../terminal/output.js';
+import { ProgressBar } from '../terminal/progress-bar.js';
+
+/** Of the rate. */
+const SAMPLES_MAX = 10;
+
+interface Sample {
+  readonly ms: number;
+  readonly newest: number;
+  readonly held: number;
+}
+
+export class Report implements MigrationReporter {
+  readonly #out: Output;
+  /** Null: nobody looks. */
+  readonly #terminal: Output | null;
+  #samples: Sample[] = [];
+  #drawn = false;
+
+  constructor(out: Output, terminal: Output | null) {
+    this.#out = out;
+    this.#terminal = terminal;
+  }
+
+  bar(label: string): ProgressBar {
+    this.end();
+    return new ProgressBar(label, this.#terminal);
+  }
+
+  say(text: string): void {
+    this.end();
+    this.#out.print(text);
+  }
+
+  /** How far the target is, and its source. */
+  lag(held: number, newest: number): void {
+    if (this.#terminal === null) return;
+    const ms = performance.now();
+    const behind = Math.max(0, newest - held);
+    // The source was at what the target holds now when a sample before said so.
+    const since = this.#samples.find((sample) => sample.newest > held);
+    const late = behind === 0 ? 0 : (ms - (since?.ms ?? ms)) / 1_000;
+    this.#samples.push({ ms, newest, held });
+    if (this.#samples.length > 1_000) this.#samples = this.#samples.slice(-500);
+    const first = this.#samples.at(-SAMPLES_MAX) ?? this.#samples[0];
+    const seconds = (ms - (first?.ms ?? ms)) / 1_000;
+    const rate = seconds > 0 ? Math.round((held - (first?.held ?? held)) / seconds) : 0;
+    this.#terminal.text(
+      `\r\x1b[Kreplicated to revision ${held}, lag ${behind} (${late.toFixed(1)} s), ${rate} revisions/s`,
+    );
+    this.#drawn = true;
+  }
+
+  /** Ends the line that is drawn. */
+  end(): void {
+    if (this.#drawn) this.#terminal?.text('\n');
+    this.#drawn = false;
+  }
+}

@@ -1,0 +1,109 @@
+import { mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { bytesText } from '@conclave/base';
+import { dispatch } from '../commands/dispatch.js';
+import { troubleText } from '../subcommand/report-errors.js';
+import { RESTORE } from '../flags/flag-table.js';
+import { Output } from '../terminal/output.js';
+import { readFlags } from '../flags/parse-flags.js';
+import { restoreOptions } from './snapshot-commands.js';
+
+const directory = mkdtempSync(join(tmpdir(), 'conclave-snapshot-'));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+function read(...args: string[]): ReturnType<typeof restoreOptions> {
+  const flags = readFlags(args, RESTORE);
+  if (typeof flags === 'string') throw new Error(flags);
+  return restoreOptions(flags);
+}
+
+test("restore has etcdutl's defaults", () => {
+  expect(read('file')).toEqual({
+    file: 'file',
+    dataDir: 'default.etcd',
+    name: 'default',
+    initialCluster: [{ name: 'default', peerURLs: ['http://localhost:2380'] }],
+    token: 'etcd-cluster',
+    skipHashCheck: false,
+    bumpRevision: 0,
+  });
+});
+
+test('a member may have several URLs, and a slash at the end is no other URL', () => {
+  const cluster = 'a=http://h:1/,b=http://h:2,a=http://h:3';
+  const advertised = 'http://h:3/,http://h:1';
+  const options = read(
+    ...['f', '--name', 'a', '--initial-cluster', cluster],
+    ...['--initial-advertise-peer-urls', advertised],
+  );
+  expect(options).toMatchObject({
+    initialCluster: [
+      { name: 'a', peerURLs: ['http://h:1', 'http://h:3'] },
+      { name: 'b', peerURLs: ['http://h:2'] },
+    ],
+  });
+});
+
+test.each([
+  ['no file', [], 'one FILE'],
+  ['two files', ['a', 'b'], 'one FILE'],
+  [
+    'a name that is not in the cluster',
+    ['f', '--name', 'x', '--initial-cluster', 'y=http://h:1'],
+    'couldn',
+  ],
+  [
+    'other URLs than the cluster says',
+    ['f', '--initial-advertise-peer-urls', 'http://h:9'],
+    'they must match',
+  ],
+  ['a pair that is none', ['f', '--initial-cluster', 'default'], 'must be NAME=URL'],
+  [
+    'one URL for two',
+    ['f', '--initial-cluster', 'default=http://h:1,b=http://h:1'],
+    'duplicate URL',
+  ],
+  ['a bump without the mark', ['f', '--bump-revision', '5'], 'must be used together'],
+  ['the mark without a bump', ['f', '--mark-compacted'], 'must be used together'],
+  [
+    'a bump that is no number',
+    ['f', '--bump-revision', '-5', '--mark-compacted'],
+    'must be a non-negative integer',
+  ],
+])('restore refuses %s', (_, args, reason) => {
+  expect(() => read(...args)).toThrow(reason);
+});
+
+test('sizes are told as etcdctl tells them', () => {
+  expect([0, 999, 1_500, 20_480, 268_435_456].map(bytesText)).toEqual([
+    '0 B',
+    '999 B',
+    '1.5 kB',
+    '20 kB',
+    '268 MB',
+  ]);
+});
+
+test('a file that cannot be read is told with its name, why, and what to look at', () => {
+  const text = "ENOENT: no such file or directory, open '/nonexistent/today.backup'";
+  expect(troubleText(new Error(text))).toBe(
+    'cannot open /nonexistent/today.backup: no such file or directory; check the path',
+  );
+  expect(troubleText(new Error('our own words'))).toBe('our own words');
+});
+
+test.each([
+  ['status', '-w', 'table'],
+  ['restore', '--data-dir', join(directory, 'new')],
+])('snapshot %s takes the flags of a connection, as scripts give them', async (verb, ...more) => {
+  const log = join(directory, 'log');
+  const output = new Output(openSync(log, 'w'));
+  const flags = ['--endpoints', '10.2.0.9:2379', '--cacert=ca.crt', '--user', 'root:pw', '--debug'];
+  const args = ['snapshot', verb, ...flags, ...more, join(directory, 'none.db')];
+  // Its line was understood, so the file is what it misses.
+  expect(
+    await dispatch({ args, program: 'conclavectl', environment: {}, out: output, err: output }),
+  ).toBe(1);
+  expect(readFileSync(log, 'utf8')).toContain('none.db: no such file');
+});

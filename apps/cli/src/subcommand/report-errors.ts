@@ -1,0 +1,51 @@
+/** The two formats in which a subcommand reports a failure. */
+import { coloursFor } from '../terminal/colour.js';
+import { EXIT_ERROR, EXIT_USAGE, ExitFault, UsageError, failureText } from './errors.js';
+import type { Call, Run } from '../commands/command.js';
+
+/** Resolves with the exit code, or with nothing for 0. */
+type Action = (call: Call) => Promise<number | void>;
+
+/** Reports a failure as etcdctl does. `failureCode` overrides the error's own exit code. */
+export function withEtcdctlErrors(action: Action, failureCode?: number): Run {
+  return async (call) => {
+    try {
+      return (await action(call)) ?? 0;
+    } catch (error) {
+      const { bad } = coloursFor(process.stderr.isTTY, process.env);
+      call.err.print(`${bad('Error:')} ${failureText(error)}`);
+      return failureCode ?? (error instanceof ExitFault ? error.exitCode : EXIT_ERROR);
+    }
+  };
+}
+
+/** Reports a failure after the program's name. A `UsageError` refers to the help on `topic`. */
+export function withFileErrors(topic: string, action: Action, describe = troubleText): Run {
+  return async (call) => {
+    try {
+      return (await action(call)) ?? 0;
+    } catch (error) {
+      const isUsage = error instanceof UsageError;
+      const text = isUsage
+        ? `${error.message}; see \`conclavectl help ${topic}\``
+        : describe(error);
+      call.err.line(`conclavectl: ${text}`);
+      return isUsage ? EXIT_USAGE : EXIT_ERROR;
+    } finally {
+      call.out.flush();
+      call.err.flush();
+    }
+  };
+}
+
+/** How Node words an error of the file system; rooms hand such texts on in errors of their own. */
+const FILE_FAULT = /^([A-Z]+): ([^,]+), (\w+) '([^']+)'/;
+
+/** Of the file system's errors, what could not be done with which file, and why. */
+export function troubleText(error: unknown): string {
+  const { message } = error as Error;
+  const [, code, why, step, file] = FILE_FAULT.exec(message) ?? [];
+  if (code === undefined) return message;
+  const advice = code === 'ENOENT' ? '; check the path' : '';
+  return `cannot ${step} ${file}: ${why}${advice}`;
+}

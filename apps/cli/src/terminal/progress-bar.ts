@@ -1,0 +1,55 @@
+/** How far a long transfer is, on one line of a terminal that is drawn again and again. */
+import { bytesText } from '@conclave/base';
+import type { Output } from './output.js';
+
+const WIDTH = 30;
+const PERIOD_MS = 100;
+
+/** Returns a bar that is drawn on standard error if that is a terminal. */
+export function progressBar(
+  label: string,
+  err: Output,
+  format?: (amount: number) => string,
+): ProgressBar {
+  return new ProgressBar(label, process.stderr.isTTY ? err : null, format);
+}
+
+export class ProgressBar {
+  readonly #out: Output | null;
+  readonly #label: string;
+  readonly #shown: (amount: number) => string;
+  readonly #startMs = performance.now();
+  #drawnMs = Number.NEGATIVE_INFINITY;
+  #from: number | null = null;
+  #drawn = false;
+
+  /** Draws nothing where nobody looks: `out` null. `shown`: how an amount is written. */
+  constructor(label: string, out: Output | null, shown: (amount: number) => string = bytesText) {
+    this.#label = label;
+    this.#shown = shown;
+    this.#out = out;
+  }
+
+  readonly show = (done: number, of: number): void => {
+    if (this.#out === null) return;
+    this.#from ??= done;
+    const nowMs = performance.now();
+    if (done < of && nowMs - this.#drawnMs < PERIOD_MS) return;
+    this.#drawnMs = nowMs;
+    const part = of === 0 ? 1 : done / of;
+    const filled = Math.round(part * WIDTH);
+    const rate = (done - this.#from) / Math.max(0.001, (nowMs - this.#startMs) / 1_000);
+    const bar = '#'.repeat(filled) + '.'.repeat(WIDTH - filled);
+    const percent = String(Math.floor(part * 100)).padStart(3);
+    const shown = this.#shown;
+    const amounts = `${shown(done)} of ${shown(of)}, ${shown(Math.round(rate))}/s`;
+    const text = `${this.#label} [${bar}] ${percent}% ${amounts}`;
+    this.#out.text(`\r${text}\x1b[K`);
+    this.#drawn = true;
+  };
+
+  end(): void {
+    if (this.#drawn) this.#out?.text('\n');
+    this.#drawn = false;
+  }
+}

@@ -1,0 +1,125 @@
+/** What members tell of their load, once; two of these make rates. */
+import { Status, hexId } from '@conclave/base';
+import {
+  type MemberFacts,
+  type MetricsText,
+  type TopLook,
+  type TopPage,
+  busiestClients,
+  busiestPrefixes,
+  busiestWatches,
+  byName,
+  nameOf,
+  toTenth,
+} from '@conclave/diagnostics';
+import { ClientError } from '@conclave/sdk';
+import { ClusterService, InsightService } from '@conclave/wire';
+import type { Connection } from '../connection/connection-settings.js';
+import type { Endpoints } from '../connection/endpoints.js';
+import { askMember, isRefused, pageAt } from '../doctor/inspect-member.js';
+import type { MemberRow, TopView } from './top-view.js';
+
+export interface TopSample {
+  /** When the metrics were asked for: a member that does not answer holds up only the rest. */
+  readonly atMs: number;
+  readonly members: readonly MemberFacts[];
+  readonly looks: readonly TopLook[];
+  /** Why members that are reachable reported no prefixes, clients and watches. */
+  readonly reasons: readonly string[];
+}
+
+const ROWS_MAX = 100;
+const FORWARD_TIMEOUT_MS = 2_000;
+/** To clients, and to gateways for the clients behind them; members of older builds know the first alone. */
+const SENT = ['etcd_network_client_grpc_sent_bytes_total', 'conclave_gateway_sent_bytes_total'];
+
+export async function takeSample(endpoints: Endpoints, connection: Connection): Promise<TopSample> {
+  const { members: listed } = await endpoints.ask(ClusterService.memberList, {
+    linearizable: false,
+  });
+  const atMs = performance.now();
+  const members = await Promise.all(
+    listed.map((member) => askMember(endpoints, connection, member, new Map())),
+  );
+  const results = await Promise.all(members.map((one) => fetchTop(endpoints, connection, one)));
+  const looks = results.filter((result) => typeof result === 'object' && result !== null);
+  const reasons = [...new Set(results.filter((result) => typeof result === 'string'))];
+  return { atMs, members, looks, reasons };
+}
+
+/**
+ * Returns a member's busiest prefixes, clients and watches, the reason why they are unavailable, or
+ * null if the member is unreachable. The first request makes the member start counting.
+ */
+async function fetchTop(
+  endpoints: Endpoints,
+  connection: Connection,
+  { member, url }: MemberFacts,
+): Promise<TopLook | string | null> {
+  const lookOf = (json: string): TopLook => {
+    return { member: hexId(member.ID), atMs: performance.now(), page: JSON.parse(json) as TopPage };
+  };
+  const request = { memberID: member.ID, limit: ROWS_MAX };
+  try {
+    // If the member's client URL is not reachable from here, any endpoint can forward the request.
+    const { json } = await (url === null
+      ? endpoints.ask(InsightService.top, request, { timeoutMs: FORWARD_TIMEOUT_MS })
+      : endpoints.askAt(url, InsightService.top, request));
+    return lookOf(json);
+  } catch (error) {
+    if (!(error instanceof ClientError)) throw error;
+    if (url === null) return null;
+    // The RPC requires the root role, but --enable-debug-top serves the same data to every user.
+    const page = await pageAt(`${url}/debug/top?limit=${ROWS_MAX}`, connection);
+    if (page?.status === 200) return lookOf(page.body);
+    if (error.status === Status.UNIMPLEMENTED) return 'not supported by this server';
+    return isRefused(error) ? 'the root role is required; pass --user root' : error.message;
+  }
+}
+
+/** `before` null: there are no rates yet. */
+export function viewOf(now: TopSample, before: TopSample | null): TopView {
+  const seconds = before === null ? 0 : (now.atMs - before.atMs) / 1_000;
+  const silent = now.members.filter(({ url }) => url === null).map(nameOf);
+  const pages = now.looks.map(({ page }) => page);
+  const notes = [
+    ...(silent.length === 0 ? [] : [`no response from ${silent.join(', ')}`]),
+    ...now.reasons.map((reason) => `prefixes, clients and watches: ${reason}`),
+  ];
+  return {
+    members: now.members
+      .filter(({ url }) => url !== null)
+      .toSorted(byName)
+      .map((one) => memberRow(one, before, seconds)),
+    prefixes: busiestPrefixes(pages),
+    clients: busiestClients(pages),
+    watches: busiestWatches(now.looks, before?.looks ?? []),
+    note: notes.join('; '),
+  };
+}
+
+function memberRow(one: MemberFacts, before: TopSample | null, seconds: number): MemberRow {
+  const { member, metrics, status } = one;
+  const old = before?.members.find((other) => other.member.ID === member.ID)?.metrics ?? null;
+  const rate = (...names: readonly string[]): number | null => {
+    const [to, from] = [sumOf(metrics, names), sumOf(old, names)];
+    // A member that has started again counts from nothing.
+    const isKnown = to !== null && from !== null && to >= from && seconds > 0;
+    return isKnown ? toTenth((to - from) / seconds) : null;
+  };
+  return {
+    name: nameOf(one),
+    isLeader: status?.leader === member.ID,
+    puts: rate('etcd_mvcc_put_total'),
+    reads: rate('etcd_mvcc_range_total'),
+    sentBytes: rate(...SENT),
+    watches: metrics?.value('etcd_debugging_mvcc_watcher_total') ?? 0,
+    sizeBytes: status?.dbSize ?? 0,
+  };
+}
+
+/** Null: there is none of them. */
+function sumOf(metrics: MetricsText | null, names: readonly string[]): number | null {
+  const known = names.flatMap((name) => metrics?.value(name) ?? []);
+  return known.length === 0 ? null : known.reduce((sum, value) => sum + value, 0);
+}

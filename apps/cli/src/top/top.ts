@@ -1,0 +1,107 @@
+/**
+ * `conclavectl top`: who asks most, for which keys, and who watches what, live on a terminal and once in a pipe.
+ *
+ * Members are asked again only after all have answered, so a slow cluster is asked seldom.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import { cutText } from '@conclave/base';
+import { safeJson } from '@conclave/diff-export';
+import { parseWaitMs } from '@conclave/process';
+import type { Colours } from '../terminal/colour.js';
+import { UsageError, failureText } from '../subcommand/errors.js';
+import { TOP } from '../flags/flag-table.js';
+import type { Output } from '../terminal/output.js';
+import { nativeCommand } from '../subcommand/native-command.js';
+import { type TopSample, takeSample, viewOf } from './top-sample.js';
+import { topLines } from './top-view.js';
+
+const INTERVAL_MS_MIN = 500;
+const COLUMNS = 100;
+const ROWS = 24;
+const ENTER = '\x1b[?1049h\x1b[?25l';
+const LEAVE = '\x1b[?25h\x1b[?1049l';
+const HOME = '\x1b[H';
+const REST_OF_LINE = '\x1b[K';
+const REST_OF_SCREEN = '\x1b[J';
+const INTERRUPT = '\x03';
+
+export const topCommand = nativeCommand(TOP, async (context) => {
+  const { flags, endpoints, connection, isJson, colours, out } = context;
+  const [word] = flags.words;
+  if (word !== undefined) throw new UsageError(`unexpected argument: ${word}`);
+  const interval = flags.text('interval');
+  const intervalMs = parseWaitMs(interval);
+  if (intervalMs === null || intervalMs < INTERVAL_MS_MIN) {
+    throw new UsageError(`--interval must be a duration of at least 500ms, got ${interval}`);
+  }
+  const sample = (): Promise<TopSample> => takeSample(endpoints, connection);
+  const first = await sample();
+  if (process.stdout.isTTY && !isJson) {
+    return live(first, { sample, intervalMs, out, colours });
+  }
+  await pause(intervalMs);
+  const view = viewOf(await sample(), first);
+  const size = { columns: COLUMNS, rows: null };
+  out.print(isJson ? safeJson(view) : topLines(view, size, colours).join('\n'));
+});
+
+interface Screen {
+  readonly sample: () => Promise<TopSample>;
+  readonly intervalMs: number;
+  readonly out: Output;
+  readonly colours: Colours;
+}
+
+/** Until somebody presses q. */
+async function live(first: TopSample, { sample, intervalMs, out, colours }: Screen): Promise<void> {
+  const { stdin, stdout } = process;
+  const end = new AbortController();
+  const stop = (): void => end.abort();
+  const pressed = (keys: Buffer): void => {
+    if (/^[qQ]/.test(keys.toString()) || keys.includes(INTERRUPT)) stop();
+  };
+  const ended = new Promise<null>((resolve) => {
+    end.signal.addEventListener('abort', () => resolve(null));
+  });
+  let view = viewOf(first, null);
+  let fault = '';
+  const draw = (): void => {
+    // A terminal that does not know its size says 0.
+    const [columns, rows] = [stdout.columns || COLUMNS, stdout.rows || ROWS];
+    const head = fault === '' ? 'Press q to quit' : `Press q to quit. Error: ${fault}`;
+    const lines = [cutText(head, columns), ...topLines(view, { columns, rows: rows - 1 }, colours)];
+    const text = lines.map((text) => text + REST_OF_LINE).join('\n');
+    out.text(HOME + text + REST_OF_SCREEN);
+  };
+  out.text(ENTER);
+  if (stdin.isTTY) stdin.setRawMode(true);
+  stdin.on('data', pressed);
+  stdout.on('resize', draw);
+  for (const name of SIGNALS) process.on(name, stop);
+  try {
+    let before = first;
+    while (!end.signal.aborted && !out.gone) {
+      draw();
+      await pause(intervalMs, undefined, { signal: end.signal }).catch(() => undefined);
+      if (end.signal.aborted) break;
+      try {
+        const now = await Promise.race([sample(), ended]);
+        if (now === null) break;
+        view = viewOf(now, before);
+        before = now;
+        fault = '';
+      } catch (error) {
+        fault = failureText(error);
+      }
+    }
+  } finally {
+    for (const name of SIGNALS) process.off(name, stop);
+    stdout.off('resize', draw);
+    stdin.off('data', pressed);
+    if (stdin.isTTY) stdin.setRawMode(false);
+    stdin.pause();
+    out.text(LEAVE);
+  }
+}
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
