@@ -18,7 +18,7 @@ jest.setTimeout(180_000);
 const seed = seedOf(process.env);
 
 /** Written by a release that stored cluster version 3.7 in its backups. */
-const OLD_BACKUP = join(__dirname, '../../cli/testdata/format-2.backup.gz');
+const OLD_BACKUP = join(__dirname, '../../../libs/ops/migration/testdata/format-2.backup.gz');
 
 const cleanups: (() => Promise<void>)[] = [];
 

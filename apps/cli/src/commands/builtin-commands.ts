@@ -5,8 +5,7 @@ import { EXIT_USAGE } from '../subcommand/errors.js';
 import { SCRIPTS, completionScript } from '../completion/scripts.js';
 import { CONNECTION, CONNECTION_SWITCHES } from '../flags/flag-table.js';
 import { readFlags } from '../flags/parse-flags.js';
-import type { Call, Program, Run } from './command.js';
-import { COMMANDS } from './command-table.js';
+import type { Call, Run } from './command.js';
 import { findCommand } from './find-command.js';
 import { Help } from './help.js';
 import { unknownCommand } from './unknown-command.js';
@@ -19,8 +18,8 @@ function print({ out }: Call, text: string): number {
   return 0;
 }
 
-export function helpFor(program: Program): Help {
-  return new Help(program, COMMANDS, coloursFor(process.stdout.isTTY, process.env));
+function helpFor({ program, commands }: Call): Help {
+  return new Help(program, commands, coloursFor(process.stdout.isTTY, process.env));
 }
 
 /** Flags change nothing here, but those of a connection may have a value behind them. */
@@ -32,9 +31,9 @@ function wordsBehind({ args }: Call): readonly string[] {
 /** `help`, or of the command whose words follow. */
 export const runHelp: Run = async (call) => {
   const words = wordsBehind(call);
-  const help = helpFor(call.program);
+  const help = helpFor(call);
   if (words.length === 0) return print(call, help.all());
-  const found = findCommand(words, COMMANDS, CONNECTION_SWITCHES);
+  const found = findCommand(words, call.commands, CONNECTION_SWITCHES);
   switch (found.type) {
     case 'command':
       return print(call, help.one(found.command));
@@ -45,7 +44,7 @@ export const runHelp: Run = async (call) => {
   }
 };
 
-export const runOptions: Run = async (call) => print(call, helpFor(call.program).options());
+export const runOptions: Run = async (call) => print(call, helpFor(call).options());
 
 export const runCompletion: Run = async (call) => {
   const [shell = '', ...more] = call.args;

@@ -41,6 +41,8 @@ export interface Invocation extends Outputs {
 export interface Call extends Invocation {
   /** The name of the subcommand: `['member', 'add']`. */
   readonly path: readonly string[];
+  /** The command table, for help and completion. */
+  readonly commands: readonly Command[];
 }
 
 export type Environment = Readonly<Record<string, string | undefined>>;

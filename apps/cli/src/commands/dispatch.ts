@@ -1,4 +1,4 @@
-/** From a line to the command that it calls, or to its help. */
+/** Runs the subcommand that the command line names, or prints its help. */
 import { EXIT_USAGE } from '../subcommand/errors.js';
 import { CONNECTION_SWITCHES } from '../flags/flag-table.js';
 import { printHint } from '../hints/print-hint.js';
@@ -10,7 +10,7 @@ import { unknownCommand } from './unknown-command.js';
 const HELP = ['--help', '-help', '-h'];
 const VERSION = ['--version', '-version'];
 
-/** The exit code. `call.args`: the line as it was written. */
+/** Returns the exit code. `call.args` is the whole command line, without the program name. */
 export async function dispatch(call: Invocation): Promise<number> {
   const { args, program, err } = call;
   const other = program === 'conclavectl' ? programOf(args[0]) : null;
@@ -26,18 +26,14 @@ export async function dispatch(call: Invocation): Promise<number> {
     case 'command': {
       if (found.command.hidden || !isAsked(HELP)) {
         const path = found.command.path.split(' ');
-        return runCommand(found.command, { ...call, path, args: found.args.slice(path.length) });
+        return runCommand(found.command, callOf(call, path, found.args.slice(path.length)));
       }
       return showHelp(call, found.command.path);
     }
     case 'family': {
       const { path } = found;
       if (path === '' && isAsked(VERSION)) {
-        return (await import('./builtin-commands.js')).runVersion({
-          ...call,
-          path: ['version'],
-          args: [],
-        });
+        return (await import('./builtin-commands.js')).runVersion(callOf(call, ['version'], []));
       }
       if (path !== '' || isAsked(HELP) || program !== 'conclavectl') return showHelp(call, path);
       err.line('conclavectl: no command given');
@@ -60,7 +56,7 @@ async function runCommand(command: Command, call: Call): Promise<number> {
   return exitCode;
 }
 
-/** A domain may be named whose records are the endpoints. */
+/** A cheap test for `--discovery-srv`, so that most runs do not load its code. */
 function namesDomain(args: readonly string[], environment: Call['environment']): boolean {
   const isNamed = args.some((arg) => /^--?(d|discovery-srv)(=|$)/.test(arg));
   return isNamed || Object.keys(environment).some((name) => name.endsWith('CTL_DISCOVERY_SRV'));
@@ -68,5 +64,9 @@ function namesDomain(args: readonly string[], environment: Call['environment']):
 
 async function showHelp(call: Invocation, topic: string): Promise<number> {
   const { runHelp } = await import('./builtin-commands.js');
-  return runHelp({ ...call, path: ['help'], args: topic.split(' ').filter(Boolean) });
+  return runHelp(callOf(call, ['help'], topic.split(' ').filter(Boolean)));
+}
+
+function callOf(invocation: Invocation, path: readonly string[], args: readonly string[]): Call {
+  return { ...invocation, commands: COMMANDS, path, args };
 }

@@ -3,7 +3,6 @@
  * of the line, the last one being typed. Answers as etcdctl's does, so that its scripts may ask, too: a line
  * for each candidate, a tab and what it is; then `:` and the sum of what the shell is to do.
  */
-import { COMMANDS } from '../commands/command-table.js';
 import { type Run, programOf } from '../commands/command.js';
 import { type Candidate, wantedAt } from './complete.js';
 
@@ -12,10 +11,10 @@ const NO_SPACE = 2;
 const NO_FILES = 4;
 const DIRECTORIES = 16;
 
-export const runComplete: Run = async ({ args: line, out, environment }) => {
+export const runComplete: Run = async ({ args: line, commands, out, environment }) => {
   // `conclavectl etcdctl ...`
   const words = line.length > 1 && programOf(line[0]) !== null ? line.slice(1) : line;
-  const wanted = wantedAt(words, COMMANDS);
+  const wanted = wantedAt(words, commands);
   const answer = async (): Promise<readonly [readonly Candidate[], number]> => {
     switch (wanted.type) {
       case 'file':
