@@ -1,7 +1,6 @@
 /**
- * `conclavectl`: finds the command of the line, does it, sets the exit code.
- *
- * Nothing but the table of commands is loaded before it is known which one it is.
+ * The entry point of `conclavectl`. Only the command table is loaded before the subcommand is
+ * known.
  */
 import { basename } from 'node:path';
 import { programOf } from './commands/command.js';
@@ -10,9 +9,9 @@ import { mayHoldPassword } from './flags/password-arguments.js';
 import { Output } from './terminal/output.js';
 
 const [, called = '', ...args] = process.argv;
-// Everybody on the machine can list the words that a process was started with.
+// Every user on the machine can read the arguments of a process.
 if (mayHoldPassword(args)) process.title = 'conclavectl';
-// A link of that name makes it that program.
+// A link named etcdctl or etcdutl selects that compatibility mode.
 const program = programOf(basename(called, '.js')) ?? 'conclavectl';
 const outputs = { out: new Output(1), err: new Output(2) };
 dispatch({ args, program, environment: process.env, ...outputs }).then(
@@ -20,7 +19,7 @@ dispatch({ args, program, environment: process.env, ...outputs }).then(
     process.exitCode = code;
   },
   (error: NodeJS.ErrnoException) => {
-    // Any other fault that comes here is ours, and its place in the code is wanted.
+    // Anything but a failed write of the output is a bug, so keep its stack trace.
     if (error.syscall !== 'write') throw error;
     outputs.err.print(`conclavectl: ${error.message}`);
     process.exitCode = 1;

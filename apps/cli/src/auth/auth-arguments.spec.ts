@@ -32,7 +32,7 @@ test.each([
   ["''", '\0', ''],
   ["'' --prefix", '\0', '\0'],
   ["'' --from-key", '\0', '\0'],
-])('a permission on %s', (words, key, rangeEnd) => {
+])('parses the permission range %s', (words, key, rangeEnd) => {
   const keys = { key: bytes(key), rangeEnd: bytes(rangeEnd) };
   const flags = parse(words);
   expect(readPermissionRange(flags.words[0] ?? '', flags.words[1], flags)).toEqual(keys);
@@ -50,7 +50,7 @@ test.each([
   expect(print).toHaveBeenCalledWith(expect.stringContaining(message));
 });
 
-test('keys that a role has lost are told as they were written', () => {
+test('describes revoked keys as they were typed', () => {
   const keys = { key: bytes('x'), rangeEnd: bytes('\0') };
   expect(revokedKeysText('x', keys)).toBe('range [x, <open ended>');
   expect(revokedKeysText('x', { ...keys, rangeEnd: bytes('y') })).toBe('range [x, y)');

@@ -53,7 +53,7 @@ export function readPermissionRange(
   return { key, rangeEnd: isPrefix ? prefixRangeEnd(key) : EMPTY_BYTES };
 }
 
-/** `given`: the key as it was written. */
+/** Describes a revoked permission as etcdctl does. `given` is the key as the user typed it. */
 export function revokedKeysText(given: string, { rangeEnd }: KeyRange): string {
   if (rangeEnd.length === 0) return `key ${given}`;
   const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;

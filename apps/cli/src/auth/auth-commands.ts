@@ -1,4 +1,4 @@
-/** `user ...`, `role ...` and `auth ...`: asks the cluster, prints what came of it. */
+/** The `user`, `role` and `auth` subcommands. */
 import { AuthService, EtcdError, type MethodDescriptor, PermissionType } from '@conclave/wire';
 import {
   type NewPassword,
@@ -183,7 +183,9 @@ export const roleRevokePermission = rpcCommand(
   },
 );
 
-/** Where only its role is missing, user root gets it: nobody could enable authentication otherwise. */
+/**
+ * Enables authentication. If the user root lacks the root role, grants it first, as etcdctl does.
+ */
 async function enable({ endpoints }: Place): Promise<void> {
   try {
     await endpoints.ask(AuthService.authEnable, {});

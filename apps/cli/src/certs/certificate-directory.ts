@@ -1,14 +1,14 @@
 /**
- * A directory with an authority of its own and what it signed: one certificate for all members, one for all
- * gateways, one for discovery services, one for each user. What is in it says what it is for, so that all can
- * be made anew from it.
+ * A directory with its own CA and the certificates that it signed: one for all members, one for all
+ * gateways, one for discovery services and one for each user. The certificates record their hosts
+ * and users, so they can be renewed without further input.
  *
- *     ca.crt ca.key   member.crt member.key   gateway.crt ...   discovery.crt ...   user-root.crt ...
- *     revoked.crl, once something was revoked (`revocations.ts`)
+ *     ca.crt ca.key member.crt member.key gateway.crt ... discovery.crt ... user-root.crt ...
+ *     revoked.crl, after the first revocation (`revocations.ts`)
  *
- * Only those of users have a common name: no server can pass for a user by its certificate.
- * Only those of members and gateways have the host name `PEER_NAME`: members demand it of each other, for
- * whoever gets in at a peer port may do everything, and users have certificates of the same authority.
+ * Only user certificates have a common name, so a server cannot authenticate as a user. Only member
+ * and gateway certificates have the hostname `PEER_NAME`. Members require it on the peer port,
+ * because that port grants full access and user certificates come from the same CA.
  */
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, readdirSync } from 'node:fs';
@@ -27,13 +27,12 @@ import {
 
 export interface CertificateOptions {
   readonly directory: string;
-  /** Null: those that the certificates have. */
+  /** Null keeps the hosts of the existing certificates. */
   readonly hosts: readonly string[] | null;
   readonly users: readonly string[];
   readonly days: number;
 }
 
-/** What is there now. */
 export interface MadeCertificates {
   readonly directory: string;
   readonly users: readonly string[];
@@ -46,28 +45,28 @@ const AUTHORITY_DAYS = 3_650;
 const ORGANIZATION = 'conclave';
 export const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const USER = /^user-(.+)\.crt$/;
-/** Leads nowhere. */
+/** A hostname that only marks peer certificates. It does not resolve. */
 export const PEER_NAME = 'peer.conclave';
-/** Servers, and whether they may enter peer ports. */
+/** The server certificates, and whether each may connect to peer ports. */
 export const SERVERS = { member: true, gateway: true, discovery: false } as const;
-/** Each machine speaks with itself, too. */
+/** Added to every server certificate, for connections from the same machine. */
 const LOCAL = ['localhost', '127.0.0.1', '::1'];
 
 export function filesOf(directory: string, name: string): PairFiles {
   return { certFile: join(directory, `${name}.crt`), keyFile: join(directory, `${name}.key`) };
 }
 
-/** Null: a certificate can be made for it. */
+/** Returns an error message, or null if the host is valid in a certificate. */
 export function hostFault(host: string): string | null {
   const isName = /^(\*\.)?[a-z\d_]([a-z\d_-]*[a-z\d_])?(\.[a-z\d_]([a-z\d_-]*[a-z\d_])?)*$/i;
-  // What looks like an address and is none was mistyped.
+  // Digits and dots that do not form an IP address are a typo.
   const isNumber = /^[\d.]+$/.test(host);
   return isIP(host) !== 0 || (isName.test(host) && !isNumber && host.length <= 253)
     ? null
     : `${host} is not a valid hostname or IP address; omit the scheme and port`;
 }
 
-/** Null: it can be in a certificate and in the name of a file. */
+/** Returns an error message, or null if the name is valid in a certificate and in a file name. */
 export function userFault(name: string): string | null {
   // oxlint-disable-next-line no-control-regex -- these are what a file name must not have
   return /^[^/\\\x00-\x1f]{1,64}$/.test(name)
@@ -75,7 +74,7 @@ export function userFault(name: string): string | null {
     : `${JSON.stringify(name)} is not a valid user name; use 1 to 64 characters without slashes`;
 }
 
-/** Makes the authority and all that it signs. Throws a `CertificateFault` when there is one already. */
+/** Creates the CA and all certificates. Throws if the directory already has any. */
 export async function initCertificates(options: CertificateOptions): Promise<MadeCertificates> {
   const { directory } = options;
   mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -91,7 +90,7 @@ export async function initCertificates(options: CertificateOptions): Promise<Mad
   return sign(authority, options, options.hosts ?? []);
 }
 
-/** Makes new certificates and keys for whoever has one, and for further users, signed as before. */
+/** Reissues all certificates with new keys and the existing CA, and adds `options.users`. */
 export async function renewCertificates(options: CertificateOptions): Promise<MadeCertificates> {
   const { directory } = options;
   const files = filesOf(directory, 'ca');
@@ -105,7 +104,7 @@ export async function renewCertificates(options: CertificateOptions): Promise<Ma
   return sign(authorityIn(files), { ...options, users }, hosts);
 }
 
-/** While one authority takes the place of another both are in the file; that with the key signs. */
+/** During a CA rotation the file has two certificates. Returns the one that matches the key. */
 export function authorityIn({ certFile, keyFile }: PairFiles): CertificatePair {
   const { certificate: all, key } = readPair({ certFile, keyFile });
   const own = createPrivateKey(key);

@@ -13,7 +13,7 @@ import {
 import { readCerts } from './certs-command.js';
 import { renewRevocations, revokeCertificates } from './revocations.js';
 
-test('a command line says where, for whom and for how long', () => {
+test('parses the directory, hosts, users and validity', () => {
   const args = ['init', '/x/certs', '--hosts', 'a.example.org, 10.0.0.1,::1', '--users=ann,bob'];
   expect(readCerts([...args, '--days', '30'])).toEqual({
     verb: 'init',
@@ -41,11 +41,11 @@ test.each([
   [['revoke', 'd'], 'certs revoke requires a user name'],
   [['revoke', 'd', 'ann', '--users', 'bob'], 'certs revoke does not accept --users'],
   [['init', 'd', '--hosts', 'a', '--days', '0'], '--days must be an integer from 1 to 3650, got 0'],
-])('%j is refused', (args, text) => {
+])('rejects %j', (args, text) => {
   expect(readCerts(args)).toContain(text);
 });
 
-test('renewing keeps hosts and users unless it is told others, and no server has a common name', async () => {
+test('renew keeps hosts and users by default, and server certificates have no common name', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'conclave-certs-'));
   const read = (name: string): ReturnType<typeof readCertificate> =>
     readCertificate(readFileSync(join(directory, `${name}.crt`), 'utf8'));
@@ -72,7 +72,7 @@ test('renewing keeps hosts and users unless it is told others, and no server has
   }
 });
 
-test('renewing signs with the authority whose key is there, and refuses a key without one', async () => {
+test('renew signs with the CA that matches the key, and rejects a key that matches none', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'conclave-certs-'));
   const at = (name: string, file: string): string => join(directory, name, file);
   const text = (name: string, file: string): string => readFileSync(at(name, file), 'utf8');
@@ -97,7 +97,7 @@ test('renewing signs with the authority whose key is there, and refuses a key wi
   }
 });
 
-describe('revoking', () => {
+describe('certs revoke', () => {
   let directory: string;
   const at = (file: string): string => join(directory, file);
   const revoke = (...names: string[]): ReturnType<typeof revokeCertificates> =>
@@ -113,7 +113,7 @@ describe('revoking', () => {
   });
   afterEach(() => rmSync(directory, { recursive: true }));
 
-  test('the list grows, survives a renewal, and OpenSSL refuses who is in it', async () => {
+  test('the revocation list grows, survives a renewal, and is enforced by OpenSSL', async () => {
     cpSync(at('user-ann.crt'), at('ann-before'));
     cpSync(at('user-bob.crt'), at('bob-before'));
     expect(await revoke('ann')).toEqual({ file: at('revoked.crl'), count: 1 });
@@ -121,7 +121,7 @@ describe('revoking', () => {
     await renewCertificates({ directory, hosts: null, users: [], days: 3 });
     await renewRevocations(directory, 30);
     expect(existsSync(at('user-ann.crt'))).toBe(false);
-    // That certificate was renewed since.
+    // This certificate has since been replaced by the renewal.
     expect(await revoke(at('bob-before'))).toMatchObject({ count: 2 });
     expect(await revoke(at('bob-before'))).toMatchObject({ count: 2 });
     for (const file of ['ann-before', 'bob-before']) {
@@ -136,7 +136,7 @@ describe('revoking', () => {
     expect(verify('user-bob.crt')).toBe('');
   });
 
-  test('what is no certificate of the directory, or what every member shows, is refused', async () => {
+  test('rejects unknown, foreign and current server certificates, and a corrupt list', async () => {
     const other = mkdtempSync(join(tmpdir(), 'conclave-certs-'));
     await initCertificates({ directory: other, hosts: ['a'], users: ['mal'], days: 3 });
     await expect(revoke('mal')).rejects.toThrow('mal has no certificate in');

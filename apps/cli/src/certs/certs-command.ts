@@ -1,4 +1,4 @@
-/** `conclavectl certs init|renew|revoke`: reads the command line, does it, and tells the flags that use the files. */
+/** `conclavectl certs init|renew|revoke`. Each prints the flags that use the resulting files. */
 import { resolve } from 'node:path';
 import { countText } from '@conclave/base';
 import { failureText, orUsageError } from '../subcommand/errors.js';
@@ -39,7 +39,7 @@ type CertsCommand =
   | { readonly verb: 'init' | 'renew'; readonly options: CertificateOptions }
   | { readonly verb: 'revoke'; readonly options: RevocationOptions };
 
-/** A text is what is wrong. */
+/** Returns an error message if the arguments are invalid. */
 export function readCerts(args: readonly string[]): CertsCommand | string {
   const flags = readFlags(args, CERTS);
   if (typeof flags === 'string') return flags;

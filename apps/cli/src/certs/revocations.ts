@@ -1,6 +1,6 @@
 /**
- * `certs revoke`: the list of certificates that count no more, beside those that do. Members and gateways look for a
- * certificate's number in it, and read it again when it changes.
+ * `certs revoke`: maintains the certificate revocation list in the certificate directory. Members
+ * and gateways look up serial numbers in it, and reload it when it changes.
  */
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
@@ -22,18 +22,18 @@ import {
 
 export interface RevocationOptions {
   readonly directory: string;
-  /** Users, or files of certificates that are in the directory no more. */
+  /** User names, or paths of certificates that are no longer in the directory. */
   readonly names: readonly string[];
   readonly days: number;
 }
 
-/** All that is revoked, and where that stands. */
+/** The revocation list's path and its total number of entries. */
 export interface Revoked {
   readonly file: string;
   readonly count: number;
 }
 
-/** The pair of a user goes: `certs renew --users` makes another one. Throws a `CertificateFault`. */
+/** Also deletes each revoked user's certificate and key. `certs renew --users` issues new ones. */
 export async function revokeCertificates(options: RevocationOptions): Promise<Revoked> {
   const { directory, names, days } = options;
   const files = filesOf(directory, 'ca');
@@ -59,7 +59,7 @@ export async function revokeCertificates(options: RevocationOptions): Promise<Re
   return { file: listIn(directory), count: all.size };
 }
 
-/** Signs the list anew, if there is one. */
+/** Signs the revocation list again, if there is one. */
 export async function renewRevocations(directory: string, days: number): Promise<void> {
   if (!existsSync(listIn(directory))) return;
   const authority = authorityIn(filesOf(directory, 'ca'));

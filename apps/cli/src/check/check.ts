@@ -1,6 +1,6 @@
 /**
- * `check perf` and `check datascale`: whether a cluster bears a load, and what memory its data
- * costs.
+ * `check perf` tests whether a cluster sustains a write load. `check datascale` measures the memory
+ * that its data needs.
  */
 import { encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import { KvService, MaintenanceService } from '@conclave/wire';
@@ -71,12 +71,12 @@ export const perfVerb = etcdctlCommand<CheckAsked>({
   },
 });
 
-/** No script may take it for a check that was passed. */
+/** An interrupted check must not exit with 0, which scripts would take for a pass. */
 function interrupted(): ExitFault {
   return new ExitFault('interrupted before the check finished', 1);
 }
 
-/** The exit code. */
+/** Prints the verdict and returns the exit code. */
 function judge(result: LoadResult, rate: number, { out }: Place): number {
   const { perSecond, slowestSeconds, deviationSeconds, faults } = result;
   const writes = `${Math.trunc(perSecond) + 1} writes/s`;
@@ -141,7 +141,10 @@ function keysOf(prefix: string): KeyRange {
   return { key, rangeEnd: prefixRangeEnd(key) };
 }
 
-/** `advice`: how etcdctl says it. */
+/**
+ * Throws if the prefix has keys. `advice` is etcdctl's wording, which differs between the two
+ * checks.
+ */
 async function wantEmpty(prefix: string, advice: string, { endpoints }: Place): Promise<void> {
   const { kvs } = await endpoints.ask(KvService.range, { ...keysOf(prefix), limit: 1 });
   if (kvs.length === 0) return;
@@ -150,7 +153,10 @@ async function wantEmpty(prefix: string, advice: string, { endpoints }: Place): 
   throw new ExitFault(text, EXIT_INVALID_INPUT);
 }
 
-/** Draws how far it is. Null: interrupted, so there is no result, but there are keys. */
+/**
+ * Runs the load with a progress bar. Returns null if interrupted; the keys still need to be
+ * deleted.
+ */
 async function watched(
   load: Load,
   total: number,

@@ -1,24 +1,24 @@
-/** Puts of one size, as many at once as there are clients, and what they took. */
+/** Generates puts of a fixed size from concurrent clients, and measures their latency. */
 import { randomBytes } from 'node:crypto';
 import { KvService } from '@conclave/wire';
 import { failureText } from '../subcommand/errors.js';
 import type { Connection } from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
 
-/** More share one another's: a connection carries many requests at once. */
+/** Additional clients share these connections. */
 const CONNECTIONS_MAX = 16;
 const TICK_MS = 5;
-/** The random part of a key; zeros follow. */
+/** The random part of a key. The rest is zeros. */
 const RANDOM_BYTES = 9;
 
 export interface LoadOptions {
   readonly prefix: Uint8Array;
-  /** Behind the prefix. */
+  /** The length of a key, excluding the prefix. */
   readonly keyBytes: number;
   readonly valueBytes: number;
-  /** Requests that may be under way at once. */
+  /** The maximum number of requests in flight. */
   readonly clients: number;
-  /** Puts a second; Infinity: as fast as they are answered. */
+  /** Puts per second, or Infinity for no limit. */
   readonly rate: number;
 }
 
@@ -26,12 +26,12 @@ export interface LoadResult {
   readonly perSecond: number;
   readonly slowestSeconds: number;
   readonly deviationSeconds: number;
-  /** How often each fault was told. */
+  /** The number of failed requests, by error message. */
   readonly faults: ReadonlyMap<string, number>;
 }
 
 export class Load {
-  /** Puts that were answered. */
+  /** The number of successful puts. */
   done = 0;
   readonly #options: LoadOptions;
   readonly #connections: readonly Endpoints[];
@@ -48,7 +48,7 @@ export class Load {
     this.#connections = Array.from({ length: many }, () => new Endpoints(connection));
   }
 
-  /** Until so many are done, or until `signal`. */
+  /** Runs until `total` puts have been sent or `signal` aborts. */
   async run(total: number, signal: AbortSignal): Promise<LoadResult> {
     const { clients, rate } = this.#options;
     const client = async (): Promise<void> => {

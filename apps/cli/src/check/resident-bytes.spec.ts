@@ -1,7 +1,7 @@
 import type { Tls } from '@conclave/sockets';
 import { residentBytes } from './resident-bytes.js';
 
-test('the certificate of an IPv6 endpoint is compared with its address, without brackets', async () => {
+test('verifies the certificate of an IPv6 endpoint against the address without brackets', async () => {
   const hosts: string[] = [];
   const dialOptions = (host: string): never => {
     hosts.push(host);

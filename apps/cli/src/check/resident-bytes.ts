@@ -1,4 +1,4 @@
-/** What memory a server says that it has, by its metrics. */
+/** Reads a server's resident memory from its metrics. */
 import * as http from 'node:http';
 import * as https from 'node:https';
 import { httpDialOptions } from '@conclave/sockets';
@@ -8,7 +8,7 @@ import type { Connection } from '../connection/connection-settings.js';
 const METRIC = 'process_resident_memory_bytes';
 const BODY_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Of the first endpoint. Rejects with what a user is to be told. */
+/** Queries the first endpoint. */
 export async function residentBytes({
   endpoints,
   tls,

@@ -1,4 +1,7 @@
-/** `endpoint health`, `status`, `hashkv` and `defrag`: each endpoint is asked for itself. */
+/**
+ * `endpoint health`, `endpoint status`, `endpoint hashkv` and `defrag`, which query each endpoint
+ * separately.
+ */
 import { Status, encodeUtf8 } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { AlarmAction, KvService, MaintenanceService } from '@conclave/wire';
@@ -24,7 +27,7 @@ import {
   readEndpoints,
 } from './endpoint-selection.js';
 
-/** Any will do, so long as the cluster has to agree on the answer. */
+/** The key is arbitrary: any linearizable read needs a quorum. */
 const KEY = encodeUtf8('health');
 
 /** Returns the endpoints of a subcommand that prints a list, which has no protobuf encoding. */
@@ -94,14 +97,14 @@ export const healthVerb = etcdctlCommand<EndpointsAsked>({
   },
 });
 
-/** Healthy is who commits, and has no alarm. */
+/** An endpoint is healthy if it serves a linearizable read and reports no alarm. */
 async function healthOf({ name, url }: NamedEndpoint, { endpoints }: Place): Promise<Health> {
   const startMs = performance.now();
   let fault: string | null = null;
   try {
     await endpoints.askAt(url, KvService.range, { key: KEY });
   } catch (error) {
-    // Who is refused was heard, and the answer is the cluster's.
+    // etcdctl counts a permission error as healthy, because the cluster did process the request.
     const isRefused = error instanceof ClientError && error.status === Status.PERMISSION_DENIED;
     if (!isRefused) fault = failureText(error);
   }
@@ -121,7 +124,7 @@ async function healthOf({ name, url }: NamedEndpoint, { endpoints }: Place): Pro
 }
 
 interface DefragAsked extends EndpointsAsked {
-  /** Of an etcd that does not run; null: endpoints are asked. */
+  /** The data directory of a stopped etcd, or null to defragment the endpoints. */
   readonly dataDir: string | null;
 }
 

@@ -1,4 +1,7 @@
-/** What `endpoint health`, `status` and `hashkv` print: a row for each endpoint, in the forms of etcdctl. */
+/**
+ * The output of `endpoint health`, `status` and `hashkv`: one row per endpoint, in etcdctl's
+ * formats.
+ */
 import { bytesText, hexId } from '@conclave/base';
 import { HashKVResponse, StatusResponse } from '@conclave/wire';
 import { headerFields } from '../print/fields.js';
@@ -13,7 +16,7 @@ export interface Health {
   readonly endpoint: string;
   readonly health: boolean;
   readonly took: string;
-  /** '' where all is well. */
+  /** Empty if the endpoint is healthy. */
   readonly error: string;
 }
 
@@ -22,7 +25,7 @@ export interface AnswerOf<T> {
   readonly answer: T;
 }
 
-/** How a list is written in each form. */
+/** How to print one kind of row in each format. */
 interface ListForms<T> {
   readonly heads: readonly string[];
   cells(row: T): readonly string[];
@@ -33,7 +36,7 @@ interface ListForms<T> {
 function write<T>(forms: ListForms<T>, rows: readonly T[], form: Form, page: Page): void {
   switch (form) {
     case 'json':
-      // Go has no empty list here, but none.
+      // Go encodes an empty (nil) slice as null.
       return page.line(rows.length === 0 ? 'null' : `[${rows.map(forms.json).join(',')}]`);
     case 'table':
       for (const line of tableLines(forms.heads, rows.map(forms.cells))) page.line(line);

@@ -1,4 +1,7 @@
-/** Which endpoints a verb asks one by one: those given, or with `--cluster` all that the members announce. */
+/**
+ * Selects the endpoints to query one by one: those in `--endpoints`, or with `--cluster` the client
+ * URLs of all members.
+ */
 import { ClusterService } from '@conclave/wire';
 import { failureText } from '../subcommand/errors.js';
 import type { Call } from '../commands/command.js';
@@ -6,7 +9,7 @@ import { endpointNames, settingOf } from '../connection/connection-settings.js';
 import type { Line, Place } from '../subcommand/etcdctl-command.js';
 
 export interface EndpointsAsked {
-  /** As they were written; so they are told. */
+  /** The endpoints as the user wrote them, which is how they are printed. */
   readonly names: readonly string[];
   readonly ofCluster: boolean;
 }

@@ -6,7 +6,10 @@ const members = [1n, 2n, 3n].map((ID) =>
   Member.create({ ID, name: `m${ID}`, clientURLs: [`http://10.0.0.${ID}:2379`] }),
 );
 
-/** A cluster that is unhealthy when it is first asked, for nobody answers at `down`. */
+/**
+ * A cluster that rejects the first MemberAdd as unhealthy, and whose member at `down` is
+ * unreachable.
+ */
 function endpointsWithout(down: string): Endpoints {
   let asked = 0;
   const ask = async (method: { readonly path: string }): Promise<unknown> => {
@@ -24,7 +27,7 @@ function endpointsWithout(down: string): Endpoints {
 
 const HEADER = { clusterId: 1n, memberId: 0n, revision: 1, raftTerm: 1 };
 
-test('while a cluster is unhealthy, the members that do not answer are named', async () => {
+test('names the unreachable members while the cluster is unhealthy', async () => {
   const said: string[] = [];
   const endpoints = endpointsWithout('http://10.0.0.2:2379');
   await addLearner(endpoints, ['http://10.0.0.4:2380'], (line) => void said.push(line));

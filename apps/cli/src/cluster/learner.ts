@@ -1,6 +1,6 @@
 /**
- * A learner that was added: waits until its process runs and has caught up, then makes it a voter. Told
- * on the way is what a human waits for; a line is said again only when it changes.
+ * Adds a learner, waits until it has started and caught up, and promotes it. A progress message is
+ * printed only when it changes.
  */
 import { hexId } from '@conclave/base';
 import { newcomerState } from '@conclave/diagnostics';
@@ -25,8 +25,8 @@ export interface Newcomer {
 }
 
 /**
- * Answers the header of the answer that shows it as a voter; rejects with what hinders it for good, or
- * that it took too long.
+ * Returns the header of the response that shows the member as a voter. Rejects on a permanent error
+ * or after `waitMs`.
  */
 export async function promoteWhenReady(
   endpoints: Endpoints,
@@ -57,8 +57,8 @@ export async function promoteWhenReady(
 }
 
 /**
- * Adds a learner. Links count as healthy after five seconds (`--strict-reconfig-check`), so for a while
- * an unhealthy cluster is asked again.
+ * Adds a learner. With `--strict-reconfig-check`, peers count as healthy only after five seconds of
+ * connection, so an "unhealthy cluster" error is retried for a while.
  */
 export async function addLearner(
   endpoints: Endpoints,
@@ -83,7 +83,10 @@ export async function addLearner(
   }
 }
 
-/** Those that do not answer from here, by name; empty: all do, or nobody can tell. */
+/**
+ * Names the members that are unreachable from here. Returns '' if there are none or the check
+ * fails.
+ */
 async function silentMembers(endpoints: Endpoints): Promise<string> {
   try {
     const { members } = await endpoints.ask(ClusterService.memberList, { linearizable: false });

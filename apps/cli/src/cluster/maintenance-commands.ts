@@ -24,7 +24,7 @@ export const alarmListVerb = rpcCommand(MaintenanceService.alarm, [], (line) => 
   return [{ action: AlarmAction.GET }];
 });
 
-/** All there are, one by one; what was disarmed is shown. */
+/** Disarms each active alarm, and prints the ones that were disarmed. */
 export const alarmDisarmVerb = etcdctlCommand({
   flags: [],
   answer: AlarmResponse,
@@ -58,7 +58,7 @@ export const compactionVerb = etcdctlCommand({
     if (typeof revision === 'string') throw new ExitFault(revision, EXIT_ERROR);
     return { revision: Number(revision), physical: flags.bool('physical') };
   },
-  // In every form the same words.
+  // etcdctl prints the same text in every output format.
   run: async (request, { endpoints, out }) => {
     await endpoints.ask(KvService.compact, request);
     out.print(`compacted revision ${request.revision}`);
@@ -84,7 +84,7 @@ export const downgradeCancelVerb = rpcCommand(MaintenanceService.downgrade, [], 
   { action: 'cancel' },
 ]);
 
-/** Only the leader can hand over, so it is looked for among the endpoints given. */
+/** Only the leader can transfer leadership, so it must be among the endpoints. */
 export const moveLeaderVerb = etcdctlCommand({
   flags: [],
   answer: MoveLeaderResponse,

@@ -1,4 +1,7 @@
-/** `member ...`: words, faults and outputs are etcdctl's; `replace` and how `add` goes on are ours. */
+/**
+ * The `member` subcommands. Messages and output are etcdctl's. `replace`, and the promotion after
+ * `add`, are Conclave's own.
+ */
 import { decodeUtf8 } from '@conclave/base';
 import { joiningText } from '@conclave/diagnostics';
 import { parseWaitMs } from '@conclave/process';
@@ -44,7 +47,7 @@ interface AddAsked {
   readonly peerURLs: readonly string[];
   readonly learner: boolean;
   readonly waitMs: number;
-  /** Nothing but what etcdctl does: no learner unless it is asked for, and nobody waits. */
+  /** Behaves like etcdctl: adds a voter unless `--learner` is set, and does not wait. */
   readonly plain: boolean;
 }
 

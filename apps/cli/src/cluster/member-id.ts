@@ -1,7 +1,6 @@
-/** A member's id as it is written on a line: in hex, without a sign. */
 import { TypedFault } from '../subcommand/errors.js';
 
-/** Throws a `TypedFault`, whose text `told` makes of Go's reason. */
+/** Parses a hexadecimal member ID. `describe` turns Go's error text into the message to throw. */
 export function readMemberId(word: string, told: (reason: string) => string): bigint {
   const isHex = /^[\da-fA-F]+$/.test(word);
   const id = isHex ? BigInt(`0x${word}`) : 0n;

@@ -1,13 +1,15 @@
 /**
- * `member replace`: a new member in the place of one that is dead for good.
+ * `member replace`: replaces a permanently failed member.
  *
- * The order is: remove the dead one, add a learner, wait until it has caught up, promote it. Removing a
- * voter that is down never makes the quorum harder to reach (of 3 with 2 alive 2 are needed, before and
- * after), a learner does not count, and a promotion of one that has everything adds a vote that is
- * there. The other order, promote and then remove, has a moment in which 3 of 4 are needed with 3 alive:
- * the new one may not fail then. So `--strict-reconfig-check` refuses it as well.
+ * The steps are: remove the failed member, add a learner, wait until it has caught up, and promote
+ * it. Removing a voter that is down never makes quorum harder to reach: with 2 of 3 members alive,
+ * 2 are needed before and after. A learner does not count toward quorum, and promoting one that has
+ * caught up adds a working vote. In the opposite order, promote and then remove, there is a moment
+ * when 3 of 4 members are needed and only 3 are alive, so the new member must not fail.
+ * `--strict-reconfig-check` rejects that order too.
  *
- * What can be judged is judged before the first step (`replace-check.ts` of room `insight`). Each step is found done or not in the list of members, so the same command goes on after a cut.
+ * The preconditions are checked before the first step, by @conclave/diagnostics. The member list
+ * shows which steps are complete, so the same command resumes after an interruption.
  */
 import { hexId } from '@conclave/base';
 import { newcomerOf, replaceFault } from '@conclave/diagnostics';
@@ -20,25 +22,27 @@ import { surveyed } from './member-status.js';
 
 export interface ReplaceAsked {
   readonly id: bigint;
-  /** Empty: the name of the one replaced. */
+  /** Empty keeps the name of the replaced member. */
   readonly name: string;
   readonly peerURLs: readonly string[];
-  /** Also one that answers, or that is no member any more. */
+  /** Proceeds even if the old member still responds or is no longer in the member list. */
   readonly force: boolean;
   readonly waitMs: number;
 }
 
-/** Answers that pass by themselves, as the dead one may have led. */
+/** Errors that are expected for a short time if the failed member was the leader. */
 const PASSING = [EtcdError.LEADER_CHANGED, EtcdError.NO_LEADER, EtcdError.TIMEOUT];
 const TRIES_MAX = 10;
 const PAUSE_MS = 1000;
 
 interface Run {
-  /** This command has asked for the removal: if the id is no member, it is this one's doing. */
+  /**
+   * True once this run has requested the removal, so that a missing member is expected on a retry.
+   */
   removalAsked: boolean;
 }
 
-/** Tries again while there is no leader: whatever was done is found done. */
+/** Retries while there is no leader. Each attempt skips the steps that are complete. */
 export async function replaceMember(
   verb: ReplaceAsked,
   endpoints: Endpoints,
@@ -73,7 +77,7 @@ async function replaceOnce(
     );
   }
   const seen = await surveyed(endpoints, members);
-  // Any of them may be asked from here on: the endpoints given may be of the dead one.
+  // The given endpoints may belong to the failed member, so add those of the live members.
   const alive = seen.filter((s) => s.status !== null && s.member.ID !== id);
   endpoints.use([...endpoints.urls, ...alive.flatMap((s) => s.member.clientURLs)]);
   const force = verb.force || run.removalAsked;

@@ -1,4 +1,4 @@
-/** Who answers: the Status of each member at its client URLs, asked all at once. */
+/** Requests the status of all members concurrently, at their client URLs. */
 import { Status, type StatusCode } from '@conclave/base';
 import type { Seen } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
@@ -7,7 +7,7 @@ import { LoginError } from '../subcommand/errors.js';
 import type { Endpoints } from '../connection/endpoints.js';
 
 const STATUS_MS = 2_000;
-/** How a member says that it knows who asks and does not like it. */
+/** The statuses with which a member rejects the caller's credentials or permissions. */
 const REFUSALS: readonly StatusCode[] = [
   Status.INVALID_ARGUMENT,
   Status.UNAUTHENTICATED,
@@ -27,12 +27,11 @@ async function statusOf(endpoints: Endpoints, member: Member): Promise<StatusRes
       const options = { timeoutMs: STATUS_MS };
       const at = url.replace(/\/$/, '');
       const status = await endpoints.askAt(at, MaintenanceService.status, {}, options);
-      // Another process may have its address by now.
+      // Another process may be using the member's address.
       if (status.header?.memberId === member.ID) return status;
     } catch (error) {
-      // Who is refused was answered: taken for silence, a member that lives would be replaced.
+      // A member that rejects the request is alive, and must not be replaced as unreachable.
       if (isRefusal(error)) throw error;
-      // The next URL, or nobody.
     }
   }
   return null;

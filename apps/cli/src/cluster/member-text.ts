@@ -1,13 +1,12 @@
-/** What `member add` and `member replace` say besides the answers of the cluster. */
+/** The messages of `member add` and `member replace`, other than the server's responses. */
 import { hexId } from '@conclave/base';
 import { startingLines } from '@conclave/diagnostics';
 import type { Member, ResponseHeader } from '@conclave/wire';
 
-/** Where a command's words go. */
 export interface Printer {
-  /** To standard output. */
+  /** Prints a result to standard output. */
   readonly print: (text: string) => void;
-  /** To standard error: what a human waits for. */
+  /** Prints a progress message to standard error. */
   readonly say: (text: string) => void;
 }
 
@@ -16,7 +15,10 @@ export function doneText(id: bigint, what: string, header: ResponseHeader | null
   return `Member ${hexId(id).padStart(16)} ${what} cluster ${hexId(header?.clusterId ?? 0n).padStart(16)}`;
 }
 
-/** The command line that a new member is started with; its client URLs are its own business. */
+/**
+ * The command line that starts a new member, with placeholders for its data directory and client
+ * URLs.
+ */
 export function startingText(name: string, added: Member, members: readonly Member[]): string {
   const start = { name, dataDirectory: 'DIR', clientURLs: 'CLIENT_URL' };
   return [

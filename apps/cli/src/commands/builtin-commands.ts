@@ -1,4 +1,4 @@
-/** `help`, `options` and `version`. */
+/** `help`, `options`, `completion` and `version`. */
 import { CONCLAVE_VERSION, ETCD_VERSION } from '@conclave/process';
 import { coloursFor } from '../terminal/colour.js';
 import { EXIT_USAGE } from '../subcommand/errors.js';
@@ -10,7 +10,7 @@ import { findCommand } from './find-command.js';
 import { Help } from './help.js';
 import { unknownCommand } from './unknown-command.js';
 
-/** As etcdctl says it: without the patch. */
+/** etcdctl prints the API version without the patch number. */
 const API_VERSION = ETCD_VERSION.replace(/\.\d+$/, '');
 
 function print({ out }: Call, text: string): number {
@@ -22,13 +22,16 @@ function helpFor({ program, commands }: Call): Help {
   return new Help(program, commands, coloursFor(process.stdout.isTTY, process.env));
 }
 
-/** Flags change nothing here, but those of a connection may have a value behind them. */
+/**
+ * Returns the positional arguments. Connection flags are ignored, but parsed so that their values
+ * are skipped.
+ */
 function wordsBehind({ args }: Call): readonly string[] {
   const flags = readFlags(args, CONNECTION);
   return typeof flags === 'string' ? args.filter((arg) => !arg.startsWith('-')) : flags.words;
 }
 
-/** `help`, or of the command whose words follow. */
+/** Prints the general help, or the help of the named subcommand. */
 export const runHelp: Run = async (call) => {
   const words = wordsBehind(call);
   const help = helpFor(call);

@@ -5,14 +5,14 @@ import { coloursFor } from '../terminal/colour.js';
 
 const help = new Help('conclavectl', COMMANDS, coloursFor(false, {}));
 
-describe('the table of commands', () => {
-  it('names each command once', () => {
+describe('the command table', () => {
+  it('has no duplicate paths', () => {
     const paths = COMMANDS.map(({ path }) => path);
     expect(paths).toEqual([...new Set(paths)]);
   });
 
   it.each(COMMANDS.map((command) => [command.path, command] as const))(
-    '%s can be loaded, and its help tells its usage and its flags',
+    '%s loads, and its help shows its usage and flags',
     async (path, command) => {
       expect(typeof (await command.load())).toBe('function');
       const text = help.one(command);
@@ -22,7 +22,7 @@ describe('the table of commands', () => {
     },
   );
 
-  it('is in the help, each command below the title of its group', () => {
+  it('lists each command in the help under the title of its group', () => {
     const text = help.all();
     for (const { path, group, summary } of COMMANDS.filter(({ hidden }) => !hidden)) {
       const part = text.split('\n\n').find((some) => some.startsWith(`${GROUPS[group]}:`));

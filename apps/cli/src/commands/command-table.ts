@@ -1,4 +1,4 @@
-/** Every command there is. A new one is a row here, and in no other place. */
+/** All subcommands. To add one, add a row to a file in `table/`. */
 import { ACCESS_COMMANDS } from './table/auth.js';
 import { CLUSTER_COMMANDS } from './table/cluster.js';
 import type { Command } from './command.js';

@@ -1,11 +1,11 @@
 /**
- * What a command of `conclavectl` is: a row of `command-table.ts`. Dispatch, help, completion and the
- * manual page read nothing else, so a command is added by its row.
+ * The definition of a subcommand: a row in `command-table.ts`. Dispatch, help, completion and the
+ * man page are all driven by these rows.
  */
 import type { CliFlag } from '../flags/flag-table.js';
 import type { Output } from '../terminal/output.js';
 
-/** Sections of the help, in their order. */
+/** The sections of the help, in order. */
 export const GROUPS = {
   keys: 'Key-value commands',
   cluster: 'Cluster maintenance commands',
@@ -21,11 +21,13 @@ export interface Outputs {
   readonly err: Output;
 }
 
-/** Whose words and defaults hold where two programs differ: see `docs/reference/cli.md`. */
+/**
+ * The name that the program runs under selects its messages and defaults. See
+ * `docs/reference/cli.md`.
+ */
 export const PROGRAMS = ['conclavectl', 'etcdctl', 'etcdutl'] as const;
 export type Program = (typeof PROGRAMS)[number];
 
-/** Null: it is no program's name. */
 export function programOf(name: string | undefined): Program | null {
   return PROGRAMS.find((known) => known === name) ?? null;
 }
@@ -47,29 +49,32 @@ export interface Call extends Invocation {
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Does a command; the exit code. */
+/** Runs a subcommand and returns its exit code. */
 export type Run = (call: Call) => Promise<number>;
 
 export interface Command {
-  /** Its words: `member add`. */
+  /** The name: `member add`. */
   readonly path: string;
-  /** What stands behind them: `NAME --peer-urls URLS`. */
+  /** The arguments: `NAME --peer-urls URLS`. */
   readonly usage: string;
-  /** One line, without a full stop. */
+  /** One line, without a period. */
   readonly summary: string;
   readonly group: keyof typeof GROUPS;
-  /** Its own. */
+  /** Its own flags, excluding the connection flags. */
   readonly flags?: readonly CliFlag[];
-  /** It also takes the flags of a connection. */
+  /** True if it also accepts the connection flags. */
   readonly connects?: boolean;
-  /** What its help says beyond the summary; an empty line parts paragraphs. */
+  /** The long description. Empty lines separate paragraphs. */
   readonly about?: string;
   readonly examples?: readonly string[];
-  /** What its words are, for completion; the last one stands for all that follow. */
+  /**
+   * The kinds of its positional arguments, for completion. The last one applies to all remaining
+   * arguments.
+   */
   readonly words?: readonly WordKind[];
-  /** Not in lists, and not completed. */
+  /** Omits it from help and completion. */
   readonly hidden?: boolean;
-  /** Loads the command's code, which nothing else may load: that is why a start is quick. */
+  /** Imports the subcommand's code. To keep startup fast, nothing else may import it. */
   readonly load: () => Promise<Run>;
 }
 
@@ -80,7 +85,10 @@ export function loaderFor<Name extends string>(
   return (name) => async () => (await importModule())[name] as Run;
 }
 
-/** `file` and `dir` are completed by the shell, the rest by asking the cluster; a list is the words themselves. */
+/**
+ * The shell completes `file` and `dir`, a list gives the candidates themselves, and the other kinds
+ * query the cluster.
+ */
 export type WordKind =
   | 'none'
   | 'file'

@@ -2,7 +2,7 @@ import { CONNECTION_SWITCHES } from '../flags/flag-table.js';
 import { COMMANDS } from './command-table.js';
 import { findCommand } from './find-command.js';
 
-/** The line as the command gets it, or what it is instead. */
+/** Returns the arguments that the subcommand receives, or a description of why there is none. */
 function called(line: string): string {
   const args = line.split(' ').filter((word) => word !== '');
   const found = findCommand(args, COMMANDS, CONNECTION_SWITCHES);
@@ -11,7 +11,7 @@ function called(line: string): string {
   return `unknown ${found.path}${found.meant === null ? '' : `, meant ${found.meant}`}`;
 }
 
-describe('which command a line calls', () => {
+describe('findCommand', () => {
   it.each([
     ['member list -w json', 'member list -w json'],
     ['--endpoints E member list -w json', 'member list --endpoints E -w json'],
@@ -23,7 +23,7 @@ describe('which command a line calls', () => {
     ['get member', 'get member'],
     ['migrate --from A --to B', 'migrate --from A --to B'],
     ['migrate --from A switch --to B', 'migrate switch --from A --to B'],
-  ])('flags may stand before its words and between them: %s', (line, same) => {
+  ])('accepts flags before and between the words: %s', (line, same) => {
     expect(called(line)).toBe(same);
   });
 
@@ -31,7 +31,7 @@ describe('which command a line calls', () => {
     ['mem li', 'member list'],
     ['wat a', 'watch a'],
     ['m list', 'unknown m'],
-  ])('a beginning stands for the one word that has it: %s', (line, whole) => {
+  ])('expands a unique prefix: %s', (line, whole) => {
     expect(called(line)).toBe(whole);
   });
 
@@ -51,7 +51,7 @@ describe('which command a line calls', () => {
     ['status', 'unknown status, meant endpoint status'],
     ['snapshot statsu f', 'unknown snapshot statsu, meant snapshot status'],
     ['log cut', 'unknown log cut'],
-  ])('a line without a command is told from one with an unknown one: %p', (line, what) => {
+  ])('distinguishes a missing subcommand from an unknown one: %p', (line, what) => {
     expect(called(line)).toBe(what);
   });
 });

@@ -1,20 +1,20 @@
 /**
- * Which command a line calls. Flags may stand before its words and between them, and a beginning that only
- * one command has stands for the whole word, as for etcdctl: `mem li` is `member list`.
+ * Finds the subcommand that a command line names. As in etcdctl, flags may appear before and
+ * between its words, and a unique prefix selects a word: `mem li` is `member list`.
  */
 import { nearest } from '@conclave/process';
 import type { Command } from './command.js';
 
 export type Found =
   | { readonly type: 'command'; readonly command: Command; readonly args: readonly string[] }
-  /** Words that others go on: `member`. */
+  /** The common prefix of several subcommands, such as `member`. */
   | { readonly type: 'family'; readonly path: string }
   | { readonly type: 'unknown'; readonly path: string; readonly meant: string | null };
 
 const DELETE_COMMANDS = ['del', 'delete', 'remove', 'revoke'];
 const LIST_COMMANDS = ['list', 'get --prefix'];
 
-/** Words that other tools use, and the commands that they may stand for here. */
+/** Words that other tools use, and the subcommands to suggest for them. */
 const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ['set', ['put']],
   ['write', ['put']],
@@ -32,13 +32,13 @@ const SYNONYMS: ReadonlyMap<string, readonly string[]> = new Map([
   ['restore', ['snapshot restore']],
 ]);
 
-/** Names of flags that have no value, among those of all commands given. */
+/** Returns the names of all boolean flags of `commands`, plus `known`. */
 function switchesOf(commands: readonly Command[], known: readonly string[]): ReadonlySet<string> {
   const own = commands.flatMap(({ flags = [] }) => flags.filter(({ value }) => value === ''));
   return new Set([...known, ...own.map(({ name }) => name), 'help', 'h']);
 }
 
-/** `switches`: of the flags that every command takes. */
+/** `switches` are the boolean flags that every subcommand accepts. */
 export function findCommand(
   args: readonly string[],
   commands: readonly Command[],
@@ -78,7 +78,9 @@ function called(command: Command, rest: readonly string[]): Found {
   return { type: 'command', command, args: [...command.path.split(' '), ...rest] };
 }
 
-/** The word at this place of a path; null: none, or more than one could be meant. */
+/**
+ * Returns the word at `index` of a path that `given` matches, or null if there is no unique match.
+ */
 function wordMeant(given: string, commands: readonly Command[], place: number): string | null {
   const words = new Set<string>();
   for (const { path, hidden } of commands) {

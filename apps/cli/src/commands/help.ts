@@ -1,4 +1,4 @@
-/** What `help` and `--help` print, out of the table of commands, with the structure of etcdctl's. */
+/** Generates the help texts from the command table, in etcdctl's layout. */
 import type { Colours } from '../terminal/colour.js';
 import { CONNECTION, linesOf } from '../flags/flag-table.js';
 import { type Command, GROUPS, type Program } from './command.js';
@@ -24,7 +24,7 @@ export class Help {
     this.#colours = colours;
   }
 
-  /** Of the whole program. */
+  /** The help for the whole program. */
   all(): string {
     const groups = Object.entries(GROUPS).flatMap(([group, title]) => {
       const some = this.#commands.filter((command) => command.group === group);
@@ -40,7 +40,7 @@ export class Help {
     ].join('\n\n');
   }
 
-  /** Of commands that begin with the same words, such as `member`. */
+  /** The help for the subcommands that share a prefix, such as `member`. */
   family(path: string): string {
     const some = this.#commands.filter((command) => command.path.startsWith(`${path} `));
     const called = `${this.#program} ${path}`;
@@ -51,7 +51,7 @@ export class Help {
     ].join('\n\n');
   }
 
-  /** Of one command. */
+  /** The help for one subcommand. */
   one({ path, usage, summary, about, examples = [], flags = [], connects }: Command): string {
     const called = `${this.#program} ${path}`;
     const more = this.#commands.filter((command) => command.path.startsWith(`${path} `));

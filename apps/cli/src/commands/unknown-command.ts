@@ -1,4 +1,4 @@
-/** How a line that nobody understands is answered. */
+/** Reports an unknown subcommand, with a suggestion, and returns the exit code. */
 import { EXIT_ERROR, EXIT_USAGE } from '../subcommand/errors.js';
 import { printHint } from '../hints/print-hint.js';
 import type { Call } from './command.js';

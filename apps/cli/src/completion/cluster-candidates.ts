@@ -1,4 +1,7 @@
-/** Keys, members and the like, as the cluster of the line knows them; quick, quiet, or not at all. */
+/**
+ * Completes keys, members, users and roles from the cluster. Errors and timeouts yield no
+ * candidates.
+ */
 import { decodeUtf8, encodeUtf8, fromByteString, hexId, toByteString } from '@conclave/base';
 import { prefixEnd } from '@conclave/mvcc';
 import { AuthService, ClusterService, KvService } from '@conclave/wire';
@@ -9,13 +12,13 @@ import { CONNECTION } from '../flags/flag-table.js';
 import { readFlags } from '../flags/parse-flags.js';
 import type { Candidate } from './complete.js';
 
-/** Who has to wait longer types it. */
+/** After this long, typing is faster than waiting. */
 const TIMEOUT_MS = 400;
 const CANDIDATES_MAX = 100;
 
 type Kind = 'key' | 'member' | 'user' | 'role' | 'endpoint';
 
-/** `words`: of the line; the last one is being typed. */
+/** The last of `words` is the one being completed. */
 export async function knownToCluster(
   kind: Kind,
   words: readonly string[],
@@ -28,14 +31,14 @@ export async function knownToCluster(
   try {
     return await found(kind, (words.at(-1) ?? '').replace(/^--[^=]+=/, ''), endpoints);
   } catch {
-    // A line that is being typed is no place for messages.
+    // An error message would disturb the line that the user is typing.
     return [];
   } finally {
     endpoints.close();
   }
 }
 
-/** Null: there is none, or a password would have to be asked for. */
+/** Returns null if the connection flags are invalid or would require a password prompt. */
 function connectionOf(
   words: readonly string[],
   environment: Environment,
@@ -84,7 +87,7 @@ async function found(
   }
 }
 
-/** Up to the next slash, as a directory is completed; one request for each candidate. */
+/** Completes keys up to the next slash, like directories. Each candidate costs one request. */
 async function keysFrom(typed: string, endpoints: Endpoints): Promise<readonly Candidate[]> {
   const start = toByteString(encodeUtf8(typed));
   const rangeEnd = fromByteString(prefixEnd(start) ?? '\0');
@@ -100,7 +103,7 @@ async function keysFrom(typed: string, endpoints: Endpoints): Promise<readonly C
     const slash = key.indexOf('/', start.length);
     const upTo = slash < 0 ? key : key.slice(0, slash + 1);
     const text = decodeUtf8(fromByteString(upTo));
-    // What a shell would read as more than one line, or not as typed, is no help.
+    // Skip keys with whitespace or control characters, which the shell would misread.
     if (/^[^\s\p{C}]+$/u.test(text)) candidates.push({ text, about: '' });
     const next = slash < 0 ? `${key}\0` : prefixEnd(upTo);
     if (next === null) break;

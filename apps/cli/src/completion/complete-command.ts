@@ -1,12 +1,13 @@
 /**
- * `__complete`: what the scripts of `completion` ask with each press of the key; the words behind it are those
- * of the line, the last one being typed. Answers as etcdctl's does, so that its scripts may ask, too: a line
- * for each candidate, a tab and what it is; then `:` and the sum of what the shell is to do.
+ * `__complete`, which the completion scripts call on each Tab. Its arguments are the words of the
+ * line, and the last one is being completed. The output has etcdctl's (Cobra's) format, so
+ * etcdctl's scripts work too: one line per candidate with a tab before its description, and then
+ * `:` and the sum of the directives.
  */
 import { type Run, programOf } from '../commands/command.js';
 import { type Candidate, wantedAt } from './complete.js';
 
-/** What a shell is to do. */
+/** Cobra's shell directives. */
 const NO_SPACE = 2;
 const NO_FILES = 4;
 const DIRECTORIES = 16;
@@ -26,7 +27,7 @@ export const runComplete: Run = async ({ args: line, commands, out, environment 
       default: {
         const { knownToCluster } = await import('./cluster-candidates.js');
         const found = await knownToCluster(wanted.type, words, environment);
-        // A directory of keys is gone on with.
+        // No space follows a key prefix, so that completion can continue.
         const isOpen = found.some(({ text }) => text.endsWith('/'));
         return [found, NO_FILES + (isOpen ? NO_SPACE : 0)];
       }

@@ -1,13 +1,13 @@
 import { COMMANDS } from '../commands/command-table.js';
 import { wantedAt } from './complete.js';
 
-/** The line up to the cursor, without the program. */
+/** `line` is the text before the cursor, without the program name. */
 function wanted(line: string): string {
   const found = wantedAt(line.split(' '), COMMANDS);
   return found.type === 'these' ? found.candidates.map(({ text }) => text).join(' ') : found.type;
 }
 
-describe('what may stand at the end of a line', () => {
+describe('completion', () => {
   it.each([
     ['mem', 'member'],
     ['auth ', 'enable disable status'],
@@ -32,7 +32,7 @@ describe('what may stand at the end of a line', () => {
     ['migrate sw', 'switch'],
     ['version ', ''],
     ['no such ', ''],
-  ])('%p may go on with %p', (line, words) => {
+  ])('completes %p with %p', (line, words) => {
     expect(wanted(line)).toBe(words);
   });
 });

@@ -1,4 +1,4 @@
-/** What may stand at the end of a line that is being typed: from the table of commands alone. */
+/** Determines the completions of a partial command line, from the command table alone. */
 import type { Command, WordKind } from '../commands/command.js';
 import { CONNECTION, type CliFlag } from '../flags/flag-table.js';
 
@@ -10,10 +10,10 @@ export interface Candidate {
 export type Wanted =
   | { readonly type: 'these'; readonly candidates: readonly Candidate[] }
   | { readonly type: 'file' | 'dir' }
-  /** Of the cluster. */
+  /** The cluster has to be queried. */
   | { readonly type: 'key' | 'member' | 'user' | 'role' | 'endpoint' };
 
-/** By what the value of a flag is called. */
+/** Completions for flag values, by placeholder. */
 const VALUES: Readonly<Record<string, WordKind>> = {
   FILE: 'file',
   DIR: 'dir',
@@ -31,7 +31,7 @@ const HELP: CliFlag = {
   help: 'show help for this command',
 };
 
-/** `words`: of the line, without the program; the last one is being typed, and may be empty. */
+/** `words` excludes the program name. The last word is being completed, and may be empty. */
 export function wantedAt(words: readonly string[], commands: readonly Command[]): Wanted {
   const shown = commands.filter(({ hidden }) => !hidden);
   const typed = words.at(-1) ?? '';
@@ -47,15 +47,18 @@ export function wantedAt(words: readonly string[], commands: readonly Command[])
   return place.next(typed);
 }
 
-/** Where a line is: which commands it may still call, and what it has said of them. */
+/**
+ * The state of parsing a partial command line: the subcommands that still match, and the arguments
+ * seen.
+ */
 class Place {
   #commands: readonly Command[];
   #depth = 0;
-  /** Words behind those of the command. */
+  /** The number of positional arguments after the subcommand's name. */
   #passed = 0;
-  /** Its value comes next. */
+  /** The flag whose value comes next. */
   flag: CliFlag | null = null;
-  /** Behind `--`. */
+  /** True after `--`. */
   isLiteral = false;
 
   constructor(commands: readonly Command[]) {
@@ -82,7 +85,7 @@ class Place {
     } else this.#passed++;
   }
 
-  /** The command that is called as far as the line goes. */
+  /** The subcommand that the words so far name, if any. */
   get #called(): Command | null {
     return this.#commands.find(({ path }) => path.split(' ').length === this.#depth) ?? null;
   }
@@ -116,7 +119,9 @@ class Place {
     return [...abouts].map(([text, about]) => ({ text, about }));
   }
 
-  /** Of a word that stands for nothing alone: which ones may follow. */
+  /**
+   * Describes a word that is not a subcommand by itself, by listing the words that may follow it.
+   */
   #family(word: string): string {
     const under = this.#commands.filter((command) => wordAt(command, this.#depth) === word);
     return [...new Set(under.map((command) => wordAt(command, this.#depth + 1)))].join(', ');
@@ -137,7 +142,7 @@ function flagsFor(place: Place, typed: string): Wanted {
 
 function valueKind({ name, value }: CliFlag): WordKind | 'endpoint' {
   if (name === 'endpoints') return 'endpoint';
-  // `l|s`
+  // A placeholder such as `l|s` lists the values.
   return VALUES[value] ?? (value.includes('|') ? value.split('|') : 'none');
 }
 

@@ -1,9 +1,9 @@
 /**
- * Scripts that teach a shell to complete lines of `conclavectl`. They know no command themselves: with each
- * press of the key they ask `__complete` (`run.ts`), and so are never out of date.
+ * The shell completion scripts. They call `__complete` on each Tab and contain no command names, so
+ * they never become outdated.
  */
 
-/** By the shell; `$PROGRAM` is to be replaced. */
+/** By shell. `completionScript` replaces `$PROGRAM`, and turns `$RB{` into `${`. */
 export const SCRIPTS: ReadonlyMap<string, string> = new Map([
   [
     'bash',

@@ -8,8 +8,8 @@ const connection = (args: readonly string[], environment = {}) => {
   return readConnection(flags, environment);
 };
 
-describe('connection', () => {
-  test('endpoints are bare or URLs, from the flag before the environment', () => {
+describe('readConnection', () => {
+  test('accepts addresses and URLs, and prefers the flag to the environment', () => {
     const environment = { ETCDCTL_ENDPOINTS: 'c:3', ETCDCTL_COMMAND_TIMEOUT: '1m' };
     expect(connection(['--endpoints', 'a:1, https://b:2/'], environment)).toMatchObject({
       endpoints: ['http://a:1', 'https://b:2'],
@@ -28,7 +28,7 @@ describe('connection', () => {
     [[], { ETCDCTL_INSECURE_SKIP_TLS_VERIFY: 'true' }, 'https://a:1'],
     [['--insecure-transport'], { ETCDCTL_INSECURE_TRANSPORT: 'false' }, 'http://a:1'],
     [['--insecure-skip-tls-verify=false'], { ETCDCTL_INSECURE_SKIP_TLS_VERIFY: '1' }, 'http://a:1'],
-  ])('%j with %j: a bare endpoint is at %s', (args, environment, url) => {
+  ])('%j with %j resolves an address to %s', (args, environment, url) => {
     const read = connection(['--endpoints', 'a:1,http://b:2', ...args], environment);
     expect(read).toMatchObject({ endpoints: [url, 'http://b:2'] });
   });
@@ -39,7 +39,7 @@ describe('connection', () => {
     ['--user ann:a:b', { name: 'ann', password: 'a:b' }],
     ['--user ann:a --password b', { name: 'ann:a', password: 'b' }],
     ['--password b', null],
-  ])('%s is who asks', (line, login) => {
+  ])('parses the credentials in %s', (line, login) => {
     expect(connection(line.split(' '))).toMatchObject({ login });
   });
 
@@ -55,7 +55,7 @@ describe('connection', () => {
     [['--cacert', __filename], __filename],
     [['--cert', 'c'], 'KeyFile and CertFile must both be present[key: , cert: c]'],
     [['--insecure-transport=perhaps'], '--insecure-transport must be true or false'],
-  ])('%j is refused', (args, text) => {
+  ])('rejects %j', (args, text) => {
     expect(() => {
       const read = connection(args);
       if (typeof read === 'string') throw new Error(read);

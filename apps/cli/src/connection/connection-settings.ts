@@ -1,7 +1,6 @@
 /**
- * The flags by which every command that talks to a cluster finds it and says who asks: etcdctl's
- * names, and its environment (`ETCDCTL_ENDPOINTS` and so on; `CONCLAVECTL_` goes before it) where a
- * flag is not given.
+ * Reads the connection flags, which have etcdctl's names. A flag that is not set falls back to
+ * `CONCLAVECTL_<FLAG>`, and then to `ETCDCTL_<FLAG>`.
  */
 import { NO_TLS_FILES } from '@conclave/base';
 import { FlagReader, parseBool, parseWaitMs } from '@conclave/process';
@@ -11,25 +10,24 @@ import { CONNECTION, type ConnectionFlagName, type KnownFlag } from '../flags/fl
 import { parseGoInt } from '../flags/go-int.js';
 import type { HintContext } from '../hints/failure-log.js';
 
-/** A user of the cluster. */
 export interface Login {
   readonly name: string;
-  /** Null: it is asked for when it is needed. */
+  /** Null prompts for the password when it is first needed. */
   readonly password: string | null;
 }
 
 export interface Connection extends HintContext {
-  /** URLs, one at least. */
+  /** At least one URL. */
   readonly endpoints: readonly string[];
   readonly commandTimeoutMs: number;
   readonly dialTimeoutMs: number;
-  /** Null: https endpoints are judged by the authorities of the system. */
+  /** If null, https endpoints are verified against the system's CAs. */
   readonly tls: Tls | null;
-  /** Null: nobody, or whom the client certificate names. */
+  /** If null, the user is anonymous or identified by the client certificate. */
   readonly login: Login | null;
-  /** A signed token that tells who asks, in place of a login. */
+  /** A JWT to use instead of `login`. */
   readonly token?: string;
-  /** Bytes of the largest answer that is taken. */
+  /** The maximum size of a response. */
   readonly answerBytesMax?: number;
 }
 
@@ -65,13 +63,13 @@ export function prefixedFlags(
   return new FlagReader<KnownFlag>(CONNECTION, settings.set('endpoints', endpoints));
 }
 
-/** As they are written in `--endpoints`. */
+/** Splits `--endpoints`, without adding schemes. */
 export function endpointNames(list: string): readonly string[] {
   const names = list.split(',').map((text) => text.trim().replace(/\/$/, ''));
   return names.filter((text) => text !== '');
 }
 
-/** A text is what is wrong. */
+/** Returns an error message if the flags are invalid. */
 export function readConnection(
   flags: FlagReader<KnownFlag>,
   environment: Environment,
@@ -108,8 +106,8 @@ export function readConnection(
 }
 
 /**
- * `user` is `name` or `name:password`; with a password beside it all of it is the name, as for
- * etcdctl.
+ * `user` is `name` or `name:password`. As in etcdctl, if `password` is set, all of `user` is the
+ * name.
  */
 function loginOf(user: string, password: string): Login | null {
   if (user === '') return null;
@@ -119,7 +117,7 @@ function loginOf(user: string, password: string): Login | null {
   return { name: user.slice(0, colon), password: user.slice(colon + 1) };
 }
 
-/** Null: plain text, unless an endpoint says https. */
+/** Returns null if no TLS flag is set, and an error message if one is invalid. */
 function readTls(of: (name: ConnectionFlagName) => string): Tls | string | null {
   const anyServer = parseBool(of('insecure-skip-tls-verify'));
   const isPlain = parseBool(of('insecure-transport'));

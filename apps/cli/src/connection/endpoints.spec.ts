@@ -15,12 +15,12 @@ import { surveyed } from '../cluster/member-status.js';
 const OLD = 'etcdserver: revision of auth store is old';
 const NOBODY = 'etcdserver: user name is empty';
 
-/** A member of a few lines: it takes one token, the newest. */
+/** A fake member that accepts only the most recent token. */
 class TokenMember {
   readonly #server = createServer();
   readonly asked: string[] = [];
   tokens = 0;
-  /** How it refuses any other token. */
+  /** The status for any other token. */
   refusal: readonly [code: number, text: string] = [Status.UNAUTHENTICATED, 'invalid auth token'];
   loginFault = '';
 
@@ -73,7 +73,7 @@ function answer(
   stream.end(code === Status.OK ? Buffer.concat([head, Buffer.from(body)]) : undefined);
 }
 
-describe('a user', () => {
+describe('authentication', () => {
   let member: TokenMember;
   let endpoints: Endpoints;
 
@@ -88,7 +88,7 @@ describe('a user', () => {
 
   const list = (): Promise<unknown> => endpoints.ask(ClusterService.memberList, {});
 
-  test('logs in once, however much is asked', async () => {
+  test('logs in once for many requests', async () => {
     await Promise.all([list(), list()]);
     await list();
     expect(member.asked.toSorted()).toEqual([
@@ -103,7 +103,7 @@ describe('a user', () => {
     ['an unknown token', [Status.UNAUTHENTICATED, 'etcdserver: invalid auth token'] as const],
     ['users who changed', [Status.INVALID_ARGUMENT, OLD] as const],
     ['authentication just enabled', [Status.INVALID_ARGUMENT, NOBODY] as const],
-  ])('logs in again for %s, also for what may be done once only', async (_why, refusal) => {
+  ])('logs in again after %s, even for a request that is not idempotent', async (_why, refusal) => {
     await list();
     member.refusal = refusal;
     member.tokens++;
@@ -111,13 +111,13 @@ describe('a user', () => {
     expect(member.asked.slice(2)).toEqual(['MemberRemove', 'Authenticate', 'MemberRemove']);
   });
 
-  test('who may not log in is told why, and nothing is asked', async () => {
+  test('reports a failed login and sends no request', async () => {
     member.loginFault = 'etcdserver: authentication failed, invalid user ID or password';
     await expect(list()).rejects.toThrow(new LoginError(member.loginFault));
     expect(member.asked).toEqual(['Authenticate']);
   });
 
-  test('a member that refuses who asks is not taken for a silent one', async () => {
+  test('does not report a member that denies permission as unreachable', async () => {
     member.refusal = [Status.PERMISSION_DENIED, 'etcdserver: permission denied'];
     await endpoints.ask(MaintenanceService.status, {});
     member.tokens++;

@@ -1,11 +1,11 @@
 /**
- * The cluster as a command line sees it: some endpoints, tried one after the other until one answers.
+ * A connection to a cluster: the client library, configured to behave like etcdctl.
  *
- * A request that may have been received is sent again only if it changes nothing twice (the table of
- * methods says so); one that never left is always tried at the next endpoint.
+ * A request tries each endpoint once, in order. If it may have been received, it is sent again only
+ * if the method is idempotent.
  *
- * A user logs in once, before the first request. A token that a member no longer takes (it was idle for long,
- * or users were changed meanwhile) is replaced once for each request: such a request was refused, not begun.
+ * The user logs in before the first request, so that a failed login has its own error and exit
+ * code. If a member rejects the token, the client logs in again, once per request.
  */
 import type { GrpcChannel, GrpcStream } from '@conclave/grpc';
 import type { ClusterConnection } from '@conclave/migration/online';
@@ -41,7 +41,7 @@ export class Endpoints implements ClusterConnection {
           ? null
           : () => ({ name: login.name, password: (password ??= askSecret('Password: ')) }),
     });
-    // By itself a client begins at any of them.
+    // The client would otherwise start at a random endpoint.
     this.use(endpoints);
   }
 
@@ -49,17 +49,17 @@ export class Endpoints implements ClusterConnection {
     return this.#client.endpoints;
   }
 
-  /** Where the last request went well; before that, the first. */
+  /** The endpoint that responded last, or initially the first one. */
   get current(): string {
     return this.#client.endpoint;
   }
 
-  /** From here on asks at these; what they are asked first is the first one. */
+  /** Replaces the endpoints. The next request starts at the first one. */
   use(urls: readonly string[]): void {
     this.#client.setEndpoints(urls);
   }
 
-  /** The channel to one endpoint; this object closes it. */
+  /** Returns the channel to an endpoint. It records failures for the hints. */
   #channel(url: string): GrpcChannel {
     const known = this.#channels.get(url);
     if (known !== undefined) return known;

@@ -3,7 +3,7 @@ import { Output } from '../terminal/output.js';
 
 const ERR = new Output(2);
 
-/** The line that is run where these names have records. */
+/** Returns the resulting arguments, given the SRV records as ports by name. */
 function found(line: string, records: Readonly<Record<string, number>>, environment = {}) {
   return withDiscovered(line.split(' '), environment, ERR, async (name) => {
     const port = records[name];
@@ -14,7 +14,7 @@ function found(line: string, records: Readonly<Record<string, number>>, environm
 
 const BOTH = { '_etcd-client._tcp.example': 1, '_etcd-client-ssl._tcp.example': 2 };
 
-test('endpoints are those of the records, with TLS first', async () => {
+test('uses the endpoints from the records, TLS endpoints first', async () => {
   const line = await found('get a -d example -- b', BOTH);
   expect(line.join(' ')).toBe(
     'get a -d example --endpoints=https://a.example:2,http://a.example:1 -- b',
@@ -24,12 +24,12 @@ test('endpoints are those of the records, with TLS first', async () => {
   expect(named.at(-1)).toBe('--endpoints=http://a.example:3');
 });
 
-test('endpoints without TLS are left out where they are not wanted', async () => {
+test('omits endpoints without TLS if --insecure-discovery is false', async () => {
   const line = await found('get --discovery-srv=example --insecure-discovery=false a', BOTH);
   expect(line.at(-1)).toBe('--endpoints=https://a.example:2');
 });
 
-test('a domain without records is told', async () => {
+test('reports a domain without records', async () => {
   await expect(found('get a -d other', BOTH)).rejects.toThrow(
     'error querying DNS SRV records for _etcd-client-ssl no _etcd-client-ssl._tcp.other',
   );

@@ -1,6 +1,6 @@
 /**
- * `--discovery-srv DOMAIN`: endpoints from the SRV records of `_etcd-client-ssl._tcp` and
- * `_etcd-client._tcp`, as a line that names them.
+ * `--discovery-srv DOMAIN`: looks up the SRV records of `_etcd-client-ssl._tcp` and
+ * `_etcd-client._tcp`, and adds them to the command line as `--endpoints`.
  */
 import { ExitFault } from '../subcommand/errors.js';
 import type { Environment, Run } from '../commands/command.js';
@@ -15,7 +15,7 @@ export interface SrvRecord {
   readonly port: number;
 }
 
-/** Rejects where there are none. */
+/** Rejects if there are no records. */
 export type ResolveSrv = (name: string) => Promise<readonly SrvRecord[]>;
 
 const RECORDS_MAX = 64;
@@ -26,14 +26,14 @@ const byDns: ResolveSrv = async (name) => {
   return new Resolver({ timeout: 2_000, tries: 2 }).resolveSrv(name);
 };
 
-/** Runs a command at the endpoints that were found. */
+/** Wraps a subcommand so that it uses the discovered endpoints. */
 export function withDiscovery(run: Run): Run {
   return withEtcdctlErrors(async (call) => {
     return run({ ...call, args: await withDiscovered(call.args, call.environment, call.err) });
   });
 }
 
-/** The same line where no domain is named. Rejects with an `ExitFault` where nothing is found. */
+/** Returns `args` unchanged if no domain is set. Rejects if the domain has no usable records. */
 export async function withDiscovered(
   args: readonly string[],
   environment: Environment,
@@ -69,9 +69,7 @@ export async function withDiscovered(
   return [...args.slice(0, at), `--endpoints=${found.join(',')}`, ...args.slice(at)];
 }
 
-/**
- * Of the flags of a connection those that tell where to look; what else is there does not matter.
- */
+/** Parses only the discovery flags, and ignores all other arguments. */
 function flagsOf(args: readonly string[]): ReturnType<typeof readVerbFlags> {
   const own = CONNECTION.filter(({ name }) => NAMES.some((known) => known === name));
   const end = args.indexOf('--');

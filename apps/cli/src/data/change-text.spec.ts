@@ -3,8 +3,8 @@ import { KeyValue } from '@conclave/wire';
 import { coloursFor } from '../terminal/colour.js';
 import { changeJson, changeText } from './change-text.js';
 
-test('a change steers no terminal, whether it is shown to people or as JSON', () => {
-  // The second one begins a command for terminals that know one byte for `ESC [`.
+test('escapes terminal control characters in both text and JSON', () => {
+  // U+009B is the single-character form of `ESC [`.
   const after = KeyValue.create({
     key: encodeUtf8('a\x1b[31m\u009b31m'),
     value: encodeUtf8('b\x1b[31m\u009b31m'),

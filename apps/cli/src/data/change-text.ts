@@ -1,4 +1,4 @@
-/** How a change of a key is shown: to people in the manner of `diff -u`, to programs as one line of JSON. */
+/** Formats a change to a key, as a unified diff or as one line of JSON. */
 import { assertDefined, shownBytes } from '@conclave/base';
 import type { KeyValue } from '@conclave/wire';
 import {
@@ -11,7 +11,7 @@ import {
 } from '@conclave/diff-export';
 import type { Colours } from '../terminal/colour.js';
 
-/** `keysOnly`: the values were not read. */
+/** If `keysOnly` is true, the values were not read. */
 export function changeText(change: KeyChange, keysOnly: boolean, colours: Colours): string {
   const { before, after } = change;
   const key = shownBytes(keyOf(change));
@@ -20,7 +20,7 @@ export function changeText(change: KeyChange, keysOnly: boolean, colours: Colour
   return [head, ...valueLines(before, after, colours), ''].join('\n');
 }
 
-/** What changed in the value. */
+/** Returns the diff between two values. */
 export function valueLines(
   before: KeyValue | null,
   after: KeyValue | null,

@@ -1,8 +1,9 @@
 /**
- * `conclavectl diff --rev A [--rev B] [KEY]`: which keys came, changed and went between two revisions.
+ * `conclavectl diff --rev A [--rev B] [KEY]`: lists the keys that were added, changed or deleted
+ * between two revisions.
  *
- * Keys alone are read at both; values only of keys that changed. So a comparison costs the names, not the
- * data, and holds a page of each.
+ * It reads only the keys at both revisions, and fetches values only for keys that differ. It holds
+ * one page of each revision in memory.
  */
 import { changesBetween, kindOf } from '@conclave/diff-export';
 import type { KeyValue } from '@conclave/wire';
@@ -14,7 +15,7 @@ import { changeJson, changeText } from './change-text.js';
 import { keyAt, keysOf, newestRevision } from './key-pages.js';
 import { nativeCommand, readKeyRange, readRevision } from '../subcommand/native-command.js';
 
-/** Keys whose values are asked for at once. */
+/** The number of keys whose values are fetched concurrently. */
 const TOGETHER = 16;
 
 export const diffCommand = nativeCommand(DIFF, async (context) => {

@@ -1,7 +1,9 @@
 /**
- * `conclavectl edit KEY`: a value in the user's editor, written only if nobody else has changed it meanwhile.
+ * `conclavectl edit KEY`: opens a value in the user's editor, and saves it only if no other client
+ * has changed it in the meantime.
  *
- * Invariant: what was typed is never lost. It stays in its file until it is stored, or nothing was changed.
+ * Invariant: edits are never lost. The temporary file is removed only if it was saved or is
+ * unchanged.
  */
 import { EMPTY_BYTES, equalBytes, shownBytes } from '@conclave/base';
 import {
@@ -45,11 +47,14 @@ interface Edited {
   readonly key: Uint8Array;
   readonly file: EditFile;
   readonly form: EditForm;
-  /** It was, so it should be afterwards. */
+  /** True if the original value was JSON, so the edited one is expected to be. */
   readonly isJson: boolean;
 }
 
-/** What an edit begins with: the key as it was last seen, null: not there; and its value for the editor. */
+/**
+ * The starting point of an edit: the key as last read (null if it does not exist) and its text in
+ * the editor.
+ */
 interface Base {
   readonly kv: KeyValue | null;
   readonly text: string;
@@ -64,7 +69,7 @@ class EditSession {
     this.#place = place;
   }
 
-  /** Rejects with where the text is, if there is one. */
+  /** If there are unsaved edits, the error names their file. */
   async run(base: Base): Promise<void> {
     const { file } = this.#edited;
     let why = 'the value was not saved';
@@ -80,7 +85,7 @@ class EditSession {
     throw new Error(`${why}; your edits are in ${file.path}`);
   }
 
-  /** True: the file is of no more use. */
+  /** Edits and saves until done. Returns false if the user cancels. */
   async #rounds(first: Base): Promise<boolean> {
     let base = first;
     for (;;) {
@@ -96,7 +101,7 @@ class EditSession {
     }
   }
 
-  /** What comes out of the editor; null: the user gave up on it. */
+  /** Runs the editor until it produces a valid value. Returns null if the user cancels. */
   async #typed(): Promise<Uint8Array | null> {
     const { file, form, isJson } = this.#edited;
     for (;;) {
@@ -115,7 +120,10 @@ class EditSession {
     }
   }
 
-  /** True: it is stored; false: the user gave up; else what the next edit begins with. */
+  /**
+   * Returns true if the value was saved, false if the user cancels, or else the base of the next
+   * edit.
+   */
   async #stored(value: Uint8Array, base: Base): Promise<boolean | Base> {
     const { key, file } = this.#edited;
     let seen = base.kv;
@@ -142,7 +150,7 @@ class EditSession {
     }
   }
 
-  /** The revision; or what is there instead of what was seen. */
+  /** Returns the new revision, or the key's current state if it is no longer `seen`. */
   async #store(
     value: Uint8Array,
     seen: KeyValue | null,
@@ -172,9 +180,9 @@ class EditSession {
     for (const line of valueLines(seen, now, colours)) this.#place.err.print(line);
   }
 
-  /** One letter; '' for Enter and where nobody answers. */
+  /** Returns the first letter of the reply, or '' for an empty line or the end of the input. */
   #ask(what: string, choices: string): string {
-    // Now, for an interrupt here ends us without another word.
+    // Name the file before prompting, because Ctrl-C at the prompt exits without a message.
     this.#place.err.print(`${what}; your edits are in ${this.#edited.file.path}`);
     this.#place.err.text(`(${choices}, Enter: cancel) `);
     return readLine().trim().toLowerCase().slice(0, 1);

@@ -1,4 +1,4 @@
-/** The user's editor, and the file that it works on. */
+/** Runs the user's editor on a temporary file. */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,11 +8,11 @@ import type { Environment } from '../commands/command.js';
 const SIGNALS = ['SIGINT', 'SIGQUIT'] as const;
 const NO_COMMAND = 127;
 
-/** Nobody else may read it: a value may be a secret. */
+/** Only the owner can read the file, because a value may be a secret. */
 export class EditFile {
   readonly path: string;
 
-  /** `name` is for the editor, which may colour by its ending, and for people. */
+  /** `name` is shown to the user, and its extension selects the editor's syntax highlighting. */
   constructor(name: string) {
     const safe = name.replace(/[^\w.-]+/g, '_').slice(-80);
     this.path = join(mkdtempSync(join(tmpdir(), 'conclavectl-')), safe);
@@ -31,11 +31,11 @@ export class EditFile {
   }
 }
 
-/** As git does it: `$VISUAL` or `$EDITOR` is a command of the shell, `code --wait` for one. */
+/** As in git, `$VISUAL` or `$EDITOR` is a shell command, such as `code --wait`. */
 export async function openEditor(path: string, environment: Environment): Promise<void> {
   const editor = environment['VISUAL'] || environment['EDITOR'] || 'vi';
   const isWindows = process.platform === 'win32';
-  // An interrupt is for the editor, which shares our terminal.
+  // The editor shares the terminal, so these signals are meant for it.
   const ignore = (): void => undefined;
   for (const name of SIGNALS) process.on(name, ignore);
   try {

@@ -1,4 +1,7 @@
-/** `conclavectl export [KEY] [--prefix] [--rev N]`: keys and values at one revision, as lines of JSON. */
+/**
+ * `conclavectl export [KEY] [--prefix] [--rev N]`: prints keys and values at one revision as JSON
+ * Lines.
+ */
 import { countText } from '@conclave/base';
 import { entryLine, headLine } from '@conclave/diff-export';
 import { EXPORT } from '../flags/flag-table.js';
@@ -40,7 +43,7 @@ export const exportCommand = nativeCommand(EXPORT, async ({ flags, endpoints, ou
   }
 });
 
-/** Null: a single key. */
+/** Returns null for a single key. */
 function prefixOf(range: KeyRange): Uint8Array | null {
   if (range === ALL_KEYS) return new Uint8Array(0);
   return range.rangeEnd.length === 0 ? null : range.key;

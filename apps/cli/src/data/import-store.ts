@@ -1,4 +1,4 @@
-/** The cluster that an import writes to: asked again while members come and go. */
+/** The cluster that `import` writes to. Requests are retried while members are unavailable. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { compareBytes, equalBytes, shownBytes } from '@conclave/base';
 import type { FileEntry, ImportStore } from '@conclave/diff-export';
@@ -63,7 +63,10 @@ export class PatientStore implements ImportStore {
   }
 }
 
-/** The keys in the range that are not among `kept`, which are in order; `size` at a time. */
+/**
+ * Yields the keys in `range` that are not in `retained`, in batches of `size`. `retained` must be
+ * sorted.
+ */
 export async function* othersIn(
   endpoints: Endpoints,
   { range, kept }: { readonly range: KeyRange; readonly kept: AsyncIterable<FileEntry> },

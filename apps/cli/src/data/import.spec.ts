@@ -22,8 +22,8 @@ function renaming(prefix: string, destination: string | null): Renaming {
   };
 }
 
-describe('the file of an import', () => {
-  test('one that was cut is refused, also where a line ends', async () => {
+describe('the input file of import', () => {
+  test('rejects a truncated file, even at the end of a line', async () => {
     writeFileSync(path, [head(3), line('app/a'), line('app/b')].join('\n'));
     await expect(fileFacts(path)).rejects.toThrow('has "keys":3, but the file contains 2');
     writeFileSync(path, [head(2), line('app/a'), line('app/b').slice(0, -5)].join('\n'));
@@ -32,12 +32,12 @@ describe('the file of an import', () => {
     await expect(fileFacts(path)).rejects.toThrow('line 1: not valid UTF-8');
   });
 
-  test('one that is not there is told with what to check', async () => {
+  test('reports a missing file with advice', async () => {
     const missing = `cannot open ${path}.none: no such file or directory; check the path`;
     await expect(fileFacts(`${path}.none`)).rejects.toThrow(missing);
   });
 
-  test('keys are taken by their prefix and get another', async () => {
+  test('selects keys by prefix and renames them', async () => {
     writeFileSync(
       path,
       [head(3), line('app/a/1'), '', line('app/a/2'), line('app/b')].join('\r\n'),
@@ -53,7 +53,7 @@ describe('the file of an import', () => {
     );
   });
 
-  test('what it would hold is known by its first line alone', async () => {
+  test('derives the covered range from the header line', async () => {
     const text = (range: ReturnType<typeof rangeOfFile>): string[] =>
       [range.key, range.rangeEnd].map((bytes) => decodeUtf8(bytes));
     writeFileSync(path, [head(2), line('app/a'), line('app/b')].join('\n'));

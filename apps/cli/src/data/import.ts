@@ -1,8 +1,8 @@
 /**
- * `conclavectl import FILE`: writes what `export` has written.
+ * `conclavectl import FILE`: writes the keys of an export.
  *
- * A file is read to its end first: one that is damaged or cut changes nothing. Doing it again writes only
- * what is not there yet, so an import that broke off is gone on with by the same command.
+ * A file is validated completely first, so a damaged or truncated one changes nothing. Only keys
+ * that differ are written, so running the command again resumes an interrupted import.
  */
 import { countText, encodeUtf8, prefixRangeEnd, shownBytes } from '@conclave/base';
 import {
@@ -25,7 +25,7 @@ import { PatientStore, othersIn } from './import-store.js';
 import { nativeCommand } from '../subcommand/native-command.js';
 
 interface ImportOptions {
-  /** Null: standard input. */
+  /** Null means standard input. */
   readonly path: string | null;
   readonly renaming: Renaming;
   readonly rules: ImportRules;
@@ -34,7 +34,7 @@ interface ImportOptions {
 }
 
 const TXN_OPS_MAX = 100_000;
-/** Transactions that are under way at once. */
+/** The number of transactions in flight. */
 const TOGETHER = 4;
 
 function readImport(flags: Flags): ImportOptions {
@@ -125,7 +125,9 @@ function countsText({ written, left, deleted }: ImportCounts, rules: ImportRules
   return parts.join(', ') + (rules.dryRun ? ' (dry run)' : '');
 }
 
-/** All keys that the file would hold, as they are called in the cluster. Throws where nobody can know. */
+/**
+ * Returns the range that the file covers, after renaming. Throws if the file does not determine it.
+ */
 export function rangeOfFile(facts: LinesFacts | null, renaming: Renaming): KeyRange {
   const fault = (why: string): Error => new Error(`--delete-others: ${why}. Nothing was changed`);
   const held = facts?.head?.prefix ?? null;
@@ -135,7 +137,7 @@ export function rangeOfFile(facts: LinesFacts | null, renaming: Renaming): KeyRa
     );
   if (facts?.isSorted !== true) throw fault('the keys in the file are not sorted');
   const { prefix } = renaming;
-  // Of the two the narrower one.
+  // Use the longer of the two prefixes.
   const common = beginsWith(held, prefix) ? held : beginsWith(prefix, held) ? prefix : null;
   if (common === null) throw fault('--prefix does not overlap the prefix of the file');
   const key = renamed(common, renaming) ?? common;

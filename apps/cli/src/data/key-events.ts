@@ -1,6 +1,6 @@
 /**
- * Everything that happened to a key and is still kept, oldest first, by a watch that begins where the history
- * does and ends where it is now.
+ * Reads all retained events of a key, oldest first, with a watch from the oldest revision to the
+ * current one.
  */
 import { EMPTY_BYTES } from '@conclave/base';
 import { EventType, type KeyValue, KvService } from '@conclave/wire';
@@ -8,14 +8,18 @@ import type { Endpoints } from '../connection/endpoints.js';
 import { keyAt } from './key-pages.js';
 
 export type KeyEvent =
-  /** Nothing before this revision is known; the key, if it was there, as it was then. */
+  /**
+   * The history before this revision has been compacted. `kv` is the key at that revision, if it
+   * existed.
+   */
   | { readonly type: 'compacted'; readonly revision: number; readonly kv: KeyValue | null }
   | { readonly type: 'put'; readonly revision: number; readonly kv: KeyValue }
   | { readonly type: 'delete'; readonly revision: number };
 
 /**
- * A member says how far a watch is only once it is that far, so it is asked again and again. An etcd before
- * 3.4.25 and 3.5.8 says so earlier than it sends the events: hence two answers with nothing in between.
+ * A member responds to a progress request only once the watch has caught up, so the request is
+ * repeated. etcd before 3.4.25 and 3.5.8 can respond before it sends the events, so the history is
+ * complete only after two consecutive progress responses.
  */
 const ASK_MS = 150;
 
@@ -37,13 +41,18 @@ export async function* keyEvents(endpoints: Endpoints, key: Uint8Array): AsyncGe
 
 interface Stretch {
   readonly from: number;
-  /** Of the last event; null: the key is not there, and nobody knows when it went. */
+  /**
+   * The revision of the key's last event, or null if the key does not exist and that revision is
+   * unknown.
+   */
   readonly last: number | null;
-  /** The newest one. */
+  /** The cluster's current revision. */
   readonly revision: number;
 }
 
-/** Returns the compacted revision if `from` is below it; null: all was told. */
+/**
+ * Returns the compacted revision if `from` is below it, or null once all events have been yielded.
+ */
 async function* eventsFrom(
   endpoints: Endpoints,
   key: Uint8Array,

@@ -11,7 +11,7 @@ const kvs = Array.from({ length: KEYS }, (_, i) =>
   KeyValue.create({ key: encodeUtf8(`k${String(i).padStart(4, '0')}`), value: new Uint8Array(9) }),
 );
 
-/** Holds `kvs`; its stream breaks off behind so many messages of ten keys. */
+/** A fake member with `kvs`. Its stream fails after `breaksAfter` messages of ten keys. */
 class OneMember {
   readonly asked: string[] = [];
   readonly current = 'http://member';
@@ -49,7 +49,7 @@ test.each([
   ['comes whole', Number.POSITIVE_INFINITY],
   ['breaks off', 3],
   ['is not known there', 0],
-])('each key comes once, in order and at one revision, where a stream %s', async (_name, after) => {
+])('yields each key once, in order and at one revision, if the stream %s', async (_name, after) => {
   const member = new OneMember(after);
   const names: string[] = [];
   const options = { revision: 0, keysOnly: false };

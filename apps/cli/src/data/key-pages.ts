@@ -1,9 +1,8 @@
 /**
- * All keys of a range, in their order and as they were at one revision: however many there are, a few
- * megabytes of them are held at once.
+ * Reads all keys of a range in order, at one revision, with at most a few megabytes in memory.
  *
- * The first page is asked for. The rest comes as a stream where there is one (Conclave, etcd from 3.7 on), as
- * fast as it is taken; else, or if that breaks off, page by page.
+ * The first page is a Range request. The rest is streamed if the server supports RangeStream
+ * (Conclave, and etcd from 3.7). Otherwise, or if the stream fails, it is read page by page.
  */
 import { EMPTY_BYTES, Status, concatBytes } from '@conclave/base';
 import { PageLimit } from '@conclave/diff-export';
@@ -13,20 +12,20 @@ import type { Endpoints } from '../connection/endpoints.js';
 import { type KeyRange, ZERO } from '../keys/key-range.js';
 
 export interface PageOptions {
-  /** 0: the newest, which all pages then have. */
+  /** 0 reads all pages at the revision of the first one. */
   readonly revision: number;
   readonly keysOnly: boolean;
 }
 
 export interface KeyPage {
   readonly kvs: readonly KeyValue[];
-  /** That of all pages. */
+  /** The same for all pages. */
   readonly revision: number;
-  /** Keys of the whole range. */
+  /** The number of keys in the whole range. */
   readonly count: number;
 }
 
-/** Rejects with a `CompactedError` if the revision is not kept, or was compacted meanwhile. */
+/** Throws a `CompactedError` if the revision has been compacted, before or during the read. */
 export async function* keyPages(
   endpoints: Endpoints,
   { key, rangeEnd }: KeyRange,
@@ -60,7 +59,7 @@ function behind({ key }: KeyValue): Uint8Array {
   return concatBytes([key, ZERO]);
 }
 
-/** Returns from where on more is to be asked for, whatever the reason; null: all came. */
+/** Returns the key to continue from if the stream fails for any reason, or null if it completed. */
 async function* streamedPages(
   endpoints: Endpoints,
   fields: Partial<RangeRequest> & Pick<RangeRequest, 'key'>,
@@ -95,7 +94,7 @@ export async function newestRevision(endpoints: Endpoints): Promise<number> {
   return header?.revision ?? 0;
 }
 
-/** One key as it was; null: it was not there. */
+/** Returns a key at a revision, or null if it did not exist. */
 export async function keyAt(
   endpoints: Endpoints,
   key: Uint8Array,

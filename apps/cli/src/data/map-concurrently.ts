@@ -1,6 +1,6 @@
-/** Work on many items in their order, a few of them at once: for what waits for a network. */
-
-/** At most `width` are under way or wait to be taken. */
+/**
+ * Maps items concurrently and yields the results in order. At most `width` are running or buffered.
+ */
 export async function* workAhead<T, R>(
   items: AsyncIterable<T>,
   width: number,
@@ -10,7 +10,7 @@ export async function* workAhead<T, R>(
   const next = (): Promise<R> => begun.shift() as Promise<R>;
   for await (const item of items) {
     const result = work(item);
-    // It is waited for below; until then it may fail without anybody there.
+    // It is awaited below. Until then, a failure must not count as an unhandled rejection.
     result.catch(() => undefined);
     begun.push(result);
     if (begun.length >= width) yield await next();

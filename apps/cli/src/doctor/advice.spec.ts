@@ -5,7 +5,7 @@ import { findCommand } from '../commands/find-command.js';
 
 const CHECKS = join(__dirname, '../../../../libs/ops/diagnostics/src');
 
-test('every command that is to help is there', () => {
+test('every conclavectl command in the advice of a finding exists', () => {
   const files = readdirSync(CHECKS).filter((name) => name.startsWith('check-'));
   const text = files.map((name) => readFileSync(join(CHECKS, name), 'utf8')).join();
   const named = [...text.matchAll(/conclavectl ([a-z][a-z -]*[a-z])/g)].map(

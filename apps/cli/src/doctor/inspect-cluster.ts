@@ -1,4 +1,7 @@
-/** Gathers the facts of a cluster, by the endpoints that were given and by all that its list names. */
+/**
+ * Collects the facts about a cluster from the given endpoints and from every member in its member
+ * list.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Status } from '@conclave/base';
 import {
@@ -26,18 +29,18 @@ import { askMember, isRefused, pageAt, statusAt } from './inspect-member.js';
 
 const READ_MS = 3_000;
 const HASH_MS = 60_000;
-/** All data are read for a hash: beyond it only if it is asked for. */
+/** Hashing reads the whole database, so above this size it requires `--hash`. */
 const HASH_BYTES_MAX = 256 * 1024 * 1024;
-/** An election that is under way is no trouble yet. */
+/** Wait for an election in progress before reporting that there is no leader. */
 const ELECTION_TRIES = 4;
 const ELECTION_MS = 750;
 
 export interface AskedFor {
-  /** Hashes are compared whatever they cost. */
+  /** Compares hashes regardless of the database size. */
   readonly hashes: boolean;
 }
 
-/** Only `silent` where no endpoint answers. Rejects with a `LoginError`. */
+/** Returns only `silent` if no endpoint responds. Rejects with a `LoginError`. */
 export async function askCluster(
   endpoints: Endpoints,
   connection: Connection,
@@ -46,7 +49,7 @@ export async function askCluster(
   const { answers, silent } = await askEndpoints(endpoints, connection);
   if (answers.size === 0) return { silent };
   endpoints.use([...answers.keys()]);
-  // As the member knows it: without a quorum nobody may say more.
+  // A serializable read also works without a quorum.
   const { members: listed } = await endpoints.ask(ClusterService.memberList, {
     linearizable: false,
   });
@@ -102,7 +105,7 @@ async function askMembers(
   }
 }
 
-/** Null where we may not ask. */
+/** Returns null if the request fails for any reason other than the login. */
 async function allowed<T>(ask: () => Promise<T>): Promise<T | null> {
   try {
     return await ask();
@@ -135,7 +138,10 @@ async function readFaultOf(endpoints: Endpoints): Promise<string | null> {
   }
 }
 
-/** Before 3.5 no request tells it, but one that everybody may make only while it is off. */
+/**
+ * etcd before 3.5 has no AuthStatus, but it allows an anonymous UserList only while authentication
+ * is disabled.
+ */
 async function isAuthOn(endpoints: Endpoints): Promise<boolean> {
   try {
     return (await endpoints.ask(AuthService.authStatus, {})).enabled;
@@ -157,8 +163,8 @@ function isSmall(members: readonly MemberFacts[]): boolean {
 }
 
 /**
- * Hashes of all at the newest revision that all have. One member after the other: each reads its
- * whole store, and the others can serve meanwhile.
+ * Hashes each member at the highest revision that all of them have. Members are hashed one at a
+ * time, because each reads its whole store, and the others can serve clients meanwhile.
  */
 async function withHashes(
   endpoints: Endpoints,
@@ -179,7 +185,7 @@ async function withHashes(
   return hashed;
 }
 
-/** Of the first member that tells. */
+/** Returns the largest prefixes from the first member that serves `/debug/top`. */
 async function prefixesOf(
   members: readonly MemberFacts[],
   connection: Connection,

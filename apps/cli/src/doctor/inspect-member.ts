@@ -1,4 +1,4 @@
-/** What one member tells of itself: its Status, its metrics, and the clock and certificate beside them. */
+/** Collects one member's status, metrics, clock offset and certificate expiry. */
 import { request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
 import type { TLSSocket } from 'node:tls';
@@ -17,12 +17,15 @@ const BODY_BYTES_MAX = 32 * 1024 * 1024;
 export interface Page {
   readonly status: number;
   readonly body: string;
-  /** The clock of who answered before ours, in milliseconds; null: it did not tell the time. */
+  /**
+   * How far the server's clock is ahead of the local one, in milliseconds; null without a Date
+   * header.
+   */
   readonly clockMs: number | null;
   readonly certificateEndMs: number | null;
 }
 
-/** A GET by HTTP; null: there was no answer, whatever the reason. */
+/** Sends an HTTP GET. Returns null if there is no response, for any reason. */
 export function pageAt(url: string, { tls }: Connection): Promise<Page | null> {
   const target = new URL(url);
   const isTls = target.protocol === 'https:';
@@ -63,7 +66,7 @@ export function pageAt(url: string, { tls }: Connection): Promise<Page | null> {
   });
 }
 
-/** The header has whole seconds, so the middle of its second is meant. */
+/** The Date header has whole seconds, so assume the middle of the second. */
 function clockOf(date: string | undefined, nowMs: number): number | null {
   const ms = Date.parse(date ?? '');
   return Number.isNaN(ms) ? null : ms + 500 - nowMs;
@@ -78,7 +81,7 @@ function endOf(socket: TLSSocket): number | null {
   }
 }
 
-/** `others`: endpoints that lead to some member, with what that one said. */
+/** `others` has the statuses that the given endpoints have already returned. */
 export async function askMember(
   endpoints: Endpoints,
   connection: Connection,
@@ -95,7 +98,7 @@ export async function askMember(
       faults.push(`${url}: a different member responded`);
     else found ??= { url, status };
   }
-  // A forwarded port, or a name that only we know.
+  // A given endpoint may reach the member through a forwarded port or a local name.
   for (const [url, status] of others) {
     if (status.header?.memberId === member.ID) found ??= { url, status };
   }
@@ -108,7 +111,6 @@ export async function askMember(
 
 const NOTHING = { metrics: null, clockMs: null, certificateEndMs: null };
 
-/** How a member says that it knows who asks, or does not, and that it is not for him. */
 const REFUSALS: readonly StatusCode[] = [
   Status.INVALID_ARGUMENT,
   Status.UNAUTHENTICATED,
@@ -119,7 +121,10 @@ export function isRefused(error: unknown): boolean {
   return error instanceof ClientError && error.status !== null && REFUSALS.includes(error.status);
 }
 
-/** A text is why there is none. Rejects where we may not ask, which another member would say, too. */
+/**
+ * Returns an error message if there is no status. Rejects on an authentication or permission error,
+ * which every member would return.
+ */
 export async function statusAt(
   endpoints: Endpoints,
   url: string,
@@ -144,7 +149,7 @@ async function metricsAt(
   if (page === null) return NOTHING;
   const { clockMs, certificateEndMs } = page;
   const metrics = page.status === 200 ? new MetricsText(page.body) : null;
-  // A gateway has metrics of its own, and passes a Status on.
+  // A gateway forwards Status requests but serves its own metrics.
   const id = metrics?.label('etcd_server_id', 'server_id') ?? null;
   if (id !== member.ID.toString(16)) return { ...NOTHING, certificateEndMs };
   return { metrics, clockMs, certificateEndMs };

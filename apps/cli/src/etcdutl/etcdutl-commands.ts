@@ -1,4 +1,7 @@
-/** `hashkv FILE`, and `migrate --target-version`, with the words, outputs and exit codes of etcdutl. */
+/**
+ * `hashkv FILE`, `migrate --target-version` and `defrag --data-dir`, with etcdutl's output and exit
+ * codes.
+ */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
 import { bytesText } from '@conclave/base';
@@ -54,7 +57,7 @@ function hashLines(found: FileHash, form: Form): readonly string[] {
   }
 }
 
-/** `migrate` with `--target-version`: the storage of an etcd made that of another release. */
+/** `migrate --target-version`. */
 export const runStorageMigration = withEtcdctlErrors(async (call) => {
   const flags = readVerbFlags(call.args, MIGRATE_STORAGE);
   const missing = (['data-dir', 'target-version'] as const).filter((name) => !flags.isSet(name));
@@ -73,7 +76,7 @@ export const runStorageMigration = withEtcdctlErrors(async (call) => {
   );
 });
 
-/** Throws a `TypedFault`. */
+/** Parses `--target-version` and returns its minor version. */
 export function readTarget(version: string): number {
   const [, major, minor] = /^(\d{1,3})\.(\d{1,3})$/.exec(version) ?? [];
   if (major === undefined) {

@@ -6,14 +6,14 @@ import { wordBytes } from './argument-bytes.js';
 const directory = mkdtempSync(join(tmpdir(), 'conclave-words-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-test('words that are no UTF-8 keep their bytes, or are refused', () => {
+test('recovers arguments that are not valid UTF-8, or rejects them', () => {
   const file = join(directory, 'cmdline');
   writeFileSync(file, Buffer.from('node\0get\0a\xff\0\xfeb\0\xffb\0', 'latin1'));
   expect(wordBytes(['a\ufffd', 'ä'], file)).toEqual([
     Buffer.from([0x61, 0xff]),
     new Uint8Array([0xc3, 0xa4]),
   ]);
-  // Two words that look alike.
+  // Two different arguments decode to this text.
   expect(() => wordBytes(['\ufffdb'], file)).toThrow('is not valid UTF-8');
   expect(() => wordBytes(['c\ufffd'], file)).toThrow('is not valid UTF-8');
   expect(() => wordBytes(['a\ufffd'], join(directory, 'none'))).toThrow('is not valid UTF-8');

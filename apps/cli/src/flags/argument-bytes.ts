@@ -1,6 +1,7 @@
 /**
- * Words of the command line as bytes. Node hands them over as text, in which bytes that are no
- * UTF-8 are lost: a key of such bytes would be another key. The system still knows them.
+ * Recovers the raw bytes of command-line arguments. Node decodes arguments as UTF-8 and replaces
+ * invalid bytes, which would turn a binary key into a different key. Linux still has the original
+ * bytes in /proc.
  */
 import { readFileSync } from 'node:fs';
 import { encodeUtf8 } from '@conclave/base';
@@ -8,7 +9,7 @@ import { TypedFault } from '../subcommand/errors.js';
 
 const LOST = '\ufffd';
 
-/** Throws a `TypedFault` where a word cannot be had as it was given. */
+/** Throws an `ArgumentError` if the original bytes of an argument cannot be determined. */
 export function wordBytes(words: readonly string[], file = '/proc/self/cmdline'): Uint8Array[] {
   if (!words.some((word) => word.includes(LOST))) return words.map(encodeUtf8);
   const given = linesOf(file);

@@ -1,15 +1,15 @@
-/** Whole numbers as Go's `strconv.ParseInt` takes them, with its words for what is none. */
+/** Parses integers like Go's `strconv.ParseInt`, with the same error messages. */
 
 const MIN = -(2n ** 63n);
 const MAX = 2n ** 63n - 1n;
-/** Base 0: by the prefix, and with `_` between digits. */
+/** In base 0, the prefix selects the base, and `_` may separate digits. */
 const PATTERNS: Readonly<Record<number, RegExp>> = {
   0: /^(0[xX](_?[\da-fA-F])+|0[oO]?(_?[0-7])+|0[bB](_?[01])+|[1-9](_?\d)*|0)$/,
   10: /^\d+$/,
   16: /^[\da-fA-F]+$/,
 };
 
-/** A 64-bit number; a text is Go's reason why not. */
+/** Returns a 64-bit integer, or Go's error message. */
 export function parseGoInt(text: string, base: 0 | 10 | 16): bigint | string {
   const [, sign = '', digits = ''] = /^([+-]?)([\s\S]*)$/.exec(text) ?? [];
   const fault = (why: string): string => {

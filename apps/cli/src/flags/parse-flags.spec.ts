@@ -4,7 +4,7 @@ import { numberOf, readFlags, readVerbFlags } from './parse-flags.js';
 
 const read = (line: string) => readVerbFlags(line.split(' '), [...CONNECTION, ...GET]);
 
-test('flags stand anywhere, letters with their value, and words behind -- are words', () => {
+test('accepts flags anywhere, shorthands with attached values, and positional arguments after --', () => {
   const flags = read('a -wjson --prefix --limit=0x10 b --prefix=F -- --rev');
   expect(flags.words).toEqual(['a', 'b', '--rev']);
   expect(flags.given('write-out')).toBe('json');
@@ -26,11 +26,11 @@ test.each([
     '--prefix=no',
     'invalid argument "no" for "--prefix" flag: strconv.ParseBool: parsing "no": invalid syntax',
   ],
-])('%s is refused in the words of etcdctl, with exit code 1', (line, message) => {
+])('rejects %s with the message of etcdctl and exit code 1', (line, message) => {
   expect(() => read(line)).toThrow(expect.objectContaining({ message, exitCode: 1 }));
 });
 
-test('whole numbers are those of Go', () => {
+test('parses integers as Go does', () => {
   expect(parseGoInt('-0x_ff', 0)).toBe(-255n);
   expect(parseGoInt('017', 0)).toBe(15n);
   expect(parseGoInt('1_000', 0)).toBe(1000n);

@@ -18,7 +18,7 @@ import { parseGoInt } from './go-int.js';
 
 export type Flags = CommandLine<KnownFlag>;
 
-/** Parses the arguments of a subcommand that etcdctl also has. Throws an `ExitFault`. */
+/** Parses the arguments of a subcommand that etcdctl also has. Throws an `ExitError`. */
 export function readVerbFlags(args: readonly string[], table: readonly CliFlag[]): Flags {
   const flags = parse(args, table, {
     attachedValues: true,

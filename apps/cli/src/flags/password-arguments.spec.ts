@@ -5,7 +5,7 @@ import { mayHoldPassword } from './password-arguments.js';
 const flags = [...CONNECTION, ...COMMANDS.flatMap((command) => command.flags ?? [])];
 const secret = flags.filter(({ name, value }) => /PASSWORD/.test(value) || name.includes('jwt'));
 
-test('each flag that takes a password hides the command line, however it is written', () => {
+test('detects every flag that takes a password, in every syntax', () => {
   expect(secret.map(({ name }) => name)).toContain('dest-password');
   for (const { name } of secret) {
     for (const words of [[`--${name}`, 'x'], [`--${name}=x`], [`-${name}=x`]]) {
@@ -15,6 +15,6 @@ test('each flag that takes a password hides the command line, however it is writ
   expect(mayHoldPassword(['user', 'add', 'ann:x'])).toBe(true);
 });
 
-test('a command line without one stays readable', () => {
+test('does not match a command line without a password', () => {
   expect(mayHoldPassword(['get', 'user/1', '--prefix', '--endpoints=passwords:2379'])).toBe(false);
 });

@@ -1,8 +1,7 @@
-/** Which command lines everybody on the machine must not read, in its list of processes. */
-
 /**
- * True: a word may be a password, or the token of a user. By names alone, so that it is known before any
- * table is loaded; flags of another cluster (`--dest-user`) have the same words behind theirs.
+ * Returns true if an argument may be a password or token, which must be hidden from the process
+ * list. It matches flag names only, so that it can run before any table is loaded. Prefixed flags
+ * such as `--dest-user` match too.
  */
 export function mayHoldPassword(args: readonly string[]): boolean {
   return args.some((arg) => /^(user$|--?([a-z]+-)*(user|password|jwt-token)(=|$))/.test(arg));

@@ -1,4 +1,4 @@
-/** A condition of `txn`: `mod("key") > "0"`. All strings here are strings of bytes. */
+/** Parses a comparison of `txn`, such as `mod("key") > "0"`. All strings here are byte strings. */
 import { fromByteString } from '@conclave/base';
 import { Compare, CompareResult, CompareTarget } from '@conclave/wire';
 import { parseGoInt } from '../flags/go-int.js';
@@ -37,7 +37,6 @@ const NUMBERS: Readonly<Record<string, Target>> = {
   lease: LEASE,
 };
 
-/** Throws an `ExitFault`. */
 export function readCompare(line: string): Compare {
   const open = line.indexOf('(');
   if (open < 0) throw inputFault(`malformed comparison: ${line}`);
@@ -69,8 +68,8 @@ export function readCompare(line: string): Compare {
 }
 
 /**
- * As Go scans `%q) %s %q`: what came before the first misfit; what is behind the last is not looked
- * at.
+ * Scans like Go's `%q) %s %q`. Returns the parts before the first mismatch, and ignores trailing
+ * text.
  */
 function scanned(text: string): readonly [string | null, string | null, string | null] {
   const first = /^[\t\n\v\f\r ]*("(?:[^"\\]|\\[\s\S])*"|`[^`]*`)/.exec(text);

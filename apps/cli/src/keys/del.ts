@@ -1,4 +1,4 @@
-/** `del`: removes a key or many. */
+/** `del`: deletes a key or a range. */
 import { DeleteRangeRequest, DeleteRangeResponse, KvService } from '@conclave/wire';
 import { TypedFault } from '../subcommand/errors.js';
 import { DEL } from '../flags/flag-table.js';
@@ -6,12 +6,12 @@ import { goQuote } from '../print/go-quote.js';
 import { type Line, etcdctlCommand } from '../subcommand/etcdctl-command.js';
 import { readKeys } from './key-selection.js';
 
-/** So long a human has to stop it. */
+/** The time that the user has to press Ctrl-C after the warning. */
 const GRACE_MS = 2_000;
 
 interface DelAsked {
   readonly request: DeleteRangeRequest;
-  /** Two words that may have been meant as two keys; null: what is meant is certain. */
+  /** Set if two arguments form a range, but may have been meant as two keys. */
   readonly warning: string | null;
 }
 
@@ -22,14 +22,13 @@ export const delVerb = etcdctlCommand<DelAsked>({
   run: async ({ request, warning }, { endpoints, printer, err }) => {
     if (warning !== null) {
       err.print(warning);
-      // Where nobody reads the warning, nobody could heed it.
+      // The delay is useful only if a person sees the warning.
       if (process.stderr.isTTY) await new Promise((resolve) => setTimeout(resolve, GRACE_MS));
     }
     printer.show(DeleteRangeResponse, await endpoints.ask(KvService.deleteRange, request));
   },
 });
 
-/** Throws a `TypedFault`. */
 export function readDel(line: Line): DelAsked {
   const { flags, words } = line;
   const [first, end] = words;

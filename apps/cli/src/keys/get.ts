@@ -1,9 +1,8 @@
 /**
- * `get`: asks for keys, prints them.
+ * `get`: prints a key or a range.
  *
- * A pattern goes along as metadata, so that the member sends what matches alone. What comes is
- * looked at all the same: etcd, and members of older builds, know no patterns and send the whole
- * range.
+ * A glob pattern is sent as metadata, so that the member returns only matching keys. The response
+ * is filtered again, because etcd and older members ignore the pattern and return the whole range.
  */
 import { EMPTY_METADATA, ExtensionMetadata, type Metadata, toByteString } from '@conclave/base';
 import { KvService, RangeRequest, RangeResponse, SortOrder, SortTarget } from '@conclave/wire';
@@ -65,7 +64,7 @@ export const getVerb = etcdctlCommand<GetAsked>({
   },
 });
 
-/** Of `get` itself, and of one in a transaction. Throws an `ExitFault`. */
+/** Also parses a `get` in a transaction. */
 export function readRange(line: Line, keys: AskedKeys): RangeRequest {
   const { flags, words } = line;
   if (words.length === 0 || words.length > 2) {
@@ -84,8 +83,8 @@ export function readRange(line: Line, keys: AskedKeys): RangeRequest {
   if (sortOrder === undefined) throw valueFault(`bad sort order ${flags.text('order')}`);
   const sortTarget = TARGETS[flags.text('sort-by').toUpperCase()];
   if (sortTarget === undefined) throw valueFault(`bad sort target ${flags.text('sort-by')}`);
-  // Keys come in their order by themselves; a member asked to sort them would read all for a limit
-  // of one.
+  // Keys are already in ascending order. An explicit sort would make the member read all keys, even
+  // with a limit of one.
   const isSorted = sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND;
   return RangeRequest.create({
     ...{ key: keys.key, rangeEnd: keys.rangeEnd, keysOnly },
@@ -133,7 +132,7 @@ async function getKeys(asked: GetAsked, { endpoints }: Place): Promise<RangeResp
   const isMatch = (kv: { readonly key: Uint8Array }): boolean =>
     glob.matches.matches(toByteString(kv.key));
   if (answer.kvs.every(isMatch)) return answer;
-  // The limit has counted keys that do not match.
+  // The server counted keys that do not match toward the limit.
   const all = limit === 0 ? answer : await ask(0);
   const kvs = all.kvs.filter(isMatch);
   const more = limit > 0 && kvs.length > limit;

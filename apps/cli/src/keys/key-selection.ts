@@ -1,5 +1,6 @@
 /**
- * Which keys a line names: one, a range, those of a prefix, all from one on, or those of a pattern.
+ * Parses the keys that a subcommand selects: one key, a range, a prefix, all keys from one on, or a
+ * glob pattern.
  */
 import { EMPTY_BYTES, fromByteString, prefixRangeEnd, toByteString } from '@conclave/base';
 import { KeyGlob } from '@conclave/mvcc';
@@ -7,13 +8,12 @@ import { TypedFault } from '../subcommand/errors.js';
 import type { Line } from '../subcommand/etcdctl-command.js';
 import { type KeyRange, ZERO } from './key-range.js';
 
-/** Keys as a request names them. */
 export interface AskedKeys extends KeyRange {
-  /** Of these, the ones that match. */
+  /** If set, only the keys in the range that match are selected. */
   readonly glob: { readonly pattern: string; readonly matches: KeyGlob } | null;
 }
 
-/** Of `get` and `del`. Throws a `TypedFault`. */
+/** For `get` and `del`. */
 export function readKeys({ flags, words }: Line): AskedKeys {
   const [key = EMPTY_BYTES, end] = words;
   const isPrefix = flags.bool('prefix');
@@ -42,12 +42,12 @@ export function namedKeys(
 ): AskedKeys {
   if (end !== undefined) return { key, rangeEnd: end, glob: null };
   if (reach === 'one') return { key, rangeEnd: EMPTY_BYTES, glob: null };
-  // There is no empty key: here it stands for all there are.
+  // The empty key is invalid, so here it selects all keys.
   if (key.length === 0) return { key: ZERO, rangeEnd: ZERO, glob: null };
   return { key, rangeEnd: reach === 'open' ? ZERO : prefixRangeEnd(key), glob: null };
 }
 
-/** Keys of a pattern. Throws a `TypedFault`. */
+/** Parses a glob pattern, and returns the smallest range that contains its matches. */
 export function matching(given: Uint8Array): AskedKeys {
   const pattern = toByteString(given);
   const matches = KeyGlob.parse(pattern);

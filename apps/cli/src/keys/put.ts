@@ -1,4 +1,4 @@
-/** `put`: a value from the line or from standard input, of which every byte counts. */
+/** `put`: writes a value from the command line or, unmodified, from standard input. */
 import { EMPTY_BYTES } from '@conclave/base';
 import { KvService, PutRequest } from '@conclave/wire';
 import { TypedFault } from '../subcommand/errors.js';
@@ -7,7 +7,7 @@ import { parseGoInt } from '../flags/go-int.js';
 import { readAllInput } from '../terminal/standard-input.js';
 import { type Line, rpcCommand } from '../subcommand/etcdctl-command.js';
 
-/** Far beyond the largest request that any member takes. */
+/** Far above the largest request that any member accepts. */
 const VALUE_BYTES_MAX = 512 * 1024 * 1024;
 const USAGE = 'put command needs 1 argument and input from stdin or 2 arguments';
 
@@ -21,7 +21,7 @@ function readValue(): Uint8Array {
 }
 
 /**
- * `input`: the value where the line has none; empty: there is none either. Throws a `TypedFault`.
+ * `input` is called for the value if the arguments have none. An empty result counts as missing.
  */
 export function readPut({ flags, words }: Line, input: () => Uint8Array): PutRequest {
   const [key, given] = words;

@@ -1,11 +1,11 @@
 /**
- * Lines of standard input as etcdctl reads them: words with quotes, and Go's quoted strings. All
- * strings here are strings of bytes.
+ * Splits lines of standard input into words as etcdctl does, with quotes and Go's escape sequences.
+ * All strings here are byte strings.
  */
 import { encodeUtf8, toByteString } from '@conclave/base';
 import { EXIT_INVALID_INPUT, ExitFault } from '../subcommand/errors.js';
 
-/** Etcdctl's own, with blanks as Go's expressions know them. */
+/** etcdctl's regular expression, with Go's definition of whitespace. */
 const WORDS = /"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*[^'"\t\n\f\r ]?/g;
 
 const NAMED: Readonly<Record<string, string>> = {
@@ -13,12 +13,11 @@ const NAMED: Readonly<Record<string, string>> = {
   ...{ '\\': '\\', '"': '"' },
 };
 
-/** What is wrong with the input of `txn` and `watch -i`. */
+/** An error in the input of `txn` or `watch -i`. */
 export function inputFault(text: string): ExitFault {
   return new ExitFault(text, EXIT_INVALID_INPUT);
 }
 
-/** The words of a line. Throws an `ExitFault`. */
 export function wordsOf(line: string): readonly string[] {
   return (line.match(WORDS) ?? []).map((word) => {
     if (word.startsWith("'")) return word.slice(1, -1);
@@ -29,7 +28,10 @@ export function wordsOf(line: string): readonly string[] {
   });
 }
 
-/** A string of Go, with its quotes: `"a\x00"`, or raw between back quotes. Null: it is none. */
+/**
+ * Decodes a Go string literal, such as `"a\x00"` or a raw string in backquotes. Returns null if it
+ * is invalid.
+ */
 export function unquote(quoted: string): string | null {
   if (quoted.startsWith('`')) return quoted.slice(1, -1).replaceAll('\r', '');
   let isWhole = true;
@@ -47,7 +49,7 @@ export function unquote(quoted: string): string | null {
   return isWhole ? text : null;
 }
 
-/** Its bytes in UTF-8; undefined: there is no such character. */
+/** Returns the UTF-8 bytes of a code point, or undefined if it is invalid. */
 function characterOf(code: number): string | undefined {
   if (code > 0x10_ffff || (code >= 0xd800 && code < 0xe000)) return undefined;
   return toByteString(encodeUtf8(String.fromCodePoint(code)));

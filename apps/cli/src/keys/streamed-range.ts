@@ -1,10 +1,13 @@
-/** A range that comes in pieces, put together again: no member has to hold all of it at once. */
+/**
+ * Reads a range with RangeStream and merges the chunks, so that the member never holds the whole
+ * response.
+ */
 import { type Metadata, Status } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { KvService, RangeRequest, RangeResponse } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
 
-/** At the first endpoint that answers. Rejects with the last `ClientError`. */
+/** Uses the first available endpoint. Rejects with the last `ClientError`. */
 export async function streamedRange(
   endpoints: Endpoints,
   request: RangeRequest,
@@ -32,7 +35,7 @@ async function rangeAt(
   const responses = endpoints.requestStream(KvService.rangeStream, request, options);
   for await (const { rangeResponse: piece } of responses) {
     if (piece === null) continue;
-    // A loop: a piece may hold more keys than a call takes arguments.
+    // A chunk may have more keys than `push(...)` accepts as arguments.
     for (const kv of piece.kvs) whole.kvs.push(kv);
     whole.header = piece.header ?? whole.header;
     whole.more ||= piece.more;

@@ -1,11 +1,11 @@
-/** What etcdctl makes of the lines of a transaction, as `etcdctl-keys.spec.ts` has seen it. */
+/** The expectations are etcdctl's behavior, which `etcdctl-keys.spec.ts` compares directly. */
 import { toByteString } from '@conclave/base';
 import { CompareResult, CompareTarget } from '@conclave/wire';
 import { readCompare } from './compare-text.js';
 import { unquote, wordsOf } from './split-input-line.js';
 import { readOperation } from './txn.js';
 
-test('a condition names a key, what of it is compared, how, and with what', () => {
+test('parses the key, target, operator and operand of a comparison', () => {
   const mod = readCompare('mod("a\\x00b") > "7"');
   expect(mod).toMatchObject({ target: CompareTarget.MOD, result: CompareResult.GREATER });
   expect(mod.targetUnion).toEqual({ $case: 'modRevision', modRevision: 7 });
@@ -23,12 +23,12 @@ test.each([
   ['foo("a") > "0"', 'malformed comparison: foo("a") > "0" (unknown target foo)'],
   ['ver("a") > "x"', 'invalid txn compare request: ver("a") > "x"'],
   ['ver("a") >= "1"', 'malformed comparison: ver("a") >= "1" (unknown operator >='],
-])('the condition %s is refused with exit code 3', (line, text) => {
+])('rejects the comparison %s with exit code 3', (line, text) => {
   expect(() => readCompare(line)).toThrow(text);
   expect(() => readCompare(line)).toThrow(expect.objectContaining({ exitCode: 3 }));
 });
 
-test('a request is a verb with its flags', () => {
+test('parses a request with its flags', () => {
   const put = readOperation('put "a b" \'c"d\' --lease 10 --prev-kv').request;
   if (put?.$case !== 'requestPut') throw new Error('a put');
   expect(put.requestPut).toMatchObject({ lease: 16n, prevKv: true });
@@ -47,11 +47,11 @@ test.each([
   ['get a --bogus', 'invalid txn request: get a --bogus', 3],
   ['put a', 'put command needs 1 argument and input from stdin or 2 arguments', 128],
   ['get a --order up', 'bad sort order up', 4],
-])('the request %s is refused', (line, message, exitCode) => {
+])('rejects the request %s', (line, message, exitCode) => {
   expect(() => readOperation(line)).toThrow(expect.objectContaining({ message, exitCode }));
 });
 
-test('words keep what is between quotes, with the escapes of Go', () => {
+test('keeps quoted text together and decodes Go escape sequences', () => {
   expect(wordsOf('a  "b \\"c\\"" \'d \\\' e"f')).toEqual(['a', 'b "c"', 'd \\', 'e"f']);
   expect(unquote('"\\u00e4\\101\\x00\\t"')).toBe('\xc3\xa4A\0\t');
   expect(unquote('"\\\'"')).toBeNull();

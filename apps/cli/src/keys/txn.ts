@@ -1,6 +1,6 @@
 /**
- * `txn`: conditions, what is done if they hold, and what if not; each a part of standard input
- * ended by an empty line.
+ * `txn`: reads comparisons, success requests and failure requests from standard input. An empty
+ * line ends each section.
  */
 import { decodeUtf8, fromByteString } from '@conclave/base';
 import { KvService, type RequestOp, TxnRequest, TxnResponse } from '@conclave/wire';
@@ -22,7 +22,7 @@ const OPERATIONS = {
   get: [GET, (line: Line) => ({ $case: 'requestRange', requestRange: readGet(line) }) as const],
   put: [
     PUT,
-    // The input has been read, so there is no value in it.
+    // Standard input holds the transaction, so it cannot also supply a value.
     (line: Line) =>
       ({ $case: 'requestPut', requestPut: readPut(line, () => new Uint8Array(0)) }) as const,
   ],
@@ -72,7 +72,7 @@ function readPart<T>(input: InputLines, read: (line: string) => T): T[] {
   }
 }
 
-/** One line: a verb with its flags, as on a command line. Throws an `ExitFault`. */
+/** Parses one request, which has the syntax of the `get`, `put` or `del` subcommand. */
 export function readOperation(line: string): RequestOp {
   const words = wordsOf(line);
   if (words.length < 2) throw inputFault(`invalid txn compare request: ${shown(line)}`);

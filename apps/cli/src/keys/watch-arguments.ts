@@ -1,4 +1,4 @@
-/** What a line of `watch` asks for, on the command line or typed into `watch -i`. */
+/** Parses the arguments of `watch`, from the command line or from a line of `watch -i`. */
 import { encodeUtf8 } from '@conclave/base';
 import { TypedFault } from '../subcommand/errors.js';
 import type { Environment } from '../commands/command.js';
@@ -18,7 +18,7 @@ export interface WatchAsked {
 const COUNT = 'bad number of arguments';
 const STAR = 0x2a;
 
-/** Keys that the environment names in place of the line; empty: none. */
+/** Returns the key and range end from `ETCDCTL_WATCH_KEY` and `ETCDCTL_WATCH_RANGE_END`, if set. */
 export function keysOfEnvironment(environment: Environment): readonly Uint8Array[] {
   const [key = '', end = ''] = ['KEY', 'RANGE_END'].map(
     (name) => environment[`ETCDCTL_WATCH_${name}`],
@@ -30,15 +30,15 @@ export function keysOfEnvironment(environment: Environment): readonly Uint8Array
   );
 }
 
-/** Keys that exclude each other. Where watches are typed, the next line may be better. */
+/** Conflicting key selectors. `watch -i` reports this error and continues with the next line. */
 export class KeysFault extends TypedFault {}
 
 export interface WatchLine extends Line {
-  /** What is run for each event: all behind `--`; null: there is no `--`. */
+  /** The command after `--` to run for each event, or null if there is no `--`. */
   readonly command: readonly string[] | null;
 }
 
-/** `hasPatterns`: a key with a `*` in it is one. Throws a `TypedFault`. */
+/** If `hasPatterns` is true, a key that contains `*` is a glob pattern by default. */
 export function readWatch(
   { flags, words, command }: WatchLine,
   preset: readonly Uint8Array[],

@@ -1,5 +1,6 @@
 /**
- * `watch`: prints events as they come, or runs a command for each; with `-i` the watches are typed.
+ * `watch`: prints events, and optionally runs a command for each. With `-i`, watches are read from
+ * standard input.
  */
 import { decodeUtf8, fromByteString, toByteString } from '@conclave/base';
 import type { RawWatch } from '@conclave/sdk';
@@ -19,7 +20,7 @@ const EXIT_CANCELED = 5;
 const LINE_BYTES_MAX = 1024 * 1024;
 
 interface WatchVerb {
-  /** Null: it is typed. */
+  /** Null in interactive mode. */
   readonly asked: WatchAsked | null;
   readonly command: readonly string[];
   readonly preset: readonly Uint8Array[];
@@ -99,7 +100,7 @@ function reasonOf({ compactRevision, cancelReason }: WatchResponse): string {
   return cancelReason || EtcdError.FUTURE_REVISION;
 }
 
-/** Watches go on while further ones are typed; the end of the input ends all. */
+/** Starts a watch for each line of standard input. The end of the input stops all of them. */
 async function typedWatches(verb: WatchVerb, place: Place): Promise<void> {
   const watches: RawWatch[] = [];
   let fail: (error: unknown) => void = () => undefined;
@@ -140,7 +141,10 @@ interface Typed {
   readonly command: readonly string[];
 }
 
-/** Null: it was nothing, which was said. Throws an `ExitFault`. */
+/**
+ * Prints an error and returns null for a line that etcdctl skips. Throws for one that makes it
+ * exit.
+ */
 function readTyped(line: string, verb: WatchVerb, { err }: Place): Typed | 'progress' | null {
   const shown = decodeUtf8(fromByteString(line));
   const refused = (text: string): null => {

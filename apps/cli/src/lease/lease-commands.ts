@@ -1,4 +1,4 @@
-/** `lease ...`: grants, ends, renews leases and tells about them. */
+/** The `lease` subcommands. */
 import { once } from 'node:events';
 import { decodeUtf8 } from '@conclave/base';
 import type { Client, Lease } from '@conclave/sdk';

@@ -1,4 +1,4 @@
-/** `elect`: stands for election and leads until a signal comes, or tells who leads. */
+/** `elect`: campaigns and remains the leader until interrupted, or observes the election. */
 import { Status, assertDefined } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { ElectionService, KvService, RangeResponse } from '@conclave/wire';
@@ -11,7 +11,7 @@ const RETRY_MS = 500;
 
 interface ElectAsked {
   readonly name: Uint8Array;
-  /** Null: only to see who leads. */
+  /** Null only observes. */
   readonly proposal: Uint8Array | null;
 }
 
@@ -51,8 +51,8 @@ function campaign(
 }
 
 /**
- * Until a signal comes, or nobody reads any more. A member that goes away is replaced by the next
- * one.
+ * Prints each leader until interrupted or standard output is closed. Fails over to the next
+ * endpoint.
  */
 async function observe(name: Uint8Array, { endpoints, printer, out }: Place): Promise<void> {
   const { urls } = endpoints;
@@ -70,7 +70,7 @@ async function observe(name: Uint8Array, { endpoints, printer, out }: Place): Pr
       const leaders = endpoints.requestStream(ElectionService.observe, { name }, { endpoint: url });
       for await (const { header, kv } of leaders) {
         isKnown = true;
-        // After a change of members the same one is told again.
+        // After a failover, the new member repeats the current leader.
         if (kv === null || kv.modRevision <= told) continue;
         told = kv.modRevision;
         printer.show(RangeResponse, RangeResponse.create({ header, kvs: [kv] }));

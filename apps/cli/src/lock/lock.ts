@@ -1,4 +1,4 @@
-/** `lock`: holds a lock while a command runs, or until a signal comes. */
+/** `lock`: holds a lock while a command runs, or until interrupted. */
 import { decodeUtf8 } from '@conclave/base';
 import { KvService, LockService, RangeResponse } from '@conclave/wire';
 import { ExitFault, TypedFault } from '../subcommand/errors.js';
@@ -11,7 +11,7 @@ import { DEFAULT_TTL_SECONDS, type Session, withSession } from './session.js';
 interface LockAsked {
   readonly name: Uint8Array;
   readonly ttlSeconds: number;
-  /** Empty: none. */
+  /** Empty if there is no command. */
   readonly command: readonly string[];
 }
 

@@ -1,6 +1,4 @@
-/**
- * What an entry of the log says, for people: `conclavectl log dump --decode`.
- */
+/** Formats log entries for `conclavectl log dump --decode`. */
 import { hexId } from '@conclave/base';
 import type { DumpedEntry } from '@conclave/log';
 import {
@@ -20,9 +18,10 @@ const CHANGE_NAMES = new Map<number, string>(
 );
 
 /**
- * `index term norm <field of InternalRaftRequest> <header id, hex>`,
- * `index term conf <change>:<member id, hex>,...`; `empty` for what a new leader writes,
- * `leave_joint` for the end of a joint configuration, `unreadable` with the reason.
+ * Returns `index term norm <field of InternalRaftRequest> <header ID in hex>` or `index term conf
+ * <change>:<member ID in hex>,...`. The description is `empty` for a new leader's first entry,
+ * `leave_joint` for the end of a joint configuration, and `unreadable` with a reason if decoding
+ * fails.
  */
 export function decodedLine(entry: DumpedEntry): string {
   const conf = entry.type === EntryType.CONF_CHANGE;

@@ -3,15 +3,15 @@ import { readLogDump } from './log-dump-command.js';
 const read = (text: string): ReturnType<typeof readLogDump> =>
   readLogDump(text === '' ? [] : text.split(' '));
 
-describe('command line of log dump', () => {
+describe('the arguments of log dump', () => {
   it.each(['--data-dir d --from 3 --to 9 --decode', '-data-dir=d -to=9 -from=3 -decode'])(
-    'reads %s',
+    'parses %s',
     (text) => {
       expect(read(text)).toEqual({ dataDir: 'd', from: 3, to: 9, decode: true, all: false });
     },
   );
 
-  it('prints the whole log when no bounds are given, and the last of a repeated flag wins', () => {
+  it('selects the whole log by default, and uses the last value of a repeated flag', () => {
     expect(read('--data-dir a --data-dir b --decode --decode=false')).toEqual({
       ...{ dataDir: 'b', from: 0, to: Number.MAX_SAFE_INTEGER },
       ...{ decode: false, all: false },
@@ -29,7 +29,7 @@ describe('command line of log dump', () => {
     ['--data-dir d --fast', 'unknown flag --fast'],
     ['--data-dir d --decod', 'unknown flag --decod, did you mean --decode?'],
     ['--data-dir d --all=maybe', '--all must be true or false, got maybe'],
-  ])('answers %p with the fault', (text, fault) => {
+  ])('rejects %p', (text, fault) => {
     expect(read(text)).toBe(fault);
   });
 });

@@ -1,4 +1,4 @@
-/** `conclavectl log dump`: reads the command line and does it. */
+/** `conclavectl log dump`. */
 import { dumpLine } from '@conclave/log';
 import { type MemberLogOptions, readMemberLog } from '@conclave/migration/offline';
 import { failureText, orUsageError } from '../subcommand/errors.js';
@@ -31,7 +31,7 @@ export function logDump(options: LogDumpOptions, out: Output): string | null {
   return error;
 }
 
-/** A text is wrong usage. */
+/** Returns an error message if the arguments are invalid. */
 export function readLogDump(args: readonly string[]): LogDumpOptions | string {
   const flags = readFlags(args, LOG_DUMP);
   if (typeof flags === 'string') return flags;

@@ -1,6 +1,4 @@
-/**
- * The dump against logs written by the room that writes them, on real files.
- */
+/** Dumps logs that @conclave/log has written to real files. */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as path from 'node:path';
@@ -31,7 +29,7 @@ const CONF = {
   autoLeave: false,
 };
 
-/** Lines instead of a file. */
+/** Collects lines instead of writing them. */
 class Lines extends Output {
   readonly lines: string[] = [];
 
@@ -101,7 +99,7 @@ describe('conclavectl log dump', () => {
   let member: Member;
   beforeEach(async () => (member = await Member.born()));
 
-  it('prints index, term, kind and bytes of the entries asked for', async () => {
+  it('prints the index, term, type and data of the selected entries', async () => {
     await member.append(entry(1, 1, 'one'), entry(2, 1, 'two'), entry(3, 2, 'three'));
     await member.close();
     expect(dump(member.dataDir)).toEqual({
@@ -115,7 +113,7 @@ describe('conclavectl log dump', () => {
     expect(dump(member.dataDir, { from: 2, to: 2 }).lines).toEqual([`2 1 norm ${base64('two')}`]);
   });
 
-  it('leaves out what a later leader overwrote, unless all is asked for', async () => {
+  it('omits entries that a later leader overwrote, unless --all is set', async () => {
     await member.append(entry(1, 1, 'a'), entry(2, 1, 'lost'), entry(3, 1, 'lost too'));
     await member.append(entry(2, 2, 'b'));
     await member.append(entry(3, 2, 'c'));
@@ -126,7 +124,7 @@ describe('conclavectl log dump', () => {
     expect(short(all.lines)).toEqual(['1 1', '2 1', '3 1', '2 2', '3 2']);
   });
 
-  it('names requests and changes of membership', async () => {
+  it('decodes requests and membership changes', async () => {
     const put = PutRequest.encode(PutRequest.create({ key: encodeUtf8('k') }));
     const header = RequestHeader.create({ ID: 0x1234n });
     const requests = [
@@ -156,7 +154,7 @@ describe('conclavectl log dump', () => {
     ]);
   });
 
-  it('shows a gapless log that holds all that was durable, while the member writes it', async () => {
+  it('prints every durable entry without gaps while the member is writing', async () => {
     let next = 1;
     let durable = 0;
     const appends: Promise<void>[] = [];
@@ -178,7 +176,7 @@ describe('conclavectl log dump', () => {
     await member.close();
   });
 
-  it('changes nothing on the disk and needs no right to write', async () => {
+  it('modifies no file and needs no write permission', async () => {
     await member.append(entry(1, 1, 'one'));
     await member.close();
     const log = path.join(member.dataDir, 'member', 'log');
@@ -193,7 +191,7 @@ describe('conclavectl log dump', () => {
     expect(state()).toEqual(before);
   });
 
-  it('prints what stands before corruption, and tells of it', async () => {
+  it('prints the entries before a corruption, and reports it', async () => {
     for (let i = 1; i <= 4; i++) await member.append(entry(i, 1, `entry ${i}`));
     await member.close();
     const file = path.join(member.dataDir, 'member', 'log', '0000000000000001.log');
@@ -206,7 +204,7 @@ describe('conclavectl log dump', () => {
     expect(lines).toHaveLength(2);
   });
 
-  it('tells what is missing where there is no member', async () => {
+  it('names the missing file if there is no member', async () => {
     await member.close();
     expect(dump('/nowhere').fault).toContain('/nowhere/member/identity');
     fs.rmSync(path.join(member.dataDir, 'member', 'log'), { recursive: true });

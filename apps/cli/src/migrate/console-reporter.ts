@@ -1,12 +1,12 @@
 /**
- * What a migration tells: sentences for everybody, and on a terminal one line that is drawn again
- * and again.
+ * Prints the messages of a live migration and, on a terminal, a status line with the replication
+ * lag.
  */
 import type { MigrationReporter } from '@conclave/migration/online';
 import type { Output } from '../terminal/output.js';
 import { ProgressBar } from '../terminal/progress-bar.js';
 
-/** Of the rate. */
+/** The number of samples over which the rate is averaged. */
 const SAMPLES_MAX = 10;
 
 interface Sample {
@@ -17,7 +17,7 @@ interface Sample {
 
 export class Report implements MigrationReporter {
   readonly #out: Output;
-  /** Null: nobody looks. */
+  /** Null if standard error is not a terminal. */
   readonly #terminal: Output | null;
   #samples: Sample[] = [];
   #drawn = false;
@@ -37,12 +37,12 @@ export class Report implements MigrationReporter {
     this.#out.print(text);
   }
 
-  /** How far the target is, and its source. */
   lag(held: number, newest: number): void {
     if (this.#terminal === null) return;
     const ms = performance.now();
     const behind = Math.max(0, newest - held);
-    // The source was at what the target holds now when a sample before said so.
+    // The time lag is the age of the first sample in which the source was ahead of the target's
+    // current revision.
     const since = this.#samples.find((sample) => sample.newest > held);
     const late = behind === 0 ? 0 : (ms - (since?.ms ?? ms)) / 1_000;
     this.#samples.push({ ms, newest, held });
@@ -56,7 +56,7 @@ export class Report implements MigrationReporter {
     this.#drawn = true;
   }
 
-  /** Ends the line that is drawn. */
+  /** Ends the status line. */
   end(): void {
     if (this.#drawn) this.#terminal?.text('\n');
     this.#drawn = false;

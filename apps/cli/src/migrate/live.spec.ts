@@ -8,14 +8,14 @@ function plan(...args: string[]): Exclude<ReturnType<typeof readLiveMigration>, 
   return found;
 }
 
-test('a flag of a connection is for both sides, or for the one it names', () => {
+test('a connection flag applies to both clusters unless it has a prefix', () => {
   const { from, to } = plan('--command-timeout', '7s', '--to-command-timeout=9s');
   expect(from?.endpoints).toEqual(['http://a:1', 'http://b:1']);
   expect(to.endpoints).toEqual(['http://c:1']);
   expect([from?.commandTimeoutMs, to.commandTimeoutMs]).toEqual([7_000, 9_000]);
 });
 
-test('whoever may ask the source asks the target, unless another user is named', () => {
+test('the target uses the credentials of the source by default', () => {
   const root = { name: 'root', password: 'a' };
   expect(plan('--from-user', 'root:a').to.login).toEqual(root);
   expect(plan('--from-user', 'root:a', '--to-user', 'ann:b').to.login?.name).toBe('ann');
@@ -37,6 +37,6 @@ test.each([
   [['abort'], 'migrate abort requires --to LIST and does not accept --from'],
   [['abort', '--to', 'c:1', '--source-lost'], '--source-lost can only be used with migrate switch'],
   [[...SIDES, '--from-nonsense'], 'unknown flag --from-nonsense'],
-])('%j is refused', (args, text) => {
+])('rejects %j', (args, text) => {
   expect(readLiveMigration(args, {})).toContain(text);
 });

@@ -1,4 +1,4 @@
-/** `conclavectl migrate --from LIST --to LIST`: reads the command line and does it. */
+/** `conclavectl migrate --from LIST --to LIST`, `migrate switch` and `migrate abort`. */
 import {
   type MigrationOptions,
   Side,
@@ -20,10 +20,10 @@ import { type Flags, readFlags } from '../flags/parse-flags.js';
 import { interruptedText, recoveryText } from './recovery-text.js';
 import { Report } from './console-reporter.js';
 
-/** From a signal to the end. */
+/** How long the migration may take to stop after a signal. */
 const END_MS = 3_000;
 
-/** Those that say how to reach a side. */
+/** The connection flags that can also be set per cluster, with the prefix `from-` or `to-`. */
 const SIDE_FLAGS: readonly CliFlag[] = CONNECTION.filter(
   ({ name }) => !/^(endpoints|write-out|hex|debug|keepalive-|max-request-)|discovery/.test(name),
 );
@@ -44,7 +44,7 @@ export interface LiveMigration extends Omit<MigrationOptions, 'signal'> {
   readonly to: Connection;
 }
 
-/** A text is wrong usage. */
+/** Returns an error message if the arguments are invalid. */
 export function readLiveMigration(
   args: readonly string[],
   environment: Environment,
@@ -73,7 +73,7 @@ export function readLiveMigration(
     return `${both} is in both --from and --to; they must be different clusters`;
   return {
     from,
-    // Users come with their passwords, so whoever may ask the source may ask the target.
+    // Users are copied with their passwords, so the source's credentials also work on the target.
     to: to.login === null ? { ...to, login: from?.login ?? null } : to,
     aborts,
     switches,

@@ -1,4 +1,4 @@
-/** `conclavectl migrate`: out of the files of an etcd, or live (`live.ts`). */
+/** `conclavectl migrate`: converts an etcd data directory, or runs a live migration (`live.ts`). */
 import { EtcdDirectoryState, makeMember, parseRelease } from '@conclave/migration';
 import { UsageError, orUsageError } from '../subcommand/errors.js';
 import type { Call, Run } from '../commands/command.js';

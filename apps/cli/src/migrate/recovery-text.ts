@@ -1,6 +1,6 @@
 /**
- * Ways out of a live migration that failed or was interrupted. The target rejects writes until the
- * migration is either completed or aborted, so every failure names both.
+ * Advice after a live migration has failed or was interrupted. The target rejects writes until the
+ * migration is completed or aborted, so every failure names both options.
  */
 import type { Side } from '@conclave/migration/online';
 import { ImportService } from '@conclave/wire';

@@ -1,4 +1,7 @@
-/** `make-mirror`: reads what is to be mirrored where, and tells how far it is. */
+/**
+ * `make-mirror`: parses its flags and prints its progress. The mirror itself is in
+ * @conclave/migration.
+ */
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { Mirror, type MirrorOptions, Side } from '@conclave/migration/online';
 import { ExitFault, TypedFault } from '../subcommand/errors.js';
@@ -47,7 +50,7 @@ export const mirrorVerb = etcdctlCommand<MirrorAsked>({
   run: mirror,
 });
 
-/** The flags of a connection, as `--dest-cert` and so on. */
+/** Reads the destination's connection flags, such as `--dest-cert`. */
 function destinationOf(endpoints: string, flags: Flags): Connection {
   const read = readConnection(prefixedFlags(flags, 'dest-', endpoints, false), {});
   if (typeof read === 'string') throw new TypedFault(read);

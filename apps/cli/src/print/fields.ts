@@ -1,4 +1,4 @@
-/** `-w fields`: one `"Name" : value` a line, texts quoted as Go does. */
+/** `-w fields`: one `"Name" : value` per line, with strings quoted as in Go. */
 import { hexId } from '@conclave/base';
 import {
   AlarmResponse,
@@ -38,7 +38,7 @@ function field(page: Page, name: string, value: string | number | bigint | boole
   page.line(`"${name}" : ${value}`);
 }
 
-/** Members and clusters. */
+/** For member and cluster IDs. */
 function idField(page: Page, name: string, id: bigint): void {
   field(page, name, page.hex ? hexId(id) : id);
 }
@@ -47,7 +47,7 @@ function leaseField(page: Page, name: string, id: bigint): void {
   field(page, name, page.hex ? leaseText(id) : id);
 }
 
-/** Answers that are not about keys have no revision. */
+/** Responses that do not concern keys have no revision. */
 export function headerFields(header: ResponseHeader | null, page: Page): void {
   idField(page, 'ClusterID', header?.clusterId ?? 0n);
   idField(page, 'MemberID', header?.memberId ?? 0n);
@@ -128,14 +128,14 @@ const alarms: Writer<AlarmResponse> = (answer, page) => {
 const role: Writer<AuthRoleGetResponse> = ({ header, perm }, page) => {
   headerFields(header, page);
   for (const { permType, key, rangeEnd } of perm) {
-    // Two blanks, as etcdctl has them.
+    // etcdctl prints two spaces here.
     page.line(`"PermType" :  ${enumName('authpb.Permission.Type', permType)}`);
     field(page, 'Key', goQuote(key));
     field(page, 'RangeEnd', goQuote(rangeEnd));
   }
 };
 
-/** Answers that have nothing else in them. */
+/** For responses that have only a header. */
 function headers(
   ...codecs: readonly Codec<{ header: ResponseHeader | null }>[]
 ): readonly (readonly [string, Writer<never>])[] {

@@ -1,4 +1,4 @@
-/** A time as Go prints it: `2.359064ms`, `1.5s`, `1m2s`. */
+/** Formats a duration as Go does: `2.359064ms`, `1.5s`, `1m2s`. */
 export function goDuration(ms: number): string {
   const ns = Math.round(ms * 1e6);
   const inUnits = (unit: number, digits: number): string =>

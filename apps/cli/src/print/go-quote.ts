@@ -1,11 +1,11 @@
 /**
- * Text as Go's `%q` writes it: what a reader could not see is escaped, bytes that are no UTF-8 one
- * by one.
+ * Quotes text like Go's `%q`. Unprintable characters are escaped, and invalid UTF-8 is escaped byte
+ * by byte.
  */
 import { encodeUtf8, toByteString } from '@conclave/base';
 
 const PLAIN = /^[ !#-[\]-~]*$/;
-/** In a string of bytes: each character of UTF-8, or one byte that belongs to none. */
+/** Matches one UTF-8 character in a byte string, or else a single invalid byte. */
 const CHARACTER =
   /[\0-\x7f]|[\xc2-\xdf][\x80-\xbf]|\xe0[\xa0-\xbf][\x80-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]{2}|\xed[\x80-\x9f][\x80-\xbf]|\xf0[\x90-\xbf][\x80-\xbf]{2}|[\xf1-\xf3][\x80-\xbf]{3}|\xf4[\x80-\x8f][\x80-\xbf]{2}|[\x80-\xff]/g;
 const PRINTED = /^[ \p{L}\p{M}\p{N}\p{P}\p{S}]$/u;

@@ -1,8 +1,9 @@
 /**
- * `-w json`: messages as Go's encoder writes their structs. Names are those of the protocol, 64-bit
- * numbers stay numbers, bytes are base64, what has its zero value is left out.
+ * `-w json`: prints messages as Go's encoder prints their structs. Fields have their protobuf
+ * names, 64-bit integers remain numbers, bytes are base64, and zero values are omitted.
  *
- * A few answers are types of etcd's client library instead, which leave nothing out: `OWN`.
+ * For the responses in `CUSTOM_WRITERS`, etcdctl prints types of its client library instead, which
+ * omit nothing.
  */
 import { hexId, quoteText } from '@conclave/base';
 import {
@@ -21,14 +22,17 @@ type Fields = Readonly<Record<string, unknown>>;
 
 const SHAPES = new Map(MESSAGE_SHAPES.map((shape) => [shape.typeName, shape.fields]));
 const HEADER = 'etcdserverpb.ResponseHeader';
-/** Ids are in hex in what is about members alone. */
+/** `--hex` affects IDs only in membership responses. */
 const WITH_HEX = new Set(
   ['List', 'Add', 'Remove', 'Update', 'Promote'].map(
     (verb) => `etcdserverpb.Member${verb}Response`,
   ),
 );
 
-/** Any message, by its full name. `hex`: ids of members and clusters are texts. */
+/**
+ * Encodes a message, given its full type name. If `hex` is true, member and cluster IDs are hex
+ * strings.
+ */
 export function messageJson(typeName: string, message: object, hex = false): string {
   const parts: string[] = [];
   for (const shape of SHAPES.get(typeName) ?? []) {
@@ -38,7 +42,7 @@ export function messageJson(typeName: string, message: object, hex = false): str
   return `{${parts.join(',')}}`;
 }
 
-/** '': there is nothing in it. */
+/** Returns '' for a zero value. */
 function fieldJson(typeName: string, shape: FieldShape, message: Fields, hex: boolean): string {
   const { name, property, oneof, isRepeated } = shape;
   if (oneof !== null) return caseJson(shape, message[oneof] as Fields | null, hex);
@@ -50,7 +54,7 @@ function fieldJson(typeName: string, shape: FieldShape, message: Fields, hex: bo
 }
 
 /**
- * Of a oneof, which in Go is a field that holds a struct with one field: `Response`, `ResponsePut`.
+ * In Go, a oneof is a field that holds a struct with one field: `"Response":{"ResponsePut":...}`.
  */
 function caseJson(shape: FieldShape, held: Fields | null, hex: boolean): string {
   if (held === null || held['$case'] !== shape.property) return '';
@@ -78,7 +82,7 @@ function capital(name: string): string {
   return name.slice(0, 1).toUpperCase() + name.slice(1);
 }
 
-/** A header whose fields stand beside those of the answer: `{"cluster_id":1,` and so on. */
+/** Opens an object that embeds the header's fields: `{"cluster_id":1,`. */
 function open(header: ResponseHeader | null): string {
   const fields = header === null ? '' : messageJson(HEADER, header).slice(1, -1);
   return fields === '' ? '{' : `{${fields},`;
@@ -117,7 +121,7 @@ export function writeJson(typeName: string, message: object, page: Page): void {
   writeMessage(typeName, message, page);
 }
 
-/** Lists item by item: a range may be larger than the longest text there is. */
+/** Writes lists item by item, because a range may exceed the maximum length of a string. */
 function writeMessage(typeName: string, message: object, page: Page): void {
   const hex = page.hex && WITH_HEX.has(typeName);
   let before = '{';

@@ -1,4 +1,4 @@
-/** A member as a row, of a table or between commas. */
+/** The columns of a member, in a table or separated by commas. */
 import { hexId } from '@conclave/base';
 import type { Member } from '@conclave/wire';
 

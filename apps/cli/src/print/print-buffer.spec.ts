@@ -17,7 +17,7 @@ test.each<[string, Writer<RangeResponse>]>([
   ['simple', write(SIMPLE)],
   ['fields', write(FIELDS)],
   ['json', (message, page) => writeJson(RangeResponse.typeName, message, page)],
-])('a large answer as %s goes out whole and in order, while it is written', (form, writer) => {
+])('writes a large response as %s in order and in bounded chunks', (form, writer) => {
   const pieces: Uint8Array[] = [];
   const page = new Page(false, { bytes: (bytes) => pieces.push(bytes) });
   writer(answer, page);
@@ -35,11 +35,11 @@ test.each<[string, Writer<RangeResponse>]>([
   const whole = kvs.flatMap(({ key, value }) =>
     [key, value].map((one) => Buffer.from(one).toString()),
   );
-  // Not by a matcher: what it would print of a difference has megabytes.
+  // Compare manually, because the diff of a failed matcher would have megabytes.
   expect(shown.join() === whole.join()).toBe(true);
 });
 
-test('an answer without anything in it is an empty object', () => {
+test('prints an empty response as an empty object', () => {
   const pieces: Uint8Array[] = [];
   const page = new Page(false, { bytes: (bytes) => pieces.push(bytes) });
   writeJson(

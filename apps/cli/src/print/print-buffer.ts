@@ -1,4 +1,4 @@
-/** What is printed at once: lines as bytes, for keys and values need not be text. */
+/** Buffers the printed form of one response as bytes, because keys and values need not be text. */
 import { EMPTY_BYTES } from '@conclave/base';
 import {
   type Codec,
@@ -11,36 +11,39 @@ import {
 } from '@conclave/wire';
 import type { Output } from '../terminal/output.js';
 
-/** What was asked, where an answer does not say it again. */
+/** Details of the request that the output needs but the response does not repeat. */
 export interface Asked {
-  /** Of a lease or a member. */
+  /** A lease or member ID. */
   readonly id?: bigint;
   readonly user?: string;
   readonly role?: string;
-  /** `role revoke-permission`: which keys, in words. */
+  /** For `role revoke-permission`, the description of the keys. */
   readonly keys?: string;
   /** `get --print-value-only`. */
   readonly valuesOnly?: boolean;
   /** `lease timetolive --keys`. */
   readonly withKeys?: boolean;
-  /** `move-leader`: from whom. */
+  /** For `move-leader`, the previous leader. */
   readonly leader?: bigint;
-  /** `downgrade`: what was asked for. */
+  /** For `downgrade`, the requested action. */
   readonly action?: 'validate' | 'enable' | 'cancel';
 }
 
 const LINE_END = Buffer.from('\n');
 const PIECE_BYTES = 1024 * 1024;
 
-/** Invariant: of an answer of any size a piece at most is held, in the order in which it was written. */
+/**
+ * Holds at most about one chunk, whatever the size of the response, and preserves the order of
+ * writes.
+ */
 export class Page {
-  /** Bytes of keys as `\x61`, ids in hex. */
+  /** Prints keys and values as `\x61`, and IDs in hex. */
   readonly hex: boolean;
   readonly asked: Asked;
   readonly #out: Pick<Output, 'bytes'>;
   #parts: Uint8Array[] = [];
   #bytes = 0;
-  /** What was written behind the parts. */
+  /** Text that follows `#parts`. */
   #text = '';
 
   constructor(hex: boolean, out: Pick<Output, 'bytes'>, asked: Asked = {}) {
@@ -49,7 +52,7 @@ export class Page {
     this.asked = asked;
   }
 
-  /** What was not yet printed. */
+  /** Flushes the buffer. */
   end(): void {
     this.#endText();
     this.#out.bytes(Buffer.concat(this.#parts));
@@ -80,7 +83,7 @@ export class Page {
     this.#bytes += bytes.length;
   }
 
-  /** As they are, or in hex. */
+  /** Writes the bytes unchanged, or in hex. */
   keyLine(bytes: Uint8Array): void {
     this.line(this.hex ? Buffer.from(bytes).toString('hex').replace(/../g, '\\x$&') : bytes);
   }
@@ -91,17 +94,17 @@ export class Page {
   }
 }
 
-/** How one kind of message is written in one form. */
+/** Writes one type of message in one format. */
 export type Writer<T> = (message: T, page: Page) => void;
 
-/** By the full name of the message. Who is not there cannot be shown in this form. */
+/** By full message name. A message without a writer cannot be printed in this format. */
 export type Writers = ReadonlyMap<string, Writer<never>>;
 
 export function on<T>({ typeName }: Codec<T>, write: Writer<T>): readonly [string, Writer<never>] {
   return [typeName, write];
 }
 
-/** An answer within that of a transaction, written as it is alone. */
+/** Writes a response within a transaction in the same way as a standalone one. */
 export function writeOperation({ response }: ResponseOp, writers: Writers, page: Page): void {
   const write = <T>({ typeName }: Codec<T>, message: T): void =>
     writers.get(typeName)?.(message as never, page);

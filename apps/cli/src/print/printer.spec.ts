@@ -48,7 +48,7 @@ const kv = KeyValue.create({
 const HEAD =
   '"cluster_id":2755613793311995676,"member_id":9829954754940738069,"revision":14,"raft_term":2';
 
-test('a range is shown as etcdctl shows it, in each form', () => {
+test('prints a range as etcdctl does, in each format', () => {
   const answer = { header, kvs: [kv], count: 1 };
   expect(printed('simple', RangeResponse, answer)).toBe('k1\nv\n');
   expect(printed('simple', RangeResponse, answer, { valuesOnly: true })).toBe('v\n');
@@ -76,7 +76,7 @@ test('a range is shown as etcdctl shows it, in each form', () => {
   expect(RangeResponse.decode(bytes)).toEqual(RangeResponse.create(answer));
 });
 
-test('what is in a transaction is shown one by one', () => {
+test('prints each response of a transaction', () => {
   const answer = {
     header,
     succeeded: true,
@@ -92,7 +92,7 @@ test('what is in a transaction is shown one by one', () => {
   );
 });
 
-test('answers about leases and watches are not messages in JSON, and leave nothing out', () => {
+test('includes zero values in the JSON of lease and watch responses', () => {
   const ID = 4660n;
   expect(printed('json', LeaseGrantResponse, { header, ID, TTL: 100 })).toBe(
     `{${HEAD},"ID":4660,"TTL":100,"Error":""}\n`,
@@ -107,7 +107,7 @@ test('answers about leases and watches are not messages in JSON, and leave nothi
   );
 });
 
-test('in JSON ids are in hex where they are of members alone', () => {
+test('prints IDs in hex in the JSON of membership responses', () => {
   const members = [Member.create({ ID: 255n, name: '<&>' })];
   expect(printed('json', MemberListResponse, { header, members }, {}, true)).toBe(
     '{"header":{"cluster_id":"263de8252887371c","member_id":"886b03c4ae679a15","revision":14,' +
@@ -115,13 +115,13 @@ test('in JSON ids are in hex where they are of members alone', () => {
   );
 });
 
-test('a form that an answer does not have is refused in the words of etcdctl', () => {
+test('rejects an unsupported format with the message of etcdctl', () => {
   expect(() => requireForm('table', RangeResponse)).toThrow('table not supported as output format');
   expect(() => requireForm('protobuf', LeaseRevokeResponse)).toThrow('not supported');
   expect(() => requireForm('table', MemberListResponse)).not.toThrow();
 });
 
-test('texts are quoted as Go does', () => {
+test('quotes strings as Go does', () => {
   const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
   const cases: readonly (readonly [string | Uint8Array, string])[] = [
     ['plain text', '"plain text"'],

@@ -1,8 +1,4 @@
-/**
- * Prints answers of a cluster in the form that `--write-out` names, byte for byte as etcdctl does.
- * There is one writer for each form, which works from the message; a command asks, and hands on
- * what it was told.
- */
+/** Prints responses in the format that `--write-out` selects, byte for byte as etcdctl does. */
 import { type Codec, LeaseRevokeResponse } from '@conclave/wire';
 import { EXIT_BAD_FEATURE, ExitFault } from '../subcommand/errors.js';
 import type { Output } from '../terminal/output.js';
@@ -45,7 +41,7 @@ export function requireForm(form: Form, answer: Pick<Codec<unknown>, 'typeName'>
 
 export class Printer {
   readonly form: Form;
-  /** Bytes of keys as `\x61`, ids in hex. */
+  /** Prints keys and values as `\x61`, and IDs in hex. */
   readonly hex: boolean;
   readonly #out: Output;
 
@@ -55,7 +51,7 @@ export class Printer {
     this.#out = out;
   }
 
-  /** Prints at once. The form must be one that this answer has: see `requireForm`. */
+  /** Prints immediately. The response must support the format; see `requireFormat`. */
   show<T extends object>(codec: Codec<T>, message: T, asked: Asked = {}): void {
     const page = new Page(this.hex, this.#out, asked);
     if (this.form === 'json') writeJson(codec.typeName, message, page);

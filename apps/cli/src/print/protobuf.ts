@@ -1,4 +1,4 @@
-/** `-w protobuf`: the bytes of the message, and no end of line. */
+/** `-w protobuf`: the encoded message, without a newline. */
 import {
   type Codec,
   LeaseGrantResponse,
@@ -10,7 +10,7 @@ import {
 } from '@conclave/wire';
 import { type Page, type Writer, type Writers, on } from './print-buffer.js';
 
-/** Of an answer about leases etcdctl writes the header alone, and so do we. */
+/** For lease responses, etcdctl writes only the header. */
 const header: Writer<{ readonly header: ResponseHeader | null }> = (answer, page) =>
   page.raw(ResponseHeader.encode(answer.header ?? ResponseHeader.create()));
 
@@ -20,7 +20,7 @@ const OWN: Writers = new Map([
   on(LeaseTimeToLiveResponse, header),
   on(LeaseLeasesResponse, header),
   on(WatchResponse, (answer, page) => {
-    // What tells one watch from another is between client and server.
+    // etcd's client library does not expose these fields, so etcdctl omits them.
     const shown = { ...answer, watchId: 0, cancelReason: '', fragment: false };
     page.raw(WatchResponse.encode(shown));
   }),

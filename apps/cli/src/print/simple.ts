@@ -1,4 +1,4 @@
-/** `-w simple`: what a human reads first, and most scripts. */
+/** `-w simple`: the default format, which most scripts parse. */
 import { decodeUtf8, equalBytes, hexId, prefixRangeEnd } from '@conclave/base';
 import {
   type AlarmMember,
@@ -45,7 +45,7 @@ import { enumName } from './enum-name.js';
 import { memberCells } from './member-cells.js';
 import { type Page, type Writer, type Writers, on, writeOperation } from './print-buffer.js';
 
-/** As etcdctl pads the id of a lease. */
+/** Pads a lease ID as etcdctl does. */
 export function leaseText(id: bigint): string {
   return hexId(id).padStart(16, '0');
 }
@@ -95,7 +95,7 @@ const timeToLive: Writer<LeaseTimeToLiveResponse> = ({ ID, TTL, grantedTTL, keys
   page.line('');
 };
 
-/** As etcdctl pads the ids of members. */
+/** Pads the IDs as etcdctl does. */
 function memberLine(what: string): Writer<{ readonly header: ResponseHeader | null }> {
   return ({ header }, page) => {
     const cluster = hexId(header?.clusterId ?? 0n).padStart(16);
@@ -105,7 +105,7 @@ function memberLine(what: string): Writer<{ readonly header: ResponseHeader | nu
 
 const role: Writer<AuthRoleGetResponse> = ({ perm }, page) => {
   const { role: name = '' } = page.asked;
-  // Role root may do everything, whatever it was given.
+  // The root role has full access without any permissions.
   const isAll = name === 'root' && perm.length === 0;
   const write = (head: string, type: PermissionType): void => {
     page.line(head);

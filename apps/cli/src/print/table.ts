@@ -1,9 +1,9 @@
-/** `-w table`: rows between rules. */
+/** `-w table`. */
 import { MemberListResponse } from '@conclave/wire';
 import { MEMBER_HEADS, memberCells } from './member-cells.js';
 import { type Writers, on } from './print-buffer.js';
 
-/** Heads are centred, cells end at the right. */
+/** Headers are centered and cells are right-aligned. */
 export function tableLines(
   heads: readonly string[],
   rows: readonly (readonly string[])[],
@@ -22,7 +22,7 @@ export function tableLines(
   return [rule, line(centred), rule, ...cells, rule];
 }
 
-/** In characters, which is what a terminal shows of most texts. */
+/** Counts code points, which approximates the width on a terminal. */
 function widthOf(text: string): number {
   return [...text].length;
 }

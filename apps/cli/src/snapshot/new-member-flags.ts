@@ -1,9 +1,9 @@
-/** The flags of every command that makes a member of a new cluster, and what it says at its end. */
+/** The flags and the final report of the subcommands that create a member of a new cluster. */
 import * as path from 'node:path';
 import type { NewMember, NewMemberReport } from '@conclave/migration';
 import type { Flags } from '../flags/parse-flags.js';
 
-/** A text is what is wrong. */
+/** Returns an error message if the flags are invalid. */
 export function readNewMember(flags: Flags): NewMember | string {
   const name = flags.text('name');
   const advertised = flags.text('initial-advertise-peer-urls').split(',').map(bareUrl);
@@ -36,7 +36,7 @@ export function readNewMember(flags: Flags): NewMember | string {
   };
 }
 
-/** `name=url,name=url`; a name given twice has two URLs. */
+/** Parses `name=url,name=url`. A repeated name has several URLs. */
 function readCluster(text: string): NewMember['initialCluster'] | string {
   const members = new Map<string, string[]>();
   for (const pair of text.split(',')) {
@@ -53,12 +53,12 @@ function readCluster(text: string): NewMember['initialCluster'] | string {
   return [...members].map(([name, peerURLs]) => ({ name, peerURLs }));
 }
 
-/** As a member reads URLs: ids are made of them. */
+/** Normalizes a URL as a member does, because member IDs are derived from URLs. */
 function bareUrl(text: string): string {
   return text.trim().replace(/\/$/, '');
 }
 
-/** `made`: what was done to the member. */
+/** `action` is the past participle that starts the report: `restored` or `migrated`. */
 export function madeLines(
   made: string,
   report: NewMemberReport,

@@ -30,7 +30,7 @@ test("restore has etcdutl's defaults", () => {
   });
 });
 
-test('a member may have several URLs, and a slash at the end is no other URL', () => {
+test('accepts several URLs per member, and ignores a trailing slash', () => {
   const cluster = 'a=http://h:1/,b=http://h:2,a=http://h:3';
   const advertised = 'http://h:3/,http://h:1';
   const options = read(
@@ -71,11 +71,11 @@ test.each([
     ['f', '--bump-revision', '-5', '--mark-compacted'],
     'must be a non-negative integer',
   ],
-])('restore refuses %s', (_, args, reason) => {
+])('restore rejects %s', (_, args, reason) => {
   expect(() => read(...args)).toThrow(reason);
 });
 
-test('sizes are told as etcdctl tells them', () => {
+test('formats sizes as etcdctl does', () => {
   expect([0, 999, 1_500, 20_480, 268_435_456].map(bytesText)).toEqual([
     '0 B',
     '999 B',
@@ -85,7 +85,7 @@ test('sizes are told as etcdctl tells them', () => {
   ]);
 });
 
-test('a file that cannot be read is told with its name, why, and what to look at', () => {
+test('reports a file error with the path, the reason and advice', () => {
   const text = "ENOENT: no such file or directory, open '/nonexistent/today.backup'";
   expect(troubleText(new Error(text))).toBe(
     'cannot open /nonexistent/today.backup: no such file or directory; check the path',
@@ -96,12 +96,12 @@ test('a file that cannot be read is told with its name, why, and what to look at
 test.each([
   ['status', '-w', 'table'],
   ['restore', '--data-dir', join(directory, 'new')],
-])('snapshot %s takes the flags of a connection, as scripts give them', async (verb, ...more) => {
+])('snapshot %s accepts connection flags', async (verb, ...more) => {
   const log = join(directory, 'log');
   const output = new Output(openSync(log, 'w'));
   const flags = ['--endpoints', '10.2.0.9:2379', '--cacert=ca.crt', '--user', 'root:pw', '--debug'];
   const args = ['snapshot', verb, ...flags, ...more, join(directory, 'none.db')];
-  // Its line was understood, so the file is what it misses.
+  // The error is about the file, so the flags were accepted.
   expect(
     await dispatch({ args, program: 'conclavectl', environment: {}, out: output, err: output }),
   ).toBe(1);

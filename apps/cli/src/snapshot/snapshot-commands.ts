@@ -1,7 +1,4 @@
-/**
- * `conclavectl snapshot save|status|restore`: reads the command line and does it. Flags and words are those
- * of etcdctl and etcdutl.
- */
+/** `conclavectl snapshot save|status|restore`, with the flags of etcdctl and etcdutl. */
 import { resolve } from 'node:path';
 import { type RestoreOptions, restoreSnapshot } from '@conclave/migration';
 import { readSnapshotStatus } from '@conclave/migration/offline';

@@ -1,4 +1,4 @@
-/** `snapshot status FILE`: what is in a backup or in a snapshot of etcd, after all of it was read and compared. */
+/** The output of `snapshot status`. */
 import { bytesText } from '@conclave/base';
 import type { DatabaseStatus } from '@conclave/migration/offline';
 import type { CheckedBackup } from '@conclave/storage';
@@ -7,7 +7,7 @@ import { tableLines } from '../print/table.js';
 export const STATUS_FORMATS = ['simple', 'json', 'table', 'fields'] as const;
 type StatusFormat = (typeof STATUS_FORMATS)[number];
 
-/** As etcdutl prints them. */
+/** For an etcd snapshot, as etcdutl prints it. */
 export function etcdLines(status: DatabaseStatus, format: StatusFormat): readonly string[] {
   const { hash, revision, totalKey, totalSize, version } = status;
   switch (format) {
@@ -34,7 +34,10 @@ function cellsOf({ hash, revision, totalKey, totalSize, version }: DatabaseStatu
   return [hash.toString(16), String(revision), String(totalKey), bytesText(totalSize), version];
 }
 
-/** etcdctl's fields; ours behind them in JSON and fields. The hash is HashKV: see `endpoint hashkv`. */
+/**
+ * For a Conclave backup: etcdctl's fields, followed by Conclave's own in JSON and fields. The hash
+ * is that of `endpoint hashkv`.
+ */
 export function statusLines(info: CheckedBackup, format: StatusFormat): readonly string[] {
   const { head, end, bytes, sha256 } = info;
   const { revision, version } = head;

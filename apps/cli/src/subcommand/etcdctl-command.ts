@@ -1,6 +1,6 @@
 /**
- * A verb that etcdctl has: its line is read, all that is wrong with it told before anything is
- * done, and then the cluster asked. Faults are thrown, with etcdctl's words and exit codes.
+ * Defines the subcommands that etcdctl also has. The arguments and the output format are validated
+ * before any request is sent. Errors have etcdctl's messages and exit codes.
  */
 import { parseBool } from '@conclave/process';
 import type { Codec, MethodDescriptor } from '@conclave/wire';
@@ -18,11 +18,10 @@ import { wordBytes } from '../flags/argument-bytes.js';
 
 export interface Line {
   readonly flags: Flags;
-  /** As bytes, for keys need not be text. */
+  /** The positional arguments, as bytes because keys need not be text. */
   readonly words: readonly Uint8Array[];
 }
 
-/** What a verb has at hand. */
 export interface Place {
   readonly endpoints: Endpoints;
   readonly connection: Connection;
@@ -32,13 +31,13 @@ export interface Place {
 }
 
 export interface Verb<T> {
-  /** Its own; those of a connection are every verb's. */
+  /** Its own flags, excluding the connection flags. */
   readonly flags: readonly CliFlag[];
-  /** What it prints; null: no answer of the cluster, or it depends. */
+  /** The type of response that it prints, to validate `--write-out`. Null skips that validation. */
   readonly answer: Pick<Codec<unknown>, 'typeName'> | null;
-  /** What is asked for. Throws an `ExitFault`. */
+  /** Validates the arguments. Throws an `ExitError`. */
   read(line: Line, call: Call): T;
-  /** The exit code, if all was told already; else rejects with what a user is to be told. */
+  /** Resolves with the exit code, or with nothing for 0. A rejection is printed as an error. */
   run(asked: T, place: Place): Promise<number | void>;
 }
 

@@ -38,10 +38,13 @@ export function withFileErrors(topic: string, action: Action, describe = trouble
   };
 }
 
-/** How Node words an error of the file system; rooms hand such texts on in errors of their own. */
+/** Node's format for file system errors. Libraries pass such messages on in their own errors. */
 const FILE_FAULT = /^([A-Z]+): ([^,]+), (\w+) '([^']+)'/;
 
-/** Of the file system's errors, what could not be done with which file, and why. */
+/**
+ * Rewords a file system error to name the operation, the file and the reason. Other messages are
+ * unchanged.
+ */
 export function troubleText(error: unknown): string {
   const { message } = error as Error;
   const [, code, why, step, file] = FILE_FAULT.exec(message) ?? [];

@@ -1,19 +1,21 @@
-/** A command that a verb runs: with our outputs, and nothing to read. */
+/**
+ * Runs the command of `watch` or `lock`. It inherits standard output and error, and has no input.
+ */
 import { spawn } from 'node:child_process';
 
-/** As Go calls them; others go by their names. */
+/** Go's descriptions of signals. Other signals are reported by name. */
 const SIGNALS: Readonly<Record<string, string>> = {
   ...{ SIGHUP: 'hangup', SIGINT: 'interrupt', SIGQUIT: 'quit', SIGABRT: 'aborted' },
   ...{ SIGKILL: 'killed', SIGSEGV: 'segmentation fault', SIGPIPE: 'broken pipe' },
   ...{ SIGTERM: 'terminated' },
 };
-/** Etcdctl's for a command that was killed. */
+/** etcdctl's exit code if the command was killed by a signal. */
 const EXIT_KILLED = 255;
 
 export interface Ended {
-  /** The command's own; 1 where it could not be started. */
+  /** The command's exit code, or 1 if it could not be started. */
   readonly exitCode: number;
-  /** Why not all went well, in Go's words; null: it did. */
+  /** Go's error message, or null on success. */
   readonly fault: string | null;
 }
 

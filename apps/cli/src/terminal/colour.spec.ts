@@ -1,6 +1,6 @@
 import { coloursFor } from './colour.js';
 
-test('colours are for terminals whose user has not refused them', () => {
+test('uses colors only on a terminal, and respects NO_COLOR', () => {
   expect(coloursFor(true, { TERM: 'xterm' }).bad('no')).toBe('\x1b[31mno\x1b[0m');
   const plain = [
     coloursFor(false, { TERM: 'xterm' }),

@@ -1,13 +1,13 @@
-/** Colours where a human looks and wants them: not in a pipe or a file, nor with NO_COLOR. */
+/** Terminal colors. They are disabled in pipes and files, and by NO_COLOR. */
 import type { Environment } from '../commands/command.js';
 
 export interface Colours {
-  /** A heading, or what a line is about. */
+  /** For headings and names. */
   strong(text: string): string;
-  /** Trouble. */
+  /** For errors. */
   bad(text: string): string;
   good(text: string): string;
-  /** What may be passed over. */
+  /** For secondary information. */
   faint(text: string): string;
 }
 
@@ -15,7 +15,7 @@ export function hasColours(isTerminal: boolean, environment: Environment): boole
   return isTerminal && !environment['NO_COLOR'] && environment['TERM'] !== 'dumb';
 }
 
-/** `isTerminal`: of the output that the text is for. */
+/** `isTerminal` refers to the stream that the text is written to. */
 export function coloursFor(isTerminal: boolean, environment: Environment): Colours {
   const isOn = hasColours(isTerminal, environment);
   const paint = (code: number) => (text: string) => (isOn ? `\x1b[${code}m${text}\x1b[0m` : text);

@@ -1,8 +1,8 @@
 /**
- * Text to a file descriptor, in order and in large pieces, from code that never yields.
+ * Buffered, synchronous output to a file descriptor.
  *
- * A reader that is gone ends the output without an error, as for any tool in a pipe; a slow one is
- * waited for.
+ * A write blocks while a pipe is full. If the reader has exited, output is discarded without an
+ * error.
  */
 import { writeSync } from 'node:fs';
 
@@ -18,7 +18,7 @@ export class Output {
     this.#fd = fd;
   }
 
-  /** Nobody reads any more: there is no point in going on. */
+  /** True once the reader has exited, so the subcommand can stop. */
   get gone(): boolean {
     return this.#gone;
   }
@@ -34,13 +34,13 @@ export class Output {
     this.flush();
   };
 
-  /** At once, without an end of line. */
+  /** Writes text immediately, without a newline. */
   text(text: string): void {
     this.#pending += text;
     this.flush();
   }
 
-  /** At once, as they are. */
+  /** Writes raw bytes immediately. */
   bytes(bytes: Uint8Array): void {
     this.flush();
     this.#write(bytes);

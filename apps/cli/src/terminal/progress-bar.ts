@@ -1,4 +1,4 @@
-/** How far a long transfer is, on one line of a terminal that is drawn again and again. */
+/** A one-line progress bar for a terminal. */
 import { bytesText } from '@conclave/base';
 import type { Output } from './output.js';
 
@@ -23,7 +23,7 @@ export class ProgressBar {
   #from: number | null = null;
   #drawn = false;
 
-  /** Draws nothing where nobody looks: `out` null. `shown`: how an amount is written. */
+  /** Draws nothing if `out` is null. `format` formats an amount. */
   constructor(label: string, out: Output | null, shown: (amount: number) => string = bytesText) {
     this.#label = label;
     this.#shown = shown;

@@ -1,14 +1,14 @@
 /**
- * What a user types and nobody else is to see: on a terminal without an echo, and from a pipe or a file
- * where there is none. Prompts go to standard error, so that they are in no output that a script reads.
+ * Reads passwords: without echo from a terminal, and otherwise from a pipe or file. Prompts go to
+ * standard error, so that they do not mix with output that a script reads.
  *
- * Bytes are read one by one, and none behind the line: they are the answer to the next question, or belong
- * to whatever runs after us.
+ * Input is read byte by byte, and never past the end of the line. The rest belongs to the next
+ * prompt or to the next program.
  */
 import { readSync } from 'node:fs';
 
 const STDIN = 0;
-/** More is a file given by mistake. */
+/** A longer line is probably a file that was redirected by mistake. */
 const LINE_BYTES_MAX = 64 * 1024;
 const WAIT_MS = 5;
 
@@ -20,7 +20,7 @@ const RETURN = 13;
 const CLEAR = 21;
 const DELETE = 127;
 
-/** One line without its end; '' where the input has ended. */
+/** Returns one line without its newline, or '' at the end of the input. */
 export function askSecret(prompt: string): string {
   const { stdin, stderr } = process;
   if (!stdin.isTTY) {
@@ -29,7 +29,7 @@ export function askSecret(prompt: string): string {
     stderr.write('\n');
     return line;
   }
-  // Before the question: who types fast is not seen either.
+  // Disable echo before the prompt, so that fast typing is hidden too.
   stdin.setRawMode(true);
   let line: string | null = null;
   try {
@@ -43,7 +43,7 @@ export function askSecret(prompt: string): string {
   return line ?? '';
 }
 
-/** The next line of standard input, whatever that is. */
+/** Reads the next line of standard input, without changing the terminal's mode. */
 export function readLine(): string {
   const bytes: number[] = [];
   while (bytes.length < LINE_BYTES_MAX) {
@@ -54,7 +54,7 @@ export function readLine(): string {
   return textOf(bytes).replace(/\r$/, '');
 }
 
-/** A terminal hands us each key, so the few that edit a line are ours to know. Null: interrupted. */
+/** Reads a line in raw mode, which leaves line editing to this function. Returns null on Ctrl-C. */
 function typedLine(): string | null {
   let bytes: number[] = [];
   while (bytes.length < LINE_BYTES_MAX) {
@@ -75,7 +75,7 @@ function textOf(bytes: readonly number[]): string {
   return Buffer.from(bytes).toString();
 }
 
-/** Null: there is no more. */
+/** Returns null at the end of the input. */
 function readByte(): number | null {
   const into = new Uint8Array(1);
   for (;;) {
@@ -83,7 +83,6 @@ function readByte(): number | null {
       return readSync(STDIN, into) === 0 ? null : (into[0] as number);
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      // A terminal that went away ends with EIO.
       if (code === 'EOF' || code === 'EIO') return null;
       if (code !== 'EAGAIN') throw error;
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, WAIT_MS);

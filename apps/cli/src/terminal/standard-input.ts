@@ -1,4 +1,4 @@
-/** Standard input as bytes, read when they are needed and not before. */
+/** Reads standard input synchronously, as bytes. */
 import { readSync } from 'node:fs';
 
 const STDIN = 0;
@@ -6,7 +6,7 @@ const PIECE_BYTES = 64 * 1024;
 const WAIT_MS = 5;
 const NOTHING = new Uint8Array(0);
 
-/** At most `bytesMax` and one more, by which it is known that there are too many. */
+/** Stops reading soon after `bytesMax`. A longer result means that the input exceeds the limit. */
 export function readAllInput(bytesMax: number): Uint8Array {
   const parts: Uint8Array[] = [];
   let size = 0;
@@ -19,7 +19,7 @@ export function readAllInput(bytesMax: number): Uint8Array {
   return Buffer.concat(parts);
 }
 
-/** Waits for it; empty: the input has ended. */
+/** Blocks until input is available. Returns an empty array at the end of the input. */
 function readPiece(): Uint8Array {
   const into = new Uint8Array(PIECE_BYTES);
   for (;;) {
@@ -27,7 +27,7 @@ function readPiece(): Uint8Array {
       return into.subarray(0, readSync(STDIN, into));
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      // A terminal that went away ends with EIO.
+      // A disconnected terminal fails with EIO.
       if (code === 'EOF' || code === 'EIO') return NOTHING;
       if (code !== 'EAGAIN') throw error;
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, WAIT_MS);
@@ -35,19 +35,19 @@ function readPiece(): Uint8Array {
   }
 }
 
-/** Lines one after the other, without their ends. */
+/** Reads lines, without their newlines. */
 export class InputLines {
   #rest: Buffer = Buffer.alloc(0);
   readonly #bytesMax: number;
 
-  /** `bytesMax`: of one line; a longer one ends the input. */
+  /** A line longer than `bytesMax` ends the input. */
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
   /**
-   * As a string of bytes. Null: the input has ended, and what is behind the last line end is no
-   * line.
+   * Returns the next line as a byte string, or null at the end of the input. A final line without a
+   * newline is dropped.
    */
   next(): string | null {
     for (;;) {

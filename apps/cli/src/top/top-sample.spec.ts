@@ -2,7 +2,7 @@ import { type MemberFacts, MetricsText } from '@conclave/diagnostics';
 import { Member, StatusResponse } from '@conclave/wire';
 import { type TopSample, viewOf } from './top-sample.js';
 
-/** The metrics of one member, at a moment. */
+/** Returns a sample with the metrics of one member. */
 function sampleAt(atMs: number, metrics: string): TopSample {
   const one: MemberFacts = {
     ...{ url: 'http://10.0.0.1:2379', faults: [], clockMs: 0, certificateEndMs: null, hash: null },
@@ -30,7 +30,7 @@ test.each([
     `${CLIENTS} 9\n${GATEWAYS} 0`,
     null,
   ],
-])('what a member sent is what left for %s', (_whom, before, now, sentBytes) => {
+])('computes the sent bytes for %s', (_whom, before, now, sentBytes) => {
   const view = viewOf(sampleAt(3_000, now), sampleAt(1_000, before));
   expect(view.members).toEqual([expect.objectContaining({ name: 'n1', sentBytes })]);
 });

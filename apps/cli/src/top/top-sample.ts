@@ -1,4 +1,4 @@
-/** What members tell of their load, once; two of these make rates. */
+/** Takes one sample of every member's load. Rates are computed from two samples. */
 import { Status, hexId } from '@conclave/base';
 import {
   type MemberFacts,
@@ -20,7 +20,7 @@ import { askMember, isRefused, pageAt } from '../doctor/inspect-member.js';
 import type { MemberRow, TopView } from './top-view.js';
 
 export interface TopSample {
-  /** When the metrics were asked for: a member that does not answer holds up only the rest. */
+  /** Taken before the metrics are requested, so that a slow member does not distort the rates. */
   readonly atMs: number;
   readonly members: readonly MemberFacts[];
   readonly looks: readonly TopLook[];
@@ -30,7 +30,7 @@ export interface TopSample {
 
 const ROWS_MAX = 100;
 const FORWARD_TIMEOUT_MS = 2_000;
-/** To clients, and to gateways for the clients behind them; members of older builds know the first alone. */
+/** Bytes sent to clients and to gateways. Older members export only the first. */
 const SENT = ['etcd_network_client_grpc_sent_bytes_total', 'conclave_gateway_sent_bytes_total'];
 
 export async function takeSample(endpoints: Endpoints, connection: Connection): Promise<TopSample> {
@@ -77,7 +77,7 @@ async function fetchTop(
   }
 }
 
-/** `before` null: there are no rates yet. */
+/** If `before` is null, there are no rates yet. */
 export function viewOf(now: TopSample, before: TopSample | null): TopView {
   const seconds = before === null ? 0 : (now.atMs - before.atMs) / 1_000;
   const silent = now.members.filter(({ url }) => url === null).map(nameOf);
@@ -103,7 +103,7 @@ function memberRow(one: MemberFacts, before: TopSample | null, seconds: number):
   const old = before?.members.find((other) => other.member.ID === member.ID)?.metrics ?? null;
   const rate = (...names: readonly string[]): number | null => {
     const [to, from] = [sumOf(metrics, names), sumOf(old, names)];
-    // A member that has started again counts from nothing.
+    // Counters reset when a member restarts.
     const isKnown = to !== null && from !== null && to >= from && seconds > 0;
     return isKnown ? toTenth((to - from) / seconds) : null;
   };
@@ -118,7 +118,7 @@ function memberRow(one: MemberFacts, before: TopSample | null, seconds: number):
   };
 }
 
-/** Null: there is none of them. */
+/** Returns null if none of the metrics exists. */
 function sumOf(metrics: MetricsText | null, names: readonly string[]): number | null {
   const known = names.flatMap((name) => metrics?.value(name) ?? []);
   return known.length === 0 ? null : known.reduce((sum, value) => sum + value, 0);

@@ -17,7 +17,7 @@ const view: TopView = {
   note: '',
 };
 
-test('each table is there, the busiest first, and what is not known is a dash', () => {
+test('shows each table, busiest rows first, with a dash for unknown values', () => {
   const lines = topLines(view, { columns: 100, rows: null }, plain);
   expect(lines.slice(0, 5)).toEqual([
     'MEMBER       PUTS/S  READS/S  SENT/S  WATCHES    SIZE',
@@ -34,11 +34,11 @@ test.each([
   [40, 12],
   [20, 5],
   [5, 1],
-])('it fits %d columns and %d lines', (columns, rows) => {
+])('fits %d columns and %d lines', (columns, rows) => {
   const lines = topLines({ ...view, note: 'x'.repeat(200) }, { columns, rows }, plain);
   expect(lines.length).toBeLessThanOrEqual(rows);
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(columns);
-  // Where there is room, each table has a row at least.
+  // Given enough space, each table has at least one row.
   if (rows >= 12)
     expect(lines.filter((line) => /^registry|^10\./.test(line)).length).toBeGreaterThan(2);
 });

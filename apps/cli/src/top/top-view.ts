@@ -1,4 +1,4 @@
-/** What `conclavectl top` shows, as lines that fit a terminal. Pure. */
+/** Renders the tables of `conclavectl top` to fit a terminal. */
 import { cutText, bytesText } from '@conclave/base';
 import type { Colours } from '../terminal/colour.js';
 import type { ClientRow, PrefixRow, WatchRow } from '@conclave/diagnostics';
@@ -6,7 +6,7 @@ import type { ClientRow, PrefixRow, WatchRow } from '@conclave/diagnostics';
 export interface MemberRow {
   readonly name: string;
   readonly isLeader: boolean;
-  /** A second; null: not known yet. */
+  /** Per second, or null if not known yet. */
   readonly puts: number | null;
   readonly reads: number | null;
   readonly sentBytes: number | null;
@@ -19,7 +19,7 @@ export interface TopView {
   readonly prefixes: readonly PrefixRow[];
   readonly clients: readonly ClientRow[];
   readonly watches: readonly WatchRow[];
-  /** Why something is missing; '' if nothing is. */
+  /** Explains missing data. Empty if nothing is missing. */
   readonly note: string;
 }
 
@@ -32,7 +32,7 @@ const NAME_MIN = 12;
 const NAME_MAX = 60;
 const GAP = '  ';
 
-/** `rows` null: as many as there are. */
+/** If `rows` is null, the height is unlimited. */
 export function topLines(
   view: TopView,
   { columns, rows }: { readonly columns: number; readonly rows: number | null },
@@ -40,7 +40,7 @@ export function topLines(
 ): readonly string[] {
   const tables = tablesOf(view).filter((table) => table.rows.length > 0);
   const notes = view.note === '' ? [] : ['', cutText(view.note, columns)];
-  // Each table has a head and an empty line before it; the first one has all its rows.
+  // Each table needs a header and a separating line. The first table is never truncated.
   const taken = notes.length + 2 * tables.length - 1 + (tables[0]?.rows.length ?? 0);
   const room = rows === null ? Number.POSITIVE_INFINITY : rows - taken;
   const each = Math.max(1, Math.floor(room / Math.max(1, tables.length - 1)));
@@ -86,7 +86,7 @@ function tablesOf({ members, prefixes, clients, watches }: TopView): readonly Ta
   ];
 }
 
-/** Where it is narrow, the last columns go first. */
+/** Drops columns from the right if the terminal is too narrow. */
 function tableLines({ heads, rows }: Table, columns: number, colours: Colours): readonly string[] {
   const widths = heads.map((head, i) =>
     Math.max(head.length, ...rows.map((row) => [...(row[i] ?? '')].length)),

@@ -1,7 +1,8 @@
 /**
- * `conclavectl top`: who asks most, for which keys, and who watches what, live on a terminal and once in a pipe.
+ * `conclavectl top`: shows the busiest prefixes, clients and watches, continuously on a terminal
+ * and once in a pipe.
  *
- * Members are asked again only after all have answered, so a slow cluster is asked seldom.
+ * The interval starts when a sample is complete, so a slow cluster is sampled less often.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { cutText } from '@conclave/base';
@@ -52,7 +53,7 @@ interface Screen {
   readonly colours: Colours;
 }
 
-/** Until somebody presses q. */
+/** Redraws the screen until the user presses q. */
 async function live(first: TopSample, { sample, intervalMs, out, colours }: Screen): Promise<void> {
   const { stdin, stdout } = process;
   const end = new AbortController();
@@ -66,7 +67,7 @@ async function live(first: TopSample, { sample, intervalMs, out, colours }: Scre
   let view = viewOf(first, null);
   let fault = '';
   const draw = (): void => {
-    // A terminal that does not know its size says 0.
+    // A terminal of unknown size reports 0.
     const [columns, rows] = [stdout.columns || COLUMNS, stdout.rows || ROWS];
     const head = fault === '' ? 'Press q to quit' : `Press q to quit. Error: ${fault}`;
     const lines = [cutText(head, columns), ...topLines(view, { columns, rows: rows - 1 }, colours)];

@@ -1,4 +1,4 @@
-/** Who may do what: the rows of `auth`, `user` and `role`. */
+/** The rows of `auth`, `user` and `role`. */
 import { type CliFlag, ROLE, USER } from '../../flags/flag-table.js';
 import { type Command, type WordKind, loaderFor } from '../command.js';
 

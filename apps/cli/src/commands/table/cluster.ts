@@ -1,4 +1,4 @@
-/** Members and their upkeep: the rows of `member ...`, `endpoint ...` and their like. */
+/** The rows of the membership and maintenance subcommands. */
 import {
   COMPACTION,
   type CliFlag,
@@ -12,7 +12,7 @@ import { type Command, type WordKind, loaderFor } from '../command.js';
 interface Rest {
   readonly load: Command['load'];
   readonly flags?: readonly CliFlag[];
-  /** The one word that it takes; none by default. */
+  /** The kind of its single positional argument, if it has one. */
   readonly word?: WordKind;
   readonly about?: string;
   readonly examples?: readonly string[];

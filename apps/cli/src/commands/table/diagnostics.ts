@@ -1,4 +1,4 @@
-/** Beyond etcdctl: the rows of what looks into a cluster, and of keys as files and in an editor. */
+/** The rows of the diagnostic and data subcommands, which etcdctl does not have. */
 import { DIFF, DOCTOR, EXPORT, IMPORT, TOP } from '../../flags/flag-table.js';
 import type { Command } from '../command.js';
 

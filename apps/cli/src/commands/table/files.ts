@@ -1,4 +1,4 @@
-/** Files: the rows of backups, migration, logs and certificates. */
+/** The rows of the backup, migration, log and certificate subcommands. */
 import {
   CERTS,
   FILE_HASH,

@@ -1,4 +1,4 @@
-/** Keys: the rows of `get`, `watch` and their like. */
+/** The rows of the key-value, lease, lock and election subcommands. */
 import {
   type CliFlag,
   DEL,

@@ -1,4 +1,4 @@
-/** About the program itself: the rows of `version`, `help`, `options` and `completion`. */
+/** The rows of `help`, `version`, `completion` and the other utilities. */
 import { CHECK_DATASCALE, CHECK_PERF, MIRROR } from '../../flags/flag-table.js';
 import { type Command, loaderFor } from '../command.js';
 

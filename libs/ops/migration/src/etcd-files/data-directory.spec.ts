@@ -1,4 +1,7 @@
-/** Directories of an etcd 2, which has no database: what is committed and what the v2 keys are is found alike. */
+/**
+ * These tests use etcd 2 directories, which need no database. Committed entries and v2 keys are
+ * found in the same way for etcd 3.
+ */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -48,33 +51,33 @@ async function opened<T>(look: (directory: EtcdDirectory) => T): Promise<T> {
 
 const committed = (): Promise<number> => opened((directory) => directory.committed);
 
-test('a member that decides alone has committed all that is in its log', async () => {
+test('every entry of a single voter is committed', async () => {
   const log = logOf().entry(1, 1, memberChange(ADD_NODE, 1n), CONF_CHANGE).state(1, 1);
   log.entry(2, 1, put('/1/a', 'b')).entry(3, 1).write();
   expect(await committed()).toBe(3);
 });
 
-test('of several members, what this one had written down as committed counts', async () => {
+test('with several voters, only the recorded commit index counts', async () => {
   const log = logOf().entry(1, 1, memberChange(ADD_NODE, 1n), CONF_CHANGE);
   log.entry(2, 1, memberChange(ADD_NODE, 2n), CONF_CHANGE).entry(3, 1).entry(4, 1).state(1, 3);
   log.write();
   expect(await committed()).toBe(3);
 });
 
-test('the change by which a member gets company is the last that it decides alone', async () => {
+test('the entry that adds a second voter is the last one that a single voter commits alone', async () => {
   const log = logOf().entry(1, 1, memberChange(ADD_NODE, 1n), CONF_CHANGE).state(1, 1).entry(2, 1);
   log.entry(3, 1, memberChange(ADD_NODE, 2n), CONF_CHANGE).entry(4, 1).write();
   expect(await committed()).toBe(3);
 });
 
-test('a member whose others were removed decides alone again', async () => {
+test('a member commits alone again after the others are removed', async () => {
   const log = logOf().entry(1, 1, memberChange(ADD_NODE, 1n), CONF_CHANGE);
   log.entry(2, 1, memberChange(ADD_NODE, 2n), CONF_CHANGE);
   log.entry(3, 1, memberChange(REMOVE_NODE, 2n), CONF_CHANGE).state(1, 3).entry(4, 1).write();
   expect(await committed()).toBe(4);
 });
 
-test('v2 keys are those of the newest whole file, and what the log has behind it', async () => {
+test('v2 keys come from the latest intact snapshot and the entries after it', async () => {
   const saved = (index: number, store: string, damage = 0): void => {
     const metadata = EtcdSnapshotMeta.create({ index, term: 1, confState: { voters: [1n] } });
     const data = EtcdSnapshot.encode({ data: Buffer.from(store), metadata });
@@ -109,14 +112,14 @@ test('v2 keys are those of the newest whole file, and what the log has behind it
   expect(keys).toEqual([3, ['saved', '2'], [expect.stringContaining('"key":"/b"')]]);
 });
 
-test('an etcd 3 whose database is gone is no etcd 2', async () => {
+test('does not mistake an etcd 3 directory without its database for etcd 2', async () => {
   logOf().entry(1, 1, put('/0/version', '3.4.0')).state(1, 1).write();
   await expect(committed()).rejects.toThrow(
     `${join(dataDir, 'member/snap/db')} is missing; etcd 3.4.0 stores its keys in this file`,
   );
 });
 
-test('what is no data directory, and one whose log is elsewhere, is told what is missing', async () => {
+test('explains what is wrong with a directory that is not an etcd data directory', async () => {
   await expect(committed()).rejects.toThrow(`${dataDir} does not exist`);
   fs.mkdirSync(join(dataDir, 'snap'), { recursive: true });
   await expect(committed()).rejects.toThrow(

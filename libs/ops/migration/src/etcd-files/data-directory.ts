@@ -1,12 +1,13 @@
 /**
- * The data directory of an etcd that does not run: its newest whole state, and the entries of the write-ahead
- * log behind it. Nothing in it is changed.
+ * Reads the data directory of a stopped etcd: its latest complete state, and the WAL entries that
+ * follow it. Nothing is modified.
  *
- * Newest: `member/snap/db`, unless this member had received a state that it had not yet put in its place
- * (`<index>.snap.db`). The state says which entry it was made by; those behind it that are committed follow.
+ * The latest state is `member/snap/db`, unless the member had received a snapshot that it had not
+ * yet installed (`<index>.snap.db`). The state records its last applied index.
  *
- * Committed: what this member had written down as such. A member that decides alone has committed all that is
- * in its log: an etcd acknowledges before it writes down that it may.
+ * An entry is committed if the member's WAL records it as committed. For the only voter of a
+ * cluster, every entry is committed, because etcd acknowledges a write before it records the commit
+ * index.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -21,21 +22,21 @@ import { EtcdWal } from './wal.js';
 export const ConfChangeType = { ADD_NODE: 0, REMOVE_NODE: 1, ADD_LEARNER: 3 } as const;
 
 export interface EtcdPlaces {
-  /** Holds `member/`. */
+  /** The parent of `member/`. */
   readonly dataDir: string;
-  /** Where the log is, if it has a directory of its own. */
+  /** Null unless etcd was started with `--wal-dir`. */
   readonly walDir: string | null;
 }
 
 export class EtcdDirectory {
-  /** Null: an etcd 2, which knows the v2 keys alone. */
+  /** Null for etcd 2, which has only v2 keys. */
   readonly database: EtcdDatabase | null;
   readonly wal: EtcdWal;
-  /** Where the v2 keys stand that the log goes on from. */
+  /** The Raft snapshot with the v2 keys, from which the WAL continues. */
   readonly saved: SavedState | null;
-  /** Of the last entry that the database holds. */
+  /** The index of the last entry that the database contains. */
   readonly applied: Index;
-  /** Of the last entry that is committed, by what this directory tells. */
+  /** The index of the last entry that this directory shows to be committed. */
   readonly committed: Index;
   /** Whether this member is the only voter, as of the last committed entry. */
   readonly isSingleMember: boolean;
@@ -49,7 +50,7 @@ export class EtcdDirectory {
     this.isSingleMember = parts.isSingleMember;
   }
 
-  /** Throws an Error for the operator. */
+  /** Error messages are meant for the operator. */
   static async open({ dataDir, walDir }: EtcdPlaces, onProgress: Progress): Promise<EtcdDirectory> {
     const snap = path.join(dataDir, 'member', 'snap');
     const file = path.join(snap, 'db');
@@ -63,7 +64,7 @@ export class EtcdDirectory {
     let database = fs.existsSync(file) ? openDatabase(file) : null;
     let wal: EtcdWal | null = null;
     try {
-      // Read once nobody writes: the lock on the database says so.
+      // The lock on the database guarantees that no etcd is writing the WAL.
       wal = await EtcdWal.read(walPlace, onProgress);
       const saved = newestSaved(snap, wal);
       if (database === null) {
@@ -90,7 +91,7 @@ export class EtcdDirectory {
   }
 }
 
-/** What people name in place of the data directory of an etcd. */
+/** Explains the common mistakes if `dataDir` is not an etcd data directory. */
 function refuseOther(dataDir: string): void {
   const has = (...names: string[]): boolean => fs.existsSync(path.join(dataDir, ...names));
   if (!has()) throw new Error(`${dataDir} does not exist`);
@@ -104,7 +105,10 @@ function refuseOther(dataDir: string): void {
   );
 }
 
-/** The database given, or the one that this member had received and not yet put in its place. */
+/**
+ * Returns `database`, or else the newer snapshot that the member had received but not yet
+ * installed.
+ */
 async function newest(database: EtcdDatabase, snap: string, wal: EtcdWal): Promise<EtcdDatabase> {
   const applied = await appliedBy(database);
   const { snapshot } = wal;
@@ -125,7 +129,7 @@ function appliedBy(database: EtcdDatabase): Promise<Index> {
   return database.number('meta', 'consistent_index');
 }
 
-/** An etcd 3 has a database; one that is lost must not look like an etcd 2. */
+/** An etcd 3 directory that has lost its database must not be mistaken for an etcd 2 directory. */
 function refuseLostDatabase(
   file: string,
   saved: SavedState | null,
@@ -145,7 +149,7 @@ function refuseGap(wal: EtcdWal, applied: Index): void {
   );
 }
 
-/** `voters`: as of entry `from`. */
+/** `voters` is the configuration at index `from`, and is updated in place. */
 function committedEnd(
   voters: Set<bigint>,
   wal: EtcdWal,
@@ -184,7 +188,7 @@ function decidesAlone(voters: ReadonlySet<bigint>, wal: EtcdWal): boolean {
   return voters.size === 1 && voters.has(wal.owner.nodeID);
 }
 
-/** As of the last entry that the database holds. */
+/** Returns the voters as of the database's last entry. */
 async function votersOf(database: EtcdDatabase): Promise<Set<bigint>> {
   const voters = new Set<bigint>();
   for await (const rows of database.rows('members')) {

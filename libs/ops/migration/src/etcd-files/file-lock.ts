@@ -44,7 +44,7 @@ function isHeldByOther(code: string): boolean {
   return code === 'EWOULDBLOCK' || code === 'EAGAIN';
 }
 
-/** ` (process N)`, where the system tells. */
+/** Returns ` (process N)`, or '' if the system does not report the holder. */
 function holderOf(fd: number): string {
   const { ino } = fs.fstatSync(fd);
   let locks = '';

@@ -8,12 +8,11 @@ import {
 } from '@conclave/wire';
 import type { EtcdRelease } from './etcd-release.js';
 
-/** Types of entries: what they change. */
 export const EtcdEntryType = { NORMAL: 0, CONF_CHANGE: 1 } as const;
 
 /** etcd's default. */
 const BCRYPT_COST = 10;
-/** A request of the v2 API has its method where one of v3 has nothing: tags of the id and the method. */
+/** The protobuf tags of a v2 request's ID and method. A v3 request never has the method's tag. */
 const ID_TAG = 0x08;
 const METHOD_TAG = 0x12;
 
@@ -41,7 +40,7 @@ export async function withHashedPassword(
   return body;
 }
 
-/** Whether an entry of v3 is what a member says of itself, or the version of the cluster. */
+/** Returns true if a v3 entry sets a member's attributes or the cluster version. */
 export function changesMembers(data: Uint8Array): boolean {
   if (data.length === 0) return false;
   const { field } = decodeInternalRaftRequest(data);
@@ -59,7 +58,6 @@ export function isV2(data: Uint8Array): boolean {
   return data[at] === METHOD_TAG;
 }
 
-/** The request with its password's hash in place of the password. */
 async function withHash<R extends AuthUserAddRequest | AuthUserChangePasswordRequest>(
   request: R,
 ): Promise<R> {

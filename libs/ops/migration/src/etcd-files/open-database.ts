@@ -1,10 +1,10 @@
-/** An etcd's database, locked so that no etcd writes to it meanwhile. */
+/** Opens etcd's database file under a lock, so that no etcd can write to it meanwhile. */
 import * as fs from 'node:fs';
 import { type KeyRevision, decodeKeyRevision } from '@conclave/bbolt';
 import { EtcdDatabase } from '@conclave/storage';
 import { lockShared } from './file-lock.js';
 
-/** Throws an Error for the operator. */
+/** Error messages are meant for the operator. */
 export function openDatabase(file: string): EtcdDatabase {
   return EtcdDatabase.open(file, lockShared);
 }
@@ -30,8 +30,8 @@ export function keyRevisionOf(database: EtcdDatabase, key: Uint8Array): KeyRevis
 }
 
 /**
- * Whether a file is a database of etcd, as all but the oldest backups are. Throws with a text for the
- * operator if there is a directory in its place.
+ * Returns true if a file is an etcd database, as all backups but the oldest are. Throws if the path
+ * is a directory.
  */
 export function isDatabase(file: string): boolean {
   const found = fs.statSync(file, { throwIfNoEntry: false });

@@ -1,13 +1,15 @@
 /**
- * One file of an etcd's write-ahead log, record by record.
+ * Reads one file of etcd's write-ahead log, record by record.
  *
- *     record   length u64 (56 bits, above them 0x80 | padding, if there is any), WalRecord, padding
+ *     record length u64 (56 bits; the top byte is 0x80 | padding, if there is padding), WalRecord,
+ *     padding
  *
- * Little-endian; a length of 0 is the space that etcd made ahead: the end. The checksum of a record is
- * that of all data of the log so far, which each file begins with. So no record and no file can be missing.
+ * Integers are little-endian. A length of 0 is preallocated space, and ends the file. A record's
+ * checksum covers all data in the log so far, and each file starts with the previous file's
+ * checksum, so a missing record or file is detected.
  *
- * The last file may end in the middle of a record: nobody was ever told that it was written. etcd cuts it off
- * when it starts, and judges by the same rules as this.
+ * The last file may end with a torn record, which was never acknowledged. etcd truncates it on
+ * startup, and detects it by the same rules.
  */
 import { crc32c } from '@conclave/base';
 import { DecodeError, WalRecord } from '@conclave/wire';
@@ -20,19 +22,21 @@ export const WalRecordType = {
   SNAPSHOT: 5,
 } as const;
 
-/** What stands before a record: its length. */
+/** The length field before each record. */
 export const FRAME_BYTES = 8;
-/** What a disk writes whole. */
+/** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512;
 
 export interface WalFileEnd {
-  /** Of the log so far: what the next file begins with. */
+  /** The checksum of the log so far, which the next file starts with. */
   readonly crc: number;
-  /** Where a record breaks off; null: none does. */
+  /** The offset of a torn final record, or null. */
   readonly tornAt: number | null;
 }
 
-/** Visits all records of a file but those of checksums. A text: what is wrong, and where. */
+/**
+ * Visits every record except the checksum records. Returns an error message if the file is invalid.
+ */
 export function readWalFile(
   bytes: Uint8Array,
   { crc, isLast }: { readonly crc: number; readonly isLast: boolean },
@@ -68,7 +72,7 @@ export function readWalFile(
   return { crc, tornAt: null };
 }
 
-/** Of the record behind `frame`, without its padding. */
+/** Returns the length of the record after `frame`, without its padding. */
 export function recordLength(frame: Uint8Array): number {
   const view = new DataView(frame.buffer, frame.byteOffset, FRAME_BYTES);
   return (view.getUint32(4, true) & 0xff_ffff) * 2 ** 32 + view.getUint32(0, true);
@@ -83,7 +87,7 @@ function decode(bytes: Uint8Array, lo: number, hi: number): WalRecord | null {
   }
 }
 
-/** A write that was under way when the power went left some sectors as they were: empty. */
+/** A write that was interrupted by a power failure leaves some of its sectors zeroed. */
 function hasEmptySector(bytes: Uint8Array, lo: number, hi: number): boolean {
   for (let at = lo; at < hi;) {
     const end = Math.min(hi, at + SECTOR_BYTES - (at % SECTOR_BYTES));

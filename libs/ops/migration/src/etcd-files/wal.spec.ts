@@ -13,7 +13,7 @@ afterAll(() => fs.rmSync(root, { recursive: true }));
 
 const read = (): Promise<EtcdWal> => EtcdWal.read(directory, () => undefined);
 
-/** Index, term and data of all entries. */
+/** Returns the index, term and data of all entries. */
 function entriesOf(wal: EtcdWal): string[] {
   const out: string[] = [];
   for (let index = wal.first; index <= wal.last; index++) {
@@ -24,14 +24,14 @@ function entriesOf(wal: EtcdWal): string[] {
   return out;
 }
 
-/** `change` gets a copy of the bytes of the last file. */
+/** Replaces the last file with the result of `change`. */
 function changeLast(change: (bytes: Buffer) => Uint8Array): string {
   const file = join(directory, fs.readdirSync(directory).sort().at(-1) as string);
   fs.writeFileSync(file, change(fs.readFileSync(file)));
   return file;
 }
 
-test('entries over several files are there in order, and who wrote them', async () => {
+test('reads the owner and the entries of several files in order', async () => {
   new WalWriter(directory, 9n).entry(1, 1, 'a').state(1, 1).cut(2).entry(2, 1, 'b').write();
   const wal = await read();
   expect([wal.owner.nodeID, wal.commit, wal.first, wal.last, wal.torn]).toEqual([
@@ -44,13 +44,13 @@ test('entries over several files are there in order, and who wrote them', async 
   expect(entriesOf(wal)).toEqual(['1/1 a', '2/1 b']);
 });
 
-test('a later leader writes an index again: what was behind it is gone', async () => {
+test('an entry from a later leader truncates the entries from its index on', async () => {
   const writer = new WalWriter(directory);
   writer.entry(1, 1, 'a').entry(2, 1, 'b').entry(3, 1, 'c').cut(4).entry(2, 2, 'B').write();
   expect(entriesOf(await read())).toEqual(['1/1 a', '2/2 B']);
 });
 
-test('a log whose first files are gone begins where it begins, also behind a received state', async () => {
+test('reads a log whose first files were purged, or that continues after a snapshot', async () => {
   const writer = new WalWriter(directory);
   writer.entry(1, 1, 'a').cut(50).entry(50, 2, 'b').snapshot(90, 3).state(3, 90).entry(91, 3, 'c');
   fs.rmSync(join(directory, fs.readdirSync(directory)[0] as string));
@@ -60,12 +60,12 @@ test('a log whose first files are gone begins where it begins, also behind a rec
   expect(entriesOf(wal)).toEqual(['91/3 c']);
 });
 
-test('a state beyond what is committed is none that this member has taken', async () => {
+test('ignores a snapshot record above the commit index', async () => {
   new WalWriter(directory).snapshot(5, 1).state(1, 6).snapshot(8, 1).write();
   expect((await read()).snapshot?.index).toBe(5);
 });
 
-test('the last record may break off, wherever the power went', async () => {
+test('tolerates a torn final record', async () => {
   const data = 'x'.repeat(3_000);
   new WalWriter(directory).entry(1, 1, 'a').entry(2, 1, data).write();
   const file = changeLast((bytes) => bytes.subarray(0, bytes.indexOf(data) + 1_000));
@@ -75,7 +75,7 @@ test('the last record may break off, wherever the power went', async () => {
   expect(entriesOf(await read())).toEqual(['1/1 a']);
 });
 
-test('a damaged record, and a file that is missing, are refused by name', async () => {
+test('rejects a corrupt record or a missing file, and names the file', async () => {
   const writer = new WalWriter(directory);
   writer.entry(1, 1, 'one').cut(2).entry(2, 1, 'two').cut(3).entry(3, 1, 'three').write();
   const [first, second] = fs
@@ -95,7 +95,7 @@ test('a damaged record, and a file that is missing, are refused by name', async 
   await expect(read()).rejects.toThrow(/0{16}-0{16}\.wal: the record at offset \d+ is truncated/);
 });
 
-test('logs of two members are not one', async () => {
+test('rejects files from two different members', async () => {
   new WalWriter(directory, 1n).entry(1, 1).cut(2, 2n).write();
   await expect(read()).rejects.toThrow(
     'it belongs to a different member than the previous WAL files',

@@ -1,9 +1,9 @@
 /**
- * An etcd's write-ahead log (`member/wal`), read and never written: who it is of, what is committed, and the
- * entries. Where each entry is stands in memory, not the entry itself.
+ * Read-only access to etcd's write-ahead log (`member/wal`): its owner, commit index and entries.
+ * Only the positions of the entries are held in memory.
  *
- * Invariant: the entries `first` to `last` follow each other; one that a later leader wrote again counts as
- * that one wrote it.
+ * Invariant: the entries `first` to `last` are contiguous. An entry that a later leader overwrote
+ * is replaced by the later one.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -19,7 +19,7 @@ import {
 import { FRAME_BYTES, WalRecordType, readWalFile, recordLength } from './wal-file.js';
 
 const WAL_NAME = /^[0-9a-f]{16}-[0-9a-f]{16}\.wal$/;
-/** A place is (number of the file) * this + (offset in it). */
+/** A position is the file number times this, plus the offset in the file. */
 const FILE_BYTES_MAX = 2 ** 31;
 
 export class EtcdWal {
@@ -38,7 +38,7 @@ export class EtcdWal {
     this.#names = names;
   }
 
-  /** Reads all of it. Throws an Error for the operator, which names the file. */
+  /** Reads and validates all files. An error names the invalid file. */
   static async read(
     directory: string,
     onProgress: (bytes: number, of: number) => void,
@@ -68,12 +68,12 @@ export class EtcdWal {
     return fs.statSync(path.join(this.directory, this.#names.at(-1) as string)).mtimeMs;
   }
 
-  /** Whose log it is. */
+  /** The member and cluster that the log belongs to. */
   get owner(): WalMetadata {
     return WalMetadata.decode(this.#metadata ?? EMPTY_BYTES);
   }
 
-  /** As far as this member had written down that entries are committed. */
+  /** The commit index that this member has recorded. */
   get commit(): Index {
     return this.#state.commit;
   }
@@ -82,17 +82,17 @@ export class EtcdWal {
     return this.#first;
   }
 
-  /** `first - 1`: there are no entries. */
+  /** `first - 1` if there are no entries. */
   get last(): Index {
     return this.#first + this.#places.length - 1;
   }
 
-  /** Where a record breaks off that was never acknowledged; null: nowhere. */
+  /** The location of a torn final record, or null. */
   get torn(): string | null {
     return this.#torn;
   }
 
-  /** The newest state that this member has taken, or made, by what the log says; null: none. */
+  /** The latest committed snapshot that the log records, or null. */
   get snapshot(): { readonly index: Index; readonly term: Term } | null {
     return this.#snapshots.findLast((snapshot) => snapshot.index <= this.commit) ?? null;
   }
@@ -168,7 +168,10 @@ export class EtcdWal {
     }
   }
 
-  /** An entry ends all from its index on. Behind a gap, which a received state leaves, all begins anew. */
+  /**
+   * An entry replaces all entries from its index on. After a gap, which a received snapshot leaves,
+   * the log restarts.
+   */
   #place(index: Index, place: number): void {
     const at = index - this.#first;
     if (at >= 0 && at <= this.#places.length) this.#places.length = at;

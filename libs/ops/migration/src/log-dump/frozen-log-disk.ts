@@ -1,11 +1,13 @@
 /**
- * The log directory of a member as it stood at one moment, for reading only, while the member may run.
+ * A read-only, point-in-time view of a member's log directory, safe to take while the member is
+ * running.
  *
- * A running member appends: groups go behind each other, one in flight. Whoever reads such a file from
- * its end to its beginning sees, at every offset, at least all that was durable before anything seen at
- * a higher offset; so the copy is a prefix of the log with one torn group at most, as after a crash.
- * The mark, which trails the log, is read first. What lies below the active segment changes no more and
- * is not copied: it is held open, so that it may be removed meanwhile.
+ * A running member appends groups one after another, with at most one in flight. Reading the active
+ * segment from its end to its start therefore sees, at every offset, all data that was durable
+ * before any data seen at a higher offset. So the copy is a prefix of the log with at most one torn
+ * group, as after a crash. The durability mark, which trails the log, is read first. Segments
+ * before the active one no longer change, so they are only held open, which keeps them readable if
+ * the member deletes them.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -14,11 +16,11 @@ import { ConclaveError, type DiskDone, type LogDisk, assert } from '@conclave/ba
 const CHUNK_BYTES = 1024 * 1024;
 const HEAD_BYTES = 4096;
 const SEGMENT = /^[0-9a-f]{16}\.log$/;
-/** Files beside the segments are a few KiB. */
+/** Files other than segments have a few KiB. */
 const SMALL_FILE_BYTES_MAX = 1024 * 1024;
 const ZEROS = new Uint8Array(CHUNK_BYTES);
 
-/** Chunks of a file by number; one that is all zeros is null. */
+/** The contents of a file, in chunks. A chunk of only zeros is null. */
 interface Copy {
   readonly size: number;
   readonly chunks: readonly (Uint8Array | null)[];
@@ -28,7 +30,7 @@ export class FrozenLogDisk implements LogDisk {
   readonly #copies = new Map<string, Copy>();
   readonly #open = new Map<string, { readonly fd: number; readonly size: number }>();
 
-  /** Reads and opens everything; throws what node:fs throws. */
+  /** Copies or opens all files. Throws the errors of node:fs. */
   constructor(directory: string) {
     try {
       const isSegment = (name: string): boolean => SEGMENT.test(name);
@@ -123,13 +125,13 @@ export class FrozenLogDisk implements LogDisk {
     }
   }
 
-  /** One that is gone was removed by the member since it was listed. */
+  /** Ignores a segment that the member has deleted since it was listed. */
   #openSegment(directory: string, name: string): void {
     const fd = openSync(path.join(directory, name));
     if (fd !== null) this.#open.set(name, { fd, size: fs.fstatSync(fd).size });
   }
 
-  /** Copies a segment backwards; true if it is in use, false if it was prepared for later. */
+  /** Copies a segment from its end to its start. Returns false if it is only preallocated. */
   #freeze(name: string): boolean {
     const opened = this.#open.get(name);
     if (opened === undefined) return false;
@@ -161,7 +163,7 @@ function filesIn(directory: string): string[] {
     .map((found) => found.name);
 }
 
-/** Null: there is no such file. */
+/** Returns null if the file does not exist. */
 function openSync(file: string): number | null {
   try {
     return fs.openSync(file, fs.constants.O_RDONLY | (fs.constants.O_NOFOLLOW ?? 0));

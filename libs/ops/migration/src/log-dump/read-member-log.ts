@@ -1,21 +1,21 @@
 /**
- * `conclavectl log dump`: the entries of a member's log, without a lock and without changing a byte, also
- * while the member runs.
+ * Reads the entries of a member's Raft log for `conclavectl log dump`. It takes no lock and
+ * modifies nothing, so the member can be running.
  */
 import { ConclaveError } from '@conclave/base';
 import { type DumpedEntry, type LogIdentity, dumpLog } from '@conclave/log';
 import { readMemberFilesSync } from '@conclave/storage';
 import { FrozenLogDisk } from './frozen-log-disk.js';
 
-/** A member that runs may replace its log between two looks at it. */
+/** A running member may replace its log between two reads. */
 const ATTEMPTS = 3;
 
 export interface MemberLogOptions {
   readonly dataDir: string;
-  /** First and last index printed, both included. */
+  /** The first and the last index to visit, inclusive. */
   readonly from: number;
   readonly to: number;
-  /** Also entries that a later leader overwrote. */
+  /** Includes entries that a later leader overwrote. */
   readonly all: boolean;
 }
 
@@ -25,7 +25,7 @@ interface Opened {
   readonly firstSegment: number;
 }
 
-/** Prints the log; null, or what is wrong with it. Entries before the trouble have been printed. */
+/** Visits the entries up to the first error. Returns that error's message, or null. */
 export function readMemberLog(
   options: MemberLogOptions,
   visit: (entry: DumpedEntry) => void,
@@ -53,7 +53,7 @@ export function readMemberLog(
   }
 }
 
-/** Which entry of an index is the last one written. */
+/** Tracks which of the entries with the same index was written last. */
 class Survivors {
   #first = 0;
   readonly #ordinals: number[] = [];
@@ -61,7 +61,7 @@ class Survivors {
 
   add(index: number): void {
     if (this.#ordinals.length === 0) this.#first = index;
-    // An index at or below an earlier one ends everything from there on.
+    // An entry replaces all earlier entries from its index on.
     this.#ordinals.length = Math.max(0, index - this.#first);
     if (index < this.#first) this.#first = index;
     this.#ordinals.push(this.#count++);

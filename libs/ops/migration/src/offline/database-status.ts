@@ -1,4 +1,4 @@
-/** What `etcdutl snapshot status` tells of an etcd's database, after all of it was read. */
+/** Computes what `etcdutl snapshot status` prints. */
 import {
   type ByteString,
   type Revision,
@@ -19,13 +19,13 @@ import { KeyValue } from '@conclave/wire';
 import { isDatabase, keyRevisionOf, withDatabase } from '../etcd-files/open-database.js';
 
 export interface DatabaseStatus {
-  /** CRC-32C over each bucket's name, and the keys and values in it. */
+  /** CRC-32C of each bucket's name, keys and values. */
   readonly hash: number;
   readonly revision: Revision;
-  /** Keys that are alive. */
+  /** The number of keys that have not been deleted. */
   readonly totalKey: number;
   readonly totalSize: number;
-  /** Of the storage; '' before etcd 3.6. */
+  /** The storage version; '' before etcd 3.6. */
   readonly version: string;
 }
 

@@ -1,7 +1,8 @@
 /**
- * HashKV over the keys in an etcd's database, as `etcdutl hashkv` makes it: CRC-32C over the bytes `key`
- * and, in order of revision, every stored version that counts. At or before the compacted revision only that
- * one of a key counts which is its value at the revision asked for; where no key has one, all do.
+ * Computes HashKV from a database file, as `etcdutl hashkv` does: CRC-32C of the bytes `key`,
+ * followed by the stored key versions in revision order. Of the versions at or below the compacted
+ * revision, only those that are still a key's value at the requested revision are included. If no
+ * key has a value, all are included.
  */
 import * as fs from 'node:fs';
 import { type ByteString, type Revision, crc32c, encodeUtf8, toByteString } from '@conclave/base';
@@ -13,11 +14,11 @@ import { isDatabase, keyRevisionOf, withDatabase } from '../etcd-files/open-data
 export interface FileHash {
   readonly hash: number;
   readonly hashRevision: Revision;
-  /** -1: there was no compaction. */
+  /** -1 if there has been no compaction. */
   readonly compactRevision: Revision;
 }
 
-/** `revision` 0: the newest. Throws an Error for the operator. */
+/** A `revision` of 0 means the latest. */
 export async function hashSnapshotFile(
   file: string,
   revision: number,
@@ -68,9 +69,9 @@ async function fileHash(
 }
 
 interface Survey {
-  /** Of the last version stored. */
+  /** The revision of the last stored version. */
   readonly current: Revision;
-  /** Where the versions stand that are their keys' values. */
+  /** The bucket keys of the versions that are current at the requested revision. */
   readonly alive: ReadonlySet<ByteString>;
 }
 

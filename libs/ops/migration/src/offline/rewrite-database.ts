@@ -1,8 +1,9 @@
 /**
- * Writes an etcd's database anew, without the room of what was removed from it: the rows as they are, in a
- * file beside it that takes its name once it is durable. A cut leaves the old file whole.
+ * Rewrites an etcd database without its free pages. The new file is written next to the old one and
+ * renamed once it is durable, so a crash leaves the old file intact.
  *
- * What a Conclave had written for itself stays behind: `own-bucket.ts` says why it would mean nothing.
+ * Conclave's own bucket is dropped; `own-bucket.ts` in @conclave/storage explains why it would be
+ * invalid in the new file.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -26,13 +27,13 @@ import {
 import { withDatabase } from '../etcd-files/open-database.js';
 
 const META_PAGES = 2;
-/** A page has room for so many elements. */
+/** The maximum number of rows in one leaf page. */
 const LEAF_ROWS = 1_000;
 
-/** The rows that take the place of those given. */
+/** Returns the rows to write in place of `rows`. */
 export type Change = (bucket: string, rows: readonly EngineRow[]) => readonly EngineRow[];
 
-/** Throws an Error for the operator. `database` stays open, on the old file. */
+/** `database` stays open, on the old file. */
 export async function rewriteDatabase(
   database: EtcdDatabase,
   change: Change,

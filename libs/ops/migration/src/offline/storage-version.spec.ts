@@ -14,7 +14,7 @@ import { migrateStorage } from './storage-version.js';
 
 let dataDir = '';
 
-/** A directory whose log still has a cluster version behind the state. */
+/** Creates a directory whose WAL sets the cluster version to 3.6. */
 beforeEach(() => {
   dataDir = fs.mkdtempSync(join(tmpdir(), 'etcdutl-'));
   const ver = ClusterVersionSetRequest.encode({ ver: '3.6.0' });
@@ -50,14 +50,14 @@ async function meta(): Promise<Record<string, string>> {
 const to = (minor: number, force = false): Promise<number> =>
   migrateStorage({ dataDir, minor, force });
 
-test('storage of 3.5 gets a version when it becomes that of a newer release, and nothing else changes', async () => {
+test('upgrading from 3.5 adds the storage version and changes nothing else', async () => {
   write(null);
   const before = await meta();
   await to(7);
   expect(await meta()).toEqual({ ...before, storageVersion: '3.7.0' });
 });
 
-test('an older release gets it without what that release does not know', async () => {
+test('downgrading lowers the storage version, and removes it for 3.5', async () => {
   write('3.7.0');
   await to(6);
   expect(await meta()).toMatchObject({ storageVersion: '3.6.0' });
@@ -65,7 +65,7 @@ test('an older release gets it without what that release does not know', async (
   expect(Object.keys(await meta())).toEqual(['consistent_index', 'term']);
 });
 
-test('an older release than the cluster had agreed on is refused, and the file stays as it was', async () => {
+test('rejects a downgrade below the cluster version in the WAL, and leaves the file unchanged', async () => {
   write('3.7.0');
   const before = fs.readFileSync(file());
   await expect(to(5)).rejects.toThrow('cannot downgrade storage, WAL contains newer entries');

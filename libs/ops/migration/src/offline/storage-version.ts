@@ -8,15 +8,15 @@ import { EtcdEntryType, isV2 } from '../etcd-files/logged-request.js';
 import { rewriteDatabase } from './rewrite-database.js';
 
 const VERSION_KEY = 'storageVersion';
-/** Storage has a version since 3.6; before that it has none. */
+/** The minor version of etcd that introduced the storage version. */
 const FIRST_WITH_VERSION = 6;
 export const MINOR_MIN = 5;
 
 export interface StorageMigration {
   readonly dataDir: string;
-  /** `6` of 3.6. */
+  /** The target's minor version: 6 for etcd 3.6. */
   readonly minor: number;
-  /** Also where entries of the log are newer than the target. */
+  /** Downgrades even if the WAL has entries that are newer than the target. */
   readonly force: boolean;
 }
 
@@ -52,12 +52,12 @@ export async function migrateStorage({ dataDir, minor, force }: StorageMigration
 async function storageMinor(database: EtcdDatabase): Promise<number> {
   const value = await database.value(EtcdBucket.meta, VERSION_KEY);
   if (value !== null) return Number(/^3\.(\d+)/.exec(decodeUtf8(value))?.[1] ?? NaN);
-  // What 3.5 has added; an older one has to run as 3.5 first.
+  // etcd 3.5 added the term. Older data has to be run under 3.5 first.
   if ((await database.number(EtcdBucket.meta, 'term')) > 0) return MINOR_MIN;
   throw new Error('cannot detect storage schema version: missing term information');
 }
 
-/** The newest version that the cluster has agreed on in what its log still has to apply. */
+/** Returns the highest minor cluster version that the WAL sets after its last snapshot. */
 function newestIn({ wal }: EtcdDirectory): number {
   let newest = 0;
   for (

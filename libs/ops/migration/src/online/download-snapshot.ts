@@ -1,12 +1,12 @@
 /**
- * `snapshot save FILE`: receives a backup into FILE.part, compares its SHA-256, and gives it its name.
+ * Downloads a backup for `snapshot save FILE`: writes FILE.part, verifies its SHA-256 and renames
+ * it.
  *
- * A broken connection is made again and the backup goes on where it stopped, as long as the member keeps
- * it; so does a second run after this one was killed. Where the member keeps it no more, or another one
- * answers, the backup begins anew and says so.
+ * After a broken connection, or in a later run, the download resumes where it stopped if the member
+ * still has the same backup. Otherwise it starts over, and reports that.
  *
- * Invariants: FILE is there only once all of it is durable and its sum is right; FILE.part holds the first
- * bytes of exactly one backup, which its own head names.
+ * Invariants: FILE exists only once it is complete, verified and durable. FILE.part is a prefix of
+ * exactly one backup, which its header identifies.
  */
 import { type Hash, createHash } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -19,18 +19,18 @@ import { MaintenanceService, SnapshotResponse } from '@conclave/wire';
 import type { ProgressReporter } from '../progress-reporter.js';
 import type { ClusterConnection } from './cluster-connection.js';
 
-/** Connections without a byte received, in a row. */
+/** The number of consecutive attempts without progress after which the download fails. */
 const FRUITLESS_MAX = 6;
 const RETRY_MS_MAX = 2_000;
 const SHA_BYTES = 32;
 
 export interface SaveReport {
   readonly bytes: number;
-  /** Of the server: what its messages say. */
+  /** The server's version, from its responses. */
   readonly version: string;
 }
 
-/** Throws with a text for the operator. `say`: what happens meanwhile. */
+/** `log` receives messages about retries. Error messages are meant for the operator. */
 export async function saveSnapshot(
   file: string,
   endpoints: ClusterConnection,
@@ -81,7 +81,7 @@ async function receive(
   }
 }
 
-/** One connection. The last message of a stream is the sum; so one is always held back. */
+/** Makes one attempt. The last message is the checksum, so one message is always held back. */
 async function receiveFrom(
   url: string,
   part: Part,
@@ -109,7 +109,7 @@ async function receiveFrom(
   return { bytes: part.bytes, version: held.version };
 }
 
-/** FILE.part and the sum of what it holds. */
+/** FILE.part and the running checksum of its contents. */
 class Part {
   readonly path: string;
   #fd = -1;
@@ -125,13 +125,13 @@ class Part {
     return this.#bytes;
   }
 
-  /** What tells the member which backup goes on, and where. */
+  /** The backup's ID and the offset from which the member should resume it, or null. */
   get place(): string | null {
     this.#id ??= this.#bytes > 0 ? this.#readId() : null;
     return this.#id === null ? null : `${this.#id}:${this.#bytes}`;
   }
 
-  /** Takes up what an earlier run left, if its head is readable. */
+  /** Resumes the file of an earlier run if its header is readable. */
   async open(say: (text: string) => void): Promise<void> {
     const left = fs.statSync(this.path, { throwIfNoEntry: false });
     this.#fd = fs.openSync(this.path, left === undefined ? 'w+' : 'r+', 0o600);
@@ -160,7 +160,10 @@ class Part {
     this.#sha = createHash('sha256');
   }
 
-  /** Compares and appends the sum. A wrong one leaves nothing that could be gone on with. */
+  /**
+   * Verifies and appends the checksum. On a mismatch the file is deleted, because it cannot be
+   * resumed.
+   */
   seal(sha: Uint8Array): void {
     const own = this.#sha.digest();
     if (!own.equals(sha)) {
@@ -174,7 +177,7 @@ class Part {
     this.#bytes += sha.length;
   }
 
-  /** Durable under its name, or not there. */
+  /** Renames the file atomically and durably. */
   finish(file: string): void {
     fs.fsyncSync(this.#fd);
     fs.renameSync(this.path, file);
@@ -185,7 +188,7 @@ class Part {
     if (this.#fd < 0) return;
     fs.closeSync(this.#fd);
     this.#fd = -1;
-    // Nothing received: nothing to go on with.
+    // An empty file has nothing to resume.
     if (this.#bytes === 0) fs.rmSync(this.path, { force: true });
   }
 

@@ -1,10 +1,9 @@
 /**
- * Copies keys into another cluster and goes on with every change. What was written is written again
- * after a lost answer, which changes nothing but revisions, so a destination that is away for a
- * while is waited for.
+ * Copies a key prefix to another cluster, and then replicates every change. Writes are retried
+ * while the destination is unavailable. A repeated write changes only revisions, not values.
  *
- * Invariants: one page of keys or one response of the watch is held at a time; a revision of the
- * source is one transaction there, unless it is larger than one may be.
+ * Invariants: memory is bounded by one page of keys, or by the watch's buffer. Each revision of the
+ * source becomes one transaction, unless it exceeds the limits of a transaction.
  */
 import { concatBytes, prefixRangeEnd } from '@conclave/base';
 import {
@@ -22,25 +21,25 @@ import type { ClusterConnection } from './cluster-connection.js';
 import type { Side } from './remote-cluster.js';
 
 const PAGE_KEYS = 1_000;
-/** Aimed at: the next page is as many keys as the last one lets expect in so many bytes. */
+/** The target size of a page. The next limit is estimated from the previous page. */
 const PAGE_BYTES = 8 * 1024 * 1024;
-/** Members take 1.5 MiB by default. */
+/** Members accept 1.5 MiB per request by default. */
 const TXN_BYTES = 1024 * 1024;
 const ZERO = Uint8Array.of(0);
 
 export interface MirrorOptions {
   readonly prefix: Uint8Array;
-  /** What stands in its place over there. */
+  /** Replaces `prefix` at the destination. */
   readonly destPrefix: Uint8Array;
-  /** Changes from this revision on; 0: all keys there are, and then the changes. */
+  /** The first revision to replicate. 0 copies the existing keys first. */
   readonly revision: number;
   readonly txnOpsMax: number;
 }
 
 export class Mirror {
-  /** Keys put and deleted. */
+  /** The number of keys put or deleted so far. */
   total = 0;
-  /** All up to it is there; 0: not all there were at the start. */
+  /** The source's revision up to which the mirror is complete; 0 until the initial copy is done. */
   revision = 0;
   readonly #from: ClusterConnection;
   readonly #to: Side;
@@ -54,7 +53,7 @@ export class Mirror {
     this.#options = options;
   }
 
-  /** Resolves when the source has ended the watch, with its reason. */
+  /** Runs until the source cancels the watch, and returns the reason. */
   async run(): Promise<string> {
     const { revision } = this.#options;
     if (revision > 1) this.revision = revision - 1;
@@ -76,7 +75,7 @@ export class Mirror {
     return { key: prefix.length === 0 ? ZERO : prefix, rangeEnd: prefixRangeEnd(prefix) };
   }
 
-  /** All keys at one revision, which is answered. */
+  /** Copies all keys at one revision, and returns that revision. */
   async #copy(): Promise<number> {
     const { key: first, rangeEnd } = this.#range;
     let key = first;

@@ -1,8 +1,9 @@
 /**
- * One side of a migration: a running etcd or Conclave, as its own protocol shows it.
+ * The source or the target of a migration: a running etcd or Conclave cluster, accessed through
+ * etcd's API.
  *
- * What only reads is asked again until somebody answers: members are restarted and lose leaders,
- * and a migration that runs for days goes on behind that.
+ * Idempotent requests are retried indefinitely, because a migration may run for days, through
+ * restarts and leader elections.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { Status, toByteString } from '@conclave/base';
@@ -22,20 +23,20 @@ import {
 import type { ClusterConnection } from './cluster-connection.js';
 
 const RETRY_MS = 500;
-/** Of a side that never answered: its address is wrong, perhaps. */
+/** The retry limit for a cluster that has never responded, whose address is probably wrong. */
 const FIRST_TRIES = 20;
 const HASH_TIMEOUT_MS = 300_000;
 const PROBE_TIMEOUT_MS = 2_000;
 const PROBE_TTL = 60;
-/** Requests for leases that are on the way at once. */
+/** The number of lease requests in flight. */
 const TOGETHER = 32;
 
-/** All keys there are: from the first possible one on. */
+/** The lowest possible key. As a range end, it means no upper bound. */
 const FIRST_KEY = Uint8Array.of(0);
 
 export class Side {
   readonly endpoints: ClusterConnection;
-  /** For messages: `--from` or `--to`. */
+  /** The cluster's name in messages, such as `--from`. */
   readonly name: string;
   readonly #say: (text: string) => void;
   #at = 0;
@@ -47,7 +48,7 @@ export class Side {
     this.#say = say;
   }
 
-  /** Asks until it is answered or refused; only for what may be done twice. */
+  /** Retries until the request succeeds or fails permanently. The request must be idempotent. */
   async ask<Q, R>(
     method: MethodDescriptor<Q, R>,
     request: Partial<Q>,
@@ -65,7 +66,7 @@ export class Side {
     }
   }
 
-  /** Waits before something is tried again; rethrows what another try does not help. */
+  /** Waits before a retry, or rethrows `error` if a retry would not help. */
   async rest(error: unknown, tried: number): Promise<void> {
     if (!isPassing(error)) throw error;
     if (!this.#hasAnswered && tried === FIRST_TRIES) {
@@ -75,7 +76,7 @@ export class Side {
     await pause(RETRY_MS);
   }
 
-  /** The newest revision, and nobody's cached word. */
+  /** Returns the current revision, with a linearizable read. */
   async revision(): Promise<number> {
     const { header } = await this.ask(KvService.range, { key: FIRST_KEY, countOnly: true });
     return header?.revision ?? 0;
@@ -98,13 +99,13 @@ export class Side {
     }
   }
 
-  /** HashKV at a revision that is the newest, or was not compacted. */
+  /** Returns HashKV at a revision that has not been compacted. 0 means the current revision. */
   async hash(revision: number): Promise<HashKVResponse> {
     for (;;) {
       try {
         return await this.ask(MaintenanceService.hashKV, { revision }, HASH_TIMEOUT_MS);
       } catch (error) {
-        // The member that was asked is behind the others.
+        // The member that received the request is lagging.
         const isEarly = error instanceof Error && error.message.includes('future revision');
         if (!isEarly) throw error;
         await pause(RETRY_MS);
@@ -113,9 +114,10 @@ export class Side {
   }
 
   /**
-   * The compacted revision, which was `known` when last asked; 0: none. No request tells it, but a
-   * watch that begins below it. One that begins above would make an etcd read its history, so a
-   * read looks first.
+   * Returns the compacted revision, or 0 if there is none. `known` is the previous result.
+   *
+   * No RPC returns it, but a watch that starts below it is canceled with it. A watch that starts
+   * above it would make etcd scan its history, so a read first checks whether it has changed.
    */
   async compactRevision(known: number): Promise<number> {
     const revision = Math.max(1, known);
@@ -145,7 +147,7 @@ export class Side {
     return new Set(leases.map(({ ID }) => ID));
   }
 
-  /** Granted seconds by id; a lease that is gone is left out. */
+  /** Returns the granted TTLs in seconds, by ID. Leases that no longer exist are omitted. */
   async ttlsOf(ids: readonly bigint[]): Promise<Map<bigint, number>> {
     const found = new Map<bigint, number>();
     for (let at = 0; at < ids.length; at += TOGETHER) {
@@ -159,7 +161,8 @@ export class Side {
   }
 
   /**
-   * What tells that users or roles have changed; null: this server (etcd before 3.5) does not say.
+   * Returns the auth revision, which changes with users and roles. Returns null for etcd before
+   * 3.5, which lacks AuthStatus.
    */
   async authState(): Promise<{ readonly enabled: boolean; readonly revision: number } | null> {
     try {
@@ -171,7 +174,9 @@ export class Side {
     }
   }
 
-  /** Whether `other` leads to the same cluster: a lease that is granted there is then here, too. */
+  /**
+   * Detects whether `other` is the same cluster, by granting a lease there and looking for it here.
+   */
   async isSameAs(other: Side): Promise<boolean> {
     const { ID } = await other.ask(LeaseService.leaseGrant, { TTL: PROBE_TTL });
     const found = await this.ttlsOf([ID]);
@@ -179,7 +184,9 @@ export class Side {
     return found.size > 0;
   }
 
-  /** Names and rights of all users and roles, as a text to compare; passwords are not in it. */
+  /**
+   * Returns all users, roles and permissions as text for comparison. Passwords are not included.
+   */
   async usersText(): Promise<string> {
     const lines: string[] = [];
     const { users } = await this.ask(AuthService.userList, {});
@@ -198,7 +205,10 @@ export class Side {
     return lines.join('\n');
   }
 
-  /** Puts are refused from here on, as if the disk were full; deletions and leases go on. */
+  /**
+   * Raises or clears the NOSPACE alarm. It rejects puts, but still allows deletes and lease
+   * renewals.
+   */
   async stopWrites(isStopped: boolean): Promise<void> {
     const { header } = await this.ask(MaintenanceService.status, {});
     await this.ask(MaintenanceService.alarm, {
@@ -222,7 +232,7 @@ export function isTooLarge({ message }: ClientError): boolean {
   return /request is too large|message larger than max/.test(message);
 }
 
-/** Whether it may go well another time: nobody was reached, or nobody leads. */
+/** Returns true if a retry may succeed, for example after a lost connection or an election. */
 export function isPassing(error: unknown): boolean {
   if (!(error instanceof ClientError) || isTooLarge(error)) return false;
   if (error.status === Status.UNAVAILABLE || error.status === Status.DEADLINE_EXCEEDED) return true;

@@ -1,4 +1,7 @@
-/** The expected outcomes come from etcd's apply code at each release; `etcd-replay.spec.ts` runs real ones. */
+/**
+ * The expected outcomes come from etcd's apply code at each release. `etcd-replay.spec.ts` runs
+ * real etcd servers.
+ */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

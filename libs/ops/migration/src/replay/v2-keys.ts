@@ -1,6 +1,6 @@
 /**
- * The v2 keys of an etcd. It has them in memory: the newest file of `member/snap/*.snap` holds them as they
- * once were, and the log what was asked since.
+ * Reconstructs etcd's v2 keys. etcd holds them in memory, so they come from the latest
+ * `member/snap/*.snap` file and the WAL entries after it.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -13,19 +13,19 @@ import type { EtcdWal } from '../etcd-files/wal.js';
 const VERSION_KEY = '/0/version';
 const SNAP_NAME = /^[0-9a-f]{16}-[0-9a-f]{16}\.snap$/;
 
-/** What a file of `member/snap` tells. */
+/** The contents of a `.snap` file. */
 export interface SavedState {
   readonly file: string;
   readonly index: Index;
   readonly voters: readonly bigint[];
-  /** JSON; empty: an etcd that knows no v2 keys any more. */
+  /** The v2 store as JSON. Empty for etcd releases without v2 keys. */
   readonly store: Uint8Array;
 }
 
-/** The newest whole one of which all that follows is in the log; null: there is none. */
+/** Returns the latest intact snapshot that the WAL continues from, or null. */
 export function newestSaved(snap: string, wal: EtcdWal): SavedState | null {
   if (!fs.existsSync(snap)) return null;
-  // The name begins with term and index.
+  // File names consist of the term and the index, so they sort by age.
   const names = fs.readdirSync(snap).filter((name) => SNAP_NAME.test(name));
   for (const name of names.sort().reverse()) {
     const saved = readSaved(path.join(snap, name));
@@ -36,13 +36,13 @@ export function newestSaved(snap: string, wal: EtcdWal): SavedState | null {
   return null;
 }
 
-/** Null: there never was a v2 key. Throws an Error for the operator. */
+/** Returns null if there have never been any v2 keys. */
 export function takeV2Keys(
   saved: SavedState | null,
   wal: EtcdWal,
   committed: Index,
 ): V2Store | null {
-  // The beginning of the log is gone, and no file has what was in it: this etcd has no v2 keys.
+  // The start of the WAL was purged and there is no snapshot, so this etcd has no v2 keys.
   if (saved === null && wal.first > 1) return null;
   if (saved !== null && saved.store.length === 0) return null;
   const store = saved === null ? new V2Store() : readEtcdStore(decodeUtf8(saved.store));
@@ -52,7 +52,7 @@ export function takeV2Keys(
     if (type === EtcdEntryType.NORMAL && isV2(data)) {
       applyEtcdRequest(store, V2Request.decode(data));
     } else if (type === EtcdEntryType.CONF_CHANGE || changesMembers(data)) {
-      // Members are v2 keys of their own there, and counted.
+      // etcd stores members as v2 keys, so these entries advance the v2 index.
       store.skipTo(store.index + 1);
     }
   }
@@ -61,7 +61,7 @@ export function takeV2Keys(
   return hasKeys || hadKeys ? store : null;
 }
 
-/** The version that the members had agreed upon; '' before etcd 2.1. */
+/** Returns the cluster version, or '' before etcd 2.1. */
 export function clusterVersion(saved: SavedState | null, wal: EtcdWal, committed: Index): string {
   for (let index = committed; index > (saved?.index ?? wal.first - 1); index--) {
     const { type, data } = wal.entry(index);

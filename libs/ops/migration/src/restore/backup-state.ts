@@ -1,6 +1,6 @@
 /**
- * The state in a backup of format 1, which was Conclave's own. All of the file is compared while its rows
- * are written: checksum and number of rows, and the SHA-256.
+ * The state in a backup of format 1, Conclave's original format. The checksum, the row count and
+ * the SHA-256 are verified while the rows are written.
  */
 import * as fs from 'node:fs';
 import type { Engine } from '@conclave/base';
@@ -25,11 +25,11 @@ export class BackupState implements StateSource {
     this.#head = head;
   }
 
-  /** What the file says of itself at its beginning is enough to begin with. */
+  /** Reads only the header. */
   static async open(options: BackupOptions): Promise<BackupState> {
     const { file, skipHashCheck } = options;
     const head = fs.existsSync(file) ? await readBackupHead(file) : null;
-    // Without a head it is refused, with a text that says why.
+    // If the header is invalid, reading the whole file throws an error that explains why.
     const checked = head ?? (await readBackupFile(file, { skipHashCheck })).head;
     refuseNewer(checked, file);
     return new BackupState(options, checked);
@@ -57,7 +57,7 @@ export class BackupState implements StateSource {
   close(): void {}
 }
 
-/** Throws with a text for the operator if this program cannot know what is in it. */
+/** Throws if the backup requires a newer release. */
 export function refuseNewer(head: BackupHead, file: string): void {
   if (head.stateFormat !== STATE_FORMAT) {
     throw new Error(

@@ -1,4 +1,7 @@
-/** Data directories made here: what the database has, and what the log behind it does to that. */
+/**
+ * These tests build etcd data directories, and check the state after the WAL is replayed onto the
+ * database.
+ */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -45,7 +48,7 @@ const snap = (name: string): string => join(dataDir, 'member', 'snap', name);
 const log = (): WalWriter => new WalWriter(join(dataDir, 'member', 'wal'));
 const member = textRow('1', encodeUtf8('{"id":1,"peerURLs":["http://h:1"]}'));
 
-/** One key at revision 2, and the index of the last entry that made it so. */
+/** Writes a database with the key `a` at revision 2, and with `index` as its last applied entry. */
 function database(
   file: string,
   index: number,
@@ -77,7 +80,7 @@ async function taken(): Promise<MemoryEngine> {
   return engine;
 }
 
-/** The value of `a`, and its revision. */
+/** Returns the value and the revision of the key `a`. */
 async function valueIn(engine: MemoryEngine): Promise<string> {
   const store = new KvStore({}, { engine, scheduler: SCHEDULER });
   await new Promise<void>((resolve) => store.load(() => resolve()));
@@ -90,7 +93,7 @@ async function valueIn(engine: MemoryEngine): Promise<string> {
   });
 }
 
-test('entries that the database has are not applied twice, those behind it are', async () => {
+test('applies only the entries that the database does not contain', async () => {
   database(snap('db'), 3, 'database');
   log()
     .entry(1, 1)
@@ -101,7 +104,7 @@ test('entries that the database has are not applied twice, those behind it are',
   expect(await valueIn(await taken())).toBe('log@3');
 });
 
-test('a state that was received and not yet put in its place is the newest', async () => {
+test('prefers a snapshot that was received but not yet installed', async () => {
   database(snap('db'), 3, 'old');
   log().entry(3, 1).snapshot(90, 2).state(2, 90).entry(91, 2, put('newest')).write();
   await expect(taken()).rejects.toThrow(
@@ -126,13 +129,13 @@ test("the old cluster's members, which a restore by etcd 3.4 leaves in the datab
   expect(await valueIn(await taken())).toBe('acknowledged@3');
 });
 
-test('a log that does not reach back to the database is refused', async () => {
+test('rejects a WAL with a gap after the database', async () => {
   database(snap('db'), 3, 'old');
   log().entry(10, 1, put('new')).write();
   await expect(taken()).rejects.toThrow('entries 4 to 9 are missing');
 });
 
-test('what etcd refused for an alarm in its database is refused, until the alarm is put down', async () => {
+test('an alarm in the database rejects puts until it is disarmed', async () => {
   const alarm = { memberID: 1n, alarm: AlarmType.NOSPACE };
   database(snap('db'), 1, 'old', [{ key: AlarmMember.encode(alarm), value: new Uint8Array(0) }]);
   log().entry(2, 1, put('refused')).write();
@@ -143,7 +146,7 @@ test('what etcd refused for an alarm in its database is refused, until the alarm
   expect(await valueIn(await taken())).toBe('taken@3');
 });
 
-test('a password in the log of an old etcd is hashed, and opens the door', async () => {
+test('hashes a plaintext password from the WAL of an older etcd', async () => {
   database(snap('db'), 1, 'a');
   const add = AuthUserAddRequest.create({ name: 'ann', password: 'secret' });
   log()

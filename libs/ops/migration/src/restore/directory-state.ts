@@ -1,4 +1,4 @@
-/** The state in the data directory of an etcd: what its database holds, and the log behind that. */
+/** The state in an etcd data directory: its database, plus the WAL entries after it. */
 import type { Engine, Revision } from '@conclave/base';
 import { FEATURE_SUPPORTED, v2Rows } from '@conclave/statemachine';
 import { RowWriter } from './engine-writes.js';
@@ -11,7 +11,7 @@ import { replay } from '../replay/replay.js';
 import { takeState } from './taken-state.js';
 import { takeV2Keys } from '../replay/v2-keys.js';
 
-/** Of a store that nothing was written to. */
+/** The revision of an empty store. */
 const FIRST_REVISION = 1;
 
 export interface EtcdSource extends EtcdPlaces {

@@ -1,7 +1,7 @@
-/** Writing many rows into an engine that nobody reads yet. */
+/** Bulk writes to an engine that has no readers yet. */
 import type { DiskDone, Engine, EngineOp, EngineRow } from '@conclave/base';
 
-/** One batch is written while the next rows are read: `add` waits for the batch before. */
+/** Writes one batch while the caller reads the next. `add` waits for the previous batch. */
 export class RowWriter {
   readonly #engine: Engine;
   #written = Promise.resolve();
@@ -13,7 +13,7 @@ export class RowWriter {
   async add(rows: readonly EngineRow[]): Promise<void> {
     await this.#written;
     this.#written = writeRows(this.#engine, rows);
-    // Awaited by the next; if there is none, the engine keeps its first failure.
+    // The next call awaits it. If there is none, the engine retains its first failure.
     this.#written.catch(() => undefined);
   }
 
@@ -33,7 +33,7 @@ export function writeOps(engine: Engine, ops: readonly EngineOp[]): Promise<void
   return ops.length === 0 ? Promise.resolve() : ended((done) => engine.write(ops, done));
 }
 
-/** `begin` starts what writes, and hands on how it is told of the end. */
+/** Adapts a write that takes a `DiskDone` callback to a promise. */
 export function ended(begin: (done: DiskDone) => void): Promise<void> {
   return new Promise((resolve, reject) =>
     begin((failure) =>

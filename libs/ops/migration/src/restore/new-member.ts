@@ -1,14 +1,16 @@
 /**
- * Makes the data directory of one member of a new cluster around a state that comes from elsewhere.
+ * Creates the data directory of one member of a new cluster from an existing state.
  *
- * The state's source fills it below `<data-dir>/restoring` and says what it must then be; it is read back
- * into the very state machine a member runs, and compared by revision and HashKV. The last step renames
- * `restoring/member` to `member`. What is refused leaves nothing behind, and a run that was killed leaves
- * a directory that no member starts on, unless all but the removal of the empty `restoring` was done. While
- * that is there no member has started on what is beside it, so the same command may always do it again.
+ * A `StateSource` writes the state under `<data-dir>/restoring`. The state is then loaded into a
+ * member's state machine, and its revision and HashKV are compared with the source's. Finally
+ * `restoring/member` is renamed to `member`, and `restoring` is removed.
  *
- * Ids are new, derived from names, URLs and token as etcd does; every member made with the same flags from
- * the same source begins with the same log and state.
+ * A failure leaves nothing behind. After a crash, `restoring` remains, and no member starts on the
+ * directory unless only that removal was missing. While `restoring` exists, no member has run on
+ * the directory, so the command can safely be repeated.
+ *
+ * IDs are derived from the names, URLs and token, as in etcd. All members that are created with the
+ * same flags from the same source start with the same log and state.
  */
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -35,15 +37,23 @@ import {
 import type { ProgressReporter } from '../progress-reporter.js';
 import { ended, writeRows } from './engine-writes.js';
 
-/** Of a log that nothing is written to yet; a start makes room as its flags say. */
+/**
+ * The size of the initial, empty segment. A running member allocates segments according to its
+ * flags.
+ */
 const LOG_SEGMENT_BYTES = 4 * 1024 * 1024;
 
 export interface NewMember extends Pick<FoundingFlags, 'name' | 'initialCluster'> {
   readonly dataDir: string;
   readonly token: string;
-  /** Added to the revision of the state, everything before compacted; 0: as it is. */
+  /**
+   * Added to the state's revision. If it is not 0, all earlier revisions are marked as compacted.
+   */
   readonly bumpRevision: number;
-  /** A directory for the log alone, which is not there yet; without one it is in `dataDir`. */
+  /**
+   * A separate directory for the log, which must not exist yet. By default, the log is in
+   * `dataDir`.
+   */
   readonly walDir?: string;
 }
 
@@ -54,19 +64,19 @@ export interface NewCluster extends Pick<NewMember, 'bumpRevision'> {
   readonly members: readonly KnownPeer[];
 }
 
-/** What a state is, once it is whole. */
+/** The expected properties of a state after `fill`. */
 export interface FilledState {
   readonly revision: Revision;
-  /** HashKV at it; null: nobody has told. */
+  /** HashKV at `revision`, or null if the source does not record it. */
   readonly hash: number | null;
 }
 
 export interface StateSource {
-  /** The feature number that the new cluster begins with. */
+  /** The feature number that the new cluster starts with. */
   readonly feature: number;
   /**
-   * Writes a whole state into an empty engine. Of the old cluster's members it leaves nothing. Throws an
-   * Error for the operator.
+   * Writes the complete state into an empty engine, without the old cluster's members. Error
+   * messages are meant for the operator.
    */
   fill(engine: Engine, bar: ProgressReporter): Promise<FilledState>;
   close(): void;
@@ -81,7 +91,10 @@ export interface NewMemberReport {
   readonly keys: number;
 }
 
-/** `open` looks at the source before anything is made. Throws an Error for the operator. */
+/**
+ * `open` validates the source before anything is created. Error messages are meant for the
+ * operator.
+ */
 export async function makeMember(
   member: NewMember,
   open: () => Promise<StateSource>,
@@ -126,7 +139,7 @@ function refuseOccupied(dataDir: string): void {
   }
 }
 
-/** `made`: those that were not there, outermost first. */
+/** Appends the directories that it creates to `created`, outermost first. */
 function makeDirectories(dataDir: string, made: string[]): void {
   const missing: string[] = [];
   for (let at = dataDir; !fs.existsSync(at); at = path.dirname(at)) missing.unshift(at);
@@ -142,7 +155,8 @@ async function build(
   { name, token, bumpRevision, walDir, ...flags }: NewMember,
   bar: ProgressReporter,
 ): Promise<NewMemberReport> {
-  // What a killed run left is of no use. `directory` goes last: it says that `member` is no member's.
+  // Discard the remains of a crashed run. `directory` is removed last, because it marks `member` as
+  // unused.
   makeDirectory(directory);
   syncDirectorySync(NODE_FS, path.dirname(directory));
   const moved = path.join(path.dirname(directory), 'member');
@@ -212,7 +226,7 @@ function closed(engine: Engine): Promise<void> {
 /** Loads the state as a member would. */
 async function readBack(engine: Engine): Promise<StateReport> {
   const scheduler = { yieldTo: (task: () => void) => void setImmediate(task) };
-  // Nothing is written any more, and a snapshot is read in order at less cost.
+  // The writes are done, and sequential reads are cheaper from a snapshot.
   const snapshot = engine.snapshot();
   return new Promise<StateReport>((resolve, reject) => {
     const refuse = (text: string): void => reject(new Error(text));

@@ -45,7 +45,7 @@ async function refusal(bytes: Uint8Array, more: object = {}): Promise<string> {
   return text;
 }
 
-test('each snapshot has the HashKV that its etcd told', async () => {
+test('each restored snapshot has the HashKV that etcd reported', async () => {
   for (const name of names) {
     const told = fs.readFileSync(join(SAMPLES, `${name}.hashkv.json`), 'utf8');
     const [{ HashKV }] = JSON.parse(told) as [
@@ -64,20 +64,20 @@ test('each snapshot has the HashKV that its etcd told', async () => {
   }
 });
 
-test('a copy of member/snap/db has no SHA-256 behind it, and is taken when that is said', async () => {
+test('a copy of member/snap/db has no SHA-256, and requires --skip-hash-check', async () => {
   const copy = sample(names[0] as string).subarray(0, -32);
   expect(await refusal(copy)).toContain('pass --skip-hash-check');
   fs.writeFileSync(at('copy'), copy);
   expect(await restore(at('copy'), { skipHashCheck: true })).toMatchObject({ revision: 50 });
 });
 
-test('a later revision is told when it is asked for, with all before compacted', async () => {
+test('--bump-revision raises the revision and compacts all earlier ones', async () => {
   const file = sampleFile(names[0] as string);
   const bumped = { revision: 1_050, compactRevision: 1_050 };
   expect(await restore(file, { bumpRevision: 1_000 })).toMatchObject(bumped);
 });
 
-test('a snapshot that is cut or damaged anywhere is refused, and leaves nothing', async () => {
+test('rejects a truncated or damaged snapshot, and leaves nothing behind', async () => {
   const whole = sample(names[0] as string);
   for (let i = 0; i < 12; i++) {
     const place = Math.floor((whole.length * (i + 0.5)) / 12);
@@ -85,13 +85,13 @@ test('a snapshot that is cut or damaged anywhere is refused, and leaves nothing'
     damaged[place] = (damaged[place] as number) ^ 4;
     expect(await refusal(damaged)).toMatch(/^cannot use \S+file: /);
     expect(await refusal(whole.subarray(0, place))).toMatch(/cannot use \S+file: /);
-    // Without the sum, what is cut is seen all the same.
+    // Truncation is detected even without the checksum.
     const cut = await refusal(whole.subarray(0, place), { skipHashCheck: true });
     expect(cut).toMatch(/cannot use \S+file: the file is truncated/);
   }
 });
 
-test('a directory in place of a file is told the command that takes one', async () => {
+test('suggests migrate --from-data-dir for a directory', async () => {
   const refusal = `${root} is a directory, not a snapshot file`;
   await expect(restore(root)).rejects.toThrow(refusal);
   const status = readSnapshotStatus(root, () => undefined);

@@ -1,4 +1,4 @@
-/** `snapshot restore FILE`: a member of a new cluster out of a backup, or out of a snapshot of etcd. */
+/** Creates a member of a new cluster from a Conclave backup or an etcd snapshot. */
 import { isDatabase } from '../etcd-files/open-database.js';
 import type { ProgressReporter } from '../progress-reporter.js';
 import { type BackupOptions, BackupState } from './backup-state.js';
@@ -12,7 +12,7 @@ import { EtcdSnapshot } from './snapshot-state.js';
 
 export interface RestoreOptions extends NewMember, BackupOptions {}
 
-/** Throws with a text for the operator; then there is no new data directory. */
+/** On failure, no data directory is created. Error messages are meant for the operator. */
 export function restoreSnapshot(
   options: RestoreOptions,
   bar: ProgressReporter,

@@ -1,6 +1,6 @@
 /**
- * Backups as releases wrote them, opened by this one: `testdata/format-N.backup.gz` stays as it is. Format 1 is in
- * the saved data of e6a71f5, which `apps/e2e/src/release-data.spec.ts` opens.
+ * Opens backups written by earlier releases, so `testdata/format-N.backup.gz` must never change.
+ * Format 1 is part of the saved data of e6a71f5, which `release-data.spec.ts` opens.
  */
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,7 @@ const LEASE = 0x79d7ac838a267af7n;
 const directory = fs.mkdtempSync(join(tmpdir(), 'saved-backup-'));
 afterAll(() => fs.rmSync(directory, { recursive: true }));
 
-/** The state of a backup, as a member has it that starts on it. */
+/** Returns the state machine of a member that starts from the backup. */
 async function restored(name: string): Promise<StateMachine> {
   const file = join(directory, name);
   fs.writeFileSync(

@@ -1,6 +1,7 @@
 /**
- * The state in a snapshot of etcd, or in a copy of its `member/snap/db`. Backups of ours are such snapshots, and
- * say more: feature number, HashKV, and rows that an etcd has not.
+ * The state in an etcd snapshot, or in a copy of etcd's `member/snap/db`. Conclave's backups are
+ * such snapshots, with additional data: the feature number, HashKV, and rows that etcd does not
+ * have.
  */
 import type { Engine } from '@conclave/base';
 import type { BackupHead } from '@conclave/snapshot';
@@ -15,7 +16,7 @@ import { takeState } from './taken-state.js';
 
 export class EtcdSnapshot implements StateSource {
   readonly #database: EtcdDatabase;
-  /** Null: an etcd made it. */
+  /** Null if etcd wrote the file. */
   readonly #head: BackupHead | null;
 
   private constructor(database: EtcdDatabase, head: BackupHead | null) {

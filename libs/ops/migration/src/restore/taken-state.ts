@@ -1,6 +1,6 @@
 /**
- * The rows of a state out of an etcd's database: every stored version with its revision, how far it was
- * compacted, leases, users, roles, and whether authentication is on.
+ * Converts an etcd database into the rows of a member's state: all stored key versions, the
+ * compacted revision, leases, users, roles, and whether authentication is enabled.
  */
 import type { EngineRow, Revision } from '@conclave/base';
 import { EtcdBucket } from '@conclave/bbolt';
@@ -11,7 +11,7 @@ import type { EtcdDatabase, Progress } from '@conclave/storage';
 import { Lease } from '@conclave/wire';
 import type { RowWriter } from './engine-writes.js';
 
-/** Writes them all; the revision that the state is at. Throws an Error for the operator. */
+/** Writes all rows, and returns the state's revision. */
 export async function takeState(
   database: EtcdDatabase,
   writer: RowWriter,
@@ -48,7 +48,7 @@ function leaseId(database: EtcdDatabase, key: Uint8Array): bigint {
   return new DataView(key.buffer, key.byteOffset, 8).getBigInt64(0);
 }
 
-/** An etcd that has lost a lease keeps its keys for ever; so they are on one here that does not end. */
+/** etcd never deletes keys whose lease it has lost, so they get a lease with the maximum TTL. */
 function lastingLease(id: bigint): EngineRow {
   const key = new Uint8Array(8);
   new DataView(key.buffer).setBigInt64(0, id);

@@ -1,4 +1,4 @@
-/** Makes write-ahead logs as an etcd does, file by file. */
+/** Writes WAL files in etcd's format. */
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { crc32c } from '@conclave/base';
@@ -20,7 +20,7 @@ export class WalWriter {
     this.cut(0);
   }
 
-  /** Of the file that is written. */
+  /** The path of the current file. */
   get file(): string {
     return join(this.directory, this.#name);
   }
@@ -40,7 +40,7 @@ export class WalWriter {
     return this.#add(WalRecordType.SNAPSHOT, WalSnapshot.encode(snapshot));
   }
 
-  /** Begins the next file. */
+  /** Starts the next file. */
   cut(index: number, node = this.#node): this {
     if (this.#name !== '') this.write();
     const hex = (n: number): string => n.toString(16).padStart(16, '0');
@@ -51,7 +51,7 @@ export class WalWriter {
     return this.#add(WalRecordType.METADATA, WalMetadata.encode(metadata));
   }
 
-  /** With room made ahead, as etcd leaves it. */
+  /** Writes the current file with preallocated space at its end, as etcd does. */
   write(): this {
     fs.writeFileSync(this.file, Buffer.concat([...this.#records, Buffer.alloc(4_096)]));
     return this;

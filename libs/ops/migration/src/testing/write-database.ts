@@ -1,4 +1,4 @@
-/** Makes databases as an etcd has them, small ones: a leaf a bucket. */
+/** Writes small databases in etcd's format, with one leaf page per bucket. */
 import * as fs from 'node:fs';
 import { type EngineRow, compareBytes, encodeUtf8 } from '@conclave/base';
 import { EtcdBucket, PAGE_BYTES, encodeLeaf, encodeMetaPages, encodeRoot } from '@conclave/bbolt';
@@ -9,7 +9,7 @@ export function textRow(key: string, value: Uint8Array): EngineRow {
   return { key: encodeUtf8(key), value };
 }
 
-/** Eight bytes, as `meta` has indexes. */
+/** Encodes a number in eight bytes, as the `meta` bucket stores indexes. */
 export function numberBytes(n: number): Uint8Array {
   const out = new Uint8Array(8);
   new DataView(out.buffer).setBigUint64(0, BigInt(n));

@@ -1,6 +1,6 @@
 /**
- * A Conclave that takes the place of the source: it is filled, follows, and is opened, by its
- * import service.
+ * A Conclave cluster as the target of a live migration. Its Import service receives the initial
+ * copy and each later revision, and finally enables client writes.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -21,27 +21,27 @@ import { type Revision, bytesOf, leasesIn } from './history.js';
 import type { SourceSnapshot } from './source-snapshot.js';
 import { ORPHAN_TTL, StaleTargetError, type Target } from './target.js';
 
-/** Of one step, about: members carry it out in one go, and have other things to do. */
+/** The approximate size of one import step. Members apply a step without yielding. */
 const STEP_BYTES = 256 * 1024;
-/** Of one revision, which no step can divide: a member takes 1.5 MiB by default. */
+/** A revision cannot be split across steps, and members accept 1.5 MiB per request by default. */
 const REVISION_BYTES_MAX = 1024 * 1024;
 const LEASES_PER_STEP = 10_000;
-/** Members tell one another within seconds what they support. */
+/** Members of a new cluster need a few seconds to agree on their supported features. */
 const FEATURE_TRIES = 40;
 const FEATURE_RETRY_MS = 500;
 
 export interface ConclaveTargetPorts {
   readonly source: Side;
   readonly target: Side;
-  /** Stops the first copy. */
+  /** Stops the initial copy. */
   readonly signal: AbortSignal;
-  /** A new snapshot of the source. */
+  /** Takes a new snapshot of the source. */
   snapshot(): Promise<SourceSnapshot>;
 }
 
 export interface Filled {
   readonly target: ConclaveTarget;
-  /** Stored versions of keys. */
+  /** The number of key versions copied. */
   readonly copied: number;
 }
 
@@ -61,7 +61,7 @@ export class ConclaveTarget implements Target {
     this.compactRevision = Math.max(0, state.compactRevision);
   }
 
-  /** How far the import is; null: the server is no Conclave, or one that has no import. */
+  /** Returns the state of the import, or null if the server has no Import service. */
   static async stateOf(target: Side): Promise<ImportResponse | null> {
     try {
       return await target.ask(ImportService.state, {});
@@ -71,12 +71,12 @@ export class ConclaveTarget implements Target {
     }
   }
 
-  /** Goes on with a copy that is whole. */
+  /** Resumes an import whose initial copy is complete. */
   static async resume(ports: ConclaveTargetPorts, state: ImportResponse): Promise<ConclaveTarget> {
     return new ConclaveTarget(ports, state, await ports.target.leases());
   }
 
-  /** Fills the cluster from a snapshot, in place of what an import before has brought. */
+  /** Copies a snapshot of the source, replacing the data of any earlier import. */
   static async fill(ports: ConclaveTargetPorts, bar: ProgressReporter): Promise<Filled> {
     const { target } = ports;
     const snapshot = await ports.snapshot();
@@ -86,7 +86,7 @@ export class ConclaveTarget implements Target {
       const step = (fields: Partial<ImportRequest>): Promise<ImportResponse> =>
         target.ask(ImportService.step, { id, step: ImportStep.COPY, ...fields });
       for await (const leases of snapshot.leases()) await step({ leases: [...leases] });
-      // While one piece is written the next one is read.
+      // Read the next batch while the previous one is being written.
       let sent: Promise<unknown> = Promise.resolve();
       let copied = 0;
       for await (const versions of piecesOf(snapshot.versions(bar))) {
@@ -147,7 +147,7 @@ export class ConclaveTarget implements Target {
   }
 
   async setLeases(ttls: ReadonlyMap<bigint, number>): Promise<void> {
-    // Another program may have brought some.
+    // Another process may have added leases.
     const there = await this.#ports.target.leases();
     const gone = [...there].filter((id) => !ttls.has(id));
     const leases = [...ttls].map(([ID, TTL]) => Lease.create({ ID, TTL }));
@@ -164,7 +164,7 @@ export class ConclaveTarget implements Target {
     if (theirs !== null) {
       if (theirs.revision === ours?.revision && theirs.enabled === ours.enabled) return null;
     } else if ((await source.usersText()) === '' && (await target.usersText()) === '') return null;
-    // No request tells a password's hash: a snapshot has it.
+    // No RPC returns password hashes, so they come from a snapshot.
     const snapshot = await this.#ports.snapshot();
     try {
       await this.#follow({ users: await snapshot.users() });
@@ -195,7 +195,7 @@ export class ConclaveTarget implements Target {
   }
 
   close(): void {
-    // Nothing of it stays here.
+    // There is nothing to release.
   }
 
   async #follow(fields: Partial<ImportRequest>): Promise<void> {
@@ -206,14 +206,15 @@ export class ConclaveTarget implements Target {
       });
     let state = await send();
     const last = fields.versions?.at(-1)?.kv?.modRevision ?? 0;
-    // What was refused half way is refused again from its beginning, with the reason.
+    // A step that fails partway reports no error. Repeating it fails at the first version, with the
+    // reason.
     if (state.revision < last) state = await send();
     this.revision = state.revision;
     this.compactRevision = Math.max(0, state.compactRevision);
     for (const { ID } of fields.leases ?? []) this.#leases.add(ID);
   }
 
-  /** Those that the target lacks, with their seconds as the source granted them. */
+  /** Returns the leases that the target lacks, with the TTLs that the source granted. */
   async #newLeases(ids: readonly bigint[]): Promise<Lease[]> {
     const lacking = ids.filter((id) => !this.#leases.has(id));
     if (lacking.length === 0) return [];

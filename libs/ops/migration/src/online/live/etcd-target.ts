@@ -1,11 +1,11 @@
 /**
- * Any server of etcd's protocol that holds the source's history up to some revision: a started
- * snapshot of it.
+ * Any etcd-compatible server as the target of a live migration. It must have been restored from a
+ * snapshot of the source.
  *
- * Nothing can be written there with a given revision. So every later revision of the source becomes
- * one transaction, in order, which gets the same number if nobody else writes; so do its changes,
- * since they are made in the same order. Leases are granted with their ids and kept alive
- * meanwhile.
+ * etcd's API cannot write at a given revision. So each later revision of the source becomes one
+ * transaction with the same changes in the same order, which gets the same revision as long as no
+ * other client writes. Leases are granted with their original IDs, and kept alive during the
+ * migration.
  */
 import { EMPTY_BYTES } from '@conclave/base';
 import {
@@ -71,7 +71,7 @@ export class EtcdTarget implements Target {
     for (const ID of await this.#target.leases()) {
       if (ttls.has(ID)) continue;
       const { keys } = await this.#target.ask(LeaseService.leaseTimeToLive, { ID, keys: true });
-      // One that still has keys would take them along, in a revision that the source has not.
+      // Revoking a lease that still has keys would create a revision that the source does not have.
       if (keys.length === 0) await this.#revoke(ID);
     }
   }
@@ -94,13 +94,13 @@ export class EtcdTarget implements Target {
   }
 
   async open(): Promise<void> {
-    // Nobody was kept from writing to it.
+    // This target never rejected client writes.
   }
 
-  /** Clients write there by now. */
+  /** Detects that clients are writing to the target. */
   async isOpen(): Promise<boolean> {
     const revision = await this.#target.revision();
-    // One of ours may be on its way.
+    // One replicated revision may be in flight.
     return revision > this.revision + 1;
   }
 
@@ -115,7 +115,10 @@ export class EtcdTarget implements Target {
     await this.#once(main, () => this.#target.endpoints.ask(KvService.txn, { success }));
   }
 
-  /** A request whose answer is lost was carried out if the target has moved. */
+  /**
+   * Applies a request exactly once. If the response is lost, the target's revision shows whether it
+   * was applied.
+   */
   async #once(
     main: number,
     ask: () => Promise<{ readonly header: { readonly revision: number } | null }>,
@@ -140,7 +143,9 @@ export class EtcdTarget implements Target {
     }
   }
 
-  /** Deletions that stand together as ranges; null: still too many. */
+  /**
+   * Merges consecutive deletions into ranges. Returns null if there are still too many operations.
+   */
   async #fewOps(kvs: readonly KeyValue[]): Promise<RequestOp[] | null> {
     const ops: RequestOp[] = [];
     for (let at = 0; at < kvs.length && ops.length <= OPS_MAX;) {
@@ -154,7 +159,10 @@ export class EtcdTarget implements Target {
     return ops.length <= OPS_MAX ? ops : null;
   }
 
-  /** Ranges in which the keys of `run`, and no others, lie; more than `max` are not looked for. */
+  /**
+   * Returns range deletions that cover exactly the keys of `run`. Stops searching after `max`
+   * ranges.
+   */
   async #ranges(run: readonly KeyValue[], max: number): Promise<RequestOp[]> {
     const key = (run[0] as KeyValue).key;
     const last = (run[run.length - 1] as KeyValue).key;
@@ -174,7 +182,10 @@ export class EtcdTarget implements Target {
     return [...lower, ...(await this.#ranges(rest, max - lower.length))];
   }
 
-  /** So many scattered keys go at once only with their lease. */
+  /**
+   * Too many scattered deletions for one transaction can only be reproduced by revoking their
+   * lease.
+   */
   async #revokeFor(main: number, kvs: readonly KeyValue[]): Promise<void> {
     const { kvs: found } = await this.#target.ask(KvService.range, {
       key: kvs[0]?.key ?? EMPTY_BYTES,

@@ -24,7 +24,7 @@ async function read(...responses: Partial<WatchResponse>[]): Promise<string[]> {
 
 const [a, b, c] = ['a', 'b', 'c'].map((key) => String(encodeUtf8(key)));
 
-test('changes are numbered within their revision', async () => {
+test('numbers the changes within each revision', async () => {
   const first = [change(EventType.PUT, 'a', 5), change(EventType.DELETE, 'b', 5)];
   const rest = [change(EventType.PUT, 'c', 5), change(EventType.PUT, 'a', 6)];
   expect(await read({ events: [...first, ...rest] }, {})).toEqual([
@@ -33,7 +33,7 @@ test('changes are numbered within their revision', async () => {
   ]);
 });
 
-test('a source that was compacted behind what was read cannot be followed', async () => {
+test('fails if the source has compacted revisions that were not yet read', async () => {
   await expect(read({ canceled: true, compactRevision: 9 })).rejects.toThrow(OvertakenError);
   expect(await read({ canceled: true })).toEqual([]);
 });

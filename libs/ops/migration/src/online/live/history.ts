@@ -1,6 +1,6 @@
 /**
- * What a watch tells, as revisions to be written elsewhere: each whole, its changes in order, so
- * that they get the same numbers there.
+ * Groups watch events into complete revisions. Their changes keep their order, so that they get the
+ * same sub-revisions on the target.
  */
 import {
   type Event,
@@ -10,18 +10,18 @@ import {
   type WatchResponse,
 } from '@conclave/wire';
 
-/** All changes of one revision, in order of sub. */
+/** All changes of one revision, ordered by sub-revision. */
 export interface Revision {
   readonly main: number;
   readonly versions: readonly ImportVersion[];
 }
 
-/** The source was compacted behind what was read. */
+/** The source has compacted revisions that were not yet replicated. */
 export class OvertakenError extends Error {}
 
 /**
- * The whole revisions of each response; responses without events give an empty list, and the time
- * to look.
+ * Yields the revisions of each response, or an empty list for a progress notification. Fragments
+ * must already be merged.
  */
 export async function* revisionsOf(
   responses: AsyncIterable<WatchResponse>,
@@ -56,12 +56,12 @@ function deleted(kv: KeyValue): KeyValue {
   return { ...kv, createRevision: 0, version: 0, lease: 0n };
 }
 
-/** About what it takes in a request. */
+/** Returns the approximate size of a version in a request. */
 export function bytesOf({ kv }: ImportVersion): number {
   return kv === null ? 0 : kv.key.length + kv.value.length + 64;
 }
 
-/** Ids of the leases that hold keys in them. */
+/** Returns the IDs of the leases that the keys in `revisions` are attached to. */
 export function leasesIn(revisions: readonly Revision[]): Set<bigint> {
   const ids = new Set<bigint>();
   for (const { versions } of revisions) {

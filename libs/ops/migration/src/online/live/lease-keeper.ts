@@ -1,4 +1,10 @@
-/** Keeps leases of a cluster alive for as long as a migration needs them, whoever holds them. */
+/**
+ * Keeps all leases of a cluster alive during a migration.
+ *
+ * The client library's `Lease` does not fit here. It makes one call per renewal and gives up after
+ * one TTL, whereas a cluster may have very many leases, and they must outlast any outage. So all
+ * renewals share one stream, which is reopened indefinitely.
+ */
 import { setTimeout as pause } from 'node:timers/promises';
 import { LeaseKeepAliveRequest, LeaseService } from '@conclave/wire';
 import type { BidirectionalStream } from '../cluster-connection.js';
@@ -8,7 +14,7 @@ const PERIOD_MS = 250;
 
 export class LeaseKeeper {
   readonly #side: Side;
-  /** Seconds, and when each is renewed next. */
+  /** The TTL of each lease in seconds, and the time of its next renewal. */
   readonly #leases = new Map<bigint, { readonly ttl: number; dueMs: number }>();
   #isClosed = false;
   #stream: BidirectionalStream | null = null;
@@ -22,7 +28,7 @@ export class LeaseKeeper {
     return new Map([...this.#leases].map(([id, { ttl }]) => [id, ttl]));
   }
 
-  /** Keeps all that there are by now, and no others. */
+  /** Updates the set of leases to those that currently exist in the cluster. */
   async follow(): Promise<void> {
     const present = await this.#side.leases();
     for (const id of this.#leases.keys()) if (!present.has(id)) this.#leases.delete(id);
@@ -34,7 +40,7 @@ export class LeaseKeeper {
     return this.#leases.has(id);
   }
 
-  /** `ttl`: in seconds, as granted. */
+  /** `ttl` is the granted TTL in seconds. */
   keep(id: bigint, ttl: number): void {
     this.#leases.set(id, { ttl, dueMs: 0 });
   }

@@ -1,8 +1,8 @@
 /**
- * A live migration: fills the target, follows the source, and switches when it is told to.
+ * A live migration: copies the source to the target, replicates its changes, and switches if
+ * requested.
  *
- * What the target holds says where to go on, so a migration that was killed is simply started
- * again.
+ * All progress is stored on the target, so an interrupted migration is resumed by running it again.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Side } from '../remote-cluster.js';
@@ -18,22 +18,23 @@ const NEW_CLUSTER_ADVICE =
   '--to must be a new, empty cluster or a cluster restored from a snapshot of --from; see docs/guides/operators/migrate-from-etcd.md';
 const OPENED_ELSEWHERE = 'another command completed the migration; exiting';
 
-/** How often it is looked how far behind the target is, and whether the source was compacted. */
+/** How often to check the replication lag and the source's compacted revision. */
 const LOOK_MS = 1_000;
 
 export interface MigrationOptions {
-  /** Null: where temporary files go. */
+  /** The directory for the snapshot of the source; null for the system's temporary directory. */
   readonly tempDir: string | null;
   readonly switches: boolean;
   readonly stopsWrites: boolean;
-  /** Whatever the target holds of another import is replaced. */
+  /** Replaces the data of an earlier migration. */
   readonly startsOver: boolean;
-  /** The operator wants it to end. */
+  /** Interrupts the migration. */
   readonly signal: AbortSignal;
 }
 
 /**
- * Until the target was opened, by this program or another one. Throws an Error for the operator.
+ * Runs until this or another process has completed the migration. Error messages are meant for the
+ * operator.
  */
 export async function migrate(
   source: Side,
@@ -63,7 +64,7 @@ export async function migrate(
   }
 }
 
-/** `conclavectl migrate abort`. Throws an Error for the operator. */
+/** Discards the copy on the target, which then accepts writes again. */
 export async function abortMigration(target: Side, report: MigrationReporter): Promise<void> {
   const state = await ConclaveTarget.stateOf(target);
   if (state === null) {
@@ -75,7 +76,7 @@ export async function abortMigration(target: Side, report: MigrationReporter): P
   if (revision > 1) report.say('to migrate again, start --to on empty data directories');
 }
 
-/** The target as it can follow; null: it was opened already. */
+/** Makes or verifies the initial copy, and returns the target ready for replication. */
 async function prepare(
   source: Side,
   target: Side,
@@ -122,7 +123,7 @@ async function prepare(
   return resumed;
 }
 
-/** Throws unless the target holds the beginning of the source's history. */
+/** Throws unless the target's history is a prefix of the source's. */
 async function compareHistory(
   source: Side,
   target: Side,
@@ -190,7 +191,7 @@ class Follower {
     if (switches) running.push(switchOver(parts, this.#report, stops.signal));
     try {
       await Promise.race(running);
-      // Once it has opened the target the others end, and it may still have something to say.
+      // The other tasks end once the target is open, but the switch may still report late writes.
       if (switches) await running[2];
       else if (!signal.aborted) this.#report.say(OPENED_ELSEWHERE);
     } catch (error) {
@@ -204,7 +205,7 @@ class Follower {
     signal.throwIfAborted();
   }
 
-  /** Writes what the source's watch tells, until another program opens the target. */
+  /** Replicates the source's changes until the target accepts client writes. */
   async #follow(signal: AbortSignal): Promise<void> {
     for (let tried = 0; ; tried++) {
       const before = this.#target.revision;
@@ -220,7 +221,8 @@ class Follower {
   }
 
   /**
-   * Tells how far behind the target is, and compacts it where the source is; as long as `#follow`.
+   * Reports the lag, and repeats the source's compactions on the target, until the target accepts
+   * client writes.
    */
   async #look(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {

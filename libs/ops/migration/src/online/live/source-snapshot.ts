@@ -1,6 +1,6 @@
 /**
- * A snapshot of the source in a file of our own, which is gone when it is closed: etcd's database
- * cannot be read from a stream, since its last page may name the first.
+ * A snapshot of the source in a temporary file, which `close` deletes. etcd's database cannot be
+ * read as a stream, because any page may refer to an earlier one.
  */
 import * as fs from 'node:fs';
 import * as os from 'node:os';
@@ -20,7 +20,7 @@ import type { ProgressReporter } from '../../progress-reporter.js';
 import type { Side } from '../remote-cluster.js';
 
 export class SourceSnapshot {
-  /** The file and its directory. */
+  /** Deletes the file and its directory. */
   readonly #remove: () => void;
   readonly #database: EtcdDatabase;
 
@@ -30,7 +30,8 @@ export class SourceSnapshot {
   }
 
   /**
-   * `parent`: where there is room for all of the source's database; null: where temporary files go.
+   * `parent` needs space for the source's whole database. Null selects the system's temporary
+   * directory.
    */
   static async take(
     source: Side,
@@ -67,7 +68,7 @@ export class SourceSnapshot {
       yield rows.map(({ key, value }) => {
         const { main, sub } = keyRevisionOf(this.#database, key);
         const kv = KeyValue.decode(value);
-        // A deletion is stored with its key alone.
+        // A tombstone stores only its key, so take the revision from the row.
         return { kv: { ...kv, modRevision: main }, sub };
       });
     }
@@ -79,7 +80,7 @@ export class SourceSnapshot {
     }
   }
 
-  /** 0: none. */
+  /** Returns 0 if there has been no compaction. */
   async compactRevision(): Promise<number> {
     const finished = await this.#database.compacted('finishedCompactRev');
     return Math.max(0, finished, await this.#database.compacted('scheduledCompactRev'));
@@ -105,7 +106,7 @@ export class SourceSnapshot {
   }
 }
 
-/** All that one endpoint sends; the SHA-256 at its end is compared by whoever opens the file. */
+/** Downloads the snapshot from one endpoint. The caller verifies the SHA-256 at its end. */
 async function receive(source: Side, file: string, bar: ProgressReporter): Promise<void> {
   const options = { endpoint: await source.nextEndpoint() };
   const responses = source.endpoints.requestStream(MaintenanceService.snapshot, {}, options);

@@ -4,7 +4,7 @@ import type { MigrationReporter } from './migration-reporter.js';
 import { switchOver } from './switch.js';
 import type { Target } from './target.js';
 
-test('a target that is compacted further than its source fails the switch and is not opened', async () => {
+test('the switch fails and leaves the target closed if it is compacted further than the source', async () => {
   const source: Partial<Side> = {
     revision: () => Promise.resolve(9),
     compactRevision: (known) => Promise.resolve(known),

@@ -1,9 +1,12 @@
 /**
- * The switch: once nobody writes to the source any more, the target is compared with it and opened.
+ * The switch: once writes to the source have stopped, verifies the target and enables client writes
+ * on it.
  *
- * Order: the source is quiet and the target has all of it; leases, users and compaction are made
- * equal; HashKV of both at this revision is equal; the source is still there; only then clients may
- * write to the target.
+ * The order is:
+ * 1. Wait until the source is idle and the target has all of its revisions.
+ * 2. Synchronize leases, users and compaction.
+ * 3. Check that both have the same HashKV, and that the source is still at the same revision.
+ * 4. Enable client writes on the target.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { countText, shownBytes } from '@conclave/base';
@@ -13,11 +16,11 @@ import { LeaseKeeper } from './lease-keeper.js';
 import type { MigrationReporter } from './migration-reporter.js';
 import { type Target, areComparable } from './target.js';
 
-/** Without a new revision for so long, the source counts as quiet. */
+/** The source counts as idle after this long without a new revision. */
 const QUIET_MS = 2_000;
 const LOOK_MS = 200;
 const REMIND_MS = 10_000;
-/** What still came to the source after the switch is looked for as long. */
+/** How long to look for writes that reach the source after the switch. */
 const AFTER_MS = 1_000;
 const NAMED_MAX = 10;
 
@@ -36,7 +39,7 @@ export async function switchOver(
     await source.stopWrites(true);
     report.say('raised the NOSPACE alarm on --from, which now rejects puts');
   } else report.say('stop the clients of --from now; waiting for writes to stop');
-  // Clients are gone, and their leases would end one by one: on the other side they find them again.
+  // The clients have stopped, so their leases would expire before they reconnect to the target.
   const keeper = new LeaseKeeper(source);
   let revision: number | null = null;
   try {
@@ -60,7 +63,10 @@ export async function switchOver(
   }
 }
 
-/** Lets clients write to a target whose source is no more; what it had not yet told is lost. */
+/**
+ * Enables writes on a target whose source is lost. Changes that were not yet replicated are lost
+ * too.
+ */
 export async function openAlone(target: Side, report: MigrationReporter): Promise<void> {
   const state = await target.ask(ImportService.state, {});
   const { id, copying, revision } = state;
@@ -77,7 +83,7 @@ export async function openAlone(target: Side, report: MigrationReporter): Promis
   );
 }
 
-/** The revision at which the source stands still, once the target holds it. */
+/** Waits until the source is idle and the target has caught up, and returns their revision. */
 async function quietRevision(
   source: Side,
   target: Target,
@@ -108,7 +114,10 @@ async function quietRevision(
   }
 }
 
-/** False: the source moved meanwhile. Throws if they differ, which must never be. */
+/**
+ * Synchronizes and compares the clusters. Returns false if the comparison must be repeated, and
+ * throws if they differ.
+ */
 async function makeEqual(
   { source, target, keeper }: { source: Side; target: Target; keeper: LeaseKeeper },
   revision: number,
@@ -150,7 +159,7 @@ async function makeEqual(
   return true;
 }
 
-/** Keys that were put at the source behind `revision`. */
+/** Returns the keys that were put on the source after `revision`. */
 async function writtenAfter(source: Side, revision: number): Promise<string[]> {
   const keys: string[] = [];
   await pause(AFTER_MS);

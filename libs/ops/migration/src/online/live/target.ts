@@ -1,32 +1,38 @@
 /**
- * Where a migration writes: a Conclave that takes the place of the source, or any server with its
- * history.
+ * The target of a live migration: a Conclave cluster, or any etcd-compatible server that has the
+ * source's history.
  */
 import type { HashKVResponse } from '@conclave/wire';
 import type { Revision } from './history.js';
 
-/** Seconds of a lease that its source has forgotten: what hangs on it is deleted by what comes next. */
+/**
+ * The TTL, in seconds, for a lease that no longer exists on the source. Later revisions delete its
+ * keys.
+ */
 export const ORPHAN_TTL = 60;
 
 export interface Target {
-  /** The last revision that it holds whole. */
+  /** The last revision that it has completely. */
   readonly revision: number;
   readonly compactRevision: number;
   /** What the operator must do if the copy does not match the source. */
   readonly recopyAdvice: string;
-  /** Writes revisions behind it, in order. Done twice is done once. */
+  /** Writes the following revisions in order. It is idempotent. */
   write(revisions: readonly Revision[]): Promise<void>;
   compact(revision: number): Promise<void>;
-  /** These leases are there, with their seconds, and no others. */
+  /** Replaces all leases with these, given as TTLs in seconds by ID. */
   setLeases(leases: ReadonlyMap<bigint, number>): Promise<void>;
   /**
-   * Users and roles as the source has them. A text tells what the operator has to do where that
-   * cannot be done from outside.
+   * Copies the source's users and roles. If the target's API cannot do that, returns instructions
+   * for the operator.
    */
   setUsers(): Promise<string | null>;
-  /** HashKV of this moment. */
+  /** Returns HashKV at the current revision. */
   hash(): Promise<HashKVResponse>;
-  /** Clients may write. `revision`: at which both were found equal. */
+  /**
+   * Enables client writes. `revision` is the revision at which both clusters were found to be
+   * equal.
+   */
   open(revision: number): Promise<void>;
   /** Whether another command has completed the migration. Throws if one has aborted it. */
   isOpen(): Promise<boolean>;
@@ -38,5 +44,5 @@ export function areComparable(a: HashKVResponse, b: HashKVResponse): boolean {
   return Math.max(1, a.compactRevision) === Math.max(1, b.compactRevision);
 }
 
-/** The target cannot go on from where it is: it has to be filled anew. */
+/** Replication cannot continue, and the target needs a new initial copy. */
 export class StaleTargetError extends Error {}
