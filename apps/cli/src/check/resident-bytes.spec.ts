@@ -5,12 +5,12 @@ test('verifies the certificate of an IPv6 endpoint against the address without b
   const hosts: string[] = [];
   const dialOptions = (host: string): never => {
     hosts.push(host);
-    throw new Error('far enough');
+    throw new Error('stop before connecting');
   };
   const asked = residentBytes({
     ...{ endpoints: ['https://[::1]:2379'], commandTimeoutMs: 1_000, dialTimeoutMs: 1_000 },
     ...{ tls: { dialOptions } as unknown as Tls, login: null },
   });
-  await expect(asked).rejects.toThrow('far enough');
+  await expect(asked).rejects.toThrow('stop before connecting');
   expect(hosts).toEqual(['::1']);
 });

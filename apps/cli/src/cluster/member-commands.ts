@@ -6,20 +6,20 @@ import { decodeUtf8 } from '@conclave/base';
 import { joiningText } from '@conclave/diagnostics';
 import { parseWaitMs } from '@conclave/process';
 import { ClusterService, MemberAddResponse } from '@conclave/wire';
-import { TypedFault } from '../subcommand/errors.js';
 import { MEMBER } from '../flags/flag-table.js';
-import { type ReplaceAsked, replaceMember } from './member-replace.js';
-import { doneText } from './member-text.js';
-import { addLearner, promoteWhenReady } from './learner.js';
+import { isSerializable } from '../flags/parse-flags.js';
 import { unsupportedForm } from '../print/printer.js';
+import { doneText } from '../print/simple.js';
+import { TypedFault } from '../subcommand/errors.js';
 import {
   type Line,
   type Place,
   etcdctlCommand,
   rpcCommand,
 } from '../subcommand/etcdctl-command.js';
-import { isSerializable } from '../flags/parse-flags.js';
+import { addLearner, promoteWhenReady } from './learner.js';
 import { readMemberId } from './member-id.js';
+import { type ReplaceAsked, replaceMember } from './member-replace.js';
 
 export const memberListVerb = rpcCommand(ClusterService.memberList, MEMBER, ({ flags }) => [
   { linearizable: !isSerializable(flags) },

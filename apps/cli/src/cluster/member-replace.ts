@@ -16,9 +16,10 @@ import { newcomerOf, replaceFault } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { ClusterService, EtcdError, type Member } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
-import { type Printer, doneText, startingText } from './member-text.js';
+import { doneText } from '../print/simple.js';
 import { addLearner, promoteWhenReady } from './learner.js';
 import { surveyed } from './member-status.js';
+import { type Printer, startingText } from './member-text.js';
 
 export interface ReplaceAsked {
   readonly id: bigint;

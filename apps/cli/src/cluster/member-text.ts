@@ -1,18 +1,12 @@
 /** The messages of `member add` and `member replace`, other than the server's responses. */
-import { hexId } from '@conclave/base';
 import { startingLines } from '@conclave/diagnostics';
-import type { Member, ResponseHeader } from '@conclave/wire';
+import type { Member } from '@conclave/wire';
 
 export interface Printer {
   /** Prints a result to standard output. */
   readonly print: (text: string) => void;
   /** Prints a progress message to standard error. */
   readonly say: (text: string) => void;
-}
-
-/** `Member ID added to cluster CID`, padded as etcdctl pads. */
-export function doneText(id: bigint, what: string, header: ResponseHeader | null): string {
-  return `Member ${hexId(id).padStart(16)} ${what} cluster ${hexId(header?.clusterId ?? 0n).padStart(16)}`;
 }
 
 /**

@@ -101,8 +101,8 @@ describe('authentication', () => {
 
   test.each([
     ['an unknown token', [Status.UNAUTHENTICATED, 'etcdserver: invalid auth token'] as const],
-    ['users who changed', [Status.INVALID_ARGUMENT, OLD] as const],
-    ['authentication just enabled', [Status.INVALID_ARGUMENT, NOBODY] as const],
+    ['a change to users', [Status.INVALID_ARGUMENT, OLD] as const],
+    ['authentication was enabled', [Status.INVALID_ARGUMENT, NOBODY] as const],
   ])('logs in again after %s, even for a request that is not idempotent', async (_why, refusal) => {
     await list();
     member.refusal = refusal;

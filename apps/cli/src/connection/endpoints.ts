@@ -21,6 +21,12 @@ export function isUnavailable(error: unknown): boolean {
   return error instanceof ClientError && (error.code === 'unavailable' || error.code === 'timeout');
 }
 
+/** Returns true if a member rejected the caller's credentials or permissions. */
+export function isRefused(error: unknown): boolean {
+  if (!(error instanceof ClientError) || error.origin !== 'handler') return false;
+  return ['invalid-argument', 'unauthenticated', 'permission-denied'].includes(error.code);
+}
+
 export class Endpoints implements ClusterConnection {
   readonly #connection: Connection;
   readonly #channels = new Map<string, GrpcChannel>();

@@ -46,9 +46,9 @@ class OneMember {
 }
 
 test.each([
-  ['comes whole', Number.POSITIVE_INFINITY],
-  ['breaks off', 3],
-  ['is not known there', 0],
+  ['completes', Number.POSITIVE_INFINITY],
+  ['fails partway', 3],
+  ['fails immediately', 0],
 ])('yields each key once, in order and at one revision, if the stream %s', async (_name, after) => {
   const member = new OneMember(after);
   const names: string[] = [];

@@ -22,10 +22,10 @@ import {
   type Member,
   type StatusResponse,
 } from '@conclave/wire';
-import { LoginError, failureText } from '../subcommand/errors.js';
 import type { Connection } from '../connection/connection-settings.js';
-import type { Endpoints } from '../connection/endpoints.js';
-import { askMember, isRefused, pageAt, statusAt } from './inspect-member.js';
+import { type Endpoints, isRefused } from '../connection/endpoints.js';
+import { LoginError, failureText } from '../subcommand/errors.js';
+import { askMember, pageAt, statusAt } from './inspect-member.js';
 
 const READ_MS = 3_000;
 const HASH_MS = 60_000;

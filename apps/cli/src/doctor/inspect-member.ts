@@ -2,14 +2,12 @@
 import { request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import { Status, type StatusCode } from '@conclave/base';
 import { type MemberFacts, MetricsText } from '@conclave/diagnostics';
-import { ClientError } from '@conclave/sdk';
 import { httpDialOptions, peerCertificate } from '@conclave/sockets';
 import { MaintenanceService, type Member, type StatusResponse } from '@conclave/wire';
-import { LoginError, failureText } from '../subcommand/errors.js';
 import type { Connection } from '../connection/connection-settings.js';
-import type { Endpoints } from '../connection/endpoints.js';
+import { type Endpoints, isRefused } from '../connection/endpoints.js';
+import { LoginError, failureText } from '../subcommand/errors.js';
 
 const ASK_MS = 2_000;
 const BODY_BYTES_MAX = 32 * 1024 * 1024;
@@ -110,16 +108,6 @@ export async function askMember(
 }
 
 const NOTHING = { metrics: null, clockMs: null, certificateEndMs: null };
-
-const REFUSALS: readonly StatusCode[] = [
-  Status.INVALID_ARGUMENT,
-  Status.UNAUTHENTICATED,
-  Status.PERMISSION_DENIED,
-];
-
-export function isRefused(error: unknown): boolean {
-  return error instanceof ClientError && error.status !== null && REFUSALS.includes(error.status);
-}
 
 /**
  * Returns an error message if there is no status. Rejects on an authentication or permission error,

@@ -53,7 +53,7 @@ class Member {
     this.log = log;
   }
 
-  static async born(): Promise<Member> {
+  static async bootstrap(): Promise<Member> {
     const parent = fs.mkdtempSync(path.join(tmpdir(), 'conclave-cli-'));
     const dataDir = path.join(parent, 'data');
     const directory = await MemberDirectory.open(dataDir);
@@ -97,7 +97,7 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 describe('conclavectl log dump', () => {
   let member: Member;
-  beforeEach(async () => (member = await Member.born()));
+  beforeEach(async () => (member = await Member.bootstrap()));
 
   it('prints the index, term, type and data of the selected entries', async () => {
     await member.append(entry(1, 1, 'one'), entry(2, 1, 'two'), entry(3, 2, 'three'));

@@ -3,8 +3,6 @@ import { decodeUtf8, equalBytes, hexId, prefixRangeEnd } from '@conclave/base';
 import {
   type AlarmMember,
   AlarmResponse,
-  AuthDisableResponse,
-  AuthEnableResponse,
   AuthRoleAddResponse,
   AuthRoleDeleteResponse,
   AuthRoleGetResponse,
@@ -95,12 +93,13 @@ const timeToLive: Writer<LeaseTimeToLiveResponse> = ({ ID, TTL, grantedTTL, keys
   page.line('');
 };
 
-/** Pads the IDs as etcdctl does. */
+/** `Member ID added to cluster CID`, padded as etcdctl pads. */
+export function doneText(id: bigint, what: string, header: ResponseHeader | null): string {
+  return `Member ${hexId(id).padStart(16)} ${what} cluster ${hexId(header?.clusterId ?? 0n).padStart(16)}`;
+}
+
 function memberLine(what: string): Writer<{ readonly header: ResponseHeader | null }> {
-  return ({ header }, page) => {
-    const cluster = hexId(header?.clusterId ?? 0n).padStart(16);
-    page.line(`Member ${hexId(page.asked.id ?? 0n).padStart(16)} ${what} cluster ${cluster}`);
-  };
+  return ({ header }, page) => page.line(doneText(page.asked.id ?? 0n, what, header));
 }
 
 const role: Writer<AuthRoleGetResponse> = ({ perm }, page) => {
@@ -133,8 +132,6 @@ function alarmText({ memberID, alarm }: AlarmMember): string {
   const id = memberID === 0n ? '' : `memberID:${memberID} `;
   return alarm === 0 ? id : `${id}alarm:${enumName('etcdserverpb.AlarmType', alarm)} `;
 }
-
-const DOWNGRADES = { validate: 'validate', enable: 'enable', cancel: 'cancel' } as const;
 
 function said(text: (asked: Page['asked']) => string): Writer<unknown> {
   return (_answer, page) => page.line(text(page.asked));
@@ -169,9 +166,8 @@ export const SIMPLE: Writers = new Map([
     for (const member of members) page.line(memberCells(member).join(', '));
   }),
   on(MemberAddResponse, ({ header, member }, page) => {
-    const id = hexId(member?.ID ?? 0n).padStart(16);
     const how = member?.isLearner === true ? 'added as learner to' : 'added to';
-    page.line(`Member ${id} ${how} cluster ${hexId(header?.clusterId ?? 0n).padStart(16)}`);
+    page.line(doneText(member?.ID ?? 0n, how, header));
   }),
   on(MemberRemoveResponse, memberLine('removed from')),
   on(MemberUpdateResponse, memberLine('updated in')),
@@ -184,17 +180,9 @@ export const SIMPLE: Writers = new Map([
   ),
   on(AlarmResponse, ({ alarms }, page) => names(alarms.map(alarmText), page)),
   on(DowngradeResponse, ({ version }, page) => {
-    const what = DOWNGRADES[page.asked.action ?? 'validate'];
+    const what = page.asked.action ?? 'validate';
     page.line(`Downgrade ${what} success, cluster version ${version}`);
   }),
-  on(
-    AuthEnableResponse,
-    said(() => 'Authentication Enabled'),
-  ),
-  on(
-    AuthDisableResponse,
-    said(() => 'Authentication Disabled'),
-  ),
   on(AuthStatusResponse, ({ enabled, authRevision }, page) => {
     page.line(`Authentication Status: ${enabled}`);
     page.line(`AuthRevision: ${authRevision}`);

@@ -54,20 +54,24 @@ test.each([
     'couldn',
   ],
   [
-    'other URLs than the cluster says',
+    'advertised URLs that differ from the clusters',
     ['f', '--initial-advertise-peer-urls', 'http://h:9'],
     'they must match',
   ],
-  ['a pair that is none', ['f', '--initial-cluster', 'default'], 'must be NAME=URL'],
+  ['an entry without a URL', ['f', '--initial-cluster', 'default'], 'must be NAME=URL'],
   [
-    'one URL for two',
+    'a duplicate URL',
     ['f', '--initial-cluster', 'default=http://h:1,b=http://h:1'],
     'duplicate URL',
   ],
-  ['a bump without the mark', ['f', '--bump-revision', '5'], 'must be used together'],
-  ['the mark without a bump', ['f', '--mark-compacted'], 'must be used together'],
   [
-    'a bump that is no number',
+    '--bump-revision without --mark-compacted',
+    ['f', '--bump-revision', '5'],
+    'must be used together',
+  ],
+  ['--mark-compacted without --bump-revision', ['f', '--mark-compacted'], 'must be used together'],
+  [
+    'a negative --bump-revision',
     ['f', '--bump-revision', '-5', '--mark-compacted'],
     'must be a non-negative integer',
   ],
@@ -90,7 +94,7 @@ test('reports a file error with the path, the reason and advice', () => {
   expect(troubleText(new Error(text))).toBe(
     'cannot open /nonexistent/today.backup: no such file or directory; check the path',
   );
-  expect(troubleText(new Error('our own words'))).toBe('our own words');
+  expect(troubleText(new Error('another error'))).toBe('another error');
 });
 
 test.each([

@@ -11,7 +11,7 @@ export interface Colours {
   faint(text: string): string;
 }
 
-export function hasColours(isTerminal: boolean, environment: Environment): boolean {
+function hasColours(isTerminal: boolean, environment: Environment): boolean {
   return isTerminal && !environment['NO_COLOR'] && environment['TERM'] !== 'dumb';
 }
 

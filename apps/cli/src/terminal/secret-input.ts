@@ -5,12 +5,10 @@
  * Input is read byte by byte, and never past the end of the line. The rest belongs to the next
  * prompt or to the next program.
  */
-import { readSync } from 'node:fs';
+import { readInput } from './standard-input.js';
 
-const STDIN = 0;
 /** A longer line is probably a file that was redirected by mistake. */
 const LINE_BYTES_MAX = 64 * 1024;
-const WAIT_MS = 5;
 
 const INTERRUPT = 3;
 const END_OF_INPUT = 4;
@@ -77,15 +75,5 @@ function textOf(bytes: readonly number[]): string {
 
 /** Returns null at the end of the input. */
 function readByte(): number | null {
-  const into = new Uint8Array(1);
-  for (;;) {
-    try {
-      return readSync(STDIN, into) === 0 ? null : (into[0] as number);
-    } catch (error) {
-      const { code } = error as NodeJS.ErrnoException;
-      if (code === 'EOF' || code === 'EIO') return null;
-      if (code !== 'EAGAIN') throw error;
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, WAIT_MS);
-    }
-  }
+  return readInput(1)[0] ?? null;
 }

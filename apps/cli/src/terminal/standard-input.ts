@@ -11,7 +11,7 @@ export function readAllInput(bytesMax: number): Uint8Array {
   const parts: Uint8Array[] = [];
   let size = 0;
   while (size <= bytesMax) {
-    const piece = readPiece();
+    const piece = readInput();
     if (piece.length === 0) break;
     parts.push(piece);
     size += piece.length;
@@ -20,8 +20,8 @@ export function readAllInput(bytesMax: number): Uint8Array {
 }
 
 /** Blocks until input is available. Returns an empty array at the end of the input. */
-function readPiece(): Uint8Array {
-  const into = new Uint8Array(PIECE_BYTES);
+export function readInput(bytesMax = PIECE_BYTES): Uint8Array {
+  const into = new Uint8Array(bytesMax);
   for (;;) {
     try {
       return into.subarray(0, readSync(STDIN, into));
@@ -57,7 +57,7 @@ export class InputLines {
         this.#rest = this.#rest.subarray(end + 1);
         return line;
       }
-      const piece = this.#rest.length > this.#bytesMax ? NOTHING : readPiece();
+      const piece = this.#rest.length > this.#bytesMax ? NOTHING : readInput();
       if (piece.length === 0) return null;
       this.#rest = Buffer.concat([this.#rest, piece]);
     }

@@ -23,9 +23,9 @@ test.each([
     `${CLIENTS} 300\n${GATEWAYS} 9000`,
     4_100,
   ],
-  ['clients, of an older build', `${CLIENTS} 100`, `${CLIENTS} 300`, 100],
+  ['an older member without the gateway metric', `${CLIENTS} 100`, `${CLIENTS} 300`, 100],
   [
-    'nobody knows, after a new start',
+    'a member that has restarted',
     `${CLIENTS} 100\n${GATEWAYS} 50`,
     `${CLIENTS} 9\n${GATEWAYS} 0`,
     null,

@@ -15,8 +15,8 @@ import {
 import { ClientError } from '@conclave/sdk';
 import { ClusterService, InsightService } from '@conclave/wire';
 import type { Connection } from '../connection/connection-settings.js';
-import type { Endpoints } from '../connection/endpoints.js';
-import { askMember, isRefused, pageAt } from '../doctor/inspect-member.js';
+import { type Endpoints, isRefused } from '../connection/endpoints.js';
+import { askMember, pageAt } from '../doctor/inspect-member.js';
 import type { MemberRow, TopView } from './top-view.js';
 
 export interface TopSample {

@@ -99,12 +99,12 @@ export class EtcdWal {
 
   entry(index: Index): WalEntry {
     const place = this.#places[index - this.#first];
-    assert(place !== undefined, 'an entry that is there');
+    assert(place !== undefined, 'the index is in the WAL');
     const fd = this.#fileOf(Math.floor((place as number) / FILE_BYTES_MAX));
     const at = (place as number) % FILE_BYTES_MAX;
     const record = read(fd, at + FRAME_BYTES, recordLength(read(fd, at, FRAME_BYTES)));
     const entry = WalEntry.decode(WalRecord.decode(record).data);
-    assert(entry.index === index, 'the log stays as it was read');
+    assert(entry.index === index, 'the WAL has not changed since it was read');
     return entry;
   }
 
@@ -194,6 +194,9 @@ export class EtcdWal {
 
 function read(fd: number, at: number, length: number): Buffer {
   const bytes = Buffer.alloc(length);
-  assert(fs.readSync(fd, bytes, 0, length, at) === length, 'the log stays as it was read');
+  assert(
+    fs.readSync(fd, bytes, 0, length, at) === length,
+    'the WAL has not changed since it was read',
+  );
   return bytes;
 }

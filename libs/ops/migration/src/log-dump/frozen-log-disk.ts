@@ -50,7 +50,7 @@ export class FrozenLogDisk implements LogDisk {
 
   size(name: string): number {
     const size = this.#copies.get(name)?.size ?? this.#open.get(name)?.size;
-    assert(size !== undefined, 'a file that was listed');
+    assert(size !== undefined, 'the file was listed');
     return size;
   }
 
@@ -58,7 +58,7 @@ export class FrozenLogDisk implements LogDisk {
     const copy = this.#copies.get(name);
     if (copy !== undefined) return readCopy(copy, offset, length);
     const opened = this.#open.get(name);
-    assert(opened !== undefined, 'a file that was listed');
+    assert(opened !== undefined, 'the file was listed');
     return readAt(opened.fd, offset, Math.max(0, Math.min(length, opened.size - offset)));
   }
 

@@ -2,7 +2,6 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
-import { WalWriter, numberBytes, textRow, writeDatabase } from '@conclave/migration/testing';
 import {
   ClusterVersionSetRequest,
   RequestField,
@@ -10,6 +9,8 @@ import {
   encodeInternalRaftRequest,
 } from '@conclave/wire';
 import { openDatabase } from '../etcd-files/open-database.js';
+import { WalWriter } from '../testing/wal-writer.js';
+import { numberBytes, textRow, writeDatabase } from '../testing/write-database.js';
 import { migrateStorage } from './storage-version.js';
 
 let dataDir = '';

@@ -135,8 +135,6 @@ export class Side {
 
   /** Watches all keys from `revision` on. Throws the signal's reason when it aborts. */
   async *watch(revision: number, signal: AbortSignal): AsyncGenerator<WatchResponse> {
-    // This waits for an unavailable cluster, whereas a new watch would fail.
-    await this.revision();
     const request = { key: FIRST_KEY, rangeEnd: FIRST_KEY, progressNotify: true, fragment: true };
     const client = await this.endpoints.client();
     yield* client.requestWatch({ ...request, startRevision: revision }, { signal });

@@ -5,6 +5,7 @@
  * All progress is stored on the target, so an interrupted migration is resumed by running it again.
  */
 import { setTimeout as pause } from 'node:timers/promises';
+import { countText } from '@conclave/base';
 import type { Side } from '../remote-cluster.js';
 import { ConclaveTarget } from './conclave-target.js';
 import { EtcdTarget } from './etcd-target.js';
@@ -45,7 +46,6 @@ export async function migrate(
   let { startsOver } = options;
   for (;;) {
     const filled = await prepare(source, target, { ...options, startsOver }, report);
-    if (filled === null) return;
     try {
       return await new Follower(source, filled, options, report).run();
     } catch (error) {
@@ -82,7 +82,7 @@ async function prepare(
   target: Side,
   { tempDir, startsOver, signal }: MigrationOptions,
   report: MigrationReporter,
-): Promise<Target | null> {
+): Promise<Target> {
   const ports = {
     source,
     target,
@@ -104,7 +104,7 @@ async function prepare(
     const startMs = performance.now();
     const { target: filled, copied } = await ConclaveTarget.fill(ports, report.bar('copying'));
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
-    const count = copied.toLocaleString('en-US');
+    const count = countText(copied);
     report.say(`copied up to revision ${filled.revision}: ${count} versions in ${seconds} s`);
     return filled;
   }
@@ -210,6 +210,8 @@ class Follower {
     for (let tried = 0; ; tried++) {
       const before = this.#target.revision;
       try {
+        // This waits for an unavailable source, whereas a new watch would fail.
+        await this.#source.revision();
         const responses = this.#source.watch(before + 1, signal);
         for await (const revisions of revisionsOf(responses)) await this.#target.write(revisions);
       } catch (error) {

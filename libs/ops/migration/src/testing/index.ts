@@ -1,2 +1,0 @@
-export { WalWriter } from './wal-writer.js';
-export { numberBytes, textRow, writeDatabase } from './write-database.js';
