@@ -2,12 +2,12 @@ import { readNewUser, readPermissionRange, revokedKeysText } from './auth-argume
 import { dispatch } from '../commands/dispatch.js';
 import { ROLE, USER } from '../flags/flag-table.js';
 import type { Output } from '../terminal/output.js';
-import { type Flags, readVerbFlags } from '../flags/parse-flags.js';
+import { type Flags, readEtcdctlFlags } from '../flags/parse-flags.js';
 
 /** Splits at spaces; `''` is an empty argument. */
 function parse(line: string): Flags {
   const args = line.split(' ').map((word) => (word === "''" ? '' : word));
-  return readVerbFlags(args, [...USER, ...ROLE]);
+  return readEtcdctlFlags(args, [...USER, ...ROLE]);
 }
 
 test.each([

@@ -1,6 +1,6 @@
 /** Parses the arguments of `user` and `role`. The error messages are etcdctl's. */
 import { EMPTY_BYTES, decodeUtf8, encodeUtf8, prefixRangeEnd } from '@conclave/base';
-import { TypedFault } from '../subcommand/errors.js';
+import { ArgumentError } from '../subcommand/errors.js';
 import { ALL_KEYS, type KeyRange, ZERO } from '../keys/key-range.js';
 import type { Flags } from '../flags/parse-flags.js';
 
@@ -25,7 +25,7 @@ export function readNewUser(argument: string, flags: Flags): NewUser {
   if (text !== '') return { name: argument, password: { from: 'arguments', text } };
   const colon = argument.indexOf(':');
   if (colon < 0) return { name: argument, password: passwordInput(flags) };
-  if (colon === 0) throw new TypedFault('empty user name is not allowed');
+  if (colon === 0) throw new ArgumentError('empty user name is not allowed');
   const password = { from: 'arguments', text: argument.slice(colon + 1) } as const;
   return { name: argument.slice(0, colon), password };
 }
@@ -39,14 +39,14 @@ export function readPermissionRange(
   const isPrefix = flags.bool('prefix');
   const isFromKey = flags.bool('from-key');
   if (isPrefix && isFromKey && (end === undefined || keyText === '')) {
-    throw new TypedFault('--from-key and --prefix flags are mutually exclusive');
+    throw new ArgumentError('--from-key and --prefix flags are mutually exclusive');
   }
   if (keyText === '')
     return isPrefix || isFromKey ? ALL_KEYS : { key: ZERO, rangeEnd: EMPTY_BYTES };
   const key = encodeUtf8(keyText);
   if (end !== undefined) {
-    if (isPrefix) throw new TypedFault('unexpected endkey argument with --prefix flag');
-    if (isFromKey) throw new TypedFault('unexpected endkey argument with --from-key flag');
+    if (isPrefix) throw new ArgumentError('unexpected endkey argument with --prefix flag');
+    if (isFromKey) throw new ArgumentError('unexpected endkey argument with --from-key flag');
     return { key, rangeEnd: encodeUtf8(end) };
   }
   if (isFromKey) return { key, rangeEnd: ZERO };

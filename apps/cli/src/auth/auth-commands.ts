@@ -7,14 +7,14 @@ import {
   readPermissionRange,
   revokedKeysText,
 } from './auth-arguments.js';
-import { TypedFault, failureText } from '../subcommand/errors.js';
-import type { Run } from '../commands/command.js';
+import { ArgumentError, failureText } from '../subcommand/errors.js';
+import type { CommandRunner } from '../commands/command.js';
 import { ROLE, USER } from '../flags/flag-table.js';
-import { requireForm } from '../print/printer.js';
-import { askSecret, readLine } from '../terminal/secret-input.js';
+import { requireFormat } from '../print/printer.js';
+import { promptSecret, readLine } from '../terminal/secret-input.js';
 import {
-  type Line,
-  type Place,
+  type CommandArguments,
+  type EtcdctlContext,
   etcdctlCommand,
   rpcCommand,
 } from '../subcommand/etcdctl-command.js';
@@ -27,40 +27,40 @@ const PERMISSIONS: Readonly<Record<string, PermissionType>> = {
   READWRITE: PermissionType.READWRITE,
 };
 
-function noArguments({ words }: Line, command: string): void {
+function noArguments({ words }: CommandArguments, command: string): void {
   if (words.length === 0) return;
   const reason = command.startsWith('auth') ? 'does not accept any' : 'requires no';
-  throw new TypedFault(`${command} command ${reason} arguments`);
+  throw new ArgumentError(`${command} command ${reason} arguments`);
 }
 
-function nameArgument({ flags }: Line, kind: 'user' | 'role', action: string): string {
+function nameArgument({ flags }: CommandArguments, kind: 'user' | 'role', action: string): string {
   const [name, ...more] = flags.words;
   if (name !== undefined && more.length === 0) return name;
-  throw new TypedFault(`${kind} ${action} command requires ${kind} name as its argument`);
+  throw new ArgumentError(`${kind} ${action} command requires ${kind} name as its argument`);
 }
 
-function userAndRole({ flags }: Line, command: string): { user: string; role: string } {
+function userAndRole({ flags }: CommandArguments, command: string): { user: string; role: string } {
   const [user, role, ...more] = flags.words;
   if (user !== undefined && role !== undefined && more.length === 0) return { user, role };
-  throw new TypedFault(`${command} requires user name and role name as its argument`);
+  throw new ArgumentError(`${command} requires user name and role name as its argument`);
 }
 
 export const authEnable = etcdctlCommand({
   flags: FLAGS,
-  answer: null,
+  responseType: null,
   read: (line) => noArguments(line, 'auth enable'),
-  run: async (_options, place) => {
-    await enable(place);
-    place.out.print('Authentication Enabled');
+  run: async (_options, context) => {
+    await enable(context);
+    context.out.print('Authentication Enabled');
   },
 });
 
 export const authDisable = etcdctlCommand({
   flags: FLAGS,
-  answer: null,
+  responseType: null,
   read: (line) => noArguments(line, 'auth disable'),
   run: async (_options, { endpoints, out }) => {
-    await endpoints.ask(AuthService.authDisable, {});
+    await endpoints.request(AuthService.authDisable, {});
     out.print('Authentication Disabled');
   },
 });
@@ -69,7 +69,10 @@ export const authStatus = listCommand(AuthService.authStatus, 'auth status');
 export const userList = listCommand(AuthService.userList, 'user list');
 export const roleList = listCommand(AuthService.roleList, 'role list');
 
-function listCommand<Q, R extends object>(method: MethodDescriptor<Q, R>, command: string): Run {
+function listCommand<Q, R extends object>(
+  method: MethodDescriptor<Q, R>,
+  command: string,
+): CommandRunner {
   return rpcCommand(method, FLAGS, (line) => {
     noArguments(line, command);
     return [{}];
@@ -78,19 +81,19 @@ function listCommand<Q, R extends object>(method: MethodDescriptor<Q, R>, comman
 
 export const userAdd = etcdctlCommand({
   flags: FLAGS,
-  answer: AuthService.userAdd.response,
+  responseType: AuthService.userAdd.response,
   read: (line) => readNewUser(nameArgument(line, 'user', 'add'), line.flags),
   run: async ({ name, password }, { endpoints, printer }) => {
     const options = { noPassword: password.from === 'none' };
     const request = { name, password: passwordOf(name, password), options };
-    const response = await endpoints.ask(AuthService.userAdd, request);
+    const response = await endpoints.request(AuthService.userAdd, request);
     printer.show(AuthService.userAdd.response, response, { user: name });
   },
 });
 
 export const userPasswd = etcdctlCommand({
   flags: FLAGS,
-  answer: AuthService.userChangePassword.response,
+  responseType: AuthService.userChangePassword.response,
   read: (line) => ({
     name: nameArgument(line, 'user', 'passwd'),
     password: passwordInput(line.flags),
@@ -98,23 +101,23 @@ export const userPasswd = etcdctlCommand({
   run: async ({ name, password }, { endpoints, printer }) => {
     const method = AuthService.userChangePassword;
     const request = { name, password: passwordOf(name, password) };
-    printer.show(method.response, await endpoints.ask(method, request));
+    printer.show(method.response, await endpoints.request(method, request));
   },
 });
 
 export const userGet = etcdctlCommand({
   flags: FLAGS,
-  answer: null,
+  responseType: null,
   read: (line) => ({ name: nameArgument(line, 'user', 'get'), detail: line.flags.bool('detail') }),
   run: async ({ name, detail }, { endpoints, printer, out }) => {
     const { userGet, roleGet } = AuthService;
-    requireForm(printer.form, detail ? roleGet.response : userGet.response);
-    const response = await endpoints.ask(userGet, { name });
+    requireFormat(printer.format, detail ? roleGet.response : userGet.response);
+    const response = await endpoints.request(userGet, { name });
     if (!detail) return printer.show(userGet.response, response, { user: name });
     out.print(`User: ${name}`);
     for (const role of response.roles) {
       out.line('');
-      printer.show(roleGet.response, await endpoints.ask(roleGet, { role }), { role });
+      printer.show(roleGet.response, await endpoints.request(roleGet, { role }), { role });
     }
   },
 });
@@ -155,12 +158,12 @@ export const roleGrantPermission = rpcCommand(
   ({ flags }) => {
     const [role, type, key, end] = flags.words;
     if (role === undefined || type === undefined || key === undefined) {
-      throw new TypedFault(
+      throw new ArgumentError(
         'role grant command requires role name, permission type, and key [endkey] as its argument',
       );
     }
     const permType = PERMISSIONS[type.toUpperCase()];
-    if (permType === undefined) throw new TypedFault(`invalid permission type: ${type}`);
+    if (permType === undefined) throw new ArgumentError(`invalid permission type: ${type}`);
     return [{ name: role, perm: { permType, ...readPermissionRange(key, end, flags) } }, { role }];
   },
 );
@@ -171,7 +174,7 @@ export const roleRevokePermission = rpcCommand(
   ({ flags }) => {
     const [role, key, end] = flags.words;
     if (role === undefined || key === undefined) {
-      throw new TypedFault(
+      throw new ArgumentError(
         'role revoke-permission command requires role name and key [endkey] as its argument',
       );
     }
@@ -186,16 +189,16 @@ export const roleRevokePermission = rpcCommand(
 /**
  * Enables authentication. If the user root lacks the root role, grants it first, as etcdctl does.
  */
-async function enable({ endpoints }: Place): Promise<void> {
+async function enable({ endpoints }: EtcdctlContext): Promise<void> {
   try {
-    await endpoints.ask(AuthService.authEnable, {});
+    await endpoints.request(AuthService.authEnable, {});
   } catch (error) {
     if (failureText(error) !== EtcdError.ROOT_ROLE_MISSING) throw error;
-    await endpoints.ask(AuthService.roleAdd, { name: 'root' }).catch((fault: unknown) => {
-      if (failureText(fault) !== EtcdError.ROLE_EXISTS) throw fault;
+    await endpoints.request(AuthService.roleAdd, { name: 'root' }).catch((failure: unknown) => {
+      if (failureText(failure) !== EtcdError.ROLE_EXISTS) throw failure;
     });
-    await endpoints.ask(AuthService.userGrantRole, { user: 'root', role: 'root' });
-    await endpoints.ask(AuthService.authEnable, {});
+    await endpoints.request(AuthService.userGrantRole, { user: 'root', role: 'root' });
+    await endpoints.request(AuthService.authEnable, {});
   }
 }
 
@@ -208,10 +211,10 @@ function passwordOf(name: string, password: NewPassword): string {
     case 'stdin':
       return readLine();
     case 'prompt': {
-      const first = askSecret(`Password of ${name}: `);
-      if (first === '') throw new TypedFault('empty password');
-      const again = askSecret(`Type password of ${name} again for confirmation: `);
-      if (first !== again) throw new TypedFault('given passwords are different');
+      const first = promptSecret(`Password of ${name}: `);
+      if (first === '') throw new ArgumentError('empty password');
+      const again = promptSecret(`Type password of ${name} again for confirmation: `);
+      if (first !== again) throw new ArgumentError('given passwords are different');
       return first;
     }
   }

@@ -33,15 +33,15 @@ export interface CertificateOptions {
   readonly days: number;
 }
 
-export interface MadeCertificates {
+export interface IssuedCertificates {
   readonly directory: string;
   readonly users: readonly string[];
   readonly validTo: Date;
 }
 
-export class CertificateFault extends Error {}
+export class CertificateError extends Error {}
 
-const AUTHORITY_DAYS = 3_650;
+const CA_DAYS = 3_650;
 const ORGANIZATION = 'conclave';
 export const CERTIFICATES = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const USER = /^user-(.+)\.crt$/;
@@ -57,7 +57,7 @@ export function filesOf(directory: string, name: string): PairFiles {
 }
 
 /** Returns an error message, or null if the host is valid in a certificate. */
-export function hostFault(host: string): string | null {
+export function validateHost(host: string): string | null {
   const isName = /^(\*\.)?[a-z\d_]([a-z\d_-]*[a-z\d_])?(\.[a-z\d_]([a-z\d_-]*[a-z\d_])?)*$/i;
   // Digits and dots that do not form an IP address are a typo.
   const isNumber = /^[\d.]+$/.test(host);
@@ -67,7 +67,7 @@ export function hostFault(host: string): string | null {
 }
 
 /** Returns an error message, or null if the name is valid in a certificate and in a file name. */
-export function userFault(name: string): string | null {
+export function validateUserName(name: string): string | null {
   // oxlint-disable-next-line no-control-regex -- these are what a file name must not have
   return /^[^/\\\x00-\x1f]{1,64}$/.test(name)
     ? null
@@ -75,37 +75,37 @@ export function userFault(name: string): string | null {
 }
 
 /** Creates the CA and all certificates. Throws if the directory already has any. */
-export async function initCertificates(options: CertificateOptions): Promise<MadeCertificates> {
+export async function initCertificates(options: CertificateOptions): Promise<IssuedCertificates> {
   const { directory } = options;
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   const found = readdirSync(directory).find((name) => /\.(crt|key)$/.test(name));
   if (found !== undefined) {
     const advice =
       'use another directory, or run `conclavectl certs renew` to reissue the certificates';
-    throw new CertificateFault(`${join(directory, found)} already exists; ${advice}`);
+    throw new CertificateError(`${join(directory, found)} already exists; ${advice}`);
   }
   const subject = { commonName: 'conclave authority', organization: ORGANIZATION };
-  const authority = await makeAuthority(subject, AUTHORITY_DAYS);
-  writePair(filesOf(directory, 'ca'), authority);
-  return sign(authority, options, options.hosts ?? []);
+  const ca = await makeAuthority(subject, CA_DAYS);
+  writePair(filesOf(directory, 'ca'), ca);
+  return sign(ca, options, options.hosts ?? []);
 }
 
 /** Reissues all certificates with new keys and the existing CA, and adds `options.users`. */
-export async function renewCertificates(options: CertificateOptions): Promise<MadeCertificates> {
+export async function renewCertificates(options: CertificateOptions): Promise<IssuedCertificates> {
   const { directory } = options;
   const files = filesOf(directory, 'ca');
   for (const file of [files.certFile, files.keyFile]) {
     if (!existsSync(file))
-      throw new CertificateFault(`${file} not found; the CA is required to sign certificates`);
+      throw new CertificateError(`${file} not found; the CA is required to sign certificates`);
   }
-  const had = readdirSync(directory).flatMap((name) => USER.exec(name)?.[1] ?? []);
-  const users = [...new Set([...had, ...options.users])].sort();
+  const existing = readdirSync(directory).flatMap((name) => USER.exec(name)?.[1] ?? []);
+  const users = [...new Set([...existing, ...options.users])].sort();
   const hosts = options.hosts ?? hostsIn(filesOf(directory, 'member').certFile);
-  return sign(authorityIn(files), { ...options, users }, hosts);
+  return sign(readCa(files), { ...options, users }, hosts);
 }
 
 /** During a CA rotation the file has two certificates. Returns the one that matches the key. */
-export function authorityIn({ certFile, keyFile }: PairFiles): CertificatePair {
+export function readCa({ certFile, keyFile }: PairFiles): CertificatePair {
   const { certificate: all, key } = readPair({ certFile, keyFile });
   const own = createPrivateKey(key);
   const certificate = (all.match(CERTIFICATES) ?? []).find((pem) => {
@@ -113,32 +113,32 @@ export function authorityIn({ certFile, keyFile }: PairFiles): CertificatePair {
   });
   if (certificate !== undefined) return { certificate, key };
   const advice = 'restore the matching CA certificate and key. Nothing was changed';
-  throw new CertificateFault(`${keyFile} does not match any certificate in ${certFile}; ${advice}`);
+  throw new CertificateError(`${keyFile} does not match any certificate in ${certFile}; ${advice}`);
 }
 
 function hostsIn(file: string): readonly string[] {
   if (existsSync(file)) return readCertificate(readFileSync(file, 'utf8')).hosts;
-  throw new CertificateFault(`${file} not found, so the hostnames are unknown; pass --hosts`);
+  throw new CertificateError(`${file} not found, so the hostnames are unknown; pass --hosts`);
 }
 
 async function sign(
-  authority: CertificatePair,
+  ca: CertificatePair,
   { directory, users, days }: CertificateOptions,
   hosts: readonly string[],
-): Promise<MadeCertificates> {
-  const wishes = new Map<string, CertificateWish>();
+): Promise<IssuedCertificates> {
+  const requests = new Map<string, CertificateWish>();
   for (const [name, isPeer] of Object.entries(SERVERS)) {
     const subject = { commonName: '', organization: `${ORGANIZATION} ${name}` };
     const all = [...new Set([...hosts, ...LOCAL])].filter((host) => host !== PEER_NAME);
     if (isPeer) all.push(PEER_NAME);
-    wishes.set(name, { subject, hosts: all, isServer: true, isClient: true, days });
+    requests.set(name, { subject, hosts: all, isServer: true, isClient: true, days });
   }
   for (const user of users) {
     const subject = { commonName: user, organization: ORGANIZATION };
-    wishes.set(`user-${user}`, { subject, hosts: [], isServer: false, isClient: true, days });
+    requests.set(`user-${user}`, { subject, hosts: [], isServer: false, isClient: true, days });
   }
-  for (const [name, wish] of wishes) {
-    writePair(filesOf(directory, name), await makeCertificate(wish, authority));
+  for (const [name, request] of requests) {
+    writePair(filesOf(directory, name), await makeCertificate(request, ca));
   }
   const member = readFileSync(filesOf(directory, 'member').certFile, 'utf8');
   return { directory, users, validTo: readCertificate(member).validTo };

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { readCertificate } from '@conclave/certs';
 import {
-  CertificateFault,
+  CertificateError,
   PEER_NAME,
   initCertificates,
   renewCertificates,
@@ -142,7 +142,7 @@ describe('certs revoke', () => {
     await expect(revoke('mal')).rejects.toThrow('mal has no certificate in');
     await expect(revoke(join(other, 'user-mal.crt'))).rejects.toThrow('was not issued by the CA');
     await expect(revoke(at('member.crt'))).rejects.toThrow('is the current member certificate');
-    await expect(revoke('eve', 'mal')).rejects.toThrow(CertificateFault);
+    await expect(revoke('eve', 'mal')).rejects.toThrow(CertificateError);
     expect(existsSync(at('user-eve.crt'))).toBe(true);
     expect(existsSync(at('revoked.crl'))).toBe(false);
     writeFileSync(at('revoked.crl'), 'no list');

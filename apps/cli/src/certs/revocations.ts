@@ -14,9 +14,9 @@ import {
 } from '@conclave/certs';
 import {
   CERTIFICATES,
-  CertificateFault,
+  CertificateError,
   SERVERS,
-  authorityIn,
+  readCa,
   filesOf,
 } from './certificate-directory.js';
 
@@ -28,22 +28,22 @@ export interface RevocationOptions {
 }
 
 /** The revocation list's path and its total number of entries. */
-export interface Revoked {
+export interface RevocationSummary {
   readonly file: string;
   readonly count: number;
 }
 
 /** Also deletes each revoked user's certificate and key. `certs renew --users` issues new ones. */
-export async function revokeCertificates(options: RevocationOptions): Promise<Revoked> {
+export async function revokeCertificates(options: RevocationOptions): Promise<RevocationSummary> {
   const { directory, names, days } = options;
   const files = filesOf(directory, 'ca');
   for (const file of [files.certFile, files.keyFile]) {
     if (!existsSync(file))
-      throw new CertificateFault(
+      throw new CertificateError(
         `${file} not found; the CA is required to sign the revocation list`,
       );
   }
-  const authority = authorityIn(files);
+  const ca = readCa(files);
   const known = await revocationsIn(directory);
   const all = new Map(known.map((one) => [one.serial, one]));
   const since = new Date();
@@ -51,7 +51,7 @@ export async function revokeCertificates(options: RevocationOptions): Promise<Re
     const serial = serialOf(directory, name);
     if (!all.has(serial)) all.set(serial, { serial, since });
   }
-  await write(directory, [...all.values()], authority, days);
+  await write(directory, [...all.values()], ca, days);
   for (const name of names) {
     const { certFile, keyFile } = filesOf(directory, `user-${name}`);
     for (const file of [certFile, keyFile]) rmSync(file, { force: true });
@@ -62,8 +62,8 @@ export async function revokeCertificates(options: RevocationOptions): Promise<Re
 /** Signs the revocation list again, if there is one. */
 export async function renewRevocations(directory: string, days: number): Promise<void> {
   if (!existsSync(listIn(directory))) return;
-  const authority = authorityIn(filesOf(directory, 'ca'));
-  await write(directory, await revocationsIn(directory), authority, days);
+  const ca = readCa(filesOf(directory, 'ca'));
+  await write(directory, await revocationsIn(directory), ca, days);
 }
 
 function listIn(directory: string): string {
@@ -77,17 +77,17 @@ async function revocationsIn(directory: string): Promise<readonly Revocation[]> 
     return await readRevocationList(readFileSync(file, 'utf8'));
   } catch (error) {
     const advice = 'restore the revocation list that the members use';
-    throw new CertificateFault(`${file}: ${(error as Error).message}; ${advice}`);
+    throw new CertificateError(`${file}: ${(error as Error).message}; ${advice}`);
   }
 }
 
 async function write(
   directory: string,
   revoked: readonly Revocation[],
-  authority: CertificatePair,
+  ca: CertificatePair,
   days: number,
 ): Promise<void> {
-  writeWhole(listIn(directory), await makeRevocationList(revoked, authority, days));
+  writeWhole(listIn(directory), await makeRevocationList(revoked, ca, days));
 }
 
 function serialOf(directory: string, name: string): string {
@@ -95,21 +95,21 @@ function serialOf(directory: string, name: string): string {
   const file = existsSync(own) ? own : name;
   if (!existsSync(file)) {
     const advice = 'pass the name of an existing user or the path of a certificate file';
-    throw new CertificateFault(`${name} has no certificate in ${directory}; ${advice}`);
+    throw new CertificateError(`${name} has no certificate in ${directory}; ${advice}`);
   }
   const certificate = certificateIn(file);
-  const authorities = readFileSync(filesOf(directory, 'ca').certFile, 'utf8');
-  const isOurs = (authorities.match(CERTIFICATES) ?? []).some((pem) =>
+  const caBundle = readFileSync(filesOf(directory, 'ca').certFile, 'utf8');
+  const isOurs = (caBundle.match(CERTIFICATES) ?? []).some((pem) =>
     certificate.checkIssued(new X509Certificate(pem)),
   );
-  if (!isOurs) throw new CertificateFault(`${file} was not issued by the CA in ${directory}`);
+  if (!isOurs) throw new CertificateError(`${file} was not issued by the CA in ${directory}`);
   for (const server of Object.keys(SERVERS)) {
     const used = filesOf(directory, server).certFile;
     if (!existsSync(used) || certificateIn(used).serialNumber !== certificate.serialNumber)
       continue;
     const advice =
       'copy it, run `conclavectl certs renew`, deploy the new certificate, then revoke the copy';
-    throw new CertificateFault(`${file} is the current ${server} certificate; ${advice}`);
+    throw new CertificateError(`${file} is the current ${server} certificate; ${advice}`);
   }
   return certificate.serialNumber.toLowerCase();
 }
@@ -118,6 +118,6 @@ function certificateIn(file: string): X509Certificate {
   try {
     return new X509Certificate(readFileSync(file));
   } catch (error) {
-    throw new CertificateFault(`${file}: ${(error as Error).message}`);
+    throw new CertificateError(`${file}: ${(error as Error).message}`);
   }
 }

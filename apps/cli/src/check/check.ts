@@ -7,19 +7,23 @@ import { KvService, MaintenanceService } from '@conclave/wire';
 import {
   EXIT_BAD_FEATURE,
   EXIT_INVALID_INPUT,
-  ExitFault,
+  ExitError,
   failureText,
 } from '../subcommand/errors.js';
 import { CHECK_DATASCALE, CHECK_PERF } from '../flags/flag-table.js';
 import type { KeyRange } from '../keys/key-range.js';
 import { goQuote } from '../print/go-quote.js';
 import { progressBar } from '../terminal/progress-bar.js';
-import { type Line, type Place, etcdctlCommand } from '../subcommand/etcdctl-command.js';
-import { Load, type LoadResult } from './load.js';
+import {
+  type CommandArguments,
+  type EtcdctlContext,
+  etcdctlCommand,
+} from '../subcommand/etcdctl-command.js';
+import { PutLoad, type LoadResult } from './load.js';
 import { residentBytes } from './resident-bytes.js';
 
 const SECONDS = 60;
-const CLEANING_MS = 30_000;
+const CLEANUP_TIMEOUT_MS = 30_000;
 const SLOWEST_SECONDS = 0.5;
 const DEVIATION_SECONDS = 0.1;
 
@@ -30,17 +34,17 @@ const CLIENTS = { s: 50, m: 200, l: 500, xl: 1_000 } as const;
 const PUTS_PER_SECOND = { s: 150, m: 1_000, l: 8_000, xl: 15_000 } as const;
 const PUTS = { s: 10_000, m: 100_000, l: 1_000_000, xl: 3_000_000 } as const;
 
-interface CheckAsked {
+interface CheckOptions {
   readonly model: 's' | 'm' | 'l' | 'xl';
   readonly prefix: string;
   readonly compacts: boolean;
   readonly defragments: boolean;
 }
 
-function readCheck({ flags }: Line): CheckAsked {
+function readCheck({ flags }: CommandArguments): CheckOptions {
   const load = flags.text('load');
   const model = ALIASES[load];
-  if (model === undefined) throw new ExitFault(`unknown load option ${load}`, EXIT_BAD_FEATURE);
+  if (model === undefined) throw new ExitError(`unknown load option ${load}`, EXIT_BAD_FEATURE);
   return {
     model,
     prefix: flags.text('prefix'),
@@ -49,42 +53,42 @@ function readCheck({ flags }: Line): CheckAsked {
   };
 }
 
-export const perfVerb = etcdctlCommand<CheckAsked>({
+export const perfCommand = etcdctlCommand<CheckOptions>({
   flags: CHECK_PERF,
-  answer: null,
+  responseType: null,
   read: readCheck,
-  run: async (asked, place) => {
-    const { model, prefix } = asked;
-    await wantEmpty(prefix, "'etcdctl del --prefix %s'", place);
+  run: async (options, context) => {
+    const { model, prefix } = options;
+    await requireEmptyPrefix(prefix, "'etcdctl del --prefix %s'", context);
     const rate = PUTS_PER_SECOND[model];
     const sizes = { keyBytes: 256, valueBytes: 1_024 };
-    const load = new Load(place.connection, {
+    const load = new PutLoad(context.connection, {
       ...{ prefix: encodeUtf8(prefix), clients: CLIENTS[model], rate, ...sizes },
     });
-    const result = await watched(load, rate * SECONDS, SECONDS * 1_000, place);
+    const result = await runWithProgress(load, rate * SECONDS, SECONDS * 1_000, context);
     if (result === null) {
-      await cleanUp({ ...asked, compacts: false, defragments: false }, place);
+      await cleanUp({ ...options, compacts: false, defragments: false }, context);
       throw interrupted();
     }
-    await cleanUp(asked, place);
-    return judge(result, rate, place);
+    await cleanUp(options, context);
+    return printVerdict(result, rate, context);
   },
 });
 
 /** An interrupted check must not exit with 0, which scripts would take for a pass. */
-function interrupted(): ExitFault {
-  return new ExitFault('interrupted before the check finished', 1);
+function interrupted(): ExitError {
+  return new ExitError('interrupted before the check finished', 1);
 }
 
 /** Prints the verdict and returns the exit code. */
-function judge(result: LoadResult, rate: number, { out }: Place): number {
-  const { perSecond, slowestSeconds, deviationSeconds, faults } = result;
+function printVerdict(result: LoadResult, rate: number, { out }: EtcdctlContext): number {
+  const { perSecond, slowestSeconds, deviationSeconds, errors } = result;
   const writes = `${Math.trunc(perSecond) + 1} writes/s`;
   const isFast = perSecond / rate > 0.9;
   const isSteady = slowestSeconds <= SLOWEST_SECONDS;
   const isEven = deviationSeconds <= DEVIATION_SECONDS;
   const [slowest, deviation] = [`${slowestSeconds.toFixed(6)}s`, `${deviationSeconds.toFixed(6)}s`];
-  tellFaults(faults, out);
+  printErrors(errors, out);
   out.line(isFast ? `PASS: Throughput is ${writes}` : `FAIL: Throughput too low: ${writes}`);
   out.line(
     isSteady
@@ -92,19 +96,19 @@ function judge(result: LoadResult, rate: number, { out }: Place): number {
       : `Slowest request took too long: ${slowest}`,
   );
   out.line(isEven ? `PASS: Stddev is ${deviation}` : `Stddev too high: ${deviation}`);
-  const isPassed = faults.size === 0 && isFast && isSteady && isEven;
+  const isPassed = errors.size === 0 && isFast && isSteady && isEven;
   out.print(isPassed ? 'PASS' : 'FAIL');
   return isPassed ? 0 : 1;
 }
 
-export const datascaleVerb = etcdctlCommand<CheckAsked>({
+export const datascaleCommand = etcdctlCommand<CheckOptions>({
   flags: CHECK_DATASCALE,
-  answer: null,
+  responseType: null,
   read: readCheck,
-  run: async (asked, place) => {
-    const { model, prefix } = asked;
-    const { out, connection } = place;
-    await wantEmpty(prefix, 'etcdctl del --prefix %s', place);
+  run: async (options, context) => {
+    const { model, prefix } = options;
+    const { out, connection } = context;
+    await requireEmptyPrefix(prefix, 'etcdctl del --prefix %s', context);
     const before = await residentBytes(connection);
     const [total, clients] = [PUTS[model], CLIENTS[model]];
     out.print(
@@ -112,15 +116,15 @@ export const datascaleVerb = etcdctlCommand<CheckAsked>({
         `${clients} concurrent clients].`,
     );
     const sizes = { keyBytes: 512, valueBytes: 512 };
-    const load = new Load(connection, {
+    const load = new PutLoad(connection, {
       ...{ prefix: encodeUtf8(prefix), clients, rate: Infinity, ...sizes },
     });
-    const result = await watched(load, total, null, place);
+    const result = await runWithProgress(load, total, null, context);
     const after = result === null ? 0 : await residentBytes(connection);
-    await cleanUp(asked, place);
+    await cleanUp(options, context);
     if (result === null) throw interrupted();
-    if (result.faults.size > 0) {
-      tellFaults(result.faults, out);
+    if (result.errors.size > 0) {
+      printErrors(result.errors, out);
       out.flush();
       return 1;
     }
@@ -130,10 +134,10 @@ export const datascaleVerb = etcdctlCommand<CheckAsked>({
   },
 });
 
-function tellFaults(faults: LoadResult['faults'], out: Place['out']): void {
-  if (faults.size === 0) return;
+function printErrors(errors: LoadResult['errors'], out: EtcdctlContext['out']): void {
+  if (errors.size === 0) return;
   out.line('FAIL: too many errors');
-  for (const [text, times] of faults) out.line(`FAIL: ERROR(${text}) -> ${times}`);
+  for (const [text, times] of errors) out.line(`FAIL: ERROR(${text}) -> ${times}`);
 }
 
 function keysOf(prefix: string): KeyRange {
@@ -145,23 +149,27 @@ function keysOf(prefix: string): KeyRange {
  * Throws if the prefix has keys. `advice` is etcdctl's wording, which differs between the two
  * checks.
  */
-async function wantEmpty(prefix: string, advice: string, { endpoints }: Place): Promise<void> {
-  const { kvs } = await endpoints.ask(KvService.range, { ...keysOf(prefix), limit: 1 });
+async function requireEmptyPrefix(
+  prefix: string,
+  advice: string,
+  { endpoints }: EtcdctlContext,
+): Promise<void> {
+  const { kvs } = await endpoints.request(KvService.range, { ...keysOf(prefix), limit: 1 });
   if (kvs.length === 0) return;
   const remedy = advice.replace('%s', prefix);
   const text = `prefix ${goQuote(prefix)} has keys. Delete with ${remedy} first`;
-  throw new ExitFault(text, EXIT_INVALID_INPUT);
+  throw new ExitError(text, EXIT_INVALID_INPUT);
 }
 
 /**
  * Runs the load with a progress bar. Returns null if interrupted; the keys still need to be
  * deleted.
  */
-async function watched(
-  load: Load,
+async function runWithProgress(
+  load: PutLoad,
   total: number,
   forMs: number | null,
-  { err }: Place,
+  { err }: EtcdctlContext,
 ): Promise<LoadResult | null> {
   const bar = progressBar('puts', err, String);
   const stop = new AbortController();
@@ -184,25 +192,29 @@ async function watched(
   }
 }
 
-async function cleanUp(asked: CheckAsked, { endpoints, out }: Place): Promise<void> {
-  const options = { timeoutMs: CLEANING_MS };
+async function cleanUp(options: CheckOptions, { endpoints, out }: EtcdctlContext): Promise<void> {
+  const timeout = { timeoutMs: CLEANUP_TIMEOUT_MS };
   let revision = 0;
   try {
-    const answer = await endpoints.ask(KvService.deleteRange, keysOf(asked.prefix), options);
-    revision = answer.header?.revision ?? 0;
+    const response = await endpoints.request(
+      KvService.deleteRange,
+      keysOf(options.prefix),
+      timeout,
+    );
+    revision = response.header?.revision ?? 0;
   } catch (error) {
     return out.print(`FAIL: Cleanup failed during key deletion: ERROR(${failureText(error)})`);
   }
-  if (asked.compacts) {
+  if (options.compacts) {
     out.print(`Compacting with revision ${revision}`);
-    await endpoints.ask(KvService.compact, { revision, physical: true }, options);
+    await endpoints.request(KvService.compact, { revision, physical: true }, timeout);
     out.print(`Compacted with revision ${revision}`);
   }
-  if (!asked.defragments) return;
+  if (!options.defragments) return;
   for (const url of endpoints.urls) {
     const name = goQuote(url.replace(/^https?:\/\//, ''));
     out.print(`Defragmenting ${name}`);
-    await endpoints.askAt(url, MaintenanceService.defragment, {}, options);
+    await endpoints.requestAt(url, MaintenanceService.defragment, {}, timeout);
     out.print(`Defragmented ${name}`);
   }
 }

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { KvService } from '@conclave/wire';
 import { failureText } from '../subcommand/errors.js';
-import type { Connection } from '../connection/connection-settings.js';
+import type { ConnectionSettings } from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
 
 /** Additional clients share these connections. */
@@ -27,10 +27,10 @@ export interface LoadResult {
   readonly slowestSeconds: number;
   readonly deviationSeconds: number;
   /** The number of failed requests, by error message. */
-  readonly faults: ReadonlyMap<string, number>;
+  readonly errors: ReadonlyMap<string, number>;
 }
 
-export class Load {
+export class PutLoad {
   /** The number of successful puts. */
   done = 0;
   readonly #options: LoadOptions;
@@ -42,7 +42,7 @@ export class Load {
   #sumMs = 0;
   #squaresMs = 0;
 
-  constructor(connection: Connection, options: LoadOptions) {
+  constructor(connection: ConnectionSettings, options: LoadOptions) {
     this.#options = options;
     const many = Math.min(CONNECTIONS_MAX, options.clients);
     this.#connections = Array.from({ length: many }, () => new Endpoints(connection));
@@ -72,7 +72,7 @@ export class Load {
       perSecond: this.done / seconds,
       slowestSeconds: this.#slowestMs / 1_000,
       deviationSeconds: Math.sqrt(Math.max(0, variance)) / 1_000,
-      faults: this.#faults,
+      errors: this.#faults,
     };
   }
 
@@ -82,15 +82,15 @@ export class Load {
     key.set(prefix);
     key.set(randomBytes(RANDOM_BYTES), prefix.length);
     const connection = this.#connections[number % this.#connections.length] as Endpoints;
-    const askedMs = performance.now();
+    const sentMs = performance.now();
     try {
-      await connection.ask(KvService.put, { key, value: new Uint8Array(valueBytes) });
+      await connection.request(KvService.put, { key, value: new Uint8Array(valueBytes) });
     } catch (error) {
       const text = failureText(error);
       this.#faults.set(text, (this.#faults.get(text) ?? 0) + 1);
       return;
     }
-    const tookMs = performance.now() - askedMs;
+    const tookMs = performance.now() - sentMs;
     this.done++;
     this.#slowestMs = Math.max(this.#slowestMs, tookMs);
     this.#sumMs += tookMs;

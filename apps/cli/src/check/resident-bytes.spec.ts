@@ -7,10 +7,10 @@ test('verifies the certificate of an IPv6 endpoint against the address without b
     hosts.push(host);
     throw new Error('stop before connecting');
   };
-  const asked = residentBytes({
+  const options = residentBytes({
     ...{ endpoints: ['https://[::1]:2379'], commandTimeoutMs: 1_000, dialTimeoutMs: 1_000 },
     ...{ tls: { dialOptions } as unknown as Tls, login: null },
   });
-  await expect(asked).rejects.toThrow('stop before connecting');
+  await expect(options).rejects.toThrow('stop before connecting');
   expect(hosts).toEqual(['::1']);
 });

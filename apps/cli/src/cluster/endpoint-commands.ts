@@ -5,23 +5,23 @@
 import { Status, encodeUtf8 } from '@conclave/base';
 import { ClientError } from '@conclave/sdk';
 import { AlarmAction, KvService, MaintenanceService } from '@conclave/wire';
-import { EXIT_ERROR, ExitFault, failureText } from '../subcommand/errors.js';
+import { EXIT_ERROR, ExitError, failureText } from '../subcommand/errors.js';
 import { DEFRAG, ENDPOINTS, HASHKV } from '../flags/flag-table.js';
 import { goDuration } from '../print/go-duration.js';
 import { enumName } from '../print/enum-name.js';
-import { unsupportedForm } from '../print/printer.js';
-import { type Place, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { unsupportedFormat } from '../print/printer.js';
+import { type EtcdctlContext, etcdctlCommand } from '../subcommand/etcdctl-command.js';
 import { numberOf } from '../flags/parse-flags.js';
 import {
-  type AnswerOf,
+  type EndpointResponse,
   HASH_LIST,
-  type Health,
+  type EndpointHealth,
   STATUS_LIST,
   showHealth,
   showList,
 } from './endpoint-lists.js';
 import {
-  type EndpointsAsked,
+  type EndpointSelection,
   type NamedEndpoint,
   endpointsOf,
   readEndpoints,
@@ -31,91 +31,100 @@ import {
 const KEY = encodeUtf8('health');
 
 /** Returns the endpoints of a subcommand that prints a list, which has no protobuf encoding. */
-function listedEndpoints(asked: EndpointsAsked, place: Place): Promise<readonly NamedEndpoint[]> {
-  if (place.printer.form === 'protobuf') throw unsupportedForm('protobuf');
-  return endpointsOf(asked, place);
+function listedEndpoints(
+  options: EndpointSelection,
+  context: EtcdctlContext,
+): Promise<readonly NamedEndpoint[]> {
+  if (context.printer.format === 'protobuf') throw unsupportedFormat('protobuf');
+  return endpointsOf(options, context);
 }
 
 /** Queries each endpoint in turn, prints each failure, and returns the last failure's message. */
-async function answersOf<T>(
-  asked: EndpointsAsked,
-  place: Place,
+async function queryEach<T>(
+  options: EndpointSelection,
+  context: EtcdctlContext,
   what: string,
-  ask: (url: string) => Promise<T>,
-): Promise<{ readonly answers: readonly AnswerOf<T>[]; readonly fault: string | null }> {
-  const answers: AnswerOf<T>[] = [];
-  let fault: string | null = null;
-  for (const { name, url } of await listedEndpoints(asked, place)) {
+  send: (url: string) => Promise<T>,
+): Promise<{
+  readonly responses: readonly EndpointResponse<T>[];
+  readonly failure: string | null;
+}> {
+  const responses: EndpointResponse<T>[] = [];
+  let failure: string | null = null;
+  for (const { name, url } of await listedEndpoints(options, context)) {
     try {
-      answers.push({ endpoint: name, answer: await ask(url) });
+      responses.push({ endpoint: name, response: await send(url) });
     } catch (error) {
-      fault = failureText(error);
-      place.err.print(`Failed to get the ${what} of endpoint ${name} (${fault})`);
+      failure = failureText(error);
+      context.err.print(`Failed to get the ${what} of endpoint ${name} (${failure})`);
     }
   }
-  return { answers, fault };
+  return { responses, failure };
 }
 
-export const statusVerb = etcdctlCommand({
+export const statusCommand = etcdctlCommand({
   flags: ENDPOINTS,
-  answer: null,
+  responseType: null,
   read: readEndpoints,
-  run: async (asked, place) => {
-    const { answers, fault } = await answersOf(asked, place, 'status', (url) =>
-      place.endpoints.askAt(url, MaintenanceService.status, {}),
+  run: async (options, context) => {
+    const { responses, failure } = await queryEach(options, context, 'status', (url) =>
+      context.endpoints.requestAt(url, MaintenanceService.status, {}),
     );
-    showList(STATUS_LIST, answers, place);
-    return fault === null ? 0 : EXIT_ERROR;
+    showList(STATUS_LIST, responses, context);
+    return failure === null ? 0 : EXIT_ERROR;
   },
 });
 
-export const hashKvVerb = etcdctlCommand({
+export const hashKvCommand = etcdctlCommand({
   flags: HASHKV,
-  answer: null,
+  responseType: null,
   read: (line, call) => ({ ...readEndpoints(line, call), revision: numberOf(line.flags, 'rev') }),
-  run: async ({ revision, ...asked }, place) => {
-    const { answers, fault } = await answersOf(asked, place, 'hash', (url) =>
-      place.endpoints.askAt(url, MaintenanceService.hashKV, { revision }),
+  run: async ({ revision, ...options }, context) => {
+    const { responses, failure } = await queryEach(options, context, 'hash', (url) =>
+      context.endpoints.requestAt(url, MaintenanceService.hashKV, { revision }),
     );
-    showList(HASH_LIST, answers, place);
-    if (fault !== null) throw new Error(fault);
+    showList(HASH_LIST, responses, context);
+    if (failure !== null) throw new Error(failure);
   },
 });
 
-export const healthVerb = etcdctlCommand<EndpointsAsked>({
+export const healthCommand = etcdctlCommand<EndpointSelection>({
   flags: ENDPOINTS,
-  answer: null,
+  responseType: null,
   read: readEndpoints,
-  run: async (asked, place) => {
+  run: async (options, context) => {
     const rows = await Promise.all(
-      (await listedEndpoints(asked, place)).map((endpoint) => healthOf(endpoint, place)),
+      (await listedEndpoints(options, context)).map((endpoint) => healthOf(endpoint, context)),
     );
-    showHealth(rows, place);
+    showHealth(rows, context);
     if (rows.some(({ error }) => error !== '')) {
-      throw new ExitFault('unhealthy cluster', EXIT_ERROR);
+      throw new ExitError('unhealthy cluster', EXIT_ERROR);
     }
   },
 });
 
 /** An endpoint is healthy if it serves a linearizable read and reports no alarm. */
-async function healthOf({ name, url }: NamedEndpoint, { endpoints }: Place): Promise<Health> {
+async function healthOf(
+  { name, url }: NamedEndpoint,
+  { endpoints }: EtcdctlContext,
+): Promise<EndpointHealth> {
   const startMs = performance.now();
-  let fault: string | null = null;
+  let failure: string | null = null;
   try {
-    await endpoints.askAt(url, KvService.range, { key: KEY });
+    await endpoints.requestAt(url, KvService.range, { key: KEY });
   } catch (error) {
     // etcdctl counts a permission error as healthy, because the cluster did process the request.
     const isRefused = error instanceof ClientError && error.status === Status.PERMISSION_DENIED;
-    if (!isRefused) fault = failureText(error);
+    if (!isRefused) failure = failureText(error);
   }
   const took = goDuration(performance.now() - startMs);
-  const ended = (error: string): Health => {
+  const ended = (error: string): EndpointHealth => {
     return { endpoint: name, health: error === '', took, error };
   };
-  if (fault !== null) return ended(fault);
+  if (failure !== null) return ended(failure);
   try {
     const action = AlarmAction.GET;
-    const { alarms } = await endpoints.askAt(url, MaintenanceService.alarm, { action });
+    const { alarms } = await endpoints.requestAt(url, MaintenanceService.alarm, { action });
     const names = alarms.map(({ alarm }) => `${enumName('etcdserverpb.AlarmType', alarm)} `);
     return ended(names.length === 0 ? '' : `Active Alarm(s): ${names.join('')}`);
   } catch {
@@ -123,34 +132,34 @@ async function healthOf({ name, url }: NamedEndpoint, { endpoints }: Place): Pro
   }
 }
 
-interface DefragAsked extends EndpointsAsked {
+interface DefragOptions extends EndpointSelection {
   /** The data directory of a stopped etcd, or null to defragment the endpoints. */
   readonly dataDir: string | null;
 }
 
-export const defragVerb = etcdctlCommand<DefragAsked>({
+export const defragCommand = etcdctlCommand<DefragOptions>({
   flags: DEFRAG,
-  answer: null,
+  responseType: null,
   read: (line, call) => {
     const dataDir = line.flags.given('data-dir') || null;
     if (dataDir === null && call.program === 'etcdutl') {
-      throw new ExitFault('required flag(s) "data-dir" not set', EXIT_ERROR);
+      throw new ExitError('required flag(s) "data-dir" not set', EXIT_ERROR);
     }
     return { ...readEndpoints(line, call), dataDir };
   },
-  run: async ({ dataDir, ...asked }, place) => {
-    const { endpoints, out, err } = place;
+  run: async ({ dataDir, ...options }, context) => {
+    const { endpoints, out, err } = context;
     if (dataDir !== null) {
       const { defragData } = await import('../etcdutl/etcdutl-commands.js');
       await defragData(dataDir, err);
       return 0;
     }
     let exitCode = 0;
-    for (const { name, url } of await endpointsOf(asked, place)) {
+    for (const { name, url } of await endpointsOf(options, context)) {
       const startMs = performance.now();
       const took = (): string => `took ${goDuration(performance.now() - startMs)}`;
       try {
-        await endpoints.askAt(url, MaintenanceService.defragment, {});
+        await endpoints.requestAt(url, MaintenanceService.defragment, {});
         out.print(`Finished defragmenting etcd member[${name}]. ${took()}`);
       } catch (error) {
         const text = failureText(error);

@@ -7,12 +7,12 @@ import { HashKVResponse, StatusResponse } from '@conclave/wire';
 import { headerFields } from '../print/fields.js';
 import { goQuote } from '../print/go-quote.js';
 import { messageJson } from '../print/json.js';
-import { Page } from '../print/print-buffer.js';
-import type { Form } from '../print/printer.js';
+import { PrintBuffer } from '../print/print-buffer.js';
+import type { OutputFormat } from '../print/printer.js';
 import { tableLines } from '../print/table.js';
-import type { Place } from '../subcommand/etcdctl-command.js';
+import type { EtcdctlContext } from '../subcommand/etcdctl-command.js';
 
-export interface Health {
+export interface EndpointHealth {
   readonly endpoint: string;
   readonly health: boolean;
   readonly took: string;
@@ -20,94 +20,105 @@ export interface Health {
   readonly error: string;
 }
 
-export interface AnswerOf<T> {
+export interface EndpointResponse<T> {
   readonly endpoint: string;
-  readonly answer: T;
+  readonly response: T;
 }
 
 /** How to print one kind of row in each format. */
-interface ListForms<T> {
-  readonly heads: readonly string[];
+interface ListFormats<T> {
+  readonly headers: readonly string[];
   cells(row: T): readonly string[];
   json(row: T): string;
-  fields(row: T, page: Page): void;
+  fields(row: T, page: PrintBuffer): void;
 }
 
-function write<T>(forms: ListForms<T>, rows: readonly T[], form: Form, page: Page): void {
-  switch (form) {
+function write<T>(
+  formats: ListFormats<T>,
+  rows: readonly T[],
+  format: OutputFormat,
+  page: PrintBuffer,
+): void {
+  switch (format) {
     case 'json':
       // Go encodes an empty (nil) slice as null.
-      return page.line(rows.length === 0 ? 'null' : `[${rows.map(forms.json).join(',')}]`);
+      return page.line(rows.length === 0 ? 'null' : `[${rows.map(formats.json).join(',')}]`);
     case 'table':
-      for (const line of tableLines(forms.heads, rows.map(forms.cells))) page.line(line);
+      for (const line of tableLines(formats.headers, rows.map(formats.cells))) page.line(line);
       return;
     case 'fields':
       for (const row of rows) {
-        forms.fields(row, page);
+        formats.fields(row, page);
         page.line('');
       }
       return;
     default:
-      for (const row of rows) page.line(forms.cells(row).join(', '));
+      for (const row of rows) page.line(formats.cells(row).join(', '));
   }
 }
 
-export const STATUS_LIST: ListForms<AnswerOf<StatusResponse>> = {
-  heads: [
+export const STATUS_LIST: ListFormats<EndpointResponse<StatusResponse>> = {
+  headers: [
     ...['ENDPOINT', 'ID', 'VERSION', 'STORAGE VERSION', 'DB SIZE', 'IN USE'],
     ...['PERCENTAGE NOT IN USE', 'QUOTA', 'IS LEADER', 'IS LEARNER', 'RAFT TERM', 'RAFT INDEX'],
     ...['RAFT APPLIED INDEX', 'ERRORS', 'DOWNGRADE TARGET VERSION', 'DOWNGRADE ENABLED'],
   ],
-  cells: ({ endpoint, answer }) => {
-    const { dbSize, dbSizeInUse, header, downgradeInfo } = answer;
+  cells: ({ endpoint, response }) => {
+    const { dbSize, dbSizeInUse, header, downgradeInfo } = response;
     const inUse = dbSize === 0 ? 100 : Math.trunc((dbSizeInUse * 100) / dbSize);
     return [
-      ...[endpoint, hexId(header?.memberId ?? 0n), answer.version, answer.storageVersion],
+      ...[endpoint, hexId(header?.memberId ?? 0n), response.version, response.storageVersion],
       ...[bytesText(dbSize), bytesText(dbSizeInUse), `${100 - inUse}%`],
-      ...[bytesText(answer.dbSizeQuota), String(answer.leader === header?.memberId)],
-      ...[answer.isLearner, answer.raftTerm, answer.raftIndex, answer.raftAppliedIndex].map(String),
-      ...[answer.errors.join(', '), downgradeInfo?.targetVersion ?? ''],
+      ...[bytesText(response.dbSizeQuota), String(response.leader === header?.memberId)],
+      ...[response.isLearner, response.raftTerm, response.raftIndex, response.raftAppliedIndex].map(
+        String,
+      ),
+      ...[response.errors.join(', '), downgradeInfo?.targetVersion ?? ''],
       String(downgradeInfo?.enabled ?? false),
     ];
   },
-  json: ({ endpoint, answer }) =>
-    `{"Endpoint":${JSON.stringify(endpoint)},"Status":${messageJson(StatusResponse.typeName, answer)}}`,
-  fields: ({ endpoint, answer }, page) => {
-    headerFields(answer.header, page);
+  json: ({ endpoint, response }) =>
+    `{"Endpoint":${JSON.stringify(endpoint)},"Status":${messageJson(StatusResponse.typeName, response)}}`,
+  fields: ({ endpoint, response }, page) => {
+    headerFields(response.header, page);
     const rows: readonly (readonly [string, string | number | bigint | boolean])[] = [
-      ['Version', goQuote(answer.version)],
-      ['StorageVersion', goQuote(answer.storageVersion)],
-      ['DBSize', answer.dbSize],
-      ['DBSizeInUse', answer.dbSizeInUse],
-      ['DBSizeQuota', answer.dbSizeQuota],
-      ['Leader', answer.leader],
-      ['IsLearner', answer.isLearner],
-      ['RaftIndex', answer.raftIndex],
-      ['RaftAppliedIndex', answer.raftAppliedIndex],
-      ['Errors', `[${answer.errors.join(' ')}]`],
+      ['Version', goQuote(response.version)],
+      ['StorageVersion', goQuote(response.storageVersion)],
+      ['DBSize', response.dbSize],
+      ['DBSizeInUse', response.dbSizeInUse],
+      ['DBSizeQuota', response.dbSizeQuota],
+      ['Leader', response.leader],
+      ['IsLearner', response.isLearner],
+      ['RaftIndex', response.raftIndex],
+      ['RaftAppliedIndex', response.raftAppliedIndex],
+      ['Errors', `[${response.errors.join(' ')}]`],
       ['Endpoint', goQuote(endpoint)],
-      ['DowngradeTargetVersion', goQuote(answer.downgradeInfo?.targetVersion ?? '')],
-      ['DowngradeEnabled', answer.downgradeInfo?.enabled ?? false],
+      ['DowngradeTargetVersion', goQuote(response.downgradeInfo?.targetVersion ?? '')],
+      ['DowngradeEnabled', response.downgradeInfo?.enabled ?? false],
     ];
     for (const [name, value] of rows) page.line(`"${name}" : ${value}`);
   },
 };
 
-export const HASH_LIST: ListForms<AnswerOf<HashKVResponse>> = {
-  heads: ['ENDPOINT', 'HASH', 'HASH REVISION'],
-  cells: ({ endpoint, answer }) => [endpoint, String(answer.hash), String(answer.hashRevision)],
-  json: ({ endpoint, answer }) =>
-    `{"Endpoint":${JSON.stringify(endpoint)},"HashKV":${messageJson(HashKVResponse.typeName, answer)}}`,
-  fields: ({ endpoint, answer }, page) => {
-    headerFields(answer.header, page);
+export const HASH_LIST: ListFormats<EndpointResponse<HashKVResponse>> = {
+  headers: ['ENDPOINT', 'HASH', 'HASH REVISION'],
+  cells: ({ endpoint, response }) => [
+    endpoint,
+    String(response.hash),
+    String(response.hashRevision),
+  ],
+  json: ({ endpoint, response }) =>
+    `{"Endpoint":${JSON.stringify(endpoint)},"HashKV":${messageJson(HashKVResponse.typeName, response)}}`,
+  fields: ({ endpoint, response }, page) => {
+    headerFields(response.header, page);
     page.line(`"Endpoint" : ${goQuote(endpoint)}`);
-    page.line(`"Hash" : ${answer.hash}`);
-    page.line(`"HashRevision" : ${answer.hashRevision}`);
+    page.line(`"Hash" : ${response.hash}`);
+    page.line(`"HashRevision" : ${response.hashRevision}`);
   },
 };
 
-const HEALTH: ListForms<Health> = {
-  heads: ['ENDPOINT', 'HEALTH', 'TOOK', 'ERROR'],
+const HEALTH: ListFormats<EndpointHealth> = {
+  headers: ['ENDPOINT', 'HEALTH', 'TOOK', 'ERROR'],
   cells: ({ endpoint, health, took, error }) => [endpoint, String(health), took, error],
   json: ({ error, ...rest }) => JSON.stringify(error === '' ? rest : { ...rest, error }),
   fields: ({ endpoint, health, took, error }, page) => {
@@ -119,24 +130,24 @@ const HEALTH: ListForms<Health> = {
 };
 
 export function showList<T>(
-  forms: ListForms<T>,
+  formats: ListFormats<T>,
   rows: readonly T[],
-  { printer, out }: Place,
+  { printer, out }: EtcdctlContext,
 ): void {
-  const page = new Page(printer.hex, out);
-  write(forms, rows, printer.form, page);
+  const page = new PrintBuffer(printer.hex, out);
+  write(formats, rows, printer.format, page);
   page.end();
 }
 
-export function showHealth(rows: readonly Health[], place: Place): void {
-  if (place.printer.form !== 'simple') return showList(HEALTH, rows, place);
+export function showHealth(rows: readonly EndpointHealth[], context: EtcdctlContext): void {
+  if (context.printer.format !== 'simple') return showList(HEALTH, rows, context);
   for (const { endpoint, took, error } of rows) {
     if (error === '') {
-      place.out.line(`${endpoint} is healthy: successfully committed proposal: took = ${took}`);
+      context.out.line(`${endpoint} is healthy: successfully committed proposal: took = ${took}`);
     } else {
-      place.err.line(`${endpoint} is unhealthy: failed to commit proposal: ${error}`);
+      context.err.line(`${endpoint} is unhealthy: failed to commit proposal: ${error}`);
     }
   }
-  place.out.flush();
-  place.err.flush();
+  context.out.flush();
+  context.err.flush();
 }

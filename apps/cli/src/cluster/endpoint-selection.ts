@@ -4,11 +4,11 @@
  */
 import { ClusterService } from '@conclave/wire';
 import { failureText } from '../subcommand/errors.js';
-import type { Call } from '../commands/command.js';
+import type { CommandCall } from '../commands/command.js';
 import { endpointNames, settingOf } from '../connection/connection-settings.js';
-import type { Line, Place } from '../subcommand/etcdctl-command.js';
+import type { CommandArguments, EtcdctlContext } from '../subcommand/etcdctl-command.js';
 
-export interface EndpointsAsked {
+export interface EndpointSelection {
   /** The endpoints as the user wrote them, which is how they are printed. */
   readonly names: readonly string[];
   readonly ofCluster: boolean;
@@ -19,18 +19,21 @@ export interface NamedEndpoint {
   readonly url: string;
 }
 
-export function readEndpoints({ flags }: Line, { environment }: Call): EndpointsAsked {
+export function readEndpoints(
+  { flags }: CommandArguments,
+  { environment }: CommandCall,
+): EndpointSelection {
   const names = endpointNames(settingOf(flags, environment, 'endpoints'));
   return { names, ofCluster: flags.bool('cluster') };
 }
 
 export async function endpointsOf(
-  { names, ofCluster }: EndpointsAsked,
-  { endpoints }: Place,
+  { names, ofCluster }: EndpointSelection,
+  { endpoints }: EtcdctlContext,
 ): Promise<readonly NamedEndpoint[]> {
   if (!ofCluster) return endpoints.urls.map((url, i) => ({ name: names[i] ?? url, url }));
   try {
-    const { members } = await endpoints.ask(ClusterService.memberList, { linearizable: true });
+    const { members } = await endpoints.request(ClusterService.memberList, { linearizable: true });
     return members.flatMap(({ clientURLs }) =>
       clientURLs.map((name) => ({ name, url: name.replace(/\/$/, '') })),
     );

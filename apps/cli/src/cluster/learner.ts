@@ -13,15 +13,15 @@ import {
   type ResponseHeader,
 } from '@conclave/wire';
 import { type Endpoints, isUnavailable } from '../connection/endpoints.js';
-import { surveyed } from './member-status.js';
+import { fetchStatuses } from './member-status.js';
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 const UNHEALTHY_MS = 12_000;
 
-export interface Newcomer {
+export interface PromotionOptions {
   readonly id: bigint;
   readonly waitMs: number;
-  say(line: string): void;
+  log(line: string): void;
 }
 
 /**
@@ -30,16 +30,16 @@ export interface Newcomer {
  */
 export async function promoteWhenReady(
   endpoints: Endpoints,
-  { id, waitMs, say }: Newcomer,
+  { id, waitMs, log }: PromotionOptions,
 ): Promise<ResponseHeader | null> {
   const deadlineMs = performance.now() + waitMs;
-  let said = '';
+  let lastMessage = '';
   const progress = (line: string): void => {
-    if (line !== said) say(line);
-    said = line;
+    if (line !== lastMessage) log(line);
+    lastMessage = line;
   };
   for (;;) {
-    const state = await look(endpoints, id);
+    const state = await pollLearner(endpoints, id);
     if (state.type === 'voter') return state.header;
     progress(`${hexId(id)}: ${state.text}`);
     if (state.type === 'ready') {
@@ -48,11 +48,11 @@ export async function promoteWhenReady(
     }
     if (performance.now() > deadlineMs) {
       throw new Error(
-        `timed out waiting for the learner to catch up (${said}); ` +
+        `timed out waiting for the learner to catch up (${lastMessage}); ` +
           `when it has, run \`conclavectl member promote ${hexId(id)}\``,
       );
     }
-    await new Promise((done) => setTimeout(done, LOOK_MS));
+    await new Promise((done) => setTimeout(done, POLL_MS));
   }
 }
 
@@ -63,22 +63,22 @@ export async function promoteWhenReady(
 export async function addLearner(
   endpoints: Endpoints,
   peerURLs: readonly string[],
-  say: (line: string) => void,
+  log: (line: string) => void,
 ): Promise<MemberAddResponse> {
   const deadlineMs = performance.now() + UNHEALTHY_MS;
-  for (let said = false; ; said = true) {
+  for (let lastMessage = false; ; lastMessage = true) {
     try {
       const request = { peerURLs: [...peerURLs], isLearner: true };
-      return await endpoints.ask(ClusterService.memberAdd, request);
+      return await endpoints.request(ClusterService.memberAdd, request);
     } catch (error) {
-      const isPassing = (error as Error).message === EtcdError.UNHEALTHY_CLUSTER;
-      if (!isPassing || performance.now() > deadlineMs) throw error;
-      if (!said) {
-        say('the cluster is unhealthy; waiting until all members have been connected for 5s');
-        const silent = await silentMembers(endpoints);
-        if (silent !== '') say(`no response from ${silent}`);
+      const isTransient = (error as Error).message === EtcdError.UNHEALTHY_CLUSTER;
+      if (!isTransient || performance.now() > deadlineMs) throw error;
+      if (!lastMessage) {
+        log('the cluster is unhealthy; waiting until all members have been connected for 5s');
+        const unreachable = await unreachableMembers(endpoints);
+        if (unreachable !== '') log(`no response from ${unreachable}`);
       }
-      await new Promise((done) => setTimeout(done, LOOK_MS));
+      await new Promise((done) => setTimeout(done, POLL_MS));
     }
   }
 }
@@ -87,32 +87,32 @@ export async function addLearner(
  * Names the members that are unreachable from here. Returns '' if there are none or the check
  * fails.
  */
-async function silentMembers(endpoints: Endpoints): Promise<string> {
+async function unreachableMembers(endpoints: Endpoints): Promise<string> {
   try {
-    const { members } = await endpoints.ask(ClusterService.memberList, { linearizable: false });
-    const seen = await surveyed(endpoints, members);
-    const silent = seen.filter(({ status }) => status === null);
-    return silent.map(({ member }) => `${member.name} (${hexId(member.ID)})`).join(', ');
+    const { members } = await endpoints.request(ClusterService.memberList, { linearizable: false });
+    const seen = await fetchStatuses(endpoints, members);
+    const unreachable = seen.filter(({ status }) => status === null);
+    return unreachable.map(({ member }) => `${member.name} (${hexId(member.ID)})`).join(', ');
   } catch {
     return '';
   }
 }
 
-type State =
+type LearnerState =
   | { readonly type: 'waiting' | 'ready'; readonly text: string }
   | { readonly type: 'voter'; readonly header: ResponseHeader | null };
 
-async function look(endpoints: Endpoints, id: bigint): Promise<State> {
-  let answer: MemberListResponse;
+async function pollLearner(endpoints: Endpoints, id: bigint): Promise<LearnerState> {
+  let response: MemberListResponse;
   try {
-    answer = await endpoints.ask(ClusterService.memberList, { linearizable: true });
+    response = await endpoints.request(ClusterService.memberList, { linearizable: true });
   } catch (error) {
     return { type: 'waiting', text: `cannot list members: ${(error as Error).message}` };
   }
-  const { members, header } = answer;
+  const { members, header } = response;
   const isStarted = members.some((m) => m.ID === id && m.isLearner && m.name !== '');
   const seen = isStarted
-    ? await surveyed(endpoints, members)
+    ? await fetchStatuses(endpoints, members)
     : members.map((member) => ({ member, status: null }));
   const state = newcomerState(id, seen);
   if (state.type === 'removed') throw new Error(`member ${hexId(id)} was removed from the cluster`);
@@ -125,7 +125,7 @@ async function tryPromote(
   progress: (line: string) => void,
 ): Promise<MemberPromoteResponse | null> {
   try {
-    return await endpoints.ask(ClusterService.memberPromote, { ID: id });
+    return await endpoints.request(ClusterService.memberPromote, { ID: id });
   } catch (error) {
     const { message } = error as Error;
     if (!isUnavailable(error) && !message.includes('in sync with leader')) throw error;

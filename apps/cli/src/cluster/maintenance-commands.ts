@@ -8,101 +8,107 @@ import {
   MaintenanceService,
   MoveLeaderResponse,
 } from '@conclave/wire';
-import { EXIT_ERROR, ExitFault, TypedFault } from '../subcommand/errors.js';
-import type { Run } from '../commands/command.js';
+import { EXIT_ERROR, ExitError, ArgumentError } from '../subcommand/errors.js';
+import type { CommandRunner } from '../commands/command.js';
 import { COMPACTION } from '../flags/flag-table.js';
 import { parseGoInt } from '../flags/go-int.js';
-import { type Line, etcdctlCommand, rpcCommand } from '../subcommand/etcdctl-command.js';
+import {
+  type CommandArguments,
+  etcdctlCommand,
+  rpcCommand,
+} from '../subcommand/etcdctl-command.js';
 import { readMemberId } from './member-id.js';
 
-function noWords({ words }: Line, command: string): void {
-  if (words.length > 0) throw new TypedFault(`${command} command accepts no arguments`);
+function noArguments({ words }: CommandArguments, command: string): void {
+  if (words.length > 0) throw new ArgumentError(`${command} command accepts no arguments`);
 }
 
-export const alarmListVerb = rpcCommand(MaintenanceService.alarm, [], (line) => {
-  noWords(line, 'alarm list');
+export const alarmListCommand = rpcCommand(MaintenanceService.alarm, [], (line) => {
+  noArguments(line, 'alarm list');
   return [{ action: AlarmAction.GET }];
 });
 
 /** Disarms each active alarm, and prints the ones that were disarmed. */
-export const alarmDisarmVerb = etcdctlCommand({
+export const alarmDisarmCommand = etcdctlCommand({
   flags: [],
-  answer: AlarmResponse,
-  read: (line) => noWords(line, 'alarm disarm'),
-  run: async (_asked, { endpoints, printer }) => {
+  responseType: AlarmResponse,
+  read: (line) => noArguments(line, 'alarm disarm'),
+  run: async (_options, { endpoints, printer }) => {
     const { alarm } = MaintenanceService;
-    const raised = await endpoints.ask(alarm, { action: AlarmAction.GET });
+    const raised = await endpoints.request(alarm, { action: AlarmAction.GET });
     const disarmed: AlarmResponse = AlarmResponse.create();
     for (const one of raised.alarms) {
       const action = AlarmAction.DEACTIVATE;
-      const answer = await endpoints.ask(alarm, {
+      const response = await endpoints.request(alarm, {
         action,
         memberID: one.memberID,
         alarm: one.alarm,
       });
-      disarmed.alarms.push(...answer.alarms);
+      disarmed.alarms.push(...response.alarms);
     }
     printer.show(AlarmResponse, disarmed);
   },
 });
 
-export const compactionVerb = etcdctlCommand({
+export const compactionCommand = etcdctlCommand({
   flags: COMPACTION,
-  answer: null,
+  responseType: null,
   read: ({ words, flags }) => {
     const [word, ...more] = words;
     if (word === undefined || more.length > 0) {
-      throw new TypedFault('compaction command needs 1 argument');
+      throw new ArgumentError('compaction command needs 1 argument');
     }
     const revision = parseGoInt(decodeUtf8(word), 10);
-    if (typeof revision === 'string') throw new ExitFault(revision, EXIT_ERROR);
+    if (typeof revision === 'string') throw new ExitError(revision, EXIT_ERROR);
     return { revision: Number(revision), physical: flags.bool('physical') };
   },
   // etcdctl prints the same text in every output format.
   run: async (request, { endpoints, out }) => {
-    await endpoints.ask(KvService.compact, request);
+    await endpoints.request(KvService.compact, request);
     out.print(`compacted revision ${request.revision}`);
   },
 });
 
-function downgrade(action: 'validate' | 'enable'): Run {
+function downgrade(action: 'validate' | 'enable'): CommandRunner {
   return rpcCommand(MaintenanceService.downgrade, [], ({ words }) => {
     const [version, ...more] = words.map((word) => decodeUtf8(word));
-    if (version === undefined) throw new TypedFault('TARGET_VERSION not provided');
-    if (more.length > 0) throw new TypedFault('too many arguments');
-    if (version === '') throw new TypedFault('target version not provided');
+    if (version === undefined) throw new ArgumentError('TARGET_VERSION not provided');
+    if (more.length > 0) throw new ArgumentError('too many arguments');
+    if (version === '') throw new ArgumentError('target version not provided');
     const code = action === 'validate' ? DowngradeAction.VALIDATE : DowngradeAction.ENABLE;
     return [{ action: code, version }, { action }];
   });
 }
 
-export const downgradeValidateVerb = downgrade('validate');
-export const downgradeEnableVerb = downgrade('enable');
+export const downgradeValidateCommand = downgrade('validate');
+export const downgradeEnableCommand = downgrade('enable');
 
-export const downgradeCancelVerb = rpcCommand(MaintenanceService.downgrade, [], () => [
+export const downgradeCancelCommand = rpcCommand(MaintenanceService.downgrade, [], () => [
   { action: DowngradeAction.CANCEL },
   { action: 'cancel' },
 ]);
 
 /** Only the leader can transfer leadership, so it must be among the endpoints. */
-export const moveLeaderVerb = etcdctlCommand({
+export const moveLeaderCommand = etcdctlCommand({
   flags: [],
-  answer: MoveLeaderResponse,
+  responseType: MoveLeaderResponse,
   read: ({ words }) => {
     const [word, ...more] = words.map((one) => decodeUtf8(one));
     if (word === undefined || more.length > 0) {
-      throw new TypedFault('move-leader command needs 1 argument');
+      throw new ArgumentError('move-leader command needs 1 argument');
     }
     return readMemberId(word, (reason) => reason);
   },
   run: async (targetID, { endpoints, printer }) => {
     for (const url of endpoints.urls) {
-      const status = await endpoints.askAt(url, MaintenanceService.status, {}).catch(() => null);
+      const status = await endpoints
+        .requestAt(url, MaintenanceService.status, {})
+        .catch(() => null);
       const leader = status?.header?.memberId;
       if (leader === undefined || status?.leader !== leader) continue;
-      const answer = await endpoints.askAt(url, MaintenanceService.moveLeader, { targetID });
-      return printer.show(MoveLeaderResponse, answer, { leader, id: targetID });
+      const response = await endpoints.requestAt(url, MaintenanceService.moveLeader, { targetID });
+      return printer.show(MoveLeaderResponse, response, { leader, id: targetID });
     }
-    throw new TypedFault(`no leader endpoint given at [${endpoints.urls.join(' ')}]`);
+    throw new ArgumentError(`no leader endpoint given at [${endpoints.urls.join(' ')}]`);
   },
 });

@@ -16,12 +16,12 @@ import { newcomerOf, replaceFault } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { ClusterService, EtcdError, type Member } from '@conclave/wire';
 import type { Endpoints } from '../connection/endpoints.js';
-import { doneText } from '../print/simple.js';
+import { memberChangeText } from '../print/simple.js';
 import { addLearner, promoteWhenReady } from './learner.js';
-import { surveyed } from './member-status.js';
-import { type Printer, startingText } from './member-text.js';
+import { fetchStatuses } from './member-status.js';
+import { type MemberOutput, startingText } from './member-text.js';
 
-export interface ReplaceAsked {
+export interface MemberReplaceOptions {
   readonly id: bigint;
   /** Empty keeps the name of the replaced member. */
   readonly name: string;
@@ -32,79 +32,83 @@ export interface ReplaceAsked {
 }
 
 /** Errors that are expected for a short time if the failed member was the leader. */
-const PASSING = [EtcdError.LEADER_CHANGED, EtcdError.NO_LEADER, EtcdError.TIMEOUT];
+const TRANSIENT_ERRORS = [EtcdError.LEADER_CHANGED, EtcdError.NO_LEADER, EtcdError.TIMEOUT];
 const TRIES_MAX = 10;
 const PAUSE_MS = 1000;
 
-interface Run {
+interface Progress {
   /**
    * True once this run has requested the removal, so that a missing member is expected on a retry.
    */
-  removalAsked: boolean;
+  removalRequested: boolean;
 }
 
 /** Retries while there is no leader. Each attempt skips the steps that are complete. */
 export async function replaceMember(
-  verb: ReplaceAsked,
+  options: MemberReplaceOptions,
   endpoints: Endpoints,
-  printer: Printer,
+  printer: MemberOutput,
 ): Promise<void> {
-  const run: Run = { removalAsked: false };
+  const progress: Progress = { removalRequested: false };
   for (let tries = 1; ; tries++) {
     try {
-      return await replaceOnce(verb, endpoints, printer, run);
+      return await replaceOnce(options, endpoints, printer, progress);
     } catch (error) {
-      const isPassing = error instanceof ClientError && PASSING.includes(error.message);
-      if (!isPassing || tries === TRIES_MAX) throw error;
-      printer.say(`${error.message}; retrying`);
+      const isTransient = error instanceof ClientError && TRANSIENT_ERRORS.includes(error.message);
+      if (!isTransient || tries === TRIES_MAX) throw error;
+      printer.log(`${error.message}; retrying`);
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
     }
   }
 }
 
 async function replaceOnce(
-  verb: ReplaceAsked,
+  options: MemberReplaceOptions,
   endpoints: Endpoints,
-  printer: Printer,
-  run: Run,
+  printer: MemberOutput,
+  progress: Progress,
 ): Promise<void> {
-  const { id } = verb;
-  const members = await listed(endpoints);
+  const { id } = options;
+  const members = await listMembers(endpoints);
   const dead = members.find((m) => m.ID === id);
-  let newcomer = newcomerOf(verb, members);
-  if (dead === undefined && newcomer?.isLearner === false) {
+  let learner = newcomerOf(options, members);
+  if (dead === undefined && learner?.isLearner === false) {
     return printer.print(
-      `Member ${hexId(id)} was already replaced by voting member ${hexId(newcomer.ID)}; nothing to do`,
+      `Member ${hexId(id)} was already replaced by voting member ${hexId(learner.ID)}; nothing to do`,
     );
   }
-  const seen = await surveyed(endpoints, members);
+  const seen = await fetchStatuses(endpoints, members);
   // The given endpoints may belong to the failed member, so add those of the live members.
   const alive = seen.filter((s) => s.status !== null && s.member.ID !== id);
   endpoints.use([...endpoints.urls, ...alive.flatMap((s) => s.member.clientURLs)]);
-  const force = verb.force || run.removalAsked;
-  const refusal = replaceFault({ ...verb, force }, seen);
-  if (refusal !== null) throw new Error(refusal);
+  const force = options.force || progress.removalRequested;
+  const rejection = replaceFault({ ...options, force }, seen);
+  if (rejection !== null) throw new Error(rejection);
   if (dead !== undefined) {
-    run.removalAsked = true;
-    const answer = await endpoints.ask(ClusterService.memberRemove, { ID: id });
-    printer.print(doneText(id, 'removed from', answer.header));
-  } else printer.say(`${hexId(id)} is not in the member list; skipping its removal`);
-  const { say } = printer;
-  if (newcomer === undefined) {
-    const { member, header } = await addLearner(endpoints, verb.peerURLs, say);
+    progress.removalRequested = true;
+    const response = await endpoints.request(ClusterService.memberRemove, { ID: id });
+    printer.print(memberChangeText(id, 'removed from', response.header));
+  } else printer.log(`${hexId(id)} is not in the member list; skipping its removal`);
+  const { log } = printer;
+  if (learner === undefined) {
+    const { member, header } = await addLearner(endpoints, options.peerURLs, log);
     if (member === null) throw new Error('the MemberAdd response contains no member');
-    printer.print(doneText(member.ID, 'added as learner to', header));
-    newcomer = member;
+    printer.print(memberChangeText(member.ID, 'added as learner to', header));
+    learner = member;
   }
-  const name = verb.name || newcomer.name || dead?.name || 'NAME';
-  if (newcomer.name === '') {
-    printer.print(startingText(name, newcomer, await listed(endpoints)));
+  const name = options.name || learner.name || dead?.name || 'NAME';
+  if (learner.name === '') {
+    printer.print(startingText(name, learner, await listMembers(endpoints)));
   }
-  const promoted = await promoteWhenReady(endpoints, { id: newcomer.ID, waitMs: verb.waitMs, say });
-  printer.print(doneText(newcomer.ID, 'promoted in', promoted));
+  const promoted = await promoteWhenReady(endpoints, {
+    id: learner.ID,
+    waitMs: options.waitMs,
+    log,
+  });
+  printer.print(memberChangeText(learner.ID, 'promoted in', promoted));
 }
 
-async function listed(endpoints: Endpoints): Promise<readonly Member[]> {
+async function listMembers(endpoints: Endpoints): Promise<readonly Member[]> {
   const request = { linearizable: true };
-  return (await endpoints.ask(ClusterService.memberList, request)).members;
+  return (await endpoints.request(ClusterService.memberList, request)).members;
 }

@@ -5,7 +5,7 @@ import { type Endpoints, isRefused } from '../connection/endpoints.js';
 import { LoginError } from '../subcommand/errors.js';
 
 const STATUS_MS = 2_000;
-export function surveyed(endpoints: Endpoints, members: readonly Member[]): Promise<Seen[]> {
+export function fetchStatuses(endpoints: Endpoints, members: readonly Member[]): Promise<Seen[]> {
   return Promise.all(
     members.map(async (member) => ({ member, status: await statusOf(endpoints, member) })),
   );
@@ -17,7 +17,7 @@ async function statusOf(endpoints: Endpoints, member: Member): Promise<StatusRes
     try {
       const options = { timeoutMs: STATUS_MS };
       const at = url.replace(/\/$/, '');
-      const status = await endpoints.askAt(at, MaintenanceService.status, {}, options);
+      const status = await endpoints.requestAt(at, MaintenanceService.status, {}, options);
       // Another process may be using the member's address.
       if (status.header?.memberId === member.ID) return status;
     } catch (error) {

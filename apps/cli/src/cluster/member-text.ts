@@ -2,11 +2,11 @@
 import { startingLines } from '@conclave/diagnostics';
 import type { Member } from '@conclave/wire';
 
-export interface Printer {
+export interface MemberOutput {
   /** Prints a result to standard output. */
   readonly print: (text: string) => void;
   /** Prints a progress message to standard error. */
-  readonly say: (text: string) => void;
+  readonly log: (text: string) => void;
 }
 
 /**

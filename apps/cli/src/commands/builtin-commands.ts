@@ -5,7 +5,7 @@ import { EXIT_USAGE } from '../subcommand/errors.js';
 import { SCRIPTS, completionScript } from '../completion/scripts.js';
 import { CONNECTION, CONNECTION_SWITCHES } from '../flags/flag-table.js';
 import { readFlags } from '../flags/parse-flags.js';
-import type { Call, Run } from './command.js';
+import type { CommandCall, CommandRunner } from './command.js';
 import { findCommand } from './find-command.js';
 import { Help } from './help.js';
 import { unknownCommand } from './unknown-command.js';
@@ -13,12 +13,12 @@ import { unknownCommand } from './unknown-command.js';
 /** etcdctl prints the API version without the patch number. */
 const API_VERSION = ETCD_VERSION.replace(/\.\d+$/, '');
 
-function print({ out }: Call, text: string): number {
+function print({ out }: CommandCall, text: string): number {
   out.print(text);
   return 0;
 }
 
-function helpFor({ program, commands }: Call): Help {
+function helpFor({ program, commands }: CommandCall): Help {
   return new Help(program, commands, coloursFor(process.stdout.isTTY, process.env));
 }
 
@@ -26,14 +26,14 @@ function helpFor({ program, commands }: Call): Help {
  * Returns the positional arguments. Connection flags are ignored, but parsed so that their values
  * are skipped.
  */
-function wordsBehind({ args }: Call): readonly string[] {
+function positionalArguments({ args }: CommandCall): readonly string[] {
   const flags = readFlags(args, CONNECTION);
   return typeof flags === 'string' ? args.filter((arg) => !arg.startsWith('-')) : flags.words;
 }
 
 /** Prints the general help, or the help of the named subcommand. */
-export const runHelp: Run = async (call) => {
-  const words = wordsBehind(call);
+export const runHelp: CommandRunner = async (call) => {
+  const words = positionalArguments(call);
   const help = helpFor(call);
   if (words.length === 0) return print(call, help.all());
   const found = findCommand(words, call.commands, CONNECTION_SWITCHES);
@@ -47,9 +47,9 @@ export const runHelp: Run = async (call) => {
   }
 };
 
-export const runOptions: Run = async (call) => print(call, helpFor(call).options());
+export const runOptions: CommandRunner = async (call) => print(call, helpFor(call).options());
 
-export const runCompletion: Run = async (call) => {
+export const runCompletion: CommandRunner = async (call) => {
   const [shell = '', ...more] = call.args;
   const script = more.length > 0 ? null : completionScript(shell, call.program);
   if (script !== null) return print(call, script);
@@ -60,8 +60,8 @@ export const runCompletion: Run = async (call) => {
   return EXIT_USAGE;
 };
 
-export const runVersion: Run = async (call) => {
-  const [more] = wordsBehind(call);
+export const runVersion: CommandRunner = async (call) => {
+  const [more] = positionalArguments(call);
   if (more !== undefined) {
     call.err.print(`conclavectl: unexpected argument: ${more}`);
     return EXIT_USAGE;

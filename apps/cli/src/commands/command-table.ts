@@ -1,17 +1,17 @@
 /** All subcommands. To add one, add a row to a file in `table/`. */
-import { ACCESS_COMMANDS } from './table/auth.js';
+import { AUTH_COMMANDS } from './table/auth.js';
 import { CLUSTER_COMMANDS } from './table/cluster.js';
 import type { Command } from './command.js';
 import { FILE_COMMANDS } from './table/files.js';
-import { INSIGHT_COMMANDS } from './table/diagnostics.js';
+import { DIAGNOSTIC_COMMANDS } from './table/diagnostics.js';
 import { KEY_COMMANDS } from './table/keys.js';
 import { UTILITY_COMMANDS } from './table/utility.js';
 
 export const COMMANDS: readonly Command[] = [
   ...KEY_COMMANDS,
   ...CLUSTER_COMMANDS,
-  ...ACCESS_COMMANDS,
+  ...AUTH_COMMANDS,
   ...FILE_COMMANDS,
-  ...INSIGHT_COMMANDS,
+  ...DIAGNOSTIC_COMMANDS,
   ...UTILITY_COMMANDS,
 ];

@@ -40,7 +40,7 @@ export interface Invocation extends Outputs {
 }
 
 /** An invocation of one subcommand. `args` has the remaining arguments, in their original order. */
-export interface Call extends Invocation {
+export interface CommandCall extends Invocation {
   /** The name of the subcommand: `['member', 'add']`. */
   readonly path: readonly string[];
   /** The command table, for help and completion. */
@@ -50,7 +50,7 @@ export interface Call extends Invocation {
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Runs a subcommand and returns its exit code. */
-export type Run = (call: Call) => Promise<number>;
+export type CommandRunner = (call: CommandCall) => Promise<number>;
 
 export interface Command {
   /** The name: `member add`. */
@@ -71,25 +71,25 @@ export interface Command {
    * The kinds of its positional arguments, for completion. The last one applies to all remaining
    * arguments.
    */
-  readonly words?: readonly WordKind[];
+  readonly words?: readonly ArgumentKind[];
   /** Omits it from help and completion. */
   readonly hidden?: boolean;
   /** Imports the subcommand's code. To keep startup fast, nothing else may import it. */
-  readonly load: () => Promise<Run>;
+  readonly load: () => Promise<CommandRunner>;
 }
 
 /** Returns a function that makes the `load` of a row from the name of one of a module's exports. */
 export function loaderFor<Name extends string>(
   importModule: () => Promise<Readonly<Record<Name, unknown>>>,
 ): (name: Name) => Command['load'] {
-  return (name) => async () => (await importModule())[name] as Run;
+  return (name) => async () => (await importModule())[name] as CommandRunner;
 }
 
 /**
  * The shell completes `file` and `dir`, a list gives the candidates themselves, and the other kinds
  * query the cluster.
  */
-export type WordKind =
+export type ArgumentKind =
   | 'none'
   | 'file'
   | 'dir'

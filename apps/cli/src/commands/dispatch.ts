@@ -2,7 +2,7 @@
 import { EXIT_USAGE } from '../subcommand/errors.js';
 import { CONNECTION_SWITCHES } from '../flags/flag-table.js';
 import { printHint } from '../hints/print-hint.js';
-import { type Call, type Command, type Invocation, programOf } from './command.js';
+import { type CommandCall, type Command, type Invocation, programOf } from './command.js';
 import { COMMANDS } from './command-table.js';
 import { findCommand } from './find-command.js';
 import { unknownCommand } from './unknown-command.js';
@@ -16,7 +16,7 @@ export async function dispatch(call: Invocation): Promise<number> {
   const other = program === 'conclavectl' ? programOf(args[0]) : null;
   if (other !== null) return dispatch({ ...call, program: other, args: args.slice(1) });
   const found = findCommand(args, COMMANDS, CONNECTION_SWITCHES);
-  const isAsked = (flags: readonly string[]): boolean => {
+  const hasFlag = (flags: readonly string[]): boolean => {
     const end = args.indexOf('--');
     return (end < 0 ? args : args.slice(0, end)).some((arg) => flags.includes(arg));
   };
@@ -24,7 +24,7 @@ export async function dispatch(call: Invocation): Promise<number> {
     case 'unknown':
       return unknownCommand(call, found);
     case 'command': {
-      if (found.command.hidden || !isAsked(HELP)) {
+      if (found.command.hidden || !hasFlag(HELP)) {
         const path = found.command.path.split(' ');
         return runCommand(found.command, callOf(call, path, found.args.slice(path.length)));
       }
@@ -32,10 +32,10 @@ export async function dispatch(call: Invocation): Promise<number> {
     }
     case 'family': {
       const { path } = found;
-      if (path === '' && isAsked(VERSION)) {
+      if (path === '' && hasFlag(VERSION)) {
         return (await import('./builtin-commands.js')).runVersion(callOf(call, ['version'], []));
       }
-      if (path !== '' || isAsked(HELP) || program !== 'conclavectl') return showHelp(call, path);
+      if (path !== '' || hasFlag(HELP) || program !== 'conclavectl') return showHelp(call, path);
       err.line('conclavectl: no command given');
       printHint(err, 'run `conclavectl help` for a list of commands.');
       return EXIT_USAGE;
@@ -43,7 +43,7 @@ export async function dispatch(call: Invocation): Promise<number> {
   }
 }
 
-async function runCommand(command: Command, call: Call): Promise<number> {
+async function runCommand(command: Command, call: CommandCall): Promise<number> {
   const run = await command.load();
   const exitCode =
     command.connects === true && namesDomain(call.args, call.environment)
@@ -57,7 +57,7 @@ async function runCommand(command: Command, call: Call): Promise<number> {
 }
 
 /** A cheap test for `--discovery-srv`, so that most runs do not load its code. */
-function namesDomain(args: readonly string[], environment: Call['environment']): boolean {
+function namesDomain(args: readonly string[], environment: CommandCall['environment']): boolean {
   const isNamed = args.some((arg) => /^--?(d|discovery-srv)(=|$)/.test(arg));
   return isNamed || Object.keys(environment).some((name) => name.endsWith('CTL_DISCOVERY_SRV'));
 }
@@ -67,6 +67,10 @@ async function showHelp(call: Invocation, topic: string): Promise<number> {
   return runHelp(callOf(call, ['help'], topic.split(' ').filter(Boolean)));
 }
 
-function callOf(invocation: Invocation, path: readonly string[], args: readonly string[]): Call {
+function callOf(
+  invocation: Invocation,
+  path: readonly string[],
+  args: readonly string[],
+): CommandCall {
   return { ...invocation, commands: COMMANDS, path, args };
 }

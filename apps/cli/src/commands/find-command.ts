@@ -5,7 +5,7 @@
 import { nearest } from '@conclave/process';
 import type { Command } from './command.js';
 
-export type Found =
+export type CommandMatch =
   | { readonly type: 'command'; readonly command: Command; readonly args: readonly string[] }
   /** The common prefix of several subcommands, such as `member`. */
   | { readonly type: 'family'; readonly path: string }
@@ -43,48 +43,49 @@ export function findCommand(
   args: readonly string[],
   commands: readonly Command[],
   switches: readonly string[],
-): Found {
+): CommandMatch {
   const path: string[] = [];
   const others: string[] = [];
-  let left = commands;
+  let remaining = commands;
   for (let at = 0; at < args.length; at++) {
     const arg = args[at] as string;
     if (arg === '--') break;
     const match = /^--?([^=]+)(=[\s\S]*)?$/.exec(arg);
     if (match !== null) {
       others.push(arg);
-      const hasValue = match[2] === undefined && !switchesOf(left, switches).has(match[1] ?? '');
+      const hasValue =
+        match[2] === undefined && !switchesOf(remaining, switches).has(match[1] ?? '');
       if (hasValue && ++at < args.length) others.push(args[at] as string);
       continue;
     }
-    const word = wordMeant(arg, left, path.length);
+    const word = matchWord(arg, remaining, path.length);
     if (word === null) {
-      const whole = left.find((command) => command.path === path.join(' '));
-      if (whole !== undefined) return called(whole, [...others, ...args.slice(at)]);
-      return unknown([...path, arg].join(' '), left, commands);
+      const exact = remaining.find((command) => command.path === path.join(' '));
+      if (exact !== undefined) return called(exact, [...others, ...args.slice(at)]);
+      return unknown([...path, arg].join(' '), remaining, commands);
     }
     path.push(word);
-    left = left.filter((command) => command.path.split(' ')[path.length - 1] === word);
-    const [only] = left;
-    if (left.length === 1 && only?.path === path.join(' ')) {
+    remaining = remaining.filter((command) => command.path.split(' ')[path.length - 1] === word);
+    const [only] = remaining;
+    if (remaining.length === 1 && only?.path === path.join(' ')) {
       return called(only, [...others, ...args.slice(at + 1)]);
     }
   }
-  const whole = left.find((command) => command.path === path.join(' '));
-  return whole === undefined ? { type: 'family', path: path.join(' ') } : called(whole, others);
+  const exact = remaining.find((command) => command.path === path.join(' '));
+  return exact === undefined ? { type: 'family', path: path.join(' ') } : called(exact, others);
 }
 
-function called(command: Command, rest: readonly string[]): Found {
+function called(command: Command, rest: readonly string[]): CommandMatch {
   return { type: 'command', command, args: [...command.path.split(' '), ...rest] };
 }
 
 /**
  * Returns the word at `index` of a path that `given` matches, or null if there is no unique match.
  */
-function wordMeant(given: string, commands: readonly Command[], place: number): string | null {
+function matchWord(given: string, commands: readonly Command[], index: number): string | null {
   const words = new Set<string>();
   for (const { path, hidden } of commands) {
-    const word = path.split(' ')[place];
+    const word = path.split(' ')[index];
     if (word === given) return word;
     if (word !== undefined && given !== '' && word.startsWith(given) && !hidden) words.add(word);
   }
@@ -97,7 +98,11 @@ function sortedLetters(name: string): string {
   return [...name.toLowerCase()].sort().join('');
 }
 
-function unknown(path: string, left: readonly Command[], all: readonly Command[]): Found {
+function unknown(
+  path: string,
+  remaining: readonly Command[],
+  all: readonly Command[],
+): CommandMatch {
   const names = (commands: readonly Command[]): readonly string[] => {
     const listed = commands.filter(({ hidden }) => !hidden);
     return listed.flatMap((command) => [command.path, command.path.split(' ')[0] as string]);
@@ -110,7 +115,7 @@ function unknown(path: string, left: readonly Command[], all: readonly Command[]
   const meant =
     candidates.find((name) => known.includes(name.replace(/ --.*/, ''))) ??
     known.find((name) => sortedLetters(name) === sortedLetters(path)) ??
-    nearest(path, names(left)) ??
+    nearest(path, names(remaining)) ??
     nearest(path, known);
   return { type: 'unknown', path, meant };
 }

@@ -58,7 +58,7 @@ export class Help {
     return [
       summary,
       this.#part('Usage', `  ${called} ${usage}`.trimEnd()),
-      ...(about === undefined ? [] : [filled(about)]),
+      ...(about === undefined ? [] : [wrapParagraphs(about)]),
       ...(examples.length === 0
         ? []
         : [
@@ -94,7 +94,7 @@ ${linesOf(CONNECTION)}`;
 const COLUMNS = 100;
 
 /** Wraps each paragraph to the terminal width. An indented paragraph is an example and stays as it is. */
-function filled(text: string): string {
+function wrapParagraphs(text: string): string {
   const fill = (paragraph: string): string => {
     if (paragraph.startsWith(' ')) return paragraph;
     const lines = [''];

@@ -1,10 +1,10 @@
 /** Reports an unknown subcommand, with a suggestion, and returns the exit code. */
 import { EXIT_ERROR, EXIT_USAGE } from '../subcommand/errors.js';
 import { printHint } from '../hints/print-hint.js';
-import type { Call } from './command.js';
+import type { CommandCall } from './command.js';
 
 export function unknownCommand(
-  { program, err }: Pick<Call, 'program' | 'err'>,
+  { program, err }: Pick<CommandCall, 'program' | 'err'>,
   { path, meant }: { readonly path: string; readonly meant: string | null },
 ): number {
   const isOwn = program === 'conclavectl';

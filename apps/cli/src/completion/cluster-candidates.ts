@@ -19,7 +19,7 @@ const CANDIDATES_MAX = 100;
 type Kind = 'key' | 'member' | 'user' | 'role' | 'endpoint';
 
 /** The last of `words` is the one being completed. */
-export async function knownToCluster(
+export async function clusterCandidates(
   kind: Kind,
   words: readonly string[],
   environment: Environment,
@@ -70,12 +70,14 @@ async function found(
     case 'key':
       return keysFrom(typed, endpoints);
     case 'user':
-      return named((await endpoints.ask(AuthService.userList, {})).users);
+      return named((await endpoints.request(AuthService.userList, {})).users);
     case 'role':
-      return named((await endpoints.ask(AuthService.roleList, {})).roles);
+      return named((await endpoints.request(AuthService.roleList, {})).roles);
     case 'member':
     case 'endpoint': {
-      const { members } = await endpoints.ask(ClusterService.memberList, { linearizable: false });
+      const { members } = await endpoints.request(ClusterService.memberList, {
+        linearizable: false,
+      });
       if (kind === 'member') {
         return members
           .map(({ ID, name }) => ({ text: hexId(ID), about: name }))
@@ -97,7 +99,7 @@ async function keysFrom(typed: string, endpoints: Endpoints): Promise<readonly C
   while (candidates.length < CANDIDATES_MAX && performance.now() < until) {
     const request = { key: fromByteString(from), rangeEnd, limit: 1 };
     const options = { ...request, keysOnly: true, serializable: true };
-    const [kv] = (await endpoints.ask(KvService.range, options)).kvs;
+    const [kv] = (await endpoints.request(KvService.range, options)).kvs;
     if (kv === undefined) break;
     const key = toByteString(kv.key);
     const slash = key.indexOf('/', start.length);

@@ -4,37 +4,37 @@
  * etcdctl's scripts work too: one line per candidate with a tab before its description, and then
  * `:` and the sum of the directives.
  */
-import { type Run, programOf } from '../commands/command.js';
-import { type Candidate, wantedAt } from './complete.js';
+import { type CommandRunner, programOf } from '../commands/command.js';
+import { type Candidate, completionAt } from './complete.js';
 
 /** Cobra's shell directives. */
 const NO_SPACE = 2;
 const NO_FILES = 4;
 const DIRECTORIES = 16;
 
-export const runComplete: Run = async ({ args: line, commands, out, environment }) => {
+export const runComplete: CommandRunner = async ({ args: line, commands, out, environment }) => {
   // `conclavectl etcdctl ...`
   const words = line.length > 1 && programOf(line[0]) !== null ? line.slice(1) : line;
-  const wanted = wantedAt(words, commands);
-  const answer = async (): Promise<readonly [readonly Candidate[], number]> => {
-    switch (wanted.type) {
+  const completion = completionAt(words, commands);
+  const resolve = async (): Promise<readonly [readonly Candidate[], number]> => {
+    switch (completion.type) {
       case 'file':
         return [[], 0];
       case 'dir':
         return [[], DIRECTORIES];
       case 'these':
-        return [wanted.candidates, NO_FILES];
+        return [completion.candidates, NO_FILES];
       default: {
-        const { knownToCluster } = await import('./cluster-candidates.js');
-        const found = await knownToCluster(wanted.type, words, environment);
+        const { clusterCandidates: clusterCandidates } = await import('./cluster-candidates.js');
+        const found = await clusterCandidates(completion.type, words, environment);
         // No space follows a key prefix, so that completion can continue.
         const isOpen = found.some(({ text }) => text.endsWith('/'));
         return [found, NO_FILES + (isOpen ? NO_SPACE : 0)];
       }
     }
   };
-  const [candidates, told] = await answer();
+  const [candidates, directive] = await resolve();
   for (const { text, about } of candidates) out.line(about === '' ? text : `${text}\t${about}`);
-  out.print(`:${told}`);
+  out.print(`:${directive}`);
   return 0;
 };

@@ -1,9 +1,9 @@
 import { COMMANDS } from '../commands/command-table.js';
-import { wantedAt } from './complete.js';
+import { completionAt } from './complete.js';
 
 /** `line` is the text before the cursor, without the program name. */
-function wanted(line: string): string {
-  const found = wantedAt(line.split(' '), COMMANDS);
+function completion(line: string): string {
+  const found = completionAt(line.split(' '), COMMANDS);
   return found.type === 'these' ? found.candidates.map(({ text }) => text).join(' ') : found.type;
 }
 
@@ -33,6 +33,6 @@ describe('completion', () => {
     ['version ', ''],
     ['no such ', ''],
   ])('completes %p with %p', (line, words) => {
-    expect(wanted(line)).toBe(words);
+    expect(completion(line)).toBe(words);
   });
 });

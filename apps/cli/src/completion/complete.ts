@@ -1,5 +1,5 @@
 /** Determines the completions of a partial command line, from the command table alone. */
-import type { Command, WordKind } from '../commands/command.js';
+import type { Command, ArgumentKind } from '../commands/command.js';
 import { CONNECTION, type CliFlag } from '../flags/flag-table.js';
 
 export interface Candidate {
@@ -7,14 +7,14 @@ export interface Candidate {
   readonly about: string;
 }
 
-export type Wanted =
+export type Completion =
   | { readonly type: 'these'; readonly candidates: readonly Candidate[] }
   | { readonly type: 'file' | 'dir' }
   /** The cluster has to be queried. */
   | { readonly type: 'key' | 'member' | 'user' | 'role' | 'endpoint' };
 
 /** Completions for flag values, by placeholder. */
-const VALUES: Readonly<Record<string, WordKind>> = {
+const VALUES: Readonly<Record<string, ArgumentKind>> = {
   FILE: 'file',
   DIR: 'dir',
   FORMAT: ['simple', 'json', 'fields', 'protobuf', 'table'],
@@ -22,7 +22,7 @@ const VALUES: Readonly<Record<string, WordKind>> = {
   FIELD: ['CREATE', 'KEY', 'MODIFY', 'VALUE', 'VERSION'],
 };
 
-const NOTHING: Wanted = { type: 'these', candidates: [] };
+const NOTHING: Completion = { type: 'these', candidates: [] };
 const HELP: CliFlag = {
   name: 'help',
   type: 'bool',
@@ -32,26 +32,26 @@ const HELP: CliFlag = {
 };
 
 /** `words` excludes the program name. The last word is being completed, and may be empty. */
-export function wantedAt(words: readonly string[], commands: readonly Command[]): Wanted {
+export function completionAt(words: readonly string[], commands: readonly Command[]): Completion {
   const shown = commands.filter(({ hidden }) => !hidden);
   const typed = words.at(-1) ?? '';
-  const place = new Place(shown);
-  for (const word of words.slice(0, -1)) place.pass(word);
-  if (place.flag !== null) return ofKind(valueKind(place.flag), typed);
+  const state = new LineState(shown);
+  for (const word of words.slice(0, -1)) state.pass(word);
+  if (state.flag !== null) return ofKind(valueKind(state.flag), typed);
   const [, name, value] = /^--([^=]+)=([\s\S]*)$/.exec(typed) ?? [];
-  if (name !== undefined && value !== undefined && !place.isLiteral) {
-    const flag = place.flagOf(name);
+  if (name !== undefined && value !== undefined && !state.isLiteral) {
+    const flag = state.flagOf(name);
     return flag === null ? NOTHING : ofKind(valueKind(flag), value);
   }
-  if (typed.startsWith('-') && !place.isLiteral) return flagsFor(place, typed);
-  return place.next(typed);
+  if (typed.startsWith('-') && !state.isLiteral) return flagsFor(state, typed);
+  return state.next(typed);
 }
 
 /**
  * The state of parsing a partial command line: the subcommands that still match, and the arguments
  * seen.
  */
-class Place {
+class LineState {
   #commands: readonly Command[];
   #depth = 0;
   /** The number of positional arguments after the subcommand's name. */
@@ -100,7 +100,7 @@ class Place {
     return this.flags().find((flag) => flag.name === name || flag.short === name) ?? null;
   }
 
-  next(typed: string): Wanted {
+  next(typed: string): Completion {
     const called = this.#called;
     const candidates = this.#passed > 0 ? [] : this.#subcommands(typed);
     if (candidates.length > 0 || called === null) return { type: 'these', candidates };
@@ -132,21 +132,21 @@ function wordAt({ path }: Command, depth: number): string | undefined {
   return path.split(' ')[depth];
 }
 
-function flagsFor(place: Place, typed: string): Wanted {
-  const candidates = place
+function flagsFor(state: LineState, typed: string): Completion {
+  const candidates = state
     .flags()
     .map(({ name, help }) => ({ text: `--${name}`, about: help }))
     .filter(({ text }) => text.startsWith(typed));
   return { type: 'these', candidates };
 }
 
-function valueKind({ name, value }: CliFlag): WordKind | 'endpoint' {
+function valueKind({ name, value }: CliFlag): ArgumentKind | 'endpoint' {
   if (name === 'endpoints') return 'endpoint';
   // A placeholder such as `l|s` lists the values.
   return VALUES[value] ?? (value.includes('|') ? value.split('|') : 'none');
 }
 
-function ofKind(kind: WordKind | 'endpoint', typed: string): Wanted {
+function ofKind(kind: ArgumentKind | 'endpoint', typed: string): Completion {
   if (kind === 'none') return NOTHING;
   if (typeof kind === 'string') return { type: kind };
   const candidates = kind.filter((text) => text.startsWith(typed));

@@ -16,7 +16,7 @@ export interface Login {
   readonly password: string | null;
 }
 
-export interface Connection extends HintContext {
+export interface ConnectionSettings extends HintContext {
   /** At least one URL. */
   readonly endpoints: readonly string[];
   readonly commandTimeoutMs: number;
@@ -28,7 +28,7 @@ export interface Connection extends HintContext {
   /** A JWT to use instead of `login`. */
   readonly token?: string;
   /** The maximum size of a response. */
-  readonly answerBytesMax?: number;
+  readonly responseBytesMax?: number;
 }
 
 const ENDPOINTS_MAX = 100;
@@ -73,7 +73,7 @@ export function endpointNames(list: string): readonly string[] {
 export function readConnection(
   flags: FlagReader<KnownFlag>,
   environment: Environment,
-): Connection | string {
+): ConnectionSettings | string {
   const of = (name: ConnectionFlagName): string => settingOf(flags, environment, name);
   const badDuration = (name: ConnectionFlagName): string =>
     `--${name} must be a duration such as 5s, got ${of(name)}`;
@@ -93,15 +93,15 @@ export function readConnection(
   if (commandTimeoutMs === null) return badDuration('command-timeout');
   const dialTimeoutMs = parseWaitMs(of('dial-timeout'));
   if (dialTimeoutMs === null) return badDuration('dial-timeout');
-  const answerBytesMax = parseGoInt(of('max-recv-bytes'), 0);
-  if (typeof answerBytesMax === 'string') return `--max-recv-bytes: ${answerBytesMax}`;
+  const responseBytesMax = parseGoInt(of('max-recv-bytes'), 0);
+  if (typeof responseBytesMax === 'string') return `--max-recv-bytes: ${responseBytesMax}`;
   const token = of('auth-jwt-token');
   const login = token === '' ? loginOf(of('user'), of('password')) : null;
   return {
     ...{ endpoints, commandTimeoutMs, dialTimeoutMs, tls, login },
     ...(token === '' ? {} : { token }),
     ...(of('cert') === '' ? {} : { hasClientCertificate: true }),
-    ...(answerBytesMax <= 0n ? {} : { answerBytesMax: Number(answerBytesMax) }),
+    ...(responseBytesMax <= 0n ? {} : { responseBytesMax: Number(responseBytesMax) }),
   };
 }
 

@@ -10,28 +10,28 @@ import {
 } from '@conclave/wire';
 import { LoginError } from '../subcommand/errors.js';
 import { Endpoints } from './endpoints.js';
-import { surveyed } from '../cluster/member-status.js';
+import { fetchStatuses } from '../cluster/member-status.js';
 
-const OLD = 'etcdserver: revision of auth store is old';
-const NOBODY = 'etcdserver: user name is empty';
+const OLD_AUTH_REVISION = 'etcdserver: revision of auth store is old';
+const USER_EMPTY = 'etcdserver: user name is empty';
 
 /** A fake member that accepts only the most recent token. */
 class TokenMember {
   readonly #server = createServer();
-  readonly asked: string[] = [];
+  readonly received: string[] = [];
   tokens = 0;
   /** The status for any other token. */
-  refusal: readonly [code: number, text: string] = [Status.UNAUTHENTICATED, 'invalid auth token'];
-  loginFault = '';
+  rejection: readonly [code: number, text: string] = [Status.UNAUTHENTICATED, 'invalid auth token'];
+  loginError = '';
 
   async start(): Promise<Endpoints> {
     this.#server.on('stream', (stream, head) => {
       const method = String(head[':path']);
-      this.asked.push(method.slice(method.lastIndexOf('/') + 1));
+      this.received.push(method.slice(method.lastIndexOf('/') + 1));
       stream.resume();
       if (method === AuthService.authenticate.path) return this.#login(stream);
-      if (head['token'] !== `token-${this.tokens}`) return answer(stream, ...this.refusal);
-      return answer(stream, Status.OK, '');
+      if (head['token'] !== `token-${this.tokens}`) return respond(stream, ...this.rejection);
+      return respond(stream, Status.OK, '');
     });
     await new Promise<void>((done) => this.#server.listen(0, '127.0.0.1', done));
     return new Endpoints({
@@ -48,9 +48,9 @@ class TokenMember {
   }
 
   #login(stream: ServerHttp2Stream): void {
-    if (this.loginFault !== '') return answer(stream, Status.INVALID_ARGUMENT, this.loginFault);
+    if (this.loginError !== '') return respond(stream, Status.INVALID_ARGUMENT, this.loginError);
     const token = `token-${++this.tokens}`;
-    answer(stream, Status.OK, '', AuthenticateResponse.encode({ header: null, token }));
+    respond(stream, Status.OK, '', AuthenticateResponse.encode({ header: null, token }));
   }
 
   close(): void {
@@ -58,7 +58,7 @@ class TokenMember {
   }
 }
 
-function answer(
+function respond(
   stream: ServerHttp2Stream,
   code: number,
   text: string,
@@ -86,12 +86,12 @@ describe('authentication', () => {
     member.close();
   });
 
-  const list = (): Promise<unknown> => endpoints.ask(ClusterService.memberList, {});
+  const list = (): Promise<unknown> => endpoints.request(ClusterService.memberList, {});
 
   test('logs in once for many requests', async () => {
     await Promise.all([list(), list()]);
     await list();
-    expect(member.asked.toSorted()).toEqual([
+    expect(member.received.toSorted()).toEqual([
       'Authenticate',
       'MemberList',
       'MemberList',
@@ -101,27 +101,30 @@ describe('authentication', () => {
 
   test.each([
     ['an unknown token', [Status.UNAUTHENTICATED, 'etcdserver: invalid auth token'] as const],
-    ['a change to users', [Status.INVALID_ARGUMENT, OLD] as const],
-    ['authentication was enabled', [Status.INVALID_ARGUMENT, NOBODY] as const],
-  ])('logs in again after %s, even for a request that is not idempotent', async (_why, refusal) => {
-    await list();
-    member.refusal = refusal;
-    member.tokens++;
-    await endpoints.ask(ClusterService.memberRemove, { ID: 1n });
-    expect(member.asked.slice(2)).toEqual(['MemberRemove', 'Authenticate', 'MemberRemove']);
-  });
+    ['a change to users', [Status.INVALID_ARGUMENT, OLD_AUTH_REVISION] as const],
+    ['authentication was enabled', [Status.INVALID_ARGUMENT, USER_EMPTY] as const],
+  ])(
+    'logs in again after %s, even for a request that is not idempotent',
+    async (_why, rejection) => {
+      await list();
+      member.rejection = rejection;
+      member.tokens++;
+      await endpoints.request(ClusterService.memberRemove, { ID: 1n });
+      expect(member.received.slice(2)).toEqual(['MemberRemove', 'Authenticate', 'MemberRemove']);
+    },
+  );
 
   test('reports a failed login and sends no request', async () => {
-    member.loginFault = 'etcdserver: authentication failed, invalid user ID or password';
-    await expect(list()).rejects.toThrow(new LoginError(member.loginFault));
-    expect(member.asked).toEqual(['Authenticate']);
+    member.loginError = 'etcdserver: authentication failed, invalid user ID or password';
+    await expect(list()).rejects.toThrow(new LoginError(member.loginError));
+    expect(member.received).toEqual(['Authenticate']);
   });
 
   test('does not report a member that denies permission as unreachable', async () => {
-    member.refusal = [Status.PERMISSION_DENIED, 'etcdserver: permission denied'];
-    await endpoints.ask(MaintenanceService.status, {});
+    member.rejection = [Status.PERMISSION_DENIED, 'etcdserver: permission denied'];
+    await endpoints.request(MaintenanceService.status, {});
     member.tokens++;
     const known = Member.create({ ID: 1n, clientURLs: [member.url] });
-    await expect(surveyed(endpoints, [known])).rejects.toThrow('permission denied');
+    await expect(fetchStatuses(endpoints, [known])).rejects.toThrow('permission denied');
   });
 });

@@ -12,9 +12,9 @@ import type { ClusterConnection } from '@conclave/migration/online';
 import { Client, ClientError, type RequestOptions } from '@conclave/sdk';
 import type { MethodDescriptor } from '@conclave/wire';
 import { LoginError, failureText } from '../subcommand/errors.js';
-import type { Connection } from './connection-settings.js';
+import type { ConnectionSettings } from './connection-settings.js';
 import { ObservedChannel } from '../hints/failure-log.js';
-import { askSecret } from '../terminal/secret-input.js';
+import { promptSecret } from '../terminal/secret-input.js';
 
 /** Returns true if the request may succeed at another endpoint or at a later time. */
 export function isUnavailable(error: unknown): boolean {
@@ -28,11 +28,11 @@ export function isRefused(error: unknown): boolean {
 }
 
 export class Endpoints implements ClusterConnection {
-  readonly #connection: Connection;
+  readonly #connection: ConnectionSettings;
   readonly #channels = new Map<string, GrpcChannel>();
   readonly #client: Client;
 
-  constructor(connection: Connection) {
+  constructor(connection: ConnectionSettings) {
     this.#connection = connection;
     const { endpoints, login, token, commandTimeoutMs } = connection;
     let password = login?.password ?? null;
@@ -45,7 +45,7 @@ export class Endpoints implements ClusterConnection {
       user:
         login === null
           ? null
-          : () => ({ name: login.name, password: (password ??= askSecret('Password: ')) }),
+          : () => ({ name: login.name, password: (password ??= promptSecret('Password: ')) }),
     });
     // The client would otherwise start at a random endpoint.
     this.use(endpoints);
@@ -69,12 +69,12 @@ export class Endpoints implements ClusterConnection {
   #channel(url: string): GrpcChannel {
     const known = this.#channels.get(url);
     if (known !== undefined) return known;
-    const { tls, dialTimeoutMs, answerBytesMax } = this.#connection;
+    const { tls, dialTimeoutMs, responseBytesMax } = this.#connection;
     const host = new URL(url).hostname.replace(/^\[|\]$/g, '');
     const options = {
       connectTimeoutMs: dialTimeoutMs,
       ...(tls === null ? {} : { tls: tls.dialOptions(host) }),
-      ...(answerBytesMax === undefined ? {} : { messageBytesMax: answerBytesMax }),
+      ...(responseBytesMax === undefined ? {} : { messageBytesMax: responseBytesMax }),
     };
     const channel = new ObservedChannel(url, options, this.#connection);
     this.#channels.set(url, channel);
@@ -82,17 +82,17 @@ export class Endpoints implements ClusterConnection {
   }
 
   /** Sends a request to one endpoint. Rejects with a `ClientError` or a `LoginError`. */
-  askAt<Q, R>(
+  requestAt<Q, R>(
     url: string,
     method: MethodDescriptor<Q, R>,
     request: Partial<Q>,
     options: RequestOptions = {},
   ): Promise<R> {
-    return this.ask(method, request, { ...options, endpoint: url });
+    return this.request(method, request, { ...options, endpoint: url });
   }
 
   /** Tries each endpoint in turn. Rejects with the last `ClientError`, or a `LoginError`. */
-  async ask<Q, R>(
+  async request<Q, R>(
     method: MethodDescriptor<Q, R>,
     request: Partial<Q>,
     options: RequestOptions = {},

@@ -2,13 +2,13 @@
  * `--discovery-srv DOMAIN`: looks up the SRV records of `_etcd-client-ssl._tcp` and
  * `_etcd-client._tcp`, and adds them to the command line as `--endpoints`.
  */
-import { ExitFault } from '../subcommand/errors.js';
-import type { Environment, Run } from '../commands/command.js';
+import { ExitError } from '../subcommand/errors.js';
+import type { Environment, CommandRunner } from '../commands/command.js';
 import { withEtcdctlErrors } from '../subcommand/report-errors.js';
 import { settingOf } from './connection-settings.js';
 import { CONNECTION } from '../flags/flag-table.js';
 import type { Output } from '../terminal/output.js';
-import { readVerbFlags } from '../flags/parse-flags.js';
+import { readEtcdctlFlags } from '../flags/parse-flags.js';
 
 export interface SrvRecord {
   readonly name: string;
@@ -21,13 +21,13 @@ export type ResolveSrv = (name: string) => Promise<readonly SrvRecord[]>;
 const RECORDS_MAX = 64;
 const NAMES = ['discovery-srv', 'discovery-srv-name', 'insecure-discovery'] as const;
 
-const byDns: ResolveSrv = async (name) => {
+const resolveWithDns: ResolveSrv = async (name) => {
   const { Resolver } = await import('node:dns/promises');
   return new Resolver({ timeout: 2_000, tries: 2 }).resolveSrv(name);
 };
 
 /** Wraps a subcommand so that it uses the discovered endpoints. */
-export function withDiscovery(run: Run): Run {
+export function withDiscovery(run: CommandRunner): CommandRunner {
   return withEtcdctlErrors(async (call) => {
     return run({ ...call, args: await withDiscovered(call.args, call.environment, call.err) });
   });
@@ -38,14 +38,14 @@ export async function withDiscovered(
   args: readonly string[],
   environment: Environment,
   err: Output,
-  resolve = byDns,
+  resolve = resolveWithDns,
 ): Promise<readonly string[]> {
   const flags = flagsOf(args);
   const [domain, serviceName, isPlain] = NAMES.map((name) => settingOf(flags, environment, name));
   if (domain === '') return args;
   const suffix = serviceName === '' ? '' : `-${serviceName}`;
   const found: string[] = [];
-  const faults: string[] = [];
+  const errors: string[] = [];
   for (const [service, scheme] of [
     [`etcd-client-ssl${suffix}`, 'https'],
     [`etcd-client${suffix}`, 'http'],
@@ -58,26 +58,26 @@ export async function withDiscovered(
         else err.line(`ignoring discovered insecure endpoint "${url}"`);
       }
     } catch (error) {
-      faults.push(`error querying DNS SRV records for _${service} ${(error as Error).message}`);
+      errors.push(`error querying DNS SRV records for _${service} ${(error as Error).message}`);
     }
   }
   err.flush();
   if (found.length === 0)
-    throw new ExitFault(faults.join('; ') || 'no endpoints found in the SRV records', 1);
+    throw new ExitError(errors.join('; ') || 'no endpoints found in the SRV records', 1);
   const end = args.indexOf('--');
   const at = end < 0 ? args.length : end;
   return [...args.slice(0, at), `--endpoints=${found.join(',')}`, ...args.slice(at)];
 }
 
 /** Parses only the discovery flags, and ignores all other arguments. */
-function flagsOf(args: readonly string[]): ReturnType<typeof readVerbFlags> {
+function flagsOf(args: readonly string[]): ReturnType<typeof readEtcdctlFlags> {
   const own = CONNECTION.filter(({ name }) => NAMES.some((known) => known === name));
   const end = args.indexOf('--');
-  const said = (end < 0 ? args : args.slice(0, end)).flatMap((arg, at, all) => {
+  const selected = (end < 0 ? args : args.slice(0, end)).flatMap((arg, at, all) => {
     const name = /^--?([a-z][a-z-]*)/.exec(arg)?.[1] ?? '';
     const flag = own.find((one) => one.name === name || one.short === name);
     if (flag === undefined) return [];
     return arg.includes('=') || flag.value === '' ? [arg] : [arg, all[at + 1] ?? ''];
   });
-  return readVerbFlags(said, own);
+  return readEtcdctlFlags(selected, own);
 }

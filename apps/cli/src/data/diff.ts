@@ -10,13 +10,13 @@ import type { KeyValue } from '@conclave/wire';
 import { UsageError } from '../subcommand/errors.js';
 import { DIFF } from '../flags/flag-table.js';
 import { suggestPrefix } from '../hints/prefix-hint.js';
-import { workAhead } from './map-concurrently.js';
+import { mapConcurrently } from './map-concurrently.js';
 import { changeJson, changeText } from './change-text.js';
 import { keyAt, keysOf, newestRevision } from './key-pages.js';
 import { nativeCommand, readKeyRange, readRevision } from '../subcommand/native-command.js';
 
 /** The number of keys whose values are fetched concurrently. */
-const TOGETHER = 16;
+const CONCURRENCY = 16;
 
 export const diffCommand = nativeCommand(DIFF, async (context) => {
   const { flags, endpoints, isJson, colours, out, err } = context;
@@ -33,11 +33,15 @@ export const diffCommand = nativeCommand(DIFF, async (context) => {
     keysOf(endpoints, range, { revision, keysOnly: true });
   const withValue = async (kv: KeyValue | null, revision: number): Promise<KeyValue | null> =>
     kv === null || keysOnly ? kv : keyAt(endpoints, kv.key, revision);
-  const changes = workAhead(changesBetween(keys(from), keys(to)), TOGETHER, async (change) => {
-    const { before, after } = change;
-    const [old, now] = await Promise.all([withValue(before, from), withValue(after, to)]);
-    return { before: old, after: now };
-  });
+  const changes = mapConcurrently(
+    changesBetween(keys(from), keys(to)),
+    CONCURRENCY,
+    async (change) => {
+      const { before, after } = change;
+      const [old, now] = await Promise.all([withValue(before, from), withValue(after, to)]);
+      return { before: old, after: now };
+    },
+  );
   for await (const change of changes) {
     counts[kindOf(change)]++;
     if (isJson) out.line(changeJson(change, keysOnly));

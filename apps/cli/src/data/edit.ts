@@ -27,7 +27,7 @@ export const editCommand = nativeCommand([], async (context) => {
   const { endpoints, environment } = context;
   const key = readSingleKey(context);
   const hex = context.flags.bool('hex');
-  const place = { ...context, colours: coloursFor(process.stderr.isTTY, environment) };
+  const editContext = { ...context, colours: coloursFor(process.stderr.isTTY, environment) };
   const found = await keyAt(endpoints, key, 0);
   const edit = toEdit(found?.value ?? null, hex);
   if (edit === null) {
@@ -39,11 +39,11 @@ export const editCommand = nativeCommand([], async (context) => {
   const isJson = !hex && indentedJson(edit.text) !== null;
   const file = new EditFile(`${shownBytes(key)}${isJson ? '.json' : ''}`);
   file.text = edit.text;
-  const session = new EditSession({ key, file, form: edit.form, isJson }, place);
+  const session = new EditSession({ key, file, form: edit.form, isJson }, editContext);
   await session.run({ kv: found, text: edit.text });
 });
 
-interface Edited {
+interface EditTarget {
   readonly key: Uint8Array;
   readonly file: EditFile;
   readonly form: EditForm;
@@ -55,68 +55,68 @@ interface Edited {
  * The starting point of an edit: the key as last read (null if it does not exist) and its text in
  * the editor.
  */
-interface Base {
+interface EditBase {
   readonly kv: KeyValue | null;
   readonly text: string;
 }
 
 class EditSession {
-  readonly #edited: Edited;
-  readonly #place: NativeContext;
+  readonly #edited: EditTarget;
+  readonly #context: NativeContext;
 
-  constructor(edited: Edited, place: NativeContext) {
+  constructor(edited: EditTarget, context: NativeContext) {
     this.#edited = edited;
-    this.#place = place;
+    this.#context = context;
   }
 
   /** If there are unsaved edits, the error names their file. */
-  async run(base: Base): Promise<void> {
+  async run(base: EditBase): Promise<void> {
     const { file } = this.#edited;
-    let why = 'the value was not saved';
+    let reason = 'the value was not saved';
     try {
-      if (await this.#rounds(base)) return file.remove();
+      if (await this.#editUntilDone(base)) return file.remove();
     } catch (error) {
-      why = failureText(error);
+      reason = failureText(error);
     }
     if (file.text === base.text) {
       file.remove();
-      throw new Error(why);
+      throw new Error(reason);
     }
-    throw new Error(`${why}; your edits are in ${file.path}`);
+    throw new Error(`${reason}; your edits are in ${file.path}`);
   }
 
   /** Edits and saves until done. Returns false if the user cancels. */
-  async #rounds(first: Base): Promise<boolean> {
+  async #editUntilDone(first: EditBase): Promise<boolean> {
     let base = first;
     for (;;) {
-      const value = await this.#typed();
+      const value = await this.#runEditor();
       if (value === null) return false;
       if (equalBytes(value, base.kv?.value ?? EMPTY_BYTES)) {
-        this.#place.err.print('no changes made');
+        this.#context.err.print('no changes made');
         return true;
       }
-      const next = await this.#stored(value, base);
+      const next = await this.#save(value, base);
       if (typeof next === 'boolean') return next;
       base = next;
     }
   }
 
   /** Runs the editor until it produces a valid value. Returns null if the user cancels. */
-  async #typed(): Promise<Uint8Array | null> {
+  async #runEditor(): Promise<Uint8Array | null> {
     const { file, form, isJson } = this.#edited;
     for (;;) {
-      await openEditor(file.path, this.#place.environment);
+      await openEditor(file.path, this.#context.environment);
       const { text } = file;
       const value = fromEdit(text, form);
       if (typeof value !== 'string') {
         if (!isJson || indentedJson(text) !== null) return value;
-        const answer = this.#ask(
+        const answer = this.#prompt(
           'the value is no longer valid JSON',
           'e: edit again, s: save anyway',
         );
         if (answer === 's') return value;
         if (answer !== 'e') return null;
-      } else if (this.#ask(value, 'e: edit again') !== 'e') return null;
+      } else if (this.#prompt(value, 'e: edit again') !== 'e') return null;
     }
   }
 
@@ -124,24 +124,24 @@ class EditSession {
    * Returns true if the value was saved, false if the user cancels, or else the base of the next
    * edit.
    */
-  async #stored(value: Uint8Array, base: Base): Promise<boolean | Base> {
+  async #save(value: Uint8Array, base: EditBase): Promise<boolean | EditBase> {
     const { key, file } = this.#edited;
     let seen = base.kv;
     for (;;) {
-      const answer = await this.#store(value, seen);
+      const answer = await this.#compareAndSwap(value, seen);
       if (typeof answer === 'number') {
-        this.#place.out.print(`${shownBytes(key)} saved at revision ${answer}`);
+        this.#context.out.print(`${shownBytes(key)} saved at revision ${answer}`);
         return true;
       }
       this.#showOther(seen, answer.kv);
       seen = answer.kv;
-      const choice = this.#ask('not saved yet', 'e: edit again, o: overwrite');
+      const choice = this.#prompt('not saved yet', 'e: edit again, o: overwrite');
       if (choice === 'o') continue;
       if (choice !== 'e') return false;
       const theirs = toEdit(seen?.value ?? null, this.#edited.form.hex)?.text ?? null;
       const both = theirs === null ? null : joined(base.text, file.text, theirs);
       if (both !== null) file.text = both;
-      this.#place.err.print(
+      this.#context.err.print(
         both === null
           ? 'the changes conflict; reopening your version without the other change'
           : 'merged both changes',
@@ -151,14 +151,14 @@ class EditSession {
   }
 
   /** Returns the new revision, or the key's current state if it is no longer `seen`. */
-  async #store(
+  async #compareAndSwap(
     value: Uint8Array,
     seen: KeyValue | null,
   ): Promise<number | { readonly kv: KeyValue | null }> {
     const { key } = this.#edited;
     const requestPut = PutRequest.create({ key, value, ignoreLease: seen !== null });
     const requestRange = RangeRequest.create({ key });
-    const { succeeded, header, responses } = await this.#place.endpoints.ask(KvService.txn, {
+    const { succeeded, header, responses } = await this.#context.endpoints.request(KvService.txn, {
       compare: [unchangedSince(key, seen?.modRevision ?? 0)],
       success: [{ request: { $case: 'requestPut', requestPut } }],
       failure: [{ request: { $case: 'requestRange', requestRange } }],
@@ -171,20 +171,20 @@ class EditSession {
   }
 
   #showOther(seen: KeyValue | null, now: KeyValue | null): void {
-    const { colours } = this.#place;
+    const { colours } = this.#context;
     const key = shownBytes(this.#edited.key);
     const what = now === null ? 'deleted' : `changed (revision ${now.modRevision})`;
-    this.#place.err.print(
+    this.#context.err.print(
       colours.strong(`${key} was ${what} by another client while you were editing:`),
     );
-    for (const line of valueLines(seen, now, colours)) this.#place.err.print(line);
+    for (const line of valueLines(seen, now, colours)) this.#context.err.print(line);
   }
 
   /** Returns the first letter of the reply, or '' for an empty line or the end of the input. */
-  #ask(what: string, choices: string): string {
+  #prompt(what: string, choices: string): string {
     // Name the file before prompting, because Ctrl-C at the prompt exits without a message.
-    this.#place.err.print(`${what}; your edits are in ${this.#edited.file.path}`);
-    this.#place.err.text(`(${choices}, Enter: cancel) `);
+    this.#context.err.print(`${what}; your edits are in ${this.#edited.file.path}`);
+    this.#context.err.text(`(${choices}, Enter: cancel) `);
     return readLine().trim().toLowerCase().slice(0, 1);
   }
 }

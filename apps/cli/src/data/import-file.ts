@@ -12,7 +12,7 @@ import {
   renamed,
   validateImportFile,
 } from '@conclave/diff-export';
-import { troubleText } from '../subcommand/report-errors.js';
+import { describeFileError } from '../subcommand/report-errors.js';
 
 const CHUNK_BYTES = 256 * 1024;
 
@@ -41,6 +41,6 @@ async function* chunksOf(path: string): AsyncGenerator<Uint8Array, void> {
   try {
     yield* createReadStream(path, { highWaterMark: CHUNK_BYTES });
   } catch (error) {
-    throw new Error(troubleText(error), { cause: error });
+    throw new Error(describeFileError(error), { cause: error });
   }
 }

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { compareBytes, equalBytes, shownBytes } from '@conclave/base';
 import type { FileEntry, ImportStore } from '@conclave/diff-export';
-import { isPassing } from '@conclave/migration/online';
+import { isTransient } from '@conclave/migration/online';
 import {
   DeleteRangeRequest,
   type KeyValue,
@@ -17,7 +17,7 @@ import { keyAt, keysOf } from './key-pages.js';
 const TRIES = 30;
 const RETRY_MS = 500;
 
-export class PatientStore implements ImportStore {
+export class RetryingImportStore implements ImportStore {
   readonly #endpoints: Endpoints;
 
   constructor(endpoints: Endpoints) {
@@ -25,12 +25,12 @@ export class PatientStore implements ImportStore {
   }
 
   keyNow(key: Uint8Array): Promise<KeyValue | null> {
-    return this.#patiently(() => keyAt(this.#endpoints, key, 0));
+    return this.#withRetries(() => keyAt(this.#endpoints, key, 0));
   }
 
   async commit(request: TxnRequest, entries: readonly FileEntry[]): Promise<TxnResponse> {
     try {
-      return await this.#patiently(() => this.#endpoints.ask(KvService.txn, request));
+      return await this.#withRetries(() => this.#endpoints.request(KvService.txn, request));
     } catch (error) {
       const { message } = error as Error;
       if (message.includes('too many operations')) {
@@ -51,12 +51,12 @@ export class PatientStore implements ImportStore {
     await this.commit(TxnRequest.create({ success }), []);
   }
 
-  async #patiently<R>(ask: () => Promise<R>): Promise<R> {
-    for (let tried = 1; ; tried++) {
+  async #withRetries<R>(send: () => Promise<R>): Promise<R> {
+    for (let attempt = 1; ; attempt++) {
       try {
-        return await ask();
+        return await send();
       } catch (error) {
-        if (!isPassing(error) || tried === TRIES) throw error;
+        if (!isTransient(error) || attempt === TRIES) throw error;
         await pause(RETRY_MS);
       }
     }
@@ -67,12 +67,12 @@ export class PatientStore implements ImportStore {
  * Yields the keys in `range` that are not in `retained`, in batches of `size`. `retained` must be
  * sorted.
  */
-export async function* othersIn(
+export async function* keysNotIn(
   endpoints: Endpoints,
-  { range, kept }: { readonly range: KeyRange; readonly kept: AsyncIterable<FileEntry> },
+  { range, retained }: { readonly range: KeyRange; readonly retained: AsyncIterable<FileEntry> },
   size: number,
 ): AsyncGenerator<readonly Uint8Array[], void> {
-  const wanted = kept[Symbol.asyncIterator]();
+  const wanted = retained[Symbol.asyncIterator]();
   let next = await wanted.next();
   let others: Uint8Array[] = [];
   for await (const { key } of keysOf(endpoints, range, { revision: 0, keysOnly: true })) {

@@ -21,7 +21,7 @@ import { ALL_KEYS, type KeyRange } from '../keys/key-range.js';
 import { ProgressBar } from '../terminal/progress-bar.js';
 import type { Flags } from '../flags/parse-flags.js';
 import { entriesOf, fileFacts } from './import-file.js';
-import { PatientStore, othersIn } from './import-store.js';
+import { RetryingImportStore, keysNotIn } from './import-store.js';
 import { nativeCommand } from '../subcommand/native-command.js';
 
 interface ImportOptions {
@@ -35,7 +35,7 @@ interface ImportOptions {
 
 const TXN_OPS_MAX = 100_000;
 /** The number of transactions in flight. */
-const TOGETHER = 4;
+const CONCURRENCY = 4;
 
 function readImport(flags: Flags): ImportOptions {
   const [path, more] = flags.words;
@@ -70,7 +70,7 @@ export const importCommand = nativeCommand(IMPORT, async (context) => {
   const facts = path === null ? null : await fileFacts(path);
   const others = deletesOthers ? rangeOfFile(facts, renaming) : null;
   const bar = new ProgressBar('importing', process.stderr.isTTY && facts !== null ? err : null);
-  const tell = (change: 'put' | 'delete', key: Uint8Array): void => {
+  const report = (change: 'put' | 'delete', key: Uint8Array): void => {
     if (!rules.dryRun) return;
     const text = isJson
       ? safeJson({ change, ...bytesFields('key', key) })
@@ -78,9 +78,9 @@ export const importCommand = nativeCommand(IMPORT, async (context) => {
     out.line(text);
   };
   try {
-    const width = facts?.isSorted === true ? TOGETHER : 1;
-    const store = new PatientStore(endpoints);
-    const importer = new Importer(store, rules, { txnOps, width }, (key) => tell('put', key));
+    const width = facts?.isSorted === true ? CONCURRENCY : 1;
+    const store = new RetryingImportStore(endpoints);
+    const importer = new Importer(store, rules, { txnOps, width }, (key) => report('put', key));
     for await (const entry of entriesOf(path, renaming)) {
       await importer.add(entry);
       bar.show(entry.bytesRead, facts?.bytes ?? 0);
@@ -88,10 +88,10 @@ export const importCommand = nativeCommand(IMPORT, async (context) => {
     await importer.flush();
     let deleted = 0;
     if (others !== null) {
-      const kept = entriesOf(path, renaming);
-      for await (const keys of othersIn(endpoints, { range: others, kept }, txnOps)) {
+      const retained = entriesOf(path, renaming);
+      for await (const keys of keysNotIn(endpoints, { range: others, retained }, txnOps)) {
         if (!rules.dryRun) await store.delete(keys);
-        for (const key of keys) tell('delete', key);
+        for (const key of keys) report('delete', key);
         deleted += keys.length;
       }
     }
@@ -129,17 +129,22 @@ function countsText({ written, left, deleted }: ImportCounts, rules: ImportRules
  * Returns the range that the file covers, after renaming. Throws if the file does not determine it.
  */
 export function rangeOfFile(facts: LinesFacts | null, renaming: Renaming): KeyRange {
-  const fault = (why: string): Error => new Error(`--delete-others: ${why}. Nothing was changed`);
-  const held = facts?.head?.prefix ?? null;
-  if (held === null)
-    throw fault(
+  const error = (reason: string): Error =>
+    new Error(`--delete-others: ${reason}. Nothing was changed`);
+  const exported = facts?.head?.prefix ?? null;
+  if (exported === null)
+    throw error(
       'the file has no header line with a prefix; create it with conclavectl export --prefix',
     );
-  if (facts?.isSorted !== true) throw fault('the keys in the file are not sorted');
+  if (facts?.isSorted !== true) throw error('the keys in the file are not sorted');
   const { prefix } = renaming;
   // Use the longer of the two prefixes.
-  const common = beginsWith(held, prefix) ? held : beginsWith(prefix, held) ? prefix : null;
-  if (common === null) throw fault('--prefix does not overlap the prefix of the file');
+  const common = beginsWith(exported, prefix)
+    ? exported
+    : beginsWith(prefix, exported)
+      ? prefix
+      : null;
+  if (common === null) throw error('--prefix does not overlap the prefix of the file');
   const key = renamed(common, renaming) ?? common;
   return key.length === 0 ? ALL_KEYS : { key, rangeEnd: prefixRangeEnd(key) };
 }

@@ -16,7 +16,7 @@ async function history(respond: (revisions: readonly number[]) => readonly Autho
   const ask = async (_method: unknown, { revisions }: AuthorsRequest) => ({
     authors: respond(revisions),
   });
-  const endpoints = { ask } as unknown as Endpoints;
+  const endpoints = { request: ask } as unknown as Endpoints;
   const users: (string | undefined)[] = [];
   const warnings: string[] = [];
   const warn = (reason: string): number => warnings.push(reason);

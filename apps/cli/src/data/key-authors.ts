@@ -17,7 +17,7 @@ const LEASE_EXPIRE = 'LeaseExpire';
 
 /** If authors cannot be fetched, calls `warn` once and yields the remaining events without them. */
 export async function* withAuthors(
-  endpoints: Pick<Endpoints, 'ask'>,
+  endpoints: Pick<Endpoints, 'request'>,
   key: Uint8Array,
   events: AsyncIterable<KeyEvent>,
   warn: (reason: string) => void,
@@ -28,7 +28,7 @@ export async function* withAuthors(
     let authors: readonly Author[] = [];
     try {
       if (isAvailable && revisions.length > 0) {
-        ({ authors } = await endpoints.ask(InsightService.authors, { key, revisions }));
+        ({ authors } = await endpoints.request(InsightService.authors, { key, revisions }));
       }
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;

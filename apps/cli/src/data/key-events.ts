@@ -21,10 +21,10 @@ export type KeyEvent =
  * repeated. etcd before 3.4.25 and 3.5.8 can respond before it sends the events, so the history is
  * complete only after two consecutive progress responses.
  */
-const ASK_MS = 150;
+const PROGRESS_INTERVAL_MS = 150;
 
 export async function* keyEvents(endpoints: Endpoints, key: Uint8Array): AsyncGenerator<KeyEvent> {
-  const newest = await endpoints.ask(KvService.range, { key, rangeEnd: EMPTY_BYTES });
+  const newest = await endpoints.request(KvService.range, { key, rangeEnd: EMPTY_BYTES });
   const last = newest.kvs[0]?.modRevision ?? null;
   const revision = newest.header?.revision ?? 0;
   let from = 1;
@@ -39,7 +39,7 @@ export async function* keyEvents(endpoints: Endpoints, key: Uint8Array): AsyncGe
   }
 }
 
-interface Stretch {
+interface RevisionRange {
   readonly from: number;
   /**
    * The revision of the key's last event, or null if the key does not exist and that revision is
@@ -56,11 +56,12 @@ interface Stretch {
 async function* eventsFrom(
   endpoints: Endpoints,
   key: Uint8Array,
-  { from, last, revision }: Stretch,
+  { from, last, revision }: RevisionRange,
 ): AsyncGenerator<KeyEvent, number | null> {
   const client = await endpoints.client();
   const watch = client.requestWatch({ key, startRevision: from, fragment: true });
-  const asking = last === null ? setInterval(() => watch.requestProgress(), ASK_MS) : undefined;
+  const progressTimer =
+    last === null ? setInterval(() => watch.requestProgress(), PROGRESS_INTERVAL_MS) : undefined;
   let isQuiet = false;
   try {
     for await (const response of watch) {
@@ -74,12 +75,12 @@ async function* eventsFrom(
         else yield { type: 'delete', revision: kv.modRevision };
         if (kv.modRevision === last) return null;
       }
-      const isWord = response.events.length === 0;
-      if (isWord && isQuiet) return null;
-      isQuiet = isWord;
+      const isProgress = response.events.length === 0;
+      if (isProgress && isQuiet) return null;
+      isQuiet = isProgress;
     }
   } finally {
-    clearInterval(asking);
+    clearInterval(progressTimer);
   }
   throw new Error('the watch closed before the history was complete');
 }

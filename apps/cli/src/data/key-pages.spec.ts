@@ -12,17 +12,17 @@ const kvs = Array.from({ length: KEYS }, (_, i) =>
 );
 
 /** A fake member with `kvs`. Its stream fails after `breaksAfter` messages of ten keys. */
-class OneMember {
-  readonly asked: string[] = [];
+class FakeMember {
+  readonly requests: string[] = [];
   readonly current = 'http://member';
-  readonly #breaksAfter: number;
+  readonly #failsAfter: number;
 
-  constructor(breaksAfter: number) {
-    this.#breaksAfter = breaksAfter;
+  constructor(failsAfter: number) {
+    this.#failsAfter = failsAfter;
   }
 
-  ask(_method: unknown, request: RangeRequest): Promise<RangeResponse> {
-    this.asked.push(`range at ${request.revision}`);
+  request(_method: unknown, request: RangeRequest): Promise<RangeResponse> {
+    this.requests.push(`range at ${request.revision}`);
     const rest = this.#from(request);
     const header = { clusterId: 1n, memberId: 1n, revision: REVISION, raftTerm: 1 };
     const found = rest.slice(0, request.limit);
@@ -31,10 +31,10 @@ class OneMember {
   }
 
   *requestStream(_method: unknown, request: RangeRequest): Generator<RangeStreamResponse> {
-    this.asked.push(`stream at ${request.revision}`);
+    this.requests.push(`stream at ${request.revision}`);
     let rest = this.#from(request);
     for (let sent = 0; rest.length > 0; sent++) {
-      if (sent === this.#breaksAfter) throw new ClientError('unavailable', 'connection lost');
+      if (sent === this.#failsAfter) throw new ClientError('unavailable', 'connection lost');
       yield { rangeResponse: RangeResponse.create({ kvs: rest.slice(0, 10) }), readRevision: 0 };
       rest = rest.slice(10);
     }
@@ -50,15 +50,17 @@ test.each([
   ['fails partway', 3],
   ['fails immediately', 0],
 ])('yields each key once, in order and at one revision, if the stream %s', async (_name, after) => {
-  const member = new OneMember(after);
+  const member = new FakeMember(after);
   const names: string[] = [];
   const options = { revision: 0, keysOnly: false };
   for await (const kv of keysOf(member as unknown as Endpoints, ALL_KEYS, options)) {
     names.push(decodeUtf8(kv.key));
   }
   expect(names).toEqual(kvs.map((kv) => decodeUtf8(kv.key)));
-  const [first, ...rest] = member.asked;
+  const [first, ...rest] = member.requests;
   expect(first).toBe('range at 0');
-  expect(new Set(rest.map((asked) => asked.split(' at ')[1]))).toEqual(new Set([String(REVISION)]));
-  expect(rest.some((asked) => asked.startsWith('range'))).toBe(after < KEYS);
+  expect(new Set(rest.map((requests) => requests.split(' at ')[1]))).toEqual(
+    new Set([String(REVISION)]),
+  );
+  expect(rest.some((requests) => requests.startsWith('range'))).toBe(after < KEYS);
 });

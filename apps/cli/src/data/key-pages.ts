@@ -37,15 +37,17 @@ export async function* keyPages(
   let all: number | null = null;
   for (;;) {
     const request = { key: from, rangeEnd, limit: limit.value, revision: at, keysOnly };
-    const answer = await compactedTold(at, () => endpoints.ask(KvService.range, request));
-    if (at === 0) at = answer.header?.revision ?? 0;
-    const { kvs, more } = answer;
+    const response = await withRevisionErrors(at, () =>
+      endpoints.request(KvService.range, request),
+    );
+    if (at === 0) at = response.header?.revision ?? 0;
+    const { kvs, more } = response;
     const isFirst = all === null;
-    const count = (all ??= answer.count);
+    const count = (all ??= response.count);
     yield { kvs, revision: at, count };
     const last = kvs.at(-1);
     if (!more || last === undefined) return;
-    from = behind(last);
+    from = keyAfter(last);
     limit.learn(kvs);
     if (!isFirst) continue;
     const fields = { key: from, rangeEnd, revision: at, keysOnly };
@@ -55,7 +57,7 @@ export async function* keyPages(
   }
 }
 
-function behind({ key }: KeyValue): Uint8Array {
+function keyAfter({ key }: KeyValue): Uint8Array {
   return concatBytes([key, ZERO]);
 }
 
@@ -63,16 +65,16 @@ function behind({ key }: KeyValue): Uint8Array {
 async function* streamedPages(
   endpoints: Endpoints,
   fields: Partial<RangeRequest> & Pick<RangeRequest, 'key'>,
-  place: Omit<KeyPage, 'kvs'>,
+  pageFields: Omit<KeyPage, 'kvs'>,
 ): AsyncGenerator<KeyPage, Uint8Array | null> {
   let from = fields.key;
   try {
     const options = { endpoint: endpoints.current };
     for await (const response of endpoints.requestStream(KvService.rangeStream, fields, options)) {
       const kvs = response.rangeResponse?.kvs ?? [];
-      yield { ...place, kvs };
+      yield { ...pageFields, kvs };
       const last = kvs.at(-1);
-      if (last !== undefined) from = behind(last);
+      if (last !== undefined) from = keyAfter(last);
     }
     return null;
   } catch (error) {
@@ -90,7 +92,7 @@ export async function* keysOf(
 }
 
 export async function newestRevision(endpoints: Endpoints): Promise<number> {
-  const { header } = await endpoints.ask(KvService.range, { key: ZERO, countOnly: true });
+  const { header } = await endpoints.request(KvService.range, { key: ZERO, countOnly: true });
   return header?.revision ?? 0;
 }
 
@@ -101,8 +103,10 @@ export async function keyAt(
   revision: number,
 ): Promise<KeyValue | null> {
   const request = { key, rangeEnd: EMPTY_BYTES, revision };
-  const answer = await compactedTold(revision, () => endpoints.ask(KvService.range, request));
-  return answer.kvs[0] ?? null;
+  const response = await withRevisionErrors(revision, () =>
+    endpoints.request(KvService.range, request),
+  );
+  return response.kvs[0] ?? null;
 }
 
 export class CompactedError extends Error {
@@ -114,12 +118,12 @@ export class CompactedError extends Error {
   }
 }
 
-async function compactedTold(
+async function withRevisionErrors(
   revision: number,
-  ask: () => Promise<RangeResponse>,
+  send: () => Promise<RangeResponse>,
 ): Promise<RangeResponse> {
   try {
-    return await ask();
+    return await send();
   } catch (error) {
     const isOutOfRange = error instanceof ClientError && error.status === Status.OUT_OF_RANGE;
     if (!isOutOfRange) throw error;

@@ -1,7 +1,7 @@
 /**
  * Maps items concurrently and yields the results in order. At most `width` are running or buffered.
  */
-export async function* workAhead<T, R>(
+export async function* mapConcurrently<T, R>(
   items: AsyncIterable<T>,
   width: number,
   work: (item: T) => Promise<R>,

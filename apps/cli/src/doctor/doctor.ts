@@ -17,7 +17,7 @@ import { safeJson } from '@conclave/diff-export';
 import type { Colours } from '../terminal/colour.js';
 import { UsageError } from '../subcommand/errors.js';
 import { DOCTOR } from '../flags/flag-table.js';
-import { askCluster } from './inspect-cluster.js';
+import { inspectCluster } from './inspect-cluster.js';
 import { type NativeContext, nativeCommand } from '../subcommand/native-command.js';
 
 const EXIT_UNKNOWN = 3;
@@ -28,7 +28,7 @@ async function runDoctor(context: NativeContext): Promise<number> {
   const { flags, endpoints, connection, isJson, colours, out } = context;
   const [word] = flags.words;
   if (word !== undefined) throw new UsageError(`unexpected argument ${word}`);
-  const facts = await askCluster(endpoints, connection, { hashes: flags.bool('hash') });
+  const facts = await inspectCluster(endpoints, connection, { hashes: flags.bool('hash') });
   const findings = findingsOf(facts);
   const writesRejected = writeOutageOf(findings) !== null;
   if (isJson) out.line(safeJson({ status: worstOf(findings), writesRejected, findings }));

@@ -22,10 +22,10 @@ import {
   type Member,
   type StatusResponse,
 } from '@conclave/wire';
-import type { Connection } from '../connection/connection-settings.js';
+import type { ConnectionSettings } from '../connection/connection-settings.js';
 import { type Endpoints, isRefused } from '../connection/endpoints.js';
 import { LoginError, failureText } from '../subcommand/errors.js';
-import { askMember, pageAt, statusAt } from './inspect-member.js';
+import { inspectMember, httpGet, statusAt } from './inspect-member.js';
 
 const READ_MS = 3_000;
 const HASH_MS = 60_000;
@@ -35,30 +35,30 @@ const HASH_BYTES_MAX = 256 * 1024 * 1024;
 const ELECTION_TRIES = 4;
 const ELECTION_MS = 750;
 
-export interface AskedFor {
+export interface InspectOptions {
   /** Compares hashes regardless of the database size. */
   readonly hashes: boolean;
 }
 
 /** Returns only `silent` if no endpoint responds. Rejects with a `LoginError`. */
-export async function askCluster(
+export async function inspectCluster(
   endpoints: Endpoints,
-  connection: Connection,
-  { hashes }: AskedFor,
+  connection: ConnectionSettings,
+  { hashes }: InspectOptions,
 ): Promise<ClusterFacts | Pick<ClusterFacts, 'silent'>> {
-  const { answers, silent } = await askEndpoints(endpoints, connection);
+  const { answers, silent } = await queryEndpoints(endpoints, connection);
   if (answers.size === 0) return { silent };
   endpoints.use([...answers.keys()]);
   // A serializable read also works without a quorum.
-  const { members: listed } = await endpoints.ask(ClusterService.memberList, {
+  const { members: listed } = await endpoints.request(ClusterService.memberList, {
     linearizable: false,
   });
-  const seen = await askMembers(endpoints, connection, listed, answers);
+  const seen = await inspectMembers(endpoints, connection, listed, answers);
   const [readFault, { alarms, writeFault }, authEnabled, leases, members] = await Promise.all([
-    readFaultOf(endpoints),
+    probeRead(endpoints),
     listAlarms(endpoints),
-    allowed(() => isAuthOn(endpoints)),
-    allowed(async () => (await endpoints.ask(LeaseService.leaseLeases, {})).leases.length),
+    orNull(() => isAuthOn(endpoints)),
+    orNull(async () => (await endpoints.request(LeaseService.leaseLeases, {})).leases.length),
     hashes || isSmall(seen) ? withHashes(endpoints, seen) : seen,
   ]);
   const facts = { members, silent, readFault, writeFault, alarms, authEnabled, leases };
@@ -71,42 +71,42 @@ export async function askCluster(
   };
 }
 
-async function askEndpoints(
+async function queryEndpoints(
   endpoints: Endpoints,
-  connection: Connection,
+  connection: ConnectionSettings,
 ): Promise<{ answers: Map<string, StatusResponse>; silent: { url: string; fault: string }[] }> {
   const answers = new Map<string, StatusResponse>();
   const silent: { url: string; fault: string }[] = [];
   await Promise.all(
     connection.endpoints.map(async (url) => {
-      const said = await statusAt(endpoints, url);
-      if (typeof said === 'string') silent.push({ url, fault: said });
-      else answers.set(url, said);
+      const result = await statusAt(endpoints, url);
+      if (typeof result === 'string') silent.push({ url, fault: result });
+      else answers.set(url, result);
     }),
   );
   return { answers, silent };
 }
 
-async function askMembers(
+async function inspectMembers(
   endpoints: Endpoints,
-  connection: Connection,
+  connection: ConnectionSettings,
   members: readonly Member[],
   answers: ReadonlyMap<string, StatusResponse>,
 ): Promise<readonly MemberFacts[]> {
   let known = answers;
-  for (let tried = 1; ; tried++) {
+  for (let attempt = 1; ; attempt++) {
     const seen = await Promise.all(
-      members.map((member) => askMember(endpoints, connection, member, known)),
+      members.map((member) => inspectMember(endpoints, connection, member, known)),
     );
     const isLed = seen.every(({ status }) => status?.leader !== 0n);
-    if (isLed || tried === ELECTION_TRIES) return seen.toSorted(byName);
+    if (isLed || attempt === ELECTION_TRIES) return seen.toSorted(byName);
     await pause(ELECTION_MS);
-    known = (await askEndpoints(endpoints, connection)).answers;
+    known = (await queryEndpoints(endpoints, connection)).answers;
   }
 }
 
 /** Returns null if the request fails for any reason other than the login. */
-async function allowed<T>(ask: () => Promise<T>): Promise<T | null> {
+async function orNull<T>(ask: () => Promise<T>): Promise<T | null> {
   try {
     return await ask();
   } catch (error) {
@@ -120,7 +120,9 @@ async function listAlarms(
   endpoints: Endpoints,
 ): Promise<Pick<ClusterFacts, 'alarms' | 'writeFault'>> {
   try {
-    const { alarms } = await endpoints.ask(MaintenanceService.alarm, { action: AlarmAction.GET });
+    const { alarms } = await endpoints.request(MaintenanceService.alarm, {
+      action: AlarmAction.GET,
+    });
     return { alarms, writeFault: '' };
   } catch (error) {
     if (error instanceof LoginError) throw error;
@@ -128,10 +130,10 @@ async function listAlarms(
   }
 }
 
-async function readFaultOf(endpoints: Endpoints): Promise<string | null> {
+async function probeRead(endpoints: Endpoints): Promise<string | null> {
   const request = { key: Uint8Array.of(0), countOnly: true };
   try {
-    await endpoints.ask(KvService.range, request, { timeoutMs: READ_MS });
+    await endpoints.request(KvService.range, request, { timeoutMs: READ_MS });
     return '';
   } catch (error) {
     return isRefused(error) ? null : failureText(error);
@@ -144,13 +146,13 @@ async function readFaultOf(endpoints: Endpoints): Promise<string | null> {
  */
 async function isAuthOn(endpoints: Endpoints): Promise<boolean> {
   try {
-    return (await endpoints.ask(AuthService.authStatus, {})).enabled;
+    return (await endpoints.request(AuthService.authStatus, {})).enabled;
   } catch (error) {
     if (isRefused(error)) return true;
     if (!(error instanceof ClientError) || error.status !== Status.UNIMPLEMENTED) throw error;
   }
   try {
-    await endpoints.ask(AuthService.userList, {});
+    await endpoints.request(AuthService.userList, {});
     return false;
   } catch (error) {
     if (isRefused(error)) return true;
@@ -179,7 +181,9 @@ async function withHashes(
     const hash =
       url === null
         ? null
-        : await allowed(() => endpoints.askAt(url, MaintenanceService.hashKV, { revision }, ask));
+        : await orNull(() =>
+            endpoints.requestAt(url, MaintenanceService.hashKV, { revision }, ask),
+          );
     hashed.push({ ...one, hash });
   }
   return hashed;
@@ -188,10 +192,10 @@ async function withHashes(
 /** Returns the largest prefixes from the first member that serves `/debug/top`. */
 async function prefixesOf(
   members: readonly MemberFacts[],
-  connection: Connection,
+  connection: ConnectionSettings,
 ): Promise<readonly PrefixFacts[] | null> {
   for (const { url } of members) {
-    const page = url === null ? null : await pageAt(`${url}/debug/top?limit=5`, connection);
+    const page = url === null ? null : await httpGet(`${url}/debug/top?limit=5`, connection);
     if (page?.status !== 200) continue;
     const { prefixes } = JSON.parse(page.body) as { readonly prefixes?: readonly PrefixFacts[] };
     return prefixes ?? null;

@@ -5,14 +5,14 @@ import type { TLSSocket } from 'node:tls';
 import { type MemberFacts, MetricsText } from '@conclave/diagnostics';
 import { httpDialOptions, peerCertificate } from '@conclave/sockets';
 import { MaintenanceService, type Member, type StatusResponse } from '@conclave/wire';
-import type { Connection } from '../connection/connection-settings.js';
+import type { ConnectionSettings } from '../connection/connection-settings.js';
 import { type Endpoints, isRefused } from '../connection/endpoints.js';
 import { LoginError, failureText } from '../subcommand/errors.js';
 
-const ASK_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 const BODY_BYTES_MAX = 32 * 1024 * 1024;
 
-export interface Page {
+export interface HttpPage {
   readonly status: number;
   readonly body: string;
   /**
@@ -24,7 +24,7 @@ export interface Page {
 }
 
 /** Sends an HTTP GET. Returns null if there is no response, for any reason. */
-export function pageAt(url: string, { tls }: Connection): Promise<Page | null> {
+export function httpGet(url: string, { tls }: ConnectionSettings): Promise<HttpPage | null> {
   const target = new URL(url);
   const isTls = target.protocol === 'https:';
   const host = target.hostname.replace(/^\[|\]$/g, '');
@@ -32,9 +32,9 @@ export function pageAt(url: string, { tls }: Connection): Promise<Page | null> {
     const none = (): void => resolve(null);
     try {
       const trust = isTls && tls !== null ? tls.dialOptions(host) : {};
-      const options = { timeout: ASK_MS, ...httpDialOptions(target, trust) };
+      const options = { timeout: TIMEOUT_MS, ...httpDialOptions(target, trust) };
       const request = (isTls ? tlsRequest : plainRequest)(target, options);
-      const deadline = setTimeout(() => request.destroy(), 2 * ASK_MS);
+      const deadline = setTimeout(() => request.destroy(), 2 * TIMEOUT_MS);
       request.on('timeout', () => request.destroy());
       request.on('error', none);
       request.on('close', () => {
@@ -80,27 +80,27 @@ function endOf(socket: TLSSocket): number | null {
 }
 
 /** `others` has the statuses that the given endpoints have already returned. */
-export async function askMember(
+export async function inspectMember(
   endpoints: Endpoints,
-  connection: Connection,
+  connection: ConnectionSettings,
   member: Member,
   others: ReadonlyMap<string, StatusResponse>,
 ): Promise<MemberFacts> {
-  const faults: string[] = [];
+  const errors: string[] = [];
   const urls = member.clientURLs.map((url) => url.replace(/\/$/, ''));
   let found: { readonly url: string; readonly status: StatusResponse } | null = null;
   for (const url of urls) {
     const status = others.get(url) ?? (await statusAt(endpoints, url));
-    if (typeof status === 'string') faults.push(`${url}: ${status}`);
+    if (typeof status === 'string') errors.push(`${url}: ${status}`);
     else if (status.header?.memberId !== member.ID)
-      faults.push(`${url}: a different member responded`);
+      errors.push(`${url}: a different member responded`);
     else found ??= { url, status };
   }
   // A given endpoint may reach the member through a forwarded port or a local name.
   for (const [url, status] of others) {
     if (status.header?.memberId === member.ID) found ??= { url, status };
   }
-  const known = { member, faults, hash: null };
+  const known = { member, faults: errors, hash: null };
   if (found === null) {
     return { ...known, url: null, status: null, ...NOTHING };
   }
@@ -119,7 +119,7 @@ export async function statusAt(
 ): Promise<StatusResponse | string> {
   if (!/^https?:\/\/[^/?#\s]+$/.test(url)) return 'not a valid client URL';
   try {
-    return await endpoints.askAt(url, MaintenanceService.status, {}, { timeoutMs: ASK_MS });
+    return await endpoints.requestAt(url, MaintenanceService.status, {}, { timeoutMs: TIMEOUT_MS });
   } catch (error) {
     if (error instanceof LoginError) throw error;
     if (isRefused(error))
@@ -130,10 +130,10 @@ export async function statusAt(
 
 async function metricsAt(
   url: string,
-  connection: Connection,
+  connection: ConnectionSettings,
   member: Member,
 ): Promise<Pick<MemberFacts, 'metrics' | 'clockMs' | 'certificateEndMs'>> {
-  const page = await pageAt(`${url}/metrics`, connection);
+  const page = await httpGet(`${url}/metrics`, connection);
   if (page === null) return NOTHING;
   const { clockMs, certificateEndMs } = page;
   const metrics = page.status === 200 ? new MetricsText(page.body) : null;

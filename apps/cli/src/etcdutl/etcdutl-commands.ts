@@ -7,29 +7,29 @@ import * as path from 'node:path';
 import { bytesText } from '@conclave/base';
 import {
   type FileHash,
-  MINOR_MIN,
+  STORAGE_MINOR_MIN,
   defragmentDataDirectory,
   hashSnapshotFile,
   migrateStorage,
 } from '@conclave/migration/offline';
-import { EXIT_ERROR, ExitFault, TypedFault, failureText } from '../subcommand/errors.js';
+import { EXIT_ERROR, ExitError, ArgumentError, failureText } from '../subcommand/errors.js';
 import { withEtcdctlErrors } from '../subcommand/report-errors.js';
 import { FILE_HASH, MIGRATE_STORAGE, WRITE_OUT } from '../flags/flag-table.js';
 import type { Output } from '../terminal/output.js';
-import { type Form, readForm, unsupportedForm } from '../print/printer.js';
+import { type OutputFormat, readFormat, unsupportedFormat } from '../print/printer.js';
 import { tableLines } from '../print/table.js';
 import { progressBar } from '../terminal/progress-bar.js';
-import { numberOf, readVerbFlags } from '../flags/parse-flags.js';
+import { numberOf, readEtcdctlFlags } from '../flags/parse-flags.js';
 
 export const runFileHash = withEtcdctlErrors(async (call) => {
-  const flags = readVerbFlags(call.args, [...FILE_HASH, ...WRITE_OUT]);
+  const flags = readEtcdctlFlags(call.args, [...FILE_HASH, ...WRITE_OUT]);
   const [file, ...more] = flags.words;
   if (file === undefined || more.length > 0) {
     const count = flags.words.length;
-    throw new ExitFault(`accepts 1 arg(s), received ${count}`, EXIT_ERROR);
+    throw new ExitError(`accepts 1 arg(s), received ${count}`, EXIT_ERROR);
   }
-  const form = readForm(flags.text('write-out'));
-  if (form === 'protobuf') throw unsupportedForm(form);
+  const form = readFormat(flags.text('write-out'));
+  if (form === 'protobuf') throw unsupportedFormat(form);
   const bar = progressBar('reading', call.err);
   const hash = await hashSnapshotFile(file, numberOf(flags, 'rev'), bar.show).finally(() =>
     bar.end(),
@@ -38,7 +38,7 @@ export const runFileHash = withEtcdctlErrors(async (call) => {
   call.out.flush();
 });
 
-function hashLines(found: FileHash, form: Form): readonly string[] {
+function hashLines(found: FileHash, form: OutputFormat): readonly string[] {
   const { hash, hashRevision, compactRevision } = found;
   const cells = [hash, hashRevision, compactRevision].map(String);
   switch (form) {
@@ -59,14 +59,14 @@ function hashLines(found: FileHash, form: Form): readonly string[] {
 
 /** `migrate --target-version`. */
 export const runStorageMigration = withEtcdctlErrors(async (call) => {
-  const flags = readVerbFlags(call.args, MIGRATE_STORAGE);
+  const flags = readEtcdctlFlags(call.args, MIGRATE_STORAGE);
   const missing = (['data-dir', 'target-version'] as const).filter((name) => !flags.isSet(name));
   if (missing.length > 0) {
     const names = missing.map((name) => JSON.stringify(name)).join(', ');
-    throw new ExitFault(`required flag(s) ${names} not set`, EXIT_ERROR);
+    throw new ExitError(`required flag(s) ${names} not set`, EXIT_ERROR);
   }
   const dataDir = flags.text('data-dir');
-  if (dataDir === '') throw new TypedFault('--data-dir must not be empty');
+  if (dataDir === '') throw new ArgumentError('--data-dir must not be empty');
   const minor = readTarget(flags.text('target-version'));
   const previous = await migrateStorage({ dataDir, minor, force: flags.bool('force') });
   call.err.print(
@@ -80,12 +80,12 @@ export const runStorageMigration = withEtcdctlErrors(async (call) => {
 export function readTarget(version: string): number {
   const [, major, minor] = /^(\d{1,3})\.(\d{1,3})$/.exec(version) ?? [];
   if (major === undefined) {
-    throw new TypedFault(
+    throw new ArgumentError(
       `wrong target version format, expected "X.Y", got ${JSON.stringify(version)}`,
     );
   }
-  if (major !== '3' || Number(minor) < MINOR_MIN) {
-    throw new TypedFault(`target version "${version}" not supported. Minimal "3.5"`);
+  if (major !== '3' || Number(minor) < STORAGE_MINOR_MIN) {
+    throw new ArgumentError(`target version "${version}" not supported. Minimal "3.5"`);
   }
   return Number(minor);
 }

@@ -5,19 +5,19 @@
  */
 import { readFileSync } from 'node:fs';
 import { encodeUtf8 } from '@conclave/base';
-import { TypedFault } from '../subcommand/errors.js';
+import { ArgumentError } from '../subcommand/errors.js';
 
 const LOST = '\ufffd';
 
 /** Throws an `ArgumentError` if the original bytes of an argument cannot be determined. */
-export function wordBytes(words: readonly string[], file = '/proc/self/cmdline'): Uint8Array[] {
+export function argumentBytes(words: readonly string[], file = '/proc/self/cmdline'): Uint8Array[] {
   if (!words.some((word) => word.includes(LOST))) return words.map(encodeUtf8);
   const given = linesOf(file);
   return words.map((word) => {
     if (!word.includes(LOST)) return encodeUtf8(word);
     const [bytes, ...more] = given.filter((one) => one.toString() === word);
     if (bytes !== undefined && more.every((one) => one.equals(bytes))) return bytes;
-    throw new TypedFault(
+    throw new ArgumentError(
       `${JSON.stringify(word)} is not valid UTF-8; use the txn command, which accepts escapes such as "\\xff"`,
     );
   });

@@ -12,13 +12,13 @@ const PATTERNS: Readonly<Record<number, RegExp>> = {
 /** Returns a 64-bit integer, or Go's error message. */
 export function parseGoInt(text: string, base: 0 | 10 | 16): bigint | string {
   const [, sign = '', digits = ''] = /^([+-]?)([\s\S]*)$/.exec(text) ?? [];
-  const fault = (why: string): string => {
-    return `strconv.ParseInt: parsing ${JSON.stringify(text)}: ${why}`;
+  const errorText = (reason: string): string => {
+    return `strconv.ParseInt: parsing ${JSON.stringify(text)}: ${reason}`;
   };
-  if (PATTERNS[base]?.test(digits) !== true) return fault('invalid syntax');
+  if (PATTERNS[base]?.test(digits) !== true) return errorText('invalid syntax');
   const plain = digits.replaceAll('_', '');
   const isOctal = base === 0 && /^0\d/.test(plain);
   const size = BigInt(isOctal ? `0o${plain.slice(1)}` : base === 16 ? `0x${plain}` : plain);
   const value = sign === '-' ? -size : size;
-  return value < MIN || value > MAX ? fault('value out of range') : value;
+  return value < MIN || value > MAX ? errorText('value out of range') : value;
 }

@@ -1,8 +1,8 @@
 import { CONNECTION, EXPORT, GET, LOCK, USER } from './flag-table.js';
 import { parseGoInt } from './go-int.js';
-import { numberOf, readFlags, readVerbFlags } from './parse-flags.js';
+import { numberOf, readFlags, readEtcdctlFlags } from './parse-flags.js';
 
-const read = (line: string) => readVerbFlags(line.split(' '), [...CONNECTION, ...GET]);
+const read = (line: string) => readEtcdctlFlags(line.split(' '), [...CONNECTION, ...GET]);
 
 test('accepts flags anywhere, shorthands with attached values, and positional arguments after --', () => {
   const flags = read('a -wjson --prefix --limit=0x10 b --prefix=F -- --rev');
@@ -47,9 +47,9 @@ test('parses integers as Go does', () => {
 });
 
 test('a flag that is not set has the default from its table, unless that is only described', () => {
-  expect(numberOf(readVerbFlags([], LOCK), 'ttl')).toBe(10);
-  expect(readVerbFlags([], USER).bool('interactive')).toBe(true);
-  expect(readVerbFlags([], EXPORT).text('rev')).toBe('');
+  expect(numberOf(readEtcdctlFlags([], LOCK), 'ttl')).toBe(10);
+  expect(readEtcdctlFlags([], USER).bool('interactive')).toBe(true);
+  expect(readEtcdctlFlags([], EXPORT).text('rev')).toBe('');
 });
 
 test('flag names and types are checked at compile time', () => {

@@ -12,14 +12,14 @@ import {
   parseBool,
   parseDurationMs,
 } from '@conclave/process';
-import { EXIT_BAD_FEATURE, EXIT_ERROR, ExitFault } from '../subcommand/errors.js';
+import { EXIT_BAD_FEATURE, EXIT_ERROR, ExitError } from '../subcommand/errors.js';
 import type { CliFlag, KnownFlag } from './flag-table.js';
 import { parseGoInt } from './go-int.js';
 
 export type Flags = CommandLine<KnownFlag>;
 
 /** Parses the arguments of a subcommand that etcdctl also has. Throws an `ExitError`. */
-export function readVerbFlags(args: readonly string[], table: readonly CliFlag[]): Flags {
+export function readEtcdctlFlags(args: readonly string[], table: readonly CliFlag[]): Flags {
   const flags = parse(args, table, {
     attachedValues: true,
     check: (flag, value) => {
@@ -42,7 +42,7 @@ export function readVerbFlags(args: readonly string[], table: readonly CliFlag[]
     missingValue: (_flag, name) =>
       `flag needs an argument: ${name.length === 1 ? `'${name}' in -${name}` : `--${name}`}`,
   });
-  if (typeof flags === 'string') throw new ExitFault(flags, EXIT_ERROR);
+  if (typeof flags === 'string') throw new ExitError(flags, EXIT_ERROR);
   return flags;
 }
 
@@ -109,5 +109,5 @@ export function numberOf(flags: Flags, name: FlagName<KnownFlag, 'int'>): number
 export function isSerializable(flags: Flags): boolean {
   const consistency = flags.text('consistency');
   if (consistency === 'l' || consistency === 's') return consistency === 's';
-  throw new ExitFault(`unknown consistency flag ${JSON.stringify(consistency)}`, EXIT_BAD_FEATURE);
+  throw new ExitError(`unknown consistency flag ${JSON.stringify(consistency)}`, EXIT_BAD_FEATURE);
 }

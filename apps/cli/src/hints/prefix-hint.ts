@@ -14,7 +14,7 @@ export async function suggestPrefix(
   if (rangeEnd.length > 0) return;
   const request = { key, rangeEnd: prefixRangeEnd(key), limit: 1, keysOnly: true };
   // The user may have permission for the key but not for the prefix.
-  const response = await endpoints.ask(KvService.range, request).catch(() => null);
+  const response = await endpoints.request(KvService.range, request).catch(() => null);
   const first = response?.kvs[0];
   if (response === null || first === undefined || first.key.length === key.length) return;
   const keys = countText(response.count, 'key');

@@ -3,7 +3,7 @@ import { fromByteString } from '@conclave/base';
 import { Compare, CompareResult, CompareTarget } from '@conclave/wire';
 import { parseGoInt } from '../flags/go-int.js';
 import { goQuote } from '../print/go-quote.js';
-import { inputFault, unquote } from './split-input-line.js';
+import { inputError, unquote } from './split-input-line.js';
 
 const RESULTS: Readonly<Record<string, CompareResult>> = {
   '=': CompareResult.EQUAL,
@@ -39,21 +39,21 @@ const NUMBERS: Readonly<Record<string, Target>> = {
 
 export function readCompare(line: string): Compare {
   const open = line.indexOf('(');
-  if (open < 0) throw inputFault(`malformed comparison: ${line}`);
+  if (open < 0) throw inputError(`malformed comparison: ${line}`);
   const target = line.slice(0, open);
   const [key, sign, value] = scanned(line.slice(open + 1));
   if (key === null || sign === null || value === null) {
     const got = `${target}(${goQuote(fromByteString(key ?? ''))}) ${sign ?? ''} ""`;
-    throw inputFault(`malformed comparison: ${line}; got ${got}`);
+    throw inputError(`malformed comparison: ${line}; got ${got}`);
   }
   const compare = { key: fromByteString(key), result: RESULTS[sign] ?? -1 };
   const of = NUMBERS[target];
   const isValue = target === 'val' || target === 'value';
   if (of === undefined && !isValue) {
-    throw inputFault(`malformed comparison: ${line} (unknown target ${target})`);
+    throw inputError(`malformed comparison: ${line} (unknown target ${target})`);
   }
   if (compare.result < 0) {
-    throw inputFault(
+    throw inputError(
       `malformed comparison: ${line} (unknown operator ${sign}; expected =, !=, < or >)`,
     );
   }
@@ -62,9 +62,9 @@ export function readCompare(line: string): Compare {
     return Compare.create({ ...compare, target: CompareTarget.VALUE, targetUnion });
   }
   const [kind, base, union] = of;
-  const asked = parseGoInt(value, base ?? 10);
-  if (typeof asked === 'string') throw inputFault(`invalid txn compare request: ${line}`);
-  return Compare.create({ ...compare, target: kind, targetUnion: union(asked) });
+  const options = parseGoInt(value, base ?? 10);
+  if (typeof options === 'string') throw inputError(`invalid txn compare request: ${line}`);
+  return Compare.create({ ...compare, target: kind, targetUnion: union(options) });
 }
 
 /**

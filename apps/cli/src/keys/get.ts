@@ -6,16 +6,20 @@
  */
 import { EMPTY_METADATA, ExtensionMetadata, type Metadata, toByteString } from '@conclave/base';
 import { KvService, RangeRequest, RangeResponse, SortOrder, SortTarget } from '@conclave/wire';
-import { EXIT_BAD_FEATURE, ExitFault, TypedFault } from '../subcommand/errors.js';
+import { EXIT_BAD_FEATURE, ExitError, ArgumentError } from '../subcommand/errors.js';
 import { GET } from '../flags/flag-table.js';
 import { printHint } from '../hints/print-hint.js';
-import { type Line, type Place, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import {
+  type CommandArguments,
+  type EtcdctlContext,
+  etcdctlCommand,
+} from '../subcommand/etcdctl-command.js';
 import { isSerializable, numberOf } from '../flags/parse-flags.js';
-import { type AskedKeys, readKeys } from './key-selection.js';
+import { type KeySelection, readKeys } from './key-selection.js';
 import { streamedRange } from './streamed-range.js';
 
-interface GetAsked {
-  readonly keys: AskedKeys;
+interface GetOptions {
+  readonly keys: KeySelection;
   readonly request: RangeRequest;
   readonly valuesOnly: boolean;
   readonly streams: boolean;
@@ -35,9 +39,9 @@ const TARGETS: Readonly<Record<string, SortTarget>> = {
   VERSION: SortTarget.VERSION,
 };
 
-export const getVerb = etcdctlCommand<GetAsked>({
+export const getCommand = etcdctlCommand<GetOptions>({
   flags: GET,
-  answer: RangeResponse,
+  responseType: RangeResponse,
   read: (line) => {
     const keys = readKeys(line);
     return {
@@ -47,42 +51,42 @@ export const getVerb = etcdctlCommand<GetAsked>({
       streams: line.flags.bool('stream'),
     };
   },
-  run: async (asked, place) => {
-    const { request, keys, valuesOnly } = asked;
-    const { form } = place.printer;
+  run: async (options, context) => {
+    const { request, keys, valuesOnly } = options;
+    const { format: form } = context.printer;
     if (request.countOnly && form !== 'fields') {
-      throw new TypedFault('--count-only is only for `--write-out=fields`');
+      throw new ArgumentError('--count-only is only for `--write-out=fields`');
     }
     if (valuesOnly && form !== 'simple') {
-      throw new TypedFault('print-value-only is only for `--write-out=simple`');
+      throw new ArgumentError('print-value-only is only for `--write-out=simple`');
     }
-    const answer = await getKeys(asked, place);
-    place.printer.show(RangeResponse, answer, { valuesOnly });
+    const answer = await getKeys(options, context);
+    context.printer.show(RangeResponse, answer, { valuesOnly });
     if (answer.kvs.length === 0 && !request.countOnly && mayBePattern(keys)) {
-      printHint(place.err, 'no key has this exact name. Add --glob to use it as a pattern.');
+      printHint(context.err, 'no key has this exact name. Add --glob to use it as a pattern.');
     }
   },
 });
 
 /** Also parses a `get` in a transaction. */
-export function readRange(line: Line, keys: AskedKeys): RangeRequest {
+export function readRange(line: CommandArguments, keys: KeySelection): RangeRequest {
   const { flags, words } = line;
   if (words.length === 0 || words.length > 2) {
-    throw new TypedFault(
+    throw new ArgumentError(
       'get command needs one argument as key and an optional argument as range_end',
     );
   }
   const [keysOnly, countOnly] = [flags.bool('keys-only'), flags.bool('count-only')];
   if (keysOnly && countOnly) {
-    throw new TypedFault(
+    throw new ArgumentError(
       '`--keys-only` and `--count-only` cannot be set at the same time, choose one',
     );
   }
   const serializable = isSerializable(flags);
   const sortOrder = ORDERS[flags.text('order').toUpperCase()];
-  if (sortOrder === undefined) throw valueFault(`bad sort order ${flags.text('order')}`);
+  if (sortOrder === undefined) throw valueError(`bad sort order ${flags.text('order')}`);
   const sortTarget = TARGETS[flags.text('sort-by').toUpperCase()];
-  if (sortTarget === undefined) throw valueFault(`bad sort target ${flags.text('sort-by')}`);
+  if (sortTarget === undefined) throw valueError(`bad sort target ${flags.text('sort-by')}`);
   // Keys are already in ascending order. An explicit sort would make the member read all keys, even
   // with a limit of one.
   const isSorted = sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND;
@@ -96,49 +100,49 @@ export function readRange(line: Line, keys: AskedKeys): RangeRequest {
   });
 }
 
-function bounds({ flags }: Line, of: 'create' | 'mod'): Partial<RangeRequest> {
+function bounds({ flags }: CommandArguments, of: 'create' | 'mod'): Partial<RangeRequest> {
   const [min, max] = ([`min-${of}-rev`, `max-${of}-rev`] as const).map((name) =>
     Math.max(0, numberOf(flags, name)),
   ) as [number, number];
   if (max > 0 && min > max) {
     const name = of === 'create' ? 'CreateRev' : 'ModRev';
-    throw valueFault(`getMin${name}(=${min}) > getMax${name}(=${max})`);
+    throw valueError(`getMin${name}(=${min}) > getMax${name}(=${max})`);
   }
   return of === 'create'
     ? { minCreateRevision: min, maxCreateRevision: max }
     : { minModRevision: min, maxModRevision: max };
 }
 
-function valueFault(text: string): ExitFault {
-  return new ExitFault(text, EXIT_BAD_FEATURE);
+function valueError(text: string): ExitError {
+  return new ExitError(text, EXIT_BAD_FEATURE);
 }
 
-export function metadataOf({ glob }: AskedKeys): Metadata {
+export function metadataOf({ glob }: KeySelection): Metadata {
   return glob === null ? EMPTY_METADATA : new Map([[ExtensionMetadata.KEY_GLOB_BIN, glob.pattern]]);
 }
 
-async function getKeys(asked: GetAsked, { endpoints }: Place): Promise<RangeResponse> {
-  const { keys, request, streams } = asked;
+async function getKeys(options: GetOptions, { endpoints }: EtcdctlContext): Promise<RangeResponse> {
+  const { keys, request, streams } = options;
   const { limit } = request;
   const { glob } = keys;
-  const ask = (most: number): Promise<RangeResponse> => {
+  const send = (most: number): Promise<RangeResponse> => {
     const metadata = metadataOf(keys);
     const limited = { ...request, limit: most };
     if (streams) return streamedRange(endpoints, limited, metadata);
-    return endpoints.ask(KvService.range, limited, { metadata });
+    return endpoints.request(KvService.range, limited, { metadata });
   };
-  const answer = await ask(limit);
+  const answer = await send(limit);
   if (glob === null || request.countOnly) return answer;
   const isMatch = (kv: { readonly key: Uint8Array }): boolean =>
     glob.matches.matches(toByteString(kv.key));
   if (answer.kvs.every(isMatch)) return answer;
   // The server counted keys that do not match toward the limit.
-  const all = limit === 0 ? answer : await ask(0);
+  const all = limit === 0 ? answer : await send(0);
   const kvs = all.kvs.filter(isMatch);
   const more = limit > 0 && kvs.length > limit;
   return { ...all, kvs: more ? kvs.slice(0, limit) : kvs, more, count: kvs.length };
 }
 
-function mayBePattern({ key, rangeEnd, glob }: AskedKeys): boolean {
+function mayBePattern({ key, rangeEnd, glob }: KeySelection): boolean {
   return glob === null && rangeEnd.length === 0 && toByteString(key).includes('*');
 }

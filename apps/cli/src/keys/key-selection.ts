@@ -4,42 +4,44 @@
  */
 import { EMPTY_BYTES, fromByteString, prefixRangeEnd, toByteString } from '@conclave/base';
 import { KeyGlob } from '@conclave/mvcc';
-import { TypedFault } from '../subcommand/errors.js';
-import type { Line } from '../subcommand/etcdctl-command.js';
+import { ArgumentError } from '../subcommand/errors.js';
+import type { CommandArguments } from '../subcommand/etcdctl-command.js';
 import { type KeyRange, ZERO } from './key-range.js';
 
-export interface AskedKeys extends KeyRange {
+export interface KeySelection extends KeyRange {
   /** If set, only the keys in the range that match are selected. */
   readonly glob: { readonly pattern: string; readonly matches: KeyGlob } | null;
 }
 
 /** For `get` and `del`. */
-export function readKeys({ flags, words }: Line): AskedKeys {
+export function readKeys({ flags, words }: CommandArguments): KeySelection {
   const [key = EMPTY_BYTES, end] = words;
   const isPrefix = flags.bool('prefix');
   const isOpen = flags.bool('from-key');
   if (isPrefix && isOpen) {
-    throw new TypedFault('`--prefix` and `--from-key` cannot be set at the same time, choose one');
+    throw new ArgumentError(
+      '`--prefix` and `--from-key` cannot be set at the same time, choose one',
+    );
   }
   if (end !== undefined && (isPrefix || isOpen)) {
-    throw new TypedFault(
+    throw new ArgumentError(
       'too many arguments, only accept one argument when `--prefix` or `--from-key` is set',
     );
   }
   if (flags.bool('glob')) {
     if (isPrefix || isOpen || end !== undefined) {
-      throw new TypedFault('--glob cannot be combined with --prefix, --from-key or a range end');
+      throw new ArgumentError('--glob cannot be combined with --prefix, --from-key or a range end');
     }
-    return matching(key);
+    return globSelection(key);
   }
-  return namedKeys(key, end, isPrefix ? 'prefix' : isOpen ? 'open' : 'one');
+  return selectKeys(key, end, isPrefix ? 'prefix' : isOpen ? 'open' : 'one');
 }
 
-export function namedKeys(
+export function selectKeys(
   key: Uint8Array,
   end: Uint8Array | undefined,
   reach: 'one' | 'prefix' | 'open',
-): AskedKeys {
+): KeySelection {
   if (end !== undefined) return { key, rangeEnd: end, glob: null };
   if (reach === 'one') return { key, rangeEnd: EMPTY_BYTES, glob: null };
   // The empty key is invalid, so here it selects all keys.
@@ -48,10 +50,10 @@ export function namedKeys(
 }
 
 /** Parses a glob pattern, and returns the smallest range that contains its matches. */
-export function matching(given: Uint8Array): AskedKeys {
+export function globSelection(given: Uint8Array): KeySelection {
   const pattern = toByteString(given);
   const matches = KeyGlob.parse(pattern);
-  if (typeof matches === 'string') throw new TypedFault(`invalid glob pattern: ${matches}`);
+  if (typeof matches === 'string') throw new ArgumentError(`invalid glob pattern: ${matches}`);
   const { key, end } = matches.range;
   return {
     key: key === '' ? ZERO : fromByteString(key),

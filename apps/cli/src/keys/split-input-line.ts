@@ -3,7 +3,7 @@
  * All strings here are byte strings.
  */
 import { encodeUtf8, toByteString } from '@conclave/base';
-import { EXIT_INVALID_INPUT, ExitFault } from '../subcommand/errors.js';
+import { EXIT_INVALID_INPUT, ExitError } from '../subcommand/errors.js';
 
 /** etcdctl's regular expression, with Go's definition of whitespace. */
 const WORDS = /"(?:[^"\\]|\\.)*"|'[^']*'|[^'"\t\n\f\r ][^\t\n\f\r ]*[^'"\t\n\f\r ]?/g;
@@ -14,16 +14,16 @@ const NAMED: Readonly<Record<string, string>> = {
 };
 
 /** An error in the input of `txn` or `watch -i`. */
-export function inputFault(text: string): ExitFault {
-  return new ExitFault(text, EXIT_INVALID_INPUT);
+export function inputError(text: string): ExitError {
+  return new ExitError(text, EXIT_INVALID_INPUT);
 }
 
-export function wordsOf(line: string): readonly string[] {
+export function splitWords(line: string): readonly string[] {
   return (line.match(WORDS) ?? []).map((word) => {
     if (word.startsWith("'")) return word.slice(1, -1);
     if (!word.startsWith('"')) return word;
     const text = unquote(word);
-    if (text === null) throw inputFault('invalid syntax');
+    if (text === null) throw inputError('invalid syntax');
     return text;
   });
 }
@@ -34,7 +34,7 @@ export function wordsOf(line: string): readonly string[] {
  */
 export function unquote(quoted: string): string | null {
   if (quoted.startsWith('`')) return quoted.slice(1, -1).replaceAll('\r', '');
-  let isWhole = true;
+  let isValid = true;
   const escape =
     /\\(?:x([\da-fA-F]{2})|([0-3][0-7]{2})|u([\da-fA-F]{4})|U([\da-fA-F]{8})|([\s\S]?))/g;
   const text = quoted.slice(1, -1).replace(escape, (_all, ...groups: (string | undefined)[]) => {
@@ -43,10 +43,10 @@ export function unquote(quoted: string): string | null {
     if (octal !== undefined) return String.fromCharCode(parseInt(octal, 8));
     const code = short ?? long;
     const character = code === undefined ? NAMED[letter] : characterOf(parseInt(code, 16));
-    isWhole &&= character !== undefined;
+    isValid &&= character !== undefined;
     return character ?? '';
   });
-  return isWhole ? text : null;
+  return isValid ? text : null;
 }
 
 /** Returns the UTF-8 bytes of a code point, or undefined if it is invalid. */

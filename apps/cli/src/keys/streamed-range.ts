@@ -30,16 +30,16 @@ async function rangeAt(
   request: RangeRequest,
   metadata: Metadata,
 ): Promise<RangeResponse> {
-  const whole = RangeResponse.create();
+  const merged = RangeResponse.create();
   const options = { endpoint: url, metadata };
   const responses = endpoints.requestStream(KvService.rangeStream, request, options);
-  for await (const { rangeResponse: piece } of responses) {
-    if (piece === null) continue;
+  for await (const { rangeResponse: chunk } of responses) {
+    if (chunk === null) continue;
     // A chunk may have more keys than `push(...)` accepts as arguments.
-    for (const kv of piece.kvs) whole.kvs.push(kv);
-    whole.header = piece.header ?? whole.header;
-    whole.more ||= piece.more;
-    whole.count = piece.count || whole.count;
+    for (const kv of chunk.kvs) merged.kvs.push(kv);
+    merged.header = chunk.header ?? merged.header;
+    merged.more ||= chunk.more;
+    merged.count = chunk.count || merged.count;
   }
-  return whole;
+  return merged;
 }

@@ -2,7 +2,7 @@
 import { toByteString } from '@conclave/base';
 import { CompareResult, CompareTarget } from '@conclave/wire';
 import { readCompare } from './compare-text.js';
-import { unquote, wordsOf } from './split-input-line.js';
+import { unquote, splitWords } from './split-input-line.js';
 import { readOperation } from './txn.js';
 
 test('parses the key, target, operator and operand of a comparison', () => {
@@ -52,7 +52,7 @@ test.each([
 });
 
 test('keeps quoted text together and decodes Go escape sequences', () => {
-  expect(wordsOf('a  "b \\"c\\"" \'d \\\' e"f')).toEqual(['a', 'b "c"', 'd \\', 'e"f']);
+  expect(splitWords('a  "b \\"c\\"" \'d \\\' e"f')).toEqual(['a', 'b "c"', 'd \\', 'e"f']);
   expect(unquote('"\\u00e4\\101\\x00\\t"')).toBe('\xc3\xa4A\0\t');
   expect(unquote('"\\\'"')).toBeNull();
   expect(unquote('"\\ud800"')).toBeNull();

@@ -4,46 +4,49 @@
  */
 import { decodeUtf8, fromByteString } from '@conclave/base';
 import { KvService, type RequestOp, TxnRequest, TxnResponse } from '@conclave/wire';
-import { TypedFault } from '../subcommand/errors.js';
+import { ArgumentError } from '../subcommand/errors.js';
 import { DEL, GET, PUT, TXN } from '../flags/flag-table.js';
 import { InputLines } from '../terminal/standard-input.js';
-import { type Line, etcdctlCommand } from '../subcommand/etcdctl-command.js';
-import { type Flags, readVerbFlags } from '../flags/parse-flags.js';
+import { type CommandArguments, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { type Flags, readEtcdctlFlags } from '../flags/parse-flags.js';
 import { readKeys } from './key-selection.js';
 import { readCompare } from './compare-text.js';
 import { readDel } from './del.js';
 import { readRange } from './get.js';
-import { inputFault, wordsOf } from './split-input-line.js';
+import { inputError, splitWords } from './split-input-line.js';
 import { readPut } from './put.js';
 
 const LINE_BYTES_MAX = 512 * 1024 * 1024;
 
 const OPERATIONS = {
-  get: [GET, (line: Line) => ({ $case: 'requestRange', requestRange: readGet(line) }) as const],
+  get: [
+    GET,
+    (line: CommandArguments) => ({ $case: 'requestRange', requestRange: readGet(line) }) as const,
+  ],
   put: [
     PUT,
     // Standard input holds the transaction, so it cannot also supply a value.
-    (line: Line) =>
+    (line: CommandArguments) =>
       ({ $case: 'requestPut', requestPut: readPut(line, () => new Uint8Array(0)) }) as const,
   ],
   del: [
     DEL,
-    (line: Line) =>
+    (line: CommandArguments) =>
       ({ $case: 'requestDeleteRange', requestDeleteRange: readDel(line).request }) as const,
   ],
 } as const;
 
-function readGet(line: Line): ReturnType<typeof readRange> {
+function readGet(line: CommandArguments): ReturnType<typeof readRange> {
   const keys = readKeys(line);
-  if (keys.glob !== null) throw new TypedFault('--glob is not supported in transactions');
+  if (keys.glob !== null) throw new ArgumentError('--glob is not supported in transactions');
   return readRange(line, keys);
 }
 
-export const txnVerb = etcdctlCommand({
+export const txnCommand = etcdctlCommand({
   flags: TXN,
-  answer: TxnResponse,
+  responseType: TxnResponse,
   read: ({ flags, words }) => {
-    if (words.length > 0) throw new TypedFault('txn command does not accept argument');
+    if (words.length > 0) throw new ArgumentError('txn command does not accept argument');
     return flags.bool('interactive');
   },
   run: async (isInteractive, { endpoints, printer, out }) => {
@@ -58,7 +61,7 @@ export const txnVerb = etcdctlCommand({
       success: part('success requests (get, put, del):', readOperation),
       failure: part('failure requests (get, put, del):', readOperation),
     });
-    printer.show(TxnResponse, await endpoints.ask(KvService.txn, request));
+    printer.show(TxnResponse, await endpoints.request(KvService.txn, request));
   },
 });
 
@@ -66,7 +69,7 @@ function readPart<T>(input: InputLines, read: (line: string) => T): T[] {
   const all: T[] = [];
   for (;;) {
     const line = input.next()?.replace(/^[\t\n\v\f\r ]+|[\t\n\v\f\r ]+$/g, '');
-    if (line === undefined) throw inputFault('EOF');
+    if (line === undefined) throw inputError('EOF');
     if (line === '') return all;
     all.push(read(line));
   }
@@ -74,16 +77,16 @@ function readPart<T>(input: InputLines, read: (line: string) => T): T[] {
 
 /** Parses one request, which has the syntax of the `get`, `put` or `del` subcommand. */
 export function readOperation(line: string): RequestOp {
-  const words = wordsOf(line);
-  if (words.length < 2) throw inputFault(`invalid txn compare request: ${shown(line)}`);
+  const words = splitWords(line);
+  if (words.length < 2) throw inputError(`invalid txn compare request: ${shown(line)}`);
   const named = Object.entries(OPERATIONS).find(([name]) => name.startsWith(words[0] as string));
-  if (named === undefined) throw inputFault(`invalid txn request: ${shown(line)}`);
+  if (named === undefined) throw inputError(`invalid txn request: ${shown(line)}`);
   const [, [table, read]] = named;
   let flags: Flags;
   try {
-    flags = readVerbFlags(words.slice(1), table);
+    flags = readEtcdctlFlags(words.slice(1), table);
   } catch {
-    throw inputFault(`invalid txn request: ${shown(line)}`);
+    throw inputError(`invalid txn request: ${shown(line)}`);
   }
   return { request: read({ flags, words: flags.words.map(fromByteString) }) };
 }

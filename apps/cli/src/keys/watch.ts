@@ -5,49 +5,59 @@
 import { decodeUtf8, fromByteString, toByteString } from '@conclave/base';
 import type { RawWatch } from '@conclave/sdk';
 import { EtcdError, EventType, WatchResponse } from '@conclave/wire';
-import { ExitFault } from '../subcommand/errors.js';
+import { ExitError } from '../subcommand/errors.js';
 import { WATCH } from '../flags/flag-table.js';
 import { goQuote } from '../print/go-quote.js';
 import { runCommand } from '../terminal/child-process.js';
-import { type Place, etcdctlCommand } from '../subcommand/etcdctl-command.js';
-import { readVerbFlags } from '../flags/parse-flags.js';
-import type { AskedKeys } from './key-selection.js';
+import { type EtcdctlContext, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { readEtcdctlFlags } from '../flags/parse-flags.js';
+import type { KeySelection } from './key-selection.js';
 import { metadataOf } from './get.js';
-import { inputFault, wordsOf } from './split-input-line.js';
-import { KeysFault, type WatchAsked, keysOfEnvironment, readWatch } from './watch-arguments.js';
+import { inputError, splitWords } from './split-input-line.js';
+import {
+  KeySelectionError,
+  type WatchOptions,
+  keysOfEnvironment,
+  readWatch,
+} from './watch-arguments.js';
 
 const EXIT_CANCELED = 5;
 const LINE_BYTES_MAX = 1024 * 1024;
 
-interface WatchVerb {
+interface WatchCommandOptions {
   /** Null in interactive mode. */
-  readonly asked: WatchAsked | null;
+  readonly options: WatchOptions | null;
   readonly command: readonly string[];
   readonly preset: readonly Uint8Array[];
   readonly hasPatterns: boolean;
 }
 
-export const watchVerb = etcdctlCommand<WatchVerb>({
+export const watchCommand = etcdctlCommand<WatchCommandOptions>({
   flags: WATCH,
-  answer: WatchResponse,
+  responseType: WatchResponse,
   read: ({ flags, words }, { args, environment, program }) => {
     const preset = keysOfEnvironment(environment);
     const hasPatterns = program !== 'etcdctl';
     const at = args.indexOf('--');
     const command = at < 0 ? null : args.slice(at + 1);
     const rest = { preset, hasPatterns, command: command ?? [] };
-    if (flags.bool('interactive')) return { asked: null, ...rest };
+    if (flags.bool('interactive')) return { options: null, ...rest };
     const own = words.slice(0, words.length - rest.command.length);
-    return { asked: readWatch({ flags, words: own, command }, preset, hasPatterns), ...rest };
+    return { options: readWatch({ flags, words: own, command }, preset, hasPatterns), ...rest };
   },
-  run: async (verb, place) => {
-    if (verb.asked === null) return typedWatches(verb, place);
-    await printWatch(await openWatch(verb.asked, place), verb.asked.keys, verb.command, place);
-    if (!place.out.gone) throw new ExitFault('watch is canceled by the server', EXIT_CANCELED);
+  run: async (parsed, context) => {
+    if (parsed.options === null) return runInteractive(parsed, context);
+    await printWatch(
+      await openWatch(parsed.options, context),
+      parsed.options.keys,
+      parsed.command,
+      context,
+    );
+    if (!context.out.gone) throw new ExitError('watch is canceled by the server', EXIT_CANCELED);
   },
 });
 
-async function openWatch(options: WatchAsked, { endpoints }: Place): Promise<RawWatch> {
+async function openWatch(options: WatchOptions, { endpoints }: EtcdctlContext): Promise<RawWatch> {
   const { keys, revision, prevKv, progressNotify } = options;
   const { key, rangeEnd } = keys;
   const request = { key, rangeEnd, startRevision: revision, prevKv, progressNotify };
@@ -57,9 +67,9 @@ async function openWatch(options: WatchAsked, { endpoints }: Place): Promise<Raw
 /** Prints responses until the watch ends or standard output is closed. */
 async function printWatch(
   watch: RawWatch,
-  { glob }: AskedKeys,
+  { glob }: KeySelection,
   command: readonly string[],
-  { out, err, printer }: Place,
+  { out, err, printer }: EtcdctlContext,
 ): Promise<void> {
   for await (let response of watch) {
     if (response.canceled) err.print(`watch was canceled (${reasonOf(response)})`);
@@ -84,14 +94,14 @@ async function runForEach(
   command: readonly string[],
 ): Promise<void> {
   for (const { type, kv } of events) {
-    const { fault } = await runCommand(command, {
+    const { failure: fault } = await runCommand(command, {
       ETCD_WATCH_REVISION: String(header?.revision ?? 0),
       ETCD_WATCH_EVENT_TYPE: type === EventType.PUT ? '"PUT"' : '"DELETE"',
       ETCD_WATCH_KEY: goQuote(kv?.key ?? ''),
       ETCD_WATCH_VALUE: goQuote(kv?.value ?? ''),
     });
     if (fault === null) continue;
-    throw new ExitFault(`command [${command.map(goQuote).join(' ')}] error (${fault})`, 1);
+    throw new ExitError(`command [${command.map(goQuote).join(' ')}] error (${fault})`, 1);
   }
 }
 
@@ -101,21 +111,21 @@ function reasonOf({ compactRevision, cancelReason }: WatchResponse): string {
 }
 
 /** Starts a watch for each line of standard input. The end of the input stops all of them. */
-async function typedWatches(verb: WatchVerb, place: Place): Promise<void> {
+async function runInteractive(parsed: WatchCommandOptions, context: EtcdctlContext): Promise<void> {
   const watches: RawWatch[] = [];
   let fail: (error: unknown) => void = () => undefined;
   const failed = new Promise<never>((_resolve, reject) => (fail = reject));
   const typed = (async () => {
-    for await (const line of typedLines()) {
-      const asked = readTyped(line, verb, place);
-      if (asked === 'progress') for (const watch of watches) watch.requestProgress();
-      else if (asked !== null) {
-        const watch = await openWatch(asked.watch, place);
+    for await (const line of inputLines()) {
+      const options = readInteractiveLine(line, parsed, context);
+      if (options === 'progress') for (const watch of watches) watch.requestProgress();
+      else if (options !== null) {
+        const watch = await openWatch(options.watch, context);
         watches.push(watch);
-        printWatch(watch, asked.watch.keys, asked.command, place).catch(fail);
+        printWatch(watch, options.watch.keys, options.command, context).catch(fail);
       }
     }
-    throw inputFault('error reading watch request line: EOF');
+    throw inputError('error reading watch request line: EOF');
   })();
   try {
     await Promise.race([failed, typed]);
@@ -125,19 +135,19 @@ async function typedWatches(verb: WatchVerb, place: Place): Promise<void> {
   }
 }
 
-async function* typedLines(): AsyncGenerator<string> {
+async function* inputLines(): AsyncGenerator<string> {
   let rest = '';
   process.stdin.setEncoding('latin1');
-  for await (const piece of process.stdin) {
-    const lines = (rest + String(piece)).split('\n');
+  for await (const chunk of process.stdin) {
+    const lines = (rest + String(chunk)).split('\n');
     rest = lines.pop() ?? '';
     if (rest.length > LINE_BYTES_MAX) return;
     yield* lines;
   }
 }
 
-interface Typed {
-  readonly watch: WatchAsked;
+interface InteractiveWatch {
+  readonly watch: WatchOptions;
   readonly command: readonly string[];
 }
 
@@ -145,30 +155,35 @@ interface Typed {
  * Prints an error and returns null for a line that etcdctl skips. Throws for one that makes it
  * exit.
  */
-function readTyped(line: string, verb: WatchVerb, { err }: Place): Typed | 'progress' | null {
+function readInteractiveLine(
+  line: string,
+  parsed: WatchCommandOptions,
+  { err }: EtcdctlContext,
+): InteractiveWatch | 'progress' | null {
   const shown = decodeUtf8(fromByteString(line));
-  const refused = (text: string): null => {
+  const reject = (text: string): null => {
     err.print(text);
     return null;
   };
-  const [first, ...args] = wordsOf(line);
+  const [first, ...args] = splitWords(line);
   if (first === undefined)
-    return refused(`Invalid command: ${shown} (watch and progress supported)`);
+    return reject(`Invalid command: ${shown} (watch and progress supported)`);
   if (first === 'progress') return first;
-  if (first !== 'watch') return refused(`Invalid command ${shown} (only support watch)`);
-  if (args.length === 0 && verb.preset.length === 0) {
-    return refused(`Invalid command ${shown} (command type or key is not provided)`);
+  if (first !== 'watch') return reject(`Invalid command ${shown} (only support watch)`);
+  if (args.length === 0 && parsed.preset.length === 0) {
+    return reject(`Invalid command ${shown} (command type or key is not provided)`);
   }
   const at = args.indexOf('--');
   const command = at < 0 ? null : args.slice(at + 1);
-  const flags = readVerbFlags(at < 0 ? args : args.slice(0, at), WATCH);
+  const flags = readEtcdctlFlags(at < 0 ? args : args.slice(0, at), WATCH);
   const words = flags.words.map(fromByteString);
   const texts = command?.map((word) => decodeUtf8(fromByteString(word))) ?? null;
   try {
-    const watch = readWatch({ flags, words, command: texts }, verb.preset, verb.hasPatterns);
+    const watch = readWatch({ flags, words, command: texts }, parsed.preset, parsed.hasPatterns);
     return { watch, command: texts ?? [] };
   } catch (error) {
-    if (error instanceof KeysFault) return refused(`Invalid command ${shown} (${error.message})`);
+    if (error instanceof KeySelectionError)
+      return reject(`Invalid command ${shown} (${error.message})`);
     throw error;
   }
 }

@@ -12,79 +12,79 @@ import {
   LeaseService,
   LeaseTimeToLiveResponse,
 } from '@conclave/wire';
-import { EXIT_BAD_CONNECTION, TypedFault, failureText, orElse } from '../subcommand/errors.js';
+import { EXIT_BAD_CONNECTION, ArgumentError, failureText, orElse } from '../subcommand/errors.js';
 import { isUnavailable } from '../connection/endpoints.js';
 import { LEASE_KEEP_ALIVE, LEASE_TTL } from '../flags/flag-table.js';
 import { parseGoInt } from '../flags/go-int.js';
 import { leaseText } from '../print/simple.js';
-import { type Line, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { type CommandArguments, etcdctlCommand } from '../subcommand/etcdctl-command.js';
 
 /** etcd's client assumes this TTL until it has received the first response. */
 const FIRST_RENEWAL_TIMEOUT_MS = 5_000;
 
-function onlyWord({ words }: Line, otherwise: string): string {
+function onlyWord({ words }: CommandArguments, otherwise: string): string {
   const [first, ...more] = words;
-  if (first === undefined || more.length > 0) throw new TypedFault(otherwise);
+  if (first === undefined || more.length > 0) throw new ArgumentError(otherwise);
   return decodeUtf8(first);
 }
 
-function leaseOf(line: Line, otherwise: string): bigint {
+function leaseOf(line: CommandArguments, otherwise: string): bigint {
   const id = parseGoInt(onlyWord(line, otherwise), 16);
   if (typeof id === 'bigint') return id;
-  throw new TypedFault(`bad lease ID arg (${id}), expecting ID in Hex`);
+  throw new ArgumentError(`bad lease ID arg (${id}), expecting ID in Hex`);
 }
 
-export const grantVerb = etcdctlCommand<LeaseGrantRequest>({
+export const grantCommand = etcdctlCommand<LeaseGrantRequest>({
   flags: [],
-  answer: LeaseGrantResponse,
+  responseType: LeaseGrantResponse,
   read: (line) => {
     const ttl = parseGoInt(onlyWord(line, 'lease grant command needs TTL argument'), 10);
-    if (typeof ttl === 'string') throw new TypedFault(`bad TTL (${ttl})`);
+    if (typeof ttl === 'string') throw new ArgumentError(`bad TTL (${ttl})`);
     return LeaseGrantRequest.create({ TTL: Number(ttl) });
   },
   run: async (request, { endpoints, printer }) => {
-    const asked = endpoints.ask(LeaseService.leaseGrant, request);
-    printer.show(LeaseGrantResponse, await orElse(asked, 1, 'failed to grant lease'));
+    const pending = endpoints.request(LeaseService.leaseGrant, request);
+    printer.show(LeaseGrantResponse, await orElse(pending, 1, 'failed to grant lease'));
   },
 });
 
-export const revokeVerb = etcdctlCommand({
+export const revokeCommand = etcdctlCommand({
   flags: [],
-  answer: LeaseRevokeResponse,
+  responseType: LeaseRevokeResponse,
   read: (line) => leaseOf(line, 'lease revoke command needs 1 argument'),
   run: async (id, { endpoints, printer }) => {
-    const asked = endpoints.ask(LeaseService.leaseRevoke, { ID: id });
-    printer.show(LeaseRevokeResponse, await orElse(asked, 1, 'failed to revoke lease'), { id });
+    const pending = endpoints.request(LeaseService.leaseRevoke, { ID: id });
+    printer.show(LeaseRevokeResponse, await orElse(pending, 1, 'failed to revoke lease'), { id });
   },
 });
 
-export const timeToLiveVerb = etcdctlCommand({
+export const timeToLiveCommand = etcdctlCommand({
   flags: LEASE_TTL,
-  answer: LeaseTimeToLiveResponse,
+  responseType: LeaseTimeToLiveResponse,
   read: (line) => ({
     ID: leaseOf(line, 'lease timetolive command needs lease ID as argument'),
     keys: line.flags.bool('keys'),
   }),
   run: async (request, { endpoints, printer }) => {
-    const asked = endpoints.ask(LeaseService.leaseTimeToLive, request);
-    const answer = await orElse(asked, EXIT_BAD_CONNECTION);
+    const pending = endpoints.request(LeaseService.leaseTimeToLive, request);
+    const answer = await orElse(pending, EXIT_BAD_CONNECTION);
     printer.show(LeaseTimeToLiveResponse, answer, { withKeys: request.keys });
   },
 });
 
-export const listVerb = etcdctlCommand({
+export const listCommand = etcdctlCommand({
   flags: [],
-  answer: LeaseLeasesResponse,
+  responseType: LeaseLeasesResponse,
   read: () => null,
-  run: async (_asked, { endpoints, printer }) => {
-    const asked = endpoints.ask(LeaseService.leaseLeases, {});
-    printer.show(LeaseLeasesResponse, await orElse(asked, EXIT_BAD_CONNECTION));
+  run: async (_options, { endpoints, printer }) => {
+    const pending = endpoints.request(LeaseService.leaseLeases, {});
+    printer.show(LeaseLeasesResponse, await orElse(pending, EXIT_BAD_CONNECTION));
   },
 });
 
-export const keepAliveVerb = etcdctlCommand({
+export const keepAliveCommand = etcdctlCommand({
   flags: LEASE_KEEP_ALIVE,
-  answer: LeaseKeepAliveResponse,
+  responseType: LeaseKeepAliveResponse,
   read: (line) => ({
     id: leaseOf(line, 'lease keep-alive command needs lease ID as argument'),
     isOnce: line.flags.bool('once'),
@@ -97,7 +97,7 @@ export const keepAliveVerb = etcdctlCommand({
     };
     if (isOnce) return void (await orElse(startRenewing(client, id, print), EXIT_BAD_CONNECTION));
     await orElse(renewUntilLost(client, id, print), EXIT_BAD_CONNECTION);
-    if (printer.form === 'simple') out.print(`lease ${leaseText(id)} expired or revoked.`);
+    if (printer.format === 'simple') out.print(`lease ${leaseText(id)} expired or revoked.`);
   },
 });
 

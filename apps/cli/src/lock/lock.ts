@@ -1,27 +1,27 @@
 /** `lock`: holds a lock while a command runs, or until interrupted. */
 import { decodeUtf8 } from '@conclave/base';
 import { KvService, LockService, RangeResponse } from '@conclave/wire';
-import { ExitFault, TypedFault } from '../subcommand/errors.js';
+import { ExitError, ArgumentError } from '../subcommand/errors.js';
 import { LOCK } from '../flags/flag-table.js';
 import { runCommand } from '../terminal/child-process.js';
-import { type Place, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { type EtcdctlContext, etcdctlCommand } from '../subcommand/etcdctl-command.js';
 import { numberOf } from '../flags/parse-flags.js';
 import { DEFAULT_TTL_SECONDS, type Session, withSession } from './session.js';
 
-interface LockAsked {
+interface LockOptions {
   readonly name: Uint8Array;
   readonly ttlSeconds: number;
   /** Empty if there is no command. */
   readonly command: readonly string[];
 }
 
-export const lockVerb = etcdctlCommand<LockAsked>({
+export const lockCommand = etcdctlCommand<LockOptions>({
   flags: LOCK,
-  answer: RangeResponse,
+  responseType: RangeResponse,
   read: ({ flags, words }) => {
     const [name, ...command] = words;
     if (name === undefined) {
-      throw new TypedFault('lock takes a lock name argument and an optional command to execute');
+      throw new ArgumentError('lock takes a lock name argument and an optional command to execute');
     }
     const ttl = numberOf(flags, 'ttl');
     return {
@@ -30,14 +30,15 @@ export const lockVerb = etcdctlCommand<LockAsked>({
       command: command.map((w) => decodeUtf8(w)),
     };
   },
-  run: ({ name, ttlSeconds, command }, place) =>
-    withSession(place.endpoints, ttlSeconds, async (session) => {
+  run: ({ name, ttlSeconds, command }, context) =>
+    withSession(context.endpoints, ttlSeconds, async (session) => {
       const request = { name, lease: session.lease.id };
       const { key, header } = await session.acquire(LockService.lock, request);
-      if (command.length > 0) return runLocked(session, key, header?.revision ?? 0, command, place);
-      const response = await place.endpoints.ask(KvService.range, { key });
+      if (command.length > 0)
+        return runLocked(session, key, header?.revision ?? 0, command, context);
+      const response = await context.endpoints.request(KvService.range, { key });
       if (response.kvs.length === 0) throw new Error('lock lost on init');
-      place.printer.show(RangeResponse, response);
+      context.printer.show(RangeResponse, response);
       await session.hold('session expired');
     }),
 });
@@ -47,7 +48,7 @@ async function runLocked(
   key: Uint8Array,
   revision: number,
   command: readonly string[],
-  { err }: Place,
+  { err }: EtcdctlContext,
 ): Promise<void> {
   let isRunning = true;
   void session.lease.lost.then(() => {
@@ -56,10 +57,10 @@ async function runLocked(
       'Warning: the lock was lost while the command is still running; another client may now hold it',
     );
   });
-  const { exitCode, fault } = await runCommand(command, {
+  const { exitCode, failure: fault } = await runCommand(command, {
     ETCD_LOCK_KEY: decodeUtf8(key),
     ETCD_LOCK_REV: String(revision),
   });
   isRunning = false;
-  if (fault !== null) throw new ExitFault(fault, exitCode);
+  if (fault !== null) throw new ExitError(fault, exitCode);
 }

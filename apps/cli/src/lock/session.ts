@@ -54,7 +54,10 @@ export class Session {
     for (let attempt = 0; ; attempt++) {
       const url = assertDefined(urls[attempt % urls.length], 'an endpoint');
       try {
-        return await this.#endpoints.askAt(url, method, request, { timeoutMs: Infinity, signal });
+        return await this.#endpoints.requestAt(url, method, request, {
+          timeoutMs: Infinity,
+          signal,
+        });
       } catch (error) {
         signal.throwIfAborted();
         if (!isUnavailable(error)) throw error;

@@ -29,7 +29,7 @@ describe('the arguments of log dump', () => {
     ['--data-dir d --fast', 'unknown flag --fast'],
     ['--data-dir d --decod', 'unknown flag --decod, did you mean --decode?'],
     ['--data-dir d --all=maybe', '--all must be true or false, got maybe'],
-  ])('rejects %p', (text, fault) => {
-    expect(read(text)).toBe(fault);
+  ])('rejects %p', (text, error) => {
+    expect(read(text)).toBe(error);
   });
 });

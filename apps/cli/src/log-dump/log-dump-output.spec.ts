@@ -87,10 +87,10 @@ function entry(index: number, term: number, text: string): Entry {
   return { index, term, type: EntryType.NORMAL, data: encodeUtf8(text) };
 }
 
-const dump = (dataDir: string, options: object = {}): { fault: string | null; lines: string[] } => {
+const dump = (dataDir: string, options: object = {}): { error: string | null; lines: string[] } => {
   const out = new Lines();
   const all = { dataDir, from: 0, to: Number.MAX_SAFE_INTEGER, decode: false, all: false };
-  return { fault: logDump({ ...all, ...options }, out), lines: out.lines };
+  return { error: logDump({ ...all, ...options }, out), lines: out.lines };
 };
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
@@ -166,8 +166,8 @@ describe('conclavectl log dump', () => {
       }
       await new Promise((resolve) => setImmediate(resolve));
       const least = durable;
-      const { fault, lines } = dump(member.dataDir);
-      expect(fault).toBeNull();
+      const { error, lines } = dump(member.dataDir);
+      expect(error).toBeNull();
       expect(lines.length).toBeGreaterThanOrEqual(least);
       lines.forEach((line, i) => expect(line.startsWith(`${i + 1} 1 norm `)).toBe(true));
     }
@@ -187,7 +187,7 @@ describe('conclavectl log dump', () => {
       });
     for (const name of fs.readdirSync(log)) fs.chmodSync(path.join(log, name), 0o400);
     const before = state();
-    expect(dump(member.dataDir).fault).toBeNull();
+    expect(dump(member.dataDir).error).toBeNull();
     expect(state()).toEqual(before);
   });
 
@@ -199,15 +199,15 @@ describe('conclavectl log dump', () => {
     const at = bytes.indexOf('entry 3');
     bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
     fs.writeFileSync(file, bytes);
-    const { fault, lines } = dump(member.dataDir);
-    expect(fault).toMatch(/^WAL segment 0000000000000001\.log is corrupt/);
+    const { error, lines } = dump(member.dataDir);
+    expect(error).toMatch(/^WAL segment 0000000000000001\.log is corrupt/);
     expect(lines).toHaveLength(2);
   });
 
   it('names the missing file if there is no member', async () => {
     await member.close();
-    expect(dump('/nowhere').fault).toContain('/nowhere/member/identity');
+    expect(dump('/nowhere').error).toContain('/nowhere/member/identity');
     fs.rmSync(path.join(member.dataDir, 'member', 'log'), { recursive: true });
-    expect(dump(member.dataDir).fault).toMatch(/ENOENT.*member\/log/);
+    expect(dump(member.dataDir).error).toMatch(/ENOENT.*member\/log/);
   });
 });

@@ -11,11 +11,11 @@ const SAMPLES_MAX = 10;
 
 interface Sample {
   readonly ms: number;
-  readonly newest: number;
-  readonly held: number;
+  readonly sourceRevision: number;
+  readonly targetRevision: number;
 }
 
-export class Report implements MigrationReporter {
+export class ConsoleReporter implements MigrationReporter {
   readonly #out: Output;
   /** Null if standard error is not a terminal. */
   readonly #terminal: Output | null;
@@ -32,26 +32,29 @@ export class Report implements MigrationReporter {
     return new ProgressBar(label, this.#terminal);
   }
 
-  say(text: string): void {
+  log(text: string): void {
     this.end();
     this.#out.print(text);
   }
 
-  lag(held: number, newest: number): void {
+  lag(targetRevision: number, sourceRevision: number): void {
     if (this.#terminal === null) return;
     const ms = performance.now();
-    const behind = Math.max(0, newest - held);
+    const behind = Math.max(0, sourceRevision - targetRevision);
     // The time lag is the age of the first sample in which the source was ahead of the target's
     // current revision.
-    const since = this.#samples.find((sample) => sample.newest > held);
+    const since = this.#samples.find((sample) => sample.sourceRevision > targetRevision);
     const late = behind === 0 ? 0 : (ms - (since?.ms ?? ms)) / 1_000;
-    this.#samples.push({ ms, newest, held });
+    this.#samples.push({ ms, sourceRevision, targetRevision });
     if (this.#samples.length > 1_000) this.#samples = this.#samples.slice(-500);
     const first = this.#samples.at(-SAMPLES_MAX) ?? this.#samples[0];
     const seconds = (ms - (first?.ms ?? ms)) / 1_000;
-    const rate = seconds > 0 ? Math.round((held - (first?.held ?? held)) / seconds) : 0;
+    const rate =
+      seconds > 0
+        ? Math.round((targetRevision - (first?.targetRevision ?? targetRevision)) / seconds)
+        : 0;
     this.#terminal.text(
-      `\r\x1b[Kreplicated to revision ${held}, lag ${behind} (${late.toFixed(1)} s), ${rate} revisions/s`,
+      `\r\x1b[Kreplicated to revision ${targetRevision}, lag ${behind} (${late.toFixed(1)} s), ${rate} revisions/s`,
     );
     this.#drawn = true;
   }

@@ -1,15 +1,15 @@
 /** `conclavectl migrate --from LIST --to LIST`, `migrate switch` and `migrate abort`. */
 import {
   type MigrationOptions,
-  Side,
+  RemoteCluster,
   abortMigration,
   migrate,
-  openAlone,
+  switchWithoutSource,
 } from '@conclave/migration/online';
 import type { Environment } from '../commands/command.js';
-import { troubleText } from '../subcommand/report-errors.js';
+import { describeFileError } from '../subcommand/report-errors.js';
 import {
-  type Connection,
+  type ConnectionSettings,
   prefixedFlags,
   readConnection,
 } from '../connection/connection-settings.js';
@@ -18,21 +18,21 @@ import { CONNECTION, type CliFlag, MIGRATE_LIVE } from '../flags/flag-table.js';
 import type { Output } from '../terminal/output.js';
 import { type Flags, readFlags } from '../flags/parse-flags.js';
 import { interruptedText, recoveryText } from './recovery-text.js';
-import { Report } from './console-reporter.js';
+import { ConsoleReporter } from './console-reporter.js';
 
 /** How long the migration may take to stop after a signal. */
-const END_MS = 3_000;
+const STOP_TIMEOUT_MS = 3_000;
 
 /** The connection flags that can also be set per cluster, with the prefix `from-` or `to-`. */
-const SIDE_FLAGS: readonly CliFlag[] = CONNECTION.filter(
+const CLUSTER_FLAGS: readonly CliFlag[] = CONNECTION.filter(
   ({ name }) => !/^(endpoints|write-out|hex|debug|keepalive-|max-request-)|discovery/.test(name),
 );
 
 const SPEC = [
   ...MIGRATE_LIVE,
-  ...SIDE_FLAGS,
+  ...CLUSTER_FLAGS,
   ...['from-', 'to-'].flatMap((side) =>
-    SIDE_FLAGS.map((flag) => ({ ...flag, name: side + flag.name })),
+    CLUSTER_FLAGS.map((flag) => ({ ...flag, name: side + flag.name })),
   ),
 ];
 
@@ -40,8 +40,8 @@ export interface LiveMigration extends Omit<MigrationOptions, 'signal'> {
   /** `migrate abort`. */
   readonly aborts: boolean;
   /** Null with `migrate abort` and `--source-lost`. */
-  readonly from: Connection | null;
-  readonly to: Connection;
+  readonly from: ConnectionSettings | null;
+  readonly to: ConnectionSettings;
 }
 
 /** Returns an error message if the arguments are invalid. */
@@ -63,9 +63,9 @@ export function readLiveMigration(
   if (stopsWrites && !switches) return '--stop-writes can only be used with migrate switch';
   if (isLost && !switches) return '--source-lost can only be used with migrate switch';
   if (isLost && flags.isSet('from')) return '--source-lost cannot be used with --from';
-  const from = isLost || aborts ? null : sideOf(flags, 'from', environment);
+  const from = isLost || aborts ? null : readClusterFlags(flags, 'from', environment);
   if (typeof from === 'string') return from;
-  const to = sideOf(flags, 'to', environment);
+  const to = readClusterFlags(flags, 'to', environment);
   if (typeof to === 'string') return to;
   // A cluster always equals itself, and so a switch would report success.
   const both = to.endpoints.find((endpoint) => from?.endpoints.includes(endpoint));
@@ -83,7 +83,11 @@ export function readLiveMigration(
   };
 }
 
-function sideOf(flags: Flags, side: 'from' | 'to', environment: Environment): Connection | string {
+function readClusterFlags(
+  flags: Flags,
+  side: 'from' | 'to',
+  environment: Environment,
+): ConnectionSettings | string {
   const endpoints = flags.given(side);
   if (endpoints === undefined || endpoints === '') {
     return 'migrate requires --from LIST and --to LIST, or --from-data-dir DIR';
@@ -99,10 +103,10 @@ export async function migrateLive(
   out: Output,
   err: Output,
 ): Promise<void> {
-  const report = new Report(out, process.stderr.isTTY ? err : null);
-  const say = (text: string): void => report.say(text);
-  const target = new Side('--to', new Endpoints(to), say);
-  const source = from === null ? null : new Side('--from', new Endpoints(from), say);
+  const report = new ConsoleReporter(out, process.stderr.isTTY ? err : null);
+  const log = (text: string): void => report.log(text);
+  const target = new RemoteCluster('--to', new Endpoints(to), log);
+  const source = from === null ? null : new RemoteCluster('--from', new Endpoints(from), log);
   const stops = new AbortController();
   const exit = (): void => {
     report.end();
@@ -113,17 +117,17 @@ export async function migrateLive(
   const stop = (): void => {
     stops.abort();
     // Requests to an unreachable server are retried indefinitely.
-    exitTimer ??= setTimeout(exit, END_MS);
+    exitTimer ??= setTimeout(exit, STOP_TIMEOUT_MS);
   };
   const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
   for (const name of SIGNALS) process.once(name, stop);
   try {
-    if (source === null) await (aborts ? abortMigration : openAlone)(target, report);
+    if (source === null) await (aborts ? abortMigration : switchWithoutSource)(target, report);
     else await migrate(source, target, { ...options, signal: stops.signal }, report);
   } catch (error) {
     if (source === null) throw error;
     if (stops.signal.aborted) throw new Error(interruptedText(target));
-    throw new Error(troubleText(error) + (await recoveryText(target)));
+    throw new Error(describeFileError(error) + (await recoveryText(target)));
   } finally {
     clearTimeout(exitTimer);
     for (const name of SIGNALS) process.off(name, stop);

@@ -1,17 +1,17 @@
 /** `conclavectl migrate`: converts an etcd data directory, or runs a live migration (`live.ts`). */
-import { EtcdDirectoryState, makeMember, parseRelease } from '@conclave/migration';
+import { EtcdDirectoryState, createRestoredMember, parseRelease } from '@conclave/migration';
 import { UsageError, orUsageError } from '../subcommand/errors.js';
-import type { Call, Run } from '../commands/command.js';
+import type { CommandCall, CommandRunner } from '../commands/command.js';
 import { withFileErrors } from '../subcommand/report-errors.js';
 import { runStorageMigration } from '../etcdutl/etcdutl-commands.js';
 import { MIGRATE_FILES } from '../flags/flag-table.js';
-import { madeLines, readNewMember } from '../snapshot/new-member-flags.js';
+import { newMemberLines, readNewMember } from '../snapshot/new-member-flags.js';
 import { progressBar } from '../terminal/progress-bar.js';
 import { readFlags } from '../flags/parse-flags.js';
 import { migrateLive, readLiveMigration } from './live.js';
 
 /** Which of three operations `migrate` performs depends on its flags. */
-export const migrateCommand: Run = (call) => {
+export const migrateCommand: CommandRunner = (call) => {
   const args = [...call.path.slice(1), ...call.args];
   const has = (pattern: RegExp): boolean => args.some((arg) => pattern.test(arg));
   if (has(/^--?target-version(=|$)/)) return runStorageMigration({ ...call, args });
@@ -19,11 +19,11 @@ export const migrateCommand: Run = (call) => {
   return withFileErrors('migrate', action)({ ...call, args });
 };
 
-function migrateRunning({ args, environment, out, err }: Call): Promise<void> {
+function migrateRunning({ args, environment, out, err }: CommandCall): Promise<void> {
   return migrateLive(orUsageError(readLiveMigration(args, environment)), out, err);
 }
 
-async function migrateFiles({ args, out, err }: Call): Promise<void> {
+async function migrateFiles({ args, out, err }: CommandCall): Promise<void> {
   const flags = orUsageError(readFlags(args, MIGRATE_FILES));
   if (flags.words.length > 0) throw new UsageError(`unexpected argument "${flags.words[0]}"`);
   const dataDir = flags.text('from-data-dir');
@@ -41,7 +41,7 @@ async function migrateFiles({ args, out, err }: Call): Promise<void> {
   let state: EtcdDirectoryState | undefined;
   const open = async (): Promise<EtcdDirectoryState> =>
     (state = await EtcdDirectoryState.open(source, progress));
-  const report = await makeMember(member, open, progress);
-  for (const line of madeLines('migrated', report, member)) out.line(line);
+  const report = await createRestoredMember(member, open, progress);
+  for (const line of newMemberLines('migrated', report, member)) out.line(line);
   for (const line of state?.notices ?? []) err.line(line);
 }

@@ -3,44 +3,45 @@
  * @conclave/migration.
  */
 import { decodeUtf8, encodeUtf8 } from '@conclave/base';
-import { Mirror, type MirrorOptions, Side } from '@conclave/migration/online';
-import { ExitFault, TypedFault } from '../subcommand/errors.js';
+import { Mirror, type MirrorOptions, RemoteCluster } from '@conclave/migration/online';
+import { ExitError, ArgumentError } from '../subcommand/errors.js';
 import {
-  type Connection,
+  type ConnectionSettings,
   prefixedFlags,
   readConnection,
 } from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
 import { MIRROR } from '../flags/flag-table.js';
-import { askSecret } from '../terminal/secret-input.js';
-import { type Place, etcdctlCommand } from '../subcommand/etcdctl-command.js';
+import { promptSecret } from '../terminal/secret-input.js';
+import { type EtcdctlContext, etcdctlCommand } from '../subcommand/etcdctl-command.js';
 import { type Flags, numberOf } from '../flags/parse-flags.js';
 
 const REPORT_MS = 30_000;
 
-interface MirrorAsked {
-  readonly to: Connection;
+interface MakeMirrorOptions {
+  readonly to: ConnectionSettings;
   readonly options: MirrorOptions;
 }
 
-export const mirrorVerb = etcdctlCommand<MirrorAsked>({
+export const mirrorCommand = etcdctlCommand<MakeMirrorOptions>({
   flags: MIRROR,
-  answer: null,
+  responseType: null,
   read: ({ flags, words }) => {
     const [destination, ...more] = words;
     if (destination === undefined || more.length > 0) {
-      throw new TypedFault('make-mirror takes one destination argument');
+      throw new ArgumentError('make-mirror takes one destination argument');
     }
     const isBare = flags.bool('no-dest-prefix');
     const prefix = encodeUtf8(flags.text('prefix'));
     const destPrefix = encodeUtf8(flags.text('dest-prefix'));
     if (isBare && destPrefix.length > 0) {
-      throw new TypedFault(
+      throw new ArgumentError(
         '`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one',
       );
     }
     const txnOpsMax = numberOf(flags, 'max-txn-ops');
-    if (txnOpsMax < 1) throw new TypedFault(`--max-txn-ops must be at least 1, got ${txnOpsMax}`);
+    if (txnOpsMax < 1)
+      throw new ArgumentError(`--max-txn-ops must be at least 1, got ${txnOpsMax}`);
     const options = {
       ...{ prefix, revision: numberOf(flags, 'rev'), txnOpsMax },
       destPrefix: isBare || destPrefix.length > 0 ? destPrefix : prefix,
@@ -51,16 +52,16 @@ export const mirrorVerb = etcdctlCommand<MirrorAsked>({
 });
 
 /** Reads the destination's connection flags, such as `--dest-cert`. */
-function destinationOf(endpoints: string, flags: Flags): Connection {
+function destinationOf(endpoints: string, flags: Flags): ConnectionSettings {
   const read = readConnection(prefixedFlags(flags, 'dest-', endpoints, false), {});
-  if (typeof read === 'string') throw new TypedFault(read);
+  if (typeof read === 'string') throw new ArgumentError(read);
   const { login } = read;
   if (login === null || login.password !== null) return read;
-  return { ...read, login: { ...login, password: askSecret('Destination Password: ') } };
+  return { ...read, login: { ...login, password: promptSecret('Destination Password: ') } };
 }
 
-async function mirror({ to, options }: MirrorAsked, place: Place): Promise<void> {
-  const { endpoints, connection, out, err } = place;
+async function mirror({ to, options }: MakeMirrorOptions, context: EtcdctlContext): Promise<void> {
+  const { endpoints, connection, out, err } = context;
   const { commandTimeoutMs, dialTimeoutMs } = connection;
   const destination = new Endpoints({
     ...to,
@@ -68,12 +69,16 @@ async function mirror({ to, options }: MirrorAsked, place: Place): Promise<void>
     dialTimeoutMs,
     flagPrefix: 'dest-',
   });
-  const copy = new Mirror(endpoints, new Side('the destination', destination, err.print), options);
+  const copy = new Mirror(
+    endpoints,
+    new RemoteCluster('the destination', destination, err.print),
+    options,
+  );
   const timer = setInterval(() => {
     out.print(String(copy.total));
   }, REPORT_MS);
   try {
-    throw new ExitFault(await copy.run(), 1);
+    throw new ExitError(await copy.run(), 1);
   } catch (error) {
     if (copy.revision > 0) {
       err.print(

@@ -31,107 +31,107 @@ import {
 } from '@conclave/wire';
 import { enumName } from './enum-name.js';
 import { goQuote } from './go-quote.js';
-import { type Page, type Writer, type Writers, on, writeOperation } from './print-buffer.js';
+import { type PrintBuffer, type Writer, type Writers, on, writeOperation } from './print-buffer.js';
 import { leaseText } from './simple.js';
 
-function field(page: Page, name: string, value: string | number | bigint | boolean): void {
-  page.line(`"${name}" : ${value}`);
+function field(buffer: PrintBuffer, name: string, value: string | number | bigint | boolean): void {
+  buffer.line(`"${name}" : ${value}`);
 }
 
 /** For member and cluster IDs. */
-function idField(page: Page, name: string, id: bigint): void {
-  field(page, name, page.hex ? hexId(id) : id);
+function idField(buffer: PrintBuffer, name: string, id: bigint): void {
+  field(buffer, name, buffer.hex ? hexId(id) : id);
 }
 
-function leaseField(page: Page, name: string, id: bigint): void {
-  field(page, name, page.hex ? leaseText(id) : id);
+function leaseField(buffer: PrintBuffer, name: string, id: bigint): void {
+  field(buffer, name, buffer.hex ? leaseText(id) : id);
 }
 
 /** Responses that do not concern keys have no revision. */
-export function headerFields(header: ResponseHeader | null, page: Page): void {
-  idField(page, 'ClusterID', header?.clusterId ?? 0n);
-  idField(page, 'MemberID', header?.memberId ?? 0n);
+export function headerFields(header: ResponseHeader | null, buffer: PrintBuffer): void {
+  idField(buffer, 'ClusterID', header?.clusterId ?? 0n);
+  idField(buffer, 'MemberID', header?.memberId ?? 0n);
   const revision = header?.revision ?? 0;
-  if (revision > 0) field(page, 'Revision', revision);
-  field(page, 'RaftTerm', header?.raftTerm ?? 0);
+  if (revision > 0) field(buffer, 'Revision', revision);
+  field(buffer, 'RaftTerm', header?.raftTerm ?? 0);
 }
 
-function pair(page: Page, kv: KeyValue | null, prefix = ''): void {
-  field(page, `${prefix}Key`, goQuote(kv?.key ?? ''));
-  field(page, `${prefix}CreateRevision`, kv?.createRevision ?? 0);
-  field(page, `${prefix}ModRevision`, kv?.modRevision ?? 0);
-  field(page, `${prefix}Version`, kv?.version ?? 0);
-  field(page, `${prefix}Value`, goQuote(kv?.value ?? ''));
-  leaseField(page, `${prefix}Lease`, kv?.lease ?? 0n);
+function pair(buffer: PrintBuffer, kv: KeyValue | null, prefix = ''): void {
+  field(buffer, `${prefix}Key`, goQuote(kv?.key ?? ''));
+  field(buffer, `${prefix}CreateRevision`, kv?.createRevision ?? 0);
+  field(buffer, `${prefix}ModRevision`, kv?.modRevision ?? 0);
+  field(buffer, `${prefix}Version`, kv?.version ?? 0);
+  field(buffer, `${prefix}Value`, goQuote(kv?.value ?? ''));
+  leaseField(buffer, `${prefix}Lease`, kv?.lease ?? 0n);
 }
 
-const range: Writer<RangeResponse> = ({ header, kvs, more, count }, page) => {
-  headerFields(header, page);
-  for (const kv of kvs) pair(page, kv);
-  field(page, 'More', more);
-  field(page, 'Count', count);
+const range: Writer<RangeResponse> = ({ header, kvs, more, count }, buffer) => {
+  headerFields(header, buffer);
+  for (const kv of kvs) pair(buffer, kv);
+  field(buffer, 'More', more);
+  field(buffer, 'Count', count);
 };
 
-const put: Writer<PutResponse> = ({ header, prevKv }, page) => {
-  headerFields(header, page);
-  if (prevKv !== null) pair(page, prevKv, 'Prev');
+const put: Writer<PutResponse> = ({ header, prevKv }, buffer) => {
+  headerFields(header, buffer);
+  if (prevKv !== null) pair(buffer, prevKv, 'Prev');
 };
 
-const deleted: Writer<DeleteRangeResponse> = (answer, page) => {
-  headerFields(answer.header, page);
-  field(page, 'Deleted', answer.deleted);
-  for (const kv of answer.prevKvs) pair(page, kv, 'Prev');
+const deleted: Writer<DeleteRangeResponse> = (response, buffer) => {
+  headerFields(response.header, buffer);
+  field(buffer, 'Deleted', response.deleted);
+  for (const kv of response.prevKvs) pair(buffer, kv, 'Prev');
 };
 
-const txn: Writer<TxnResponse> = ({ header, succeeded, responses }, page) => {
-  headerFields(header, page);
-  field(page, 'Succeeded', succeeded);
-  for (const one of responses) writeOperation(one, FIELDS, page);
+const txn: Writer<TxnResponse> = ({ header, succeeded, responses }, buffer) => {
+  headerFields(header, buffer);
+  field(buffer, 'Succeeded', succeeded);
+  for (const one of responses) writeOperation(one, FIELDS, buffer);
 };
 
-const watch: Writer<WatchResponse> = ({ header, events }, page) => {
-  headerFields(header, page);
+const watch: Writer<WatchResponse> = ({ header, events }, buffer) => {
+  headerFields(header, buffer);
   for (const { type, kv, prevKv } of events) {
-    field(page, 'Type', type === EventType.PUT ? 'PUT' : 'DELETE');
-    if (prevKv !== null) pair(page, prevKv, 'Prev');
-    pair(page, kv);
+    field(buffer, 'Type', type === EventType.PUT ? 'PUT' : 'DELETE');
+    if (prevKv !== null) pair(buffer, prevKv, 'Prev');
+    pair(buffer, kv);
   }
 };
 
-const lease: Writer<LeaseKeepAliveResponse> = ({ header, ID, TTL }, page) => {
-  headerFields(header, page);
-  leaseField(page, 'ID', ID);
-  field(page, 'TTL', TTL);
+const lease: Writer<LeaseKeepAliveResponse> = ({ header, ID, TTL }, buffer) => {
+  headerFields(header, buffer);
+  leaseField(buffer, 'ID', ID);
+  field(buffer, 'TTL', TTL);
 };
 
-const members: Writer<MemberListResponse> = (answer, page) => {
-  headerFields(answer.header, page);
-  for (const member of answer.members) {
-    idField(page, 'ID', member.ID);
-    field(page, 'Name', goQuote(member.name));
-    for (const url of member.peerURLs) field(page, 'PeerURL', goQuote(url));
-    for (const url of member.clientURLs) field(page, 'ClientURL', goQuote(url));
-    field(page, 'IsLearner', member.isLearner);
-    page.line('');
+const members: Writer<MemberListResponse> = (response, buffer) => {
+  headerFields(response.header, buffer);
+  for (const member of response.members) {
+    idField(buffer, 'ID', member.ID);
+    field(buffer, 'Name', goQuote(member.name));
+    for (const url of member.peerURLs) field(buffer, 'PeerURL', goQuote(url));
+    for (const url of member.clientURLs) field(buffer, 'ClientURL', goQuote(url));
+    field(buffer, 'IsLearner', member.isLearner);
+    buffer.line('');
   }
 };
 
-const alarms: Writer<AlarmResponse> = (answer, page) => {
-  headerFields(answer.header, page);
-  for (const { memberID, alarm } of answer.alarms) {
-    idField(page, 'MemberID', memberID);
-    field(page, 'AlarmType', enumName('etcdserverpb.AlarmType', alarm));
-    page.line('');
+const alarms: Writer<AlarmResponse> = (response, buffer) => {
+  headerFields(response.header, buffer);
+  for (const { memberID, alarm } of response.alarms) {
+    idField(buffer, 'MemberID', memberID);
+    field(buffer, 'AlarmType', enumName('etcdserverpb.AlarmType', alarm));
+    buffer.line('');
   }
 };
 
-const role: Writer<AuthRoleGetResponse> = ({ header, perm }, page) => {
-  headerFields(header, page);
+const role: Writer<AuthRoleGetResponse> = ({ header, perm }, buffer) => {
+  headerFields(header, buffer);
   for (const { permType, key, rangeEnd } of perm) {
     // etcdctl prints two spaces here.
-    page.line(`"PermType" :  ${enumName('authpb.Permission.Type', permType)}`);
-    field(page, 'Key', goQuote(key));
-    field(page, 'RangeEnd', goQuote(rangeEnd));
+    buffer.line(`"PermType" :  ${enumName('authpb.Permission.Type', permType)}`);
+    field(buffer, 'Key', goQuote(key));
+    field(buffer, 'RangeEnd', goQuote(rangeEnd));
   }
 };
 
@@ -139,7 +139,7 @@ const role: Writer<AuthRoleGetResponse> = ({ header, perm }, page) => {
 function headers(
   ...codecs: readonly Codec<{ header: ResponseHeader | null }>[]
 ): readonly (readonly [string, Writer<never>])[] {
-  return codecs.map((codec) => on(codec, ({ header }, page) => headerFields(header, page)));
+  return codecs.map((codec) => on(codec, ({ header }, buffer) => headerFields(header, buffer)));
 }
 
 export const FIELDS: Writers = new Map([
@@ -150,21 +150,21 @@ export const FIELDS: Writers = new Map([
   on(WatchResponse, watch),
   on(LeaseGrantResponse, lease),
   on(LeaseKeepAliveResponse, lease),
-  on(LeaseTimeToLiveResponse, (answer, page) => {
-    lease(answer, page);
-    field(page, 'GrantedTTL', answer.grantedTTL);
-    for (const key of answer.keys) field(page, 'Key', goQuote(key));
+  on(LeaseTimeToLiveResponse, (response, buffer) => {
+    lease(response, buffer);
+    field(buffer, 'GrantedTTL', response.grantedTTL);
+    for (const key of response.keys) field(buffer, 'Key', goQuote(key));
   }),
-  on(LeaseLeasesResponse, ({ header, leases }, page) => {
-    headerFields(header, page);
-    for (const { ID } of leases) leaseField(page, 'ID', ID);
+  on(LeaseLeasesResponse, ({ header, leases }, buffer) => {
+    headerFields(header, buffer);
+    for (const { ID } of leases) leaseField(buffer, 'ID', ID);
   }),
   on(MemberListResponse, members),
   on(AlarmResponse, alarms),
   on(AuthRoleGetResponse, role),
-  on(AuthRoleListResponse, ({ header, roles }, page) => {
-    headerFields(header, page);
-    page.line(['"Roles" :', ...roles.map(goQuote)].join(' '));
+  on(AuthRoleListResponse, ({ header, roles }, buffer) => {
+    headerFields(header, buffer);
+    buffer.line(['"Roles" :', ...roles.map(goQuote)].join(' '));
   }),
   ...headers(
     LeaseRevokeResponse,

@@ -16,7 +16,7 @@ import {
   type ResponseHeader,
   WatchResponse,
 } from '@conclave/wire';
-import { type Page, type Writers, on } from './print-buffer.js';
+import { type PrintBuffer, type Writers, on } from './print-buffer.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -25,7 +25,7 @@ const HEADER = 'etcdserverpb.ResponseHeader';
 /** `--hex` affects IDs only in membership responses. */
 const WITH_HEX = new Set(
   ['List', 'Add', 'Remove', 'Update', 'Promote'].map(
-    (verb) => `etcdserverpb.Member${verb}Response`,
+    (action) => `etcdserverpb.Member${action}Response`,
   ),
 );
 
@@ -88,26 +88,26 @@ function open(header: ResponseHeader | null): string {
   return fields === '' ? '{' : `{${fields},`;
 }
 
-const OWN: Writers = new Map([
-  on(LeaseGrantResponse, ({ header, ID, TTL, error }, page) =>
-    page.line(`${open(header)}"ID":${ID},"TTL":${TTL},"Error":${quoteText(error)}}`),
+const CUSTOM_WRITERS: Writers = new Map([
+  on(LeaseGrantResponse, ({ header, ID, TTL, error }, buffer) =>
+    buffer.line(`${open(header)}"ID":${ID},"TTL":${TTL},"Error":${quoteText(error)}}`),
   ),
-  on(LeaseKeepAliveResponse, ({ header, ID, TTL }, page) =>
-    page.line(`${open(header)}"ID":${ID},"TTL":${TTL}}`),
+  on(LeaseKeepAliveResponse, ({ header, ID, TTL }, buffer) =>
+    buffer.line(`${open(header)}"ID":${ID},"TTL":${TTL}}`),
   ),
-  on(LeaseTimeToLiveResponse, ({ header, ID, TTL, grantedTTL, keys }, page) => {
+  on(LeaseTimeToLiveResponse, ({ header, ID, TTL, grantedTTL, keys }, buffer) => {
     const shown = keys.length === 0 ? 'null' : `[${keys.map(base64).join(',')}]`;
-    page.line(
+    buffer.line(
       `${open(header)}"id":${ID},"ttl":${TTL},"granted-ttl":${grantedTTL},"keys":${shown}}`,
     );
   }),
-  on(LeaseLeasesResponse, ({ header, leases }, page) =>
-    page.line(`${open(header)}"leases":[${leases.map(({ ID }) => `{"id":${ID}}`).join(',')}]}`),
+  on(LeaseLeasesResponse, ({ header, leases }, buffer) =>
+    buffer.line(`${open(header)}"leases":[${leases.map(({ ID }) => `{"id":${ID}}`).join(',')}]}`),
   ),
-  on(WatchResponse, (answer, page) => {
-    const { header, compactRevision, canceled, created, cancelReason } = answer;
-    const events = answer.events.map((event) => messageJson('mvccpb.Event', event));
-    page.line(
+  on(WatchResponse, (response, buffer) => {
+    const { header, compactRevision, canceled, created, cancelReason } = response;
+    const events = response.events.map((event) => messageJson('mvccpb.Event', event));
+    buffer.line(
       `{"Header":${messageJson(HEADER, header ?? {})},"Events":[${events.join(',')}],` +
         `"CompactRevision":${compactRevision},"Canceled":${canceled},"Created":${created},` +
         `"CancelReason":${quoteText(cancelReason)}}`,
@@ -115,32 +115,32 @@ const OWN: Writers = new Map([
   }),
 ]);
 
-export function writeJson(typeName: string, message: object, page: Page): void {
-  const own = OWN.get(typeName);
-  if (own !== undefined) return own(message as never, page);
-  writeMessage(typeName, message, page);
+export function writeJson(typeName: string, message: object, buffer: PrintBuffer): void {
+  const own = CUSTOM_WRITERS.get(typeName);
+  if (own !== undefined) return own(message as never, buffer);
+  writeMessage(typeName, message, buffer);
 }
 
 /** Writes lists item by item, because a range may exceed the maximum length of a string. */
-function writeMessage(typeName: string, message: object, page: Page): void {
-  const hex = page.hex && WITH_HEX.has(typeName);
+function writeMessage(typeName: string, message: object, buffer: PrintBuffer): void {
+  const hex = buffer.hex && WITH_HEX.has(typeName);
   let before = '{';
   for (const shape of SHAPES.get(typeName) ?? []) {
     const items = (message as Fields)[shape.property];
     if (shape.isRepeated && !isZero(items)) {
-      page.raw(`${before}"${shape.name}":`);
+      buffer.raw(`${before}"${shape.name}":`);
       before = '[';
       for (const item of items as readonly unknown[]) {
-        page.raw(before + valueJson(shape, item, hex));
+        buffer.raw(before + valueJson(shape, item, hex));
         before = ',';
       }
-      page.raw(']');
+      buffer.raw(']');
     } else {
       const text = fieldJson(typeName, shape, message as Fields, hex);
       if (text === '') continue;
-      page.raw(before + text);
+      buffer.raw(before + text);
     }
     before = ',';
   }
-  page.line(before === '{' ? '{}' : '}');
+  buffer.line(before === '{' ? '{}' : '}');
 }

@@ -2,7 +2,7 @@
 import { hexId } from '@conclave/base';
 import type { Member } from '@conclave/wire';
 
-export const MEMBER_HEADS = ['ID', 'STATUS', 'NAME', 'PEER ADDRS', 'CLIENT ADDRS', 'IS LEARNER'];
+export const MEMBER_HEADERS = ['ID', 'STATUS', 'NAME', 'PEER ADDRS', 'CLIENT ADDRS', 'IS LEARNER'];
 
 export function memberCells(member: Member): readonly string[] {
   return [

@@ -12,7 +12,7 @@ import {
 import type { Output } from '../terminal/output.js';
 
 /** Details of the request that the output needs but the response does not repeat. */
-export interface Asked {
+export interface PrintDetails {
   /** A lease or member ID. */
   readonly id?: bigint;
   readonly user?: string;
@@ -30,26 +30,26 @@ export interface Asked {
 }
 
 const LINE_END = Buffer.from('\n');
-const PIECE_BYTES = 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 
 /**
  * Holds at most about one chunk, whatever the size of the response, and preserves the order of
  * writes.
  */
-export class Page {
+export class PrintBuffer {
   /** Prints keys and values as `\x61`, and IDs in hex. */
   readonly hex: boolean;
-  readonly asked: Asked;
+  readonly details: PrintDetails;
   readonly #out: Pick<Output, 'bytes'>;
   #parts: Uint8Array[] = [];
   #bytes = 0;
   /** Text that follows `#parts`. */
   #text = '';
 
-  constructor(hex: boolean, out: Pick<Output, 'bytes'>, asked: Asked = {}) {
+  constructor(hex: boolean, out: Pick<Output, 'bytes'>, details: PrintDetails = {}) {
     this.hex = hex;
     this.#out = out;
-    this.asked = asked;
+    this.details = details;
   }
 
   /** Flushes the buffer. */
@@ -72,7 +72,7 @@ export class Page {
       this.#parts.push(text);
       this.#bytes += text.length;
     }
-    if (this.#bytes + this.#text.length >= PIECE_BYTES) this.end();
+    if (this.#bytes + this.#text.length >= CHUNK_BYTES) this.end();
   }
 
   #endText(): void {
@@ -89,13 +89,13 @@ export class Page {
   }
 
   pair(kv: KeyValue | null): void {
-    if (this.asked.valuesOnly !== true) this.keyLine(kv?.key ?? EMPTY_BYTES);
+    if (this.details.valuesOnly !== true) this.keyLine(kv?.key ?? EMPTY_BYTES);
     this.keyLine(kv?.value ?? EMPTY_BYTES);
   }
 }
 
 /** Writes one type of message in one format. */
-export type Writer<T> = (message: T, page: Page) => void;
+export type Writer<T> = (message: T, buffer: PrintBuffer) => void;
 
 /** By full message name. A message without a writer cannot be printed in this format. */
 export type Writers = ReadonlyMap<string, Writer<never>>;
@@ -105,9 +105,13 @@ export function on<T>({ typeName }: Codec<T>, write: Writer<T>): readonly [strin
 }
 
 /** Writes a response within a transaction in the same way as a standalone one. */
-export function writeOperation({ response }: ResponseOp, writers: Writers, page: Page): void {
+export function writeOperation(
+  { response }: ResponseOp,
+  writers: Writers,
+  buffer: PrintBuffer,
+): void {
   const write = <T>({ typeName }: Codec<T>, message: T): void =>
-    writers.get(typeName)?.(message as never, page);
+    writers.get(typeName)?.(message as never, buffer);
   switch (response?.$case) {
     case 'responseRange':
       return write(RangeResponse, response.responseRange);

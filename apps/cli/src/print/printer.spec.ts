@@ -18,22 +18,22 @@ import {
 } from '@conclave/wire';
 import { Output } from '../terminal/output.js';
 import { goQuote } from './go-quote.js';
-import type { Asked } from './print-buffer.js';
-import { type Form, Printer, requireForm } from './printer.js';
+import type { PrintDetails } from './print-buffer.js';
+import { type OutputFormat, Printer, requireFormat } from './printer.js';
 
 const directory = mkdtempSync(join(tmpdir(), 'conclave-print-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
 function printed<T extends object>(
-  form: Form,
+  format: OutputFormat,
   codec: Codec<T>,
   fields: Partial<T>,
-  asked: Asked = {},
+  details: PrintDetails = {},
   hex = false,
 ): string {
   const file = join(directory, 'out');
   const out = new Output(openSync(file, 'w'));
-  new Printer(form, hex, out).show(codec, codec.create(fields), asked);
+  new Printer(format, hex, out).show(codec, codec.create(fields), details);
   return readFileSync(file, 'latin1');
 }
 
@@ -49,15 +49,15 @@ const HEAD =
   '"cluster_id":2755613793311995676,"member_id":9829954754940738069,"revision":14,"raft_term":2';
 
 test('prints a range as etcdctl does, in each format', () => {
-  const answer = { header, kvs: [kv], count: 1 };
-  expect(printed('simple', RangeResponse, answer)).toBe('k1\nv\n');
-  expect(printed('simple', RangeResponse, answer, { valuesOnly: true })).toBe('v\n');
-  expect(printed('simple', RangeResponse, answer, {}, true)).toBe('\\x6b\\x31\n\\x76\n');
-  expect(printed('json', RangeResponse, answer)).toBe(
+  const response = { header, kvs: [kv], count: 1 };
+  expect(printed('simple', RangeResponse, response)).toBe('k1\nv\n');
+  expect(printed('simple', RangeResponse, response, { valuesOnly: true })).toBe('v\n');
+  expect(printed('simple', RangeResponse, response, {}, true)).toBe('\\x6b\\x31\n\\x76\n');
+  expect(printed('json', RangeResponse, response)).toBe(
     `{"header":{${HEAD}},"kvs":[{"key":"azE=","create_revision":14,"mod_revision":14,"version":1,` +
       '"value":"dg==","lease":1879587256843570516}],"count":1}\n',
   );
-  expect(printed('fields', RangeResponse, answer, {}, true)).toBe(
+  expect(printed('fields', RangeResponse, response, {}, true)).toBe(
     `"ClusterID" : 263de8252887371c
 "MemberID" : 886b03c4ae679a15
 "Revision" : 14
@@ -72,12 +72,12 @@ test('prints a range as etcdctl does, in each format', () => {
 "Count" : 1
 `,
   );
-  const bytes = Buffer.from(printed('protobuf', RangeResponse, answer), 'latin1');
-  expect(RangeResponse.decode(bytes)).toEqual(RangeResponse.create(answer));
+  const bytes = Buffer.from(printed('protobuf', RangeResponse, response), 'latin1');
+  expect(RangeResponse.decode(bytes)).toEqual(RangeResponse.create(response));
 });
 
 test('prints each response of a transaction', () => {
-  const answer = {
+  const response = {
     header,
     succeeded: true,
     responses: [
@@ -85,8 +85,8 @@ test('prints each response of a transaction', () => {
       { response: { $case: 'responseRange' as const, responseRange: RangeResponse.create() } },
     ],
   };
-  expect(printed('simple', TxnResponse, answer)).toBe('SUCCESS\n\nOK\n\n');
-  expect(printed('json', TxnResponse, answer)).toBe(
+  expect(printed('simple', TxnResponse, response)).toBe('SUCCESS\n\nOK\n\n');
+  expect(printed('json', TxnResponse, response)).toBe(
     `{"header":{${HEAD}},"succeeded":true,"responses":[` +
       `{"Response":{"ResponsePut":{"header":{${HEAD}}}}},{"Response":{"ResponseRange":{}}}]}\n`,
   );
@@ -116,9 +116,11 @@ test('prints IDs in hex in the JSON of membership responses', () => {
 });
 
 test('rejects an unsupported format with the message of etcdctl', () => {
-  expect(() => requireForm('table', RangeResponse)).toThrow('table not supported as output format');
-  expect(() => requireForm('protobuf', LeaseRevokeResponse)).toThrow('not supported');
-  expect(() => requireForm('table', MemberListResponse)).not.toThrow();
+  expect(() => requireFormat('table', RangeResponse)).toThrow(
+    'table not supported as output format',
+  );
+  expect(() => requireFormat('protobuf', LeaseRevokeResponse)).toThrow('not supported');
+  expect(() => requireFormat('table', MemberListResponse)).not.toThrow();
 });
 
 test('quotes strings as Go does', () => {

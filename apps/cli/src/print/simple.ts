@@ -41,80 +41,81 @@ import {
 } from '@conclave/wire';
 import { enumName } from './enum-name.js';
 import { memberCells } from './member-cells.js';
-import { type Page, type Writer, type Writers, on, writeOperation } from './print-buffer.js';
+import { type PrintBuffer, type Writer, type Writers, on, writeOperation } from './print-buffer.js';
 
 /** Pads a lease ID as etcdctl does. */
 export function leaseText(id: bigint): string {
   return hexId(id).padStart(16, '0');
 }
 
-const range: Writer<RangeResponse> = ({ kvs }, page) => {
-  for (const kv of kvs) page.pair(kv);
+const range: Writer<RangeResponse> = ({ kvs }, buffer) => {
+  for (const kv of kvs) buffer.pair(kv);
 };
 
-const put: Writer<PutResponse> = ({ prevKv }, page) => {
-  page.line('OK');
-  if (prevKv !== null) page.pair(prevKv);
+const put: Writer<PutResponse> = ({ prevKv }, buffer) => {
+  buffer.line('OK');
+  if (prevKv !== null) buffer.pair(prevKv);
 };
 
-const deleted: Writer<DeleteRangeResponse> = (answer, page) => {
-  page.line(String(answer.deleted));
-  for (const kv of answer.prevKvs) page.pair(kv);
+const deleted: Writer<DeleteRangeResponse> = (response, buffer) => {
+  buffer.line(String(response.deleted));
+  for (const kv of response.prevKvs) buffer.pair(kv);
 };
 
-const txn: Writer<TxnResponse> = ({ succeeded, responses }, page) => {
-  page.line(succeeded ? 'SUCCESS' : 'FAILURE');
+const txn: Writer<TxnResponse> = ({ succeeded, responses }, buffer) => {
+  buffer.line(succeeded ? 'SUCCESS' : 'FAILURE');
   for (const one of responses) {
-    page.line('');
-    writeOperation(one, SIMPLE, page);
+    buffer.line('');
+    writeOperation(one, SIMPLE, buffer);
   }
 };
 
-const watch: Writer<WatchResponse> = ({ events }, page) => {
+const watch: Writer<WatchResponse> = ({ events }, buffer) => {
   for (const { type, kv, prevKv } of events) {
-    page.line(type === EventType.PUT ? 'PUT' : 'DELETE');
-    if (prevKv !== null) page.pair(prevKv);
-    page.pair(kv);
+    buffer.line(type === EventType.PUT ? 'PUT' : 'DELETE');
+    if (prevKv !== null) buffer.pair(prevKv);
+    buffer.pair(kv);
   }
 };
 
-const timeToLive: Writer<LeaseTimeToLiveResponse> = ({ ID, TTL, grantedTTL, keys }, page) => {
+const timeToLive: Writer<LeaseTimeToLiveResponse> = ({ ID, TTL, grantedTTL, keys }, buffer) => {
   const lease = `lease ${leaseText(ID)}`;
-  if (grantedTTL === 0 && TTL === -1) return page.line(`${lease} already expired`);
-  page.raw(`${lease} granted with TTL(${grantedTTL}s), remaining(${TTL}s)`);
-  if (page.asked.withKeys === true) {
-    page.raw(', attached keys([');
+  if (grantedTTL === 0 && TTL === -1) return buffer.line(`${lease} already expired`);
+  buffer.raw(`${lease} granted with TTL(${grantedTTL}s), remaining(${TTL}s)`);
+  if (buffer.details.withKeys === true) {
+    buffer.raw(', attached keys([');
     for (const [i, key] of keys.entries()) {
-      if (i > 0) page.raw(' ');
-      page.raw(key);
+      if (i > 0) buffer.raw(' ');
+      buffer.raw(key);
     }
-    page.raw('])');
+    buffer.raw('])');
   }
-  page.line('');
+  buffer.line('');
 };
 
 /** `Member ID added to cluster CID`, padded as etcdctl pads. */
-export function doneText(id: bigint, what: string, header: ResponseHeader | null): string {
+export function memberChangeText(id: bigint, what: string, header: ResponseHeader | null): string {
   return `Member ${hexId(id).padStart(16)} ${what} cluster ${hexId(header?.clusterId ?? 0n).padStart(16)}`;
 }
 
 function memberLine(what: string): Writer<{ readonly header: ResponseHeader | null }> {
-  return ({ header }, page) => page.line(doneText(page.asked.id ?? 0n, what, header));
+  return ({ header }, buffer) =>
+    buffer.line(memberChangeText(buffer.details.id ?? 0n, what, header));
 }
 
-const role: Writer<AuthRoleGetResponse> = ({ perm }, page) => {
-  const { role: name = '' } = page.asked;
+const role: Writer<AuthRoleGetResponse> = ({ perm }, buffer) => {
+  const { role: name = '' } = buffer.details;
   // The root role has full access without any permissions.
   const isAll = name === 'root' && perm.length === 0;
   const write = (head: string, type: PermissionType): void => {
-    page.line(head);
-    if (isAll) page.line('\t[, <open ended>');
+    buffer.line(head);
+    if (isAll) buffer.line('\t[, <open ended>');
     for (const one of perm) {
-      const isMeant = one.permType === type || one.permType === PermissionType.READWRITE;
-      if (isMeant) page.line(`\t${permittedText(one)}`);
+      const applies = one.permType === type || one.permType === PermissionType.READWRITE;
+      if (applies) buffer.line(`\t${permittedText(one)}`);
     }
   };
-  page.line(`Role ${name}`);
+  buffer.line(`Role ${name}`);
   write('KV Read:', PermissionType.READ);
   write('KV Write:', PermissionType.WRITE);
 };
@@ -133,12 +134,12 @@ function alarmText({ memberID, alarm }: AlarmMember): string {
   return alarm === 0 ? id : `${id}alarm:${enumName('etcdserverpb.AlarmType', alarm)} `;
 }
 
-function said(text: (asked: Page['asked']) => string): Writer<unknown> {
-  return (_answer, page) => page.line(text(page.asked));
+function fixedLine(text: (details: PrintBuffer['details']) => string): Writer<unknown> {
+  return (_response, buffer) => buffer.line(text(buffer.details));
 }
 
-function names(of: readonly string[], page: Page): void {
-  for (const name of of) page.line(name);
+function names(of: readonly string[], buffer: PrintBuffer): void {
+  for (const name of of) buffer.line(name);
 }
 
 export const SIMPLE: Writers = new Map([
@@ -147,87 +148,87 @@ export const SIMPLE: Writers = new Map([
   on(DeleteRangeResponse, deleted),
   on(TxnResponse, txn),
   on(WatchResponse, watch),
-  on(LeaseGrantResponse, ({ ID, TTL }, page) =>
-    page.line(`lease ${leaseText(ID)} granted with TTL(${TTL}s)`),
+  on(LeaseGrantResponse, ({ ID, TTL }, buffer) =>
+    buffer.line(`lease ${leaseText(ID)} granted with TTL(${TTL}s)`),
   ),
   on(
     LeaseRevokeResponse,
-    said(({ id = 0n }) => `lease ${leaseText(id)} revoked`),
+    fixedLine(({ id = 0n }) => `lease ${leaseText(id)} revoked`),
   ),
-  on(LeaseKeepAliveResponse, ({ ID, TTL }, page) =>
-    page.line(`lease ${leaseText(ID)} keepalived with TTL(${TTL})`),
+  on(LeaseKeepAliveResponse, ({ ID, TTL }, buffer) =>
+    buffer.line(`lease ${leaseText(ID)} keepalived with TTL(${TTL})`),
   ),
   on(LeaseTimeToLiveResponse, timeToLive),
-  on(LeaseLeasesResponse, ({ leases }, page) => {
-    page.line(`found ${leases.length} leases`);
-    for (const { ID } of leases) page.line(leaseText(ID));
+  on(LeaseLeasesResponse, ({ leases }, buffer) => {
+    buffer.line(`found ${leases.length} leases`);
+    for (const { ID } of leases) buffer.line(leaseText(ID));
   }),
-  on(MemberListResponse, ({ members }, page) => {
-    for (const member of members) page.line(memberCells(member).join(', '));
+  on(MemberListResponse, ({ members }, buffer) => {
+    for (const member of members) buffer.line(memberCells(member).join(', '));
   }),
-  on(MemberAddResponse, ({ header, member }, page) => {
+  on(MemberAddResponse, ({ header, member }, buffer) => {
     const how = member?.isLearner === true ? 'added as learner to' : 'added to';
-    page.line(doneText(member?.ID ?? 0n, how, header));
+    buffer.line(memberChangeText(member?.ID ?? 0n, how, header));
   }),
   on(MemberRemoveResponse, memberLine('removed from')),
   on(MemberUpdateResponse, memberLine('updated in')),
   on(MemberPromoteResponse, memberLine('promoted in')),
   on(
     MoveLeaderResponse,
-    said(
+    fixedLine(
       ({ leader = 0n, id = 0n }) => `Leadership transferred from ${hexId(leader)} to ${hexId(id)}`,
     ),
   ),
-  on(AlarmResponse, ({ alarms }, page) => names(alarms.map(alarmText), page)),
-  on(DowngradeResponse, ({ version }, page) => {
-    const what = page.asked.action ?? 'validate';
-    page.line(`Downgrade ${what} success, cluster version ${version}`);
+  on(AlarmResponse, ({ alarms }, buffer) => names(alarms.map(alarmText), buffer)),
+  on(DowngradeResponse, ({ version }, buffer) => {
+    const what = buffer.details.action ?? 'validate';
+    buffer.line(`Downgrade ${what} success, cluster version ${version}`);
   }),
-  on(AuthStatusResponse, ({ enabled, authRevision }, page) => {
-    page.line(`Authentication Status: ${enabled}`);
-    page.line(`AuthRevision: ${authRevision}`);
+  on(AuthStatusResponse, ({ enabled, authRevision }, buffer) => {
+    buffer.line(`Authentication Status: ${enabled}`);
+    buffer.line(`AuthRevision: ${authRevision}`);
   }),
   on(
     AuthRoleAddResponse,
-    said((asked) => `Role ${asked.role} created`),
+    fixedLine((details) => `Role ${details.role} created`),
   ),
   on(
     AuthRoleDeleteResponse,
-    said((asked) => `Role ${asked.role} deleted`),
+    fixedLine((details) => `Role ${details.role} deleted`),
   ),
   on(AuthRoleGetResponse, role),
-  on(AuthRoleListResponse, ({ roles }, page) => names(roles, page)),
+  on(AuthRoleListResponse, ({ roles }, buffer) => names(roles, buffer)),
   on(
     AuthRoleGrantPermissionResponse,
-    said((asked) => `Role ${asked.role} updated`),
+    fixedLine((details) => `Role ${details.role} updated`),
   ),
   on(
     AuthRoleRevokePermissionResponse,
-    said((asked) => `Permission of ${asked.keys} is revoked from role ${asked.role}`),
+    fixedLine((details) => `Permission of ${details.keys} is revoked from role ${details.role}`),
   ),
   on(
     AuthUserAddResponse,
-    said(({ user }) => `User ${user} created`),
+    fixedLine(({ user }) => `User ${user} created`),
   ),
   on(
     AuthUserDeleteResponse,
-    said(({ user }) => `User ${user} deleted`),
+    fixedLine(({ user }) => `User ${user} deleted`),
   ),
-  on(AuthUserGetResponse, ({ roles }, page) => {
-    page.line(`User: ${page.asked.user}`);
-    page.line(['Roles:', ...roles].join(' '));
+  on(AuthUserGetResponse, ({ roles }, buffer) => {
+    buffer.line(`User: ${buffer.details.user}`);
+    buffer.line(['Roles:', ...roles].join(' '));
   }),
-  on(AuthUserListResponse, ({ users }, page) => names(users, page)),
+  on(AuthUserListResponse, ({ users }, buffer) => names(users, buffer)),
   on(
     AuthUserChangePasswordResponse,
-    said(() => 'Password updated'),
+    fixedLine(() => 'Password updated'),
   ),
   on(
     AuthUserGrantRoleResponse,
-    said((asked) => `Role ${asked.role} is granted to user ${asked.user}`),
+    fixedLine((details) => `Role ${details.role} is granted to user ${details.user}`),
   ),
   on(
     AuthUserRevokeRoleResponse,
-    said((asked) => `Role ${asked.role} is revoked from user ${asked.user}`),
+    fixedLine((details) => `Role ${details.role} is revoked from user ${details.user}`),
   ),
 ]);

@@ -59,14 +59,14 @@ function bareUrl(text: string): string {
 }
 
 /** `action` is the past participle that starts the report: `restored` or `migrated`. */
-export function madeLines(
-  made: string,
+export function newMemberLines(
+  action: string,
   report: NewMemberReport,
   { dataDir }: NewMember,
 ): readonly string[] {
   const { memberId, clusterId, revision, compactRevision, hash, keys } = report;
   return [
-    `${made} member ${memberId} of cluster ${clusterId} into ${dataDir}`,
+    `${action} member ${memberId} of cluster ${clusterId} into ${dataDir}`,
     `revision ${revision}, compacted ${compactRevision}, ${keys} keys, hash ${hash}`,
   ];
 }

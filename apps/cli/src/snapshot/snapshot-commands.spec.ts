@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { bytesText } from '@conclave/base';
 import { dispatch } from '../commands/dispatch.js';
-import { troubleText } from '../subcommand/report-errors.js';
+import { describeFileError } from '../subcommand/report-errors.js';
 import { RESTORE } from '../flags/flag-table.js';
 import { Output } from '../terminal/output.js';
 import { readFlags } from '../flags/parse-flags.js';
@@ -91,20 +91,20 @@ test('formats sizes as etcdctl does', () => {
 
 test('reports a file error with the path, the reason and advice', () => {
   const text = "ENOENT: no such file or directory, open '/nonexistent/today.backup'";
-  expect(troubleText(new Error(text))).toBe(
+  expect(describeFileError(new Error(text))).toBe(
     'cannot open /nonexistent/today.backup: no such file or directory; check the path',
   );
-  expect(troubleText(new Error('another error'))).toBe('another error');
+  expect(describeFileError(new Error('another error'))).toBe('another error');
 });
 
 test.each([
   ['status', '-w', 'table'],
   ['restore', '--data-dir', join(directory, 'new')],
-])('snapshot %s accepts connection flags', async (verb, ...more) => {
+])('snapshot %s accepts connection flags', async (subcommand, ...more) => {
   const log = join(directory, 'log');
   const output = new Output(openSync(log, 'w'));
   const flags = ['--endpoints', '10.2.0.9:2379', '--cacert=ca.crt', '--user', 'root:pw', '--debug'];
-  const args = ['snapshot', verb, ...flags, ...more, join(directory, 'none.db')];
+  const args = ['snapshot', subcommand, ...flags, ...more, join(directory, 'none.db')];
   // The error is about the file, so the flags were accepted.
   expect(
     await dispatch({ args, program: 'conclavectl', environment: {}, out: output, err: output }),

@@ -2,14 +2,14 @@
 import { resolve } from 'node:path';
 import { type RestoreOptions, restoreSnapshot } from '@conclave/migration';
 import { readSnapshotStatus } from '@conclave/migration/offline';
-import { saveSnapshot } from '@conclave/migration/online';
+import { downloadSnapshot } from '@conclave/migration/online';
 import { UsageError, orUsageError } from '../subcommand/errors.js';
 import { withFileErrors } from '../subcommand/report-errors.js';
 import { readConnection, settingOf } from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
 import { CONNECTION, RESTORE } from '../flags/flag-table.js';
 import { type Flags, readFlags } from '../flags/parse-flags.js';
-import { madeLines, readNewMember } from './new-member-flags.js';
+import { newMemberLines, readNewMember } from './new-member-flags.js';
 import { progressBar } from '../terminal/progress-bar.js';
 import { STATUS_FORMATS, etcdLines, statusLines } from './status-text.js';
 
@@ -18,7 +18,12 @@ export const snapshotSave = withFileErrors('snapshot', async ({ args, environmen
   const file = fileArgument(flags, 'save');
   const endpoints = new Endpoints(orUsageError(readConnection(flags, environment)));
   try {
-    const { version } = await saveSnapshot(file, endpoints, progressBar('saving', err), err.print);
+    const { version } = await downloadSnapshot(
+      file,
+      endpoints,
+      progressBar('saving', err),
+      err.print,
+    );
     out.line(`Snapshot saved at ${file}`);
     if (version !== '') out.line(`Server version ${version}`);
   } finally {
@@ -49,15 +54,15 @@ export const snapshotRestore = withFileErrors('snapshot', async ({ args, out, er
   // Scripts pass the connection flags to every subcommand.
   const options = restoreOptions(orUsageError(readFlags(args, [...RESTORE, ...CONNECTION])));
   const report = await restoreSnapshot(options, progressBar('restoring', err));
-  for (const line of madeLines('restored', report, options)) out.line(line);
+  for (const line of newMemberLines('restored', report, options)) out.line(line);
 });
 
 export function restoreOptions(flags: Flags): RestoreOptions {
   const file = fileArgument(flags, 'restore');
   const member = orUsageError(readNewMember(flags));
   const walDir = flags.text('wal-dir');
-  const place = walDir === '' ? {} : { walDir: resolve(walDir) };
-  return { ...member, ...place, file, skipHashCheck: flags.bool('skip-hash-check') };
+  const walOptions = walDir === '' ? {} : { walDir: resolve(walDir) };
+  return { ...member, ...walOptions, file, skipHashCheck: flags.bool('skip-hash-check') };
 }
 
 function fileArgument(flags: Flags, subcommand: string): string {

@@ -22,13 +22,13 @@ export function etcdLines(status: DatabaseStatus, format: StatusFormat): readonl
         `"Version" : ${version}`,
       ];
     case 'table':
-      return tableLines(HEADS, [cellsOf(status)]);
+      return tableLines(HEADERS, [cellsOf(status)]);
     case 'simple':
       return [cellsOf(status).join(', ')];
   }
 }
 
-const HEADS = ['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE', 'VERSION'];
+const HEADERS = ['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE', 'VERSION'];
 
 function cellsOf({ hash, revision, totalKey, totalSize, version }: DatabaseStatus): string[] {
   return [hash.toString(16), String(revision), String(totalKey), bytesText(totalSize), version];
@@ -62,7 +62,7 @@ export function statusLines(info: CheckedBackup, format: StatusFormat): readonly
           `"${name[0]?.toUpperCase()}${name.slice(1)}" : ${typeof value === 'string' ? JSON.stringify(value) : value}`,
       );
     case 'table':
-      return tableLines(HEADS, [cells]);
+      return tableLines(HEADERS, [cells]);
     case 'simple':
       return [cells.join(', ')];
   }

@@ -10,7 +10,7 @@ export const EXIT_BAD_FEATURE = 4;
 const EXIT_BAD_ARGS = 128;
 
 /** An error with its own exit code. Any other error exits with `EXIT_ERROR`. */
-export class ExitFault extends Error {
+export class ExitError extends Error {
   readonly exitCode: number;
 
   constructor(message: string, exitCode: number) {
@@ -20,21 +20,21 @@ export class ExitFault extends Error {
 }
 
 /** Invalid arguments to a subcommand that etcdctl also has. */
-export class TypedFault extends ExitFault {
+export class ArgumentError extends ExitError {
   constructor(message: string) {
     super(message, EXIT_BAD_ARGS);
   }
 }
 
 /** Invalid arguments to a subcommand that etcdctl does not have. */
-export class UsageError extends ExitFault {
+export class UsageError extends ExitError {
   constructor(message: string) {
     super(message, EXIT_USAGE);
   }
 }
 
 /** Authentication failed. The message is the server's. */
-export class LoginError extends ExitFault {
+export class LoginError extends ExitError {
   constructor(message: string) {
     super(message, EXIT_BAD_CONNECTION);
   }
@@ -55,8 +55,8 @@ export async function orElse<T>(response: Promise<T>, exitCode: number, prefix =
   try {
     return await response;
   } catch (error) {
-    if (error instanceof ExitFault) throw error;
+    if (error instanceof ExitError) throw error;
     const text = failureText(error);
-    throw new ExitFault(prefix === '' ? text : `${prefix} (${text})`, exitCode);
+    throw new ExitError(prefix === '' ? text : `${prefix} (${text})`, exitCode);
   }
 }

@@ -2,17 +2,21 @@
 import { EMPTY_BYTES, encodeUtf8, prefixRangeEnd } from '@conclave/base';
 import { type Colours, coloursFor } from '../terminal/colour.js';
 import { UsageError, orUsageError } from './errors.js';
-import type { Call, Run } from '../commands/command.js';
+import type { CommandCall, CommandRunner } from '../commands/command.js';
 import { withEtcdctlErrors } from './report-errors.js';
-import { type Connection, readConnection, settingOf } from '../connection/connection-settings.js';
+import {
+  type ConnectionSettings,
+  readConnection,
+  settingOf,
+} from '../connection/connection-settings.js';
 import { Endpoints } from '../connection/endpoints.js';
 import { CONNECTION, type CliFlag } from '../flags/flag-table.js';
 import { ALL_KEYS, type KeyRange } from '../keys/key-range.js';
 import { type Flags, readFlags } from '../flags/parse-flags.js';
 
-export interface NativeContext extends Call {
+export interface NativeContext extends CommandCall {
   readonly flags: Flags;
-  readonly connection: Connection;
+  readonly connection: ConnectionSettings;
   /** Connects on its first request. */
   readonly endpoints: Endpoints;
   readonly isJson: boolean;
@@ -25,7 +29,7 @@ export function nativeCommand(
   ownFlags: readonly CliFlag[],
   run: (context: NativeContext) => Promise<number | void>,
   failureCode?: number,
-): Run {
+): CommandRunner {
   return withEtcdctlErrors(async (call) => {
     const flags = orUsageError(readFlags(call.args, [...CONNECTION, ...ownFlags]));
     const connection = orUsageError(readConnection(flags, call.environment));

@@ -1,26 +1,30 @@
 /** The two formats in which a subcommand reports a failure. */
 import { coloursFor } from '../terminal/colour.js';
-import { EXIT_ERROR, EXIT_USAGE, ExitFault, UsageError, failureText } from './errors.js';
-import type { Call, Run } from '../commands/command.js';
+import { EXIT_ERROR, EXIT_USAGE, ExitError, UsageError, failureText } from './errors.js';
+import type { CommandCall, CommandRunner } from '../commands/command.js';
 
 /** Resolves with the exit code, or with nothing for 0. */
-type Action = (call: Call) => Promise<number | void>;
+type Action = (call: CommandCall) => Promise<number | void>;
 
 /** Reports a failure as etcdctl does. `failureCode` overrides the error's own exit code. */
-export function withEtcdctlErrors(action: Action, failureCode?: number): Run {
+export function withEtcdctlErrors(action: Action, failureCode?: number): CommandRunner {
   return async (call) => {
     try {
       return (await action(call)) ?? 0;
     } catch (error) {
       const { bad } = coloursFor(process.stderr.isTTY, process.env);
       call.err.print(`${bad('Error:')} ${failureText(error)}`);
-      return failureCode ?? (error instanceof ExitFault ? error.exitCode : EXIT_ERROR);
+      return failureCode ?? (error instanceof ExitError ? error.exitCode : EXIT_ERROR);
     }
   };
 }
 
 /** Reports a failure after the program's name. A `UsageError` refers to the help on `topic`. */
-export function withFileErrors(topic: string, action: Action, describe = troubleText): Run {
+export function withFileErrors(
+  topic: string,
+  action: Action,
+  describe = describeFileError,
+): CommandRunner {
   return async (call) => {
     try {
       return (await action(call)) ?? 0;
@@ -39,16 +43,16 @@ export function withFileErrors(topic: string, action: Action, describe = trouble
 }
 
 /** Node's format for file system errors. Libraries pass such messages on in their own errors. */
-const FILE_FAULT = /^([A-Z]+): ([^,]+), (\w+) '([^']+)'/;
+const FILE_ERROR = /^([A-Z]+): ([^,]+), (\w+) '([^']+)'/;
 
 /**
  * Rewords a file system error to name the operation, the file and the reason. Other messages are
  * unchanged.
  */
-export function troubleText(error: unknown): string {
+export function describeFileError(error: unknown): string {
   const { message } = error as Error;
-  const [, code, why, step, file] = FILE_FAULT.exec(message) ?? [];
+  const [, code, reason, operation, file] = FILE_ERROR.exec(message) ?? [];
   if (code === undefined) return message;
   const advice = code === 'ENOENT' ? '; check the path' : '';
-  return `cannot ${step} ${file}: ${why}${advice}`;
+  return `cannot ${operation} ${file}: ${reason}${advice}`;
 }

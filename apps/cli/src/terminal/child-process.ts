@@ -12,29 +12,30 @@ const SIGNALS: Readonly<Record<string, string>> = {
 /** etcdctl's exit code if the command was killed by a signal. */
 const EXIT_KILLED = 255;
 
-export interface Ended {
+export interface ChildResult {
   /** The command's exit code, or 1 if it could not be started. */
   readonly exitCode: number;
   /** Go's error message, or null on success. */
-  readonly fault: string | null;
+  readonly failure: string | null;
 }
 
 export function runCommand(
   [file = '', ...args]: readonly string[],
   environment: Readonly<Record<string, string>>,
-): Promise<Ended> {
+): Promise<ChildResult> {
   return new Promise((resolve) => {
     const env = { ...process.env, ...environment };
     const child = spawn(file, args, { stdio: ['ignore', 'inherit', 'inherit'], env });
     child.on('error', ({ code, message }: NodeJS.ErrnoException) => {
       const isMissing = code === 'ENOENT' && !file.includes('/');
-      const why = isMissing ? 'executable file not found in $PATH' : message;
-      resolve({ exitCode: 1, fault: `exec: ${JSON.stringify(file)}: ${why}` });
+      const reason = isMissing ? 'executable file not found in $PATH' : message;
+      resolve({ exitCode: 1, failure: `exec: ${JSON.stringify(file)}: ${reason}` });
     });
     child.on('exit', (code, signal) => {
-      if (code === 0) resolve({ exitCode: 0, fault: null });
-      else if (code !== null) resolve({ exitCode: code, fault: `exit status ${code}` });
-      else resolve({ exitCode: EXIT_KILLED, fault: `signal: ${SIGNALS[signal ?? ''] ?? signal}` });
+      if (code === 0) resolve({ exitCode: 0, failure: null });
+      else if (code !== null) resolve({ exitCode: code, failure: `exit status ${code}` });
+      else
+        resolve({ exitCode: EXIT_KILLED, failure: `signal: ${SIGNALS[signal ?? ''] ?? signal}` });
     });
   });
 }

@@ -17,16 +17,16 @@ export function progressBar(
 export class ProgressBar {
   readonly #out: Output | null;
   readonly #label: string;
-  readonly #shown: (amount: number) => string;
+  readonly #format: (amount: number) => string;
   readonly #startMs = performance.now();
   #drawnMs = Number.NEGATIVE_INFINITY;
   #from: number | null = null;
   #drawn = false;
 
   /** Draws nothing if `out` is null. `format` formats an amount. */
-  constructor(label: string, out: Output | null, shown: (amount: number) => string = bytesText) {
+  constructor(label: string, out: Output | null, format: (amount: number) => string = bytesText) {
     this.#label = label;
-    this.#shown = shown;
+    this.#format = format;
     this.#out = out;
   }
 
@@ -41,8 +41,8 @@ export class ProgressBar {
     const rate = (done - this.#from) / Math.max(0.001, (nowMs - this.#startMs) / 1_000);
     const bar = '#'.repeat(filled) + '.'.repeat(WIDTH - filled);
     const percent = String(Math.floor(part * 100)).padStart(3);
-    const shown = this.#shown;
-    const amounts = `${shown(done)} of ${shown(of)}, ${shown(Math.round(rate))}/s`;
+    const format = this.#format;
+    const amounts = `${format(done)} of ${format(of)}, ${format(Math.round(rate))}/s`;
     const text = `${this.#label} [${bar}] ${percent}% ${amounts}`;
     this.#out.text(`\r${text}\x1b[K`);
     this.#drawn = true;

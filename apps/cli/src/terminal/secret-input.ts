@@ -19,7 +19,7 @@ const CLEAR = 21;
 const DELETE = 127;
 
 /** Returns one line without its newline, or '' at the end of the input. */
-export function askSecret(prompt: string): string {
+export function promptSecret(prompt: string): string {
   const { stdin, stderr } = process;
   if (!stdin.isTTY) {
     stderr.write(prompt);

@@ -2,7 +2,7 @@
 import { readSync } from 'node:fs';
 
 const STDIN = 0;
-const PIECE_BYTES = 64 * 1024;
+const CHUNK_BYTES = 64 * 1024;
 const WAIT_MS = 5;
 const NOTHING = new Uint8Array(0);
 
@@ -11,16 +11,16 @@ export function readAllInput(bytesMax: number): Uint8Array {
   const parts: Uint8Array[] = [];
   let size = 0;
   while (size <= bytesMax) {
-    const piece = readInput();
-    if (piece.length === 0) break;
-    parts.push(piece);
-    size += piece.length;
+    const chunk = readInput();
+    if (chunk.length === 0) break;
+    parts.push(chunk);
+    size += chunk.length;
   }
   return Buffer.concat(parts);
 }
 
 /** Blocks until input is available. Returns an empty array at the end of the input. */
-export function readInput(bytesMax = PIECE_BYTES): Uint8Array {
+export function readInput(bytesMax = CHUNK_BYTES): Uint8Array {
   const into = new Uint8Array(bytesMax);
   for (;;) {
     try {
@@ -57,9 +57,9 @@ export class InputLines {
         this.#rest = this.#rest.subarray(end + 1);
         return line;
       }
-      const piece = this.#rest.length > this.#bytesMax ? NOTHING : readInput();
-      if (piece.length === 0) return null;
-      this.#rest = Buffer.concat([this.#rest, piece]);
+      const chunk = this.#rest.length > this.#bytesMax ? NOTHING : readInput();
+      if (chunk.length === 0) return null;
+      this.#rest = Buffer.concat([this.#rest, chunk]);
     }
   }
 }

@@ -10,7 +10,7 @@ function sampleAt(atMs: number, metrics: string): TopSample {
     member: Member.create({ ID: 1n, name: 'n1' }),
     metrics: new MetricsText(metrics),
   };
-  return { atMs, members: [one], looks: [], reasons: [] };
+  return { atMs, members: [one], snapshots: [], reasons: [] };
 }
 
 const CLIENTS = 'etcd_network_client_grpc_sent_bytes_total';

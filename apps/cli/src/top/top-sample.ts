@@ -14,16 +14,16 @@ import {
 } from '@conclave/diagnostics';
 import { ClientError } from '@conclave/sdk';
 import { ClusterService, InsightService } from '@conclave/wire';
-import type { Connection } from '../connection/connection-settings.js';
+import type { ConnectionSettings } from '../connection/connection-settings.js';
 import { type Endpoints, isRefused } from '../connection/endpoints.js';
-import { askMember, pageAt } from '../doctor/inspect-member.js';
+import { inspectMember, httpGet } from '../doctor/inspect-member.js';
 import type { MemberRow, TopView } from './top-view.js';
 
 export interface TopSample {
   /** Taken before the metrics are requested, so that a slow member does not distort the rates. */
   readonly atMs: number;
   readonly members: readonly MemberFacts[];
-  readonly looks: readonly TopLook[];
+  readonly snapshots: readonly TopLook[];
   /** Why members that are reachable reported no prefixes, clients and watches. */
   readonly reasons: readonly string[];
 }
@@ -33,18 +33,21 @@ const FORWARD_TIMEOUT_MS = 2_000;
 /** Bytes sent to clients and to gateways. Older members export only the first. */
 const SENT = ['etcd_network_client_grpc_sent_bytes_total', 'conclave_gateway_sent_bytes_total'];
 
-export async function takeSample(endpoints: Endpoints, connection: Connection): Promise<TopSample> {
-  const { members: listed } = await endpoints.ask(ClusterService.memberList, {
+export async function takeSample(
+  endpoints: Endpoints,
+  connection: ConnectionSettings,
+): Promise<TopSample> {
+  const { members: listed } = await endpoints.request(ClusterService.memberList, {
     linearizable: false,
   });
   const atMs = performance.now();
   const members = await Promise.all(
-    listed.map((member) => askMember(endpoints, connection, member, new Map())),
+    listed.map((member) => inspectMember(endpoints, connection, member, new Map())),
   );
   const results = await Promise.all(members.map((one) => fetchTop(endpoints, connection, one)));
-  const looks = results.filter((result) => typeof result === 'object' && result !== null);
+  const snapshots = results.filter((result) => typeof result === 'object' && result !== null);
   const reasons = [...new Set(results.filter((result) => typeof result === 'string'))];
-  return { atMs, members, looks, reasons };
+  return { atMs, members, snapshots, reasons };
 }
 
 /**
@@ -53,7 +56,7 @@ export async function takeSample(endpoints: Endpoints, connection: Connection): 
  */
 async function fetchTop(
   endpoints: Endpoints,
-  connection: Connection,
+  connection: ConnectionSettings,
   { member, url }: MemberFacts,
 ): Promise<TopLook | string | null> {
   const lookOf = (json: string): TopLook => {
@@ -63,14 +66,14 @@ async function fetchTop(
   try {
     // If the member's client URL is not reachable from here, any endpoint can forward the request.
     const { json } = await (url === null
-      ? endpoints.ask(InsightService.top, request, { timeoutMs: FORWARD_TIMEOUT_MS })
-      : endpoints.askAt(url, InsightService.top, request));
+      ? endpoints.request(InsightService.top, request, { timeoutMs: FORWARD_TIMEOUT_MS })
+      : endpoints.requestAt(url, InsightService.top, request));
     return lookOf(json);
   } catch (error) {
     if (!(error instanceof ClientError)) throw error;
     if (url === null) return null;
     // The RPC requires the root role, but --enable-debug-top serves the same data to every user.
-    const page = await pageAt(`${url}/debug/top?limit=${ROWS_MAX}`, connection);
+    const page = await httpGet(`${url}/debug/top?limit=${ROWS_MAX}`, connection);
     if (page?.status === 200) return lookOf(page.body);
     if (error.status === Status.UNIMPLEMENTED) return 'not supported by this server';
     return isRefused(error) ? 'the root role is required; pass --user root' : error.message;
@@ -81,7 +84,7 @@ async function fetchTop(
 export function viewOf(now: TopSample, before: TopSample | null): TopView {
   const seconds = before === null ? 0 : (now.atMs - before.atMs) / 1_000;
   const silent = now.members.filter(({ url }) => url === null).map(nameOf);
-  const pages = now.looks.map(({ page }) => page);
+  const pages = now.snapshots.map(({ page }) => page);
   const notes = [
     ...(silent.length === 0 ? [] : [`no response from ${silent.join(', ')}`]),
     ...now.reasons.map((reason) => `prefixes, clients and watches: ${reason}`),
@@ -93,7 +96,7 @@ export function viewOf(now: TopSample, before: TopSample | null): TopView {
       .map((one) => memberRow(one, before, seconds)),
     prefixes: busiestPrefixes(pages),
     clients: busiestClients(pages),
-    watches: busiestWatches(now.looks, before?.looks ?? []),
+    watches: busiestWatches(now.snapshots, before?.snapshots ?? []),
     note: notes.join('; '),
   };
 }

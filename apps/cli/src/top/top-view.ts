@@ -24,7 +24,7 @@ export interface TopView {
 }
 
 interface Table {
-  readonly heads: readonly string[];
+  readonly headers: readonly string[];
   readonly rows: readonly (readonly string[])[];
 }
 
@@ -42,8 +42,8 @@ export function topLines(
   const notes = view.note === '' ? [] : ['', cutText(view.note, columns)];
   // Each table needs a header and a separating line. The first table is never truncated.
   const taken = notes.length + 2 * tables.length - 1 + (tables[0]?.rows.length ?? 0);
-  const room = rows === null ? Number.POSITIVE_INFINITY : rows - taken;
-  const each = Math.max(1, Math.floor(room / Math.max(1, tables.length - 1)));
+  const freeRows = rows === null ? Number.POSITIVE_INFINITY : rows - taken;
+  const each = Math.max(1, Math.floor(freeRows / Math.max(1, tables.length - 1)));
   const lines = tables.flatMap((table, at) => {
     const shown = at === 0 ? table : { ...table, rows: table.rows.slice(0, each) };
     return [...(at === 0 ? [] : ['']), ...tableLines(shown, columns, colours)];
@@ -54,7 +54,7 @@ export function topLines(
 function tablesOf({ members, prefixes, clients, watches }: TopView): readonly Table[] {
   return [
     {
-      heads: ['MEMBER', 'PUTS/S', 'READS/S', 'SENT/S', 'WATCHES', 'SIZE'],
+      headers: ['MEMBER', 'PUTS/S', 'READS/S', 'SENT/S', 'WATCHES', 'SIZE'],
       rows: members.map((row) => [
         row.isLeader ? `${row.name} (leader)` : row.name,
         ...[numberText(row.puts), numberText(row.reads), sizeText(row.sentBytes)],
@@ -62,7 +62,7 @@ function tablesOf({ members, prefixes, clients, watches }: TopView): readonly Ta
       ]),
     },
     {
-      heads: ['PREFIX', 'WRITES/S', 'READS/S', 'KEYS', 'SIZE'],
+      headers: ['PREFIX', 'WRITES/S', 'READS/S', 'KEYS', 'SIZE'],
       rows: prefixes.map((row) => [
         row.prefix === '' ? '(no prefix)' : row.prefix,
         ...[row.writes, row.reads, row.keys].map(numberText),
@@ -70,14 +70,14 @@ function tablesOf({ members, prefixes, clients, watches }: TopView): readonly Ta
       ]),
     },
     {
-      heads: ['CLIENT', 'CALLS/S', 'RECEIVED/S', 'SENT/S'],
+      headers: ['CLIENT', 'CALLS/S', 'RECEIVED/S', 'SENT/S'],
       rows: clients.map((row) => [
         row.client,
         ...[numberText(row.calls), sizeText(row.requestBytes), sizeText(row.answerBytes)],
       ]),
     },
     {
-      heads: ['RANGE', 'WATCHES', 'EVENTS/S', 'LAGGING'],
+      headers: ['RANGE', 'WATCHES', 'EVENTS/S', 'LAGGING'],
       rows: watches.map((row) => [
         row.range,
         ...[row.watchers, row.events, row.lagging].map(numberText),
@@ -87,13 +87,17 @@ function tablesOf({ members, prefixes, clients, watches }: TopView): readonly Ta
 }
 
 /** Drops columns from the right if the terminal is too narrow. */
-function tableLines({ heads, rows }: Table, columns: number, colours: Colours): readonly string[] {
-  const widths = heads.map((head, i) =>
+function tableLines(
+  { headers, rows }: Table,
+  columns: number,
+  colours: Colours,
+): readonly string[] {
+  const widths = headers.map((head, i) =>
     Math.max(head.length, ...rows.map((row) => [...(row[i] ?? '')].length)),
   );
   const wanted = Math.min(NAME_MAX, widths[0] ?? 0);
   const least = Math.min(NAME_MIN, wanted);
-  let shown = heads.length;
+  let shown = headers.length;
   const others = (): number =>
     widths.slice(1, shown).reduce((sum, width) => sum + width + GAP.length, 0);
   while (shown > 1 && least + others() > columns) shown--;
@@ -104,7 +108,7 @@ function tableLines({ heads, rows }: Table, columns: number, colours: Colours): 
     const rest = cells.slice(1, shown).map((cell, i) => cell.padStart(widths[i + 1] ?? 0));
     return [padded, ...rest].join(GAP);
   };
-  return [colours.strong(line(heads)), ...rows.map(line)];
+  return [colours.strong(line(headers)), ...rows.map(line)];
 }
 
 function numberText(value: number | null): string {

@@ -65,11 +65,11 @@ async function live(first: TopSample, { sample, intervalMs, out, colours }: Scre
     end.signal.addEventListener('abort', () => resolve(null));
   });
   let view = viewOf(first, null);
-  let fault = '';
+  let failure = '';
   const draw = (): void => {
     // A terminal of unknown size reports 0.
     const [columns, rows] = [stdout.columns || COLUMNS, stdout.rows || ROWS];
-    const head = fault === '' ? 'Press q to quit' : `Press q to quit. Error: ${fault}`;
+    const head = failure === '' ? 'Press q to quit' : `Press q to quit. Error: ${failure}`;
     const lines = [cutText(head, columns), ...topLines(view, { columns, rows: rows - 1 }, colours)];
     const text = lines.map((text) => text + REST_OF_LINE).join('\n');
     out.text(HOME + text + REST_OF_SCREEN);
@@ -90,9 +90,9 @@ async function live(first: TopSample, { sample, intervalMs, out, colours }: Scre
         if (now === null) break;
         view = viewOf(now, before);
         before = now;
-        fault = '';
+        failure = '';
       } catch (error) {
-        fault = failureText(error);
+        failure = failureText(error);
       }
     }
   } finally {

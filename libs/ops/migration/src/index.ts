@@ -1,6 +1,10 @@
 export { parseRelease } from './etcd-files/etcd-release.js';
 export type { ProgressReporter } from './progress-reporter.js';
 export { EtcdDirectoryState } from './restore/directory-state.js';
-export { type NewMember, type NewMemberReport, makeMember } from './restore/new-member.js';
+export {
+  type NewMember,
+  type NewMemberReport,
+  createRestoredMember,
+} from './restore/new-member.js';
 export { type RestoreOptions, restoreSnapshot } from './restore/restore-snapshot.js';
 export { convertRestoredDirectory } from './restore/restored-directory.js';

@@ -1,6 +1,6 @@
 /** The rows of `auth`, `user` and `role`. */
 import { type CliFlag, ROLE, USER } from '../../flags/flag-table.js';
-import { type Command, type WordKind, loaderFor } from '../command.js';
+import { type Command, type ArgumentKind, loaderFor } from '../command.js';
 
 const auth = loaderFor(() => import('../../auth/auth-commands.js'));
 
@@ -9,7 +9,7 @@ function access(
   load: Command['load'],
   usage: string,
   summary: string,
-  words: readonly WordKind[] = ['none'],
+  words: readonly ArgumentKind[] = ['none'],
   flags: readonly CliFlag[] = [],
   about?: string,
 ): Command {
@@ -23,7 +23,7 @@ const flags = (...names: string[]): readonly CliFlag[] =>
   USER.filter(({ name }) => names.includes(name));
 const PERMISSIONS = ['read', 'write', 'readwrite'];
 
-export const ACCESS_COMMANDS: readonly Command[] = [
+export const AUTH_COMMANDS: readonly Command[] = [
   access(
     'auth enable',
     auth('authEnable'),

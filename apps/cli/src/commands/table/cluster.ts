@@ -7,13 +7,13 @@ import {
   HASHKV,
   MEMBER,
 } from '../../flags/flag-table.js';
-import { type Command, type WordKind, loaderFor } from '../command.js';
+import { type Command, type ArgumentKind, loaderFor } from '../command.js';
 
 interface Rest {
   readonly load: Command['load'];
   readonly flags?: readonly CliFlag[];
   /** The kind of its single positional argument, if it has one. */
-  readonly word?: WordKind;
+  readonly word?: ArgumentKind;
   readonly about?: string;
   readonly examples?: readonly string[];
 }
@@ -23,7 +23,7 @@ const endpoints = loaderFor(() => import('../../cluster/endpoint-commands.js'));
 const maintenance = loaderFor(() => import('../../cluster/maintenance-commands.js'));
 
 function row(path: string, usage: string, summary: string, { word, ...rest }: Rest): Command {
-  const words: readonly WordKind[] = word === undefined ? ['none'] : [word, 'none'];
+  const words: readonly ArgumentKind[] = word === undefined ? ['none'] : [word, 'none'];
   return { path, usage, summary, group: 'cluster', connects: true, words, ...rest };
 }
 
@@ -32,12 +32,12 @@ const flags = (...names: string[]): readonly CliFlag[] =>
 
 const MEMBER_ROWS: readonly Command[] = [
   row('member list', '', 'Lists all members in the cluster', {
-    load: members('memberListVerb'),
+    load: members('memberListCommand'),
     flags: flags('consistency'),
     examples: ['member list -w table'],
   }),
   row('member add', 'NAME --peer-urls URLS', 'Adds a member to the cluster', {
-    load: members('memberAddVerb'),
+    load: members('memberAddCommand'),
     flags: flags('peer-urls', 'learner', 'wait-timeout'),
     about: `Adds the member as a learner, prints the settings to start it with, waits for it to
 catch up, and then promotes it. A learner does not count toward quorum, so a member that fails to
@@ -45,7 +45,7 @@ start cannot make the cluster unavailable.`,
     examples: ['member add n4 --peer-urls http://10.0.0.4:2380'],
   }),
   row('member replace', 'ID --peer-urls URLS', 'Replaces a failed member with a new one', {
-    load: members('memberReplaceVerb'),
+    load: members('memberReplaceCommand'),
     word: 'member',
     flags: flags('peer-urls', 'name', 'force', 'wait-timeout'),
     about: `Removes the failed member, adds a learner, waits for it to catch up, and then promotes
@@ -56,20 +56,20 @@ if ID is not in the member list (for example, after an interruption just after t
     examples: ['member replace 8e9e05c52164694d --peer-urls http://10.0.0.4:2380'],
   }),
   row('member remove', 'ID', 'Removes a member from the cluster', {
-    load: members('memberRemoveVerb'),
+    load: members('memberRemoveCommand'),
     word: 'member',
   }),
   row('member update', 'ID --peer-urls URLS', 'Updates the peer URLs of a member', {
-    load: members('memberUpdateVerb'),
+    load: members('memberUpdateCommand'),
     word: 'member',
     flags: flags('peer-urls'),
   }),
   row('member promote', 'ID', 'Promotes a learner to a voting member', {
-    load: members('memberPromoteVerb'),
+    load: members('memberPromoteCommand'),
     word: 'member',
   }),
   row('move-leader', 'ID', 'Transfers leadership to another member', {
-    load: maintenance('moveLeaderVerb'),
+    load: maintenance('moveLeaderCommand'),
     word: 'member',
     about: 'ID is the new leader. --endpoints must include the current leader.',
   }),
@@ -80,13 +80,13 @@ const TARGETS = 'TARGET_VERSION has the form MAJOR.MINOR, for example 3.6.';
 export const CLUSTER_COMMANDS: readonly Command[] = [
   ...MEMBER_ROWS,
   row('endpoint health', '', 'Checks the health of each endpoint', {
-    load: endpoints('healthVerb'),
+    load: endpoints('healthCommand'),
     about: 'An endpoint is healthy if it serves a linearizable read and no alarm is active.',
     flags: ENDPOINTS,
     examples: ['endpoint health --cluster'],
   }),
   row('endpoint status', '', 'Shows the version, database size and Raft state of each endpoint', {
-    load: endpoints('statusVerb'),
+    load: endpoints('statusCommand'),
     flags: ENDPOINTS,
     about: `The simple format prints these comma-separated fields: endpoint, ID, version, storage
 version, database size, size in use, percentage not in use, quota, is leader, is learner, Raft term,
@@ -94,34 +94,34 @@ Raft index, Raft applied index, errors, downgrade target version, downgrade enab
     examples: ['endpoint status --cluster -w table'],
   }),
   row('endpoint hashkv', '', 'Prints the hash of the key-value history of each endpoint', {
-    load: endpoints('hashKvVerb'),
+    load: endpoints('hashKvCommand'),
     flags: HASHKV,
     about: 'Consistent members report the same hash for the same revision.',
     examples: ['endpoint hashkv --cluster --rev 1000'],
   }),
-  row('alarm list', '', 'Lists all alarms', { load: maintenance('alarmListVerb') }),
-  row('alarm disarm', '', 'Disarms all alarms', { load: maintenance('alarmDisarmVerb') }),
+  row('alarm list', '', 'Lists all alarms', { load: maintenance('alarmListCommand') }),
+  row('alarm disarm', '', 'Disarms all alarms', { load: maintenance('alarmDisarmCommand') }),
   row('compaction', 'REVISION', 'Compacts the key-value history up to a revision', {
-    load: maintenance('compactionVerb'),
+    load: maintenance('compactionCommand'),
     about: 'Compaction keeps current values and permanently deletes the history before REVISION.',
     flags: COMPACTION,
     examples: ['compaction 1000 --physical'],
   }),
   row('defrag', '', 'Reclaims the disk space freed by compaction', {
-    load: endpoints('defragVerb'),
+    load: endpoints('defragCommand'),
     flags: DEFRAG,
     about: 'With --data-dir, defragments the database file of a stopped etcd member instead.',
     examples: ['defrag --cluster', 'defrag --data-dir /var/lib/etcd'],
   }),
   row('downgrade validate', 'TARGET_VERSION', 'Checks whether the cluster can be downgraded', {
-    load: maintenance('downgradeValidateVerb'),
+    load: maintenance('downgradeValidateCommand'),
     about: TARGETS,
   }),
   row('downgrade enable', 'TARGET_VERSION', 'Starts a cluster downgrade', {
-    load: maintenance('downgradeEnableVerb'),
+    load: maintenance('downgradeEnableCommand'),
     about: TARGETS,
   }),
   row('downgrade cancel', '', 'Cancels the cluster downgrade in progress', {
-    load: maintenance('downgradeCancelVerb'),
+    load: maintenance('downgradeCancelCommand'),
   }),
 ];

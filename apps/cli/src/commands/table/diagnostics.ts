@@ -2,7 +2,7 @@
 import { DIFF, DOCTOR, EXPORT, IMPORT, TOP } from '../../flags/flag-table.js';
 import type { Command } from '../command.js';
 
-export const INSIGHT_COMMANDS: readonly Command[] = [
+export const DIAGNOSTIC_COMMANDS: readonly Command[] = [
   {
     path: 'doctor',
     usage: '',

@@ -81,7 +81,7 @@ number of mirrored keys every 30 seconds. Leases are not copied. Retries while t
 unavailable.`,
     examples: ['make-mirror --prefix app/ 10.0.1.1:2379'],
     words: ['none'],
-    load: async () => (await import('../../mirror/make-mirror.js')).mirrorVerb,
+    load: async () => (await import('../../mirror/make-mirror.js')).mirrorCommand,
   },
   {
     path: 'check perf',
@@ -94,7 +94,7 @@ unavailable.`,
 fails if a request fails, throughput is 90% of the target or less, a request takes longer than 500
 ms, or the standard deviation of latency exceeds 100 ms.`,
     words: ['none'],
-    load: async () => (await import('../../check/check.js')).perfVerb,
+    load: async () => (await import('../../check/check.js')).perfCommand,
   },
   {
     path: 'check datascale',
@@ -106,6 +106,6 @@ ms, or the standard deviation of latency exceeds 100 ms.`,
     about:
       'The loads s, m, l and xl write 10,000, 100,000, 1,000,000 and 3,000,000 key-value pairs of 1 KiB.',
     words: ['none'],
-    load: async () => (await import('../../check/check.js')).datascaleVerb,
+    load: async () => (await import('../../check/check.js')).datascaleCommand,
   },
 ];

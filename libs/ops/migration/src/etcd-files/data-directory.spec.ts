@@ -15,7 +15,7 @@ import {
 } from '@conclave/wire';
 import { EtcdDirectory } from './data-directory.js';
 import { WalWriter } from '../testing/wal-writer.js';
-import { takeV2Keys } from '../replay/v2-keys.js';
+import { readV2Keys } from '../replay/v2-keys.js';
 
 const ADD_NODE = 0;
 const REMOVE_NODE = 1;
@@ -105,7 +105,7 @@ test('v2 keys come from the latest intact snapshot and the entries after it', as
   saved(2, JSON.stringify(store));
   saved(3, JSON.stringify({ ...store, CurrentIndex: 9 }), 1);
   const keys = await opened((directory) => {
-    const v2 = takeV2Keys(directory.saved, directory.wal, directory.committed);
+    const v2 = readV2Keys(directory.saved, directory.wal, directory.committed);
     const events = [...(v2?.history.events ?? [])].map((event) => decodeUtf8(event.json));
     return [v2?.index, [...(v2?.tree.root.children?.values() ?? [])].map((n) => n.value), events];
   });

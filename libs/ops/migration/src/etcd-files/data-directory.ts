@@ -16,12 +16,12 @@ import { type EtcdDatabase, type Progress } from '@conclave/storage';
 import { WalConfChange } from '@conclave/wire';
 import { EtcdEntryType } from './logged-request.js';
 import { openDatabase } from './open-database.js';
-import { type SavedState, clusterVersion, newestSaved } from '../replay/v2-keys.js';
+import { type EtcdRaftSnapshot, clusterVersion, latestRaftSnapshot } from '../replay/v2-keys.js';
 import { EtcdWal } from './wal.js';
 
 export const ConfChangeType = { ADD_NODE: 0, REMOVE_NODE: 1, ADD_LEARNER: 3 } as const;
 
-export interface EtcdPlaces {
+export interface EtcdPaths {
   /** The parent of `member/`. */
   readonly dataDir: string;
   /** Null unless etcd was started with `--wal-dir`. */
@@ -33,7 +33,7 @@ export class EtcdDirectory {
   readonly database: EtcdDatabase | null;
   readonly wal: EtcdWal;
   /** The Raft snapshot with the v2 keys, from which the WAL continues. */
-  readonly saved: SavedState | null;
+  readonly saved: EtcdRaftSnapshot | null;
   /** The index of the last entry that the database contains. */
   readonly applied: Index;
   /** The index of the last entry that this directory shows to be committed. */
@@ -51,30 +51,30 @@ export class EtcdDirectory {
   }
 
   /** Error messages are meant for the operator. */
-  static async open({ dataDir, walDir }: EtcdPlaces, onProgress: Progress): Promise<EtcdDirectory> {
+  static async open({ dataDir, walDir }: EtcdPaths, onProgress: Progress): Promise<EtcdDirectory> {
     const snap = path.join(dataDir, 'member', 'snap');
     const file = path.join(snap, 'db');
-    const walPlace = walDir ?? path.join(dataDir, 'member', 'wal');
-    refuseOther(dataDir);
-    if (!EtcdWal.isIn(walPlace)) {
+    const walPath = walDir ?? path.join(dataDir, 'member', 'wal');
+    requireEtcdDirectory(dataDir);
+    if (!EtcdWal.isIn(walPath)) {
       throw new Error(
-        `no WAL found in ${walPlace}; if etcd was started with --wal-dir, pass the same flag to this command`,
+        `no WAL found in ${walPath}; if etcd was started with --wal-dir, pass the same flag to this command`,
       );
     }
     let database = fs.existsSync(file) ? openDatabase(file) : null;
     let wal: EtcdWal | null = null;
     try {
       // The lock on the database guarantees that no etcd is writing the WAL.
-      wal = await EtcdWal.read(walPlace, onProgress);
-      const saved = newestSaved(snap, wal);
+      wal = await EtcdWal.read(walPath, onProgress);
+      const saved = latestRaftSnapshot(snap, wal);
       if (database === null) {
         const end = committedEnd(new Set(saved?.voters), wal, saved?.index ?? 0);
-        refuseLostDatabase(file, saved, wal, end.committed);
+        rejectMissingDatabase(file, saved, wal, end.committed);
         return new EtcdDirectory({ database, wal, saved, applied: end.committed, ...end });
       }
-      database = await newest(database, snap, wal);
+      database = await latestDatabase(database, snap, wal);
       const applied = await appliedBy(database);
-      refuseGap(wal, applied);
+      rejectGap(wal, applied);
       const voters = withoutStaleVoters(await votersOf(database), saved, wal, applied);
       const end = committedEnd(voters, wal, applied);
       return new EtcdDirectory({ database, wal, saved, applied, ...end });
@@ -92,7 +92,7 @@ export class EtcdDirectory {
 }
 
 /** Explains the common mistakes if `dataDir` is not an etcd data directory. */
-function refuseOther(dataDir: string): void {
+function requireEtcdDirectory(dataDir: string): void {
   const has = (...names: string[]): boolean => fs.existsSync(path.join(dataDir, ...names));
   if (!has()) throw new Error(`${dataDir} does not exist`);
   if (has('member', 'identity')) {
@@ -109,7 +109,11 @@ function refuseOther(dataDir: string): void {
  * Returns `database`, or else the newer snapshot that the member had received but not yet
  * installed.
  */
-async function newest(database: EtcdDatabase, snap: string, wal: EtcdWal): Promise<EtcdDatabase> {
+async function latestDatabase(
+  database: EtcdDatabase,
+  snap: string,
+  wal: EtcdWal,
+): Promise<EtcdDatabase> {
   const applied = await appliedBy(database);
   const { snapshot } = wal;
   if (snapshot === null || snapshot.index <= applied) return database;
@@ -130,9 +134,9 @@ function appliedBy(database: EtcdDatabase): Promise<Index> {
 }
 
 /** An etcd 3 directory that has lost its database must not be mistaken for an etcd 2 directory. */
-function refuseLostDatabase(
+function rejectMissingDatabase(
   file: string,
-  saved: SavedState | null,
+  saved: EtcdRaftSnapshot | null,
   wal: EtcdWal,
   committed: Index,
 ): void {
@@ -141,7 +145,7 @@ function refuseLostDatabase(
   throw new Error(`${file} is missing; etcd ${version} stores its keys in this file`);
 }
 
-function refuseGap(wal: EtcdWal, applied: Index): void {
+function rejectGap(wal: EtcdWal, applied: Index): void {
   if (wal.first <= applied + 1 || wal.last <= applied) return;
   throw new Error(
     `cannot use ${wal.directory}: entries ${applied + 1} to ${wal.first - 1} are missing between the ` +
@@ -155,14 +159,14 @@ function committedEnd(
   wal: EtcdWal,
   from: Index,
 ): Pick<EtcdDirectory, 'committed' | 'isSingleMember'> {
-  const told = Math.max(from, Math.min(wal.commit, wal.last));
-  for (let index = from + 1; index <= told; index++) changeVoters(voters, wal, index);
-  let committed = told;
-  while (committed < wal.last && decidesAlone(voters, wal)) {
+  const recorded = Math.max(from, Math.min(wal.commit, wal.last));
+  for (let index = from + 1; index <= recorded; index++) changeVoters(voters, wal, index);
+  let committed = recorded;
+  while (committed < wal.last && isOnlyVoter(voters, wal)) {
     committed++;
     changeVoters(voters, wal, committed);
   }
-  return { committed, isSingleMember: decidesAlone(voters, wal) };
+  return { committed, isSingleMember: isOnlyVoter(voters, wal) };
 }
 
 /**
@@ -172,7 +176,7 @@ function committedEnd(
  */
 function withoutStaleVoters(
   stored: Set<bigint>,
-  saved: SavedState | null,
+  saved: EtcdRaftSnapshot | null,
   wal: EtcdWal,
   applied: Index,
 ): Set<bigint> {
@@ -184,7 +188,7 @@ function withoutStaleVoters(
   return new Set([...voters].filter((id) => stored.has(id) || saved.voters.includes(id)));
 }
 
-function decidesAlone(voters: ReadonlySet<bigint>, wal: EtcdWal): boolean {
+function isOnlyVoter(voters: ReadonlySet<bigint>, wal: EtcdWal): boolean {
   return voters.size === 1 && voters.has(wal.owner.nodeID);
 }
 

@@ -64,8 +64,8 @@ export function readWalFile(
         return `the record at offset ${at} is corrupt`;
       }
       crc = own;
-      const fault = visit(record, at);
-      if (fault !== null) return fault;
+      const failure = visit(record, at);
+      if (failure !== null) return failure;
     }
     at = hi;
   }

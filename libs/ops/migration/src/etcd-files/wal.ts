@@ -26,7 +26,7 @@ export class EtcdWal {
   readonly directory: string;
   readonly #names: readonly string[];
   #first: Index = 1;
-  readonly #places: number[] = [];
+  readonly #positions: number[] = [];
   #metadata: Uint8Array | null = null;
   #state = WalHardState.create({});
   readonly #snapshots: WalSnapshot[] = [];
@@ -84,7 +84,7 @@ export class EtcdWal {
 
   /** `first - 1` if there are no entries. */
   get last(): Index {
-    return this.#first + this.#places.length - 1;
+    return this.#first + this.#positions.length - 1;
   }
 
   /** The location of a torn final record, or null. */
@@ -98,10 +98,10 @@ export class EtcdWal {
   }
 
   entry(index: Index): WalEntry {
-    const place = this.#places[index - this.#first];
-    assert(place !== undefined, 'the index is in the WAL');
-    const fd = this.#fileOf(Math.floor((place as number) / FILE_BYTES_MAX));
-    const at = (place as number) % FILE_BYTES_MAX;
+    const position = this.#positions[index - this.#first];
+    assert(position !== undefined, 'the index is in the WAL');
+    const fd = this.#fileOf(Math.floor((position as number) / FILE_BYTES_MAX));
+    const at = (position as number) % FILE_BYTES_MAX;
     const record = read(fd, at + FRAME_BYTES, recordLength(read(fd, at, FRAME_BYTES)));
     const entry = WalEntry.decode(WalRecord.decode(record).data);
     assert(entry.index === index, 'the WAL has not changed since it was read');
@@ -125,7 +125,7 @@ export class EtcdWal {
       const isLast = number === files.length - 1;
       const bytes = await fs.promises.readFile(file);
       const end = readWalFile(bytes, { crc, isLast }, (record, at) =>
-        this.#take(record, number * FILE_BYTES_MAX + at),
+        this.#addRecord(record, number * FILE_BYTES_MAX + at),
       );
       if (typeof end === 'string') throw new Error(`cannot use ${file}: ${end}`);
       crc = end.crc;
@@ -137,19 +137,19 @@ export class EtcdWal {
     }
   }
 
-  #take(record: WalRecord, place: number): string | null {
+  #addRecord(record: WalRecord, position: number): string | null {
     try {
-      return this.#takeDecoded(record, place);
+      return this.#decodeRecord(record, position);
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      return `cannot decode the record at offset ${place % FILE_BYTES_MAX}: ${error.message}`;
+      return `cannot decode the record at offset ${position % FILE_BYTES_MAX}: ${error.message}`;
     }
   }
 
-  #takeDecoded({ type, data }: WalRecord, place: number): string | null {
+  #decodeRecord({ type, data }: WalRecord, position: number): string | null {
     switch (type) {
       case WalRecordType.ENTRY:
-        this.#place(WalEntry.decode(data).index, place);
+        this.#recordPosition(WalEntry.decode(data).index, position);
         return null;
       case WalRecordType.STATE:
         this.#state = WalHardState.decode(data);
@@ -164,7 +164,7 @@ export class EtcdWal {
         this.#metadata = data.slice();
         return null;
       default:
-        return `the record at offset ${place % FILE_BYTES_MAX} has unknown type ${type}`;
+        return `the record at offset ${position % FILE_BYTES_MAX} has unknown type ${type}`;
     }
   }
 
@@ -172,14 +172,14 @@ export class EtcdWal {
    * An entry replaces all entries from its index on. After a gap, which a received snapshot leaves,
    * the log restarts.
    */
-  #place(index: Index, place: number): void {
+  #recordPosition(index: Index, position: number): void {
     const at = index - this.#first;
-    if (at >= 0 && at <= this.#places.length) this.#places.length = at;
+    if (at >= 0 && at <= this.#positions.length) this.#positions.length = at;
     else {
-      this.#places.length = 0;
+      this.#positions.length = 0;
       this.#first = index;
     }
-    this.#places.push(place);
+    this.#positions.push(position);
   }
 
   #fileOf(file: number): number {

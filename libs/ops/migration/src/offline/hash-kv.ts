@@ -47,7 +47,7 @@ async function fileHash(
     await database.compacted('finishedCompactRev'),
     await database.compacted('scheduledCompactRev'),
   );
-  const { current, alive } = await survey(database, revision === 0 ? Infinity : revision);
+  const { current, alive } = await findLiveVersions(database, revision === 0 ? Infinity : revision);
   const newest = Math.max(1, current, compactRevision);
   const hashRevision = revision === 0 ? newest : revision;
   if (hashRevision > newest) throw new Error('mvcc: required revision is a future revision');
@@ -68,14 +68,14 @@ async function fileHash(
   return { hash, hashRevision, compactRevision };
 }
 
-interface Survey {
+interface LiveVersions {
   /** The revision of the last stored version. */
   readonly current: Revision;
   /** The bucket keys of the versions that are current at the requested revision. */
   readonly alive: ReadonlySet<ByteString>;
 }
 
-async function survey(database: EtcdDatabase, revision: Revision): Promise<Survey> {
+async function findLiveVersions(database: EtcdDatabase, revision: Revision): Promise<LiveVersions> {
   const values = new Map<ByteString, ByteString>();
   let current: Revision = 0;
   for await (const rows of database.rows(EtcdBucket.key)) {

@@ -3,4 +3,4 @@ export { type MemberLogOptions, readMemberLog } from '../log-dump/read-member-lo
 export { type DatabaseStatus, readSnapshotStatus } from './database-status.js';
 export { type FileHash, hashSnapshotFile } from './hash-kv.js';
 export { defragmentDataDirectory } from './rewrite-database.js';
-export { MINOR_MIN, migrateStorage } from './storage-version.js';
+export { STORAGE_MINOR_MIN, migrateStorage } from './storage-version.js';

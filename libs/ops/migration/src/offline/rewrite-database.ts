@@ -31,12 +31,12 @@ const META_PAGES = 2;
 const LEAF_ROWS = 1_000;
 
 /** Returns the rows to write in place of `rows`. */
-export type Change = (bucket: string, rows: readonly EngineRow[]) => readonly EngineRow[];
+export type RowTransform = (bucket: string, rows: readonly EngineRow[]) => readonly EngineRow[];
 
 /** `database` stays open, on the old file. */
 export async function rewriteDatabase(
   database: EtcdDatabase,
-  change: Change,
+  change: RowTransform,
   onProgress: Progress = () => undefined,
 ): Promise<void> {
   const part = `${database.path}.part`;

@@ -10,7 +10,7 @@ import { rewriteDatabase } from './rewrite-database.js';
 const VERSION_KEY = 'storageVersion';
 /** The minor version of etcd that introduced the storage version. */
 const FIRST_WITH_VERSION = 6;
-export const MINOR_MIN = 5;
+export const STORAGE_MINOR_MIN = 5;
 
 export interface StorageMigration {
   readonly dataDir: string;
@@ -28,7 +28,7 @@ export async function migrateStorage({ dataDir, minor, force }: StorageMigration
     if (database === null) throw new Error('an etcd v2 data directory has no storage version');
     const current = await storageMinor(database);
     if (current === minor) return current;
-    const newest = newestIn(directory);
+    const newest = highestClusterVersion(directory);
     if (minor < current && newest > minor && !force) {
       throw new Error(
         'cannot downgrade storage, WAL contains newer entries, as the target version ' +
@@ -53,12 +53,12 @@ async function storageMinor(database: EtcdDatabase): Promise<number> {
   const value = await database.value(EtcdBucket.meta, VERSION_KEY);
   if (value !== null) return Number(/^3\.(\d+)/.exec(decodeUtf8(value))?.[1] ?? NaN);
   // etcd 3.5 added the term. Older data has to be run under 3.5 first.
-  if ((await database.number(EtcdBucket.meta, 'term')) > 0) return MINOR_MIN;
+  if ((await database.number(EtcdBucket.meta, 'term')) > 0) return STORAGE_MINOR_MIN;
   throw new Error('cannot detect storage schema version: missing term information');
 }
 
 /** Returns the highest minor cluster version that the WAL sets after its last snapshot. */
-function newestIn({ wal }: EtcdDirectory): number {
+function highestClusterVersion({ wal }: EtcdDirectory): number {
   let newest = 0;
   for (
     let index = Math.max(wal.first, (wal.snapshot?.index ?? 0) + 1);

@@ -9,7 +9,7 @@ import type { MethodDescriptor } from '@conclave/wire';
 export interface ClusterConnection {
   readonly urls: readonly string[];
   /** Sends a unary request, and tries each endpoint at most once. */
-  ask<Q, R>(
+  request<Q, R>(
     method: MethodDescriptor<Q, R>,
     request: Partial<Q>,
     options?: RequestOptions,

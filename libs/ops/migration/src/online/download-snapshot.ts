@@ -20,7 +20,7 @@ import type { ProgressReporter } from '../progress-reporter.js';
 import type { ClusterConnection } from './cluster-connection.js';
 
 /** The number of consecutive attempts without progress after which the download fails. */
-const FRUITLESS_MAX = 6;
+const FAILED_ATTEMPTS_MAX = 6;
 const RETRY_MS_MAX = 2_000;
 const SHA_BYTES = 32;
 
@@ -31,16 +31,16 @@ export interface SaveReport {
 }
 
 /** `log` receives messages about retries. Error messages are meant for the operator. */
-export async function saveSnapshot(
+export async function downloadSnapshot(
   file: string,
   endpoints: ClusterConnection,
   bar: ProgressReporter,
-  say: (text: string) => void,
+  log: (text: string) => void,
 ): Promise<SaveReport> {
-  const part = new Part(`${file}.part`);
-  await part.open(say);
+  const part = new PartialDownload(`${file}.part`);
+  await part.open(log);
   try {
-    const report = await receive(part, endpoints, bar, say);
+    const report = await receive(part, endpoints, bar, log);
     part.finish(file);
     return report;
   } finally {
@@ -50,13 +50,13 @@ export async function saveSnapshot(
 }
 
 async function receive(
-  part: Part,
+  part: PartialDownload,
   endpoints: ClusterConnection,
   bar: ProgressReporter,
-  say: (text: string) => void,
+  log: (text: string) => void,
 ): Promise<SaveReport> {
-  for (let fruitless = 0, tried = 0; ; tried++) {
-    const url = endpoints.urls[(tried >> 1) % endpoints.urls.length] as string;
+  for (let failedAttempts = 0, attempt = 0; ; attempt++) {
+    const url = endpoints.urls[(attempt >> 1) % endpoints.urls.length] as string;
     const before = part.bytes;
     try {
       return await receiveFrom(url, part, endpoints, bar);
@@ -64,19 +64,20 @@ async function receive(
       if (!(error instanceof ClientError)) throw error;
       if (error.status === Status.FAILED_PRECONDITION && part.bytes > 0) {
         bar.end();
-        say(`${url} cannot resume the partial snapshot; starting over`);
+        log(`${url} cannot resume the partial snapshot; starting over`);
         part.startOver();
         continue;
       }
-      const mayReturn =
+      const mayRecover =
         error.status === Status.UNAVAILABLE || error.status === Status.RESOURCE_EXHAUSTED;
-      fruitless = part.bytes > before ? 1 : fruitless + 1;
-      const kept =
+      failedAttempts = part.bytes > before ? 1 : failedAttempts + 1;
+      const partialText =
         part.bytes > 0 ? `; the ${part.bytes} bytes received so far are in ${part.path}` : '';
-      if (!mayReturn || fruitless >= FRUITLESS_MAX) throw new Error(error.message + kept);
+      if (!mayRecover || failedAttempts >= FAILED_ATTEMPTS_MAX)
+        throw new Error(error.message + partialText);
       bar.end();
-      say(`${error.message}; retrying`);
-      await pause(Math.min(RETRY_MS_MAX, 100 * 2 ** fruitless));
+      log(`${error.message}; retrying`);
+      await pause(Math.min(RETRY_MS_MAX, 100 * 2 ** failedAttempts));
     }
   }
 }
@@ -84,11 +85,14 @@ async function receive(
 /** Makes one attempt. The last message is the checksum, so one message is always held back. */
 async function receiveFrom(
   url: string,
-  part: Part,
+  part: PartialDownload,
   endpoints: ClusterConnection,
   bar: ProgressReporter,
 ): Promise<SaveReport> {
-  const metadata = part.place === null ? EMPTY_METADATA : new Map([[BACKUP_POSITION, part.place]]);
+  const metadata =
+    part.resumePosition === null
+      ? EMPTY_METADATA
+      : new Map([[BACKUP_POSITION, part.resumePosition]]);
   const responses = endpoints.requestStream(
     MaintenanceService.snapshot,
     {},
@@ -110,7 +114,7 @@ async function receiveFrom(
 }
 
 /** FILE.part and the running checksum of its contents. */
-class Part {
+class PartialDownload {
   readonly path: string;
   #fd = -1;
   #bytes = 0;
@@ -126,25 +130,25 @@ class Part {
   }
 
   /** The backup's ID and the offset from which the member should resume it, or null. */
-  get place(): string | null {
+  get resumePosition(): string | null {
     this.#id ??= this.#bytes > 0 ? this.#readId() : null;
     return this.#id === null ? null : `${this.#id}:${this.#bytes}`;
   }
 
   /** Resumes the file of an earlier run if its header is readable. */
-  async open(say: (text: string) => void): Promise<void> {
+  async open(log: (text: string) => void): Promise<void> {
     const left = fs.statSync(this.path, { throwIfNoEntry: false });
     this.#fd = fs.openSync(this.path, left === undefined ? 'w+' : 'r+', 0o600);
     if (left === undefined || left.size === 0) return;
     const head = await readBackupHead(this.path);
     if (head === null) {
-      say(`${this.path} is not a resumable snapshot; starting over`);
+      log(`${this.path} is not a resumable snapshot; starting over`);
       return this.startOver();
     }
-    for await (const piece of fs.createReadStream(this.path)) this.#sha.update(piece as Buffer);
+    for await (const chunk of fs.createReadStream(this.path)) this.#sha.update(chunk as Buffer);
     this.#bytes = left.size;
     this.#id = head.id;
-    say(`resuming ${this.path} at byte ${left.size} (snapshot of revision ${head.revision})`);
+    log(`resuming ${this.path} at byte ${left.size} (snapshot of revision ${head.revision})`);
   }
 
   add(bytes: Uint8Array): void {

@@ -1,8 +1,8 @@
 /** Operations on running clusters. They have their own entry point, so that a member does not load them. */
 export type { ClusterConnection } from './cluster-connection.js';
-export { saveSnapshot } from './download-snapshot.js';
+export { downloadSnapshot } from './download-snapshot.js';
 export type { MigrationReporter } from './live/migration-reporter.js';
 export { type MigrationOptions, abortMigration, migrate } from './live/migration.js';
-export { openAlone } from './live/switch.js';
+export { switchWithoutSource } from './live/switch.js';
 export { Mirror, type MirrorOptions } from './mirror.js';
-export { Side, isPassing } from './remote-cluster.js';
+export { RemoteCluster, isTransient } from './remote-cluster.js';

@@ -18,7 +18,7 @@ import {
   TxnRequest,
 } from '@conclave/wire';
 import type { ClusterConnection } from './cluster-connection.js';
-import type { Side } from './remote-cluster.js';
+import type { RemoteCluster } from './remote-cluster.js';
 
 const PAGE_KEYS = 1_000;
 /** The target size of a page. The next limit is estimated from the previous page. */
@@ -42,12 +42,12 @@ export class Mirror {
   /** The source's revision up to which the mirror is complete; 0 until the initial copy is done. */
   revision = 0;
   readonly #from: ClusterConnection;
-  readonly #to: Side;
+  readonly #to: RemoteCluster;
   readonly #options: MirrorOptions;
   #ops: RequestOp[] = [];
   #opsBytes = 0;
 
-  constructor(from: ClusterConnection, to: Side, options: MirrorOptions) {
+  constructor(from: ClusterConnection, to: RemoteCluster, options: MirrorOptions) {
     this.#from = from;
     this.#to = to;
     this.#options = options;
@@ -83,7 +83,7 @@ export class Mirror {
     let limit = 100;
     for (;;) {
       const request = { key, rangeEnd, revision, limit };
-      const page: RangeResponse = await this.#from.ask(KvService.range, request);
+      const page: RangeResponse = await this.#from.request(KvService.range, request);
       revision ||= page.header?.revision ?? 0;
       let bytes = 1;
       for (const kv of page.kvs) {
@@ -107,7 +107,7 @@ export class Mirror {
       revision = kv.modRevision;
       if (type === EventType.PUT) await this.#put(kv.key, kv.value);
       else {
-        const requestDeleteRange = DeleteRangeRequest.create({ key: this.#moved(kv.key) });
+        const requestDeleteRange = DeleteRangeRequest.create({ key: this.#destinationKey(kv.key) });
         await this.#add({ request: { $case: 'requestDeleteRange', requestDeleteRange } }, 0);
       }
     }
@@ -115,11 +115,11 @@ export class Mirror {
   }
 
   #put(key: Uint8Array, value: Uint8Array): Promise<void> {
-    const requestPut = PutRequest.create({ key: this.#moved(key), value });
+    const requestPut = PutRequest.create({ key: this.#destinationKey(key), value });
     return this.#add({ request: { $case: 'requestPut', requestPut } }, key.length + value.length);
   }
 
-  #moved(key: Uint8Array): Uint8Array {
+  #destinationKey(key: Uint8Array): Uint8Array {
     const { prefix, destPrefix } = this.#options;
     return concatBytes([destPrefix, key.subarray(prefix.length)]);
   }
@@ -133,7 +133,7 @@ export class Mirror {
 
   async #flush(): Promise<void> {
     if (this.#ops.length === 0) return;
-    await this.#to.ask(KvService.txn, TxnRequest.create({ success: this.#ops }));
+    await this.#to.request(KvService.txn, TxnRequest.create({ success: this.#ops }));
     this.total += this.#ops.length;
     this.#ops = [];
     this.#opsBytes = 0;

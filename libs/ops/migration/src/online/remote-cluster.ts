@@ -24,74 +24,74 @@ import type { ClusterConnection } from './cluster-connection.js';
 
 const RETRY_MS = 500;
 /** The retry limit for a cluster that has never responded, whose address is probably wrong. */
-const FIRST_TRIES = 20;
+const FIRST_CONTACT_RETRIES = 20;
 const HASH_TIMEOUT_MS = 300_000;
 const PROBE_TIMEOUT_MS = 2_000;
 const PROBE_TTL = 60;
 /** The number of lease requests in flight. */
-const TOGETHER = 32;
+const CONCURRENCY = 32;
 
 /** The lowest possible key. As a range end, it means no upper bound. */
 const FIRST_KEY = Uint8Array.of(0);
 
-export class Side {
+export class RemoteCluster {
   readonly endpoints: ClusterConnection;
   /** The cluster's name in messages, such as `--from`. */
   readonly name: string;
-  readonly #say: (text: string) => void;
-  #at = 0;
-  #hasAnswered = false;
+  readonly #log: (text: string) => void;
+  #nextEndpointIndex = 0;
+  #hasResponded = false;
 
-  constructor(name: string, endpoints: ClusterConnection, say: (text: string) => void) {
+  constructor(name: string, endpoints: ClusterConnection, log: (text: string) => void) {
     this.name = name;
     this.endpoints = endpoints;
-    this.#say = say;
+    this.#log = log;
   }
 
   /** Retries until the request succeeds or fails permanently. The request must be idempotent. */
-  async ask<Q, R>(
+  async request<Q, R>(
     method: MethodDescriptor<Q, R>,
     request: Partial<Q>,
     timeoutMs?: number,
   ): Promise<R> {
     const options = timeoutMs === undefined ? {} : { timeoutMs };
-    for (let tried = 0; ; tried++) {
+    for (let attempt = 0; ; attempt++) {
       try {
-        const answer = await this.endpoints.ask(method, request, options);
-        this.#hasAnswered = true;
-        return answer;
+        const response = await this.endpoints.request(method, request, options);
+        this.#hasResponded = true;
+        return response;
       } catch (error) {
-        await this.rest(error, tried);
+        await this.backOff(error, attempt);
       }
     }
   }
 
   /** Waits before a retry, or rethrows `error` if a retry would not help. */
-  async rest(error: unknown, tried: number): Promise<void> {
-    if (!isPassing(error)) throw error;
-    if (!this.#hasAnswered && tried === FIRST_TRIES) {
+  async backOff(error: unknown, attempt: number): Promise<void> {
+    if (!isTransient(error)) throw error;
+    if (!this.#hasResponded && attempt === FIRST_CONTACT_RETRIES) {
       throw new Error(`${this.name} is unavailable: ${(error as Error).message}`);
     }
-    if (tried === 2) this.#say(`${this.name}: ${(error as Error).message}; retrying`);
+    if (attempt === 2) this.#log(`${this.name}: ${(error as Error).message}; retrying`);
     await pause(RETRY_MS);
   }
 
   /** Returns the current revision, with a linearizable read. */
   async revision(): Promise<number> {
-    const { header } = await this.ask(KvService.range, { key: FIRST_KEY, countOnly: true });
+    const { header } = await this.request(KvService.range, { key: FIRST_KEY, countOnly: true });
     return header?.revision ?? 0;
   }
 
   /** The number of keys at a revision that has not been compacted. */
   async keyCount(revision: number): Promise<number> {
     const all = { key: FIRST_KEY, rangeEnd: FIRST_KEY, countOnly: true, revision };
-    return (await this.ask(KvService.range, all, HASH_TIMEOUT_MS)).count;
+    return (await this.request(KvService.range, all, HASH_TIMEOUT_MS)).count;
   }
 
   /** Whether a revision, at most the current one, can no longer be read. */
   async isCompacted(revision: number): Promise<boolean> {
     try {
-      await this.ask(KvService.range, { key: FIRST_KEY, countOnly: true, revision });
+      await this.request(KvService.range, { key: FIRST_KEY, countOnly: true, revision });
       return false;
     } catch (error) {
       if (error instanceof ClientError && error.status === Status.OUT_OF_RANGE) return true;
@@ -103,7 +103,7 @@ export class Side {
   async hash(revision: number): Promise<HashKVResponse> {
     for (;;) {
       try {
-        return await this.ask(MaintenanceService.hashKV, { revision }, HASH_TIMEOUT_MS);
+        return await this.request(MaintenanceService.hashKV, { revision }, HASH_TIMEOUT_MS);
       } catch (error) {
         // The member that received the request is lagging.
         const isEarly = error instanceof Error && error.message.includes('future revision');
@@ -141,19 +141,19 @@ export class Side {
   }
 
   async leases(): Promise<Set<bigint>> {
-    const { leases } = await this.ask(LeaseService.leaseLeases, {});
+    const { leases } = await this.request(LeaseService.leaseLeases, {});
     return new Set(leases.map(({ ID }) => ID));
   }
 
   /** Returns the granted TTLs in seconds, by ID. Leases that no longer exist are omitted. */
   async ttlsOf(ids: readonly bigint[]): Promise<Map<bigint, number>> {
     const found = new Map<bigint, number>();
-    for (let at = 0; at < ids.length; at += TOGETHER) {
-      const some = ids.slice(at, at + TOGETHER);
-      const answers = await Promise.all(
-        some.map((ID) => this.ask(LeaseService.leaseTimeToLive, { ID })),
+    for (let at = 0; at < ids.length; at += CONCURRENCY) {
+      const some = ids.slice(at, at + CONCURRENCY);
+      const responses = await Promise.all(
+        some.map((ID) => this.request(LeaseService.leaseTimeToLive, { ID })),
       );
-      for (const { ID, TTL, grantedTTL } of answers) if (TTL >= 0) found.set(ID, grantedTTL);
+      for (const { ID, TTL, grantedTTL } of responses) if (TTL >= 0) found.set(ID, grantedTTL);
     }
     return found;
   }
@@ -164,7 +164,7 @@ export class Side {
    */
   async authState(): Promise<{ readonly enabled: boolean; readonly revision: number } | null> {
     try {
-      const { enabled, authRevision } = await this.ask(AuthService.authStatus, {});
+      const { enabled, authRevision } = await this.request(AuthService.authStatus, {});
       return { enabled, revision: Math.max(1, authRevision) };
     } catch (error) {
       if (error instanceof ClientError && error.status === Status.UNIMPLEMENTED) return null;
@@ -175,10 +175,10 @@ export class Side {
   /**
    * Detects whether `other` is the same cluster, by granting a lease there and looking for it here.
    */
-  async isSameAs(other: Side): Promise<boolean> {
-    const { ID } = await other.ask(LeaseService.leaseGrant, { TTL: PROBE_TTL });
+  async isSameAs(other: RemoteCluster): Promise<boolean> {
+    const { ID } = await other.request(LeaseService.leaseGrant, { TTL: PROBE_TTL });
     const found = await this.ttlsOf([ID]);
-    await other.ask(LeaseService.leaseRevoke, { ID });
+    await other.request(LeaseService.leaseRevoke, { ID });
     return found.size > 0;
   }
 
@@ -187,18 +187,18 @@ export class Side {
    */
   async usersText(): Promise<string> {
     const lines: string[] = [];
-    const { users } = await this.ask(AuthService.userList, {});
+    const { users } = await this.request(AuthService.userList, {});
     for (const name of [...users].sort()) {
-      const { roles } = await this.ask(AuthService.userGet, { name });
+      const { roles } = await this.request(AuthService.userGet, { name });
       lines.push(`user ${name}: ${[...roles].sort().join(' ')}`);
     }
-    const { roles } = await this.ask(AuthService.roleList, {});
+    const { roles } = await this.request(AuthService.roleList, {});
     for (const role of [...roles].sort()) {
-      const { perm } = await this.ask(AuthService.roleGet, { role });
-      const rights = perm.map(({ permType, key, rangeEnd }) => {
+      const { perm } = await this.request(AuthService.roleGet, { role });
+      const permissions = perm.map(({ permType, key, rangeEnd }) => {
         return `${permType} ${toByteString(key)}..${toByteString(rangeEnd)}`;
       });
-      lines.push(`role ${role}: ${rights.sort().join(' ')}`);
+      lines.push(`role ${role}: ${permissions.sort().join(' ')}`);
     }
     return lines.join('\n');
   }
@@ -208,8 +208,8 @@ export class Side {
    * renewals.
    */
   async stopWrites(isStopped: boolean): Promise<void> {
-    const { header } = await this.ask(MaintenanceService.status, {});
-    await this.ask(MaintenanceService.alarm, {
+    const { header } = await this.request(MaintenanceService.status, {});
+    await this.request(MaintenanceService.alarm, {
       action: isStopped ? AlarmAction.ACTIVATE : AlarmAction.DEACTIVATE,
       memberID: header?.memberId ?? 0n,
       alarm: AlarmType.NOSPACE,
@@ -221,7 +221,7 @@ export class Side {
     // A restarted member may reject the token, and only a unary request logs in again.
     await this.revision();
     const { urls } = this.endpoints;
-    return urls[this.#at++ % urls.length] as string;
+    return urls[this.#nextEndpointIndex++ % urls.length] as string;
   }
 }
 
@@ -231,7 +231,7 @@ export function isTooLarge({ message }: ClientError): boolean {
 }
 
 /** Returns true if a retry may succeed, for example after a lost connection or an election. */
-export function isPassing(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   if (!(error instanceof ClientError) || isTooLarge(error)) return false;
   if (error.status === Status.UNAVAILABLE || error.status === Status.DEADLINE_EXCEEDED) return true;
   return error.origin !== 'handler' || error.message === EtcdError.TOO_MANY_REQUESTS;

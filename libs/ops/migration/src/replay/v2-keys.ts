@@ -14,7 +14,7 @@ const VERSION_KEY = '/0/version';
 const SNAP_NAME = /^[0-9a-f]{16}-[0-9a-f]{16}\.snap$/;
 
 /** The contents of a `.snap` file. */
-export interface SavedState {
+export interface EtcdRaftSnapshot {
   readonly file: string;
   readonly index: Index;
   readonly voters: readonly bigint[];
@@ -23,12 +23,12 @@ export interface SavedState {
 }
 
 /** Returns the latest intact snapshot that the WAL continues from, or null. */
-export function newestSaved(snap: string, wal: EtcdWal): SavedState | null {
+export function latestRaftSnapshot(snap: string, wal: EtcdWal): EtcdRaftSnapshot | null {
   if (!fs.existsSync(snap)) return null;
   // File names consist of the term and the index, so they sort by age.
   const names = fs.readdirSync(snap).filter((name) => SNAP_NAME.test(name));
   for (const name of names.sort().reverse()) {
-    const saved = readSaved(path.join(snap, name));
+    const saved = readRaftSnapshot(path.join(snap, name));
     const isReached =
       saved !== null && saved.index <= Math.max(wal.commit, wal.snapshot?.index ?? 0);
     if (isReached && (wal.first <= saved.index + 1 || wal.last <= saved.index)) return saved;
@@ -37,8 +37,8 @@ export function newestSaved(snap: string, wal: EtcdWal): SavedState | null {
 }
 
 /** Returns null if there have never been any v2 keys. */
-export function takeV2Keys(
-  saved: SavedState | null,
+export function readV2Keys(
+  saved: EtcdRaftSnapshot | null,
   wal: EtcdWal,
   committed: Index,
 ): V2Store | null {
@@ -62,7 +62,11 @@ export function takeV2Keys(
 }
 
 /** Returns the cluster version, or '' before etcd 2.1. */
-export function clusterVersion(saved: SavedState | null, wal: EtcdWal, committed: Index): string {
+export function clusterVersion(
+  saved: EtcdRaftSnapshot | null,
+  wal: EtcdWal,
+  committed: Index,
+): string {
   for (let index = committed; index > (saved?.index ?? wal.first - 1); index--) {
     const { type, data } = wal.entry(index);
     const version = type === EtcdEntryType.NORMAL && isV2(data) ? versionSetBy(data) : null;
@@ -78,7 +82,7 @@ export function versionSetBy(data: Uint8Array): string | null {
   return key === VERSION_KEY ? val : null;
 }
 
-function readSaved(file: string): SavedState | null {
+function readRaftSnapshot(file: string): EtcdRaftSnapshot | null {
   try {
     const { crc, data } = EtcdSnapFile.decode(fs.readFileSync(file));
     if (data.length === 0 || crc32c(data) !== crc) return null;

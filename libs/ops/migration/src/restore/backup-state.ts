@@ -31,7 +31,7 @@ export class BackupState implements StateSource {
     const head = fs.existsSync(file) ? await readBackupHead(file) : null;
     // If the header is invalid, reading the whole file throws an error that explains why.
     const checked = head ?? (await readBackupFile(file, { skipHashCheck })).head;
-    refuseNewer(checked, file);
+    rejectNewerBackup(checked, file);
     return new BackupState(options, checked);
   }
 
@@ -58,7 +58,7 @@ export class BackupState implements StateSource {
 }
 
 /** Throws if the backup requires a newer release. */
-export function refuseNewer(head: BackupHead, file: string): void {
+export function rejectNewerBackup(head: BackupHead, file: string): void {
   if (head.stateFormat !== STATE_FORMAT) {
     throw new Error(
       `backup ${file} has unsupported state format ${head.stateFormat}; this build supports ${STATE_FORMAT}`,

@@ -36,10 +36,10 @@ const USERS = 'u'.charCodeAt(0);
 
 const root = fs.mkdtempSync(join(tmpdir(), 'etcd-state-'));
 let dataDir = '';
-let made = 0;
+let created = 0;
 
 beforeEach(() => {
-  dataDir = join(root, String(made++));
+  dataDir = join(root, String(created++));
   fs.mkdirSync(join(dataDir, 'member', 'snap'), { recursive: true });
 });
 afterAll(() => fs.rmSync(root, { recursive: true }));

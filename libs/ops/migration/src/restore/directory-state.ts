@@ -4,17 +4,17 @@ import { FEATURE_SUPPORTED, v2Rows } from '@conclave/statemachine';
 import { RowWriter } from './engine-writes.js';
 import type { FilledState, StateSource } from './new-member.js';
 import type { ProgressReporter } from '../progress-reporter.js';
-import { EtcdDirectory, type EtcdPlaces } from '../etcd-files/data-directory.js';
+import { EtcdDirectory, type EtcdPaths } from '../etcd-files/data-directory.js';
 import type { EtcdRelease } from '../etcd-files/etcd-release.js';
 import { findInstalledEtcd } from '../etcd-files/installed-etcd.js';
 import { replay } from '../replay/replay.js';
-import { takeState } from './taken-state.js';
-import { takeV2Keys } from '../replay/v2-keys.js';
+import { copyEtcdState } from './copy-etcd-state.js';
+import { readV2Keys } from '../replay/v2-keys.js';
 
 /** The revision of an empty store. */
 const FIRST_REVISION = 1;
 
-export interface EtcdSource extends EtcdPlaces {
+export interface EtcdSource extends EtcdPaths {
   /** The release that wrote the directory, if the operator specified it. */
   readonly release?: EtcdRelease | null;
   /** A value of PATH in which to look for etcd if the release is needed but not specified. */
@@ -59,9 +59,9 @@ export class EtcdDirectoryState implements StateSource {
     const writer = new RowWriter(engine);
     let revision: Revision = FIRST_REVISION;
     if (database !== null) {
-      revision = await takeState(database, writer, (bytes, of) => bar.show(bytes, of));
+      revision = await copyEtcdState(database, writer, (bytes, of) => bar.show(bytes, of));
     }
-    const v2 = takeV2Keys(saved, wal, committed);
+    const v2 = readV2Keys(saved, wal, committed);
     if (v2 !== null) await writer.add(v2Rows(v2));
     await writer.end();
     this.#notices = this.#uncommittedNotices();

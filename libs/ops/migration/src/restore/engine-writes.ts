@@ -30,11 +30,11 @@ export function writeRows(engine: Engine, rows: readonly EngineRow[]): Promise<v
 }
 
 export function writeOps(engine: Engine, ops: readonly EngineOp[]): Promise<void> {
-  return ops.length === 0 ? Promise.resolve() : ended((done) => engine.write(ops, done));
+  return ops.length === 0 ? Promise.resolve() : whenWritten((done) => engine.write(ops, done));
 }
 
 /** Adapts a write that takes a `DiskDone` callback to a promise. */
-export function ended(begin: (done: DiskDone) => void): Promise<void> {
+export function whenWritten(begin: (done: DiskDone) => void): Promise<void> {
   return new Promise((resolve, reject) =>
     begin((failure) =>
       failure === null

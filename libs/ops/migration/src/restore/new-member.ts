@@ -35,7 +35,7 @@ import {
   syncDirectorySync,
 } from '@conclave/storage';
 import type { ProgressReporter } from '../progress-reporter.js';
-import { ended, writeRows } from './engine-writes.js';
+import { whenWritten, writeRows } from './engine-writes.js';
 
 /**
  * The size of the initial, empty segment. A running member allocates segments according to its
@@ -95,30 +95,30 @@ export interface NewMemberReport {
  * `open` validates the source before anything is created. Error messages are meant for the
  * operator.
  */
-export async function makeMember(
+export async function createRestoredMember(
   member: NewMember,
   open: () => Promise<StateSource>,
   bar: ProgressReporter,
 ): Promise<NewMemberReport> {
   const dataDir = path.resolve(member.dataDir);
-  refuseOccupied(dataDir);
+  requireEmptyDirectory(dataDir);
   const { walDir } = member;
   if (walDir !== undefined && fs.existsSync(walDir)) throw new Error(`wal-dir "${walDir}" exists`);
   const source = await open();
-  const made: string[] = [];
+  const created: string[] = [];
   try {
-    makeDirectories(dataDir, made);
+    makeDirectories(dataDir, created);
     const report = await build(path.join(dataDir, RESTORING), source, member, bar);
     fs.renameSync(path.join(dataDir, RESTORING, 'member'), path.join(dataDir, 'member'));
     for (const directory of [dataDir, path.join(dataDir, RESTORING)])
       syncDirectorySync(NODE_FS, directory);
     fs.rmdirSync(path.join(dataDir, RESTORING));
-    for (const directory of [dataDir, ...made.map((name) => path.dirname(name))])
+    for (const directory of [dataDir, ...created.map((name) => path.dirname(name))])
       syncDirectorySync(NODE_FS, directory);
     return report;
   } catch (error) {
     fs.rmSync(path.join(dataDir, RESTORING), { recursive: true, force: true });
-    for (const directory of made.reverse()) fs.rmdirSync(directory);
+    for (const directory of created.reverse()) fs.rmdirSync(directory);
     if (walDir !== undefined) fs.rmSync(walDir, { recursive: true, force: true });
     throw error;
   } finally {
@@ -127,7 +127,7 @@ export async function makeMember(
   }
 }
 
-function refuseOccupied(dataDir: string): void {
+function requireEmptyDirectory(dataDir: string): void {
   if (!fs.existsSync(dataDir)) return;
   const all = fs.readdirSync(dataDir);
   const ours = all.includes(RESTORING) ? [RESTORING, 'member'] : [];
@@ -140,12 +140,12 @@ function refuseOccupied(dataDir: string): void {
 }
 
 /** Appends the directories that it creates to `created`, outermost first. */
-function makeDirectories(dataDir: string, made: string[]): void {
+function makeDirectories(dataDir: string, created: string[]): void {
   const missing: string[] = [];
   for (let at = dataDir; !fs.existsSync(at); at = path.dirname(at)) missing.unshift(at);
   for (const directory of missing) {
     fs.mkdirSync(directory, { mode: 0o700 });
-    made.push(directory);
+    created.push(directory);
   }
 }
 
@@ -190,7 +190,7 @@ export async function fillMember(
       await writeRows(engine, rows);
       const revision = filled.revision + bumpRevision;
       if (bumpRevision > 0) await writeRows(engine, [bumpedRevisionRow(revision)]);
-      await ended((done) => engine.flush(done));
+      await whenWritten((done) => engine.flush(done));
       report = await readBack(engine);
       compare(report, { revision, hash: bumpRevision > 0 ? null : filled.hash });
     };
@@ -206,7 +206,7 @@ export async function fillMember(
       },
       (failure, log) => {
         if (log === null) reject(failure);
-        else ended((done) => log.close(done)).then(() => resolve(report), reject);
+        else whenWritten((done) => log.close(done)).then(() => resolve(report), reject);
       },
     );
   });

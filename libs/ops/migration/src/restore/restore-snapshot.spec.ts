@@ -35,7 +35,7 @@ function sampleFile(name: string): string {
   return file;
 }
 
-async function refusal(bytes: Uint8Array, more: object = {}): Promise<string> {
+async function rejection(bytes: Uint8Array, more: object = {}): Promise<string> {
   fs.writeFileSync(at('file'), bytes);
   const text = await restore(at('file'), more).then(
     () => 'taken',
@@ -47,8 +47,8 @@ async function refusal(bytes: Uint8Array, more: object = {}): Promise<string> {
 
 test('each restored snapshot has the HashKV that etcd reported', async () => {
   for (const name of names) {
-    const told = fs.readFileSync(join(SAMPLES, `${name}.hashkv.json`), 'utf8');
-    const [{ HashKV }] = JSON.parse(told) as [
+    const reported = fs.readFileSync(join(SAMPLES, `${name}.hashkv.json`), 'utf8');
+    const [{ HashKV }] = JSON.parse(reported) as [
       { HashKV: { hash: number; compact_revision: number; header: { revision: number } } },
     ];
     const report = await restore(sampleFile(name));
@@ -66,7 +66,7 @@ test('each restored snapshot has the HashKV that etcd reported', async () => {
 
 test('a copy of member/snap/db has no SHA-256, and requires --skip-hash-check', async () => {
   const copy = sample(names[0] as string).subarray(0, -32);
-  expect(await refusal(copy)).toContain('pass --skip-hash-check');
+  expect(await rejection(copy)).toContain('pass --skip-hash-check');
   fs.writeFileSync(at('copy'), copy);
   expect(await restore(at('copy'), { skipHashCheck: true })).toMatchObject({ revision: 50 });
 });
@@ -83,17 +83,17 @@ test('rejects a truncated or damaged snapshot, and leaves nothing behind', async
     const place = Math.floor((whole.length * (i + 0.5)) / 12);
     const damaged = Buffer.from(whole);
     damaged[place] = (damaged[place] as number) ^ 4;
-    expect(await refusal(damaged)).toMatch(/^cannot use \S+file: /);
-    expect(await refusal(whole.subarray(0, place))).toMatch(/cannot use \S+file: /);
+    expect(await rejection(damaged)).toMatch(/^cannot use \S+file: /);
+    expect(await rejection(whole.subarray(0, place))).toMatch(/cannot use \S+file: /);
     // Truncation is detected even without the checksum.
-    const cut = await refusal(whole.subarray(0, place), { skipHashCheck: true });
+    const cut = await rejection(whole.subarray(0, place), { skipHashCheck: true });
     expect(cut).toMatch(/cannot use \S+file: the file is truncated/);
   }
 });
 
 test('suggests migrate --from-data-dir for a directory', async () => {
-  const refusal = `${root} is a directory, not a snapshot file`;
-  await expect(restore(root)).rejects.toThrow(refusal);
+  const rejection = `${root} is a directory, not a snapshot file`;
+  await expect(restore(root)).rejects.toThrow(rejection);
   const status = readSnapshotStatus(root, () => undefined);
-  await expect(status).rejects.toThrow(refusal);
+  await expect(status).rejects.toThrow(rejection);
 });

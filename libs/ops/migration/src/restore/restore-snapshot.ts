@@ -6,7 +6,7 @@ import {
   type NewMember,
   type NewMemberReport,
   type StateSource,
-  makeMember,
+  createRestoredMember,
 } from './new-member.js';
 import { EtcdSnapshot } from './snapshot-state.js';
 
@@ -19,5 +19,5 @@ export function restoreSnapshot(
 ): Promise<NewMemberReport> {
   const open = async (): Promise<StateSource> =>
     isDatabase(options.file) ? EtcdSnapshot.open(options, bar) : BackupState.open(options);
-  return makeMember(options, open, bar);
+  return createRestoredMember(options, open, bar);
 }

@@ -22,7 +22,7 @@ import {
   syncDirectorySync,
 } from '@conclave/storage';
 import { WalConfChange } from '@conclave/wire';
-import { ConfChangeType, type EtcdPlaces } from '../etcd-files/data-directory.js';
+import { ConfChangeType, type EtcdPaths } from '../etcd-files/data-directory.js';
 import { lockDirectory } from '../etcd-files/file-lock.js';
 import { EtcdEntryType } from '../etcd-files/logged-request.js';
 import { EtcdWal } from '../etcd-files/wal.js';
@@ -43,12 +43,12 @@ export interface Conversion extends NewMemberReport {
  * `onStart` is called before the data is read. Throws an Error for the operator.
  */
 export async function convertRestoredDirectory(
-  places: EtcdPlaces,
+  paths: EtcdPaths,
   onStart: () => void,
 ): Promise<Conversion | null> {
-  const dataDir = path.resolve(places.dataDir);
+  const dataDir = path.resolve(paths.dataDir);
   if (!holdsEtcd(dataDir) && !fs.existsSync(path.join(dataDir, CONVERTING))) return null;
-  const walDir = places.walDir === null ? null : path.resolve(places.walDir);
+  const walDir = paths.walDir === null ? null : path.resolve(paths.walDir);
   const unlock = lockDirectory(dataDir);
   try {
     return await convert({ dataDir, walDir }, onStart);
@@ -57,8 +57,8 @@ export async function convertRestoredDirectory(
   }
 }
 
-async function convert(places: EtcdPlaces, onStart: () => void): Promise<Conversion | null> {
-  const { dataDir } = places;
+async function convert(paths: EtcdPaths, onStart: () => void): Promise<Conversion | null> {
+  const { dataDir } = paths;
   const member = path.join(dataDir, 'member');
   const converting = path.join(dataDir, CONVERTING);
   const isInterrupted = fs.existsSync(converting);
@@ -69,11 +69,11 @@ async function convert(places: EtcdPlaces, onStart: () => void): Promise<Convers
   // A restore script may have put a new `member` in place after an interrupted conversion.
   const from = isInterrupted && !fs.existsSync(databaseIn(member)) ? converting : member;
   if (!fs.existsSync(databaseIn(from)) || fs.lstatSync(from).isSymbolicLink()) return null;
-  const cluster = await readRestoredCluster(walIn(from, places));
+  const cluster = await readRestoredCluster(walIn(from, paths));
   if (cluster === null) {
     if (from === member) return null;
     throw new Error(
-      `cannot resume the conversion of ${converting}: ${walIn(from, places)} does not hold the WAL that ` +
+      `cannot resume the conversion of ${converting}: ${walIn(from, paths)} does not hold the WAL that ` +
         'etcdutl wrote. Start with the same --wal-dir as before',
     );
   }
@@ -86,7 +86,7 @@ async function convert(places: EtcdPlaces, onStart: () => void): Promise<Convers
       fs.renameSync(member, converting);
       syncDirectorySync(NODE_FS, dataDir);
     }
-    const report = await createMember(places, source, cluster);
+    const report = await createMember(paths, source, cluster);
     return { ...report, retained: retain(dataDir) };
   } finally {
     source.close();
@@ -94,7 +94,7 @@ async function convert(places: EtcdPlaces, onStart: () => void): Promise<Convers
 }
 
 async function createMember(
-  { dataDir, walDir }: EtcdPlaces,
+  { dataDir, walDir }: EtcdPaths,
   source: EtcdSnapshot,
   cluster: NewCluster,
 ): Promise<NewMemberReport> {
@@ -125,7 +125,7 @@ function databaseIn(member: string): string {
 }
 
 /** A `--wal-dir` inside `member` is renamed along with it. */
-function walIn(from: string, { dataDir, walDir }: EtcdPlaces): string {
+function walIn(from: string, { dataDir, walDir }: EtcdPaths): string {
   if (walDir === null) return path.join(from, 'wal');
   const relative = path.relative(path.join(dataDir, 'member'), walDir);
   return relative.startsWith('..') ? walDir : path.join(from, relative);

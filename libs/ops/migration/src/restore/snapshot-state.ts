@@ -7,12 +7,12 @@ import type { Engine } from '@conclave/base';
 import type { BackupHead } from '@conclave/snapshot';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { type EtcdDatabase, readOwnHead, readOwnRows } from '@conclave/storage';
-import { type BackupOptions, refuseNewer } from './backup-state.js';
+import { type BackupOptions, rejectNewerBackup } from './backup-state.js';
 import { RowWriter } from './engine-writes.js';
 import type { FilledState, StateSource } from './new-member.js';
 import type { ProgressReporter } from '../progress-reporter.js';
 import { openDatabase } from '../etcd-files/open-database.js';
-import { takeState } from './taken-state.js';
+import { copyEtcdState } from './copy-etcd-state.js';
 
 export class EtcdSnapshot implements StateSource {
   readonly #database: EtcdDatabase;
@@ -32,7 +32,7 @@ export class EtcdSnapshot implements StateSource {
     try {
       if (!skipHashCheck) await database.compareSum((bytes, of) => bar.show(bytes, of));
       const head = await readOwnHead(database);
-      if (head !== null) refuseNewer(head, file);
+      if (head !== null) rejectNewerBackup(head, file);
       return new EtcdSnapshot(database, head);
     } catch (error) {
       database.close();
@@ -47,7 +47,7 @@ export class EtcdSnapshot implements StateSource {
   async fill(engine: Engine, bar: ProgressReporter): Promise<FilledState> {
     const writer = new RowWriter(engine);
     const show = (bytes: number, of: number): void => bar.show(bytes, of);
-    const revision = await takeState(this.#database, writer, show);
+    const revision = await copyEtcdState(this.#database, writer, show);
     const sum =
       this.#head === null ? null : await readOwnRows(this.#database, (rows) => writer.add(rows));
     await writer.end();

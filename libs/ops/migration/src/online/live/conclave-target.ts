@@ -16,10 +16,10 @@ import {
   Lease,
 } from '@conclave/wire';
 import type { ProgressReporter } from '../../progress-reporter.js';
-import { type Side, isTooLarge } from '../remote-cluster.js';
-import { type Revision, bytesOf, leasesIn } from './history.js';
+import { type RemoteCluster, isTooLarge } from '../remote-cluster.js';
+import { type RevisionChanges, bytesOf, leasesIn } from './history.js';
 import type { SourceSnapshot } from './source-snapshot.js';
-import { ORPHAN_TTL, StaleTargetError, type Target } from './target.js';
+import { ORPHAN_TTL, StaleTargetError, type MigrationTarget } from './target.js';
 
 /** The approximate size of one import step. Members apply a step without yielding. */
 const STEP_BYTES = 256 * 1024;
@@ -31,21 +31,21 @@ const FEATURE_TRIES = 40;
 const FEATURE_RETRY_MS = 500;
 
 export interface ConclaveTargetPorts {
-  readonly source: Side;
-  readonly target: Side;
+  readonly source: RemoteCluster;
+  readonly target: RemoteCluster;
   /** Stops the initial copy. */
   readonly signal: AbortSignal;
   /** Takes a new snapshot of the source. */
   snapshot(): Promise<SourceSnapshot>;
 }
 
-export interface Filled {
+export interface InitialCopy {
   readonly target: ConclaveTarget;
   /** The number of key versions copied. */
   readonly copied: number;
 }
 
-export class ConclaveTarget implements Target {
+export class ConclaveTarget implements MigrationTarget {
   readonly #ports: ConclaveTargetPorts;
   readonly #id: string;
   readonly #leases: Set<bigint>;
@@ -62,9 +62,9 @@ export class ConclaveTarget implements Target {
   }
 
   /** Returns the state of the import, or null if the server has no Import service. */
-  static async stateOf(target: Side): Promise<ImportResponse | null> {
+  static async stateOf(target: RemoteCluster): Promise<ImportResponse | null> {
     try {
-      return await target.ask(ImportService.state, {});
+      return await target.request(ImportService.state, {});
     } catch (error) {
       if (error instanceof ClientError && error.status === Status.UNIMPLEMENTED) return null;
       throw error;
@@ -77,19 +77,19 @@ export class ConclaveTarget implements Target {
   }
 
   /** Copies a snapshot of the source, replacing the data of any earlier import. */
-  static async fill(ports: ConclaveTargetPorts, bar: ProgressReporter): Promise<Filled> {
+  static async fill(ports: ConclaveTargetPorts, bar: ProgressReporter): Promise<InitialCopy> {
     const { target } = ports;
     const snapshot = await ports.snapshot();
     try {
       ports.signal.throwIfAborted();
       const { id } = await begin(target);
       const step = (fields: Partial<ImportRequest>): Promise<ImportResponse> =>
-        target.ask(ImportService.step, { id, step: ImportStep.COPY, ...fields });
+        target.request(ImportService.step, { id, step: ImportStep.COPY, ...fields });
       for await (const leases of snapshot.leases()) await step({ leases: [...leases] });
       // Read the next batch while the previous one is being written.
       let sent: Promise<unknown> = Promise.resolve();
       let copied = 0;
-      for await (const versions of piecesOf(snapshot.versions(bar))) {
+      for await (const versions of batchesOf(snapshot.versions(bar))) {
         await sent;
         ports.signal.throwIfAborted();
         sent = step({ versions }).catch((error: unknown) => {
@@ -109,18 +109,18 @@ export class ConclaveTarget implements Target {
   }
 
   /** Ends the import with an empty copy, and returns the revision that the cluster is left at. */
-  static async discard(target: Side): Promise<number> {
+  static async discard(target: RemoteCluster): Promise<number> {
     const { id, revision: served } = await begin(target);
     // Revisions never decrease, and clients may have read the copy. Compacting past the revision
     // that their watches expect next cancels those watches, and invalidates cached reads.
     const compactRevision = served > 1 ? served + 2 : 0;
     const open = { id, step: ImportStep.OPEN, compactRevision };
-    const { revision } = await target.ask(ImportService.step, open);
+    const { revision } = await target.request(ImportService.step, open);
     await end(target, id, revision, async () => (await ConclaveTarget.stateOf(target))?.id === '');
     return revision;
   }
 
-  async write(revisions: readonly Revision[]): Promise<void> {
+  async write(revisions: readonly RevisionChanges[]): Promise<void> {
     let versions: ImportVersion[] = [];
     let bytes = 0;
     const leases = await this.#newLeases([...leasesIn(revisions)]);
@@ -160,9 +160,10 @@ export class ConclaveTarget implements Target {
 
   async setUsers(): Promise<null> {
     const { source, target } = this.#ports;
-    const [theirs, ours] = [await source.authState(), await target.authState()];
-    if (theirs !== null) {
-      if (theirs.revision === ours?.revision && theirs.enabled === ours.enabled) return null;
+    const [onSource, onTarget] = [await source.authState(), await target.authState()];
+    if (onSource !== null) {
+      if (onSource.revision === onTarget?.revision && onSource.enabled === onTarget.enabled)
+        return null;
     } else if ((await source.usersText()) === '' && (await target.usersText()) === '') return null;
     // No RPC returns password hashes, so they come from a snapshot.
     const snapshot = await this.#ports.snapshot();
@@ -201,7 +202,7 @@ export class ConclaveTarget implements Target {
   async #follow(fields: Partial<ImportRequest>): Promise<void> {
     const request = { id: this.#id, step: ImportStep.FOLLOW, ...fields };
     const send = (): Promise<ImportResponse> =>
-      this.#ports.target.ask(ImportService.step, request).catch((error: unknown) => {
+      this.#ports.target.request(ImportService.step, request).catch((error: unknown) => {
         throw copyFailure(error, fields.versions ?? []);
       });
     let state = await send();
@@ -224,27 +225,27 @@ export class ConclaveTarget implements Target {
 }
 
 /** Starts a new import, which replaces any earlier one. */
-async function begin(target: Side): Promise<ImportResponse> {
+async function begin(target: RemoteCluster): Promise<ImportResponse> {
   const id = randomUUID();
-  for (let tried = 0; ; tried++) {
+  for (let attempt = 0; ; attempt++) {
     try {
-      return await target.ask(ImportService.step, { id, step: ImportStep.BEGIN });
+      return await target.request(ImportService.step, { id, step: ImportStep.BEGIN });
     } catch (error) {
       const isEarly = error instanceof ClientError && error.status === Status.UNIMPLEMENTED;
-      if (!isEarly || tried === FEATURE_TRIES) throw error;
+      if (!isEarly || attempt === FEATURE_TRIES) throw error;
       await pause(FEATURE_RETRY_MS);
     }
   }
 }
 
 async function end(
-  target: Side,
+  target: RemoteCluster,
   id: string,
   revision: number,
   hasEnded: () => Promise<boolean>,
 ): Promise<void> {
   try {
-    await target.ask(ImportService.step, { id, step: ImportStep.END, revision });
+    await target.request(ImportService.step, { id, step: ImportStep.END, revision });
   } catch (error) {
     // If the first response was lost, the retry is rejected although the step succeeded.
     if (!(await hasEnded())) throw error;
@@ -266,22 +267,22 @@ function copyFailure(error: unknown, versions: readonly ImportVersion[]): unknow
   return new Error(`--to rejected ${revisions}: ${error.message}${fix}`);
 }
 
-async function* piecesOf(
+async function* batchesOf(
   slices: AsyncIterable<readonly ImportVersion[]>,
 ): AsyncGenerator<ImportVersion[]> {
-  let piece: ImportVersion[] = [];
+  let chunk: ImportVersion[] = [];
   let bytes = 0;
   for await (const versions of slices) {
     for (const version of versions) {
       const more = bytesOf(version);
-      if (piece.length > 0 && bytes + more > STEP_BYTES) {
-        yield piece;
-        piece = [];
+      if (chunk.length > 0 && bytes + more > STEP_BYTES) {
+        yield chunk;
+        chunk = [];
         bytes = 0;
       }
-      piece.push(version);
+      chunk.push(version);
       bytes += more;
     }
   }
-  if (piece.length > 0) yield piece;
+  if (chunk.length > 0) yield chunk;
 }

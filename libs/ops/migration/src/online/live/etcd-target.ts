@@ -17,24 +17,29 @@ import {
   PutRequest,
   type RequestOp,
 } from '@conclave/wire';
-import type { Side } from '../remote-cluster.js';
-import { type Revision, leasesIn } from './history.js';
+import type { RemoteCluster } from '../remote-cluster.js';
+import { type RevisionChanges, leasesIn } from './history.js';
 import { LeaseKeeper } from './lease-keeper.js';
-import { ORPHAN_TTL, type Target } from './target.js';
+import { ORPHAN_TTL, type MigrationTarget } from './target.js';
 
 /** etcd's default of --max-txn-ops. */
 const OPS_MAX = 128;
 
-export class EtcdTarget implements Target {
-  readonly #source: Side;
-  readonly #target: Side;
+export class EtcdTarget implements MigrationTarget {
+  readonly #source: RemoteCluster;
+  readonly #target: RemoteCluster;
   readonly #keeper: LeaseKeeper;
   readonly recopyAdvice =
     'Restore --to from a snapshot of --from, and do not let clients write to it; see docs/guides/operators/migrate-from-etcd.md';
   revision: number;
   compactRevision: number;
 
-  private constructor(source: Side, target: Side, revision: number, compactRevision: number) {
+  private constructor(
+    source: RemoteCluster,
+    target: RemoteCluster,
+    revision: number,
+    compactRevision: number,
+  ) {
     this.#source = source;
     this.#target = target;
     this.#keeper = new LeaseKeeper(target);
@@ -42,7 +47,7 @@ export class EtcdTarget implements Target {
     this.compactRevision = compactRevision;
   }
 
-  static async open(source: Side, target: Side): Promise<EtcdTarget> {
+  static async open(source: RemoteCluster, target: RemoteCluster): Promise<EtcdTarget> {
     const revision = await target.revision();
     const compacted = await target.compactRevision(0);
     const opened = new EtcdTarget(source, target, revision, compacted);
@@ -50,7 +55,7 @@ export class EtcdTarget implements Target {
     return opened;
   }
 
-  async write(revisions: readonly Revision[]): Promise<void> {
+  async write(revisions: readonly RevisionChanges[]): Promise<void> {
     await this.#grant([...leasesIn(revisions)]);
     for (const revision of revisions) {
       if (revision.main > this.revision) await this.#write(revision);
@@ -59,7 +64,7 @@ export class EtcdTarget implements Target {
 
   async compact(revision: number): Promise<void> {
     try {
-      await this.#target.ask(KvService.compact, { revision });
+      await this.#target.request(KvService.compact, { revision });
     } catch (error) {
       if (!(error instanceof Error) || !error.message.includes('has been compacted')) throw error;
     }
@@ -70,18 +75,18 @@ export class EtcdTarget implements Target {
     await this.#grant([...ttls.keys()]);
     for (const ID of await this.#target.leases()) {
       if (ttls.has(ID)) continue;
-      const { keys } = await this.#target.ask(LeaseService.leaseTimeToLive, { ID, keys: true });
+      const { keys } = await this.#target.request(LeaseService.leaseTimeToLive, { ID, keys: true });
       // Revoking a lease that still has keys would create a revision that the source does not have.
       if (keys.length === 0) await this.#revoke(ID);
     }
   }
 
   async setUsers(): Promise<string | null> {
-    const [theirs, ours] = [await this.#source.authState(), await this.#target.authState()];
+    const [onSource, onTarget] = [await this.#source.authState(), await this.#target.authState()];
     const isSame =
-      theirs === null || ours === null
+      onSource === null || onTarget === null
         ? (await this.#source.usersText()) === (await this.#target.usersText())
-        : theirs.revision === ours.revision && theirs.enabled === ours.enabled;
+        : onSource.revision === onTarget.revision && onSource.enabled === onTarget.enabled;
     if (isSame) return null;
     return (
       'users or roles changed on --from after its snapshot was taken, and the etcd API cannot copy ' +
@@ -108,11 +113,11 @@ export class EtcdTarget implements Target {
     this.#keeper.close();
   }
 
-  async #write({ main, versions }: Revision): Promise<void> {
+  async #write({ main, versions }: RevisionChanges): Promise<void> {
     const kvs = versions.flatMap(({ kv }) => (kv === null ? [] : [kv]));
-    const success = kvs.length <= OPS_MAX ? kvs.map(opOf) : await this.#fewOps(kvs);
+    const success = kvs.length <= OPS_MAX ? kvs.map(opOf) : await this.#mergeDeletions(kvs);
     if (success === null) return this.#revokeFor(main, kvs);
-    await this.#once(main, () => this.#target.endpoints.ask(KvService.txn, { success }));
+    await this.#once(main, () => this.#target.endpoints.request(KvService.txn, { success }));
   }
 
   /**
@@ -121,14 +126,14 @@ export class EtcdTarget implements Target {
    */
   async #once(
     main: number,
-    ask: () => Promise<{ readonly header: { readonly revision: number } | null }>,
+    send: () => Promise<{ readonly header: { readonly revision: number } | null }>,
   ): Promise<void> {
-    for (let tried = 0; ; tried++) {
+    for (let attempt = 0; ; attempt++) {
       let landed: number;
       try {
-        landed = (await ask()).header?.revision ?? 0;
+        landed = (await send()).header?.revision ?? 0;
       } catch (error) {
-        await this.#target.rest(error, tried);
+        await this.#target.backOff(error, attempt);
         landed = await this.#target.revision();
         if (landed === main - 1) continue;
       }
@@ -146,7 +151,7 @@ export class EtcdTarget implements Target {
   /**
    * Merges consecutive deletions into ranges. Returns null if there are still too many operations.
    */
-  async #fewOps(kvs: readonly KeyValue[]): Promise<RequestOp[] | null> {
+  async #mergeDeletions(kvs: readonly KeyValue[]): Promise<RequestOp[] | null> {
     const ops: RequestOp[] = [];
     for (let at = 0; at < kvs.length && ops.length <= OPS_MAX;) {
       let end = at + 1;
@@ -171,15 +176,15 @@ export class EtcdTarget implements Target {
       return i === 0 || Buffer.compare((run[i - 1] as KeyValue).key, kv.key) < 0;
     });
     const range = { key, rangeEnd, countOnly: true };
-    if (isSorted && (await this.#target.ask(KvService.range, range)).count === run.length) {
+    if (isSorted && (await this.#target.request(KvService.range, range)).count === run.length) {
       return [deletion(key, rangeEnd)];
     }
     const half = run.length >> 1;
     const lower = half === 1 ? [deletion(key)] : await this.#ranges(run.slice(0, half), max);
     if (lower.length > max) return lower;
-    const rest = run.slice(half);
-    if (rest.length === 1) return [...lower, deletion((rest[0] as KeyValue).key)];
-    return [...lower, ...(await this.#ranges(rest, max - lower.length))];
+    const backOff = run.slice(half);
+    if (backOff.length === 1) return [...lower, deletion((backOff[0] as KeyValue).key)];
+    return [...lower, ...(await this.#ranges(backOff, max - lower.length))];
   }
 
   /**
@@ -187,18 +192,18 @@ export class EtcdTarget implements Target {
    * lease.
    */
   async #revokeFor(main: number, kvs: readonly KeyValue[]): Promise<void> {
-    const { kvs: found } = await this.#target.ask(KvService.range, {
+    const { kvs: found } = await this.#target.request(KvService.range, {
       key: kvs[0]?.key ?? EMPTY_BYTES,
     });
     const ID = found[0]?.lease ?? 0n;
-    const { keys } = await this.#target.ask(LeaseService.leaseTimeToLive, { ID, keys: true });
+    const { keys } = await this.#target.request(LeaseService.leaseTimeToLive, { ID, keys: true });
     if (!kvs.every(isDeletion) || ID === 0n || keys.length !== kvs.length) {
       throw new Error(
         `revision ${main} has ${kvs.length} changes, but a transaction on --to is limited to ${OPS_MAX} operations. ` +
           'Restore --to from a newer snapshot of --from',
       );
     }
-    await this.#once(main, () => this.#target.endpoints.ask(LeaseService.leaseRevoke, { ID }));
+    await this.#once(main, () => this.#target.endpoints.request(LeaseService.leaseRevoke, { ID }));
     this.#keeper.forget(ID);
   }
 
@@ -209,7 +214,7 @@ export class EtcdTarget implements Target {
     for (const ID of lacking) {
       const TTL = ttls.get(ID) ?? ORPHAN_TTL;
       try {
-        await this.#target.ask(LeaseService.leaseGrant, { ID, TTL });
+        await this.#target.request(LeaseService.leaseGrant, { ID, TTL });
       } catch (error) {
         if (!(error instanceof Error) || !error.message.includes('already exists')) throw error;
       }
@@ -220,7 +225,7 @@ export class EtcdTarget implements Target {
   async #revoke(ID: bigint): Promise<void> {
     this.#keeper.forget(ID);
     try {
-      await this.#target.ask(LeaseService.leaseRevoke, { ID });
+      await this.#target.request(LeaseService.leaseRevoke, { ID });
     } catch (error) {
       if (!(error instanceof Error) || !error.message.includes('not found')) throw error;
     }

@@ -1,6 +1,6 @@
 import { encodeUtf8 } from '@conclave/base';
 import { Event, EventType, KeyValue, WatchResponse } from '@conclave/wire';
-import { OvertakenError, revisionsOf } from './history.js';
+import { SourceCompactedError, revisionsOf } from './history.js';
 
 function change(type: EventType, key: string, modRevision: number): Event {
   const version = type === EventType.PUT ? 1 : 0;
@@ -26,14 +26,14 @@ const [a, b, c] = ['a', 'b', 'c'].map((key) => String(encodeUtf8(key)));
 
 test('numbers the changes within each revision', async () => {
   const first = [change(EventType.PUT, 'a', 5), change(EventType.DELETE, 'b', 5)];
-  const rest = [change(EventType.PUT, 'c', 5), change(EventType.PUT, 'a', 6)];
-  expect(await read({ events: [...first, ...rest] }, {})).toEqual([
+  const backOff = [change(EventType.PUT, 'c', 5), change(EventType.PUT, 'a', 6)];
+  expect(await read({ events: [...first, ...backOff] }, {})).toEqual([
     `5: 0${a} 1${b} 2${c}; 6: 0${a}`,
     '',
   ]);
 });
 
 test('fails if the source has compacted revisions that were not yet read', async () => {
-  await expect(read({ canceled: true, compactRevision: 9 })).rejects.toThrow(OvertakenError);
+  await expect(read({ canceled: true, compactRevision: 9 })).rejects.toThrow(SourceCompactedError);
   expect(await read({ canceled: true })).toEqual([]);
 });

@@ -11,13 +11,13 @@ import {
 } from '@conclave/wire';
 
 /** All changes of one revision, ordered by sub-revision. */
-export interface Revision {
+export interface RevisionChanges {
   readonly main: number;
   readonly versions: readonly ImportVersion[];
 }
 
 /** The source has compacted revisions that were not yet replicated. */
-export class OvertakenError extends Error {}
+export class SourceCompactedError extends Error {}
 
 /**
  * Yields the revisions of each response, or an empty list for a progress notification. Fragments
@@ -25,11 +25,11 @@ export class OvertakenError extends Error {}
  */
 export async function* revisionsOf(
   responses: AsyncIterable<WatchResponse>,
-): AsyncGenerator<readonly Revision[]> {
+): AsyncGenerator<readonly RevisionChanges[]> {
   for await (const response of responses) {
     if (response.canceled) {
       if (response.compactRevision > 0) {
-        throw new OvertakenError(
+        throw new SourceCompactedError(
           `--from was compacted at revision ${response.compactRevision} before --to caught up`,
         );
       }
@@ -39,7 +39,7 @@ export async function* revisionsOf(
   }
 }
 
-function byRevision(events: readonly Event[]): Revision[] {
+function byRevision(events: readonly Event[]): RevisionChanges[] {
   const revisions: { readonly main: number; readonly versions: ImportVersion[] }[] = [];
   for (const { type, kv } of events) {
     if (kv === null) continue;
@@ -62,7 +62,7 @@ export function bytesOf({ kv }: ImportVersion): number {
 }
 
 /** Returns the IDs of the leases that the keys in `revisions` are attached to. */
-export function leasesIn(revisions: readonly Revision[]): Set<bigint> {
+export function leasesIn(revisions: readonly RevisionChanges[]): Set<bigint> {
   const ids = new Set<bigint>();
   for (const { versions } of revisions) {
     for (const { kv } of versions) if (kv !== null && kv.lease !== 0n) ids.add(kv.lease);

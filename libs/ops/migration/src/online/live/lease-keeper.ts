@@ -8,19 +8,19 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { LeaseKeepAliveRequest, LeaseService } from '@conclave/wire';
 import type { BidirectionalStream } from '../cluster-connection.js';
-import type { Side } from '../remote-cluster.js';
+import type { RemoteCluster } from '../remote-cluster.js';
 
 const PERIOD_MS = 250;
 
 export class LeaseKeeper {
-  readonly #side: Side;
+  readonly #cluster: RemoteCluster;
   /** The TTL of each lease in seconds, and the time of its next renewal. */
   readonly #leases = new Map<bigint, { readonly ttl: number; dueMs: number }>();
   #isClosed = false;
   #stream: BidirectionalStream | null = null;
 
-  constructor(side: Side) {
-    this.#side = side;
+  constructor(cluster: RemoteCluster) {
+    this.#cluster = cluster;
     void this.#run();
   }
 
@@ -30,10 +30,10 @@ export class LeaseKeeper {
 
   /** Updates the set of leases to those that currently exist in the cluster. */
   async follow(): Promise<void> {
-    const present = await this.#side.leases();
+    const present = await this.#cluster.leases();
     for (const id of this.#leases.keys()) if (!present.has(id)) this.#leases.delete(id);
     const added = [...present].filter((id) => !this.#leases.has(id));
-    for (const [id, ttl] of await this.#side.ttlsOf(added)) this.keep(id, ttl);
+    for (const [id, ttl] of await this.#cluster.ttlsOf(added)) this.keep(id, ttl);
   }
 
   has(id: bigint): boolean {
@@ -63,8 +63,8 @@ export class LeaseKeeper {
   }
 
   async #renew(): Promise<void> {
-    const url = await this.#side.nextEndpoint();
-    const stream = await this.#side.endpoints.openStream(url, LeaseService.leaseKeepAlive.path);
+    const url = await this.#cluster.nextEndpoint();
+    const stream = await this.#cluster.endpoints.openStream(url, LeaseService.leaseKeepAlive.path);
     this.#stream = stream;
     let hasEnded = false;
     const responses = (async () => {

@@ -3,7 +3,7 @@ import type { ProgressReporter } from '../../progress-reporter.js';
 /** Receives the messages and the progress of a live migration. */
 export interface MigrationReporter {
   /** Reports a message for the operator. */
-  say(text: string): void;
+  log(text: string): void;
   /** Starts the progress report of one transfer. */
   bar(label: string): ProgressReporter;
   /** Called about once a second with the current revisions of both clusters. */

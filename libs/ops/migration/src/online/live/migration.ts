@@ -6,21 +6,21 @@
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { countText } from '@conclave/base';
-import type { Side } from '../remote-cluster.js';
+import type { RemoteCluster } from '../remote-cluster.js';
 import { ConclaveTarget } from './conclave-target.js';
 import { EtcdTarget } from './etcd-target.js';
-import { OvertakenError, revisionsOf } from './history.js';
+import { SourceCompactedError, revisionsOf } from './history.js';
 import type { MigrationReporter } from './migration-reporter.js';
 import { SourceSnapshot } from './source-snapshot.js';
 import { switchOver } from './switch.js';
-import { StaleTargetError, type Target, areComparable } from './target.js';
+import { StaleTargetError, type MigrationTarget, areComparable } from './target.js';
 
 const NEW_CLUSTER_ADVICE =
   '--to must be a new, empty cluster or a cluster restored from a snapshot of --from; see docs/guides/operators/migrate-from-etcd.md';
 const OPENED_ELSEWHERE = 'another command completed the migration; exiting';
 
 /** How often to check the replication lag and the source's compacted revision. */
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 
 export interface MigrationOptions {
   /** The directory for the snapshot of the source; null for the system's temporary directory. */
@@ -38,8 +38,8 @@ export interface MigrationOptions {
  * operator.
  */
 export async function migrate(
-  source: Side,
-  target: Side,
+  source: RemoteCluster,
+  target: RemoteCluster,
   options: MigrationOptions,
   report: MigrationReporter,
 ): Promise<void> {
@@ -49,12 +49,12 @@ export async function migrate(
     try {
       return await new Follower(source, filled, options, report).run();
     } catch (error) {
-      const isStale = error instanceof OvertakenError || error instanceof StaleTargetError;
+      const isStale = error instanceof SourceCompactedError || error instanceof StaleTargetError;
       if (!isStale) throw error;
       if (filled instanceof EtcdTarget) {
         throw new Error(`${error.message}. Restore --to from a newer snapshot of --from`);
       }
-      report.say(
+      report.log(
         `cannot resume after revision ${filled.revision}: ${error.message}; copying again`,
       );
       startsOver = true;
@@ -65,24 +65,27 @@ export async function migrate(
 }
 
 /** Discards the copy on the target, which then accepts writes again. */
-export async function abortMigration(target: Side, report: MigrationReporter): Promise<void> {
+export async function abortMigration(
+  target: RemoteCluster,
+  report: MigrationReporter,
+): Promise<void> {
   const state = await ConclaveTarget.stateOf(target);
   if (state === null) {
     throw new Error('--to is not a Conclave cluster: to discard its copy, delete its data');
   }
   if (state.id === '') throw new Error('no migration is in progress on --to; nothing was changed');
   const revision = await ConclaveTarget.discard(target);
-  report.say(`migration aborted: --to is empty at revision ${revision} and accepts writes`);
-  if (revision > 1) report.say('to migrate again, start --to on empty data directories');
+  report.log(`migration aborted: --to is empty at revision ${revision} and accepts writes`);
+  if (revision > 1) report.log('to migrate again, start --to on empty data directories');
 }
 
 /** Makes or verifies the initial copy, and returns the target ready for replication. */
 async function prepare(
-  source: Side,
-  target: Side,
+  source: RemoteCluster,
+  target: RemoteCluster,
   { tempDir, startsOver, signal }: MigrationOptions,
   report: MigrationReporter,
-): Promise<Target> {
+): Promise<MigrationTarget> {
   const ports = {
     source,
     target,
@@ -93,7 +96,7 @@ async function prepare(
   if (state !== null && state.id !== '' && !state.copying && !startsOver) {
     const resumed = await ConclaveTarget.resume(ports, state);
     await compareHistory(source, target, resumed, resumed.recopyAdvice);
-    report.say(`resuming after revision ${resumed.revision}`);
+    report.log(`resuming after revision ${resumed.revision}`);
     return resumed;
   }
   const isEmpty = state !== null && state.id === '' && state.revision === 1;
@@ -105,7 +108,7 @@ async function prepare(
     const { target: filled, copied } = await ConclaveTarget.fill(ports, report.bar('copying'));
     const seconds = ((performance.now() - startMs) / 1_000).toFixed(1);
     const count = countText(copied);
-    report.say(`copied up to revision ${filled.revision}: ${count} versions in ${seconds} s`);
+    report.log(`copied up to revision ${filled.revision}: ${count} versions in ${seconds} s`);
     return filled;
   }
   const resumed = await EtcdTarget.open(source, target);
@@ -119,15 +122,15 @@ async function prepare(
     resumed.close();
     throw error;
   }
-  report.say(`--to already has the history of --from; resuming after revision ${resumed.revision}`);
+  report.log(`--to already has the history of --from; resuming after revision ${resumed.revision}`);
   return resumed;
 }
 
 /** Throws unless the target's history is a prefix of the source's. */
 async function compareHistory(
-  source: Side,
-  target: Side,
-  held: Target,
+  source: RemoteCluster,
+  target: RemoteCluster,
+  held: MigrationTarget,
   advice: string,
 ): Promise<void> {
   const { revision } = held;
@@ -147,9 +150,9 @@ async function compareHistory(
   // etcd 3.4 returns no hash at its compacted revision.
   if (compacted < revision && held.compactRevision < revision) {
     if (compacted > held.compactRevision) await held.compact(compacted);
-    const [theirs, ours] = [await source.hash(revision), await target.hash(revision)];
-    if (areComparable(theirs, ours)) {
-      if (theirs.hash !== ours.hash) throw new Error(mismatch);
+    const [onSource, onTarget] = [await source.hash(revision), await target.hash(revision)];
+    if (areComparable(onSource, onTarget)) {
+      if (onSource.hash !== onTarget.hash) throw new Error(mismatch);
       return;
     }
   }
@@ -168,12 +171,17 @@ function sourceBehindText(sourceRevision: number, targetRevision: number): strin
 }
 
 class Follower {
-  readonly #source: Side;
-  readonly #target: Target;
+  readonly #source: RemoteCluster;
+  readonly #target: MigrationTarget;
   readonly #options: MigrationOptions;
   readonly #report: MigrationReporter;
 
-  constructor(source: Side, target: Target, options: MigrationOptions, report: MigrationReporter) {
+  constructor(
+    source: RemoteCluster,
+    target: MigrationTarget,
+    options: MigrationOptions,
+    report: MigrationReporter,
+  ) {
     this.#source = source;
     this.#target = target;
     this.#options = options;
@@ -186,14 +194,14 @@ class Follower {
     const stops = new AbortController();
     const stop = (): void => stops.abort();
     signal.addEventListener('abort', stop);
-    const running = [this.#follow(stops.signal), this.#look(stops.signal)];
+    const running = [this.#follow(stops.signal), this.#monitor(stops.signal)];
     const parts = { source: this.#source, target: this.#target, stopsWrites };
     if (switches) running.push(switchOver(parts, this.#report, stops.signal));
     try {
       await Promise.race(running);
       // The other tasks end once the target is open, but the switch may still report late writes.
       if (switches) await running[2];
-      else if (!signal.aborted) this.#report.say(OPENED_ELSEWHERE);
+      else if (!signal.aborted) this.#report.log(OPENED_ELSEWHERE);
     } catch (error) {
       if (!signal.aborted) throw error;
     } finally {
@@ -207,7 +215,7 @@ class Follower {
 
   /** Replicates the source's changes until the target accepts client writes. */
   async #follow(signal: AbortSignal): Promise<void> {
-    for (let tried = 0; ; tried++) {
+    for (let attempt = 0; ; attempt++) {
       const before = this.#target.revision;
       try {
         // This waits for an unavailable source, whereas a new watch would fail.
@@ -216,8 +224,8 @@ class Follower {
         for await (const revisions of revisionsOf(responses)) await this.#target.write(revisions);
       } catch (error) {
         if (signal.aborted || (await this.#target.isOpen())) return;
-        if (this.#target.revision > before) tried = 0;
-        await this.#source.rest(error, tried);
+        if (this.#target.revision > before) attempt = 0;
+        await this.#source.backOff(error, attempt);
       }
     }
   }
@@ -226,7 +234,7 @@ class Follower {
    * Reports the lag, and repeats the source's compactions on the target, until the target accepts
    * client writes.
    */
-  async #look(signal: AbortSignal): Promise<void> {
+  async #monitor(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const [held, newest] = [this.#target.revision, await this.#source.revision()];
       if (newest < held) throw new Error(sourceBehindText(newest, held));
@@ -237,7 +245,7 @@ class Follower {
       if (compacted > compactRevision && compacted <= revision) {
         await this.#target.compact(compacted);
       }
-      await pause(LOOK_MS, undefined, { signal }).catch(() => undefined);
+      await pause(POLL_MS, undefined, { signal }).catch(() => undefined);
     }
   }
 }

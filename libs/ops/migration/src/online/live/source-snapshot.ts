@@ -17,7 +17,7 @@ import {
 } from '@conclave/wire';
 import { keyRevisionOf, openDatabase } from '../../etcd-files/open-database.js';
 import type { ProgressReporter } from '../../progress-reporter.js';
-import type { Side } from '../remote-cluster.js';
+import type { RemoteCluster } from '../remote-cluster.js';
 
 export class SourceSnapshot {
   /** Deletes the file and its directory. */
@@ -34,7 +34,7 @@ export class SourceSnapshot {
    * directory.
    */
   static async take(
-    source: Side,
+    source: RemoteCluster,
     parent: string | null,
     bar: ProgressReporter,
   ): Promise<SourceSnapshot> {
@@ -46,12 +46,12 @@ export class SourceSnapshot {
     process.on('exit', remove);
     try {
       const file = path.join(directory, 'snapshot.db');
-      for (let tried = 0; ; tried++) {
+      for (let attempt = 0; ; attempt++) {
         try {
           await receive(source, file, bar);
           break;
         } catch (error) {
-          await source.rest(error, tried);
+          await source.backOff(error, attempt);
         }
       }
       const database = openDatabase(file);
@@ -107,7 +107,7 @@ export class SourceSnapshot {
 }
 
 /** Downloads the snapshot from one endpoint. The caller verifies the SHA-256 at its end. */
-async function receive(source: Side, file: string, bar: ProgressReporter): Promise<void> {
+async function receive(source: RemoteCluster, file: string, bar: ProgressReporter): Promise<void> {
   const options = { endpoint: await source.nextEndpoint() };
   const responses = source.endpoints.requestStream(MaintenanceService.snapshot, {}, options);
   const fd = fs.openSync(file, 'w', 0o600);

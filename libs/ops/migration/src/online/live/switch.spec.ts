@@ -1,11 +1,11 @@
 import { HashKVResponse } from '@conclave/wire';
-import type { Side } from '../remote-cluster.js';
+import type { RemoteCluster } from '../remote-cluster.js';
 import type { MigrationReporter } from './migration-reporter.js';
 import { switchOver } from './switch.js';
-import type { Target } from './target.js';
+import type { MigrationTarget } from './target.js';
 
 test('the switch fails and leaves the target closed if it is compacted further than the source', async () => {
-  const source: Partial<Side> = {
+  const source: Partial<RemoteCluster> = {
     revision: () => Promise.resolve(9),
     compactRevision: (known) => Promise.resolve(known),
     isCompacted: () => Promise.resolve(false),
@@ -15,7 +15,7 @@ test('the switch fails and leaves the target closed if it is compacted further t
     nextEndpoint: () => Promise.reject(new Error('there are no leases to renew')),
   };
   const open = jest.fn();
-  const target: Partial<Target> = {
+  const target: Partial<MigrationTarget> = {
     revision: 9,
     compactRevision: 5,
     setLeases: () => Promise.resolve(),
@@ -23,8 +23,12 @@ test('the switch fails and leaves the target closed if it is compacted further t
     hash: () => Promise.resolve(HashKVResponse.create({ compactRevision: 5 })),
     open,
   };
-  const report: Partial<MigrationReporter> = { say: () => undefined };
-  const parts = { source: source as Side, target: target as Target, stopsWrites: false };
+  const report: Partial<MigrationReporter> = { log: () => undefined };
+  const parts = {
+    source: source as RemoteCluster,
+    target: target as MigrationTarget,
+    stopsWrites: false,
+  };
   await expect(
     switchOver(parts, report as MigrationReporter, new AbortController().signal),
   ).rejects.toThrow('compact --from at revision 5 and switch again');

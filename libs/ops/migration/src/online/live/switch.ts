@@ -11,34 +11,34 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { countText, shownBytes } from '@conclave/base';
 import { EventType, ImportService, ImportStep } from '@conclave/wire';
-import type { Side } from '../remote-cluster.js';
+import type { RemoteCluster } from '../remote-cluster.js';
 import { LeaseKeeper } from './lease-keeper.js';
 import type { MigrationReporter } from './migration-reporter.js';
-import { type Target, areComparable } from './target.js';
+import { type MigrationTarget, areComparable } from './target.js';
 
 /** The source counts as idle after this long without a new revision. */
 const QUIET_MS = 2_000;
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const REMIND_MS = 10_000;
 /** How long to look for writes that reach the source after the switch. */
-const AFTER_MS = 1_000;
+const LATE_WRITE_WINDOW_MS = 1_000;
 const NAMED_MAX = 10;
 
-export interface SwitchParts {
-  readonly source: Side;
-  readonly target: Target;
+export interface SwitchOptions {
+  readonly source: RemoteCluster;
+  readonly target: MigrationTarget;
   readonly stopsWrites: boolean;
 }
 
 export async function switchOver(
-  { source, target, stopsWrites }: SwitchParts,
+  { source, target, stopsWrites }: SwitchOptions,
   report: MigrationReporter,
   signal: AbortSignal,
 ): Promise<void> {
   if (stopsWrites) {
     await source.stopWrites(true);
-    report.say('raised the NOSPACE alarm on --from, which now rejects puts');
-  } else report.say('stop the clients of --from now; waiting for writes to stop');
+    report.log('raised the NOSPACE alarm on --from, which now rejects puts');
+  } else report.log('stop the clients of --from now; waiting for writes to stop');
   // The clients have stopped, so their leases would expire before they reconnect to the target.
   const keeper = new LeaseKeeper(source);
   let revision: number | null = null;
@@ -53,7 +53,7 @@ export async function switchOver(
     keeper.close();
     if (stopsWrites && revision === null) await source.stopWrites(false);
   }
-  report.say(`switched at revision ${revision}: clients may write to --to`);
+  report.log(`switched at revision ${revision}: clients may write to --to`);
   const late = await writtenAfter(source, revision);
   if (late.length > 0) {
     throw new Error(
@@ -67,8 +67,11 @@ export async function switchOver(
  * Enables writes on a target whose source is lost. Changes that were not yet replicated are lost
  * too.
  */
-export async function openAlone(target: Side, report: MigrationReporter): Promise<void> {
-  const state = await target.ask(ImportService.state, {});
+export async function switchWithoutSource(
+  target: RemoteCluster,
+  report: MigrationReporter,
+): Promise<void> {
+  const state = await target.request(ImportService.state, {});
   const { id, copying, revision } = state;
   if (id === '') throw new Error('no migration is in progress on --to; it already accepts writes');
   if (copying) {
@@ -77,16 +80,16 @@ export async function openAlone(target: Side, report: MigrationReporter): Promis
         'or empty --to with `conclavectl migrate abort`',
     );
   }
-  await target.ask(ImportService.step, { id, step: ImportStep.END, revision });
-  report.say(
+  await target.request(ImportService.step, { id, step: ImportStep.END, revision });
+  report.log(
     `switched at revision ${revision} without verifying against the source: clients may write to --to`,
   );
 }
 
 /** Waits until the source is idle and the target has caught up, and returns their revision. */
 async function quietRevision(
-  source: Side,
-  target: Target,
+  source: RemoteCluster,
+  target: MigrationTarget,
   report: MigrationReporter,
   signal: AbortSignal,
 ): Promise<number> {
@@ -95,7 +98,7 @@ async function quietRevision(
   let remindedMs = sinceMs;
   let remindedAt = revision;
   for (;;) {
-    await pause(LOOK_MS, undefined, { signal });
+    await pause(POLL_MS, undefined, { signal });
     const newest = await source.revision();
     const nowMs = performance.now();
     if (newest > revision) sinceMs = nowMs;
@@ -105,7 +108,7 @@ async function quietRevision(
     if (await target.isOpen())
       throw new Error('another command has already completed the migration');
     if (revision > remindedAt) {
-      report.say(
+      report.log(
         `--from is still receiving writes: ${countText(revision - remindedAt, 'revision')} in the last 10 s`,
       );
     }
@@ -119,7 +122,11 @@ async function quietRevision(
  * throws if they differ.
  */
 async function makeEqual(
-  { source, target, keeper }: { source: Side; target: Target; keeper: LeaseKeeper },
+  {
+    source,
+    target,
+    keeper,
+  }: { source: RemoteCluster; target: MigrationTarget; keeper: LeaseKeeper },
   revision: number,
   report: MigrationReporter,
 ): Promise<boolean> {
@@ -131,15 +138,15 @@ async function makeEqual(
   if (compacted > target.compactRevision) await target.compact(compacted);
   // Revision 0 means the current one. etcd 3.4 needs it at its compacted revision; otherwise it is
   // avoided, because after a compaction at 0 later releases return that compaction's cached hash.
-  const theirs = await source.hash(compacted === revision ? 0 : revision);
-  const ours = await target.hash();
+  const onSource = await source.hash(compacted === revision ? 0 : revision);
+  const onTarget = await target.hash();
   if ((await source.revision()) !== revision || target.revision !== revision) return false;
-  if (!areComparable(theirs, ours)) {
-    const { compactRevision } = ours;
+  if (!areComparable(onSource, onTarget)) {
+    const { compactRevision } = onTarget;
     // Either a compaction is still being applied, or the source is not compacted as far.
     if (compactRevision <= 1 || (await source.isCompacted(compactRevision - 1))) {
-      report.say(
-        `HashKV reports compacted revision ${theirs.compactRevision} on --from and ` +
+      report.log(
+        `HashKV reports compacted revision ${onSource.compactRevision} on --from and ` +
           `${compactRevision} on --to: comparing again`,
       );
       return false;
@@ -149,22 +156,22 @@ async function makeEqual(
         `cannot be compared: compact --from at revision ${compactRevision} and switch again`,
     );
   }
-  if (theirs.hash !== ours.hash) {
+  if (onSource.hash !== onTarget.hash) {
     throw new Error(
-      `--to differs from --from at revision ${revision}: HashKV is ${ours.hash} on --to and ${theirs.hash} on --from. ` +
+      `--to differs from --from at revision ${revision}: HashKV is ${onTarget.hash} on --to and ${onSource.hash} on --from. ` +
         `The switch was canceled. ${target.recopyAdvice}`,
     );
   }
-  report.say(`hashes match at revision ${revision}: HashKV ${ours.hash}`);
+  report.log(`hashes match at revision ${revision}: HashKV ${onTarget.hash}`);
   return true;
 }
 
 /** Returns the keys that were put on the source after `revision`. */
-async function writtenAfter(source: Side, revision: number): Promise<string[]> {
+async function writtenAfter(source: RemoteCluster, revision: number): Promise<string[]> {
   const keys: string[] = [];
-  await pause(AFTER_MS);
+  await pause(LATE_WRITE_WINDOW_MS);
   if ((await source.revision()) === revision) return keys;
-  const signal = AbortSignal.timeout(AFTER_MS);
+  const signal = AbortSignal.timeout(LATE_WRITE_WINDOW_MS);
   try {
     for await (const { events } of source.watch(revision + 1, signal)) {
       for (const { type, kv } of events) {

@@ -3,7 +3,7 @@
  * source's history.
  */
 import type { HashKVResponse } from '@conclave/wire';
-import type { Revision } from './history.js';
+import type { RevisionChanges } from './history.js';
 
 /**
  * The TTL, in seconds, for a lease that no longer exists on the source. Later revisions delete its
@@ -11,14 +11,14 @@ import type { Revision } from './history.js';
  */
 export const ORPHAN_TTL = 60;
 
-export interface Target {
+export interface MigrationTarget {
   /** The last revision that it has completely. */
   readonly revision: number;
   readonly compactRevision: number;
   /** What the operator must do if the copy does not match the source. */
   readonly recopyAdvice: string;
   /** Writes the following revisions in order. It is idempotent. */
-  write(revisions: readonly Revision[]): Promise<void>;
+  write(revisions: readonly RevisionChanges[]): Promise<void>;
   compact(revision: number): Promise<void>;
   /** Replaces all leases with these, given as TTLs in seconds by ID. */
   setLeases(leases: ReadonlyMap<bigint, number>): Promise<void>;

@@ -12,7 +12,7 @@ import { Lease } from '@conclave/wire';
 import type { RowWriter } from './engine-writes.js';
 
 /** Writes all rows, and returns the state's revision. */
-export async function takeState(
+export async function copyEtcdState(
   database: EtcdDatabase,
   writer: RowWriter,
   onProgress: Progress,
@@ -33,13 +33,13 @@ export async function takeState(
   const versions = new TakenVersions({ scheduled, finished }, leases);
   for await (const rows of database.rows('key', onProgress)) {
     for (const { key, value } of rows) {
-      const fault = versions.add(key, value);
-      if (fault !== null) throw database.refusal(`the database is corrupt: ${fault}`);
+      const failure = versions.add(key, value);
+      if (failure !== null) throw database.refusal(`the database is corrupt: ${failure}`);
     }
     await writer.add(versions.take());
   }
   await writer.add(versions.end());
-  await writer.add([...versions.missingLeases].map(lastingLease));
+  await writer.add([...versions.missingLeases].map(permanentLease));
   return Math.max(1, versions.revision, scheduled);
 }
 
@@ -49,7 +49,7 @@ function leaseId(database: EtcdDatabase, key: Uint8Array): bigint {
 }
 
 /** etcd never deletes keys whose lease it has lost, so they get a lease with the maximum TTL. */
-function lastingLease(id: bigint): EngineRow {
+function permanentLease(id: bigint): EngineRow {
   const key = new Uint8Array(8);
   new DataView(key.buffer).setBigInt64(0, id);
   const value = Lease.encode(Lease.create({ ID: id, TTL: MAX_TTL_SECONDS }));
