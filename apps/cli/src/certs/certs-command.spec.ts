@@ -16,7 +16,7 @@ import { renewRevocations, revokeCertificates } from './revocations.js';
 test('parses the directory, hosts, users and validity', () => {
   const args = ['init', '/x/certs', '--hosts', 'a.example.org, 10.0.0.1,::1', '--users=ann,bob'];
   expect(readCerts([...args, '--days', '30'])).toEqual({
-    verb: 'init',
+    subcommand: 'init',
     options: {
       directory: '/x/certs',
       hosts: ['a.example.org', '10.0.0.1', '::1'],

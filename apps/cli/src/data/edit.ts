@@ -110,12 +110,12 @@ class EditSession {
       const value = fromEdit(text, form);
       if (typeof value !== 'string') {
         if (!isJson || indentedJson(text) !== null) return value;
-        const answer = this.#prompt(
+        const result = this.#prompt(
           'the value is no longer valid JSON',
           'e: edit again, s: save anyway',
         );
-        if (answer === 's') return value;
-        if (answer !== 'e') return null;
+        if (result === 's') return value;
+        if (result !== 'e') return null;
       } else if (this.#prompt(value, 'e: edit again') !== 'e') return null;
     }
   }
@@ -128,13 +128,13 @@ class EditSession {
     const { key, file } = this.#edited;
     let seen = base.kv;
     for (;;) {
-      const answer = await this.#compareAndSwap(value, seen);
-      if (typeof answer === 'number') {
-        this.#context.out.print(`${shownBytes(key)} saved at revision ${answer}`);
+      const result = await this.#compareAndSwap(value, seen);
+      if (typeof result === 'number') {
+        this.#context.out.print(`${shownBytes(key)} saved at revision ${result}`);
         return true;
       }
-      this.#showOther(seen, answer.kv);
-      seen = answer.kv;
+      this.#showOther(seen, result.kv);
+      seen = result.kv;
       const choice = this.#prompt('not saved yet', 'e: edit again, o: overwrite');
       if (choice === 'o') continue;
       if (choice !== 'e') return false;

@@ -13,10 +13,10 @@ async function history(respond: (revisions: readonly number[]) => readonly Autho
   async function* events(): AsyncGenerator<KeyEvent> {
     for (let revision = 1; revision <= EVENTS; revision++) yield { type: 'delete', revision };
   }
-  const ask = async (_method: unknown, { revisions }: AuthorsRequest) => ({
+  const request = async (_method: unknown, { revisions }: AuthorsRequest) => ({
     authors: respond(revisions),
   });
-  const endpoints = { request: ask } as unknown as Endpoints;
+  const endpoints = { request } as unknown as Endpoints;
   const users: (string | undefined)[] = [];
   const warnings: string[] = [];
   const warn = (reason: string): number => warnings.push(reason);

@@ -46,14 +46,14 @@ export async function inspectCluster(
   connection: ConnectionSettings,
   { hashes }: InspectOptions,
 ): Promise<ClusterFacts | Pick<ClusterFacts, 'silent'>> {
-  const { answers, silent } = await queryEndpoints(endpoints, connection);
-  if (answers.size === 0) return { silent };
-  endpoints.use([...answers.keys()]);
+  const { statuses, silent } = await queryEndpoints(endpoints, connection);
+  if (statuses.size === 0) return { silent };
+  endpoints.use([...statuses.keys()]);
   // A serializable read also works without a quorum.
   const { members: listed } = await endpoints.request(ClusterService.memberList, {
     linearizable: false,
   });
-  const seen = await inspectMembers(endpoints, connection, listed, answers);
+  const seen = await inspectMembers(endpoints, connection, listed, statuses);
   const [readFault, { alarms, writeFault }, authEnabled, leases, members] = await Promise.all([
     probeRead(endpoints),
     listAlarms(endpoints),
@@ -74,26 +74,26 @@ export async function inspectCluster(
 async function queryEndpoints(
   endpoints: Endpoints,
   connection: ConnectionSettings,
-): Promise<{ answers: Map<string, StatusResponse>; silent: { url: string; fault: string }[] }> {
-  const answers = new Map<string, StatusResponse>();
+): Promise<{ statuses: Map<string, StatusResponse>; silent: { url: string; fault: string }[] }> {
+  const statuses = new Map<string, StatusResponse>();
   const silent: { url: string; fault: string }[] = [];
   await Promise.all(
     connection.endpoints.map(async (url) => {
       const result = await statusAt(endpoints, url);
       if (typeof result === 'string') silent.push({ url, fault: result });
-      else answers.set(url, result);
+      else statuses.set(url, result);
     }),
   );
-  return { answers, silent };
+  return { statuses, silent };
 }
 
 async function inspectMembers(
   endpoints: Endpoints,
   connection: ConnectionSettings,
   members: readonly Member[],
-  answers: ReadonlyMap<string, StatusResponse>,
+  statuses: ReadonlyMap<string, StatusResponse>,
 ): Promise<readonly MemberFacts[]> {
-  let known = answers;
+  let known = statuses;
   for (let attempt = 1; ; attempt++) {
     const seen = await Promise.all(
       members.map((member) => inspectMember(endpoints, connection, member, known)),
@@ -101,14 +101,14 @@ async function inspectMembers(
     const isLed = seen.every(({ status }) => status?.leader !== 0n);
     if (isLed || attempt === ELECTION_TRIES) return seen.toSorted(byName);
     await pause(ELECTION_MS);
-    known = (await queryEndpoints(endpoints, connection)).answers;
+    known = (await queryEndpoints(endpoints, connection)).statuses;
   }
 }
 
 /** Returns null if the request fails for any reason other than the login. */
-async function orNull<T>(ask: () => Promise<T>): Promise<T | null> {
+async function orNull<T>(send: () => Promise<T>): Promise<T | null> {
   try {
-    return await ask();
+    return await send();
   } catch (error) {
     if (error instanceof LoginError) throw error;
     return null;
@@ -177,12 +177,12 @@ async function withHashes(
   const hashed: MemberFacts[] = [];
   for (const one of members) {
     const { url } = one;
-    const ask = { timeoutMs: HASH_MS };
+    const options = { timeoutMs: HASH_MS };
     const hash =
       url === null
         ? null
         : await orNull(() =>
-            endpoints.requestAt(url, MaintenanceService.hashKV, { revision }, ask),
+            endpoints.requestAt(url, MaintenanceService.hashKV, { revision }, options),
           );
     hashed.push({ ...one, hash });
   }

@@ -60,9 +60,9 @@ export const getCommand = etcdctlCommand<GetOptions>({
     if (valuesOnly && form !== 'simple') {
       throw new ArgumentError('print-value-only is only for `--write-out=simple`');
     }
-    const answer = await getKeys(options, context);
-    context.printer.show(RangeResponse, answer, { valuesOnly });
-    if (answer.kvs.length === 0 && !request.countOnly && mayBePattern(keys)) {
+    const response = await getKeys(options, context);
+    context.printer.show(RangeResponse, response, { valuesOnly });
+    if (response.kvs.length === 0 && !request.countOnly && mayBePattern(keys)) {
       printHint(context.err, 'no key has this exact name. Add --glob to use it as a pattern.');
     }
   },
@@ -131,13 +131,13 @@ async function getKeys(options: GetOptions, { endpoints }: EtcdctlContext): Prom
     if (streams) return streamedRange(endpoints, limited, metadata);
     return endpoints.request(KvService.range, limited, { metadata });
   };
-  const answer = await send(limit);
-  if (glob === null || request.countOnly) return answer;
+  const response = await send(limit);
+  if (glob === null || request.countOnly) return response;
   const isMatch = (kv: { readonly key: Uint8Array }): boolean =>
     glob.matches.matches(toByteString(kv.key));
-  if (answer.kvs.every(isMatch)) return answer;
+  if (response.kvs.every(isMatch)) return response;
   // The server counted keys that do not match toward the limit.
-  const all = limit === 0 ? answer : await send(0);
+  const all = limit === 0 ? response : await send(0);
   const kvs = all.kvs.filter(isMatch);
   const more = limit > 0 && kvs.length > limit;
   return { ...all, kvs: more ? kvs.slice(0, limit) : kvs, more, count: kvs.length };

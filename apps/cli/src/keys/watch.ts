@@ -94,14 +94,14 @@ async function runForEach(
   command: readonly string[],
 ): Promise<void> {
   for (const { type, kv } of events) {
-    const { failure: fault } = await runCommand(command, {
+    const { failure } = await runCommand(command, {
       ETCD_WATCH_REVISION: String(header?.revision ?? 0),
       ETCD_WATCH_EVENT_TYPE: type === EventType.PUT ? '"PUT"' : '"DELETE"',
       ETCD_WATCH_KEY: goQuote(kv?.key ?? ''),
       ETCD_WATCH_VALUE: goQuote(kv?.value ?? ''),
     });
-    if (fault === null) continue;
-    throw new ExitError(`command [${command.map(goQuote).join(' ')}] error (${fault})`, 1);
+    if (failure === null) continue;
+    throw new ExitError(`command [${command.map(goQuote).join(' ')}] error (${failure})`, 1);
   }
 }
 

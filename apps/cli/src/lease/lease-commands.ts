@@ -67,8 +67,8 @@ export const timeToLiveCommand = etcdctlCommand({
   }),
   run: async (request, { endpoints, printer }) => {
     const pending = endpoints.request(LeaseService.leaseTimeToLive, request);
-    const answer = await orElse(pending, EXIT_BAD_CONNECTION);
-    printer.show(LeaseTimeToLiveResponse, answer, { withKeys: request.keys });
+    const response = await orElse(pending, EXIT_BAD_CONNECTION);
+    printer.show(LeaseTimeToLiveResponse, response, { withKeys: request.keys });
   },
 });
 

@@ -57,10 +57,10 @@ async function runLocked(
       'Warning: the lock was lost while the command is still running; another client may now hold it',
     );
   });
-  const { exitCode, failure: fault } = await runCommand(command, {
+  const { exitCode, failure } = await runCommand(command, {
     ETCD_LOCK_KEY: decodeUtf8(key),
     ETCD_LOCK_REV: String(revision),
   });
   isRunning = false;
-  if (fault !== null) throw new ExitError(fault, exitCode);
+  if (failure !== null) throw new ExitError(failure, exitCode);
 }

@@ -103,7 +103,7 @@ describe('conclavectl log dump', () => {
     await member.append(entry(1, 1, 'one'), entry(2, 1, 'two'), entry(3, 2, 'three'));
     await member.close();
     expect(dump(member.dataDir)).toEqual({
-      fault: null,
+      error: null,
       lines: [
         `1 1 norm ${base64('one')}`,
         `2 1 norm ${base64('two')}`,

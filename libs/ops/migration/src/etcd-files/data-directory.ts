@@ -171,7 +171,7 @@ function committedEnd(
 
 /**
  * A restore by etcd 3.4 leaves the old cluster's members in the database and does not add the new ones, so
- * the Raft snapshot decides who votes. The database only confirms the additions after that snapshot, since
+ * the Raft snapshot determines the voters. The database only confirms the additions after that snapshot, since
  * etcd may have rejected them.
  */
 function withoutStaleVoters(

@@ -80,13 +80,13 @@ test('--bump-revision raises the revision and compacts all earlier ones', async 
 test('rejects a truncated or damaged snapshot, and leaves nothing behind', async () => {
   const whole = sample(names[0] as string);
   for (let i = 0; i < 12; i++) {
-    const place = Math.floor((whole.length * (i + 0.5)) / 12);
+    const offset = Math.floor((whole.length * (i + 0.5)) / 12);
     const damaged = Buffer.from(whole);
-    damaged[place] = (damaged[place] as number) ^ 4;
+    damaged[offset] = (damaged[offset] as number) ^ 4;
     expect(await rejection(damaged)).toMatch(/^cannot use \S+file: /);
-    expect(await rejection(whole.subarray(0, place))).toMatch(/cannot use \S+file: /);
+    expect(await rejection(whole.subarray(0, offset))).toMatch(/cannot use \S+file: /);
     // Truncation is detected even without the checksum.
-    const cut = await rejection(whole.subarray(0, place), { skipHashCheck: true });
+    const cut = await rejection(whole.subarray(0, offset), { skipHashCheck: true });
     expect(cut).toMatch(/cannot use \S+file: the file is truncated/);
   }
 });
