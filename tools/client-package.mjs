@@ -1,6 +1,5 @@
-// Forwards to tools/build/client-package.ts.
+// The stable entry point to tools/build/client-package.ts, for scripts outside this repository.
 import { createRequire } from 'node:module';
-import './ensure-deps.mjs';
 
 const require = createRequire(import.meta.url);
 require('./run.cjs');

@@ -16,6 +16,8 @@ const SOURCES = [
   'package-lock.json',
   'package.json',
   'tsconfig.base.json',
+  'tsconfig.package.json',
+  'tsconfig.pure.json',
 ];
 const [program, ...args] = process.argv.slice(2);
 // Comparing timestamps is much faster than starting Nx.

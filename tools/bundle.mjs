@@ -1,7 +1,0 @@
-// Forwards to tools/build/bundle.ts.
-import { createRequire } from 'node:module';
-import './ensure-deps.mjs';
-
-const require = createRequire(import.meta.url);
-require('./run.cjs');
-require('./build/bundle.ts');
