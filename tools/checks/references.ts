@@ -17,7 +17,9 @@ const PRIVATE_CITATIONS = [
 ];
 /** Paths in code are not checked, because the code may create them. */
 const COMMENT_LINE = /^\s*(\*|\/\/|\/\*|#)/;
-const REPOSITORY_PATH = /(?<![\w./@:$}-])(?:docs|libs|apps|tools|deploy)\/[\w/-]+(?:\.\w+)*/g;
+/** `apps/v1` is a Kubernetes API version. */
+const REPOSITORY_PATH =
+  /(?<![\w./@:$}-])(?!apps\/v1\b)(?:docs|libs|apps|tools|deploy)\/[\w/-]+(?:\.\w+)*/g;
 
 export function checkReferences(root: string): string[] {
   return [...fs.readdirSync(root), ...FOLDERS.flatMap((folder) => listFiles(root, folder))]

@@ -49,7 +49,7 @@ test('lint reports rules that need type information', () => {
   ]);
 });
 
-test('test counts the results of each project, and a broken file as one failure', () => {
+test('runJest counts the results of each project, and a broken file as one failure', () => {
   workspace.write('libs/base/a.spec.js', "test('a', () => {}); test.skip('b', () => {});");
   workspace.write('libs/core/raft/a.spec.js', "test('c', () => expect(1).toBe(2));");
   workspace.write('libs/core/raft/b.spec.js', "throw new Error('missing prerequisite');");
@@ -58,7 +58,7 @@ test('test counts the results of each project, and a broken file as one failure'
   expect(formatCounts(readAllResults(workspace.root))).toBe('1 passed, 2 failed, 1 skipped');
 });
 
-test('test fails if Jest cannot start', () => {
+test('runJest fails if Jest cannot start', () => {
   workspace.write('jest.config.cjs', 'throw new Error();');
   const results = runJest(workspace.root, tasks('test'), 'ignore');
   expect(results.map(({ success }) => success)).toEqual([false, false]);
