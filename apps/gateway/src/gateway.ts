@@ -70,7 +70,12 @@ export class Gateway {
           });
     this.#edge = new ClientEdge(
       {
-        ...config,
+        limits: config.limits,
+        cors: config.cors,
+        hostWhitelist: config.hostWhitelist,
+        extensiveMetrics: config.extensiveMetrics,
+        jsonGateway: config.jsonGateway,
+        v2: config.v2,
         requestTimeoutMs: options.requestTimeoutMs,
         consoleFolder: config.console ? CONSOLE_FOLDER : null,
         certificateIsUser: clientTls?.clientCertAuth ?? false,

@@ -1,33 +1,21 @@
-import { type MetricName, type Probe, hexId } from '@conclave/base';
+import { hexId } from '@conclave/base';
 import type { NodeView } from '@conclave/client-endpoints';
 import { ALARM_NAMES } from '@conclave/member';
 import type { Replica } from '@conclave/replica';
 import type { Alarm } from '@conclave/statemachine';
+import type { Telemetry } from '@conclave/telemetry';
 import { GATES } from './config/feature-gates.js';
+import type { NodeConfig } from './config/node-config.js';
 
 const PERIOD_MS = 1_000;
 const ALARMS_MAX = 256;
-
-/** A probe that can also say facts whose value is a label, and tells of the last minutes. */
-export interface GaugesProbe extends Probe {
-  info(name: MetricName<'gauge'>, labels: Readonly<Record<string, string>>): void;
-  tick(nowMs: number): void;
-}
-
-export interface GaugesOptions {
-  /** Bytes; 0: no quota. */
-  readonly quotaBytes: number;
-  readonly runtimeVersion: string;
-  /** Names of those that are on. */
-  readonly featureGates: ReadonlySet<string>;
-}
 
 /**
  * What metrics show of the member that no event tells of: sizes, revisions, who it is. Read once a
  * second from the heartbeat, for whoever exports them, and at each scrape, which must not be behind.
  */
 export class Gauges {
-  readonly #probe: GaugesProbe;
+  readonly #probe: Telemetry;
   readonly #replica: Replica;
   readonly #view: NodeView;
   /** Member and alarm, with 1 while it is raised. */
@@ -35,17 +23,17 @@ export class Gauges {
   #clusterVersion: string | null = null;
   #nextMs = 0;
 
-  constructor(probe: GaugesProbe, replica: Replica, view: NodeView, options: GaugesOptions) {
+  constructor(probe: Telemetry, replica: Replica, view: NodeView, config: NodeConfig) {
     this.#probe = probe;
     this.#replica = replica;
     this.#view = view;
     probe.info('etcd_server_version', { server_version: view.versions().server });
-    probe.info('etcd_server_go_version', { server_go_version: options.runtimeVersion });
+    probe.info('etcd_server_go_version', { server_go_version: process.version });
     probe.info('etcd_server_id', { server_id: hexId(replica.memberId) });
-    probe.gauge('etcd_server_quota_backend_bytes', options.quotaBytes);
+    probe.gauge('etcd_server_quota_backend_bytes', config.quotaBytes);
     for (const [name, gate] of GATES) {
       const labels = { name, stage: gate.stage === 'AllAlpha' ? 'ALPHA' : 'BETA' };
-      probe.gauge('etcd_server_feature_enabled', options.featureGates.has(name) ? 1 : 0, labels);
+      probe.gauge('etcd_server_feature_enabled', config.featureGates.has(name) ? 1 : 0, labels);
     }
   }
 

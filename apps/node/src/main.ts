@@ -1,10 +1,10 @@
 /** `conclave-node`: what starts when its process does. */
 import { isMainThread } from 'node:worker_threads';
+import { runBackupWorker } from '@conclave/backup';
 import type { Tracer } from '@conclave/base';
 import { type Life, runService, versionText } from '@conclave/process';
 import { FEATURE_SUPPORTED } from '@conclave/statemachine';
 import { NODE_CATALOGUE } from '@conclave/telemetry';
-import { runBackupWorker } from './backup-verifier.js';
 import { loadConfig, usage } from './config/load-config.js';
 import type { NodeConfig } from './config/node-config.js';
 import { openFailpoints } from './failpoints/open-failpoints.js';
@@ -36,14 +36,12 @@ async function start(config: NodeConfig, life: Life, tracer: Tracer | null): Pro
     telemetry.log('warn', 'ignoring GOFAIL_HTTP because this build does not include failpoints');
   }
   await makeSelfSigned(config.selfSigned, telemetry);
-  const node = await ConclaveNode.start(
-    config,
-    telemetry,
-    { fatal: (message) => life.fatal(message), removed: (ms) => removed(life, ms) },
+  const node = await ConclaveNode.start(config, telemetry, tracer, {
+    fatal: (message) => life.fatal(message),
+    removed: (ms) => removed(life, ms),
     seams,
-    tracer,
-    CONCLAVE_FEATURE_MAX ?? FEATURE_SUPPORTED,
-  );
+    featureSupported: CONCLAVE_FEATURE_MAX ?? FEATURE_SUPPORTED,
+  });
   life.atStop(() => node.stop());
 }
 

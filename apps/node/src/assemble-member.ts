@@ -1,0 +1,155 @@
+/** Connects a `Member` to the real clock, files, network and monitoring. */
+import { createHash, randomBytes, randomInt } from 'node:crypto';
+import { join } from 'node:path';
+import { BackupDirectory, BackupSchedule, verifyBackupInWorker } from '@conclave/backup';
+import { Random, hexId } from '@conclave/base';
+import { type NodeView, debugVars } from '@conclave/client-endpoints';
+import { Member, type MemberPorts, type Pulse, memberOptions } from '@conclave/member';
+import { SharedBeats } from '@conclave/peer-links';
+import { ETCD_VERSION, SYSTEM_CLOCK as clock, SYSTEM_SCHEDULER } from '@conclave/process';
+import type { Sha256 } from '@conclave/snapshot';
+import { FileBlobStore, RollingFiles, memberId } from '@conclave/storage';
+import { Gauges } from './gauges.js';
+import { heartbeat } from './heartbeat.js';
+import type { NodeContext } from './node-context.js';
+import { nodeView } from './node-view.js';
+import { askHashes } from './peer-hash.js';
+import { fetchCluster } from './peer-http.js';
+import { LinkNetwork } from './peer-network.js';
+import { processView } from './process-view.js';
+import { DEPTH_DEFAULT, Top } from './top.js';
+import { Traffic } from './traffic.js';
+
+/** How long another member may take to hash its state for a corruption check. */
+const HASH_TIMEOUT_MS = 60_000;
+
+export interface MemberParts {
+  readonly member: Member;
+  readonly network: LinkNetwork;
+  /** Drives all periodic work. It has not been started. */
+  readonly heartbeat: Pulse;
+  readonly view: NodeView;
+  readonly traffic: Traffic;
+  readonly top: Top;
+  /** Returns the current metrics, optionally only those whose names have one of the prefixes. */
+  readonly exposition: (prefixes?: readonly string[]) => string;
+}
+
+export function assembleMember(context: NodeContext): MemberParts {
+  const { config, telemetry: probe, tracer, opened, peerTls: tls } = context;
+  const version = config.versionOverride || ETCD_VERSION;
+  const beats = new SharedBeats();
+  const traffic = new Traffic(clock, DEPTH_DEFAULT, config.debugTop);
+  const backups = createBackups(context, () => member);
+  // `Member` creates the network in its constructor.
+  let network!: LinkNetwork;
+  const member: Member = new Member(
+    opened,
+    memberOptions(config, version),
+    {
+      ...hostPorts(context),
+      network: (side) => {
+        const ports = { clock, random: newRandom(), probe, tracer, tls, traffic };
+        return (network = new LinkNetwork({ ...ports, startBeat: beats.start }, side));
+      },
+      process: processView({
+        dataDirectory: opened.home.path,
+        wantsCertificate: config.clientTls?.clientCertAuth ?? false,
+        metrics: (prefixes) => exposition(prefixes),
+        vars: () => debugVars(view),
+        load: (sinceMs) => probe.load.history(sinceMs),
+        top: (depth, limit, done) => top.get(depth, limit, done),
+      }),
+      backupFiles: backups?.directory,
+    },
+    context.hooks.seams,
+  );
+  const view = nodeView(member.replica, version);
+  const gauges = new Gauges(probe, member.replica, view, config);
+  const top = new Top({ store: opened.machine.store, watches: member.watches, clock, traffic });
+  const exposition = (prefixes: readonly string[] = []): string => {
+    gauges.collect();
+    return probe.exposition(prefixes);
+  };
+  const periodic = {
+    nextBeatMs: (wake: () => void) => member.nextBeatMs(wake),
+    beat: () => {
+      const nowMs = clock.monotonicMs();
+      member.beat();
+      backups?.schedule.tick(nowMs);
+      gauges.tick(nowMs);
+      beats.pass(nowMs);
+    },
+  };
+  const pulse = heartbeat(periodic, config.heartbeatMs, { clock, probe });
+  return { member, network, heartbeat: pulse, view, traffic, top, exposition };
+}
+
+/** The ports that do not refer back to the member. */
+function hostPorts(context: NodeContext): Omit<MemberPorts, 'network' | 'process' | 'backupFiles'> {
+  const { telemetry: probe, opened, hooks, peerTls: tls } = context;
+  return {
+    clock,
+    scheduler: SYSTEM_SCHEDULER,
+    probe,
+    tracer: context.tracer,
+    random: newRandom(),
+    later: (task, ms) => void (ms > 0 ? setTimeout(task, ms) : setImmediate(task)),
+    aboutPeers: new FileBlobStore(join(opened.home.path, 'member', 'peers')),
+    trailFile: new RollingFiles(join(opened.home.path, 'member'), 'trail'),
+    known: opened.known,
+    told: opened.told,
+    seeds: opened.seeds,
+    askMembers: (urls, done) => {
+      fetchCluster(urls, tls).then(
+        (cluster) => done(null, cluster),
+        (error: unknown) => done((error as Error).message, null),
+      );
+    },
+    askHashes: (revision, done) => {
+      const others = opened.machine.members.filter(({ id }) => id !== opened.memberId);
+      const request = { clusterId: opened.clusterId, revision, timeoutMs: HASH_TIMEOUT_MS, tls };
+      void askHashes(others, request, probe).then(done);
+    },
+    sha256,
+    newBackupId: () => randomBytes(8).toString('hex'),
+    newMemberId: (urls) => memberId(urls, String(Math.floor(clock.wallMs() / 1_000))),
+    auth: context.auth,
+    fatal: hooks.fatal,
+    removed: hooks.removed,
+  };
+}
+
+/** Returns null if `--backup-dir` is not set. */
+function createBackups(
+  { config, telemetry: probe, opened }: NodeContext,
+  member: () => Member,
+): { directory: BackupDirectory; schedule: BackupSchedule } | null {
+  if (config.backupDir === '') return null;
+  const intervalMs = config.backupIntervalMs;
+  const directory = new BackupDirectory(
+    { directory: config.backupDir, intervalMs, retention: config.backupRetention },
+    {
+      clusterId: hexId(opened.clusterId),
+      backups: () => member().backups,
+      verify: verifyBackupInWorker,
+      clock,
+      probe,
+    },
+  );
+  const isLeader = (): boolean => member().replica.isLeader;
+  const schedule = new BackupSchedule(intervalMs, { directory, clock, probe, isLeader });
+  return { directory, schedule };
+}
+
+function newRandom(): Random {
+  return new Random(randomInt(2 ** 32));
+}
+
+function sha256(): Sha256 {
+  const hash = createHash('sha256');
+  return {
+    update: (bytes) => void hash.update(bytes),
+    digest: () => new Uint8Array(hash.digest()),
+  };
+}

@@ -1,0 +1,4 @@
+/** Backups that a member writes to `--backup-dir`. */
+export { BackupDirectory } from './backup-directory.js';
+export { BackupSchedule } from './backup-schedule.js';
+export { runBackupWorker, verifyBackupInWorker } from './backup-verifier.js';
