@@ -19,7 +19,7 @@ import type { SpanSink } from './recorded-span.js';
 import type { OtlpSettings, Sampling, Signal, Temporality } from './settings.js';
 import { type SpanBatch, SpanBatches } from './span-batches.js';
 import { requestHead, spanJson } from './span-json.js';
-import type { OtlpPorts, OtlpProcess } from './start-otlp.js';
+import type { OtlpPorts, OtlpProcess } from './ports.js';
 import { TraceIds } from './trace-ids.js';
 import { ExportWatch, watched } from './watched-exporter.js';
 

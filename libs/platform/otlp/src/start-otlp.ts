@@ -1,20 +1,7 @@
 /** Starts what the settings ask for. Loads the SDK, which takes its time, only then. */
-import type { Probe, Tracer } from '@conclave/base';
-import type { MetricReading } from '@conclave/telemetry';
+import type { Tracer } from '@conclave/base';
+import type { OtlpPorts, OtlpProcess } from './ports.js';
 import type { OtlpSettings } from './settings.js';
-
-/** Who sends. */
-export interface OtlpProcess {
-  /** The member's or gateway's name. */
-  readonly name: string;
-  readonly version: string;
-}
-
-export interface OtlpPorts {
-  readonly probe: Probe;
-  /** All metrics as of now. */
-  readonly readings: () => readonly MetricReading[];
-}
 
 export interface Otlp {
   /** Null: traces are off. */
