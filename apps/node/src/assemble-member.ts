@@ -9,16 +9,16 @@ import { SharedBeats } from '@conclave/peer-links';
 import { ETCD_VERSION, SYSTEM_CLOCK as clock, SYSTEM_SCHEDULER } from '@conclave/process';
 import type { Sha256 } from '@conclave/snapshot';
 import { FileBlobStore, RollingFiles, memberId } from '@conclave/storage';
-import { Gauges } from './gauges.js';
+import { Gauges } from './monitoring/gauges.js';
 import { heartbeat } from './heartbeat.js';
 import type { NodeContext } from './node-context.js';
-import { nodeView } from './node-view.js';
-import { askHashes } from './peer-hash.js';
-import { fetchCluster } from './peer-http.js';
-import { LinkNetwork } from './peer-network.js';
-import { processView } from './process-view.js';
-import { DEPTH_DEFAULT, Top } from './top.js';
-import { Traffic } from './traffic.js';
+import { nodeView } from './monitoring/node-view.js';
+import { askHashes } from './peers/peer-hash.js';
+import { fetchCluster } from './peers/peer-http.js';
+import { LinkNetwork } from './peers/peer-network.js';
+import { processView } from './monitoring/process-view.js';
+import { DEPTH_DEFAULT, Top } from './monitoring/top.js';
+import { Traffic } from './monitoring/traffic.js';
 
 /** How long another member may take to hash its state for a corruption check. */
 const HASH_TIMEOUT_MS = 60_000;

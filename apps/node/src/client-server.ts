@@ -5,7 +5,7 @@ import { PROCESS_FILES, pprofPage } from '@conclave/telemetry';
 import type { MemberParts } from './assemble-member.js';
 import type { NodeConfig } from './config/node-config.js';
 import { type NodeContext, requestTimeoutMs } from './node-context.js';
-import { topPage } from './top.js';
+import { topPage } from './monitoring/top.js';
 
 export function createClientEndpoints(
   { config, telemetry, tracer, clientTls }: NodeContext,

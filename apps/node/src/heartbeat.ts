@@ -1,6 +1,6 @@
 import type { Clock, Probe } from '@conclave/base';
 import { Pulse, type PulseMember } from '@conclave/member';
-import { StallReport } from './stall-report.js';
+import { StallReport } from './monitoring/stall-report.js';
 
 /**
  * The pulse of a running member. The timer only asks for an immediate: Node runs timers before it reads

@@ -9,7 +9,7 @@ import { loadConfig, usage } from './config/load-config.js';
 import type { NodeConfig } from './config/node-config.js';
 import { openFailpoints } from './failpoints/open-failpoints.js';
 import { ConclaveNode } from './node.js';
-import { makeSelfSigned } from './self-signed.js';
+import { makeSelfSigned } from './bootstrap/self-signed.js';
 
 /** Set by the bundler; false leaves nothing of the failpoints in the bundle. */
 declare const CONCLAVE_FAILPOINTS: boolean;

@@ -4,7 +4,7 @@ import type { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
 import type { NodeConfig } from './config/node-config.js';
 import type { Seams } from './failpoints/seams.js';
-import type { OpenedNode } from './open-member.js';
+import type { OpenedNode } from './bootstrap/open-member.js';
 
 /** What a member needs from its process and its build. */
 export interface NodeHooks {

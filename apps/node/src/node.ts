@@ -7,13 +7,13 @@ import type { Replica } from '@conclave/replica';
 import { Tls } from '@conclave/sockets';
 import type { Telemetry } from '@conclave/telemetry';
 import { type MemberParts, assembleMember } from './assemble-member.js';
-import { authPorts } from './auth-ports.js';
+import { authPorts } from './auth/auth-ports.js';
 import { checkPortsFree, createClientEndpoints } from './client-server.js';
 import type { NodeConfig } from './config/node-config.js';
-import { checkInitialHash } from './initial-hash-check.js';
+import { checkInitialHash } from './bootstrap/initial-hash-check.js';
 import { type NodeContext, type NodeHooks, requestTimeoutMs } from './node-context.js';
-import { openMember } from './open-member.js';
-import { PeerServer } from './peer-server.js';
+import { openMember } from './bootstrap/open-member.js';
+import { PeerServer } from './peers/peer-server.js';
 import { welcomeText } from './welcome.js';
 
 const LEADER_TRANSFER_MS = 500;

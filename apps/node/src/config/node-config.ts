@@ -18,7 +18,7 @@ import { featureGates } from './feature-gates.js';
 import { checkSupport } from './flag-support.js';
 import { DEFAULT_FLAGS, FLAG_TABLE, type NodeFlags } from './flag-table.js';
 import { type Bootstrap, readBootstrap } from './bootstrap-config.js';
-import { type InitialMember, checkLocalName, parseInitialCluster } from './founding-flags.js';
+import { type InitialMember, checkLocalName, parseInitialCluster } from './initial-cluster.js';
 import { type TlsConfig, readTlsConfig } from './tls-config.js';
 
 /** What a node is started with: typed, defaults filled in, every fault found. Frozen. */

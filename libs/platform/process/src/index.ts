@@ -1,7 +1,7 @@
 /** Flag parsing, configuration and process lifecycle for every Conclave program. */
-export { CommandLine, type FlagSyntax, parseArguments } from './command-line.js';
-export { type ConfigProblems, type ConfigResult, configError } from './config-result.js';
-export { type DialFiles, readDialFiles, readDialSecrets } from './dial-secrets.js';
+export { CommandLine, type FlagSyntax, parseArguments } from './flags/command-line.js';
+export { type ConfigProblems, type ConfigResult, configError } from './config/config-result.js';
+export { type DialFiles, readDialFiles, readDialSecrets } from './config/dial-secrets.js';
 export {
   CONSOLE_FLAG,
   type EndpointConfig,
@@ -10,9 +10,9 @@ export {
   METRICS_FLAG,
   ORIGIN_FLAGS,
   readEndpointConfig,
-} from './endpoint-flags.js';
-export { type FlagName, FlagReader, type Settings } from './flag-reader.js';
-export { type ServerFlag, defineFlags, formatFlagHelp } from './flag-table.js';
+} from './config/endpoint-flags.js';
+export { type FlagName, FlagReader, type Settings } from './flags/flag-reader.js';
+export { type ServerFlag, defineFlags, formatFlagHelp } from './flags/flag-table.js';
 export {
   type Flag,
   checkValue,
@@ -20,7 +20,7 @@ export {
   parseBool,
   parseDurationMs,
   parseWaitMs,
-} from './flag-values.js';
+} from './flags/flag-values.js';
 export { SYSTEM_CLOCK, SYSTEM_SCHEDULER, logListening } from './host.js';
 export {
   type LogConfig,
@@ -28,8 +28,8 @@ export {
   logFormatArgument,
   readLogConfig,
   withLogFormat,
-} from './log-flags.js';
-export type { Life } from './process-life.js';
+} from './config/log-flags.js';
+export type { Life } from './lifecycle.js';
 export { runService } from './run-service.js';
 export {
   type Environment,
@@ -38,8 +38,12 @@ export {
   findFlag,
   obsoleteFlagWarning,
   readServerSettings,
-} from './server-settings.js';
-export { type ServiceDefinition, loadServiceConfig, serviceUsage } from './service-config.js';
+} from './flags/server-settings.js';
+export {
+  type ServiceDefinition,
+  loadServiceConfig,
+  serviceUsage,
+} from './config/service-config.js';
 export {
   CIPHER_FLAGS,
   CLIENT_TLS_FLAGS,
@@ -48,6 +52,6 @@ export {
   checkListeners,
   readClientTls,
   readTlsFiles,
-} from './tls-flags.js';
-export { httpUrlErrors, isHttpUrl, listenUrlErrors, parseCredentials } from './url-flags.js';
+} from './config/tls-flags.js';
+export { httpUrlErrors, isHttpUrl, listenUrlErrors, parseCredentials } from './config/url-flags.js';
 export { CONCLAVE_VERSION, ETCD_VERSION, ownVersionText, versionText } from './version.js';

@@ -2,8 +2,8 @@
 import type { MetricSpec, Tracer } from '@conclave/base';
 import { NO_TRACING_FLAGS, type TracingFlags, otlpSettings, startOtlp } from '@conclave/otlp';
 import { SilentTelemetry, Telemetry } from '@conclave/telemetry';
-import type { LogConfig } from './log-flags.js';
-import { type Life, type Program, runProgram } from './process-life.js';
+import type { LogConfig } from './config/log-flags.js';
+import { type Life, type Program, runProgram } from './lifecycle.js';
 import { CONCLAVE_VERSION } from './version.js';
 
 /** A program that serves; `Config` is what its flags say. */

@@ -1,7 +1,7 @@
 import { METRIC_CATALOGUE, type MetricSpec, NO_PROBE, counter, seriesOf } from '@conclave/base';
 
 import { GATEWAY_CATALOGUE, NODE_CATALOGUE, PROCESS_CATALOGUE } from './catalogue.js';
-import { formatFloat } from './exposition.js';
+import { formatFloat } from './metrics/exposition.js';
 import { SilentTelemetry } from './silent-telemetry.js';
 import { Telemetry, type TelemetryOptions } from './telemetry.js';
 

@@ -17,11 +17,16 @@ import {
   type ProbeSeries,
 } from '@conclave/base';
 
-import { LoadRecorder } from './load-recorder.js';
-import { Logger, type LoggerOptions } from './logger.js';
-import { ProcessMetrics } from './process-metrics.js';
-import { RecentMetrics } from './recent.js';
-import { type Labels, type MetricReading, MetricRegistry, type Series } from './registry.js';
+import { LoadRecorder } from './metrics/load-recorder.js';
+import { Logger, type LoggerOptions } from './logging/logger.js';
+import { ProcessMetrics } from './metrics/process-metrics.js';
+import { RecentMetrics } from './metrics/recent.js';
+import {
+  type Labels,
+  type MetricReading,
+  MetricRegistry,
+  type Series,
+} from './metrics/registry.js';
 
 export interface TelemetryOptions {
   readonly log: LoggerOptions;

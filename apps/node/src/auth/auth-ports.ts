@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { AuthPorts } from '@conclave/api';
 import type { JwtKeys } from '@conclave/auth';
 import type { Clock, Probe } from '@conclave/base';
-import type { AuthConfig, TokenConfig } from './config/auth-config.js';
+import type { AuthConfig, TokenConfig } from '../config/auth-config.js';
 import { openJwtKeys } from './jwt-keys.js';
 import { BcryptPasswords } from './passwords.js';
 

@@ -1,8 +1,8 @@
 import { type NodeView, versionsJson } from '@conclave/client-endpoints';
 import { AddressRule, Http1Server, PortListener, parseDialUrl } from '@conclave/sockets';
 import { PROCESS_FILES } from '@conclave/telemetry';
-import type { NodeContext } from './node-context.js';
-import type { OpenedNode } from './open-member.js';
+import type { NodeContext } from '../node-context.js';
+import type { OpenedNode } from '../bootstrap/open-member.js';
 import { peerHttp } from './peer-http.js';
 import type { LinkNetwork } from './peer-network.js';
 

@@ -1,15 +1,15 @@
 /** Configuration of the gateway and the discovery service, which have no configuration file. */
 import { type ConfigProblems, type ConfigResult, configError } from './config-result.js';
-import { FlagReader } from './flag-reader.js';
-import { type ServerFlag, formatFlagHelp } from './flag-table.js';
-import { parseWaitMs } from './flag-values.js';
+import { FlagReader } from '../flags/flag-reader.js';
+import { type ServerFlag, formatFlagHelp } from '../flags/flag-table.js';
+import { parseWaitMs } from '../flags/flag-values.js';
 import { logFormatArgument, withLogFormat } from './log-flags.js';
 import {
   type Environment,
   type ServerFlagTable,
   invalidValueMessage,
   readServerSettings,
-} from './server-settings.js';
+} from '../flags/server-settings.js';
 
 export interface ServiceDefinition<F extends ServerFlag, Config> extends ServerFlagTable<F> {
   /** One sentence for `--help`. */

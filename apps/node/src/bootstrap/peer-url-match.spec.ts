@@ -1,4 +1,4 @@
-import { findAt } from './same-places.js';
+import { findAt } from './peer-url-match.js';
 
 const HOSTS: Readonly<Record<string, readonly string[]>> = {
   'etcd-0.etcd': ['10.0.0.1', 'fd00::1'],

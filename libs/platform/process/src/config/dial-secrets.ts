@@ -2,8 +2,8 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
-import type { FlagSubset } from './flag-reader.js';
-import type { Flag } from './flag-values.js';
+import type { FlagSubset } from '../flags/flag-reader.js';
+import type { Flag } from '../flags/flag-values.js';
 
 /** '': not given. */
 export interface DialFiles {

@@ -2,8 +2,8 @@
 import type { LogLevel } from '@conclave/base';
 import { LOG_ROTATION_DEFAULT, type LogRotation, logRotationOf } from '@conclave/telemetry';
 import type { ConfigError } from './config-result.js';
-import type { FlagSubset } from './flag-reader.js';
-import type { FlagsOf } from './flag-table.js';
+import type { FlagSubset } from '../flags/flag-reader.js';
+import type { FlagsOf } from '../flags/flag-table.js';
 
 export interface LogConfig {
   readonly logLevel: LogLevel;

@@ -3,7 +3,7 @@
  * are those of Go's flag package.
  */
 import { lastValues, parseArguments } from './command-line.js';
-import { type ConfigError, type ShowRequest, configError } from './config-result.js';
+import { type ConfigError, type ShowRequest, configError } from '../config/config-result.js';
 import type { Settings } from './flag-reader.js';
 import { type CheckedValue, type Flag, checkValue, nearest } from './flag-values.js';
 

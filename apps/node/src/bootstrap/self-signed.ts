@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Probe } from '@conclave/base';
 import { makeCertificate, readCertificate, writePair } from '@conclave/certs';
-import type { SelfSigned } from './config/tls-config.js';
+import type { SelfSigned } from '../config/tls-config.js';
 
 /** Those that are there and have not ended stay: clients may have learnt them. */
 export async function makeSelfSigned(wanted: readonly SelfSigned[], probe: Probe): Promise<void> {

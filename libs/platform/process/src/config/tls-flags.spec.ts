@@ -1,6 +1,6 @@
-import { FlagReader } from './flag-reader.js';
-import { defineFlags } from './flag-table.js';
-import type { Flag } from './flag-values.js';
+import { FlagReader } from '../flags/flag-reader.js';
+import { defineFlags } from '../flags/flag-table.js';
+import type { Flag } from '../flags/flag-values.js';
 import {
   CIPHER_FLAGS,
   CLIENT_TLS_FLAGS,

@@ -5,9 +5,9 @@
 import type { TlsFiles, TlsVersion } from '@conclave/base';
 import { cipherFault, cipherWarnings } from '@conclave/sockets';
 import type { ConfigProblems } from './config-result.js';
-import type { FlagReader } from './flag-reader.js';
-import type { FlagsOf } from './flag-table.js';
-import type { Flag } from './flag-values.js';
+import type { FlagReader } from '../flags/flag-reader.js';
+import type { FlagsOf } from '../flags/flag-table.js';
+import type { Flag } from '../flags/flag-values.js';
 
 /** Of every program that serves clients: how it does so by `https`. */
 export const CLIENT_TLS_FLAGS = [

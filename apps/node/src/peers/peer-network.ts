@@ -15,7 +15,7 @@ import type { PeerNetwork, PeerSide } from '@conclave/member';
 import type { OutgoingEvents, OutgoingStream } from '@conclave/snapshot';
 import { tracedHandler } from '@conclave/telemetry';
 import type { RaftMessage } from '@conclave/wire';
-import type { Traffic } from './traffic.js';
+import type { Traffic } from '../monitoring/traffic.js';
 
 export interface PeerNetworkPorts {
   readonly clock: Clock;

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { peerUrlFault } from './founding-flags.js';
+import { peerUrlFault } from './initial-cluster.js';
 import { loadConfig } from './load-config.js';
 
 test.each([

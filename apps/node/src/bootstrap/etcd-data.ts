@@ -7,8 +7,8 @@ import * as path from 'node:path';
 import { ConclaveError, type Probe, shellWord } from '@conclave/base';
 import { convertRestoredDirectory } from '@conclave/migration';
 import { holdsEtcd } from '@conclave/storage';
-import { DEFAULT_FLAGS } from './config/flag-table.js';
-import type { NodeConfig } from './config/node-config.js';
+import { DEFAULT_FLAGS } from '../config/flag-table.js';
+import type { NodeConfig } from '../config/node-config.js';
 
 type Flags = Pick<
   NodeConfig,

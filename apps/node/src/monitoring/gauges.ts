@@ -4,8 +4,8 @@ import { ALARM_NAMES } from '@conclave/member';
 import type { Replica } from '@conclave/replica';
 import type { Alarm } from '@conclave/statemachine';
 import type { Telemetry } from '@conclave/telemetry';
-import { GATES } from './config/feature-gates.js';
-import type { NodeConfig } from './config/node-config.js';
+import { GATES } from '../config/feature-gates.js';
+import type { NodeConfig } from '../config/node-config.js';
 
 const PERIOD_MS = 1_000;
 const ALARMS_MAX = 256;

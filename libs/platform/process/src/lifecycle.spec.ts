@@ -1,7 +1,7 @@
 // The life of a process, on one that is only written down.
 import { Telemetry } from '@conclave/telemetry';
-import type { ConfigResult } from './config-result.js';
-import { type Life, type ProcessPort, runProgram } from './process-life.js';
+import type { ConfigResult } from './config/config-result.js';
+import { type Life, type ProcessPort, runProgram } from './lifecycle.js';
 import { DatagramSocket } from './testing/datagram-socket.js';
 
 /** What a process does, in order; signals come by `signal`. */

@@ -1,4 +1,4 @@
-import { Telemetry } from './telemetry.js';
+import { Telemetry } from '../telemetry.js';
 
 const MINUTE_MS = 60_000;
 

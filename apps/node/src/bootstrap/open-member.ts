@@ -15,12 +15,12 @@ import {
 } from '@conclave/member';
 import { type MemberRecord, featureTooLow } from '@conclave/statemachine';
 import { MemberDirectory, clusterId, holdsMember, memberId } from '@conclave/storage';
-import { foundingMembers } from './bootstrap.js';
-import type { InitialMember } from './config/founding-flags.js';
-import type { NodeConfig } from './config/node-config.js';
+import { foundingMembers } from './discover-members.js';
+import type { InitialMember } from '../config/initial-cluster.js';
+import type { NodeConfig } from '../config/node-config.js';
 import { convertOrRejectEtcdData } from './etcd-data.js';
-import { fetchCluster } from './peer-http.js';
-import { findAt } from './same-places.js';
+import { fetchCluster } from '../peers/peer-http.js';
+import { findAt } from './peer-url-match.js';
 
 export interface OpenedNode extends OpenedMember {
   readonly home: MemberDirectory;

@@ -10,7 +10,7 @@
  */
 import { writeSync } from 'node:fs';
 import { type LogFormat, Logger, type Telemetry } from '@conclave/telemetry';
-import type { ConfigResult } from './config-result.js';
+import type { ConfigResult } from './config/config-result.js';
 import { tellReady } from './service-manager.js';
 
 /** One of our processes, by what only it knows. */

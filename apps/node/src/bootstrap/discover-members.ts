@@ -17,9 +17,9 @@ import {
 } from '@conclave/discovery';
 import { readDialSecrets } from '@conclave/process';
 import { Client } from '@conclave/sdk';
-import type { V3Discovery } from './config/bootstrap-config.js';
-import { type InitialMember, parseInitialCluster } from './config/founding-flags.js';
-import type { NodeConfig } from './config/node-config.js';
+import type { V3Discovery } from '../config/bootstrap-config.js';
+import { type InitialMember, parseInitialCluster } from '../config/initial-cluster.js';
+import type { NodeConfig } from '../config/node-config.js';
 import { memberId } from '@conclave/storage';
 
 const DNS: SrvPorts = {

@@ -3,7 +3,7 @@ import type { OpenedMember } from '@conclave/member';
 import type { Tls } from '@conclave/sockets';
 import type { HashResult } from '@conclave/mvcc';
 import { differing } from '@conclave/replica';
-import { askHashes } from './peer-hash.js';
+import { askHashes } from '../peers/peer-hash.js';
 
 /**
  * Compares the state of a member that was here before with those that run, before it serves or votes.

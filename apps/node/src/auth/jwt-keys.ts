@@ -12,7 +12,7 @@ import {
 } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { JwtKeys } from '@conclave/auth';
-import type { JwtConfig } from './config/auth-config.js';
+import type { JwtConfig } from '../config/auth-config.js';
 
 const CURVES: Readonly<Record<string, string>> = {
   ES256: 'prime256v1',
