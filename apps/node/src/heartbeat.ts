@@ -3,9 +3,9 @@ import { Pulse, type PulseMember } from '@conclave/member';
 import { StallReport } from './monitoring/stall-report.js';
 
 /**
- * The pulse of a running member. The timer only asks for an immediate: Node runs timers before it reads
- * sockets, so after a stall of ours a beat straight from the timer would count heartbeats as missed that lie
- * in the socket buffer.
+ * Creates the timer that drives the member. The timer only schedules an immediate, because Node
+ * runs timers before it reads sockets. After a stall, a tick straight from the timer would count
+ * heartbeats as missed that are waiting in a socket buffer.
  */
 export function heartbeat(
   member: PulseMember,

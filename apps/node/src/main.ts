@@ -1,4 +1,4 @@
-/** `conclave-node`: what starts when its process does. */
+/** The entry point of `conclave-node`. */
 import { isMainThread } from 'node:worker_threads';
 import { runBackupWorker } from '@conclave/backup';
 import type { Tracer } from '@conclave/base';
@@ -11,14 +11,20 @@ import { openFailpoints } from './failpoints/open-failpoints.js';
 import { ConclaveNode } from './node.js';
 import { makeSelfSigned } from './bootstrap/self-signed.js';
 
-/** Set by the bundler; false leaves nothing of the failpoints in the bundle. */
+/** Set by the bundler. If it is false, the failpoint code is left out of the bundle. */
 declare const CONCLAVE_FAILPOINTS: boolean;
-/** Set by the bundler for an older build in a test: it supports features up to this one; else null. */
+/**
+ * Set by the bundler to imitate an older build in tests: the highest supported feature number, or
+ * null.
+ */
 declare const CONCLAVE_FEATURE_MAX: number | null;
-/** Set by the bundler; false makes a member without metrics and traces, to measure what they cost. */
+/**
+ * Set by the bundler. If it is false, metrics and traces are disabled so that their cost can be
+ * measured.
+ */
 declare const CONCLAVE_TELEMETRY: boolean;
 
-/** The process ends by then, whatever hangs. */
+/** The process exits after this time even if shutdown has not finished. */
 const STOP_MS_MAX = 5_000;
 
 function removed(life: Life, lastWordsMs: number): void {

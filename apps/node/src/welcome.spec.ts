@@ -17,13 +17,13 @@ beforeEach(() => {
 });
 afterEach(() => fs.rmSync(bin, { recursive: true }));
 
-test('says where the data are, and the first command by the name that the path has', () => {
+test('prints the data directory, and the bare command if it is on the PATH', () => {
   const text = welcomeText({ ...OPTIONS, searchPath: `/nowhere${path.delimiter}${bin}` });
   expect(text).toContain('Data directory: /home/ann/default.etcd\n');
   expect(text).toContain('\n  conclavectl put greeting hello\n');
 });
 
-test('names the whole file where no other terminal finds the command, as with npx', () => {
+test('prints the full path if the command is only on the PATH of npx', () => {
   const ofNpx = path.join(bin, 'node_modules', '.bin');
   fs.mkdirSync(ofNpx, { recursive: true });
   fs.writeFileSync(path.join(ofNpx, 'conclavectl'), '');
@@ -31,7 +31,7 @@ test('names the whole file where no other terminal finds the command, as with np
   expect(text).toContain('\n  /opt/conclave/dist/conclavectl.js put greeting hello\n');
 });
 
-test('a port of its own is part of the command', () => {
+test('adds --endpoints for a non-default port', () => {
   const text = welcomeText({
     ...OPTIONS,
     clientUrl: 'http://127.0.0.1:12379',
@@ -40,7 +40,7 @@ test('a port of its own is part of the command', () => {
   expect(text).toContain('\n  conclavectl --endpoints 127.0.0.1:12379 put greeting hello\n');
 });
 
-test('no command is promised where certificates are needed', () => {
+test('suggests no commands for an https URL', () => {
   const text = welcomeText({ ...OPTIONS, clientUrl: 'https://localhost:2379' });
   expect(text).toContain('https://localhost:2379');
   expect(text).not.toContain('put');

@@ -1,4 +1,4 @@
-/** What a person at a terminal is told by a member that was just born: where it is, and what to try. */
+/** The text that a new member prints on a terminal: its address, and commands to try. */
 import fs from 'node:fs';
 import path from 'node:path';
 import { CONCLAVE_VERSION } from '@conclave/process';
@@ -7,11 +7,11 @@ const DEFAULT_PORT = '2379';
 
 export interface WelcomeOptions {
   readonly dataDirectory: string;
-  /** What clients are told to call. */
+  /** The advertised client URL. */
   readonly clientUrl: string;
-  /** The script that runs; the others lie beside it. */
+  /** The path of the running script. The other programs are in the same directory. */
   readonly script: string;
-  /** `PATH`. */
+  /** The value of `PATH`. */
   readonly searchPath: string;
 }
 
@@ -23,7 +23,7 @@ export function welcomeText(options: WelcomeOptions): string {
     `Data directory: ${options.dataDirectory}`,
   ];
   const { protocol, port, host } = new URL(url);
-  // With TLS it takes more than a line.
+  // With TLS, the example commands would also need certificate flags.
   if (protocol === 'http:') {
     const where = port === DEFAULT_PORT ? '' : ` --endpoints ${host}`;
     const tool = `${toolOf(options)}${where}`;
@@ -33,7 +33,10 @@ export function welcomeText(options: WelcomeOptions): string {
   return `${lines.join('\n')}\n\n`;
 }
 
-/** What starts `conclavectl` in any terminal. npx has it on the path of its own command only. */
+/**
+ * Returns a command that starts `conclavectl` in another terminal. The directory that npx adds to
+ * `PATH` does not count.
+ */
 function toolOf({ script, searchPath }: WelcomeOptions): string {
   const places = searchPath.split(path.delimiter).filter((place) => path.isAbsolute(place));
   const isFound = places.some(

@@ -1,4 +1,4 @@
-/** What a member's authentication gets from the machine, as the operator asks for it. */
+/** Provides password hashing, token signing and randomness for authentication. */
 import { randomBytes } from 'node:crypto';
 import type { AuthPorts } from '@conclave/api';
 import type { JwtKeys } from '@conclave/auth';
@@ -7,10 +7,10 @@ import type { AuthConfig, TokenConfig } from '../config/auth-config.js';
 import { openJwtKeys } from './jwt-keys.js';
 import { BcryptPasswords } from './passwords.js';
 
-/** Gives no token and takes none: users are known by their certificates. */
+/** Neither issues nor accepts tokens. Users authenticate with client certificates. */
 const NO_KEYS: JwtKeys = { algorithm: 'none', sign: () => null, verify: () => false };
 
-/** Throws with one clear line when a file of keys cannot be used. */
+/** Throws if a key file cannot be used. */
 export function authPorts(
   { token, bcryptCost }: AuthConfig,
   clock: Clock,
@@ -24,7 +24,7 @@ export function authPorts(
   };
 }
 
-/** Null: simple tokens. */
+/** Returns null for simple tokens. */
 function jwtOf(token: TokenConfig): AuthPorts['jwt'] {
   switch (token.type) {
     case 'simple':

@@ -39,16 +39,19 @@ function config(algorithm: string, pair: Pair): Parameters<typeof openJwtKeys>[0
   };
 }
 
-test.each(Object.entries(PAIRS))('%s signs what its public key alone verifies', (name, pair) => {
-  const given = config(name, pair);
-  const token = signJwt(openJwtKeys(given), CLAIMS) as string;
-  const verifier = openJwtKeys({ ...given, privateKeyFile: '' });
-  expect(readJwt(verifier, token, 1)).toEqual(CLAIMS);
-  expect(signJwt(verifier, CLAIMS)).toBeNull();
-  expect(readJwt(verifier, `${token.slice(0, -8)}AAAAAAAA`, 1)).toBeNull();
-});
+test.each(Object.entries(PAIRS))(
+  '%s signatures are verified with only the public key',
+  (name, pair) => {
+    const given = config(name, pair);
+    const token = signJwt(openJwtKeys(given), CLAIMS) as string;
+    const verifier = openJwtKeys({ ...given, privateKeyFile: '' });
+    expect(readJwt(verifier, token, 1)).toEqual(CLAIMS);
+    expect(signJwt(verifier, CLAIMS)).toBeNull();
+    expect(readJwt(verifier, `${token.slice(0, -8)}AAAAAAAA`, 1)).toBeNull();
+  },
+);
 
-test('HS256 signs with the bytes of a file', () => {
+test('HS256 uses the contents of the file as the secret', () => {
   const secret = { type: 'jwt', algorithm: 'HS256', publicKeyFile: '', ttlMs: 1 } as const;
   const keys = openJwtKeys({ ...secret, privateKeyFile: fileOf('secret', 'abc') });
   const token = signJwt(keys, CLAIMS) as string;
@@ -57,7 +60,7 @@ test('HS256 signs with the bytes of a file', () => {
   expect(readJwt(others, token, 1)).toBeNull();
 });
 
-test('a token that jwt.io shows for HS256 is read, so the form is that of others', () => {
+test('verifies the HS256 example from jwt.io', () => {
   const privateKeyFile = fileOf('io', 'your-256-bit-secret');
   const keys = openJwtKeys({
     ...{ type: 'jwt', algorithm: 'HS256', publicKeyFile: '', privateKeyFile, ttlMs: 1 },
@@ -69,7 +72,7 @@ test('a token that jwt.io shows for HS256 is read, so the form is that of others
   expect(keys.verify(Buffer.from(text), signature)).toBe(true);
 });
 
-test('files that cannot be used are named', () => {
+test('names the file that cannot be used', () => {
   const given = config('RS256', RSA);
   const open = (change: Partial<typeof given>) => () => openJwtKeys({ ...given, ...change });
   expect(open({ privateKeyFile: '/none' })).toThrow('--auth-token: cannot read /none');

@@ -1,4 +1,4 @@
-/** The keys that sign tokens (RFC 7518), out of the operator's files; read once, at the start. */
+/** Loads the keys that sign and verify JWTs (RFC 7518). The files are read once, at start-up. */
 import {
   type KeyObject,
   type SigningOptions,
@@ -20,7 +20,7 @@ const CURVES: Readonly<Record<string, string>> = {
   ES512: 'secp521r1',
 };
 
-/** Throws with one clear line when a file cannot be used. */
+/** Throws if a key file cannot be used. */
 export function openJwtKeys({ algorithm, publicKeyFile, privateKeyFile }: JwtConfig): JwtKeys {
   const hash = algorithm === 'EdDSA' ? null : `sha${algorithm.slice(2)}`;
   if (algorithm.startsWith('HS')) return secretKeys(algorithm, hash ?? '', read(privateKeyFile));

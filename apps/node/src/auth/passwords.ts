@@ -1,31 +1,31 @@
 /**
- * `Passwords` by bcrypt, on Node's pool of threads: so few at a time that whoever does something else gets
- * on, so few waiting that nobody waits in vain.
+ * Hashes and verifies passwords with bcrypt on Node's thread pool. Concurrency is limited so that
+ * other work can proceed, and the queue is limited so that requests do not time out in it.
  *
- * A password that was found right is known again without the work, by a digest under a key that nobody
- * outside this process has: a thousand clients of one user that come back at once cost one check. Wrong
- * ones cost their full price.
+ * A correct password is cached as an HMAC under a key that never leaves this process. A thousand
+ * clients that reconnect as one user therefore cost one bcrypt check. Wrong passwords are never
+ * cached.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import type { PasswordRefusal, Passwords, Probe } from '@conclave/base';
 
-/** What this file uses of npm `bcrypt`; it is loaded when the first password comes. */
+/** The part of the `bcrypt` package that is used. It is loaded on first use. */
 interface Bcrypt {
   hash(password: string, cost: number): Promise<string>;
   compare(password: string, hash: string): Promise<boolean>;
 }
 
 export interface PasswordOptions {
-  /** Of new hashes: twice the work with each step. */
+  /** The cost of new hashes. Each increment doubles the work. */
   readonly cost: number;
-  /** At a time; default: half of the processors. */
+  /** The number of concurrent jobs. Defaults to half of the processors. */
   readonly parallel?: number;
-  /** More are refused; default 64, some seconds of work. */
+  /** The queue length. Defaults to 64, which is a few seconds of work. */
   readonly waitingMax?: number;
 }
 
-/** Bytes that bcrypt looks at. */
+/** bcrypt ignores any further bytes. */
 const PASSWORD_BYTES_MAX = 72;
 const KNOWN_MAX = 1_024;
 
@@ -33,7 +33,7 @@ type HashDone = Parameters<Passwords['hash']>[1];
 type VerifyDone = Parameters<Passwords['verify']>[2];
 
 interface Job {
-  /** Answers without work, if what was learnt meanwhile is enough. */
+  /** Completes the job from the cache, if the password was verified while it was queued. */
   answerKnown(): boolean;
   work(bcrypt: Bcrypt): Promise<void>;
   refuse(refusal: PasswordRefusal): void;
@@ -47,7 +47,7 @@ export class BcryptPasswords implements Passwords {
   readonly #load: () => Bcrypt;
   #waiting: Job[] = [];
   #running = 0;
-  /** Hash to digest of its password. */
+  /** Maps a bcrypt hash to the HMAC of its password. */
   readonly #known = new Map<string, Buffer>();
   readonly #key = randomBytes(32);
 
@@ -109,7 +109,7 @@ export class BcryptPasswords implements Passwords {
     }
   }
 
-  /** An addon that this machine has not must not end the member. */
+  /** A missing native addon fails the job, not the member. */
   async #run(job: Job): Promise<void> {
     this.#running++;
     try {

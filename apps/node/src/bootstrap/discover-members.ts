@@ -1,6 +1,6 @@
 /**
- * The members that a new member begins with, where flags name a place to ask instead of the members: a
- * discovery token or DNS. Asked once, before there is any data; never again.
+ * Resolves the initial cluster from a discovery token or from DNS. This happens only while the
+ * member has no data.
  */
 import { Resolver, lookup } from 'node:dns/promises';
 import type { Probe } from '@conclave/base';
@@ -31,8 +31,8 @@ const DNS: SrvPorts = {
 };
 
 /**
- * Throws with one clear line. Waits for as long as the service is away or the cluster has not all of its
- * members: like etcd, for ever.
+ * Returns the initial members. Like etcd, it waits indefinitely while the discovery service is
+ * unavailable or some members have not registered.
  */
 export async function foundingMembers(
   config: NodeConfig,
@@ -40,7 +40,7 @@ export async function foundingMembers(
   dns: SrvPorts = DNS,
 ): Promise<readonly InitialMember[]> {
   const { bootstrap } = config;
-  // A member that joins what is there asks that; only DNS can tell it where.
+  // A token is only for a new cluster. A joining member can still find the cluster through DNS.
   const asksToken = config.initialClusterState === 'new';
   switch (bootstrap.type) {
     case 'static':
@@ -85,7 +85,7 @@ async function byToken(
   }
 }
 
-/** etcd's advice, in its words. */
+/** Logs advice for the error, with etcd's messages where etcd has them. */
 function advise(error: DiscoveryError, config: NodeConfig, probe: Probe): void {
   const token = { 'discovery-token': config.initialClusterToken };
   if (error.code === 'duplicate-id') {

@@ -10,7 +10,7 @@ const FLAGS = {
   advertisePeerURLs: ['http://localhost:2380'],
 };
 
-test('the command that moves the data of an etcd has the flags that this member has', () => {
+test('the suggested migrate command repeats the flags of this member', () => {
   expect(migrateCommand(FLAGS)).toBe(
     'conclavectl migrate --from-data-dir /var/lib/etcd --data-dir /var/lib/etcd.conclave',
   );
@@ -27,7 +27,7 @@ test('the command that moves the data of an etcd has the flags that this member 
   );
 });
 
-test('a shell gets the words as they are', () => {
+test('the suggested command is quoted for a shell', () => {
   const name = `it's $HOME; *`;
   const command = migrateCommand({ ...FLAGS, name });
   const words = execFileSync('sh', ['-c', command.replace('conclavectl', `printf '%s\\n'`)], {

@@ -40,7 +40,7 @@ export async function convertOrRejectEtcdData(config: Flags, probe: Probe): Prom
   );
 }
 
-/** As it can be given to a shell; flags that have the default of `migrate` are left out. */
+/** Returns the command, quoted for a shell. Flags that have their default value are omitted. */
 export function migrateCommand(config: Flags): string {
   const { dataDir, walDir, name, initialCluster, initialClusterToken, advertisePeerURLs } = config;
   const cluster = initialCluster.flatMap((m) => m.peerURLs.map((url) => `${m.name}=${url}`)).join();

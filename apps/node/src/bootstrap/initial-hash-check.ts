@@ -6,9 +6,9 @@ import { differing } from '@conclave/replica';
 import { askHashes } from '../peers/peer-hash.js';
 
 /**
- * Compares the state of a member that was here before with those that run, before it serves or votes.
- * Throws when it differs from them: unless a majority of the cluster has the same as it, which means that
- * another one is wrong. Who is not there, or has compacted further, cannot be compared, and that is said.
+ * Compares the state hash of a restarting member with the running members, before it serves or
+ * votes. Throws if the hashes differ, unless a majority of the cluster agrees with this member.
+ * Members that are unreachable or have a different compaction revision are skipped.
  */
 export async function checkInitialHash(
   member: Pick<OpenedMember, 'clusterId' | 'memberId' | 'machine'>,

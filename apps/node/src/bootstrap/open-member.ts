@@ -1,4 +1,7 @@
-/** Who this member is by its flags, its directory and the members that run; then its data are opened. */
+/**
+ * Determines the member's identity from its flags, its data directory and the running members, and
+ * opens its data.
+ */
 import { randomBytes } from 'node:crypto';
 import type { Tls } from '@conclave/sockets';
 import { ConclaveError, type Probe, type Scheduler } from '@conclave/base';
@@ -24,11 +27,13 @@ import { findAt } from './peer-url-match.js';
 
 export interface OpenedNode extends OpenedMember {
   readonly home: MemberDirectory;
-  /** Who there is before the log says it; empty for a member that was here before. */
+  /** The members that are known before the log is applied. Empty after a restart. */
   readonly known: readonly KnownPeer[];
-  /** The members by the flags, or by what the flags say to ask. */
+  /** The initial cluster, from the flags or from discovery. */
   readonly told: readonly InitialMember[];
-  /** Peer URLs of the others by the flags: whom to ask who is in the cluster. */
+  /**
+   * The peer URLs of the other initial members, which can be queried for the current membership.
+   */
   readonly seeds: readonly string[];
 }
 
@@ -36,9 +41,9 @@ export interface OpenPorts {
   readonly probe: Probe;
   readonly scheduler: Scheduler;
   readonly fatal: (message: string) => void;
-  /** The highest feature number this build can apply under. */
+  /** The highest feature number that this build supports. */
   readonly featureSupported: number;
-  /** For members at `https` URLs; null or absent: what Node trusts. */
+  /** For `https` peer URLs. If it is not set, Node's default CAs are used. */
   readonly peerTls?: Tls | null;
 }
 
@@ -48,7 +53,7 @@ interface Birth {
   readonly known: readonly KnownPeer[];
 }
 
-/** Opens the data directory, or makes it. Throws a ConclaveError or Error with one clear line. */
+/** Opens or creates the data directory. Errors have a one-line message for the operator. */
 export async function openMember(given: NodeConfig, ports: OpenPorts): Promise<OpenedNode> {
   await convertOrRejectEtcdData(given, ports.probe);
   if (!holdsMember(given.dataDir)) await checkAdvertised(given);
@@ -94,7 +99,10 @@ function opened(
   });
 }
 
-/** What `--initial-cluster` says of this member, and where it says that it is reached, are one place. */
+/**
+ * Checks that `--initial-cluster` and `--initial-advertise-peer-urls` give this member the same
+ * addresses.
+ */
 async function checkAdvertised(config: NodeConfig): Promise<void> {
   const { name, advertisePeerURLs: told } = config;
   const self = config.initialCluster.find((m) => m.name === name);
@@ -143,7 +151,10 @@ async function birthOf(
   return { identity, beginning: foundedWith(founders), known: founders };
 }
 
-/** The members that run tell who they are; our own entry was made by MemberAdd. */
+/**
+ * Fetches the membership from the running members. MemberAdd has already created this member's
+ * entry.
+ */
 async function join(
   config: NodeConfig,
   featureSupported: number,

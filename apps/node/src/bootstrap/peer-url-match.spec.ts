@@ -24,18 +24,18 @@ test.each([
   ['http://etcd-0.etcd:2380', 'http://10.0.0.2:2380', false],
   ['http://nobody-knows:2380', 'http://10.0.0.1:2380', false],
   ['unix://localhost:1', 'unix://localhost:2', false],
-])('%s and %s: one place is %p', async (a, b, expected) => {
+])('%s is equivalent to %s: %p', async (a, b, expected) => {
   expect([await same([a], [b]), await same([b], [a])]).toEqual([expected, expected]);
 });
 
-test('lists are the same in any order, and each URL counts once', async () => {
+test('ignores the order of URLs and matches each URL only once', async () => {
   const [name, other] = ['http://etcd-0.etcd:1', 'http://etcd-1.etcd:1'];
   expect(await same([name, other], ['http://10.0.0.2:1', 'http://10.0.0.1:1'])).toBe(true);
   expect(await same([name, 'http://10.0.0.1:1'], ['http://10.0.0.1:1', other])).toBe(false);
   expect(await same([name], [name, other])).toBe(false);
 });
 
-test('a name that nobody knows yet is asked for again', async () => {
+test('retries a name that does not resolve yet', async () => {
   let asked = 0;
   const late = (host: string): Promise<readonly string[]> => {
     return host === 'late' && asked++ === 0

@@ -1,21 +1,21 @@
 /**
- * Whether peer URLs lead to the same places. One flag may have a host's name where another, or the list of
- * members, has its address, or other capitals; so names are resolved before they are told to differ.
+ * Compares peer URLs by address. One flag may use a host name where another flag, or the member
+ * list, uses an IP address or different letter case.
  */
 import { lookup } from 'node:dns/promises';
 
-/** All addresses of a host; rejects when it has none now. */
+/** Returns all addresses of a host. Rejects if the name does not resolve. */
 export type Resolve = (host: string) => Promise<readonly string[]>;
 
 const BY_SYSTEM: Resolve = async (host) => {
   return (await lookup(host, { all: true })).map(({ address }) => address);
 };
 
-/** A name may come up later than the member that has it. */
+/** A DNS record may appear some time after its member starts. */
 const PATIENCE_MS = 30_000;
 const PAUSE_MS = 1_000;
 
-/** The first of `among` that is reached at exactly these URLs; undefined: none is. */
+/** Returns the first of `among` whose peer URLs are equivalent to `urls`. */
 export async function findAt<T extends { readonly peerURLs: readonly string[] }>(
   urls: readonly string[],
   among: readonly T[],
@@ -38,7 +38,7 @@ export async function findAt<T extends { readonly peerURLs: readonly string[] }>
   }
 }
 
-/** In one spelling: hosts in small letters, sorted. */
+/** Lowercases the hosts and sorts the URLs. */
 function spelled(urls: readonly string[]): string {
   return urls
     .map((url) => (url.startsWith('unix') || !URL.canParse(url) ? url : new URL(url).href))
@@ -46,7 +46,7 @@ function spelled(urls: readonly string[]): string {
     .join();
 }
 
-/** Null: nobody knows the name now. */
+/** Returns null if the name does not resolve. */
 async function placesOf(url: string, resolve: Resolve): Promise<readonly string[] | null> {
   if (url.startsWith('unix') || !URL.canParse(url)) return [url];
   const { protocol, hostname, port } = new URL(url);
@@ -58,7 +58,7 @@ async function placesOf(url: string, resolve: Resolve): Promise<readonly string[
   }
 }
 
-/** Each URL of one list has one of its own in the other that leads to one of its places. */
+/** Returns true if the URLs can be paired so that each pair shares an address. */
 function isSame(
   a: readonly string[],
   b: readonly string[],

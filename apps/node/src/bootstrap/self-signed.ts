@@ -1,11 +1,11 @@
-/** `--auto-tls` and `--peer-auto-tls`: certificates that a member makes for itself, where etcd keeps them. */
+/** Generates the certificates for `--auto-tls` and `--peer-auto-tls`, in the same paths as etcd. */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Probe } from '@conclave/base';
 import { makeCertificate, readCertificate, writePair } from '@conclave/certs';
 import type { SelfSigned } from '../config/tls-config.js';
 
-/** Those that are there and have not ended stay: clients may have learnt them. */
+/** Keeps a certificate that has not expired, because clients may have pinned it. */
 export async function makeSelfSigned(wanted: readonly SelfSigned[], probe: Probe): Promise<void> {
   for (const own of wanted) {
     if (isValid(own)) continue;

@@ -12,7 +12,7 @@ function auth(settings: Record<string, string>): AuthConfig & { warnings: readon
   return { ...read, warnings: problems.warnings };
 }
 
-test('tokens are simple unless they are to be signed, or there are none', () => {
+test('--auth-token selects simple tokens, JWTs or no tokens', () => {
   expect(auth({})).toEqual({
     token: { type: 'simple', ttlMs: 300_000 },
     bcryptCost: 10,
@@ -30,7 +30,7 @@ test('tokens are simple unless they are to be signed, or there are none', () => 
   });
 });
 
-test('a cost that bcrypt has not is the default, with a warning', () => {
+test('an invalid bcrypt cost falls back to the default with a warning', () => {
   expect(auth({ 'bcrypt-cost': '4' })).toMatchObject({ bcryptCost: 4, warnings: [] });
   expect(auth({ 'bcrypt-cost': '32' })).toMatchObject({
     bcryptCost: 10,
@@ -47,6 +47,6 @@ test.each([
   ['jwt,sign-method=RS256', 'auth: missing key data'],
   ['jwt,sign-method=HS256,pub-key=a', 'auth: missing key data'],
   ['jwt,priv-key=a,sign-method=RS256,ttl=5', 'time: invalid duration "5"'],
-])('--auth-token %s is refused', (value, text) => {
+])('rejects --auth-token %s', (value, text) => {
   expect(() => auth({ 'auth-token': value })).toThrow(text);
 });

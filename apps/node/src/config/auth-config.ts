@@ -1,24 +1,24 @@
-/** What `--auth-token`, `--auth-token-ttl` and `--bcrypt-cost` ask for, with the texts of etcd. */
+/** Reads `--auth-token`, `--auth-token-ttl` and `--bcrypt-cost`. The error messages are etcd's. */
 import { type ConfigProblems, parseWaitMs } from '@conclave/process';
 import { DEFAULT_FLAGS, type NodeFlags } from './flag-table.js';
 
 export interface AuthConfig {
   readonly token: TokenConfig;
-  /** Of hashes that are made; those of others keep their own. */
+  /** Applies to new hashes. Existing hashes keep their cost. */
   readonly bcryptCost: number;
 }
 
 export type TokenConfig =
   | { readonly type: 'simple'; readonly ttlMs: number }
   | JwtConfig
-  /** Nobody gets a token: users are known by their certificates. */
+  /** No tokens are issued. Users authenticate with client certificates. */
   | { readonly type: 'none' };
 
 export interface JwtConfig {
   readonly type: 'jwt';
-  /** As in the header of a token: `RS256` and the like. */
+  /** The `alg` header of a token, such as `RS256`. */
   readonly algorithm: string;
-  /** PEM files; '': not given. Of HS256 and its like, the private one is the secret itself. */
+  /** Paths of PEM files, or ''. For the HMAC algorithms, the private key file holds the secret. */
   readonly publicKeyFile: string;
   readonly privateKeyFile: string;
   readonly ttlMs: number;

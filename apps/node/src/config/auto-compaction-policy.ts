@@ -1,12 +1,13 @@
-/** What `--auto-compaction-mode` and `--auto-compaction-retention` ask for. */
+/** Interprets `--auto-compaction-mode` and `--auto-compaction-retention`. */
 import { parseDurationMs } from '@conclave/process';
 import { type AutoCompactionPolicy, PERIOD_MS_MAX } from '@conclave/replica';
 
 const HOUR_MS = 3_600_000;
 
 /**
- * A bare number is hours or revisions, by the mode; else a Go duration, which only `periodic` takes
- * (etcd would read it as that many nanoseconds of revisions). Null: off, or at fault.
+ * A bare number means hours or revisions, depending on the mode. A Go duration is accepted only in
+ * periodic mode; in revision mode etcd would read its nanoseconds as revisions. Returns null if
+ * auto-compaction is disabled or the flags are invalid.
  */
 export function autoCompactionPolicy(
   mode: string,

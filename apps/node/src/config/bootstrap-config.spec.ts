@@ -23,7 +23,7 @@ const CONFLICT =
   'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", ' +
   '"discovery" or "discovery-srv"';
 
-test('with --discovery the whole URL is the salt of the ids, as in etcd', () => {
+test('with --discovery, the URL is the cluster token, as in etcd', () => {
   const { bootstrap, initialClusterToken, initialCluster } = config([
     ...['--discovery', TOKEN_URL, '--name', 'a'],
     ...['--initial-advertise-peer-urls', 'http://10.0.0.1:2380'],
@@ -33,7 +33,7 @@ test('with --discovery the whole URL is the salt of the ids, as in etcd', () => 
   expect(initialCluster).toEqual([{ name: 'a', peerURLs: ['http://10.0.0.1:2380'] }]);
 });
 
-test('with v3 discovery the token is the salt, and endpoints without a scheme are http', () => {
+test('with v3 discovery, the token is the cluster token and endpoints default to http', () => {
   const c = config([...V3, '--discovery-user', 'root:a:b', '--discovery-dial-timeout', '1s']);
   expect(c.initialClusterToken).toBe('tok');
   expect(c.bootstrap).toMatchObject({
@@ -45,7 +45,7 @@ test('with v3 discovery the token is the salt, and endpoints without a scheme ar
   });
 });
 
-test('with --discovery-srv the salt stays --initial-cluster-token', () => {
+test('with --discovery-srv, --initial-cluster-token still applies', () => {
   const c = config(['--discovery-srv', 'example.org.', '--discovery-srv-name', 'x']);
   expect(c.bootstrap).toEqual({ type: 'srv', domain: 'example.org', serviceName: 'x' });
   expect(c.initialClusterToken).toBe('etcd-cluster');
@@ -62,11 +62,11 @@ test.each([
   [[...V3, '--discovery-cert', 'c'], 'both --discovery-cert and --discovery-key must be set'],
   [['--discovery', 'nonsense'], '--discovery: nonsense is not a valid http or https URL'],
   [['--discovery', 'http://h:1/'], '--discovery: http://h:1/ does not include a token'],
-])('%j is refused', (args, text) => {
+])('rejects %j', (args, text) => {
   expect(errors(args)).toContain(text);
 });
 
-test('the nested section of the config file names the same settings', () => {
+test('reads the discovery-config section of the config file', () => {
   const directory = mkdtempSync(join(tmpdir(), 'conclave-bootstrap-'));
   const path = join(directory, 'conf.yml');
   const client =

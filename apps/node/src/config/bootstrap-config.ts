@@ -1,6 +1,6 @@
 /**
- * How a new member finds the others: by `--initial-cluster`, by a discovery token (v2 or v3), or by DNS.
- * At most one of them may be asked for; the texts of the faults are etcd's.
+ * Reads how a new member finds the others: `--initial-cluster`, a v2 or v3 discovery token, or DNS.
+ * At most one method may be set. The error messages are etcd's.
  */
 import {
   type DialFiles,

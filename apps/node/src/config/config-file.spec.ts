@@ -28,14 +28,14 @@ function fault(content: string | Uint8Array): string {
   return loaded.text;
 }
 
-test('a config file voids flags and environment', () => {
+test('a config file overrides all flags and environment variables', () => {
   const text = 'name: filed\ninitial-cluster: filed=http://localhost:2380\nmax-txn-ops: 5\n';
   expect(load(text, ['--name', 'flagged'], { ETCD_MAX_TXN_OPS: '6' })).toMatchObject({
     config: { name: 'filed', maxTxnOps: 5 },
   });
 });
 
-test('durations are integer nanoseconds or Go durations, lists may be lists', () => {
+test('accepts durations as nanoseconds or Go durations, and lists as sequences or strings', () => {
   expect(
     config('watch-progress-notify-interval: 5000000000\nlog-outputs: [stdout, stderr]\n'),
   ).toMatchObject({ watchProgressMs: 5_000, logOutputs: ['stdout', 'stderr'] });
@@ -45,7 +45,7 @@ test('durations are integer nanoseconds or Go durations, lists may be lists', ()
   });
 });
 
-test('keys without a value leave the default', () => {
+test('a key without a value keeps the default', () => {
   expect(
     config('wal-dir:\ncors:\ndata-dir: ~\nmax-txn-ops:\nclient-transport-security:\n'),
   ).toMatchObject({ dataDir: 'default.etcd', maxTxnOps: 128, cors: ['*'] });
@@ -56,27 +56,27 @@ test.each([
   ['on', 'off'],
   ['Y', 'N'],
   ['TRUE', 'False'],
-])('%s and %s are the booleans of YAML 1.1', (yes, no) => {
+])('accepts the YAML 1.1 booleans %s and %s', (yes, no) => {
   expect(config(`enable-debug-top: ${yes}\npre-vote: ${no}\n`)).toMatchObject({
     debugTop: true,
     preVote: false,
   });
 });
 
-test('numbers may have _ between digits, an exponent, and a base', () => {
+test('accepts numbers with underscores, an exponent or a base prefix', () => {
   expect(
     config('quota-backend-bytes: 8_589_934_592\nsnapshot-count: 1e5\nmax-txn-ops: 0x80\n'),
   ).toMatchObject({ quotaBytes: 8_589_934_592, snapshotCount: 100_000, maxTxnOps: 128 });
 });
 
-test('keys are known in any letter case, and the last of two counts', () => {
+test('keys are case-insensitive, and the last duplicate wins', () => {
   expect(config('Max-Txn-Ops: 7\nmax-txn-ops: 8\nPRE-VOTE: false\n')).toMatchObject({
     maxTxnOps: 8,
     preVote: false,
   });
 });
 
-test('an unknown key is a warning that names the nearest known one', () => {
+test('warns about an unknown key and suggests the closest one', () => {
   const { warnings } = run(
     'nam: x\npeer-transport-security:\n  cert_file: y\nzzz:\n  deep: 1\nproxy-dial-timeout: 9\n',
   );
@@ -89,7 +89,7 @@ test('an unknown key is a warning that names the nearest known one', () => {
   ]);
 });
 
-test("etcd's own sample of 3.4 and 3.5, with its fallback to a proxy, is taken", () => {
+test('accepts the sample file of etcd 3.4 and 3.5, including its proxy fallback', () => {
   const { config: taken, warnings } = run(`
 name: 'default'
 wal-dir:
@@ -109,13 +109,13 @@ tls-max-version: 'TLS1.3'
   expect(warnings).toEqual([expect.stringContaining('--discovery-fallback proxy has no effect')]);
 });
 
-test('where it listens is enough, and a warning says what clients are told', () => {
+test('warns if listen-client-urls is set without advertise-client-urls', () => {
   const { config: taken, warnings } = run('listen-client-urls: http://127.0.0.1:1\n');
   expect(taken.advertiseClientURLs).toEqual(['http://localhost:2379']);
   expect(warnings).toEqual([expect.stringContaining('advertising http://localhost:2379')]);
 });
 
-test('sections say TLS of clients and of peers', () => {
+test('reads the client and peer TLS sections', () => {
   const { config: taken, warnings } = run(`
 client-transport-security: { cert-file: /c, key-file: /k, client-cert-auth: true, trusted-ca-file: /t }
 peer-transport-security:
@@ -135,7 +135,7 @@ advertise-client-urls: https://127.0.0.1:1
   });
 });
 
-test('a file of Windows is read as it was typed', () => {
+test('accepts UTF-16 and CRLF, and rejects invalid UTF-8', () => {
   const text = 'data-dir: /Zürich\r\nmax-txn-ops: 5\r\n';
   expect(config(Buffer.from(`\ufeff${text}`, 'utf16le'))).toMatchObject({
     dataDir: '/Zürich',
@@ -155,7 +155,7 @@ test.each([
   ['snapshot-count: many\n', 'config file: snapshot-count: "many": parse error'],
   ['pre-vote: maybe\n', 'config file: pre-vote: "maybe": parse error'],
   ['discovery-config: x\n', 'config file: discovery-config must be a mapping'],
-])('%j is refused by name', (text, message) => {
+])('rejects %j with a specific error', (text, message) => {
   expect(fault(text)).toContain(message);
 });
 

@@ -1,7 +1,7 @@
 /**
- * The settings of a YAML or JSON file that was written for etcd, read as etcd reads it: names of flags as
- * keys, in any letter case, some of them in sections; `yes` and `on`; integers with `_`; durations in
- * nanoseconds. A key that nobody knows is a warning that names the nearest one, since etcd starts, too.
+ * Reads a YAML or JSON configuration file as etcd does. Keys are flag names in any letter case, and
+ * some are in sections. Values may be `yes` or `on`, integers with `_`, or durations in
+ * nanoseconds. etcd ignores an unknown key, so it only causes a warning.
  */
 import { fileText } from '@conclave/base';
 import {
@@ -18,7 +18,7 @@ import { parseAllDocuments } from 'yaml';
 import { DEFAULT_FLAGS, FLAG_TABLE, type NodeFlag } from './flag-table.js';
 import { ALIASES, OBSOLETE } from './old-flags.js';
 
-/** Keys in sections, and the flag that each stands for. */
+/** Maps the keys in sections to flags. */
 const IN_SECTIONS: ReadonlyMap<string, NodeFlag['name']> = new Map([
   ['client-transport-security.cert-file', 'cert-file'],
   ['client-transport-security.key-file', 'key-file'],
@@ -61,7 +61,7 @@ const KNOWN_KEYS = [
   ...IN_SECTIONS.keys(),
 ];
 
-/** What YAML 1.1 takes for truth and its opposite, beyond `true` and `false`. */
+/** The booleans of YAML 1.1 other than `true` and `false`. */
 const BOOLEANS: ReadonlyMap<string, string> = new Map([
   ['yes', 'true'],
   ['y', 'true'],
@@ -73,7 +73,6 @@ const BOOLEANS: ReadonlyMap<string, string> = new Map([
 
 type Mapping = Readonly<Record<string, unknown>>;
 
-/** `bytes`: the whole file. */
 export function settingsOfFile(bytes: Uint8Array): SettingsResult {
   const file = fileText(bytes);
   if (!file.ok) return fail(`cannot read the config file: ${file.reason}`);
@@ -106,7 +105,10 @@ export function settingsOfFile(bytes: Uint8Array): SettingsResult {
   return withLogFormat(configError(errors.join('\n'), 1), settings.get('log-format'));
 }
 
-/** On the command line the one demands the other; a file of etcd may have only where it listens. */
+/**
+ * On the command line, `--listen-client-urls` requires `--advertise-client-urls`. In a file, etcd
+ * does not require it.
+ */
 function tellClientUrls(settings: Map<string, string>, warnings: string[]): void {
   const name = 'advertise-client-urls';
   if (!settings.has('listen-client-urls') || settings.has(name)) return;
@@ -119,7 +121,10 @@ function fail(text: string): SettingsResult {
   return configError(text, 1);
 }
 
-/** The first document, as etcd takes it; a text says what is wrong, null: it is no mapping. */
+/**
+ * Parses only the first document, as etcd does. Returns an error message for invalid YAML, or null
+ * if the document is not a mapping.
+ */
 function parseYaml(text: string, warnings: string[]): Mapping | string | null {
   const documents = parseAllDocuments(text, { merge: true, uniqueKeys: false });
   const first = documents[0];
@@ -146,7 +151,7 @@ function isSection(path: string): boolean {
   return false;
 }
 
-/** Every key with its value, those in sections as `section.key`; in small letters. */
+/** Yields each lowercased key with its value. A key in a section becomes `section.key`. */
 function* leavesOf(mapping: Mapping, above = ''): Generator<readonly [string, unknown]> {
   for (const [key, value] of Object.entries(mapping)) {
     const path = above + key.toLowerCase();
@@ -155,7 +160,9 @@ function* leavesOf(mapping: Mapping, above = ''): Generator<readonly [string, un
   }
 }
 
-/** Sets the flag, or tells what is wrong with the value. Nothing, as in `wal-dir:`, leaves the default. */
+/**
+ * Sets the flag, or returns an error message. An empty value, as in `wal-dir:`, keeps the default.
+ */
 function readValue(settings: Map<string, string>, flag: Flag, value: unknown): string | null {
   if (value === null) return null;
   const parts = Array.isArray(value) ? value : [value];
@@ -175,7 +182,7 @@ function asOnCommandLine(flag: Flag, text: string, isNumber: boolean): string {
       return BOOLEANS.get(text.toLowerCase()) ?? text;
     case 'int':
     case 'uint':
-      // Also 0b101 and 1e5, which Go's flags do not take.
+      // This also accepts 0b101 and 1e5, which are invalid on the command line.
       return digits !== '' && Number.isInteger(Number(digits)) ? String(Number(digits)) : text;
     case 'duration':
       return isNumber || (digits !== text && /^-?\d+$/.test(digits)) ? `${digits}ns` : text;

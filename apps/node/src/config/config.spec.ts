@@ -82,7 +82,7 @@ describe('compaction and lease checkpoints', () => {
       ['--auto-compaction-mode', 'revision', '--auto-compaction-retention', '1000'],
       { mode: 'revision', keep: 1_000 },
     ],
-  ])('%j is understood as etcd does', (args, policy) => {
+  ])('interprets %j as etcd does', (args, policy) => {
     expect(config(args).autoCompaction).toEqual(policy);
   });
 
@@ -103,7 +103,7 @@ test.each([
   ['1ms', 100, 1],
   ['100ms', 100, 0],
   ['5s', 5_000, 0],
-])('progress of watches every %s is understood as etcd does', (interval, ms, warnings) => {
+])('interprets a watch progress interval of %s as etcd does', (interval, ms, warnings) => {
   for (const name of [
     'watch-progress-notify-interval',
     'experimental-watch-progress-notify-interval',
@@ -117,7 +117,7 @@ test.each([
 });
 
 describe('flags', () => {
-  test('without any flag one member serves on localhost', () => {
+  test('the default is a single member on localhost', () => {
     const c = config([]);
     expect(c.listenClientURLs).toEqual(['http://localhost:2379']);
     expect(c.initialCluster).toEqual([{ name: 'default', peerURLs: ['http://localhost:2380'] }]);
@@ -131,7 +131,7 @@ describe('flags', () => {
     [['-name', 'a']],
     [['-name=a']],
     [['--name', 'b', '--name', 'a']],
-  ])('%j sets the name: every Go form is taken and the last one wins', (args) => {
+  ])('%j sets the name', (args) => {
     const c = config([...args, '--initial-cluster', 'a=http://localhost:2380']);
     expect(c.name).toBe('a');
   });
@@ -142,7 +142,7 @@ describe('flags', () => {
     expect(fault(['--pre-vote', 'false'])[0]).toBe(1);
   });
 
-  test('an unknown flag ends with 2, and one line names it and the nearest known one', () => {
+  test('an unknown flag exits with code 2 and suggests the closest flag', () => {
     expect(fault(['--listen-cleint-urls', 'x'])).toEqual([
       2,
       'flag provided but not defined: -listen-cleint-urls (did you mean --listen-client-urls?)\n' +
@@ -215,17 +215,17 @@ describe('flags', () => {
       'enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint',
     ],
     [['--experimental-enable-v2v3', 'v2'], 1, '--experimental-enable-v2v3 is not supported yet'],
-  ])('%j ends with %i and says why', (args, code, text) => {
+  ])('%j exits with code %i and an explanation', (args, code, text) => {
     const [exitCode, message] = fault(args);
     expect(message).toContain(text);
     expect(exitCode).toBe(code);
   });
 
-  test('a flag that is not built yet is accepted at its default', () => {
+  test('accepts an unsupported flag at its default value', () => {
     config(['--auto-compaction-retention', '0', '--cert-file=', '--experimental-enable-v2v3=']);
   });
 
-  test('all faults are told at once', () => {
+  test('reports all errors at once', () => {
     const [, text] = fault([
       '--listen-link-urls',
       'http://a:1',
@@ -244,7 +244,7 @@ describe('environment', () => {
     expect(config([], { ETCD_MAX_TXN_OPS: '7', CONCLAVE_MAX_TXN_OPS: '9' }).maxTxnOps).toBe(9);
   });
 
-  test('a flag and its variable together are fatal', () => {
+  test('rejects a flag that is also set by its variable', () => {
     const [code, text] = fault(['--name', 'y'], { ETCD_NAME: 'x' });
     expect(code).toBe(1);
     expect(text).toContain(
@@ -252,7 +252,7 @@ describe('environment', () => {
     );
   });
 
-  test('a carriage return that a shell left is no part of a directory, and refused', () => {
+  test('rejects a value that ends with a carriage return', () => {
     const [code, text] = fault([], { ETCD_DATA_DIR: '/var/lib/etcd\r' });
     expect(code).toBe(1);
     expect(text).toContain(
@@ -283,7 +283,7 @@ test.each([
 });
 
 describe('change feed', () => {
-  test('is off without servers, and takes its settings from flags and environment', () => {
+  test('is disabled without servers, and reads flags and variables', () => {
     expect(config([]).feed).toBeNull();
     const args = ['--feed-nats', 'nats://a:4222,b:4222', '--feed-lease-ttl', '10s'];
     expect(config(args, { CONCLAVE_FEED_PREFIX: 'app.changes' }).feed).toMatchObject({
@@ -294,7 +294,7 @@ describe('change feed', () => {
     });
   });
 
-  test('what cannot work is told before the start', () => {
+  test('rejects an invalid stream name at start-up', () => {
     const [code, text] = fault(['--feed-nats', 'a:4222', '--feed-stream', 'a.b']);
     expect(code).toBe(1);
     expect(text).toContain('--feed-stream: must contain only letters, digits, _ and -');

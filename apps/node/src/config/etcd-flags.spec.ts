@@ -23,7 +23,7 @@ const ETCD_FLAGS: readonly EtcdFlag[] = readFileSync(
   });
 
 test.each(['3.4', '3.5', '3.6', '3.7', '3.8'])(
-  'every flag of etcd %s starts a member at its own default, also as a variable',
+  'accepts every flag of etcd %s at its default value, also as a variable',
   (release) => {
     const flags = ETCD_FLAGS.filter(({ since, until }) => since <= release && release <= until);
     expect(flags.length).toBeGreaterThan(70);
@@ -54,14 +54,14 @@ test.each([
   [['--logger=capnslog'], '--logger capnslog has no effect: logs always use the zap format'],
   [['--feature-gates=PriorityRequest=true'], 'feature gate PriorityRequest=true has no effect: '],
   [['--feature-gates=FastLeaseKeepAlive=false'], 'FastLeaseKeepAlive=false has no effect: '],
-])('%j is taken, and a warning says why it changes nothing', (args, text) => {
+])('accepts %j with a warning that it has no effect', (args, text) => {
   expect(loadConfig(args, {})).toMatchObject({
     type: 'run',
     warnings: [expect.stringContaining(text)],
   });
 });
 
-test('at its default such a flag warns of nothing', () => {
+test('does not warn about an ignored flag at its default value', () => {
   const args = ['--max-wals=5', '--backend-batch-interval=0', '--feature-gates=AllBeta=true'];
   expect(loadConfig(args, {})).toMatchObject({ type: 'run', warnings: [] });
 });
@@ -74,7 +74,7 @@ test('AllAlpha sets the gates that are not set by name', () => {
   expect(off).toMatchObject({ config: { leaseCheckpointMs: 0 } });
 });
 
-test('a proxy of etcd 3.4 is refused, and named is what does its work', () => {
+test('rejects the proxy mode of etcd 3.4 and suggests the gateway', () => {
   expect(loadConfig(['--proxy', 'on'], {})).toMatchObject({
     type: 'error',
     text: expect.stringContaining('conclave-gateway'),

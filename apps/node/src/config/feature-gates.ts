@@ -1,17 +1,18 @@
 /**
- * `--feature-gates Name=true,...`, and the older flags that say the same. `AllAlpha` and `AllBeta` set every
- * gate of their stage that is not set by name. A gate that switches nothing here is taken with a warning.
+ * Reads `--feature-gates` and the equivalent older flags. `AllAlpha` and `AllBeta` set every gate
+ * of their stage that is not set by name. A gate that has no effect in Conclave is accepted with a
+ * warning.
  */
 import { type ConfigProblems, type FlagName, parseBool } from '@conclave/process';
 import type { NodeFlag, NodeFlags } from './flag-table.js';
 
 export interface Gate {
   readonly stage: 'AllAlpha' | 'AllBeta';
-  /** Why it has no effect; null: it has. */
+  /** The reason why the gate has no effect, or null if it is implemented. */
   readonly why: string | null;
 }
 
-/** etcd's gates. Those of alpha stage are off by default, those of beta stage on. */
+/** etcd's feature gates. Alpha gates are off by default, and beta gates are on. */
 export const GATES: ReadonlyMap<string, Gate> = new Map([
   [
     'StopGRPCServiceOnDefrag',
@@ -46,7 +47,7 @@ const OLDER_FLAGS: readonly (readonly [FlagName<NodeFlag, 'bool'>, string])[] = 
   ['experimental-enable-lease-checkpoint-persist', 'LeaseCheckpointPersist'],
 ];
 
-/** The gates that are on. */
+/** Returns the names of the enabled gates. */
 export function featureGates(
   read: NodeFlags,
   { errors, warnings }: ConfigProblems,
@@ -72,7 +73,7 @@ export function featureGates(
   return on;
 }
 
-/** As etcd reads it, with Go's words for what is no boolean. */
+/** Parses one `Name=value` pair, with etcd's error messages. */
 function parseGate(part: string, given: Map<string, boolean>, errors: string[]): void {
   const at = part.indexOf('=');
   const name = (at < 0 ? part : part.slice(0, at)).trim();

@@ -1,8 +1,10 @@
-/** What is set but does nothing here: a warning says why. What would promise more than there is: a fault. */
+/**
+ * Warns about flags that have no effect, and rejects flags that select an unimplemented feature.
+ */
 import { type ConfigProblems, type Flag, type Settings, parseDurationMs } from '@conclave/process';
 import { FLAG_TABLE, type NodeFlag } from './flag-table.js';
 
-/** Values of flags that are built, which older releases of etcd took. */
+/** Values that older etcd releases accepted for flags that are otherwise implemented. */
 const OLD_VALUES: readonly (readonly [flag: NodeFlag['name'], value: string, why: string])[] = [
   ['discovery-fallback', 'proxy', 'the member exits if discovery fails'],
   ['logger', 'capnslog', 'logs always use the zap format'],

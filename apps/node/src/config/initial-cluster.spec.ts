@@ -17,11 +17,11 @@ test.each([
   ['http://10.0.0.1:2380/x', 'URL must not contain a path: http://10.0.0.1:2380/x'],
   ['https://10.0.0.1:2380', null],
   ['unixs://', 'unixs:// does not include a socket path'],
-])('%s among the founders: %p', (url, fault) => {
+])('validates the peer URL %s: %p', (url, fault) => {
   expect(peerUrlFault(url)).toBe(fault);
 });
 
-describe('flags that found a cluster', () => {
+describe('invalid bootstrap flags', () => {
   const directory = mkdtempSync(join(tmpdir(), 'founding-'));
 
   const WRONG = [
@@ -33,12 +33,12 @@ describe('flags that found a cluster', () => {
     ['--initial-cluster', 'default=http://a:1', '--discovery-srv', 'example.com'],
   ];
 
-  test.each(WRONG)('refuse a birth: %s %s', (...flags) => {
+  test.each(WRONG)('are rejected for a new member: %s %s', (...flags) => {
     const result = loadConfig(['--data-dir', join(directory, 'none'), ...flags], {});
     expect(result).toMatchObject({ type: 'error', exitCode: 1 });
   });
 
-  test.each(WRONG)('say nothing to a member with data: %s %s', (...flags) => {
+  test.each(WRONG)('are ignored for a member with data: %s %s', (...flags) => {
     const dataDir = join(directory, 'member-is-there');
     mkdirSync(join(dataDir, 'member'), { recursive: true });
     writeFileSync(join(dataDir, 'member', 'identity'), '');

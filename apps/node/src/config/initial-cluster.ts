@@ -1,6 +1,6 @@
 /**
- * The flags that found a cluster, or join one: who is in it, and where. They count when a member is born and
- * never again, so a member that has data starts whatever they say by then.
+ * Parses and validates `--initial-cluster`. It applies only at bootstrap, so the caller ignores
+ * these errors if the member already has data.
  */
 
 /** One member of the initial cluster. */
@@ -10,7 +10,7 @@ export interface InitialMember {
   readonly peerURLs: readonly string[];
 }
 
-/** `a=http://x:1,b=http://y:2`; a name may be repeated for several URLs. */
+/** Parses `a=http://x:1,b=http://y:2`. A name is repeated for each of its URLs. */
 export function parseInitialCluster(text: string, errors: string[]): InitialMember[] {
   const urls = new Map<string, string[]>();
   const seen = new Set<string>();
@@ -40,7 +40,7 @@ export function parseInitialCluster(text: string, errors: string[]): InitialMemb
   return [...urls].map(([name, list]) => ({ name, peerURLs: list.sort() }));
 }
 
-/** Why others could not dial it, in etcd's words; null: they can. */
+/** Returns etcd's error message if other members could not connect to the URL. */
 export function peerUrlFault(url: string): string | null {
   const [, scheme = '', rest = ''] = /^([a-z][a-z\d+.-]*):\/\/(.*)$/is.exec(url) ?? [];
   switch (scheme.toLowerCase()) {
@@ -61,7 +61,7 @@ export function peerUrlFault(url: string): string | null {
   return slash < 0 ? null : `URL must not contain a path: ${url}`;
 }
 
-/** Whether the local member is named; whether its URLs fit is judged when names are resolved. */
+/** Checks only the name. The URLs are compared later, because that needs DNS. */
 export function checkLocalName(
   name: string,
   initialCluster: readonly InitialMember[],

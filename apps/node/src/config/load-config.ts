@@ -18,7 +18,9 @@ export type LoadResult = ConfigResult<NodeConfig>;
 
 const SEE_HELP = "See 'conclave-node --help'.";
 
-/** Flags, environment and config file, with etcd's precedence and conflicts. */
+/**
+ * Loads the configuration from flags and variables, or from a file, with etcd's precedence rules.
+ */
 export function loadConfig(args: readonly string[], environment: Environment): LoadResult {
   const file = configFilePath(args, environment);
   const given = file === null ? readServerSettings(FLAG_TABLE, args, environment) : readFile(file);
@@ -31,7 +33,7 @@ export function loadConfig(args: readonly string[], environment: Environment): L
   return withLogFormat(result, format);
 }
 
-/** `--config-file` makes all other flags and variables void. */
+/** If a configuration file is set, all other flags and variables are ignored. */
 function configFilePath(args: readonly string[], environment: Environment): string | null {
   for (let i = 0; i < args.length; i++) {
     const match = /^--?config-file(?:=(.*))?$/.exec(args[i] as string);
@@ -51,7 +53,7 @@ function readFile(file: string): SettingsResult {
 function finish(parsed: SettingsResult): LoadResult {
   if (parsed.type === 'show') return parsed;
   if (parsed.type === 'error') {
-    // etcd adds the usage, some 300 lines in which the fault is hard to find.
+    // etcd prints its usage here, about 300 lines in which the error is hard to find.
     const { text, exitCode } = parsed;
     return exitCode === 2 ? configError(`${text}\n${SEE_HELP}`) : parsed;
   }

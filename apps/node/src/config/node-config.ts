@@ -21,33 +21,36 @@ import { type Bootstrap, readBootstrap } from './bootstrap-config.js';
 import { type InitialMember, checkLocalName, parseInitialCluster } from './initial-cluster.js';
 import { type TlsConfig, readTlsConfig } from './tls-config.js';
 
-/** What a node is started with: typed, defaults filled in, every fault found. Frozen. */
+/** The validated configuration of a member, with defaults applied. */
 export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, TlsConfig {
   readonly auth: AuthConfig;
-  /** Names of etcd's gates that are on. */
+  /** The names of the enabled feature gates. */
   readonly featureGates: ReadonlySet<string>;
   readonly dataDir: string;
-  /** Where the log is, if not in the data directory; null: not said. */
+  /** Null if the log is in the data directory. */
   readonly walDir: string | null;
   readonly logSegmentBytes: number;
-  /** '': no scheduled backups. */
+  /** Empty if scheduled backups are disabled. */
   readonly backupDir: string;
   readonly backupIntervalMs: number;
   readonly backupRetention: number;
   readonly listenPeerURLs: readonly string[];
   readonly listenClientURLs: readonly string[];
-  /** HTTP/1 alone; if there are any, client URLs serve gRPC alone. */
+  /** These serve only HTTP/1. If there are any, `listenClientURLs` serve only gRPC. */
   readonly listenClientHttpURLs: readonly string[];
   readonly listenMetricsURLs: readonly string[];
-  /** Every listener shares its port with other processes that do the same. */
+  /** Set SO_REUSEPORT on every listener. */
   readonly reusePort: boolean;
   readonly initialCluster: readonly InitialMember[];
   readonly initialClusterState: 'new' | 'existing';
-  /** Salt of the ids: with discovery the token's URL or name, as in etcd. */
+  /**
+   * The cluster and member IDs are derived from it. With discovery it is the token or its URL, as
+   * in etcd.
+   */
   readonly initialClusterToken: string;
-  /** Where a new member asks for the others; `static`: `initialCluster` names them. */
+  /** How a new member finds the others. With `static`, `initialCluster` lists them. */
   readonly bootstrap: Bootstrap;
-  /** This start makes the member the only one of its cluster. */
+  /** Remove all other members from the cluster at this start. */
   readonly forceNewCluster: boolean;
   /**
    * Whether the plain-text welcome may be printed on a terminal. It would corrupt a JSON log, so it requires
@@ -57,26 +60,26 @@ export interface NodeConfig extends MemberSettings, EndpointConfig, LogConfig, T
   readonly warningRequestMs: number;
   readonly compactionBatchLimit: number;
   readonly tracing: TracingFlags;
-  /** `/debug/top` is served. */
+  /** Serve `/debug/top`. */
   readonly debugTop: boolean;
-  /** Profiles are served below `/debug/pprof/`. */
+  /** Serve profiles at `/debug/pprof/`. */
   readonly pprof: boolean;
-  /** Before it serves, a member that was here before compares its state with the others. */
+  /** Compare the state hash with the other members before serving after a restart. */
   readonly initialCorruptCheck: boolean;
   /** The etcd version to report, or '' for the built-in one. */
   readonly versionOverride: string;
-  /** Null: no change feed. */
+  /** Null if the change feed is disabled. */
   readonly feed: FeedOptions | null;
 }
 
 const ELECTION_MS_MAX = 50_000;
 const PROGRESS_MS_MIN = 100;
 
-/** Reads settings into a config and returns all faults at once. */
+/** Builds the configuration, which is valid only if no error was added to `problems`. */
 // oxlint-disable-next-line max-lines-per-function -- one line a setting
 export function buildConfig(settings: Settings, problems: ConfigProblems): NodeConfig {
   const { errors, warnings } = problems;
-  /** Of flags that count at birth only. */
+  /** Errors in the flags that apply only at bootstrap. */
   const founding: string[] = [];
   const read = new FlagReader(FLAG_TABLE.flags, settings);
   checkSupport(settings, problems);
@@ -159,7 +162,9 @@ export function buildConfig(settings: Settings, problems: ConfigProblems): NodeC
   return config;
 }
 
-/** Only what was given: OpenTelemetry's own variables come before our defaults. */
+/**
+ * Omits the flag defaults, because OpenTelemetry's environment variables take precedence over them.
+ */
 function tracingFlags(read: NodeFlags): TracingFlags {
   if (!read.bool('enable-distributed-tracing')) return NO_TRACING_FLAGS;
   return Object.freeze({
@@ -173,7 +178,7 @@ function tracingFlags(read: NodeFlags): TracingFlags {
   });
 }
 
-/** Null: not by a token. */
+/** Returns the discovery token, or null if none is used. */
 function tokenOf(bootstrap: Bootstrap): string | null {
   if (bootstrap.type === 'v2') return bootstrap.url;
   return bootstrap.type === 'v3' ? bootstrap.token : null;
@@ -218,7 +223,7 @@ function checkConfig(read: NodeFlags, config: NodeConfig, errors: string[]): voi
   if (config.backupRetention < 1) errors.push('--backup-retention must be at least 1');
 }
 
-/** As etcd has it: 0 is the default, and a shorter time than the shortest one is that one. */
+/** As in etcd, 0 selects the default and a shorter interval is raised to the minimum. */
 function progressMs(read: NodeFlags, warnings: string[]): number {
   const ms = read.durationMs('watch-progress-notify-interval');
   if (ms <= 0) return DEFAULT_FLAGS.durationMs('watch-progress-notify-interval');

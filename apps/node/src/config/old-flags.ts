@@ -1,6 +1,6 @@
-/** Names of flags that older releases of etcd had: manifests and unit files outlive them. */
+/** Flag names from older etcd releases, which remain in manifests and unit files. */
 
-/** Older names still seen in manifests, and what they are called now. */
+/** Maps each deprecated name to the current one. */
 export const ALIASES: ReadonlyMap<string, string> = new Map([
   ['experimental-corrupt-check-time', 'corrupt-check-time'],
   ['experimental-compact-hash-check-time', 'compact-hash-check-time'],
@@ -25,7 +25,7 @@ export const ALIASES: ReadonlyMap<string, string> = new Map([
   ['log-output', 'log-outputs'],
 ]);
 
-/** Very old flags, accepted with a warning as in etcd; all take a value but the bools. */
+/** Flags that were removed from etcd. They are accepted with a warning. */
 export const OBSOLETE: ReadonlyMap<string, 'bool' | 'value'> = new Map<string, 'bool' | 'value'>([
   ...(
     [

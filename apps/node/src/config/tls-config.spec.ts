@@ -12,7 +12,7 @@ const SECURE = [
   ...['--listen-peer-urls', 'https://127.0.0.1:2'],
 ];
 
-test('certificates that the member makes itself are in its data directory', () => {
+test('self-signed certificates are stored in the data directory', () => {
   const { config, warnings } = run([
     ...SECURE,
     ...['--auto-tls', '--peer-auto-tls', '--data-dir=/d', '--self-signed-cert-validity=2'],
@@ -27,7 +27,7 @@ test('certificates that the member makes itself are in its data directory', () =
   ]);
 });
 
-test('certificates that are given come first, and then no stranger is believed', () => {
+test('explicit certificates take precedence over auto TLS and keep peer verification on', () => {
   const given = ['--peer-cert-file=c', '--peer-key-file=k', '--peer-auto-tls'];
   const { config, warnings } = run([...given, '--listen-peer-urls=https://127.0.0.1:2']);
   expect(warnings).toEqual(['ignoring peer auto TLS since certs given']);
@@ -44,7 +44,7 @@ test.each([
   [SECURE, '(--peer-cert-file, --peer-key-file) must be provided for peer url https://127.0.0.1:2'],
   [['--listen-metrics-urls=https://127.0.0.1:3'], 'client url https://127.0.0.1:3'],
   [['--auto-tls', '--self-signed-cert-validity=0'], 'selfSignedCertValidity is invalid'],
-])('%j is refused: %s', (args, text) => {
+])('rejects %j: %s', (args, text) => {
   expect(loadConfig(args, {})).toMatchObject({
     type: 'error',
     exitCode: 1,

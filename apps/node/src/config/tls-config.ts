@@ -1,7 +1,4 @@
-/**
- * TLS of a member, from its flags: for clients, for peers and gateways, and the certificates that it makes
- * itself where it is told to.
- */
+/** Reads the TLS flags for clients and peers, including those for self-signed certificates. */
 import { join } from 'node:path';
 import type { TlsFiles } from '@conclave/base';
 import {
@@ -13,22 +10,22 @@ import {
 import type { NodeFlags } from './flag-table.js';
 
 export interface TlsConfig {
-  /** Null: no certificate was given. */
+  /** Null if TLS is not configured. */
   readonly clientTls: TlsFiles | null;
   readonly peerTls: TlsFiles | null;
-  /** Members made their certificates for themselves: any is believed. */
+  /** Accept any peer certificate, because the members use self-signed ones. */
   readonly peerTlsAnyServer: boolean;
-  /** Certificates of peers need not be for the address they come from. */
+  /** Do not check that a peer certificate matches the address that the peer connects from. */
   readonly peerSkipClientSan: boolean;
-  /** To be there before anything listens. */
+  /** The certificates to generate before listening. */
   readonly selfSigned: readonly SelfSigned[];
 }
 
-/** A certificate that a member signs for itself, unless it has it from before. */
+/** A self-signed certificate, which is generated unless a valid one exists. */
 export interface SelfSigned {
   readonly certFile: string;
   readonly keyFile: string;
-  /** Where it listens. */
+  /** The listen URLs, whose hosts become the subject alternative names. */
   readonly urls: readonly string[];
   readonly years: number;
 }

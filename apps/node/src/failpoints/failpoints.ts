@@ -1,11 +1,11 @@
 import { FAILPOINT_NAMES, type FailpointName } from './names.js';
 import { type FailpointValue, type TermPorts, Terms } from './terms.js';
 
-/** gofail's texts. */
+/** These are gofail's error messages. */
 export const NO_FAILPOINT = 'failpoint: failpoint does not exist';
 export const FAILPOINT_DISABLED = 'failpoint: failpoint is disabled';
 
-/** All failpoints of this process and what each is set to. */
+/** The failpoints of this process and their current terms. */
 export class Failpoints {
   readonly #terms = new Map<string, Terms | null>();
   readonly #ports: TermPorts;
@@ -15,12 +15,12 @@ export class Failpoints {
     for (const name of FAILPOINT_NAMES) this.#terms.set(name, null);
   }
 
-  /** Called where the failpoint stands. */
+  /** Evaluates the failpoint. Called when execution reaches it. */
   hit(name: FailpointName): FailpointValue {
     return this.#terms.get(name)?.evaluate() ?? null;
   }
 
-  /** False: no such failpoint, or not terms; then nothing has changed. */
+  /** Returns false and changes nothing if the name or the terms are invalid. */
   enable(name: string, text: string): boolean {
     if (!this.#terms.has(name)) return false;
     const terms = Terms.parse(name, text, this.#ports);
@@ -29,7 +29,7 @@ export class Failpoints {
     return true;
   }
 
-  /** Several at once, `name=terms;name=terms`; none is set if one is wrong. */
+  /** Sets `name=terms;name=terms`. If any of them is invalid, none is set. */
   enableAll(text: string): boolean {
     const wanted = new Map<string, Terms>();
     for (const one of text.split(';')) {
@@ -44,7 +44,7 @@ export class Failpoints {
     return true;
   }
 
-  /** Null when done, or why not. */
+  /** Returns an error message, or null on success. */
   disable(name: string): string | null {
     const terms = this.#terms.get(name);
     if (terms === undefined) return NO_FAILPOINT;
@@ -53,14 +53,14 @@ export class Failpoints {
     return null;
   }
 
-  /** Its terms and how often they acted; a text says why there are none. */
+  /** Returns the terms and how often they were triggered, or an error message. */
   status(name: string): { readonly text: string; readonly count: number } | string {
     const terms = this.#terms.get(name);
     if (terms === undefined) return NO_FAILPOINT;
     return terms ?? FAILPOINT_DISABLED;
   }
 
-  /** `name=terms` lines, sorted. */
+  /** Returns sorted `name=terms` lines. */
   list(): string[] {
     const names = [...this.#terms.keys()].sort();
     return names.map((name) => `${name}=${this.#terms.get(name)?.text ?? ''}`);

@@ -1,7 +1,7 @@
 /**
- * The failpoints of a member, under etcd's names; docs/internals/testing.md says where each one stands in
- * our code. Beyond etcd: `raftDropPeer`, whose value names members (hex ids, with commas) that links are cut
- * to.
+ * The failpoints of a member, with etcd's names. docs/internals/testing.md describes where each one
+ * is. `raftDropPeer` is Conclave's own: its value lists the members to drop traffic to and from, as
+ * comma-separated hex IDs.
  */
 export const FAILPOINT_NAMES = [
   'applyAfterOpenSnapshot',

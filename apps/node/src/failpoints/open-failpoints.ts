@@ -3,12 +3,12 @@ import { Failpoints } from './failpoints.js';
 import { type Seams, failpointSeams } from './seams.js';
 import { serveFailpoints } from './server.js';
 
-/** A Go process that panics ends with this. */
+/** The exit code of a Go process that panics. */
 const PANIC_EXIT_CODE = 2;
 
 /**
- * Reads GOFAIL_FAILPOINTS (`name=terms;...`) and serves GOFAIL_HTTP (`host:port`), as gofail does. Throws
- * one clear line if either cannot be.
+ * Reads GOFAIL_FAILPOINTS (`name=terms;...`) and listens on GOFAIL_HTTP (`host:port`), as gofail
+ * does. Throws if either is invalid.
  */
 export async function openFailpoints(environment: NodeJS.ProcessEnv): Promise<Seams> {
   const failpoints = new Failpoints({
@@ -24,12 +24,12 @@ export async function openFailpoints(environment: NodeJS.ProcessEnv): Promise<Se
   return failpointSeams(failpoints);
 }
 
-/** The whole process waits: it has one thread. */
+/** Blocks the event loop, and therefore the whole member. */
 function blockFor(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
-/** Ends the process there and then: nothing is flushed, nobody is told. */
+/** Exits immediately, without flushing or notifying peers. */
 function panic(message: string): never {
   try {
     writeSync(2, `panic: ${message}\n`);

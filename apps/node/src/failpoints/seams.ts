@@ -1,7 +1,7 @@
 /**
- * Where the failpoints stand: on the seams between rooms. A member that was opened for tests has some
- * methods of its ports replaced, on these very objects, by ones that hit a failpoint and then go on; the
- * rooms know nothing of it, and a build without failpoints has no trace of it.
+ * Installs the failpoints at the boundaries between packages. Methods of the member's ports are
+ * replaced in place by wrappers that evaluate a failpoint and then continue. The packages
+ * themselves contain no failpoint code, and neither does a normal build.
  */
 import type { DiskDone, Engine, EngineOp, LogDisk } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
@@ -14,7 +14,7 @@ import { EntryType } from '@conclave/wire';
 import type { Failpoints } from './failpoints.js';
 import type { FailpointName } from './names.js';
 
-/** What a test build may come between. Each is called once, before the parts are used. */
+/** Each hook is called once, before the objects that it receives are used. */
 export interface Seams extends MemberSeams {
   member(parts: OpenedMember): void;
 }
@@ -44,7 +44,7 @@ export function failpointSeams(failpoints: Failpoints): Seams {
 
 type Hit = (name: FailpointName) => void;
 
-/** `done`, with a failpoint before it when all went well. */
+/** Wraps `done` so that the failpoints are evaluated first if the operation succeeded. */
 function before(done: DiskDone, ...names: (() => void)[]): DiskDone {
   return (failure) => {
     if (failure === null) for (const hit of names) hit();
@@ -125,7 +125,7 @@ function onEngine(engine: Engine, hit: Hit): void {
 
 type CompactionHit = 'CommitScheduledCompact' | 'CommitBatch' | 'SetFinishedCompact';
 
-/** What of a compaction this batch carries. */
+/** Returns the compaction steps that this batch contains. */
 function compactionHits(ops: readonly EngineOp[]): readonly CompactionHit[] {
   const marks = new Set(ops.map(compactionMark));
   const hits: CompactionHit[] = [];

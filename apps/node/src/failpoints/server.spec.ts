@@ -31,7 +31,7 @@ async function ask(method: string, path: string, body?: string): Promise<[number
   return [response.status, await response.text()];
 }
 
-test('a failpoint is set, shown, counted and deleted with the answers of gofail', async () => {
+test('sets, shows, counts and deletes a failpoint with the responses of gofail', async () => {
   expect(await ask('GET', '/beforeCommit')).toEqual([
     404,
     'failed to GET: failpoint: failpoint is disabled\n',
@@ -48,7 +48,7 @@ test('a failpoint is set, shown, counted and deleted with the answers of gofail'
   expect(await ask('POST', '/beforeCommit')).toEqual([405, 'Method not allowed\n']);
 });
 
-test('an unknown name or bad terms are refused, and nothing changes', async () => {
+test('rejects an unknown name or invalid terms without changing anything', async () => {
   expect(await ask('PUT', '/nowhere', 'panic')).toEqual([400, 'failed to set failpoint nowhere\n']);
   expect(await ask('PUT', '/beforeCommit', 'jump')).toEqual([
     400,
@@ -58,7 +58,7 @@ test('an unknown name or bad terms are refused, and nothing changes', async () =
   expect((await ask('GET', '/beforeCommit'))[0]).toBe(404);
 });
 
-test('the list has every name once, sorted, with its terms', async () => {
+test('lists every failpoint once, sorted, with its terms', async () => {
   expect((await ask('PUT', '/failpoints', 'walBeforeSync=sleep(1);raftBeforeSave=off'))[0]).toBe(
     204,
   );
@@ -71,7 +71,7 @@ test('the list has every name once, sorted, with its terms', async () => {
 });
 
 test.each(['nowhere', '127.0.0.1:99999', '127.0.0.1:x'])(
-  'the address %s is refused with one line',
+  'rejects the address %s',
   async (address) => {
     await expect(serveFailpoints(failpoints, address)).rejects.toThrow('expected host:port');
   },

@@ -1,13 +1,13 @@
 /**
- * gofail's HTTP protocol: `PUT /name` with terms, `DELETE /name`, `GET /name`, `GET /name/count`, `GET /`,
- * and `PUT /failpoints` with several at once. Answers have gofail's codes and texts.
+ * Serves gofail's HTTP protocol, with its status codes and messages: `PUT /name`, `DELETE /name`,
+ * `GET /name`, `GET /name/count`, `GET /`, and `PUT /failpoints` to set several at once.
  */
 import { type IncomingMessage, type Server, type ServerResponse, createServer } from 'node:http';
 import { type Failpoints, NO_FAILPOINT } from './failpoints.js';
 
 const BODY_BYTES_MAX = 64 * 1024;
 
-/** Listens on `address` (`host:port`); rejects with the system's error. */
+/** Listens on `host:port`. Rejects with the system error. */
 export function serveFailpoints(failpoints: Failpoints, address: string): Promise<Server> {
   const at = address.lastIndexOf(':');
   const port = Number(address.slice(at + 1));

@@ -34,7 +34,7 @@ test.each([
   ['1*sleep("1h2ms")', ['slept 3600002']],
   ['1*sleep("soon")', ['failpoint: ignoring sleep(soon) on point']],
   ['1*print', ['failpoint print: point']],
-])('%s does what gofail does', (text, expected) => {
+])('evaluates %s as gofail does', (text, expected) => {
   expect(evaluated(text, 3)).toEqual(expected);
 });
 
@@ -52,11 +52,11 @@ test.each([
   'off;off',
   'panic ',
   `return("${'x'.repeat(5_000)}")`,
-])('%j is refused, as no terms', (text) => {
+])('rejects the invalid terms %j', (text) => {
   expect(evaluated(text, 1)).toEqual(['refused']);
 });
 
-test('a chance lets through what the dice say, and a spent count stays spent', () => {
+test('a probability modifier triggers according to the random source', () => {
   const dice = [0.1, 0.9, 0.2, 0.3];
   const random = (): number => dice.shift() ?? 1;
   expect(evaluated('50.0%return(1)', 4, { random })).toEqual([1, 1, 1]);

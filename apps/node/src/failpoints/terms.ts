@@ -1,25 +1,26 @@
 /**
- * The little language of gofail's terms (FreeBSD's fail(9)), such as `5*sleep(10)->50.0%panic`:
+ * Parses and evaluates gofail's terms (FreeBSD's fail(9)), such as `5*sleep(10)->50.0%panic`:
  *
- *     terms := term ("->" term)*        the first term whose modifiers all allow it acts
- *     term  := (float "%" | int "*")* action ["(" value ")"]
+ *     terms := term ("->" term)*
+ *     term := (float "%" | int "*")* action ["(" value ")"]
  *     action := off | return | sleep | panic | break | print
- *     value := int | "text" | true | false | nothing
+ *     value := int | "text" | true | false | empty
  *
- * Invariant: a count is used up only by an evaluation that came to it; what is spent stays spent.
+ * The first term whose modifiers all pass is triggered. A count is decremented only by an
+ * evaluation that reaches it, and is never restored.
  */
 import { parseDurationMs } from '@conclave/process';
 
-/** What a failpoint answers to the code it stands in; null: nothing. */
+/** The value that a failpoint returns to its caller, or null for none. */
 export type FailpointValue = number | string | boolean | null;
 
-/** What terms may do to the process. */
+/** The effects that terms can have on the process. */
 export interface TermPorts {
   /** Uniform in [0, 1). */
   random(): number;
   /** Blocks the thread. */
   sleep(ms: number): void;
-  /** Ends the process. */
+  /** Exits the process. */
   panic(message: string): never;
   print(line: string): void;
 }
@@ -28,7 +29,7 @@ type Action = 'off' | 'return' | 'sleep' | 'panic' | 'break' | 'print';
 
 interface Modifier {
   readonly kind: 'count' | 'chance';
-  /** Evaluations left, or the chance in [0, 1]. */
+  /** The remaining count, or the probability in [0, 1]. */
   left: number;
 }
 
@@ -48,7 +49,7 @@ export class Terms {
   readonly #name: string;
   readonly #chain: readonly Term[];
   readonly #ports: TermPorts;
-  /** Evaluations that came to a term, as gofail counts them. */
+  /** The number of evaluations that triggered a term, as in gofail. */
   count = 0;
 
   private constructor(name: string, text: string, chain: readonly Term[], ports: TermPorts) {
@@ -58,7 +59,7 @@ export class Terms {
     this.#ports = ports;
   }
 
-  /** Null if `text` is not a chain of terms. */
+  /** Returns null if `text` is invalid. */
   static parse(name: string, text: string, ports: TermPorts): Terms | null {
     if (text.length === 0 || text.length > TEXT_MAX) return null;
     const chain: Term[] = [];
@@ -101,7 +102,7 @@ export class Terms {
       case 'off':
         return null;
       case 'return':
-        // As gofail's empty struct: hit, without a value.
+        // `true` stands for gofail's empty struct: triggered, without a value.
         return value ?? true;
       case 'panic':
         return this.#ports.panic(`failpoint panic: ${value ?? this.#name}`);
@@ -130,7 +131,7 @@ function parseModifiers(text: string): Modifier[] {
   );
 }
 
-/** Undefined: a text that is none. */
+/** Returns undefined for an invalid string literal. */
 function parseValue(text: string | undefined): FailpointValue | undefined {
   if (text === undefined || text === '') return null;
   if (text === 'true' || text === 'false') return text === 'true';

@@ -11,14 +11,14 @@ const PERIOD_MS = 1_000;
 const ALARMS_MAX = 256;
 
 /**
- * What metrics show of the member that no event tells of: sizes, revisions, who it is. Read once a
- * second from the heartbeat, for whoever exports them, and at each scrape, which must not be behind.
+ * The gauges that are sampled instead of updated by events: sizes, revisions and identity. They are
+ * refreshed once a second for the OTLP exporter, and before each scrape.
  */
 export class Gauges {
   readonly #probe: Telemetry;
   readonly #replica: Replica;
   readonly #view: NodeView;
-  /** Member and alarm, with 1 while it is raised. */
+  /** Keyed by member and alarm. The value is 1 while the alarm is active. */
   readonly #alarms = new Map<string, 0 | 1>();
   #clusterVersion: string | null = null;
   #nextMs = 0;
@@ -37,7 +37,7 @@ export class Gauges {
     }
   }
 
-  /** Called at every beat; does its work once a second. */
+  /** Called on every tick. Samples at most once a second. */
   tick(nowMs: number): void {
     if (nowMs < this.#nextMs) return;
     this.#nextMs = nowMs + PERIOD_MS;
@@ -45,7 +45,6 @@ export class Gauges {
     this.collect();
   }
 
-  /** Sets all gauges as of now. */
   collect(): void {
     const probe = this.#probe;
     const { store, alarms, auth, feature, featureSupported } = this.#replica.machine;
@@ -65,7 +64,7 @@ export class Gauges {
     probe.info('etcd_cluster_version', { cluster_version: cluster.replace(/\.\d+$/, '') });
   }
 
-  /** One that was disarmed goes to 0 and stays, as at etcd. */
+  /** As in etcd, the series of a disarmed alarm remains, with the value 0. */
   #collectAlarms(alarms: readonly Alarm[]): void {
     for (const key of this.#alarms.keys()) this.#alarms.set(key, 0);
     for (const { memberId, alarm } of alarms) {

@@ -3,7 +3,7 @@ import type { NodeVersions, NodeView } from '@conclave/client-endpoints';
 import { ALARM_NAMES } from '@conclave/member';
 import type { Replica } from '@conclave/replica';
 
-/** What the client edge asks about this member. */
+/** The member state that the health, version and debug endpoints report. */
 export function nodeView(replica: Replica, etcdVersion: string): NodeView {
   return {
     clusterId: () => hexId(replica.clusterId),
@@ -19,7 +19,7 @@ export function nodeView(replica: Replica, etcdVersion: string): NodeView {
   };
 }
 
-/** As etcd names it. */
+/** The field names are etcd's. */
 function raftStatus(replica: Replica): object {
   const progress: Record<string, object> = {};
   if (replica.isLeader) {

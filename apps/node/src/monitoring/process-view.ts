@@ -1,4 +1,4 @@
-/** What this process knows of itself and its machine, for Insight.Report and Insight.Top. */
+/** Process and disk information for Insight.Report and Insight.Top. */
 import { statfs } from 'node:fs';
 import type { ProcessView } from '@conclave/api';
 import { CONCLAVE_VERSION } from '@conclave/process';

@@ -9,19 +9,19 @@ function stalls(): { lines: (LogFields | undefined)[]; report: StallReport } {
   return { lines, report: new StallReport(HEARTBEAT_MS, probe) };
 }
 
-test('a stall that costs no two heartbeats is no news', () => {
+test('does not log a delay shorter than two heartbeats', () => {
   const { lines, report } = stalls();
   for (let nowMs = 0; nowMs < 60_000; nowMs += 200) report.turn(190, nowMs);
   expect(lines).toEqual([]);
 });
 
-test('a long stall is told at once', () => {
+test('logs a long delay immediately', () => {
   const { lines, report } = stalls();
   report.turn(250.4, 1_000);
   expect(lines).toEqual([{ took: '250ms', times: 1 }]);
 });
 
-test('many stalls are one line in ten seconds, with the worst and their number', () => {
+test('summarizes further delays every ten seconds with their maximum and count', () => {
   const { lines, report } = stalls();
   report.turn(300, 1_000);
   for (const [lateMs, nowMs] of [

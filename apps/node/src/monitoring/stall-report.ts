@@ -1,16 +1,13 @@
 /**
- * Turns of the event loop that began late: the worst of each second as a metric, and as lines in
- * the log one at once, then at most one every ten seconds with the worst of them and how many there
- * were. On a busy machine short ones are daily bread; told in the log are those long enough to cost
- * heartbeats.
- *
- * Pure: the caller brings the time.
+ * Reports event-loop delay. The largest delay of each second is recorded as a metric. Short delays
+ * are normal on a busy machine, so only those that cause missed heartbeats are logged: the first
+ * immediately, and then at most one summary every ten seconds.
  */
 import type { Probe } from '@conclave/base';
 
 const SAMPLE_MS = 1_000;
 const QUIET_MS = 10_000;
-/** A leader that misses so many heartbeats comes near its followers' patience. */
+/** A delay of this many heartbeat intervals starts to risk an election. */
 const HEARTBEATS = 2;
 
 export class StallReport {
@@ -27,7 +24,10 @@ export class StallReport {
     this.#probe = probe;
   }
 
-  /** A turn began `lateMs` after its time. Call it with every turn: it also tells what was held back. */
+  /**
+   * Records a tick that ran `lateMs` late. Call it on every tick, because it also logs pending
+   * summaries.
+   */
   turn(lateMs: number, nowMs: number): void {
     this.#sampleMs = Math.max(this.#sampleMs, lateMs);
     if (nowMs - this.#sampledMs >= SAMPLE_MS) {

@@ -4,7 +4,7 @@ import { Top, type TopPorts } from './top.js';
 
 const NO_TRAFFIC: TopPorts['traffic'] = { clients: () => [], prefixes: () => [], look: () => 0 };
 
-/** A store of which each walk finds one key more, and a watch that is sent an event a millisecond. */
+/** Each scan of this store finds one more key, and its watch receives one event per millisecond. */
 class Member {
   readonly turns = new TaskQueue();
   nowMs = 1_000;
@@ -29,7 +29,7 @@ class Member {
     },
   });
 
-  /** Keys and events as told to each of those who ask at once. */
+  /** Sends concurrent requests, and returns the key and event counts of each response. */
   ask(depths: readonly number[]): readonly (readonly [number, number] | null)[] {
     const told: ([number, number] | null)[] = [];
     const answer = (top: TopAnswer | null): void => {
@@ -42,7 +42,7 @@ class Member {
   }
 }
 
-test('watches are counted for each answer, and keys only every ten seconds', () => {
+test('counts watches for every request, and keys at most every ten seconds', () => {
   const member = new Member();
   expect(member.ask([2])).toEqual([[1, 1_000]]);
   member.nowMs += 500;
@@ -53,7 +53,7 @@ test('watches are counted for each answer, and keys only every ten seconds', () 
   expect(member.ask([2])).toEqual([[2, 11_000]]);
 });
 
-test('those who ask at once share one walk, and too many are sent away', () => {
+test('concurrent requests share one scan, and those over the limit are rejected', () => {
   const member = new Member();
   const told = member.ask(Array.from({ length: 70 }, () => 2));
   expect(told.filter((one) => one === null)).toHaveLength(6);

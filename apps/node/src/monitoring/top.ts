@@ -1,9 +1,10 @@
 /**
- * The largest prefixes, the busiest clients and watches of this member, as JSON: what Insight.Top
- * answers to role root, and `GET /debug/top`. The work is done in slices beside everything else, by
- * one walk at a time. The sizes of prefixes, for which all keys are walked, are kept for `KEPT_MS`;
- * watches are counted for each answer, so that two of them tell how many events came in between.
- * The page shows names of keys to whoever reaches the port, so it has to be allowed by a flag.
+ * Reports the largest prefixes and the busiest clients and watches of this member as JSON, for
+ * Insight.Top (which requires the root role) and `GET /debug/top`.
+ *
+ * Scans run in slices, one at a time. Prefix sizes need a scan of all keys, so they are cached for
+ * `SIZES_CACHE_MS`. Watches are counted for every request, so that two responses give an event
+ * rate. The HTTP page shows key names without authentication, so a flag must enable it.
  */
 import type { TopAnswer } from '@conclave/api';
 import { type ByteString, type Clock, decodeUtf8, fromByteString } from '@conclave/base';
@@ -14,12 +15,12 @@ import type { Traffic } from './traffic.js';
 
 const PATH = '/debug/top';
 const KEPT_MS = 10_000;
-/** Parts of a path that make a prefix. */
+/** The number of path segments in a prefix. */
 export const DEPTH_DEFAULT = 2;
 const DEPTH_MAX = 8;
 const LIMIT_DEFAULT = 20;
 const LIMIT_MAX = 1_000;
-/** Requests that wait for a walk. */
+/** The maximum number of requests that wait for a scan. */
 const WAITERS_MAX = 64;
 const REFUSAL = `${PATH} is disabled because it exposes key names; start the member with --enable-debug-top`;
 
@@ -51,12 +52,15 @@ export class Top {
     this.#watches = new SharedWalk(clock, 0, (_depth, done) => watches.survey(done));
   }
 
-  /** `depth`: parts of a path that make a prefix; `limit`: rows of each list. Null: too many wait already. */
+  /**
+   * `depth` is the number of path segments in a prefix, and `limit` the number of rows in each
+   * list. The result is null if too many requests are waiting.
+   */
   get(depth: number, limit: number, answer: (top: TopAnswer | null) => void): void {
     const countedMs = Math.round(this.#traffic.look());
     this.#sizes.get(depth, (sizes) => {
       if (sizes === null) return answer(null);
-      // Last, so that who asks again knows how much came in between.
+      // Count watches last, so that the counters are current when the response is sent.
       this.#watches.get(0, (watches) => {
         if (watches === null) return answer(null);
         const json = `${JSON.stringify(asJson(sizes, watches, this.#traffic, limit))}\n`;
@@ -66,12 +70,15 @@ export class Top {
   }
 }
 
-/** Null if too many wait already. */
+/** The result is null if too many requests are waiting. */
 type Answer<Found> = (found: Found | null) => void;
 
 type Walk<Found> = (depth: number, done: (found: Found) => void) => void;
 
-/** One walk at a time, and what it finds is for all who wait; kept for `keptMs`. */
+/**
+ * Runs one scan at a time, shares its result among all waiting requests, and caches it for
+ * `cacheMs`.
+ */
 class SharedWalk<Found> {
   readonly #clock: Clock;
   readonly #keptMs: number;
@@ -109,7 +116,9 @@ class SharedWalk<Found> {
   }
 }
 
-/** The page; `top` null: it is not allowed, and says how it would be. */
+/**
+ * Serves `/debug/top`. If `top` is null, it responds with 403 and names the flag that enables it.
+ */
 export function topPage(top: Top | null): HttpExtension {
   return (request, response, path) => {
     if (path !== PATH) return false;
@@ -141,7 +150,7 @@ export function topPage(top: Top | null): HttpExtension {
   };
 }
 
-/** Null: no number from 1 to `max`. */
+/** Returns null unless `text` is an integer from 1 to `max`. */
 function numberOf(text: string | null, fallback: number, max: number): number | null {
   if (text === null) return fallback;
   const value = /^\d{1,6}$/.test(text) ? Number(text) : 0;
@@ -176,7 +185,7 @@ function asWatch({ key, end, ...rest }: RangeWatchers): object {
   };
 }
 
-/** For people: bytes that are no UTF-8 show as the replacement character. */
+/** For display only: invalid UTF-8 becomes the replacement character. */
 function textOf(bytes: ByteString): string {
   return decodeUtf8(fromByteString(bytes));
 }

@@ -11,7 +11,7 @@ import { Traffic } from './traffic.js';
 const PERIOD_MS = 5_000;
 let nowMs = 0;
 const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
-/** Answers each request with ten bytes. */
+/** Responds to each request with ten bytes. */
 const handler: CallHandler = {
   open: (call) => ({
     message: () => void call.send(new Uint8Array(10)),
@@ -37,10 +37,10 @@ beforeEach(() => {
   nowMs = 1_000;
 });
 
-test('hosts, gateways and prefixes are told with what they did a second', () => {
+test('reports rates per second by host, gateway and prefix', () => {
   const traffic = new Traffic(clock, 2, true);
   for (let i = 0; i < 10; i++) {
-    // Connections of one host have ports of their own.
+    // Each connection from the host has a different port.
     ask(traffic, `10.0.0.1:${40_000 + i}`, KvService.put.path, putBytes(`app/a/${i}`));
   }
   const requestPut = put('app/b/x');
@@ -62,7 +62,7 @@ test('hosts, gateways and prefixes are told with what they did a second', () => 
   expect([traffic.clients(5), traffic.prefixes(5)]).toEqual([[], []]);
 });
 
-test('what came just now is in it at once, and weighs as much as what was seconds ago', () => {
+test('includes the current period, with the same weight as the last one', () => {
   const traffic = new Traffic(clock, 2, true);
   for (let i = 0; i < 10; i++) ask(traffic, '10.0.0.1:1', KvService.put.path, putBytes('app/a/1'));
   nowMs += PERIOD_MS;
@@ -72,7 +72,7 @@ test('what came just now is in it at once, and weighs as much as what was second
   expect(traffic.prefixes(5)).toEqual([{ prefix: 'app/a/', reads: 0, writes: 5 }]);
 });
 
-test('what nobody can read is left to the handler, and names beyond the bound are summed up', () => {
+test('passes on malformed requests, and sums the names over the limit', () => {
   const traffic = new Traffic(clock, 2, true);
   ask(traffic, '10.0.0.1:1', KvService.put.path, Uint8Array.of(0xff));
   expect(traffic.clients(5)).toHaveLength(1);
@@ -84,7 +84,7 @@ test('what nobody can read is left to the handler, and names beyond the bound ar
   expect(traffic.prefixes(10_000)).toHaveLength(1_001);
 });
 
-test('without the flag it counts from the first look until nobody has looked for a minute', () => {
+test('without the flag, counts from the first read until a minute after the last', () => {
   const traffic = new Traffic(clock, 2, false);
   const isCounted = (): boolean => {
     ask(traffic, '10.0.0.1:1', KvService.put.path, putBytes('app/a/1'));
@@ -99,7 +99,7 @@ test('without the flag it counts from the first look until nobody has looked for
   nowMs += 50_000;
   expect(isCounted()).toBe(true);
   nowMs += 10_000;
-  // The first call behind the minute ends it.
+  // The first call after that minute stops the counting.
   isCounted();
   expect(isCounted()).toBe(false);
   expect(traffic.look()).toBe(0);

@@ -1,6 +1,7 @@
 /**
  * Recent request rates by client and by key prefix, for `conclavectl top`. Counting runs while the
- * statistics are being read and for `LOOKING_MS` afterwards, or always with `--enable-debug-top`.
+ * statistics are being read and for `IDLE_TIMEOUT_MS` afterwards, or always with
+ * `--enable-debug-top`.
  *
  * Calls forwarded by another member are counted there, and the member's own health checks are not
  * counted. A period holds up to `NAMES_MAX` clients and prefixes; the rest is summed as `OTHERS`.
@@ -25,10 +26,10 @@ const PERIOD_MS = 5_000;
 const LOOKING_MS = 60_000;
 const NAMES_MAX = 1_000;
 const OTHERS = '(others)';
-/** Other members, and the edge of this one. */
+/** The addresses of other members and of this member's own client endpoints. */
 const NO_CLIENT = /^(member .*|edge)$/;
 
-/** A second, each. */
+/** Rates per second. */
 export interface ClientTraffic {
   readonly client: string;
   readonly calls: number;
@@ -72,13 +73,13 @@ export class Traffic {
   readonly #isAlways: boolean;
   #isCounting: boolean;
   #sinceMs: number;
-  /** Nobody has looked for long by then. */
+  /** Counting stops at this time unless the statistics are read again. */
   #untilMs = Number.NEGATIVE_INFINITY;
   #now: Period;
-  /** The whole one before. */
+  /** The last complete period. */
   #last: Period | null = null;
 
-  /** `depth`: parts of a path that make a prefix. `isAlways`: it counts whether somebody looks or not. */
+  /** `depth` is the number of path segments in a prefix. With `isAlways`, counting never stops. */
   constructor(clock: Clock, depth: number, isAlways: boolean) {
     this.#clock = clock;
     this.#depth = depth;
@@ -88,7 +89,7 @@ export class Traffic {
     this.#now = new Period(this.#sinceMs);
   }
 
-  /** Somebody looks: answers for how many milliseconds it has been counting. */
+  /** Starts or extends counting, and returns for how many milliseconds it has been running. */
   look(): number {
     const nowMs = this.#clock.monotonicMs();
     if (!this.#isAlways && (!this.#isCounting || nowMs >= this.#untilMs)) {
@@ -120,7 +121,7 @@ export class Traffic {
     };
   }
 
-  /** The busiest first. */
+  /** Returns the busiest clients first. */
   clients(limit: number): readonly ClientTraffic[] {
     const { periods, seconds } = this.#told();
     const sums = new Map<string, ClientTally>();
@@ -179,7 +180,10 @@ export class Traffic {
     else this.#key(codec.decode(bytes).key, isWrite);
   }
 
-  /** As if it succeeded, for nobody knows yet; the other way if there is nothing to do then. */
+  /**
+   * The outcome is not known yet, so count the success branch, or the failure branch if that is
+   * empty.
+   */
   #txn({ success, failure }: TxnRequest): void {
     for (const { request } of success.length > 0 ? success : failure) {
       if (request?.$case === 'requestPut') this.#key(request.requestPut.key, true);
@@ -209,13 +213,13 @@ export class Traffic {
     const age = nowMs - this.#now.fromMs;
     if (age < PERIOD_MS) return this.#now;
     if (nowMs >= this.#untilMs) this.#isCounting = this.#isAlways;
-    // After a pause the last whole period had nothing in it.
+    // After a pause, the last complete period was empty.
     this.#last = age < 2 * PERIOD_MS ? this.#now : new Period(nowMs - PERIOD_MS);
     this.#now = new Period(nowMs);
     return this.#now;
   }
 
-  /** The last whole period, and what came since; in the first one, what there is. */
+  /** Returns the last complete period, if there is one, and the current period. */
   #told(): { readonly periods: readonly Period[]; readonly seconds: number } {
     const now = this.advance();
     const first = this.#last ?? now;
@@ -224,7 +228,10 @@ export class Traffic {
   }
 }
 
-/** A host, for its connections come and go; a gateway by its name. */
+/**
+ * Identifies a client by its host, because ports change with each connection, and a gateway by its
+ * name.
+ */
 function clientAt(address: string): string {
   if (address.startsWith('gateway ')) return address.split(' ', 2).join(' ');
   return address.replace(/:\d+$/, '');
@@ -239,7 +246,7 @@ function tallyOf<T>(tallies: Map<string, T>, name: string, none: () => T): T {
   return tally;
 }
 
-/** To a tenth. */
+/** Rounds to one decimal place. */
 function rate(count: number, seconds: number): number {
   return Math.round((count / seconds) * 10) / 10;
 }

@@ -7,7 +7,7 @@ import { askPeer } from './peer-request.js';
 
 const CLUSTER = 0xabcn;
 
-/** At revision 9, compacted at 4. */
+/** A store at revision 9, compacted at revision 4. */
 const store = {
   hashKv(revision: number, done: (result: HashResult) => void): void {
     if (revision > 9) done({ ok: false, code: 'future-revision' });
@@ -36,7 +36,7 @@ afterAll(() => {
   server.closeAllConnections();
 });
 
-test('members tell each other their hash in the words of etcd', async () => {
+test('serves hashes and errors in the format of etcd', async () => {
   const question = { body: '{"revision":7}', timeoutMs: 10_000 };
   const { status, headers, body } = await askPeer(url, question);
   expect(status).toBe(200);
@@ -54,7 +54,7 @@ test('members tell each other their hash in the words of etcd', async () => {
   }
 });
 
-test('who cannot tell has no answer, and another URL is tried before', async () => {
+test('tries the next URL, and returns null for a member that does not respond', async () => {
   const members = [
     { id: 1n, peerURLs: ['unix://m1', url] },
     { id: 2n, peerURLs: ['http://127.0.0.1:1'] },
@@ -64,7 +64,7 @@ test('who cannot tell has no answer, and another URL is tried before', async () 
     askHashes(members, { clusterId, revision, timeoutMs: 10_000 }, NO_PROBE);
   const nothing = [2n, 3n].map((memberId) => ({ memberId, answer: null }));
   const answer = { hash: 107, compactRevision: 4, revision: 9 };
-  // askHashes adds the path; this server answers at every one.
+  // The client appends a path, which this server ignores.
   expect(await ask(CLUSTER, 7)).toEqual([{ memberId: 1n, answer }, ...nothing]);
   expect(await ask(CLUSTER, 3)).toEqual([{ memberId: 1n, answer: null }, ...nothing]);
   expect(await ask(1n, 7)).toEqual([{ memberId: 1n, answer: null }, ...nothing]);

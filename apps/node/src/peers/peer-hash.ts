@@ -1,6 +1,6 @@
 /**
- * HashKV between members over the peer port, as etcd's: `GET /members/hashkv` with a body of JSON. It
- * needs no link, so a member can compare itself with the others before it takes part in anything.
+ * etcd's HashKV protocol on the peer port: `GET /members/hashkv` with a JSON body. It needs no
+ * link, so a member can compare its state with the others before it joins Raft.
  */
 import type { IncomingMessage } from 'node:http';
 import { type Probe, type Revision, hexId } from '@conclave/base';
@@ -18,7 +18,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'future-revision': 'mvcc: required revision is a future revision',
 };
 
-/** Answers with the hash of `store`. */
+/** Serves the hash of `store`. */
 export function peerHashHttp(clusterId: () => bigint, store: () => Store): Http1Handler {
   return (request, response) => {
     const send = (status: number, body: string): void => {
@@ -78,7 +78,10 @@ export interface HashQuestion {
   readonly tls?: Tls | null;
 }
 
-/** Asks all at once, each at one URL after the other. Never fails: who does not tell has no answer. */
+/**
+ * Queries all members in parallel, trying each member's URLs in order. Never rejects: the result
+ * for a member that does not respond is null.
+ */
 export function askHashes(
   members: readonly Pick<MemberRecord, 'id' | 'peerURLs'>[],
   question: HashQuestion,

@@ -5,17 +5,17 @@ import { fetchCluster, peerHttp } from './peer-http.js';
 
 afterEach(() => jest.useRealTimers());
 
-test('a URL that cannot be asked is a fault of that URL, at once and for good', async () => {
+test('an unusable URL fails immediately and leaves no timer', async () => {
   jest.useFakeTimers();
   const urls = ['unix://localhost:m1', 'https://127.0.0.1:1', 'http://a b:1', '', 'http://[::1'];
   const error = await fetchCluster(urls).then(String, String);
   expect(error).toContain('cannot fetch cluster info from peer urls: unix://localhost:m1');
   expect(jest.getTimerCount()).toBe(0);
-  // A timer that was left would end the process.
+  // A leftover timer would crash the process.
   jest.advanceTimersByTime(60_000);
 });
 
-test('the next URL is asked when one does not tell', async () => {
+test('tries the next URL if one fails', async () => {
   const server = createServer((_request, response) => {
     response.setHeader('X-Etcd-Cluster-ID', 'ff');
     response.setHeader('X-Conclave-Feature', '3');
@@ -34,7 +34,7 @@ test('the next URL is asked when one does not tell', async () => {
   }
 });
 
-test('a member tells who is there, its version, and that no downgrade is under way', async () => {
+test('serves the member list, the version and the downgrade status', async () => {
   const machine = { members: [], feature: 1 } as unknown as Machine;
   const handler = peerHttp(
     () => 0xffn,

@@ -6,12 +6,12 @@ import { askPeer } from './peer-request.js';
 
 const FETCH_MS = 5_000;
 const CLUSTER_ID_HEADER = 'x-etcd-cluster-id';
-/** Ours: the cluster's feature number, which whoever joins must support. */
+/** Conclave's own header: the cluster's feature number, which a joining member must support. */
 const FEATURE_HEADER = 'x-conclave-feature';
 
 /**
- * What plain HTTP on the peer port shows: who is in the cluster, for a member that joins; what its state
- * hashes to; and what etcd's own tools ask a member there. No downgrade is ever under way.
+ * Serves the plain HTTP routes of the peer port: the member list for joining members, the state
+ * hash, and the routes that etcd's tools query. Downgrades are always reported as disabled.
  */
 export function peerHttp(
   clusterId: () => bigint,
@@ -49,7 +49,7 @@ export function peerHttp(
   };
 }
 
-/** Ids are decimal numbers beyond 2^53, which JSON.stringify could not write. */
+/** IDs are JSON numbers above 2^53, which `JSON.stringify` cannot write. */
 function membersJson(members: readonly MemberRecord[]): string {
   const rows = members.map((m) => {
     const rest = {
@@ -64,11 +64,11 @@ function membersJson(members: readonly MemberRecord[]): string {
 }
 
 export interface JoinedCluster extends RemoteCluster {
-  /** The feature number as that member has applied it; 0 if it does not tell. */
+  /** The feature number that the responding member has applied, or 0 if it sent none. */
   readonly feature: number;
 }
 
-/** Asks the members at `urls`, one after the other, who is in their cluster. */
+/** Fetches the member list from the first of `urls` that responds. */
 export async function fetchCluster(
   urls: readonly string[],
   tls: Tls | null = null,
@@ -99,7 +99,7 @@ async function fetchFrom(url: string, tls: Tls | null): Promise<JoinedCluster> {
 }
 
 function parseMembers(body: string): KnownPeer[] {
-  // Ids become strings first: they do not fit a number.
+  // Quote the IDs first, because they do not fit in a number.
   const rows: unknown = JSON.parse(body.replace(/("id":)(\d+)/g, '$1"$2"'));
   if (!Array.isArray(rows)) throw new Error('the response is not a valid member list');
   return rows.map((row: { id?: unknown; name?: unknown; peerURLs?: unknown } | null) => {

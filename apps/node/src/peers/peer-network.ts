@@ -22,14 +22,14 @@ export interface PeerNetworkPorts {
   readonly random: Random;
   readonly probe: Probe;
   readonly tracer: Tracer | null;
-  /** For peers at `https` URLs. */
+  /** For `https` peer URLs. */
   readonly tls: Tls | null;
   readonly startBeat: SharedBeats['start'];
-  /** Counts what gateways ask. */
+  /** Counts the requests from gateways. */
   readonly traffic: Traffic;
 }
 
-/** Everything between members, and between them and gateways, over WebSockets. */
+/** All WebSocket links of a member: to other members and from gateways. */
 export class LinkNetwork implements PeerNetwork {
   readonly #links: PeerLinks;
   readonly #calls: MemberLinks;

@@ -14,9 +14,9 @@ export interface PeerAnswer {
   readonly body: string;
 }
 
-/** What goes with a question: etcd's peers read a body of JSON, also with GET. */
+/** etcd's peer routes take a JSON body even with GET. */
 export interface PeerQuestion {
-  /** Default: what the URL says. */
+  /** Appended to the path of the URL. */
   readonly path?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
@@ -25,7 +25,7 @@ export interface PeerQuestion {
   readonly tls?: Tls | null;
 }
 
-/** A GET on a member's peer port; the whole answer within the time, however slowly it drips. */
+/** Sends a GET request to a peer port. The timeout covers the entire response. */
 export function askPeer(url: string, question: PeerQuestion): Promise<PeerAnswer> {
   return new Promise((settle, fail) => {
     let asked: ClientRequest | null = null;
@@ -62,7 +62,7 @@ export function askPeer(url: string, question: PeerQuestion): Promise<PeerAnswer
       asked.on('error', reject);
       asked.end(body);
     } catch (error) {
-      // What is no URL of HTTP is not even begun.
+      // The URL is invalid, so no request was started.
       reject(error as Error);
     }
   });
