@@ -1,11 +1,11 @@
-/** The registry in a Conclave or etcd cluster (`--backend`). */
+/** Stores the registry in a Conclave or etcd cluster (`--backend`). */
 import type { Probe } from '@conclave/base';
 import { ClusterStore, type StoreLimits } from '@conclave/discovery';
 import { SYSTEM_CLOCK, parseCredentials, readDialSecrets } from '@conclave/process';
 import { Client } from '@conclave/sdk';
 import type { DiscoveryConfig } from './config.js';
 
-/** Throws when a file of the TLS flags cannot be used. A cluster that is not there yet is waited for. */
+/** Throws if a TLS file cannot be used. The cluster does not have to be available yet. */
 export function openBackend(
   config: DiscoveryConfig,
   limits: StoreLimits,

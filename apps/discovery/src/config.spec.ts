@@ -7,7 +7,7 @@ function config(args: string[], env: Record<string, string> = {}): DiscoveryConf
   return loaded.config;
 }
 
-test('without arguments it serves its default port from a directory of its own', () => {
+test('defaults to port 8087 and a local registry', () => {
   expect(config([])).toMatchObject({
     listenClientUrls: ['http://localhost:8087'],
     advertiseUrl: null,
@@ -18,7 +18,7 @@ test('without arguments it serves its default port from a directory of its own',
   });
 });
 
-test('flags win over the environment, and a backend without a scheme is http', () => {
+test('flags override variables, and a backend URL defaults to http', () => {
   const env = { CONCLAVE_DISCOVERY_TOKEN_TTL: '1h', CONCLAVE_DISCOVERY_BACKEND: 'h1:2379,h2:2379' };
   expect(config(['-token-ttl=0', '--advertise-url', 'https://d.example.org/'], env)).toMatchObject({
     tokenTtlMs: 0,
@@ -27,7 +27,7 @@ test('flags win over the environment, and a backend without a scheme is http', (
   });
 });
 
-test('an unknown variable of the environment only warns', () => {
+test('warns about an unknown variable', () => {
   expect(loadConfig([], { CONCLAVE_DISCOVERY_NOPE: '1' })).toMatchObject({
     warnings: ['unrecognized environment variable CONCLAVE_DISCOVERY_NOPE'],
   });
@@ -59,13 +59,13 @@ test.each([
     1,
     '--initial-tokens: invalid entry short=3; the token must have 8 to 64',
   ],
-])('%j ends with one clear line', (args, exitCode, text) => {
+])('rejects %j with an exit code and a message', (args, exitCode, text) => {
   const loaded = loadConfig(args, {});
   expect(loaded).toMatchObject({ type: 'error', exitCode });
   expect((loaded as { text: string }).text).toContain(text);
 });
 
-test('--version and --help win over everything behind them, and the help has every flag', () => {
+test('--version and --help ignore later arguments, and the help lists every flag', () => {
   expect(loadConfig(['--version', '--nope'], {})).toEqual({ type: 'show', what: 'version' });
   expect(loadConfig(['-h'], {})).toEqual({ type: 'show', what: 'help' });
   for (const flag of DISCOVERY_FLAGS) expect(usage()).toContain(`--${flag.name} `);

@@ -1,7 +1,4 @@
-/**
- * From command line and environment to one frozen configuration, or to one clear line that says what
- * is wrong. Go's flag syntax: `--f v`, `--f=v`, `-f v`, `-f=v`; the last one wins.
- */
+/** Builds and validates the configuration of the discovery service. */
 import type { TlsFiles } from '@conclave/base';
 import { isToken } from '@conclave/discovery';
 import {
@@ -24,21 +21,21 @@ import {
 import { DISCOVERY_FLAGS, type DiscoveryFlag } from './flag-table.js';
 
 export interface DiscoveryConfig extends LogConfig {
-  /** Null: no certificate was given. */
+  /** Null if TLS is not configured. */
   readonly clientTls: TlsFiles | null;
   readonly listenClientUrls: readonly string[];
   readonly listenMetricsUrls: readonly string[];
-  /** Null: what the client calls us. */
+  /** If null, the Host header of each request is used. */
   readonly advertiseUrl: string | null;
   readonly dataDir: string;
-  /** Empty: the registry is our own. */
+  /** If empty, the registry is stored in `dataDir`. */
   readonly backend: readonly string[];
   readonly backendPrefix: string;
-  /** `name:password`; '' for none. */
+  /** `name:password`, or '' for none. */
   readonly backendUser: string;
   readonly backendFiles: DialFiles;
   readonly tokenTtlMs: number;
-  /** Tokens to create at the start, with the size of each. */
+  /** The tokens to create at start-up, with their cluster sizes. */
   readonly initialTokens: ReadonlyMap<string, number>;
   readonly tokensMax: number;
   readonly membersMax: number;
@@ -107,7 +104,7 @@ function build(read: FlagReader<DiscoveryFlag>, problems: ConfigProblems): Disco
   return config;
 }
 
-/** All that is wrong with values that are well formed each. */
+/** Checks the constraints that the flag types do not express. */
 function faultsOf(config: DiscoveryConfig): string[] {
   const errors: string[] = [];
   const { listenClientUrls, listenMetricsUrls, advertiseUrl, backend } = config;

@@ -1,6 +1,4 @@
-/**
- * A discovery service put together: registry behind, HTTP in front, listeners, sweep of expired tokens.
- */
+/** Assembles the discovery service: the registry, its HTTP API and the expiry of tokens. */
 import { join } from 'node:path';
 import type { Tracer } from '@conclave/base';
 import {
@@ -35,7 +33,7 @@ export class DiscoveryService {
   #sweep: NodeJS.Timeout | null = null;
   #retry: NodeJS.Timeout | null = null;
   #readiness: NodeJS.Timeout | null = null;
-  /** It was said that registry is unavailable. */
+  /** Whether the warning about an unavailable registry has been logged. */
   #isWaiting = false;
   #isStopping = false;
 
@@ -76,7 +74,7 @@ export class DiscoveryService {
     this.#metricsListener = listenerFor(this.#metricsServer, telemetry, tls);
   }
 
-  /** Resolves when clients may connect. Throws with one clear line. */
+  /** Resolves when the listeners are bound. */
   static async start(
     config: DiscoveryConfig,
     telemetry: Telemetry,
@@ -100,7 +98,6 @@ export class DiscoveryService {
     return service;
   }
 
-  /** Where clients are served, with the real ports. */
   get clientUrls(): readonly string[] {
     return this.#clientUrls;
   }
@@ -118,7 +115,7 @@ export class DiscoveryService {
     void this.#tellReady();
   }
 
-  /** A backend that is away is waited for: requests are refused until it answers, and `/health` says so. */
+  /** Logs readiness once the registry is available. Until then, requests and `/health` fail. */
   async #tellReady(): Promise<void> {
     const { backend, dataDir } = this.#config;
     if (!(await this.#store.isHealthy().catch(() => false))) {
@@ -141,8 +138,8 @@ export class DiscoveryService {
   }
 
   /**
-   * What an operator's file names: a restart finds the tokens there, another service may be faster. A
-   * backend that does not answer yet is asked again until it does.
+   * Creates `--initial-tokens`. A token may already exist, after a restart or if another service
+   * shares the backend. Retries while the backend is unavailable.
    */
   async #createTokens(): Promise<void> {
     for (const [token, size] of this.#config.initialTokens) {
@@ -171,14 +168,14 @@ export class DiscoveryService {
           this.#telemetry.count('conclave_discovery_tokens_expired_total', count);
           this.#telemetry.log('info', 'removed expired tokens', { count });
         },
-        // The store has told the process already that it failed.
+        // The store has already reported this as a fatal error.
         () => undefined,
       );
     }, SWEEP_MS);
     this.#sweep.unref();
   }
 
-  /** Before metrics are read. */
+  /** Call this before reading the metrics. */
   refreshGauges(): void {
     this.#telemetry.gauge('conclave_discovery_waiting', this.#http.waitingCount);
     this.#telemetry.gauge('conclave_discovery_tokens', this.#store.tokenCount);
@@ -189,7 +186,10 @@ export class DiscoveryService {
     return this.#telemetry.exposition();
   }
 
-  /** No new connections; waits end with an empty answer, open requests may end; the registry closes. */
+  /**
+   * Stops listening, ends long polls with an empty response, drains requests and closes the
+   * registry.
+   */
   async stop(): Promise<void> {
     if (this.#sweep !== null) clearInterval(this.#sweep);
     if (this.#retry !== null) clearTimeout(this.#retry);

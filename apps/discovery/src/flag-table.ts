@@ -1,7 +1,4 @@
-/**
- * The flags of the discovery service. The environment has each as `CONCLAVE_DISCOVERY_<NAME>`; the
- * command line wins.
- */
+/** The flags of the discovery service. Each can also be set with `CONCLAVE_DISCOVERY_<NAME>`. */
 import { DEFAULT_HTTP_OPTIONS as HTTP, DEFAULT_STORE_LIMITS as STORE } from '@conclave/discovery';
 import { CIPHER_FLAGS, CLIENT_TLS_FLAGS, defineFlags, logFlags } from '@conclave/process';
 

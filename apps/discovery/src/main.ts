@@ -1,11 +1,11 @@
-/** `conclave-discovery`: what starts when its process does. */
+/** The entry point of `conclave-discovery`. */
 import { hostname } from 'node:os';
 import { ownVersionText, runService } from '@conclave/process';
 import { DISCOVERY_CATALOGUE } from '@conclave/telemetry';
 import { type DiscoveryConfig, loadConfig, usage } from './config.js';
 import { DiscoveryService } from './discovery-service.js';
 
-/** The process ends by then, whatever hangs. */
+/** The process exits after this time even if shutdown has not finished. */
 const STOP_MS_MAX = 4_500;
 
 let service: DiscoveryService | null = null;

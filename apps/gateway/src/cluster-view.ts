@@ -1,6 +1,6 @@
 /**
- * What the client edge asks about "the node": a gateway answers for the cluster it routes to, from
- * what a member said a moment ago.
+ * The state that a gateway's health and version endpoints report. It describes the cluster, and is
+ * refreshed by polling a member.
  */
 import { Status, hexId } from '@conclave/base';
 import type { AlarmName, NodeVersions, NodeView } from '@conclave/client-endpoints';
@@ -37,7 +37,7 @@ export class ClusterView implements NodeView {
     this.#router = router;
   }
 
-  /** Begins to ask; the first time at once. */
+  /** Starts polling, with the first request immediately. */
   start(): void {
     this.#ask();
     this.#timer = setInterval(() => this.#ask(), ASK_MS);
@@ -57,7 +57,9 @@ export class ClusterView implements NodeView {
     });
   }
 
-  /** Goes through the Raft log, as in etcd: so only when Status has told that something is wrong. */
+  /**
+   * Listing alarms goes through the Raft log, as in etcd, so do it only if Status reports an error.
+   */
   #askAlarms(): void {
     const alarms = AlarmRequest.encode(AlarmRequest.create());
     callOnce(this.#router, ALARM, alarms, ANSWER_MS, (code, _text, bytes) => {
@@ -71,7 +73,7 @@ export class ClusterView implements NodeView {
     if (status.header !== null) this.#clusterId = hexId(status.header.clusterId);
     if (status.errors.length === 0) this.#alarms = [];
     else this.#askAlarms();
-    // A member's storage version is that of the cluster.
+    // A member's storage version equals the cluster version.
     const cluster = status.storageVersion === '' ? null : status.storageVersion;
     this.#versions = { server: status.version, cluster, storage: cluster };
   }

@@ -7,7 +7,7 @@ function config(args: string[], env: Record<string, string> = {}): GatewayConfig
   return loaded.config;
 }
 
-test('an empty variable leaves a typed flag at its default, and an invalid one is named', () => {
+test('an empty variable keeps the default, and an invalid one is reported by name', () => {
   const variable = 'CONCLAVE_GATEWAY_MAX_REQUEST_BYTES';
   expect(config([], { [variable]: '' }).maxRequestBytes).toBe(1_572_864);
   expect(loadConfig([], { [variable]: '2MB', CONCLAVE_GATEWAY_LOG_FORMAT: 'json' })).toMatchObject({
@@ -16,7 +16,7 @@ test('an empty variable leaves a typed flag at its default, and an invalid one i
   });
 });
 
-test('without arguments it serves the default port from the default member', () => {
+test('defaults to port 2379 and a member on localhost', () => {
   expect(config([])).toMatchObject({
     endpoints: ['http://localhost:2380'],
     listenClientUrls: ['http://localhost:2379'],
@@ -32,11 +32,11 @@ test.each([
   [['-name', 'a']],
   [['-name=a']],
   [['--name', 'b', '--name', 'a']],
-])('flags take Go’s syntax and the last one wins: %j', (args) => {
+])('accepts the Go flag syntax %j, where the last value wins', (args) => {
   expect(config(args).name).toBe('a');
 });
 
-test('the environment sets flags, and the command line wins over it', () => {
+test('flags override variables', () => {
   const env = {
     CONCLAVE_GATEWAY_ENDPOINTS: 'http://a:1,http://b:2',
     CONCLAVE_GATEWAY_NAME: 'env',
@@ -47,14 +47,14 @@ test('the environment sets flags, and the command line wins over it', () => {
   });
 });
 
-test('a gateway does not call itself (CVE-2020-15114)', () => {
+test('rejects its own listen URL as an endpoint (CVE-2020-15114)', () => {
   const own = ['--endpoints', 'http://a:1', '--listen-client-urls', 'http://a:1'];
   const text =
     "--endpoints: http://a:1 is this gateway's own listen URL; use the peer URL of a member";
   expect(loadConfig(own, {})).toMatchObject({ exitCode: 1, text });
 });
 
-test('an unknown variable of the environment only warns', () => {
+test('warns about an unknown variable', () => {
   const loaded = loadConfig([], { CONCLAVE_GATEWAY_NOPE: '1', OTHER: '2' });
   expect(loaded).toMatchObject({
     type: 'run',
@@ -78,18 +78,18 @@ test.each([
   ],
   [['--endpoints', 'ftp://a'], 1, '--endpoints: ftp://a does not have the form http://host:port'],
   [['--endpoints='], 1, '--endpoints must list at least one member'],
-])('%j ends with one clear line', (args, exitCode, text) => {
+])('rejects %j with an exit code and a message', (args, exitCode, text) => {
   const loaded = loadConfig(args as string[], {});
   expect(loaded).toMatchObject({ type: 'error', exitCode, text });
 });
 
-test('an endpoint without a scheme is http, and durations are Go’s', () => {
+test('an endpoint defaults to http, and durations use Go syntax', () => {
   const loaded = config(['--endpoints', '10.0.0.1:2380', '--grpc-keepalive-interval', '1m30s']);
   expect(loaded.endpoints).toEqual(['http://10.0.0.1:2380']);
   expect(loaded.limits.keepaliveIntervalMs).toBe(90_000);
 });
 
-test('a discovery token takes the place of the endpoints', () => {
+test('a discovery token replaces the default endpoints', () => {
   expect(config(['--discovery', 'http://d:8087/0123456789abcdef'])).toMatchObject({
     endpoints: [],
     discovery: { url: 'http://d:8087/0123456789abcdef' },
@@ -108,19 +108,19 @@ test.each([
   [['--discovery', 'http://d:1/'], 'does not include a token'],
   [['--discovery', 'x'], '--discovery: x is not a valid http or https URL'],
   [['--discovery-token', 't'], 'both --discovery-token and --discovery-endpoints must be set'],
-])('%j is refused', (args, text) => {
+])('rejects %j', (args, text) => {
   const loaded = loadConfig(args, {});
   expect(loaded).toMatchObject({ type: 'error', exitCode: 1 });
   expect((loaded as { text: string }).text).toContain(text);
 });
 
-test('--version and --help win over everything behind them', () => {
+test('--version and --help ignore later arguments', () => {
   expect(loadConfig(['--version', '--nope'], {})).toEqual({ type: 'show', what: 'version' });
   expect(loadConfig(['-h'], {})).toEqual({ type: 'show', what: 'help' });
   for (const flag of GATEWAY_FLAGS) expect(usage()).toContain(`--${flag.name} `);
 });
 
-test('a gateway takes the same flags for the change feed as a member', () => {
+test('accepts the same change feed flags as a member', () => {
   expect(config([]).feed).toBeNull();
   const args = ['--feed-nats', 'a:4222', '--feed-key-prefix', '/registry/'];
   expect(config(args).feed).toMatchObject({ servers: ['a:4222'], keyPrefix: '/registry/' });
@@ -128,7 +128,7 @@ test('a gateway takes the same flags for the change feed as a member', () => {
   expect(bad).toMatchObject({ type: 'error', exitCode: 1 });
 });
 
-test('members may be named besides a discovery token: a token may know none after a restore', () => {
+test('combines --endpoints with a discovery token, whose members may be stale after a restore', () => {
   const loaded = config(['--discovery', 'http://d:1/t', '--endpoints', 'http://a:1']);
   expect(loaded.endpoints).toEqual(['http://a:1']);
   expect(loaded.discovery.url).toBe('http://d:1/t');
@@ -138,19 +138,19 @@ test.each([
   [['--enable-grpc-gateway=false', '--enable-log-rotation', '--log-outputs', 'a.log'], false],
   [['--enable-grpc-gateway', 'false', '--enable-log-rotation=1', '--log-outputs=a.log'], false],
   [['--enable-grpc-gateway', '--enable-log-rotation', 'true', '--log-outputs=a.log'], true],
-])('%j: a boolean is taken alone, behind = and as the next word', (args, jsonGateway) => {
+])('%j: a boolean can stand alone, follow = or be the next argument', (args, jsonGateway) => {
   const loaded = loadConfig(args, {});
   expect(loaded).toMatchObject({ config: { jsonGateway, logRotation: { backupsMax: 0 } } });
 });
 
-test('what cannot be rotated is refused', () => {
+test('rejects log rotation without a log file', () => {
   expect(loadConfig(['--enable-log-rotation'], {})).toMatchObject({
     type: 'error',
     text: expect.stringContaining('--log-outputs requires a single file path'),
   });
 });
 
-test('clients and members have certificates of their own, and https wants one', () => {
+test('reads separate client and peer certificates, and requires one for an https listener', () => {
   const files = ['--cert-file=c', '--key-file=k', '--peer-cert-file=pc', '--peer-key-file=pk'];
   const urls = ['--listen-client-urls=https://127.0.0.1:1', '--endpoints=https://m:2'];
   expect(config([...files, ...urls])).toMatchObject({

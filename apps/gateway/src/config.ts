@@ -1,7 +1,4 @@
-/**
- * From command line and environment to one frozen configuration, or to one clear line that says what
- * is wrong. Go's flag syntax: `--f v`, `--f=v`, `-f v`, `-f=v`; the last one wins.
- */
+/** Builds and validates the configuration of the gateway. */
 import type { TlsFiles } from '@conclave/base';
 import { type FeedOptions, feedOptions } from '@conclave/feed';
 import { dialTarget } from '@conclave/peer-links';
@@ -26,21 +23,21 @@ import { type DiscoveryFlags, asksDiscovery, discoveryFaults } from './discovery
 import { GATEWAY_FLAGS, type GatewayFlag } from './flag-table.js';
 
 export interface GatewayConfig extends EndpointConfig, LogConfig {
-  /** For clients; null: no certificate was given. */
+  /** Null if TLS is not configured. */
   readonly clientTls: TlsFiles | null;
-  /** What members are dialled with; null: they are judged by the authorities that Node knows. */
+  /** For connections to members. If null, they are verified against Node's default CAs. */
   readonly peerTls: TlsFiles | null;
-  /** Members are believed whatever certificate they show. */
+  /** Accept any certificate from members. */
   readonly peerTlsAnyServer: boolean;
   readonly name: string;
-  /** Empty: the members are found by `discovery` alone; else both are tried. */
+  /** If empty, members are found only through `discovery`. */
   readonly endpoints: readonly string[];
   readonly discovery: DiscoveryFlags;
   readonly listenClientUrls: readonly string[];
   readonly listenMetricsUrls: readonly string[];
   readonly electionTimeoutMs: number;
   readonly shutdownGraceMs: number;
-  /** Null: no change feed. */
+  /** Null if the change feed is disabled. */
   readonly feed: FeedOptions | null;
 }
 
@@ -53,7 +50,7 @@ const SERVICE: ServiceDefinition<GatewayFlag, GatewayConfig> = {
 };
 const DEFAULT_ENDPOINTS = GATEWAY_FLAGS.find((flag) => flag.name === 'endpoints')?.fallback;
 
-/** So that there is TLS with whoever answers, without a file. */
+/** Enables TLS options for `--insecure-skip-tls-verify` when no file is set. */
 const NO_CERTIFICATE = { certFile: '', keyFile: '' };
 
 export function usage(): string {
@@ -96,7 +93,7 @@ function build(read: FlagReader<GatewayFlag>, problems: ConfigProblems): Gateway
   return config;
 }
 
-/** All that is wrong with values that are well formed each. */
+/** Checks the constraints that the flag types do not express. */
 function faultsOf(config: GatewayConfig): string[] {
   const errors: string[] = [];
   const { endpoints, listenClientUrls, listenMetricsUrls } = config;

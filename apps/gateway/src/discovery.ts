@@ -1,4 +1,4 @@
-/** The flags by which a gateway finds its members through a discovery token, besides `--endpoints`. */
+/** The flags with which a gateway finds members through a discovery token. */
 import {
   DEFAULT_V2_CLIENT,
   type TokenClient,
@@ -15,13 +15,13 @@ import {
 import { Client } from '@conclave/sdk';
 
 export interface DiscoveryFlags extends DialFiles {
-  /** URL of a v2 token; '' for none. */
+  /** The URL of a v2 token, or ''. */
   readonly url: string;
   readonly proxy: string;
-  /** Name of a v3 token; '' for none. */
+  /** A v3 token, or ''. */
   readonly token: string;
   readonly endpoints: readonly string[];
-  /** `name:password`; '' for none. */
+  /** `name:password`, or '' for none. */
   readonly user: string;
 }
 
@@ -29,7 +29,6 @@ export function asksDiscovery(flags: DiscoveryFlags): boolean {
   return flags.url !== '' || flags.token !== '' || flags.endpoints.length > 0;
 }
 
-/** All that is wrong with them. */
 export function discoveryFaults(flags: DiscoveryFlags): string[] {
   const errors: string[] = [];
   if ((flags.token === '') !== (flags.endpoints.length === 0)) {
@@ -53,7 +52,7 @@ export function discoveryFaults(flags: DiscoveryFlags): string[] {
   return errors;
 }
 
-/** Null without a token. Throws when a file cannot be read. */
+/** Returns null if no token is set. Throws if a TLS file cannot be used. */
 export function tokenClient(flags: DiscoveryFlags): TokenClient | null {
   if (flags.url !== '') {
     const proxy = flags.proxy === '' ? null : flags.proxy;

@@ -1,6 +1,6 @@
 /**
- * The gateway's flags. Names are etcd's where etcd has one. The environment has each as
- * `CONCLAVE_GATEWAY_<NAME>`; the command line wins.
+ * The gateway's flags, named as in etcd where possible. Each can also be set with
+ * `CONCLAVE_GATEWAY_<NAME>`.
  */
 import { FEED_FLAGS } from '@conclave/feed';
 import {

@@ -1,4 +1,4 @@
-// A gateway in this process, in front of a member that is only a link server, over real sockets.
+// Runs a gateway in this process, connected over real sockets to a fake member.
 import { type Server, createServer, get } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { NO_PROBE, Random, type ServerCall, Status } from '@conclave/base';
@@ -17,7 +17,7 @@ import { Gateway } from './gateway.js';
 
 const IDENTITY = { clusterId: 7n, memberId: 1n, incarnation: 9n, feature: 1, name: 'm1' };
 
-/** Answers Range, Status, Alarm and whatever else with an empty message. */
+/** Serves Range, Status and Alarm, and responds to other methods with an empty message. */
 function answer(call: ServerCall, alarms: readonly AlarmType[]): void {
   const header = ResponseHeader.create({ clusterId: 7n, memberId: 1n, revision: 5 });
   if (call.headers.method === '/etcdserverpb.KV/Range') {
@@ -106,7 +106,7 @@ function fetchText(url: string): Promise<{ status: number; body: string }> {
 }
 
 async function eventually(check: () => Promise<boolean>): Promise<void> {
-  // Below jest's limit: it ends a hang, however slow the machine is.
+  // Only ends a hang, just before Jest's timeout.
   const end = performance.now() + 50_000;
   while (!(await check())) {
     if (performance.now() > end) throw new Error(`never happened: ${check}`);
@@ -114,7 +114,7 @@ async function eventually(check: () => Promise<boolean>): Promise<void> {
   }
 }
 
-test('a gateway serves health and version from its members, and stops without a client', async () => {
+test('serves the health and version of the cluster, and shuts down', async () => {
   const member = new Member();
   await member.listen();
   const lines: string[] = [];
@@ -147,7 +147,7 @@ test('a gateway serves health and version from its members, and stops without a 
   await eventually(async () => (await fetchText(`${url}/health`)).status === 200);
   expect((await fetchText(`${url}/health`)).body).toBe('{"health":"true","reason":""}');
   await eventually(async () => (await fetchText(`${url}/version`)).body.includes('3.6.77'));
-  // An alarm is asked for through the Raft log: never while there is none.
+  // Listing alarms goes through the Raft log, so it must not happen while there are none.
   expect(member.methods).not.toContain('/etcdserverpb.Maintenance/Alarm');
   member.alarms = [AlarmType.NOSPACE];
   await eventually(async () => (await fetchText(`${url}/health`)).body.includes('ALARM NOSPACE'));

@@ -1,6 +1,6 @@
 /**
- * The gateway's process: client edge in front, router and links (`GatewayCore`) behind, and sockets and time
- * for them. It keeps nothing that matters after its end.
+ * Connects the client endpoints to the router and its links (`GatewayCore`), with the real clock
+ * and sockets. A gateway has no durable state.
  */
 import { randomBytes } from 'node:crypto';
 import { Tls } from '@conclave/sockets';
@@ -16,10 +16,10 @@ import { ClusterView } from './cluster-view.js';
 import type { GatewayConfig } from './config.js';
 import { tokenClient } from './discovery.js';
 
-/** Closing the sessions must not hold up the end. */
+/** Shutdown waits at most this long for the write sessions to be closed. */
 const CLOSE_SESSIONS_MS = 500;
 
-/** Every bit of an id from the machine's own entropy. */
+/** IDs use the system's entropy for all 64 bits. Jitter needs only a seeded generator. */
 function chance(): { uint64(): bigint; fraction(): number } {
   const jitter = new Random(randomBytes(4).readUInt32LE());
   return {
@@ -92,7 +92,7 @@ export class Gateway {
     );
   }
 
-  /** Resolves when clients may connect. Throws a `ListenError` when a URL cannot be listened on. */
+  /** Resolves when the listeners are bound. Throws a `ListenError` if one cannot be. */
   static async start(
     config: GatewayConfig,
     telemetry: Telemetry,
@@ -113,7 +113,7 @@ export class Gateway {
     return gateway;
   }
 
-  /** Where clients are served, with the real ports. */
+  /** The client URLs with the ports that were actually bound. */
   get clientUrls(): readonly string[] {
     return this.#clientUrls;
   }
@@ -142,7 +142,7 @@ export class Gateway {
     });
   }
 
-  /** No new calls; open ones may end; sessions are closed; links end. */
+  /** Drains calls, closes the write sessions, and then closes the links. */
   async stop(): Promise<void> {
     await this.#feed?.stop();
     return new Promise((resolve) => {

@@ -1,10 +1,10 @@
-/** `conclave-gateway`: what starts when its process does. */
+/** The entry point of `conclave-gateway`. */
 import { runService, versionText } from '@conclave/process';
 import { GATEWAY_CATALOGUE } from '@conclave/telemetry';
 import { type GatewayConfig, loadConfig, usage } from './config.js';
 import { Gateway } from './gateway.js';
 
-/** The process ends by then, whatever hangs. */
+/** The process exits after this time even if shutdown has not finished. */
 const STOP_MS_MAX = 4_500;
 
 runService<GatewayConfig>({

@@ -65,7 +65,7 @@ test('skips a check that was cancelled', async () => {
   const first = verify('wrong', 'x');
   await turn();
   const drop = passwords.verify('dropped', 'x', () => {
-    throw new Error('nobody waits for it');
+    throw new Error('the cancelled check was run');
   });
   drop();
   await finish();

@@ -18,11 +18,11 @@ const same = async (a: readonly string[], b: readonly string[]): Promise<boolean
 test.each([
   ['http://etcd-0.etcd:2380', 'http://10.0.0.1:2380', true],
   ['http://etcd-0.etcd:2380', 'http://[fd00::1]:2380', true],
-  ['http://Nobody-Knows:2380', 'http://nobody-knows:2380', true],
+  ['http://Unknown-Host:2380', 'http://unknown-host:2380', true],
   ['unix://localhost:1', 'unix://localhost:1', true],
   ['http://etcd-0.etcd:2380', 'http://10.0.0.1:2381', false],
   ['http://etcd-0.etcd:2380', 'http://10.0.0.2:2380', false],
-  ['http://nobody-knows:2380', 'http://10.0.0.1:2380', false],
+  ['http://unknown-host:2380', 'http://10.0.0.1:2380', false],
   ['unix://localhost:1', 'unix://localhost:2', false],
 ])('%s is equivalent to %s: %p', async (a, b, expected) => {
   expect([await same([a], [b]), await same([b], [a])]).toEqual([expected, expected]);

@@ -12,7 +12,7 @@ function config(args: string[]): NodeConfig {
 
 function errors(args: string[]): string {
   const loaded = loadConfig(args, {});
-  if (loaded.type !== 'error') throw new Error('expected a fault');
+  if (loaded.type !== 'error') throw new Error('expected an error');
   expect(loaded.exitCode).toBe(1);
   return loaded.text;
 }

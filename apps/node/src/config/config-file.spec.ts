@@ -24,7 +24,7 @@ function config(content: string | Uint8Array): NodeConfig {
 
 function fault(content: string | Uint8Array): string {
   const loaded = load(content);
-  if (loaded.type !== 'error') throw new Error('expected a fault');
+  if (loaded.type !== 'error') throw new Error('expected an error');
   return loaded.text;
 }
 

@@ -15,7 +15,7 @@ function config(args: string[], environment: Record<string, string> = {}): NodeC
 
 function fault(args: string[], environment: Record<string, string> = {}): [number, string] {
   const loaded = loadConfig(args, environment);
-  if (loaded.type !== 'error') throw new Error('expected a fault');
+  if (loaded.type !== 'error') throw new Error('expected an error');
   return [loaded.exitCode, loaded.text];
 }
 

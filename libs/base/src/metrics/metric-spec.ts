@@ -1,7 +1,4 @@
-/**
- * What a metric is: name, type, help, labels, buckets. The unit is the end of the name, as in
- * Prometheus. Catalogues are lists of these; nothing that is not in one can be reported.
- */
+/** Declares metrics. As in Prometheus, the unit is the suffix of the name. */
 import { assertLt } from '../assert.js';
 
 export type MetricType = 'counter' | 'gauge' | 'histogram';
@@ -10,17 +7,17 @@ export interface MetricSpec<Name extends string = string, Type extends MetricTyp
   readonly name: Name;
   readonly type: Type;
   readonly help: string;
-  /** In alphabetical order, as they are printed. */
+  /** Sorted, in the order in which they are exposed. */
   readonly labels: readonly string[];
-  /** Values a label may have, where they are known; a label not named here is free. */
+  /** The allowed values of each label. A label that is not listed can have any value. */
   readonly values: Readonly<Record<string, readonly string[]>>;
-  /** Upper bounds, ascending, without +Inf; only of histograms. */
+  /** A histogram's upper bounds in ascending order, without +Inf. */
   readonly buckets: readonly number[];
 }
 
-/** `count` bounds, each `factor` times the one before. */
+/** Returns `count` bucket bounds, each `factor` times the previous one. */
 export function exponential(start: number, factor: number, count: number): readonly number[] {
-  assertLt(0, count, 'one bucket at least');
+  assertLt(0, count, 'at least one bucket');
   const bounds: number[] = [];
   let bound = start;
   for (let i = 0; i < count; i++) {
@@ -44,7 +41,7 @@ function spec<Name extends string, Type extends MetricType>(
   return { name, type, help, labels: Object.keys(labels).sort(), values, buckets };
 }
 
-/** `labels`: each label's known values, or null for a free one. */
+/** `labels` maps each label to its allowed values, or to null if it can have any value. */
 export function counter<Name extends string>(
   name: Name,
   help: string,

@@ -1,4 +1,4 @@
-/** Metrics of the process, of the scrapes themselves, of a gateway, and our own beyond etcd's. */
+/** Metrics of the process and of gateways, and those that etcd does not have. */
 import { counter, exponential, gauge, histogram } from './metric-spec.js';
 
 export const PROCESS_METRICS = [
@@ -35,7 +35,7 @@ export const PROCESS_METRICS = [
   gauge('promhttp_metric_handler_requests_in_flight', 'Current number of scrapes being served.'),
 ];
 
-/** The names of etcd's own proxy, for dashboards that watch one. */
+/** These have the names of etcd's gRPC proxy, so that its dashboards work. */
 export const GATEWAY_METRICS = [
   gauge('etcd_grpc_proxy_cache_hits_total', 'Total number of cache hits'),
   gauge('etcd_grpc_proxy_cache_misses_total', 'Total number of cache misses'),
@@ -44,7 +44,6 @@ export const GATEWAY_METRICS = [
   counter('etcd_grpc_proxy_events_coalescing_total', 'Total number of events coalescing'),
 ];
 
-/** Ours alone. */
 export const CONCLAVE_METRICS = [
   gauge(
     'conclave_tls_certificate_expiry_seconds',

@@ -1,4 +1,4 @@
-/** etcd's metrics of a member: server, Raft, gRPC, network. Names and buckets are etcd's. */
+/** Server, Raft, gRPC and network metrics, with etcd's names and buckets. */
 import { counter, exponential, gauge, histogram } from './metric-spec.js';
 
 const PEER = { Local: null, Remote: null };

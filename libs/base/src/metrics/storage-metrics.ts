@@ -1,4 +1,4 @@
-/** etcd's metrics of disk, store, leases and watches, with the debugging ones dashboards use. */
+/** etcd's disk, store, lease and watch metrics. */
 import { counter, exponential, gauge, histogram } from './metric-spec.js';
 
 const DISK_SECONDS = exponential(0.001, 2, 14);
@@ -75,7 +75,7 @@ export const STORAGE_METRICS = [
   ),
 ];
 
-/** Names etcd calls unstable, and dashboards use all the same. */
+/** etcd marks these as unstable, but common dashboards use them. */
 export const DEBUGGING_METRICS = [
   gauge('etcd_debugging_mvcc_keys_total', 'Total number of keys.'),
   gauge('etcd_debugging_mvcc_watcher_total', 'Total number of watchers.'),

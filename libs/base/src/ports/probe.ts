@@ -1,6 +1,7 @@
 /**
- * How every room reports what it does: metrics and log lines, as data through one port (traces: `trace.ts`).
- * `telemetry` implements it; a test passes `NO_PROBE`. Names come from one catalogue there.
+ * The port through which every package reports metrics and log lines. `@conclave/telemetry`
+ * implements it, and tests can pass `NO_PROBE`. Metric names come from `metrics/catalogue.ts`. For
+ * traces, see `trace.ts`.
  */
 import type { MetricName } from '../metrics/catalogue.js';
 
@@ -12,27 +13,30 @@ export type LogFields = Readonly<Record<string, LogValue>>;
 type SeriesName = MetricName<'counter' | 'histogram'>;
 type Labels = Readonly<Record<string, string>>;
 
-/** One series of a metric, found once and kept, for what happens with every request. */
+/** One series of a metric. Hot paths look it up once and keep it. */
 export interface ProbeSeries {
-  /** To a counter; `by` >= 0. */
+  /** Increments a counter. `by` must not be negative. */
   add(by: number): void;
-  /** One observation of a histogram. */
+  /** Records one observation in a histogram. */
   observe(value: number): void;
 }
 
 export interface Probe {
-  /** Adds to a counter; `labels` must be among the catalogue's label values. */
+  /** Increments a counter. `labels` must match the catalogue. */
   count(name: MetricName<'counter'>, by?: number, labels?: Labels): void;
   gauge(name: MetricName<'gauge'>, value: number, labels?: Labels): void;
-  /** One observation of a histogram, in the unit of its name (seconds, bytes). */
+  /** Records one observation in a histogram, in the unit that its name ends with. */
   observe(name: MetricName<'histogram'>, value: number, labels?: Labels): void;
   log(level: LogLevel, message: string, fields?: LogFields): void;
   /**
-   * The series of a counter or histogram, made now if it is new; null if there is none to be had. A probe
-   * may do without: ask through `seriesOf`.
+   * Returns the series, creating it if necessary, or null if it cannot be created. This method is
+   * optional, so call `seriesOf` instead.
    */
   series?(name: SeriesName, labels?: Labels): ProbeSeries | null;
-  /** Runs `task` once, before anybody reads metrics: for series that are there only to be seen. */
+  /**
+   * Runs `task` once, before metrics are next read. It is for creating series that should be
+   * exposed at zero.
+   */
   beforeReading?(task: () => void): void;
 }
 
@@ -43,7 +47,7 @@ export const NO_PROBE: Probe = Object.freeze({
   log() {},
 });
 
-/** The series of `labels` for a hot path: of the probe, or else by name each time. */
+/** Returns the probe's own series, or else one that records by name on each call. */
 export function seriesOf(probe: Probe, name: SeriesName, labels?: Labels): ProbeSeries {
   return probe.series?.(name, labels) ?? new NamedSeries(probe, name, labels);
 }

@@ -18,7 +18,7 @@ const WALL_MS = Date.parse('2026-01-02T03:04:05Z');
 const root = fs.mkdtempSync(join(tmpdir(), 'backup-directory-'));
 afterAll(() => fs.rmSync(root, { recursive: true }));
 
-/** Backups whose bytes are those of a saved file; each is of one revision more, and a second later. */
+/** Each backup has the bytes of the fixture, the next revision and a time one second later. */
 function savedBackups(): Backups {
   let revision = 11;
   const open = (_place: null, done: (refusal: null, reading: object) => void): (() => void) => {
@@ -65,7 +65,7 @@ async function listed(files: BackupDirectory): Promise<BackupsResponse> {
   return result.value;
 }
 
-/** The list once nothing is under way. */
+/** Returns the listing once no backup or verification is in progress. */
 async function settled(files: BackupDirectory): Promise<BackupsResponse> {
   for (;;) {
     const list = await listed(files);
@@ -79,7 +79,7 @@ async function nameOf(files: BackupDirectory): Promise<string> {
   return newest?.name ?? '';
 }
 
-test('one that is asked for is under way in the answer, then in the list, and only one at a time', async () => {
+test('reports a requested backup as in progress, then lists it, and rejects a concurrent one', async () => {
   const files = directory();
   expect((await listed(files)).backups).toEqual([]);
   const begun = asked<BackupsResponse>((done) => files.take(done));
@@ -98,13 +98,13 @@ test('one that is asked for is under way in the answer, then in the list, and on
   ]);
 });
 
-test('the newest come first, and those beyond retention go', async () => {
+test('lists the newest backup first and deletes those beyond the retention limit', async () => {
   const files = directory(2);
   for (let taken = 0; taken < 3; taken++) await files.takeNow('took one');
   expect((await listed(files)).backups.map(({ revision }) => revision)).toEqual([14, 13]);
 });
 
-test('why there is no backup is told until there is one', async () => {
+test('reports the last error until a backup succeeds', async () => {
   const files = directory();
   fs.writeFileSync(files.path, 'no directory');
   await asked((done) => files.take(done));
@@ -114,7 +114,7 @@ test('why there is no backup is told until there is one', async () => {
   expect((await listed(files)).fault).toBe('');
 });
 
-test('one read through says how much is in it, or what is wrong with it', async () => {
+test('verification reports the number of versions or the damage', async () => {
   const files = directory();
   const name = await nameOf(files);
   const check = (): Promise<unknown> => asked((done) => files.check(name, done));
@@ -129,7 +129,7 @@ test('one read through says how much is in it, or what is wrong with it', async 
   expect(damaged?.check?.fault).toContain('SHA-256 checksum mismatch');
 });
 
-test('the pieces put together are the file', async () => {
+test('the chunks of a download add up to the file', async () => {
   const files = directory();
   const name = await nameOf(files);
   const pieces: Uint8Array[] = [];
@@ -146,7 +146,7 @@ test('the pieces put together are the file', async () => {
   expect(Buffer.concat(pieces).equals(FILE)).toBe(true);
 });
 
-test('a name is of a backup of this cluster in this directory, and of nothing else', async () => {
+test('rejects any name that is not a backup of this cluster in this directory', async () => {
   const files = directory();
   const name = await nameOf(files);
   const link = name.replace('0012', '0099');

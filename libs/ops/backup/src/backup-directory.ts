@@ -1,11 +1,12 @@
 /**
- * The directory of `--backup-dir`: backups of this cluster, taken, listed, read through, and handed out in pieces.
+ * Takes, lists, verifies and serves the backups of this cluster in `--backup-dir`.
  *
- * A backup is written to FILE.part, fsynced, read back and compared, and only then given its name; older ones
- * go after that.
+ * A backup is written to FILE.part, synced, read back and compared, and only then renamed. Older
+ * backups are deleted after that, so the newest complete backup always remains. Only one backup
+ * runs at a time.
  *
- * Invariants: one backup at a time; a file with its name was verified; the newest verified one stays. Whoever
- * names a file reaches backups of this cluster, and nothing else: no folder, no link.
+ * A name from a client can refer only to a backup of this cluster, never to a directory or a
+ * symbolic link.
  */
 import * as fs from 'node:fs';
 import * as path from 'node:path';
@@ -24,9 +25,9 @@ import {
 
 export interface BackupDirectoryOptions {
   readonly directory: string;
-  /** Of the schedule; told to whoever lists the backups. */
+  /** The interval of the schedule, which is only reported in listings. */
   readonly intervalMs: number;
-  /** Files kept, the newest included. */
+  /** The number of backups to retain, including the newest. */
   readonly retention: number;
 }
 
@@ -38,20 +39,20 @@ export interface BackupDirectoryPorts {
   readonly probe: Probe;
 }
 
-/** Left free beside a backup, so that a full disk is never of our making. */
+/** The space that must remain free, so that a backup never fills the disk. */
 const RESERVE_BYTES = 256 * 1024 * 1024;
-/** A `.part` that nobody has written to for so long belongs to nobody. */
+/** A `.part` file that has not been modified for this long is deleted. */
 const ABANDONED_MS = 3_600_000;
 const SUFFIX = '.backup';
 const PIECE_BYTES = 1024 * 1024;
-/** Pieces being read at a time. */
+/** The maximum number of concurrent chunk reads. */
 const READS_MAX = 4;
-/** Of the newest; more are kept only if retention says so. */
+/** A listing contains at most this many of the newest backups. */
 const LISTED_MAX = 1_000;
 
 const OPEN_FLAGS = fs.constants.O_RDONLY | (fs.constants.O_NOFOLLOW ?? 0);
 
-/** What is told to whoever asked, with a code. */
+/** An error that is returned to the client with its code. */
 class Refusal extends Error {
   constructor(
     readonly code: 'busy' | 'missing',
@@ -66,7 +67,7 @@ export class BackupDirectory implements BackupFiles {
   readonly #ports: BackupDirectoryPorts;
   readonly #prefix: string;
   readonly #nameForm: RegExp;
-  /** By name; of files that are there. */
+  /** The last verification result of each existing file, by name. */
   readonly #checks = new Map<string, BackupCheck>();
   #taking: BackupWork | null = null;
   #checking: BackupWork | null = null;
@@ -136,7 +137,10 @@ export class BackupDirectory implements BackupFiles {
     answer(piece, done);
   }
 
-  /** Of the newest backup of this cluster; one from the future by over `slackMs` counts for nothing. */
+  /**
+   * Returns the age of the newest backup. Returns infinity if there is none, or if it is dated more
+   * than `slackMs` in the future.
+   */
   async ageMs(slackMs: number): Promise<number> {
     await makeDirectory(this.path);
     const newest = (await this.#files()).at(-1);
@@ -146,7 +150,9 @@ export class BackupDirectory implements BackupFiles {
     return ageMs < -slackMs ? Number.POSITIVE_INFINITY : ageMs;
   }
 
-  /** Resolves once it is there; `what`: for the log. Only while none `isTaking`. */
+  /**
+   * Takes a backup and logs `message` on success. The caller must check that none is in progress.
+   */
   async takeNow(what: string): Promise<void> {
     const work = BackupWork.create({ startedMs: this.#ports.clock.wallMs() });
     this.#taking = work;
@@ -159,7 +165,7 @@ export class BackupDirectory implements BackupFiles {
     }
   }
 
-  /** There is none of the time that one was to be taken, and this is why. */
+  /** Records a failed backup. Listings report the error until the next success. */
   failed(error: unknown): void {
     this.#fault = { text: textOf(error), atMs: this.#ports.clock.wallMs() };
     this.#ports.probe.count('conclave_backups_total', 1, { result: 'failure' });
@@ -214,17 +220,20 @@ export class BackupDirectory implements BackupFiles {
     );
   }
 
-  /** Names of finished backups of this cluster, oldest first: a name begins with revision and time. */
+  /** Returns the names of this cluster's complete backups, sorted by revision and then time. */
   async #files(): Promise<string[]> {
     const names = await fs.promises.readdir(this.path);
     return names.filter((n) => n.startsWith(this.#prefix) && n.endsWith(SUFFIX)).sort();
   }
 
-  /** Only once the newest is there under its name. Answers how many went. */
+  /**
+   * Applies the retention limit and returns the number of deleted files. `newest` must be durable.
+   */
   async #removeOld(newest: string): Promise<number> {
     const files = await this.#files();
     const kept = new Set([newest, ...files.slice(-this.#options.retention)]);
-    // A clock or revision that went back may sort the newest below others: the count still holds.
+    // If the clock or the revision went back, the newest backup may not sort last. It is retained
+    // anyway.
     const old = files.filter((file) => !kept.has(file));
     const partSuffix = `${SUFFIX}.part`;
     for (const entry of await fs.promises.readdir(this.path)) {
@@ -237,10 +246,11 @@ export class BackupDirectory implements BackupFiles {
   }
 
   async #listed(): Promise<BackupsResponse> {
-    // Before the files: what is not under way any more is among them.
+    // Read these before the directory, so that a backup that has just finished appears in one or
+    // the other.
     const [taking, checking] = [this.#taking, this.#checking];
     const names = await this.#files().catch((error: unknown) => {
-      // It is made with the first backup.
+      // The directory is created with the first backup.
       if (isMissing(error)) return new Array<string>();
       throw error;
     });
@@ -263,7 +273,7 @@ export class BackupDirectory implements BackupFiles {
     });
   }
 
-  /** Null: no backup, or it went meanwhile. */
+  /** Returns null if the file is not a backup or has just been deleted. */
   async #described(name: string): Promise<Backup | null> {
     const [, revision, day, time] = this.#nameForm.exec(name) ?? [];
     if (revision === undefined || day === undefined || time === undefined) return null;
@@ -344,7 +354,7 @@ function refuse<T>(done: BackupFilesDone<T>, error: unknown): void {
   done({ ok: false, code: error instanceof Refusal ? error.code : 'failed', text: textOf(error) });
 }
 
-/** `20260102T030405Z`. */
+/** Formats a time as `20260102T030405Z`. */
 function stamp(wallMs: number): string {
   return `${new Date(wallMs).toISOString().slice(0, 19).replaceAll(/[-:]/g, '')}Z`;
 }

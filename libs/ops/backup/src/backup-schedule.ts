@@ -5,7 +5,6 @@ export interface BackupSchedulePorts {
   readonly directory: BackupDirectory;
   readonly clock: Clock;
   readonly probe: Probe;
-  /** Whether it is this member's turn. */
   isLeader(): boolean;
 }
 
@@ -13,12 +12,12 @@ const LOOK_MS = 1_000;
 const RETRY_MS = 60_000;
 
 /**
- * Backups at intervals into a directory, by the member that leads: there is at most one, it has the newest
- * state, and nobody must agree on anything. In a directory that the members share, a new leader sees the
- * files of the one before and waits until the newest is as old as the interval; so does a backup that
- * somebody asked for put off the next.
+ * Takes periodic backups on the leader, which has the newest state and needs no coordination with
+ * other members. A backup is due when the newest file is as old as the interval. A new leader that
+ * shares the directory therefore continues the schedule, and a manual backup postpones the next
+ * one.
  *
- * Whatever fails is a log line and a metric: serving never depends on it.
+ * A failure is logged and counted, and never affects serving.
  */
 export class BackupSchedule {
   readonly #intervalMs: number;
@@ -32,7 +31,7 @@ export class BackupSchedule {
     this.#ports = ports;
   }
 
-  /** From the heartbeat; looks once a second. */
+  /** Called on every tick of the member. Checks at most once a second. */
   tick(nowMs: number): void {
     const { directory } = this.#ports;
     if (this.#running || nowMs < this.#nextLookMs) return;
@@ -73,7 +72,7 @@ const DISK_ADVICE =
   'check that the parent of --backup-dir exists and is writable by this process; the backup is ' +
   'retried within a minute';
 
-/** An error of the file system tells what it is, but not what to do. */
+/** File system errors get advice, because their messages do not say what to do. */
 function isOfDisk(error: unknown): boolean {
   return error instanceof Error && 'syscall' in error;
 }

@@ -1,4 +1,4 @@
-/** The bytes of one backup from the state to a file that is durable, read back and compared. */
+/** Writes one backup to a durable file and verifies it by reading it back. */
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import type { BackupReading, Backups } from '@conclave/snapshot';
@@ -15,7 +15,10 @@ export function openBackup(backups: Backups): Promise<BackupReading> {
   });
 }
 
-/** All pieces, then the SHA-256, durable; what is written is hashed once more on the way. */
+/**
+ * Writes all chunks and then the SHA-256, and syncs the file. The chunks are hashed again as they
+ * are written.
+ */
 export async function writeBackup(
   part: string,
   reading: BackupReading,
@@ -41,7 +44,7 @@ export async function writeBackup(
   }
 }
 
-/** What the disk has is what was written. */
+/** Throws if the file differs from what was written. */
 export async function readBack(part: string, { bytes, sha256 }: BackupReading): Promise<void> {
   const { size } = await fs.promises.stat(part);
   const sha = createHash('sha256');
@@ -63,7 +66,10 @@ function next(reading: BackupReading): Promise<Uint8Array | null> {
   });
 }
 
-/** The last part of the path only: node's `recursive` never returns where a parent takes no directory. */
+/**
+ * Creates only the last path component, because Node's `recursive` option can hang if a parent does
+ * not allow subdirectories.
+ */
 export async function makeDirectory(directory: string): Promise<void> {
   try {
     await fs.promises.mkdir(directory, { mode: 0o700 });

@@ -1,10 +1,9 @@
-// The life of a process, on one that is only written down.
 import { Telemetry } from '@conclave/telemetry';
 import type { ConfigResult } from './config/config-result.js';
 import { type Life, type ProcessPort, runProgram } from './lifecycle.js';
 import { DatagramSocket } from './testing/datagram-socket.js';
 
-/** What a process does, in order; signals come by `signal`. */
+/** Records the actions of a process in order. `signal` emits an event. */
 class Fake implements ProcessPort {
   readonly argv = ['node', 'main.js', '--flag'];
   readonly env: Record<string, string> = {};
@@ -27,7 +26,7 @@ class Fake implements ProcessPort {
 
   removeAllListeners(event: string): void {
     this.#listeners.delete(event);
-    this.done.push(`deaf to ${event}`);
+    this.done.push(`removed listeners of ${event}`);
   }
 
   kill(pid: number, signal: string): void {
@@ -42,7 +41,7 @@ class Fake implements ProcessPort {
     this.#listeners.get(event)?.(what as never);
   }
 
-  /** Resolves once it is over. */
+  /** Resolves when the process has exited. */
   async over(): Promise<void> {
     const isOver = (): boolean => this.done.some((line) => /^(kill|exit)/.test(line));
     for (let turns = 0; turns < 1_000 && !isOver(); turns++) await turn();
@@ -52,9 +51,9 @@ class Fake implements ProcessPort {
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-const RUN: ConfigResult<string> = { type: 'run', config: 'c', warnings: ['mind the gap'] };
+const RUN: ConfigResult<string> = { type: 'run', config: 'c', warnings: ['a warning'] };
 
-/** Runs a program on `port`; its log lines go where the rest of its doings go. */
+/** Runs a program on `port`, and records its log lines among the actions. */
 function program(
   port: Fake,
   start: (life: Life) => Promise<void>,
@@ -99,7 +98,7 @@ function note(port: Fake, bytes: Uint8Array): void {
   }
 }
 
-/** Two parts, the second one opened behind the first. */
+/** Registers two shutdown handlers. */
 function twoParts(port: Fake): (life: Life) => Promise<void> {
   return (life) => {
     for (const part of ['first', 'second']) {
@@ -112,7 +111,7 @@ function twoParts(port: Fake): (life: Life) => Promise<void> {
   };
 }
 
-test('a signal stops what was started, the last first, and ends as the signal does', async () => {
+test('a signal runs the shutdown handlers in reverse order and is then raised again', async () => {
   const port = new Fake();
   program(port, twoParts(port));
   await turn();
@@ -121,16 +120,16 @@ test('a signal stops what was started, the last first, and ends as the signal do
   port.signal('SIGINT');
   await port.over();
   expect(port.done).toEqual([
-    'mind the gap',
+    'a warning',
     'received signal; shutting down',
     'second stopped',
     'first stopped',
-    'deaf to SIGTERM',
+    'removed listeners of SIGTERM',
     'kill 77 SIGTERM',
   ]);
 });
 
-test('whoever started the process is told once it serves, and not before', async () => {
+test('notifies the service manager only once the program is serving', async () => {
   const port = new Fake();
   port.env['NOTIFY_SOCKET'] = `@conclave-life-${process.pid}`;
   const manager = new DatagramSocket(port.env['NOTIFY_SOCKET']);
@@ -144,7 +143,7 @@ test('whoever started the process is told once it serves, and not before', async
   manager.close();
 });
 
-test('process 1 ends with code 0: a signal without a handler would not end it', async () => {
+test('PID 1 exits with code 0, because an unhandled signal would not terminate it', async () => {
   const port = new Fake(1);
   program(port, twoParts(port));
   port.signal('SIGINT');
@@ -152,14 +151,14 @@ test('process 1 ends with code 0: a signal without a handler would not end it', 
   expect(port.done.at(-1)).toBe('exit 0');
 });
 
-test('what cannot start says why, with its code, and ends with 1', async () => {
+test('a start-up failure is logged with its code and exits with 1', async () => {
   const port = new Fake();
-  program(port, () => Promise.reject(Object.assign(new Error('no room'), { code: 'full' })));
+  program(port, () => Promise.reject(Object.assign(new Error('disk is full'), { code: 'full' })));
   await port.over();
-  expect(port.done).toEqual(['mind the gap', 'cannot start: no room (full)', 'exit 1']);
+  expect(port.done).toEqual(['a warning', 'cannot start: disk is full (full)', 'exit 1']);
 });
 
-test('what breaks in the middle of a stop ends at once, with 1 and one line', async () => {
+test('an uncaught exception during shutdown is logged once and exits with 1', async () => {
   const port = new Fake();
   let end: () => void = () => undefined;
   program(port, (life) => {
@@ -175,7 +174,7 @@ test('what breaks in the middle of a stop ends at once, with 1 and one line', as
   end();
 });
 
-test('one that ends by itself is not stopped by signals; one that stops does not end by itself', async () => {
+test('a scheduled exit ignores signals and further exit requests', async () => {
   jest.useFakeTimers({ doNotFake: ['setImmediate'] });
   try {
     const port = new Fake();
@@ -187,7 +186,7 @@ test('one that ends by itself is not stopped by signals; one that stops does not
     await turn();
     port.signal('SIGTERM');
     jest.advanceTimersByTime(999);
-    expect(port.done).toEqual(['mind the gap']);
+    expect(port.done).toEqual(['a warning']);
     jest.advanceTimersByTime(1);
     expect([port.done.at(-1), answers]).toEqual(['exit 0', [true, false]]);
   } finally {
@@ -195,7 +194,7 @@ test('one that ends by itself is not stopped by signals; one that stops does not
   }
 });
 
-test('a stop that hangs ends with 1 in its time, and says so', async () => {
+test('a shutdown that times out is logged and exits with 1', async () => {
   jest.useFakeTimers({ doNotFake: ['setImmediate'] });
   try {
     const port = new Fake();
@@ -215,11 +214,11 @@ test('a stop that hangs ends with 1 in its time, and says so', async () => {
   }
 });
 
-test('a fault of the flags is the exit code, and nothing starts', () => {
+test('a configuration error sets the exit code and starts nothing', () => {
   const port = new Fake();
   program(port, () => Promise.reject(new Error('never')), {
     type: 'error',
-    text: 'this is the fault',
+    text: 'expected configuration error',
     exitCode: 2,
   });
   expect([port.exitCode, port.done]).toEqual([2, []]);

@@ -1,44 +1,43 @@
 /**
- * The life of one of our processes, the same for each: flags, telemetry, start, signals, end.
+ * The lifecycle of a server process: configuration, telemetry, start-up, signals and exit.
  *
- * A signal stops what was started, the last first, and then ends the process as the signal does without
- * a handler, so that whoever waits for it sees why; as process 1, which such a signal does not end, with
- * code 0. A stop that takes too long ends with code 1, and so does whatever is broken, also in the
- * middle of a stop: it must not go on. Nothing is written after the last log line.
+ * On a signal, the shutdown handlers run in reverse order. The process then raises the signal again
+ * without a handler, so that its parent sees the cause. PID 1 is not terminated that way, and exits
+ * with code 0 instead. A fatal error or a shutdown timeout exits with code 1, even during shutdown.
  *
- * Invariant: one end. Signals behind the first one, and ends behind an end, change nothing.
+ * Invariant: the process exits once. Later signals and exit requests are ignored.
  */
 import { writeSync } from 'node:fs';
 import { type LogFormat, Logger, type Telemetry } from '@conclave/telemetry';
 import type { ConfigResult } from './config/config-result.js';
 import { tellReady } from './service-manager.js';
 
-/** One of our processes, by what only it knows. */
+/** The parts that differ between programs. */
 export interface Program<Config> {
   load(args: readonly string[], env: NodeJS.ProcessEnv): ConfigResult<Config>;
-  /** Text of `--version` and of `--help`. */
+  /** Returns the text of `--version` or `--help`. */
   show(what: 'version' | 'help'): string;
   logFormat(config: Config): LogFormat;
   /** Throws if a log output cannot be opened. */
   telemetry(config: Config): Telemetry;
-  /** Resolves once it serves: then whoever started the process is told. Throws why it cannot start. */
+  /** Resolves when the program is serving. The service manager is then notified. */
   start(config: Config, life: Life): Promise<void>;
-  /** A stop that takes longer ends the process with code 1. */
+  /** If shutdown takes longer, the process exits with code 1. */
   readonly stopMsMax: number;
 }
 
-/** What a program does with its process while it runs. */
+/** Lets a running program control its process. */
 export interface Life {
   readonly telemetry: Telemetry;
-  /** To be done when the process is told to stop; what was said last is done first. */
+  /** Registers a shutdown handler. Handlers run in reverse order of registration. */
   atStop(stop: () => Promise<void>): void;
-  /** It is broken: one line, and the end with code 1. */
+  /** Logs the message and exits with code 1. */
   fatal(message: string, cause?: unknown): void;
-  /** It ends by itself in `ms`, with `code`; false: it ends already. */
+  /** Exits with `code` after `ms`. Returns false if the process is already exiting. */
   endSoon(code: number, ms: number): boolean;
 }
 
-/** The process as far as its life needs it; for tests another one than this. */
+/** The part of `process` that is used here. Tests pass a fake. */
 export interface ProcessPort {
   readonly pid: number;
   readonly argv: readonly string[];
@@ -53,15 +52,15 @@ export interface ProcessPort {
   exit(code: number): unknown;
 }
 
-/** How long the end of the process waits for a slow reader of its log. */
+/** How long shutdown waits for a slow reader of the log. */
 const FLUSH_MS = 250;
 
-/** Whoever started us with a pipe may be gone: that is no reason to fail. */
+/** Ignores write errors, because the reader of a pipe may have exited. */
 function print(fd: 1 | 2, text: string): void {
   try {
     writeSync(fd, `${text}\n`);
   } catch {
-    // Nobody reads.
+    // The pipe is closed.
   }
 }
 
@@ -73,7 +72,6 @@ function printStartupError(text: string, format: LogFormat | undefined): void {
   logger.flushSync();
 }
 
-/** Runs the program as this process; `port`: as another one. */
 export function runProgram<Config>(program: Program<Config>, port: ProcessPort = process): void {
   const loaded = program.load(port.argv.slice(2), port.env);
   switch (loaded.type) {
@@ -118,7 +116,7 @@ class RunningProcess implements Life {
   readonly #stopMsMax: number;
   readonly #port: ProcessPort;
   readonly #stops: (() => Promise<void>)[] = [];
-  /** No signal is listened to any more. */
+  /** Further signals are ignored. */
   #isEnding = false;
   #isBroken = false;
 
@@ -196,7 +194,7 @@ class RunningProcess implements Life {
     port.kill(port.pid, signal);
   }
 
-  /** Ends telemetry; a reader of our log that takes nothing more gets a moment, then what fits at once. */
+  /** Closes telemetry. If the log's reader is stalled, it writes what it can after `FLUSH_MS`. */
   #flushed(): Promise<void> {
     return new Promise((resolve) => {
       const timer = setTimeout(() => {

@@ -1,4 +1,4 @@
-/** What node, gateway and discovery do alike once their flags are read: log, metrics, traces. */
+/** Sets up logging, metrics and tracing for a server, and runs it. */
 import type { MetricSpec, Tracer } from '@conclave/base';
 import { NO_TRACING_FLAGS, type TracingFlags, otlpSettings, startOtlp } from '@conclave/otlp';
 import { SilentTelemetry, Telemetry } from '@conclave/telemetry';
@@ -6,26 +6,25 @@ import type { LogConfig } from './config/log-flags.js';
 import { type Life, type Program, runProgram } from './lifecycle.js';
 import { CONCLAVE_VERSION } from './version.js';
 
-/** A program that serves; `Config` is what its flags say. */
 export interface Service<Config> extends Omit<
   Program<Config>,
   'start' | 'telemetry' | 'logFormat'
 > {
-  /** As telemetry calls all of its kind. */
+  /** The default OpenTelemetry service name. */
   readonly program: string;
-  /** And this one among them. */
+  /** The name of this instance. */
   nameOf(config: Config): string;
   readonly catalogue: readonly MetricSpec[];
-  /** No metrics and no traces: of a build that shows what they cost. */
+  /** Disables metrics and traces, for the build that measures their cost. */
   readonly isSilent?: boolean;
   tracingOf?(config: Config): TracingFlags;
-  /** Brings gauges up to date before they are sent. */
+  /** Updates gauges before they are exported. */
   refresh?(): void;
-  /** Resolves once it serves. Throws why it cannot start. */
+  /** Resolves when the service is serving. */
   start(config: Config, life: Life, tracer: Tracer | null): Promise<void>;
 }
 
-/** A collector has this long to take the last traces and metrics. */
+/** How long shutdown waits for the collector to accept the last traces and metrics. */
 const OTLP_FLUSH_MS = 500;
 
 export function runService<Config extends LogConfig>(service: Service<Config>): void {

@@ -16,7 +16,7 @@ function probe(): { readonly probe: Probe; readonly lines: string[] } {
 }
 
 test.each([join(folder, 'notify'), `@conclave-notify-${process.pid}`])(
-  'READY=1 arrives at the socket %s',
+  'sends READY=1 to the socket %s',
   (path) => {
     const socket = new DatagramSocket(path);
     const { probe: to, lines } = probe();
@@ -28,7 +28,7 @@ test.each([join(folder, 'notify'), `@conclave-notify-${process.pid}`])(
   },
 );
 
-test('without a socket nothing is said', () => {
+test('does nothing without NOTIFY_SOCKET', () => {
   const { probe: to, lines } = probe();
   tellReady({}, to);
   tellReady({ NOTIFY_SOCKET: '' }, to);
@@ -36,7 +36,7 @@ test('without a socket nothing is said', () => {
 });
 
 test.each([join(folder, 'none'), 'vsock:2:1234', `/${'x'.repeat(200)}`])(
-  'what cannot be told to %s is one line, and the process goes on',
+  'logs one error if the socket %s cannot be used',
   (path) => {
     const { probe: to, lines } = probe();
     tellReady({ NOTIFY_SOCKET: path }, to);

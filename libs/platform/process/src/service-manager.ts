@@ -1,7 +1,6 @@
 /**
- * Tells who started the process that it is ready: systemd, for a unit of `Type=notify`, or a container
- * runtime. The message comes from the process itself, so `NotifyAccess=main`, the default, lets it
- * through.
+ * Notifies systemd (for a `Type=notify` unit) or a container runtime that the process is ready. The
+ * main process sends the message, so the default `NotifyAccess=main` accepts it.
  */
 import { closeSync, writeSync } from 'node:fs';
 import type { Probe } from '@conclave/base';

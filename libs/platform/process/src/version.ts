@@ -1,10 +1,9 @@
-/** The etcd version that clients are told, unless a member's `--version-override` says another. */
+/** The etcd version reported to clients, unless `--version-override` is set. */
 export const ETCD_VERSION = '3.7.1';
 
-/** Our own version. */
 export const CONCLAVE_VERSION = '0.1.0';
 
-/** What `--version` prints of whoever speaks etcd's protocols: its four lines, ours below the first. */
+/** The `--version` text of members and gateways. Its first line is etcd's. */
 export function versionText(): string {
   return `etcd Version: ${ETCD_VERSION}\n${ownVersionText()}`;
 }

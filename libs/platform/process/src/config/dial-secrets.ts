@@ -1,11 +1,11 @@
-/** Files of TLS for a connection that a program opens as a client of somebody else's cluster. */
+/** TLS files for connections that a server opens as a client of another cluster. */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext } from 'node:tls';
 import type { FlagSubset } from '../flags/flag-reader.js';
 import type { Flag } from '../flags/flag-values.js';
 
-/** '': not given. */
+/** Each path is '' if it is not set. */
 export interface DialFiles {
   readonly caFile: string;
   readonly certFile: string;
@@ -23,12 +23,13 @@ export function readDialFiles<Prefix extends string>(
   };
 }
 
-/** What the files hold. */
+/** The contents of the files. */
 export type DialSecrets = Readonly<Partial<Record<'ca' | 'cert' | 'key', Buffer>>>;
 
 /**
- * Read once. `prefix`: of the flags `cacert`, `cert` and `key` that name them. Null without a file: https is then
- * judged by the authorities that Node knows. Throws one clear line when a file cannot be used.
+ * Reads the files. `prefix` is that of the `cacert`, `cert` and `key` flags, for error messages.
+ * Returns null if no file is set, in which case Node's default CAs apply. Throws if a file cannot
+ * be used.
  */
 export function readDialSecrets(given: DialFiles, prefix: string): DialSecrets | null {
   const all = [
@@ -42,7 +43,7 @@ export function readDialSecrets(given: DialFiles, prefix: string): DialSecrets |
   for (const [name, flag, file] of files) {
     const bytes = readable(flag, file);
     try {
-      // A secure context takes a bundle that holds nothing, and then believes nobody.
+      // `createSecureContext` accepts a bundle without certificates, and then trusts no server.
       if (name !== 'key') new X509Certificate(bytes);
     } catch {
       throw new Error(`${flag}: ${file} is not a valid certificate`);

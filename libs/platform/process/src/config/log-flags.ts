@@ -1,4 +1,4 @@
-/** The flags of a log, which every program that runs on has, and what they say together. */
+/** The logging flags of every server. */
 import type { LogLevel } from '@conclave/base';
 import { LOG_ROTATION_DEFAULT, type LogRotation, logRotationOf } from '@conclave/telemetry';
 import type { ConfigError } from './config-result.js';
@@ -9,7 +9,7 @@ export interface LogConfig {
   readonly logLevel: LogLevel;
   readonly logFormat: 'json' | 'console';
   readonly logOutputs: readonly string[];
-  /** Null: log files grow. */
+  /** Null if rotation is disabled. */
   readonly logRotation: LogRotation | null;
 }
 
@@ -71,7 +71,7 @@ export function readLogConfig(
     outputs,
   };
   return {
-    // zap's two levels between error and fatal.
+    // These are zap's two levels between error and fatal.
     logLevel: level === 'dpanic' || level === 'panic' ? 'fatal' : (level as LogLevel),
     logFormat: read.text('log-format') as 'json' | 'console',
     logOutputs: outputs,

@@ -34,7 +34,7 @@ function faultsOf(settings: Record<string, string>): string[] {
   return errors;
 }
 
-test('the files of clients and of peers are told apart, and ciphers are shared', () => {
+test('reads client and peer files separately, and shares the cipher settings', () => {
   const read = reader({
     ...{ 'cert-file': 'c', 'key-file': 'k', 'client-crl-file': 'r' },
     ...{ 'peer-cert-file': 'pc', 'peer-key-file': 'pk', 'peer-trusted-ca-file': 'pt' },
@@ -53,7 +53,7 @@ test('the files of clients and of peers are told apart, and ciphers are shared',
   expect(errors).toEqual([]);
 });
 
-test('without a file there is no TLS, and a program has only the flags of its table', () => {
+test('returns null without files, and treats undefined flags as empty', () => {
   expect(readTlsFiles(reader({ 'client-cert-auth': 'true' }), '', [])).toBeNull();
   const gateway = reader(
     { 'peer-trusted-ca-file': 't' },
@@ -64,7 +64,7 @@ test('without a file there is no TLS, and a program has only the flags of its ta
   });
 });
 
-test('a certificate of its own serves where none is given', () => {
+test('uses the default certificate only if none is set', () => {
   const own = { certFile: 'own.crt', keyFile: 'own.key' };
   const read = reader({ 'trusted-ca-file': 't', 'peer-cert-file': 'c', 'peer-key-file': 'k' });
   expect(readTlsFiles(read, '', [], own)).toMatchObject({ ...own, trustedCaFile: 't' });
@@ -92,7 +92,7 @@ test.each([
     { 'cipher-suites': 'TLS_AES_128_GCM_SHA256', 'tls-min-version': 'TLS1.3' },
     'cipher suites cannot be configured when only TLS1.3 is enabled',
   ],
-])('%j is refused in the words of etcd', (settings, text) => {
+])('rejects %j with the message of etcd', (settings, text) => {
   expect(faultsOf(settings as Record<string, string>)).toEqual([expect.stringContaining(text)]);
 });
 
@@ -106,7 +106,7 @@ test('a cipher suite that Node lacks is a warning if another one remains, and ot
   ]);
 });
 
-test('https wants a certificate, and http says that it ignores one', () => {
+test('an https listener requires a certificate, and an http listener warns about one', () => {
   const problems = { errors: [] as string[], warnings: [] as string[] };
   const urls = ['https://127.0.0.1:1', 'unixs://s', 'http://127.0.0.1:2'];
   checkListeners(urls, null, 'client', problems);

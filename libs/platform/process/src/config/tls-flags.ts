@@ -1,6 +1,6 @@
 /**
- * The flags of TLS, with etcd's names, rules and texts: written once for whatever listens and dials. What is
- * in the files is looked at by who uses them (`Tls` in room `net`).
+ * The TLS flags of every server, with etcd's names, rules and error messages. The contents of the
+ * files are validated by `Tls` in @conclave/sockets.
  */
 import type { TlsFiles, TlsVersion } from '@conclave/base';
 import { cipherFault, cipherWarnings } from '@conclave/sockets';
@@ -9,7 +9,7 @@ import type { FlagReader } from '../flags/flag-reader.js';
 import type { FlagsOf } from '../flags/flag-table.js';
 import type { Flag } from '../flags/flag-values.js';
 
-/** Of every program that serves clients: how it does so by `https`. */
+/** For https client listeners. */
 export const CLIENT_TLS_FLAGS = [
   ['cert-file', 'string', '', 'Path to the PEM certificate chain for https client listeners.'],
   ['key-file', 'string', '', 'Path to the PEM private key for --cert-file.'],
@@ -40,14 +40,14 @@ export const CLIENT_TLS_FLAGS = [
   ],
 ] as const;
 
-/** How members and gateways speak to each other by `https`. */
+/** For links between members and gateways. */
 export const LINK_TLS_FLAGS = [
   ['peer-cert-file', 'string', '', 'Path to the PEM certificate chain presented to peers.'],
   ['peer-key-file', 'string', '', 'Path to the PEM private key for --peer-cert-file.'],
   ['peer-trusted-ca-file', 'string', '', 'Path to the PEM CA bundle used to verify peers.'],
 ] as const;
 
-/** What a member says beyond that. */
+/** The peer flags that only members have. */
 export const PEER_TLS_FLAGS = [
   [
     'peer-client-cert-file',
@@ -88,7 +88,7 @@ export const PEER_TLS_FLAGS = [
   ],
 ] as const;
 
-/** Of all connections with TLS. */
+/** For all TLS connections. */
 export const CIPHER_FLAGS = [
   [
     'cipher-suites',
@@ -117,7 +117,7 @@ type TlsFlag =
 
 type Pair = Pick<TlsFiles, 'certFile' | 'keyFile'>;
 
-/** TLS for clients, with all that is to be said of it and of the URLs that they come to. */
+/** Reads the client TLS flags, and validates them together with the ciphers and the listen URLs. */
 export function readClientTls(
   flags: FlagReader,
   problems: ConfigProblems,
@@ -142,8 +142,8 @@ export function readClientTls(
 }
 
 /**
- * For the flags with `prefix`; null: no file was given. `faults`: what cannot be; `own`: the certificate to
- * use where none is given.
+ * Reads the flags that start with `prefix`. Returns null if no file is set. `defaultPair` is used
+ * if no certificate is set.
  */
 export function readTlsFiles(
   flags: FlagReader,
@@ -186,7 +186,7 @@ export function readTlsFiles(
   return isNothing ? null : files;
 }
 
-/** What is wrong with versions and suites, which all connections share. */
+/** Validates the TLS versions and cipher suites. */
 function checkCiphers(read: FlagReader<TlsFlag>, { errors, warnings }: ConfigProblems): void {
   const min = read.text('tls-min-version') || 'TLS1.2';
   const max = read.text('tls-max-version');
@@ -208,12 +208,14 @@ function checkCiphers(read: FlagReader<TlsFlag>, { errors, warnings }: ConfigPro
   }
 }
 
-/** Whether a URL asks for TLS. */
 function isSecure(url: string): boolean {
   return /^(https|unixs):/i.test(url);
 }
 
-/** A listener that has no certificate for its TLS is a fault; one that ignores what is given, a warning. */
+/**
+ * A TLS listener without a certificate is an error. A plaintext listener that ignores TLS flags is
+ * a warning.
+ */
 export function checkListeners(
   urls: readonly string[],
   files: TlsFiles | null,

@@ -1,6 +1,4 @@
-/**
- * A flag, and the values it takes: as Go's flag package and etcd read them, for every program alike.
- */
+/** Flag types and their value syntax, which follows Go's flag package and etcd. */
 import { editDistance } from '@conclave/base';
 import { urlFault } from '@conclave/sockets';
 
@@ -23,16 +21,15 @@ export interface Flag<Name extends string = string, Type extends FlagType = Flag
   /** The program computes the default, and `fallback` only describes it for the help text. */
   readonly computesDefault?: boolean;
   readonly help: string;
-  /** For `enum`. */
+  /** The allowed values of an `enum`. */
   readonly values?: readonly string[];
 }
 
-/** One value, checked for its type. */
 export type CheckedValue =
   | { readonly ok: true; readonly value: string }
   | { readonly ok: false; readonly reason: string };
 
-/** Of a name that nobody knows; what is longer is no slip of the finger. */
+/** Bounds the cost of the edit distance. A longer name is not a typo. */
 const GIVEN_MAX = 64;
 
 const TRUE = new Set(['1', 't', 'T', 'true', 'TRUE', 'True']);
@@ -49,14 +46,17 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   h: 3_600_000,
 };
 
-/** Go's boolean syntax; null if it is none. */
+/** Parses a boolean in Go syntax. Returns null if it is invalid. */
 export function parseBool(text: string): boolean | null {
   if (TRUE.has(text)) return true;
   if (FALSE.has(text)) return false;
   return null;
 }
 
-/** A Go duration (`1m30s`, `1.5h`, `-5ms`, `0`) in milliseconds; null if it is none. */
+/**
+ * Parses a Go duration (`1m30s`, `1.5h`, `-5ms`, `0`) to milliseconds. Returns null if it is
+ * invalid.
+ */
 export function parseDurationMs(text: string): number | null {
   const negative = text.startsWith('-');
   let rest = negative || text.startsWith('+') ? text.slice(1) : text;
@@ -72,13 +72,13 @@ export function parseDurationMs(text: string): number | null {
   return negative ? -total : total;
 }
 
-/** A duration that somebody waits for: as above, but never negative. */
+/** Like `parseDurationMs`, but also returns null for a negative duration. */
 export function parseWaitMs(text: string): number | null {
   const ms = parseDurationMs(text);
   return ms === null || ms < 0 ? null : ms;
 }
 
-/** Checks `text` for `flag`; the value is normalised (`true`/`false` for booleans). */
+/** Validates a value for the flag's type. Booleans and integers are normalized. */
 export function checkValue(flag: Flag, text: string): CheckedValue {
   switch (flag.type) {
     case 'bool': {
@@ -150,7 +150,7 @@ function parseError(advice: string): CheckedValue {
   return bad(`parse error: ${advice}`);
 }
 
-/** The known name with the smallest edit distance, if that is at most a third of its length. */
+/** Returns the closest of `names` if its edit distance is at most a third of its length. */
 export function nearest(given: string, names: Iterable<string>): string | null {
   let best: string | null = null;
   let least = Number.POSITIVE_INFINITY;

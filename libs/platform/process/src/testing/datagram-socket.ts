@@ -1,4 +1,4 @@
-/** The far end of systemd's notification socket: a datagram socket that can be read like a file. */
+/** The receiving end of systemd's notification socket. */
 import { closeSync, readSync } from 'node:fs';
 
 const AF_UNIX = 1;
@@ -7,7 +7,7 @@ const DATAGRAM_NONBLOCKING = 2 | 0o4000;
 export class DatagramSocket {
   readonly #fd: number;
 
-  /** `name`: of an abstract socket (`@name`), or a path. */
+  /** `name` is a path, or `@name` for an abstract socket. */
   constructor(name: string) {
     const koffi = require('koffi') as typeof import('koffi');
     const libc = koffi.load(null);
@@ -18,7 +18,7 @@ export class DatagramSocket {
     if (bind(this.#fd, address, address.length) !== 0) throw new Error(`cannot bind ${name}`);
   }
 
-  /** What has come; null: nothing. */
+  /** Returns the next datagram, or null if there is none. */
   receive(): string | null {
     const bytes = Buffer.alloc(4_096);
     try {
