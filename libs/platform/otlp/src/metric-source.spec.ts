@@ -42,7 +42,7 @@ test('counters, gauges and histograms keep name, labels, buckets and values', as
   });
 });
 
-test('with delta temporality counters and histograms tell what came since the last export', async () => {
+test('with delta temporality, counters and histograms report the growth since the last export', async () => {
   const own = registry();
   let nowMs = 1_000;
   const source = new MetricSource(
@@ -78,7 +78,7 @@ test('with delta temporality counters and histograms tell what came since the la
   ]);
 });
 
-/** The name that Prometheus' OTLP receiver gives a metric, as long as nobody configures it. */
+/** Returns the name that Prometheus's OTLP receiver gives a metric by default. */
 function translated(name: string, unit: string, isGauge: boolean, isMonotonic: boolean): string {
   const words = name.split('_');
   const units: Record<string, string> = { s: 'seconds', ms: 'milliseconds', By: 'bytes' };
@@ -112,7 +112,7 @@ test.each([
   expect(unitOf(name)).toBe(unit);
 });
 
-test('a receiver that is gone is told of once, and once that it is back; each export is counted', () => {
+test('counts every export, and logs once when exports fail and once when they recover', () => {
   const lines: string[] = [];
   const counts: Record<string, number> = {};
   const watch = new ExportWatch(

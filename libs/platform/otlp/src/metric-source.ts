@@ -1,6 +1,6 @@
 /**
- * Our registry as OpenTelemetry's metric data. Names, help and buckets stay those of the catalogue, so
- * a dashboard finds the same names whether a metric was scraped or pushed.
+ * Converts the metric registry to OpenTelemetry's metric data. Names, help texts and buckets are
+ * unchanged, so a dashboard works whether the metrics are scraped or pushed.
  */
 import type { MetricPoint, MetricReading } from '@conclave/telemetry';
 import { type HrTime, ValueType } from '@opentelemetry/api';
@@ -22,7 +22,7 @@ export class MetricSource implements MetricProducer {
   readonly #read: () => readonly MetricReading[];
   readonly #wallMs: () => number;
   readonly #sinceLast: SinceLast | null;
-  /** Sums and buckets count from here. */
+  /** The start of the interval that sums and buckets cover. */
   #startTime: HrTime;
 
   constructor(
@@ -81,7 +81,7 @@ export class MetricSource implements MetricProducer {
   }
 }
 
-/** What counters and histograms have grown by from one reading to the next. */
+/** Computes how much counters and histograms have grown since the previous reading. */
 class SinceLast {
   #last = new Map<string, MetricPoint>();
 
@@ -117,17 +117,17 @@ function hrTime(ms: number): HrTime {
 }
 
 /**
- * Prometheus gives every monotonic sum the ending `_total`, and takes the word away elsewhere. A counter of
- * etcd's that is not called so (`etcd_server_health_success`) keeps its name as a sum that is not declared to
- * be monotonic.
+ * Prometheus appends `_total` to every monotonic sum, and removes that word from elsewhere in the
+ * name. An etcd counter without the suffix, such as `etcd_server_health_success`, keeps its name
+ * only if it is exported as a non-monotonic sum.
  */
 function endsInTotal(name: string): boolean {
   return name.split('_').indexOf('total') === name.split('_').length - 1;
 }
 
 /**
- * From the end of the name, as Prometheus has it; UCUM's words. None for a plain number: Prometheus appends
- * every unit that a name lacks, and `_ratio` for a gauge of unit 1.
+ * Derives the UCUM unit from the suffix of the name. A plain number gets no unit, because
+ * Prometheus would append it to the name, and appends `_ratio` to a gauge with the unit 1.
  */
 export function unitOf(name: string): string {
   const base = name.replace(/_total$/, '');

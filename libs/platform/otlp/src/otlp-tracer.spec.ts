@@ -11,7 +11,7 @@ const PARENT = `00-${TRACE}-${SPAN}-01`;
 
 interface Opened {
   readonly of: OtlpTracer;
-  /** Those that ended. */
+  /** The spans that have ended. */
   readonly spans: readonly RecordedSpan[];
 }
 
@@ -37,7 +37,7 @@ function head(metadata: Record<string, string>): RequestHeaders {
   };
 }
 
-test('a sampled caller is continued: trace, parent, state, name, and its status', () => {
+test('continues the trace of a sampled caller', () => {
   const { of, spans } = tracer({ parentBased: true, ratio: 0 });
   const span = of.call(head({ traceparent: PARENT, tracestate: 'a=1' }), true);
   expect(span?.traceparent).toMatch(new RegExp(`^00-${TRACE}-[0-9a-f]{16}-01$`));
@@ -51,11 +51,11 @@ test('a sampled caller is continued: trace, parent, state, name, and its status'
   expect(propose).toMatchObject({ traceId: TRACE, parentSpanId: put?.spanId, state: 'a=1' });
   expect(propose?.failure).toBe('no leader');
   expect([put?.hasRemoteParent, propose?.hasRemoteParent]).toEqual([true, false]);
-  // Begun at 0 ms, ended at 4: the child, its end and the mark came between.
+  // The clock advances on each read: the child's start and end, and the mark, come in between.
   expect([put?.startMs, put?.endMs]).toEqual([1_000_000, 1_000_004]);
 });
 
-test('a call that came by HTTP is named by its route, and what is no call at all too', () => {
+test('names the span of an HTTP request by its route', () => {
   const { of, spans } = tracer({ parentBased: true, ratio: 0 });
   const http = { method: 'POST', route: '/v3/kv/put' };
   of.call({ ...head({ traceparent: PARENT }), http }, false)?.end();
@@ -74,13 +74,13 @@ test('a call that came by HTTP is named by its route, and what is no call at all
   expect(page?.attributes).not.toHaveProperty('rpc.method');
 });
 
-test('a trace begun here has an id of its own', () => {
+test('a root span gets a new trace ID', () => {
   const begun = tracer({ parentBased: true, ratio: 1 }).of.call(head({}), true);
   expect(parseTraceparent(begun?.traceparent ?? '')).toMatchObject({ sampled: true });
 });
 
 test.each([0, 1 - 2 ** -53])(
-  'ids are as long as they must be and never all zero, drawn at %f',
+  'IDs have the full length and are never all zeros if the random source returns %f',
   (drawn) => {
     const ids = new TraceIds(() => drawn);
     expect(ids.trace()).toMatch(/^(?!0+$)[0-9a-f]{32}$/);
@@ -88,7 +88,7 @@ test.each([0, 1 - 2 ** -53])(
   },
 );
 
-test('after its end a span takes nothing more, and a second end does nothing', () => {
+test('ignores changes to a span that has ended', () => {
   const { of, spans } = tracer({ parentBased: true, ratio: 0 });
   const span = of.call(head({ traceparent: PARENT }), true);
   span?.end();
@@ -98,7 +98,7 @@ test('after its end a span takes nothing more, and a second end does nothing', (
   expect(spans[0]).toMatchObject({ events: [], failure: '' });
 });
 
-test('the caller decides where sampling is parent based; chance decides about the rest', () => {
+test('parent-based sampling follows the caller, and applies the ratio to other requests', () => {
   const unsampled = head({ traceparent: `00-${TRACE}-${SPAN}-00` });
   const half = { parentBased: true, ratio: 0.5 };
   expect(tracer(half, 0).of.call(unsampled, true)).toBeNull();
@@ -108,7 +108,7 @@ test('the caller decides where sampling is parent based; chance decides about th
   expect(tracer({ parentBased: true, ratio: 0 }, 0).of.call(head({}), true)).toBeNull();
 });
 
-test('a plain ratio looks at the trace id, so that every process decides alike', () => {
+test('ratio sampling uses the trace ID, so that all processes agree', () => {
   const { of } = tracer({ parentBased: false, ratio: 0.5 });
   const low = `00-${'1'.repeat(32)}-${SPAN}-00`;
   const high = `00-${'e'.repeat(32)}-${SPAN}-01`;
@@ -116,7 +116,7 @@ test('a plain ratio looks at the trace id, so that every process decides alike',
   expect(of.call(head({ traceparent: high }), false)).toBeNull();
 });
 
-test('the context of a log entry is continued; bytes that are none are not', () => {
+test('resumes the context of a log entry only if it is valid and sampled', () => {
   const { of, spans } = tracer({ parentBased: true, ratio: 0 });
   const bytes = of.call(head({ traceparent: PARENT }), true)?.contextBytes() as Uint8Array;
   expect(bytes).toHaveLength(TRACE_CONTEXT_BYTES);
@@ -146,7 +146,7 @@ test.each([
   expect(parseTraceparent(text)?.sampled ?? null).toBe(sampled);
 });
 
-test('a context is the same after its way through bytes', () => {
+test('a context survives a round trip through bytes', () => {
   const context = { traceId: '0123456789abcdef0123456789abcdef', spanId: SPAN, sampled: true };
   expect(contextFromBytes(contextToBytes(context))).toEqual(context);
 });

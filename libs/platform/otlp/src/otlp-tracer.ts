@@ -1,6 +1,6 @@
 /**
- * The port `Tracer`. Whether a request is traced is decided here, by `sampler.ts`, before anything is made
- * for it: an unsampled request costs a map lookup. Spans go to the sink when they end.
+ * Implements the `Tracer` port. Sampling is decided before anything is allocated, so an unsampled
+ * request costs one map lookup. Spans go to the sink when they end.
  */
 import type { RequestHeaders, TraceSpan, TraceValue, Tracer } from '@conclave/base';
 import { TraceMetadata } from '@conclave/base';
@@ -10,7 +10,7 @@ import { isSampled, mayBegin } from './sampler.js';
 import type { Sampling } from './settings.js';
 import { type TraceContext, contextFromBytes, parseTraceparent } from './trace-context.js';
 
-/** Longer ones are not read (W3C: at least 512 characters must be). */
+/** A longer `tracestate` is dropped. W3C requires support for at least 512 characters. */
 const STATE_CHARS_MAX = 512;
 
 export class OtlpTracer implements Tracer {
@@ -18,7 +18,7 @@ export class OtlpTracer implements Tracer {
   readonly #sampling: Sampling;
   readonly #chance: () => number;
 
-  /** `chance` is in [0, 1). */
+  /** `random` returns a number in [0, 1). */
   constructor(sink: SpanSink, sampling: Sampling, chance: () => number) {
     this.#sink = sink;
     this.#sampling = sampling;
@@ -64,7 +64,7 @@ function remote({ traceId, spanId }: TraceContext, state: string | undefined): S
   return { traceId, spanId, sampled: true, isRemote: true, state: readable(state) };
 }
 
-/** What the W3C's rules for `tracestate` leave of it. */
+/** Returns the valid entries of a W3C `tracestate`. */
 function readable(state: string | undefined): string {
   if (state === undefined || state === '' || state.length > STATE_CHARS_MAX) return '';
   return createTraceState(state).serialize();

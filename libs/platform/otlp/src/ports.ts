@@ -1,7 +1,7 @@
 import type { Probe } from '@conclave/base';
 import type { MetricReading } from '@conclave/telemetry';
 
-/** Who sends. */
+/** Identifies the exporting process. */
 export interface OtlpProcess {
   /** The member's or gateway's name. */
   readonly name: string;
@@ -10,6 +10,6 @@ export interface OtlpProcess {
 
 export interface OtlpPorts {
   readonly probe: Probe;
-  /** All metrics as of now. */
+  /** Returns the current value of every metric. */
   readonly readings: () => readonly MetricReading[];
 }

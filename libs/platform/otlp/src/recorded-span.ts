@@ -1,8 +1,9 @@
 /**
- * One span as it is recorded: plain fields, put into words (`span-json.ts`) when it ends, and forgotten. The
- * SDK's own span class costs several times as much to make (ids through buffers, checks of each attribute,
- * a context for each parent), and a span that is kept until its batch is sent costs the garbage collector as
- * much again. With a few of them a request that is felt at one request in a hundred.
+ * A span as plain fields. It is serialized by `span-json.ts` when it ends, and then dropped.
+ *
+ * The SDK's span class is several times as expensive to create, and keeping span objects until
+ * their batch is sent costs as much again in garbage collection. With several spans per request,
+ * that is measurable even if only 1% of requests are sampled.
  */
 import type { TraceSpan, TraceValue } from '@conclave/base';
 import { type TraceContext, contextToBytes, formatTraceparent } from './trace-context.js';
@@ -11,7 +12,7 @@ import type { TraceIds } from './trace-ids.js';
 const EVENTS_MAX = 16;
 const NO_EVENTS: readonly SpanEvent[] = [];
 
-/** As OTLP numbers them. */
+/** The values are OTLP's. */
 export const SpanKind = { INTERNAL: 1, SERVER: 2 } as const;
 export type SpanKind = (typeof SpanKind)[keyof typeof SpanKind];
 
@@ -20,20 +21,20 @@ export interface SpanEvent {
   readonly atMs: number;
 }
 
-/** A span's place in its trace, as its children see it. */
+/** What a child span needs from its parent. */
 export interface SpanParent extends TraceContext {
-  /** W3C `tracestate`; empty: none. */
+  /** The W3C `tracestate`, or ''. */
   readonly state: string;
-  /** It is a span of another process, or of another part of this one that wrote it into the log. */
+  /** True if the parent came from another process or from a log entry. */
   readonly isRemote: boolean;
 }
 
-/** Where ended spans go, and what they need. */
+/** Provides time and IDs to spans, and receives them when they end. */
 export interface SpanSink {
-  /** Wall-clock milliseconds, finer than one. */
+  /** Returns the wall-clock time in fractional milliseconds. */
   nowMs(): number;
   readonly ids: TraceIds;
-  /** Borrowed until return. */
+  /** The span must not be retained after this returns. */
   ended(span: RecordedSpan): void;
 }
 
@@ -43,22 +44,22 @@ export class RecordedSpan implements TraceSpan, SpanParent {
   readonly state: string;
   readonly sampled = true;
   readonly isRemote = false;
-  /** Empty: it begins a trace. */
+  /** Empty for a root span. */
   readonly parentSpanId: string;
   readonly hasRemoteParent: boolean;
   readonly name: string;
   readonly kind: SpanKind;
   readonly attributes: Record<string, TraceValue>;
   readonly startMs: number;
-  /** Not before `startMs`. */
+  /** Never less than `startMs`. */
   endMs = 0;
-  /** Empty: it worked, as far as is known. */
+  /** Empty unless the operation failed. */
   failure = '';
   events: readonly SpanEvent[] = NO_EVENTS;
   #isOver = false;
   readonly #sink: SpanSink;
 
-  /** `parent` null: it begins a trace. */
+  /** A null `parent` starts a new trace. */
   constructor(
     sink: SpanSink,
     name: string,
@@ -104,7 +105,7 @@ export class RecordedSpan implements TraceSpan, SpanParent {
     if (this.#isOver) return;
     this.#isOver = true;
     this.failure = failure;
-    // The wall clock may have been set back meanwhile.
+    // The wall clock may have been set back.
     this.endMs = Math.max(this.startMs, this.#sink.nowMs());
     this.#sink.ended(this);
   }

@@ -2,17 +2,19 @@
 import type { Sampling } from './settings.js';
 import type { TraceContext } from './trace-context.js';
 
-/** Hex digits of the trace id that chance is read from, so that all processes decide alike. */
+/**
+ * The number of hex digits of the trace ID that ratio sampling uses, so that all processes agree.
+ */
 const CHANCE_DIGITS = 13;
 const CHANCES = 16 ** CHANCE_DIGITS;
 
-/** Should a request that comes with `parent` be traced? */
+/** Decides for a request that has a trace context. */
 export function isSampled(sampling: Sampling, parent: TraceContext): boolean {
   if (sampling.parentBased) return parent.sampled;
   return Number.parseInt(parent.traceId.slice(-CHANCE_DIGITS), 16) / CHANCES < sampling.ratio;
 }
 
-/** Should a request that comes without a context begin a trace? `chance` is in [0, 1). */
+/** Decides for a request that has no trace context. `random` is in [0, 1). */
 export function mayBegin(sampling: Sampling, chance: number): boolean {
   return chance < sampling.ratio;
 }

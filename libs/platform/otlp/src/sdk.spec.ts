@@ -4,7 +4,7 @@ import { NO_TRACING_FLAGS, type OtlpSettings, otlpSettings } from './settings.js
 
 const SELF = { name: 'n1', version: '1' };
 
-/** What a receiver is told the service's name is. The SDK reads the process' own variables. */
+/** Returns the reported service name. The SDK reads `process.env` directly. */
 async function nameTold(given: Record<string, string>, flag: string | null = null) {
   const env = { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'http://127.0.0.1:4318', ...given };
   Object.assign(process.env, env);
@@ -19,7 +19,7 @@ async function nameTold(given: Record<string, string>, flag: string | null = nul
   }
 }
 
-test('the service is named by the flag, its variable, the attributes, or the program', async () => {
+test('the service name comes from the flag, the variable, the attributes or the program, in that order', async () => {
   const attributes = { OTEL_RESOURCE_ATTRIBUTES: 'service.name=the%20store,zone=a' };
   expect(await nameTold({})).toBe('conclave-node');
   expect(await nameTold(attributes)).toBe('the store');

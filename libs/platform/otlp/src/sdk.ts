@@ -1,8 +1,10 @@
 /**
- * What sends, put together: spans by our own batches over the SDK's transport, metrics by the SDK's reader.
- * The only file that loads the SDK; `start-otlp.ts` imports this one when there is something to send. The
- * queue is bounded: 2,048 spans wait at most (`OTEL_BSP_MAX_QUEUE_SIZE`), one request is under way, what
- * comes on top is dropped.
+ * Assembles the exporters. Spans use Conclave's own batching over the SDK's transport, and metrics
+ * use the SDK's reader. `start-otlp.ts` imports this file, and with it the SDK, only if there is
+ * something to export.
+ *
+ * At most 2,048 spans are queued (`OTEL_BSP_MAX_QUEUE_SIZE`) behind one request in flight. Further
+ * spans are dropped.
  */
 import { timerMs, type Tracer } from '@conclave/base';
 import { OTLPMetricExporter } from '@opentelemetry/exporter-metrics-otlp-http';
@@ -26,18 +28,18 @@ import { ExportWatch, watched } from './watched-exporter.js';
 const INTERVAL_MS = 60_000;
 const TIMEOUT_MS = 30_000;
 const CLOCK_SLACK_MS = 2;
-/** How often the wall clock is looked at whether it was set. */
+/** How often to check whether the wall clock has been adjusted. */
 const CLOCK_CHECK_MS = 1_000;
-/** OpenTelemetry's figures for batches of spans. */
+/** OpenTelemetry's defaults for the batch span processor. */
 const SPANS_MAX = 2_048;
 const BATCH_SPANS_MAX = 512;
 const BATCH_DELAY_MS = 5_000;
 
 export interface Sdk {
-  /** As the receiver is told. */
+  /** The name that is reported to the collector. */
   readonly serviceName: string;
   readonly tracer: Tracer | null;
-  /** Sends what waits and ends; may take as long as an export may. */
+  /** Exports what is queued and stops. It can take as long as the export timeout. */
   shutdown(): Promise<void>;
 }
 
@@ -65,7 +67,7 @@ function resourceOf(settings: OtlpSettings, self: OtlpProcess): Resource {
     'service.version': self.version,
     'service.instance.id': settings.instanceId ?? self.name,
   });
-  // OTEL_RESOURCE_ATTRIBUTES adds to it and may name service and instance; a name given elsewhere wins.
+  // OTEL_RESOURCE_ATTRIBUTES overrides these defaults. An explicit service name overrides both.
   const described = own.merge(detectResources({ detectors: [envDetector] }));
   const { serviceName } = settings;
   if (serviceName === null) return described;
@@ -114,14 +116,17 @@ function openTraces(
   return { tracer: new OtlpTracer(sink, sampling, Math.random), shutdown };
 }
 
-/** The SDK's transport (retries, TLS, headers, compression) for bodies that are made already. */
+/**
+ * Creates the SDK's transport (retries, TLS, headers and compression) for bodies that are already
+ * serialized.
+ */
 function spanExporter(url: string | null) {
   const options = convertLegacyHttpOptions(url === null ? {} : { url }, 'TRACES', 'v1/traces', {
     'Content-Type': 'application/json',
   });
   return createOtlpHttpExportDelegate<SpanBatch, unknown>(
     options,
-    // Of a partial success there is nothing to be done about.
+    // The response is ignored, because a partial success cannot be acted on.
     { serializeRequest: ({ body }) => body, deserializeResponse: () => ({}) },
     'otlp_http_json_span_exporter',
     { name: 'span', countItems: ({ spans }) => spans },
@@ -129,7 +134,10 @@ function spanExporter(url: string | null) {
   );
 }
 
-/** The wall clock in fractions of a millisecond: the monotonic one, set right when the two differ. */
+/**
+ * Returns a wall clock with sub-millisecond resolution: the monotonic clock plus an offset that is
+ * corrected when the two drift apart.
+ */
 function wallClock(): () => number {
   let offsetMs = performance.timeOrigin;
   let checkMs = 0;
@@ -163,7 +171,7 @@ function openMetrics(
   return () => provider.shutdown();
 }
 
-/** A variable that is a positive whole number; else `fallback`. */
+/** Returns the variable's value if it is a positive integer, and otherwise `fallback`. */
 function positive(variable: string, fallback: number): number {
   const value = Number(process.env[variable]);
   return Number.isInteger(value) && value > 0 ? value : fallback;

@@ -4,13 +4,13 @@ const ENDPOINT = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://c:4318' };
 const of = (env: Record<string, string>, flags = {}): ReturnType<typeof otlpSettings> =>
   otlpSettings(env, { ...NO_TRACING_FLAGS, ...flags }, 'conclave-node');
 
-test('nothing is sent where nobody named a receiver, or the SDK is disabled', () => {
+test('exports nothing without an endpoint, or if the SDK is disabled', () => {
   expect(of({})).toBeNull();
   expect(of({ OTEL_SERVICE_NAME: 'x', OTEL_TRACES_SAMPLER: 'always_on' })).toBeNull();
   expect(of({ ...ENDPOINT, OTEL_SDK_DISABLED: 'true' }, { enabled: true })).toBeNull();
 });
 
-test('a receiver turns both signals on; each can be turned off, or on alone', () => {
+test('an endpoint enables both signals, and each can be switched separately', () => {
   expect(of(ENDPOINT)).toMatchObject({
     traces: { url: 'http://c:4318/v1/traces' },
     metrics: { url: 'http://c:4318/v1/metrics' },
@@ -22,7 +22,7 @@ test('a receiver turns both signals on; each can be turned off, or on alone', ()
   expect(of({ OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: url })).toMatchObject({ metrics: null });
 });
 
-test('without a named sampler only callers decide', () => {
+test('by default, samples only requests that the caller sampled', () => {
   expect(of(ENDPOINT)?.traces?.sampling).toEqual({ parentBased: true, ratio: 0 });
 });
 
@@ -44,7 +44,7 @@ test.each([
   expect(settings?.warnings.length).toBe(name === 'nonsense' || argument === '7' ? 1 : 0);
 });
 
-test("etcd's flags turn traces on, name the receiver and win over variables", () => {
+test('the tracing flags of etcd enable traces and override the variables', () => {
   const flags = {
     enabled: true,
     address: 'collector:4317',
@@ -73,7 +73,7 @@ test.each([
   ['http://c:4317', 'http://c:4318/v1/traces', 'http://c:4318/v1/metrics'],
   ['https://c/otlp/', 'https://c/otlp/v1/traces', 'https://c/otlp/v1/metrics'],
   ['http://[::1]:4317/x', 'http://[::1]:4318/x/v1/traces', 'http://[::1]:4318/x/v1/metrics'],
-])('the endpoint %s of both signals', (endpoint, traces, metrics) => {
+])('derives the URLs of both signals from the endpoint %s', (endpoint, traces, metrics) => {
   const settings = of({ OTEL_EXPORTER_OTLP_ENDPOINT: endpoint });
   expect(settings).toMatchObject({ traces: { url: traces }, metrics: { url: metrics } });
   const warned = settings?.warnings.filter((text) =>
@@ -82,7 +82,7 @@ test.each([
   expect(warned).toHaveLength(endpoint.includes(':4317') ? 1 : 0);
 });
 
-test("a signal's own endpoint is taken whole, but for that of a gRPC receiver", () => {
+test('uses a signal-specific endpoint as it is, unless it is a gRPC address', () => {
   const url = (endpoint: string): string | null | undefined =>
     of({ OTEL_EXPORTER_OTLP_METRICS_ENDPOINT: endpoint })?.metrics?.url;
   expect(url('http://c:9090/api/v1/otlp/v1/metrics')).toBe('http://c:9090/api/v1/otlp/v1/metrics');
@@ -91,7 +91,7 @@ test("a signal's own endpoint is taken whole, but for that of a gRPC receiver", 
 });
 
 test.each([['collector:4318'], ['not a url'], ['http://'], ['grpc://c:4317']])(
-  'the endpoint %s is no URL: nothing is sent, and the line says what one looks like',
+  'warns about the invalid endpoint %s and exports nothing',
   (endpoint) => {
     const settings = of({ OTEL_EXPORTER_OTLP_ENDPOINT: endpoint });
     expect(settings).toMatchObject({ traces: null, metrics: null });
@@ -118,7 +118,7 @@ test.each([
   expect(settings?.warnings).toHaveLength(warnings);
 });
 
-test('a protocol that is not spoken is said to be replaced', () => {
+test('warns that an unsupported protocol is replaced', () => {
   const settings = of({ ...ENDPOINT, OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' });
   expect(settings?.warnings.join()).toMatch(/PROTOCOL=grpc is not supported; using http\/json/);
 });

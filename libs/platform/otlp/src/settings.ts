@@ -1,49 +1,48 @@
 /**
- * What to send where: from OpenTelemetry's standard variables and etcd's tracing flags. Light: nothing
- * of the SDK is loaded to find out that nothing is to be sent.
+ * Derives the export settings from OpenTelemetry's environment variables and etcd's tracing flags,
+ * without loading the SDK.
  *
- * A flag that was given wins over a variable. A signal is on when an endpoint for it is named, its
- * exporter is named `otlp`, or (traces) etcd's flag asks for it; `OTEL_SDK_DISABLED=true` and an exporter
- * `none` turn it off. Where the sampler is not named, requests whose caller was sampled are traced, and
- * of the others as many as etcd's flag says: none by default.
+ * A flag that is set overrides a variable. A signal is enabled if it has an endpoint, if its
+ * exporter is `otlp`, or, for traces, by etcd's flag. `OTEL_SDK_DISABLED=true` and the exporter
+ * `none` disable it. By default, a request is traced if its caller sampled it, and otherwise at the
+ * rate of etcd's flag, which defaults to 0.
  */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** etcd's flags. Null: not given on the command line. */
+/** etcd's tracing flags. Each is null if it is not set. */
 export interface TracingFlags {
   readonly enabled: boolean;
-  /** host:port of an OTLP receiver. */
+  /** The host:port of an OTLP collector. */
   readonly address: string | null;
   readonly serviceName: string | null;
   readonly instanceId: string | null;
   readonly samplesPerMillion: number | null;
 }
 
-/** Which requests are traced. */
 export interface Sampling {
-  /** A caller's decision holds; false: only chance counts. */
+  /** Follow the caller's sampling decision. If false, only the ratio applies. */
   readonly parentBased: boolean;
-  /** Of requests without a caller's decision, between 0 and 1. */
+  /** The fraction of the remaining requests to trace, from 0 to 1. */
   readonly ratio: number;
 }
 
 export interface Signal {
-  /** Null: the exporter's default, port 4318 of this machine. */
+  /** If null, the exporter's default is used: port 4318 on localhost. */
   readonly url: string | null;
 }
 
-/** Whether a counter's points tell its sum since the start, or since the last export. */
+/** Whether a counter reports its total since start-up or since the last export. */
 export type Temporality = 'cumulative' | 'delta';
 
 export interface OtlpSettings {
-  /** Null: OTEL_RESOURCE_ATTRIBUTES may name it, and else it is `defaultServiceName`. */
+  /** If null, the name comes from OTEL_RESOURCE_ATTRIBUTES or else `defaultServiceName`. */
   readonly serviceName: string | null;
   readonly defaultServiceName: string;
-  /** Null: not told; the process' own name is taken. */
+  /** If null, the name of the process is used. */
   readonly instanceId: string | null;
   readonly traces: (Signal & { readonly sampling: Sampling }) | null;
   readonly metrics: (Signal & { readonly temporality: Temporality }) | null;
-  /** What was not understood and how it is treated; for the log. */
+  /** Unsupported settings and how they are handled, to be logged. */
   readonly warnings: readonly string[];
 }
 
@@ -60,9 +59,10 @@ const GRPC_PORT = '4317';
 const HTTP_PORT = '4318';
 
 /**
- * Null: nothing is to be sent. `serviceName` is what this program is called by default. Throws when a flag names
- * no address; a variable that names none turns its signal off, with a warning: they are set for many
- * programs at once, and a store serves without them.
+ * Returns null if nothing is to be exported. `serviceName` is the program's default name.
+ *
+ * Throws if the address flag is invalid. An invalid variable only disables its signal with a
+ * warning, because such variables are often set for many programs at once.
  */
 export function otlpSettings(
   env: Environment,
@@ -129,7 +129,7 @@ function tracesTarget(env: Environment, flags: TracingFlags, warnings: string[])
   return { url: pathAdded(portOfHttp(url, warnings), 'v1/traces') };
 }
 
-/** Where the standard's variables send a signal; null: they name no URL. */
+/** Returns the endpoint from the standard variables, or null if it is not a valid URL. */
 function targetOf(env: Environment, signal: SignalName, warnings: string[]): Signal | null {
   const own = `OTEL_EXPORTER_OTLP_${signal}_ENDPOINT`;
   const isOwn = nonEmpty(env[own]) !== null;
@@ -144,7 +144,7 @@ function targetOf(env: Environment, signal: SignalName, warnings: string[]): Sig
     );
     return null;
   }
-  // A signal's own URL is whole, unless it was meant for gRPC, which has no paths.
+  // A signal-specific URL is used as it is, unless it was meant for gRPC and so has no path.
   const isWhole = isOwn && !(url.port === GRPC_PORT && url.pathname === '/');
   const target = portOfHttp(url, warnings);
   return { url: isWhole ? target.href : pathAdded(target, `v1/${signal.toLowerCase()}`) };
@@ -159,7 +159,7 @@ function httpUrl(text: string): URL | null {
   }
 }
 
-/** OTLP over gRPC has a port of its own; the same receivers speak HTTP on the next. */
+/** Replaces OTLP's gRPC port with its HTTP port, which the same collectors also serve. */
 function portOfHttp(url: URL, warnings: string[]): URL {
   if (url.port !== GRPC_PORT) return url;
   const other = new URL(url);
@@ -179,7 +179,7 @@ function pathAdded(url: URL, path: string): string {
 function temporalityOf(env: Environment, warnings: string[]): Temporality {
   const variable = 'OTEL_EXPORTER_OTLP_METRICS_TEMPORALITY_PREFERENCE';
   const preference = nonEmpty(env[variable])?.toLowerCase() ?? 'cumulative';
-  // The two differ for counters that are only read at an export: there are none here.
+  // These two differ only for asynchronous counters, which are not used.
   if (preference === 'delta' || preference === 'lowmemory') return 'delta';
   if (preference !== 'cumulative') {
     warnings.push(`${variable}=${preference} is not supported; using cumulative`);
@@ -208,7 +208,7 @@ function samplingOf(env: Environment, flags: TracingFlags, warnings: string[]): 
   }
 }
 
-/** 1 when it is not given or no number, as the standard says. */
+/** The specification defaults to 1 if the value is missing or invalid. */
 function ratioOf(text: string | undefined, warnings: string[]): number {
   const given = nonEmpty(text);
   if (given === null) return 1;

@@ -4,11 +4,11 @@ import { requestHead } from './span-json.js';
 
 const LIMITS: BatchLimits = { spansMax: 6, batchSpansMax: 2, delayMs: 5_000, timeoutMs: 30_000 };
 
-/** Batches, and what they sent. */
+/** Records the batches that are sent. */
 class Exporter {
   readonly sent: { readonly names: readonly string[]; readonly done: () => void }[] = [];
   readonly clock = new VirtualClock();
-  /** Where each body is. */
+  /** The buffer of each body. */
   readonly rooms: unknown[] = [];
   dropped = 0;
   readonly batches: SpanBatches;
@@ -50,7 +50,7 @@ function namesOf({ body, spans }: SpanBatch): string[] {
   return names;
 }
 
-test('a full batch is sent at once, one that is not when its first span has waited long enough', () => {
+test('sends a full batch immediately, and a partial one after the delay', () => {
   const exporter = new Exporter();
   exporter.add('a', 'b');
   expect(exporter.names).toEqual([['a', 'b']]);
@@ -63,7 +63,7 @@ test('a full batch is sent at once, one that is not when its first span has wait
   expect(exporter.clock.waiting).toBe(0);
 });
 
-test('one request is under way; what comes meanwhile follows in order', () => {
+test('keeps one request in flight and sends the rest in order', () => {
   const exporter = new Exporter();
   exporter.add('a', 'b', 'c', 'd', 'e');
   exporter.clock.run(LIMITS.delayMs);
@@ -73,10 +73,10 @@ test('one request is under way; what comes meanwhile follows in order', () => {
   expect(exporter.names).toEqual([['a', 'b'], ['c', 'd'], ['e']]);
 });
 
-test('spans that find no room are dropped and counted, and there is room again afterwards', () => {
+test('drops and counts spans while the queue is full', () => {
   const exporter = new Exporter();
   exporter.add(...'abcdefghij');
-  // Two under way, six waiting.
+  // Two are in flight and six are queued.
   expect(exporter.dropped).toBe(2);
   exporter.sent[0]?.done();
   exporter.add('k', 'l', 'm');
@@ -85,7 +85,7 @@ test('spans that find no room are dropped and counted, and there is room again a
   expect(exporter.names.flat().join('')).toBe('abcdefghkl');
 });
 
-test('a request without an answer is given up, and its late answer says nothing', () => {
+test('abandons a request after the timeout and ignores its late response', () => {
   const exporter = new Exporter();
   exporter.add('a', 'b', 'c', 'd', 'e', 'f');
   exporter.clock.run(LIMITS.timeoutMs);
@@ -97,7 +97,7 @@ test('a request without an answer is given up, and its late answer says nothing'
   expect(exporter.names).toHaveLength(3);
 });
 
-test('room of a body that was answered is used again, that of one given up is not', () => {
+test('reuses the buffer of a completed request, but not of an abandoned one', () => {
   const exporter = new Exporter();
   exporter.add('a', 'b', 'c', 'd');
   exporter.clock.run(LIMITS.timeoutMs);
@@ -116,7 +116,7 @@ test('room of a body that was answered is used again, that of one given up is no
   ]);
 });
 
-test('a close sends what waits, is done behind it, and takes nothing more', () => {
+test('close sends the queued spans, waits for them and rejects new ones', () => {
   const exporter = new Exporter();
   let closed = false;
   exporter.add('a', 'b', 'c');
@@ -129,13 +129,13 @@ test('a close sends what waits, is done behind it, and takes nothing more', () =
   expect(exporter.clock.waiting).toBe(0);
 });
 
-test('a close with nothing to send is done at once', () => {
+test('close completes immediately if nothing is queued', () => {
   let closed = false;
   new Exporter().batches.close(() => (closed = true));
   expect(closed).toBe(true);
 });
 
-test('spans larger than the room for a body find theirs', () => {
+test('grows the buffer for large spans', () => {
   const exporter = new Exporter({ batchSpansMax: 3 });
   const long = ['x', 'y', 'z'].map((name) => name.repeat(50_000));
   exporter.add(...long);

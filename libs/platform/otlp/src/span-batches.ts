@@ -1,15 +1,15 @@
 /**
- * Ended spans on their way out: put into the body of the next request as they come, sent when it holds
- * enough of them or the oldest has waited long enough. Bytes are kept, not objects.
+ * Batches serialized spans into request bodies. A body is sent when it is full or its oldest span
+ * has waited long enough. Only bytes are retained, not span objects.
  *
- * Invariants: one request is under way; at most `spansMax` spans wait behind it, what comes on top is
- * dropped and counted; a body has at most `batchSpansMax` spans.
+ * Invariants: at most one request is in flight; at most `spansMax` spans are queued behind it, and
+ * further ones are dropped and counted; a body has at most `batchSpansMax` spans.
  */
 import { assertLt } from '@conclave/base';
 import { REQUEST_TAIL } from './span-json.js';
 import { EXPORT_SUCCESS, type ExportResult } from './watched-exporter.js';
 
-/** The body of one request; borrowed until it is said how the request ended. */
+/** The body of one request. It is borrowed until the request's callback is called. */
 export interface SpanBatch {
   readonly body: Uint8Array;
   readonly spans: number;
@@ -17,25 +17,27 @@ export interface SpanBatch {
 
 export interface BatchLimits {
   readonly spansMax: number;
-  /** In one request. */
+  /** The maximum number of spans in one request. */
   readonly batchSpansMax: number;
-  /** How long a span waits for others. */
+  /** How long a span waits for its batch to fill. */
   readonly delayMs: number;
-  /** A request without an answer is given up after. */
+  /** A request is abandoned after this time. */
   readonly timeoutMs: number;
 }
 
 export interface BatchPorts {
-  /** What stands before the spans. Asked for with the first span. */
+  /** Returns the text that precedes the spans in a body. Called once, for the first span. */
   head(): string;
   send(batch: SpanBatch, done: (result: ExportResult) => void): void;
-  /** Runs `task` later, unless it is cancelled. Keeps no process alive. */
+  /**
+   * Runs `task` later, and returns a function that cancels it. It must not keep the process alive.
+   */
   after(ms: number, task: () => void): () => void;
   dropped(spans: number): void;
 }
 
 const BODY_BYTES = 64 * 1024;
-/** Larger ones are rare, and not kept. */
+/** A larger buffer is not kept for reuse. */
 const SPARE_BYTES_MAX = 4 * 1024 * 1024;
 const COMMA = 0x2c;
 
@@ -43,17 +45,17 @@ export class SpanBatches {
   readonly #limits: BatchLimits;
   readonly #ports: BatchPorts;
   readonly #full: SpanBatch[] = [];
-  /** Room of a body that was sent, for the next one: it need not grow again. */
+  /** The buffer of a body that was sent. Reusing it avoids growing a new one. */
   #spare: Buffer | null = null;
   #head: string | null = null;
   /** The body that is being filled. */
   #body: Buffer | null = null;
   #at = 0;
   #spans = 0;
-  /** Of `#full` and `#body`. */
+  /** The number of spans in `#full` and `#body`. */
   #waiting = 0;
   #stopTimer: (() => void) | null = null;
-  /** How many requests there were; the answer to one that was given up says nothing any more. */
+  /** Numbers the requests, so that a late response to an abandoned one is ignored. */
   #requests = 0;
   #sending = false;
   #closed = false;
@@ -64,16 +66,19 @@ export class SpanBatches {
     this.#ports = ports;
   }
 
-  /** Asked before a span is put into words. False: there is no room; the span is counted as dropped. */
+  /**
+   * Call this before serializing a span. If the queue is full, it counts the span as dropped and
+   * returns false.
+   */
   takes(): boolean {
     if (!this.#closed && this.#waiting < this.#limits.spansMax) return true;
     this.#ports.dropped(1);
     return false;
   }
 
-  /** Of a span that it takes; ASCII. */
+  /** Adds an ASCII span. `admit` must have returned true. */
   add(span: string): void {
-    assertLt(this.#waiting, this.#limits.spansMax, 'SpanBatches: asked before');
+    assertLt(this.#waiting, this.#limits.spansMax, 'the span was admitted');
     const body = this.#room(span.length);
     if (this.#spans > 0) body[this.#at++] = COMMA;
     this.#at += body.write(span, this.#at, 'latin1');
@@ -85,7 +90,7 @@ export class SpanBatches {
     } else this.#wait();
   }
 
-  /** Takes nothing more; `done` once all that waits was sent or given up. */
+  /** Stops accepting spans, and calls `done` when all queued ones have been sent or abandoned. */
   close(done: () => void): void {
     this.#closed = true;
     this.#seal();
@@ -93,7 +98,7 @@ export class SpanBatches {
     this.#next();
   }
 
-  /** The body with room for a span of `length` and all that comes behind it. */
+  /** Returns the current body, with space for a span of `length` bytes and the closing text. */
   #room(length: number): Buffer {
     if (this.#body === null) {
       this.#head ??= this.#ports.head();
@@ -146,7 +151,7 @@ export class SpanBatches {
       this.#next();
     };
     const giveUp = this.#ports.after(this.#limits.timeoutMs, () => ended(false));
-    // After a failure bytes may still be on their way out.
+    // After a failure, the transport may still be reading the buffer.
     this.#ports.send(batch, ({ code }) => ended(code === EXPORT_SUCCESS));
   }
 

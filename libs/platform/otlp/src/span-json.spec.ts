@@ -17,7 +17,7 @@ interface Shown {
   readonly json: Record<string, unknown>;
 }
 
-/** A span that begins at `beginMs` and ends 2 ms later, with one mark between. */
+/** Serializes a span that lasts 2 ms from `beginMs` and has one event. */
 function shown(
   name: string,
   parent: SpanParent | null,
@@ -38,7 +38,7 @@ function shown(
   return { text, json: JSON.parse(text) as Record<string, unknown> };
 }
 
-test('a span has all that it recorded, as OTLP names it', () => {
+test('serializes all recorded fields with the names of OTLP', () => {
   const attributes = { 'rpc.method': 'Put', bytes: 300, share: 0.5, traced: true };
   const { json } = shown('etcdserverpb.KV/Put', PARENT, attributes);
   expect(json).toEqual({
@@ -62,20 +62,20 @@ test('a span has all that it recorded, as OTLP names it', () => {
   });
 });
 
-test('a span that begins a trace names no parent, and a failed one says why', () => {
+test('a root span has no parent, and a failed span has an error status', () => {
   const { json } = shown('apply', null, {}, 'no leader');
   expect(json).not.toHaveProperty('parentSpanId');
   expect(json).not.toHaveProperty('traceState');
   expect(json).toMatchObject({ flags: 0x101, status: { code: 2, message: 'no leader' } });
 });
 
-test('a fraction that is nearly the next millisecond does not spoil the digits', () => {
+test('a fraction close to the next millisecond does not carry', () => {
   const { json } = shown('x', null, {}, '', 1_000.9999999);
   expect(json['startTimeUnixNano']).toBe('1000999999');
   expect(shown('x', null, {}, '', 5).json['startTimeUnixNano']).toBe('5000000');
 });
 
-test('text of any kind comes out as it went in, in ASCII, and is cut where it is too long', () => {
+test('escapes any text to ASCII and truncates long text', () => {
   const strange = 'quote " backslash \\ newline \n nul \u0000 ü 漢 😀 lone \ud800 del \u007f';
   const { text, json } = shown(strange, null, { peer: strange }, 'x'.repeat(5_000));
   expect(text).toMatch(/^[ -~]*$/);
@@ -84,7 +84,7 @@ test('text of any kind comes out as it went in, in ASCII, and is cut where it is
   expect((json['status'] as { message: string }).message).toBe('x'.repeat(1_024));
 });
 
-test('a number that JSON has no word for is told as text', () => {
+test('serializes a non-finite number as a string', () => {
   const { json } = shown('x', null, { a: Number.NaN, b: Number.POSITIVE_INFINITY });
   expect(json['attributes']).toEqual([
     { key: 'a', value: { stringValue: 'NaN' } },
@@ -92,7 +92,7 @@ test('a number that JSON has no word for is told as text', () => {
   ]);
 });
 
-test('head, spans and tail make one request', () => {
+test('the prefix, spans and suffix form one request', () => {
   const head = requestHead({ 'service.name': 'n"1', none: undefined }, 'conclave');
   const spans = ['a', 'b'].map((name) => shown(name, null).text);
   const request = JSON.parse(head + spans.join(',') + REQUEST_TAIL) as object;

@@ -1,25 +1,28 @@
 /**
- * Spans in OTLP's JSON form, written as text at once: the SDK's way, an object for each field and
- * JSON.stringify behind it, took ten times as long as recording them.
+ * Serializes spans directly to OTLP's JSON text. The SDK builds an object per field and then calls
+ * `JSON.stringify`, which takes ten times as long as recording the span.
  *
- * Invariant: all of it is ASCII, so that a text is as many bytes as it has characters.
+ * Invariant: the output is ASCII, so its length in characters equals its length in bytes.
  */
 import type { TraceValue } from '@conclave/base';
 import type { RecordedSpan, SpanEvent } from './recorded-span.js';
 
 const MS_DIGITS_NS = 1e6;
 const STATUS_ERROR = 2;
-/** OTLP's span flags: sampled, and whether it is known that the parent is remote, and that it is. */
+/**
+ * OTLP's span flags: sampled (0x1), remoteness of the parent is known (0x100), parent is remote
+ * (0x200).
+ */
 const FLAGS_LOCAL = 0x101;
 const FLAGS_REMOTE = 0x301;
-/** Longer ones are cut, and that bounds a span. */
+/** Longer strings are truncated, which bounds the size of a span. */
 const TEXT_CHARS_MAX = 1_024;
 /** Printable ASCII without quote and backslash. */
 const PLAIN = /^[ !#-[\]-~]*$/;
 
 type Attributes = Readonly<Record<string, unknown>>;
 
-/** What stands before the first span of a request: who sends. */
+/** Returns the text that precedes the first span of a request. It describes the resource. */
 export function requestHead(resource: Attributes, scope: string): string {
   return (
     `{"resourceSpans":[{"resource":{"attributes":[${attributesJson(resource)}]},` +
@@ -27,10 +30,10 @@ export function requestHead(resource: Attributes, scope: string): string {
   );
 }
 
-/** And behind the last one. */
+/** The text that follows the last span. */
 export const REQUEST_TAIL = ']}]}]}';
 
-/** One span that has ended. Costs about a microsecond. */
+/** Serializes a span that has ended, in about a microsecond. */
 export function spanJson(span: RecordedSpan): string {
   const { parentSpanId, state, failure, events } = span;
   let out = `{"traceId":"${span.traceId}","spanId":"${span.spanId}"`;
@@ -70,15 +73,15 @@ function valueJson(value: TraceValue): string {
   return `{"stringValue":${text(String(value))}}`;
 }
 
-/** Nanoseconds since 1970 in decimal: a double cannot hold them. */
+/** Formats Unix nanoseconds as a string, because they exceed the precision of a double. */
 function unixNano(ms: number): string {
   const whole = Math.floor(ms);
-  // Below a million, also where the fraction is rounded up.
+  // Rounding must not carry into the milliseconds.
   const ns = Math.min(MS_DIGITS_NS - 1, Math.round((ms - whole) * MS_DIGITS_NS));
   return `${whole}${String(MS_DIGITS_NS + ns).slice(1)}`;
 }
 
-/** A JSON string in ASCII. */
+/** Returns a JSON string with all non-ASCII characters escaped. */
 function text(value: string): string {
   if (value.length <= TEXT_CHARS_MAX && PLAIN.test(value)) return `"${value}"`;
   return JSON.stringify(value.slice(0, TEXT_CHARS_MAX)).replace(/[\u007f-\uffff]/g, escaped);

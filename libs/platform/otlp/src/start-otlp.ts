@@ -1,18 +1,17 @@
-/** Starts what the settings ask for. Loads the SDK, which takes its time, only then. */
+/** Starts the OTLP export. The SDK is slow to load, so it is imported only if it is needed. */
 import type { Tracer } from '@conclave/base';
 import type { OtlpPorts, OtlpProcess } from './ports.js';
 import type { OtlpSettings } from './settings.js';
 
 export interface Otlp {
-  /** Null: traces are off. */
+  /** Null if tracing is disabled. */
   readonly tracer: Tracer | null;
-  /** Sends what waits, for `timeoutMs` at most; resolves in any case. */
+  /** Exports what is queued, for at most `timeoutMs`. Never rejects. */
   close(timeoutMs: number): Promise<void>;
 }
 
 const NOTHING: Otlp = Object.freeze({ tracer: null, close: () => Promise.resolve() });
 
-/** `settings` null: nothing is loaded and nothing is sent. */
 export async function startOtlp(
   settings: OtlpSettings | null,
   self: OtlpProcess,

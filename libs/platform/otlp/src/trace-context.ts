@@ -1,6 +1,6 @@
 /**
- * W3C Trace Context: the text of the `traceparent` header, and its form in bytes for a log entry
- * (flags, trace id, span id). What comes from outside is checked; what is not a context is none.
+ * W3C Trace Context, as the text of the `traceparent` header and as bytes in a log entry (flags,
+ * trace ID, span ID). Invalid input is treated as having no context.
  */
 import { TRACE_CONTEXT_BYTES, assertEq } from '@conclave/base';
 
@@ -18,7 +18,10 @@ const TEXT_CHARS_MAX = 512;
 const TRACE_ID_BYTES = 16;
 const NO_TRACE_ID = '0'.repeat(32);
 const NO_SPAN_ID = '0'.repeat(16);
-/** Null: not a valid `traceparent`. A later version than 00 is read as far as 00 goes. */
+/**
+ * Returns null if the header is invalid. Of a version after 00, only the fields of version 00 are
+ * read.
+ */
 export function parseTraceparent(text: string): TraceContext | null {
   if (text.length > TEXT_CHARS_MAX) return null;
   const match = PATTERN.exec(text);
@@ -42,7 +45,7 @@ export function formatTraceparent(context: TraceContext): string {
   return `00-${context.traceId}-${context.spanId}-${context.sampled ? '01' : '00'}`;
 }
 
-/** `TRACE_CONTEXT_BYTES` bytes in a new array. */
+/** Returns a new array of `TRACE_CONTEXT_BYTES` bytes. */
 export function contextToBytes(context: TraceContext): Uint8Array {
   const bytes = new Uint8Array(TRACE_CONTEXT_BYTES);
   bytes[0] = context.sampled ? SAMPLED : 0;
@@ -54,7 +57,7 @@ export function contextToBytes(context: TraceContext): Uint8Array {
   return bytes;
 }
 
-/** Null: another length, or an id of zeros. */
+/** Returns null if the length is wrong or an ID is all zeros. */
 export function contextFromBytes(bytes: Uint8Array): TraceContext | null {
   if (bytes.length !== TRACE_CONTEXT_BYTES) return null;
   const hex = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('hex');

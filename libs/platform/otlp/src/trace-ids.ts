@@ -1,6 +1,6 @@
 /**
- * New ids of traces and spans: random bytes, put into hex digits by the buffer they are in, since a number
- * takes half a microsecond to become eight of them.
+ * Generates trace and span IDs. They are formatted through a buffer, because converting a number to
+ * eight hex digits takes half a microsecond.
  */
 import { assertLe } from '@conclave/base';
 
@@ -13,7 +13,7 @@ export class TraceIds {
   readonly #chance: () => number;
   readonly #bytes = Buffer.alloc(TRACE_ID_BYTES);
 
-  /** `chance` is in [0, 1). */
+  /** `random` returns a number in [0, 1). */
   constructor(chance: () => number) {
     this.#chance = chance;
   }
@@ -29,12 +29,12 @@ export class TraceIds {
   }
 
   #draw(length: number): string {
-    assertLe(length, this.#bytes.length, 'TraceIds: there is room');
+    assertLe(length, this.#bytes.length, 'the ID fits the buffer');
     const last = length - WORD_BYTES;
     for (let at = 0; at < last; at += WORD_BYTES) {
       this.#bytes.writeUInt32BE(Math.floor(this.#chance() * WORDS), at);
     }
-    // One at least, or the id could be no id.
+    // The last word is at least 1, because an all-zero ID is invalid.
     this.#bytes.writeUInt32BE(1 + Math.floor(this.#chance() * (WORDS - 1)), last);
     return this.#bytes.toString('hex', 0, length);
   }

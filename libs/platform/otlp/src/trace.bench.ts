@@ -1,6 +1,5 @@
-// What traces cost in CPU time: a call that is not sampled, and one trace of five spans, recorded and put
-// into the body of a request. What it costs to send one is not in it.
-// Run it bundled by esbuild, as the other benches (the command is in the README).
+// Measures the CPU time of an unsampled call, and of recording and serializing a trace of five
+// spans. Sending is not included. The README has the command to run it.
 import { type CallHandler, peerAt, type ServerCall } from '@conclave/base';
 import { tracedHandler } from '@conclave/telemetry';
 import { OtlpTracer } from './otlp-tracer.js';
@@ -42,7 +41,7 @@ const CALL: ServerCall = {
   resumeInput() {},
 };
 
-/** The last of some rounds, when the code is compiled. */
+/** Reports the last of several rounds, when the code has been optimized. */
 function measure(name: string, times: number, task: () => void): void {
   let perCall = 0;
   for (let round = 0; round < ROUNDS; round++) {
@@ -79,4 +78,4 @@ const written = tracer(1, (span) => {
 measure('a call without a tracer', 3e6, () => void inner.open(CALL));
 measure('a call that is not sampled', 3e6, () => void outer.open(CALL));
 measure('a trace of five spans, recorded', 1e5, () => recordOne(recorded));
-measure('the same, and put into a request', 1e5, () => recordOne(written));
+measure('the same trace, serialized and batched', 1e5, () => recordOne(written));

@@ -1,6 +1,6 @@
 /**
- * Looks at what comes of each export: counts it, and says once that the collector cannot be reached and
- * once that it is back. Nothing waits for an export; what cannot be sent is lost.
+ * Counts export results, and logs once when exports start to fail and once when they recover.
+ * Nothing waits for an export, and data that cannot be sent is lost.
  */
 import type { Probe } from '@conclave/base';
 
@@ -50,7 +50,7 @@ interface Exporter<Batch> {
   export(batch: Batch, done: (result: ExportResult) => void): void;
 }
 
-/** `exporter` itself, its exports watched from now on. */
+/** Patches `exporter` to report each result to `monitor`, and returns it. */
 export function watched<Batch, E extends Exporter<Batch>>(exporter: E, watch: ExportWatch): E {
   const send = exporter.export.bind(exporter);
   exporter.export = (batch, done) => {

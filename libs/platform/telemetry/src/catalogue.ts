@@ -7,8 +7,8 @@ import {
 } from '@conclave/base';
 
 /**
- * What only a member can know. A gateway that showed these would say 0 for all of them, and
- * `etcd_server_has_leader 0` is an alert.
+ * Metrics that only a member has. A gateway would report 0 for them, and `etcd_server_has_leader 0`
+ * triggers an alert.
  */
 const OF_MEMBERS = new RegExp(
   '^etcd_(?:debugging|disk|mvcc|snap|lease|cluster)_' +
@@ -25,17 +25,16 @@ const OF_ALL = new Set<string>([
   'conclave_metric_series_dropped_total',
 ]);
 
-/** Of a member: etcd's names too that stay at 0 here, because dashboards and tests ask for them. */
+/** Includes etcd metrics that always stay at 0, because dashboards and tests expect them. */
 export const NODE_CATALOGUE: readonly MetricSpec[] = Object.freeze(
   METRIC_CATALOGUE.filter(({ name }) => !OF_GATEWAYS.test(name)),
 );
 
-/** Of a gateway. */
 export const GATEWAY_CATALOGUE: readonly MetricSpec[] = Object.freeze(
   METRIC_CATALOGUE.filter(({ name }) => !OF_MEMBERS.test(name)),
 );
 
-/** Of a process that serves neither keys nor members. */
+/** The metrics that every server has. */
 export const PROCESS_CATALOGUE: readonly MetricSpec[] = Object.freeze(
   METRIC_CATALOGUE.filter(({ name }) => OF_ALL.has(name)),
 );

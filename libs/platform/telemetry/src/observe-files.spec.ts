@@ -1,4 +1,4 @@
-/** The files under deploy/observe may only name metrics that exist. */
+/** Checks that the files in deploy/observe refer only to metrics that exist. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { METRIC_CATALOGUE } from '@conclave/base';
@@ -29,7 +29,7 @@ interface Panel {
   readonly targets?: readonly { readonly expr: string }[];
 }
 
-test('every metric of the alert rules exists', () => {
+test('the alert rules use only existing metrics', () => {
   const text = readFileSync(join(OBSERVE, 'alerts.yml'), 'utf8');
   const expressions = text
     .split(/^ {6}- alert:/m)
@@ -39,12 +39,12 @@ test('every metric of the alert rules exists', () => {
   expect(names.filter((name) => !EXISTING.has(name))).toEqual([]);
 });
 
-test("etcd's upstream alerts are there under their names", () => {
+test('the alert rules include the upstream alerts of etcd', () => {
   const text = readFileSync(join(OBSERVE, 'alerts.yml'), 'utf8');
   expect(ALERTS.filter((alert) => !text.includes(`- alert: ${alert}\n`))).toEqual([]);
 });
 
-test('every metric of the dashboard exists, and no panel is empty', () => {
+test('the dashboard uses only existing metrics and has no empty panel', () => {
   const file = join(OBSERVE, 'grafana/dashboards/conclave.json');
   const { panels } = JSON.parse(readFileSync(file, 'utf8')) as {
     panels: readonly (Panel & { readonly type: string })[];

@@ -4,8 +4,8 @@ import { Telemetry } from './telemetry.js';
 const NO_SERIES: ProbeSeries = Object.freeze({ add() {}, observe() {} });
 
 /**
- * Telemetry that keeps no metric: log lines alone. Only a build that shows what metrics cost has it
- * (`tools/bundle.mjs --no-telemetry`); its `/metrics` stays at zero.
+ * Logs as usual but records no metrics. It is used only by the build that measures the cost of
+ * metrics.
  */
 export class SilentTelemetry extends Telemetry {
   override count(): void {}

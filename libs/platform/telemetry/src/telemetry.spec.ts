@@ -29,14 +29,14 @@ function telemetry(options: Partial<TelemetryOptions> = {}, Kind = Telemetry): T
   });
 }
 
-/** Lines of `/metrics` about one metric. */
+/** Returns the lines of `/metrics` for one metric. */
 function about(of: Telemetry, name: string): string[] {
   const all = of.exposition().split('\n');
   return all.filter((line) => line.startsWith(`# TYPE ${name} `) || line.split(/[{ ]/)[0] === name);
 }
 
 describe('metrics', () => {
-  test('every name of the catalogue is unique, has help, and ends a counter of ours in its unit', () => {
+  test('every metric has a unique name and help, and Conclave counters end in _total', () => {
     const names = METRIC_CATALOGUE.map((spec) => spec.name);
     expect(new Set(names).size).toBe(names.length);
     for (const spec of METRIC_CATALOGUE) {
@@ -49,14 +49,14 @@ describe('metrics', () => {
     }
   });
 
-  test('a metric without labels is there with 0 before anybody reports it', () => {
+  test('a metric without labels starts at 0', () => {
     expect(about(telemetry(), 'etcd_server_has_leader')).toEqual([
       '# TYPE etcd_server_has_leader gauge',
       'etcd_server_has_leader 0',
     ]);
   });
 
-  test('a labelled series appears with its first use, labels in alphabetical order', () => {
+  test('a labelled series appears on first use, with sorted labels', () => {
     const t = telemetry();
     const labels = { grpc_type: 'unary', grpc_service: 'a.B', grpc_method: 'C' };
     expect(about(t, 'grpc_server_started_total')).toEqual([]);
@@ -68,7 +68,7 @@ describe('metrics', () => {
     ]);
   });
 
-  test('a histogram cumulates its buckets, each holding what is at most its bound', () => {
+  test('histogram buckets are cumulative and include their upper bound', () => {
     const t = telemetry();
     for (const value of [0.0005, 0.001, 0.0011, 100]) {
       t.observe('etcd_disk_wal_fsync_duration_seconds', value);
@@ -82,20 +82,20 @@ describe('metrics', () => {
     expect(text).toContain('etcd_disk_wal_fsync_duration_seconds_sum 100.0026\n');
   });
 
-  test('an unknown name, label or label value is a broken invariant in tests', () => {
+  test('in strict mode, an unknown name, label or label value throws', () => {
     const t = telemetry();
     // @ts-expect-error -- the name is not in the catalogue
     expect(() => t.count('etcd_no_such_metric')).toThrow('etcd_no_such_metric');
     expect(() => t.count('etcd_network_peer_sent_bytes_total', 1, { from: 'x' })).toThrow(
-      'the catalogue knows the label',
+      'the label is in the catalogue',
     );
     expect(() => t.count('etcd_network_peer_sent_bytes_total')).toThrow('given its labels');
     expect(() =>
       t.count('etcd_server_client_requests_total', 1, { type: 'x', client_api_version: '3' }),
-    ).toThrow('the catalogue knows the label value');
+    ).toThrow('the label value is in the catalogue');
   });
 
-  test('an unknown name in production is one log line and nothing more', () => {
+  test('in production, an unknown name is logged once', () => {
     const t = telemetry({ strict: false });
     // @ts-expect-error -- the name is not in the catalogue
     for (let i = 0; i < 3; i++) t.gauge('etcd_no_such_metric', 1);
@@ -103,7 +103,7 @@ describe('metrics', () => {
     expect(lines[0]).toContain('etcd_no_such_metric');
   });
 
-  test('a series that is kept is the one that its name and labels name', () => {
+  test('a retained series is the one that its name and labels refer to', () => {
     const t = telemetry();
     const labels = { type: 'unary', client_api_version: '3.5' };
     const kept = seriesOf(t, 'etcd_server_client_requests_total', labels);
@@ -113,7 +113,7 @@ describe('metrics', () => {
     expect(t.series('etcd_server_client_requests_total', { ...labels })).toBe(kept);
   });
 
-  test('to keep a series that the catalogue has not is one log line and nothing more', () => {
+  test('a retained series with an unknown name is logged once', () => {
     const t = telemetry({ strict: false });
     // @ts-expect-error -- the name is not in the catalogue
     const series = seriesOf(t, 'etcd_no_such_metric');
@@ -122,7 +122,7 @@ describe('metrics', () => {
     expect(t.exposition()).not.toContain('etcd_no_such_metric');
   });
 
-  test('a silent one keeps no metric, by name or as a series, and writes its log all the same', () => {
+  test('SilentTelemetry records no metrics but still logs', () => {
     const t = telemetry({}, SilentTelemetry);
     t.count('etcd_mvcc_put_total', 1);
     seriesOf(t, 'etcd_mvcc_put_total').add(1);
@@ -131,7 +131,7 @@ describe('metrics', () => {
     expect(lines[0]).toContain('hello');
   });
 
-  test('label values from outside are bounded in number and escaped', () => {
+  test('escapes label values and limits the number of series', () => {
     const t = telemetry();
     t.count('etcd_network_peer_sent_bytes_total', 1, { To: 'a"b\\c\nd' });
     expect(t.exposition()).toContain('{To="a\\"b\\\\c\\nd"} 1\n');
@@ -142,7 +142,7 @@ describe('metrics', () => {
     expect(about(t, 'conclave_metric_series_dropped_total')[1]).toMatch(/ 905$/);
   });
 
-  test('a gauge whose label is the value keeps one series', () => {
+  test('an info gauge keeps only one series', () => {
     const t = telemetry();
     t.info('etcd_cluster_version', Object.freeze({ cluster_version: '3.5' }));
     t.info('etcd_cluster_version', Object.freeze({ cluster_version: '3.6' }));
@@ -165,7 +165,7 @@ describe('metrics', () => {
     expect(() => telemetry({ catalogue })).toThrow('once');
   });
 
-  test('the process is described: memory, files, start, processor time', () => {
+  test('reports the memory, start time and CPU time of the process', () => {
     const t = telemetry();
     const value = (name: string): number => Number(about(t, name)[1]?.split(' ')[1]);
     expect(value('process_resident_memory_bytes')).toBeGreaterThan(1e6);
@@ -174,7 +174,7 @@ describe('metrics', () => {
     expect(about(t, 'go_info')[1]).toBe(`go_info{version="${process.version}"} 1`);
   });
 
-  test('of the exposition there may be only a part, by how names of samples begin', () => {
+  test('filters the exposition by name prefix', () => {
     const t = telemetry();
     t.count('etcd_mvcc_put_total');
     const text = t.exposition(['etcd_mvcc_p', 'etcd_disk_wal_fsync_duration_seconds_count']);
@@ -231,7 +231,7 @@ describe('log lines', () => {
     ]);
   });
 
-  test('a level below the one set is left out, and the level can be changed', () => {
+  test('omits lines below the level, which can be changed', () => {
     const t = telemetry();
     t.log('debug', 'quiet');
     t.logger.level = 'debug';
@@ -240,7 +240,7 @@ describe('log lines', () => {
     expect(t.logger.enabled('debug')).toBe(true);
   });
 
-  test('console format is one line of columns', () => {
+  test('the console format is one tab-separated line', () => {
     const t = telemetry();
     const base = {
       level: 'info',
@@ -267,12 +267,12 @@ describe('log lines', () => {
     t.close(() => undefined);
   });
 
-  test('a port without telemetry swallows everything', () => {
+  test('NO_PROBE ignores metrics', () => {
     expect(() => NO_PROBE.count('etcd_mvcc_put_total')).not.toThrow();
   });
 });
 
-test('a gateway and a member each show their own metrics, and every process what is of processes', () => {
+test('each program exposes only its own metrics and the process metrics', () => {
   const names = (catalogue: readonly MetricSpec[]): Set<string> =>
     new Set(catalogue.map(({ name }) => name));
   const [node, gateway, plain] = [NODE_CATALOGUE, GATEWAY_CATALOGUE, PROCESS_CATALOGUE].map(names);

@@ -1,8 +1,9 @@
 /**
- * `Telemetry`: the one implementation of the port `Probe` in a running process.
+ * The implementation of the `Probe` port in a running process.
  *
- * A name that the catalogue does not know is a programmer's error. In tests (`strict`) it stops the
- * run; in production it is logged once and left out, because a dashboard is no reason to stop serving.
+ * Using a label, or a metric, that is not in this process's catalogue is a bug. With `strict` (in
+ * tests) it throws. In production it is logged once and ignored, so that a metric cannot stop the
+ * server.
  */
 import { monitorEventLoopDelay, type IntervalHistogram } from 'node:perf_hooks';
 
@@ -30,7 +31,7 @@ import {
 
 export interface TelemetryOptions {
   readonly log: LoggerOptions;
-  /** What this kind of process may report; everything by default. */
+  /** The metrics that this process may report. Defaults to those of members and gateways. */
   readonly catalogue?: readonly MetricSpec[];
   /** Unknown names and labels throw instead of being logged once. */
   readonly strict?: boolean;
@@ -66,7 +67,7 @@ export class Telemetry implements Probe {
     });
   }
 
-  /** The series to keep for a hot path; null: too many of the metric, or it is not in the catalogue. */
+  /** Returns null if the series limit has been reached or the metric is not in the catalogue. */
   series(name: MetricName<'counter' | 'histogram'>, labels?: Labels): ProbeSeries | null {
     return this.#find(name, labels);
   }
@@ -107,7 +108,7 @@ export class Telemetry implements Probe {
     this.logger.log(level, message, fields);
   }
 
-  /** Sets a gauge whose label is the value, such as a version: the only series left is this one. */
+  /** Sets an info gauge, whose value is in its label, and removes its previous series. */
   info(name: MetricName<'gauge'>, labels: Labels): void {
     this.#registry.clear(name);
     this.gauge(name, 1, labels);
@@ -125,25 +126,25 @@ export class Telemetry implements Probe {
     this.#recent.collect();
   }
 
-  /** Time goes on; to be called every second or so where metrics of the last minutes are told. */
+  /** Updates the recent metrics and the load history. Call about once a second. */
   tick(nowMs: number): void {
     this.#recent.tick(nowMs);
     this.load.tick(Date.now());
   }
 
-  /** The body of `/metrics`, or the part of it that is wanted: how names of samples begin. */
+  /** Returns the body of `/metrics`, optionally limited to the given name prefixes. */
   exposition(wanted: readonly string[] = []): string {
     this.#collect();
     return this.#registry.text(wanted);
   }
 
-  /** Every metric as of now, for pushing them. */
+  /** Returns the current value of every metric, for the OTLP exporter. */
   readings(): readonly MetricReading[] {
     this.#collect();
     return this.#registry.readings();
   }
 
-  /** Watches how late turns of the event loop begin; the largest delay of each second is observed. */
+  /** Records the largest event-loop delay of each second. */
   watchEventLoop(): void {
     if (this.#lag !== null) return;
     const lag = monitorEventLoopDelay({ resolution: LAG_RESOLUTION_MS });
@@ -157,7 +158,7 @@ export class Telemetry implements Probe {
     this.#lagTimer.unref();
   }
 
-  /** Writes the log out and stops watching; `done` once nothing is left to write. */
+  /** Stops monitoring, and calls `done` when the log is flushed. */
   close(done: () => void): void {
     this.#lag?.disable();
     this.#lag = null;

@@ -52,12 +52,12 @@ function call(method = '/etcdserverpb.KV/Put'): ServerCall {
 
 beforeEach(() => void (lines.length = 0));
 
-test('without a tracer nothing stands in between', () => {
+test('returns the handler unchanged without a tracer', () => {
   const echo = new Echo();
   expect(tracedHandler(echo, null, true)).toBe(echo);
 });
 
-test('a call that is not sampled, and a stream without end, go through as they came', () => {
+test('passes unsampled calls and long-lived streams through unchanged', () => {
   const echo = new Echo();
   const none = call();
   tracedHandler(echo, { call: () => null, resume: () => null }, true).open(none);
@@ -67,7 +67,7 @@ test('a call that is not sampled, and a stream without end, go through as they c
   expect(lines).toEqual([]);
 });
 
-test('a sampled call hands its span on, and ends it with its status', () => {
+test('passes the span of a sampled call to the handler, and ends it with the status', () => {
   const echo = new Echo();
   const events = tracedHandler(echo, SAMPLES, true).open(call());
   expect(echo.calls[0]?.headers.trace).toBe(SPAN);
@@ -78,7 +78,7 @@ test('a sampled call hands its span on, and ends it with its status', () => {
   expect(lines).toEqual(['mark reply', 'rpc.grpc.status_code=0', 'end ', 'status 0 ']);
 });
 
-test('a failure and a client that goes away end the span with the reason', () => {
+test('ends the span with the reason if the call fails or is cancelled', () => {
   const handler = tracedHandler(new Echo(), SAMPLES, true);
   handler.open(call()).halfClosed();
   expect(lines.splice(0)).toEqual([

@@ -1,11 +1,12 @@
 /**
- * One log line: a JSON object with zap's field names, in zap's order, or zap's console form.
+ * Formats a log line as zap does: JSON with the same fields in the same order, or the console
+ * format.
  */
 import type { LogFields, LogLevel, LogValue } from '@conclave/base';
 
 export type LogFormat = 'json' | 'console';
 
-/** Levels by weight; `--log-level` also takes etcd's `panic` and `dpanic`, which mean `fatal` here. */
+/** In ascending severity. */
 export const LOG_LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'fatal'];
 
 const TEXT_CHARS_MAX = 16 * 1024;
@@ -38,7 +39,7 @@ function jsonFields(fields: LogFields): string {
   return out;
 }
 
-/** The line, with its end. `wallMs` becomes RFC 3339 with milliseconds. */
+/** Returns the line with its newline. The timestamp is RFC 3339 with milliseconds. */
 export function formatLine(
   format: LogFormat,
   wallMs: number,

@@ -15,7 +15,7 @@ beforeEach(() => {
 const write = (file: RotatingFile, text: string): Promise<unknown> =>
   new Promise((done) => file.write(Buffer.from(text), done));
 
-test('lines reach the journal under the name of the program, each with its priority', async () => {
+test('sends lines to the journal with the program name and their priority', async () => {
   const path = join(folder, 'journal');
   const server = createServer();
   await new Promise<void>((done) => server.listen(path, done));
@@ -36,11 +36,11 @@ test('lines reach the journal under the name of the program, each with its prior
   server.close();
 });
 
-test('where there is no journal, the error says what to do', () => {
+test('throws if the journal socket is missing', () => {
   expect(() => openJournal(join(folder, 'none'))).toThrow('connect ENOENT');
 });
 
-test('only paths are files', () => {
+test('only paths count as files', () => {
   const outputs = ['default', 'stderr', 'stdout', 'systemd/journal', '/var/log/x', 'x.log'];
   expect(outputs.filter(isLogFile)).toEqual(['/var/log/x', 'x.log']);
 });
@@ -49,7 +49,7 @@ describe('rotation', () => {
   const rotation = { bytesMax: 10, ageMsMax: 0, backupsMax: 0, localTime: false, compress: false };
   const START_MS = Date.UTC(2026, 0, 31, 8, 30, 0, 7);
 
-  test('a full file is renamed with the time, between lines, and a new one goes on', async () => {
+  test('renames a full file with a timestamp, at a line boundary', async () => {
     const file = new RotatingFile(join(folder, 'a.log'), rotation, () => START_MS);
     for (const text of ['12345', '6789\n', 'abcdef\n', 'g\n']) await write(file, text);
     file.close();
@@ -59,7 +59,7 @@ describe('rotation', () => {
     expect(readFileSync(join(folder, 'a.log'), 'utf8')).toBe('abcdef\ng\n');
   });
 
-  test('missing directories are made, and one that can never be is an error at once', async () => {
+  test('creates missing directories, and throws if that is impossible', async () => {
     const file = new RotatingFile(join(folder, 'a', 'b', 'c.log'), rotation);
     file.close();
     await file.tidied;
@@ -67,7 +67,7 @@ describe('rotation', () => {
     expect(() => new RotatingFile('/proc/conclave/a.log', rotation)).toThrow('ENOENT');
   });
 
-  test('what an earlier process wrote counts', async () => {
+  test('counts the existing contents of the file', async () => {
     writeFileSync(join(folder, 'a.log'), '12345678\n');
     const file = openOutput(join(folder, 'a.log'), rotation) as RotatingFile;
     await write(file, 'abc\n');
@@ -77,7 +77,7 @@ describe('rotation', () => {
     expect(readdirSync(folder)).toHaveLength(2);
   });
 
-  test('as many old files are kept as asked, compressed, and others are left alone', async () => {
+  test('retains and compresses the configured number of backups, and ignores other files', async () => {
     writeFileSync(join(folder, 'a-notes.log'), 'mine');
     let nowMs = START_MS;
     const settings = { ...rotation, backupsMax: 2, compress: true };
@@ -94,7 +94,7 @@ describe('rotation', () => {
     expect(texts).toEqual(['line three\n', 'line four\n']);
   });
 
-  test('old files go by their age', async () => {
+  test('deletes backups by age', async () => {
     writeFileSync(join(folder, 'a-2026-01-29T08-30-00.000.log'), 'old');
     writeFileSync(join(folder, 'a-2026-01-31T08-00-00.000.log'), 'new');
     const settings = { ...rotation, ageMsMax: 86_400_000 };
@@ -104,7 +104,7 @@ describe('rotation', () => {
     expect(readdirSync(folder).sort()).toEqual(['a-2026-01-31T08-00-00.000.log', 'a.log']);
   });
 
-  test("etcd's JSON says when, in any letter case", () => {
+  test('reads the JSON settings of etcd in any letter case', () => {
     expect(
       readLogRotation('{"maxsize": 1, "MaxAge": 2, "maxbackups": 3, "compress": true}'),
     ).toEqual({
@@ -123,7 +123,7 @@ describe('rotation', () => {
     ['{"maxsize": -1}', 'invalid log rotation config'],
     ['[]', 'invalid log rotation config'],
     ['{', 'improperly formatted log rotation config'],
-  ])('%s is refused', (json, text) => {
+  ])('rejects %s', (json, text) => {
     expect(readLogRotation(json)).toContain(text);
   });
 });

@@ -1,4 +1,4 @@
-/** Where `--log-outputs` says that lines go: standard streams, systemd's journal, files. */
+/** Opens the destinations of `--log-outputs`: standard streams, the systemd journal and files. */
 import { closeSync, openSync, write, writeSync } from 'node:fs';
 import path from 'node:path';
 import { ConclaveError, type LogLevel } from '@conclave/base';
@@ -9,7 +9,7 @@ import { connectUnixSocket } from './unix-socket.js';
 const JOURNAL = 'systemd/journal';
 const JOURNAL_SOCKET = '/run/systemd/journal/stdout';
 
-/** As syslog(3) numbers them; the journal takes them in front of a line. */
+/** The syslog(3) priorities, which the journal reads from the start of each line. */
 const PRIORITIES: Readonly<Record<LogLevel, string>> = {
   debug: '<7>',
   info: '<6>',
@@ -18,12 +18,14 @@ const PRIORITIES: Readonly<Record<LogLevel, string>> = {
   fatal: '<2>',
 };
 
-/** True for an output that is a file, so that it can be rotated. */
 export function isLogFile(output: string): boolean {
   return !['default', 'stderr', 'stdout', JOURNAL].includes(output);
 }
 
-/** What `--enable-log-rotation` asks for, with the texts of etcd where it cannot be; null: nothing. */
+/**
+ * Returns the rotation settings, or null if rotation is disabled or invalid. The error messages are
+ * etcd's.
+ */
 export function logRotationOf(
   flags: {
     readonly isOn: boolean;
@@ -64,8 +66,9 @@ export function openOutput(output: string, rotation: LogRotation | null = null):
 }
 
 /**
- * A stream of lines into the journal, as `systemd-cat` opens it: a head of seven lines (name, unit, priority,
- * whether lines begin with theirs, three ways to forward), then the log. `socket`: another one in tests.
+ * Opens a stream to the journal, as `systemd-cat` does. It starts with a header of seven lines: the
+ * identifier, the unit, the default priority, whether lines have a priority prefix, and three
+ * forwarding options.
  */
 export function openJournal(socket: string): SinkFile {
   const fd = connectUnixSocket(socket, 'stream');

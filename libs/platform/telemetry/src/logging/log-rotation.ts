@@ -1,7 +1,7 @@
 /**
- * A log file that is renamed once it is full, as etcd does it (`--enable-log-rotation`): `etcd.log` becomes
- * `etcd-2026-01-31T08-30-00.000.log`, and old ones are compressed and removed as the settings say. What fails
- * there is tried again at the next rotation; a log is no reason to stop.
+ * Rotates a log file as etcd does with `--enable-log-rotation`. When `etcd.log` is full, it is
+ * renamed to a name such as `etcd-2026-01-31T08-30-00.000.log`, and old files are compressed or
+ * deleted. A failure never stops the process: the work is retried at the next rotation.
  */
 import {
   close,
@@ -25,9 +25,9 @@ import type { SinkFile } from './log-sink.js';
 
 export interface LogRotation {
   readonly bytesMax: number;
-  /** 0: however old. */
+  /** 0 means no limit. */
   readonly ageMsMax: number;
-  /** 0: any number. */
+  /** 0 means no limit. */
   readonly backupsMax: number;
   readonly localTime: boolean;
   readonly compress: boolean;
@@ -38,11 +38,11 @@ const MIB_DEFAULT = 100;
 const DAY_MS = 86_400_000;
 const NEW_LINE = 0x0a;
 
-/** `--log-rotation-config-json`, where it is not given. */
+/** The default of `--log-rotation-config-json`. */
 export const LOG_ROTATION_DEFAULT =
   '{"maxsize":100,"maxage":0,"maxbackups":0,"localtime":false,"compress":false}';
 
-/** Reads `--log-rotation-config-json`; a text is what is wrong with it. */
+/** Parses `--log-rotation-config-json`. Returns an error message if it is invalid. */
 export function readLogRotation(json: string): LogRotation | string {
   let value: unknown;
   try {
@@ -74,9 +74,9 @@ export class RotatingFile implements SinkFile {
   readonly #wallMs: () => number;
   #fd: number;
   #bytes: number;
-  /** Only between lines is it renamed. */
+  /** The file is rotated only at a line boundary. */
   #isAtLineStart = true;
-  /** The work on old files, one after the other. */
+  /** Serializes the compression and deletion of old files. */
   #tidied: Promise<void>;
 
   /** Throws if the file cannot be opened. */
@@ -91,7 +91,7 @@ export class RotatingFile implements SinkFile {
     this.#tidied = this.#tidy();
   }
 
-  /** Resolves once old files are as the settings say. */
+  /** Resolves when old files have been compressed and deleted. */
   get tidied(): Promise<void> {
     return this.#tidied;
   }
@@ -163,11 +163,11 @@ export class RotatingFile implements SinkFile {
         else if (compress && !file.endsWith('.gz')) await compressFile(file);
       }
     } catch {
-      // At the next rotation, then.
+      // The next rotation tries again.
     }
   }
 
-  /** The newest first. */
+  /** Returns the rotated files, newest first. */
   async #backups(): Promise<{ readonly file: string; readonly wallMs: number }[]> {
     const { dir, name, ext } = path.parse(this.#path);
     const found: { file: string; wallMs: number }[] = [];
@@ -184,19 +184,19 @@ export class RotatingFile implements SinkFile {
   }
 }
 
-/** One level at a time: node's own `recursive` never returns below /proc, where nothing can be made. */
+/** Creates one level at a time, because Node's `recursive` option hangs under /proc. */
 function makeDirectory(directory: string): void {
   if (existsSync(directory)) return;
   makeDirectory(path.dirname(directory));
   try {
     mkdirSync(directory);
   } catch (error) {
-    // Another process may have made it meanwhile.
+    // Another process may have created it concurrently.
     if (!existsSync(directory)) throw error;
   }
 }
 
-/** The name ends in `.gz` only once all of it is there. */
+/** The file gets its `.gz` name only when it is complete. */
 async function compressFile(file: string): Promise<void> {
   const part = `${file}.part`;
   await pipeline(createReadStream(file), createGzip(), createWriteStream(part, { mode: 0o600 }));

@@ -8,7 +8,7 @@ import { LogSink, type SinkFile } from './log-sink.js';
 
 type Done = (error: NodeJS.ErrnoException | null, written: number) => void;
 
-/** A file whose writes wait for the test to finish them. */
+/** A file whose writes complete only when the test completes them. */
 class SlowFile implements SinkFile {
   readonly writes: { text: string; done: Done }[] = [];
   readonly sync: string[] = [];
@@ -32,7 +32,7 @@ function failure(code: string): NodeJS.ErrnoException {
   return Object.assign(new Error(code), { code });
 }
 
-test('the first line leaves at once, those that come during its write leave together', () => {
+test('writes the first line immediately and batches those that arrive meanwhile', () => {
   const file = new SlowFile();
   const sink = new LogSink(file, () => undefined);
   for (const line of ['a\n', 'b\n', 'c\n']) sink.line(line);
@@ -41,7 +41,7 @@ test('the first line leaves at once, those that come during its write leave toge
   expect(file.writes[1]?.text).toBe('b\nc\n');
 });
 
-test('a short write goes on where it stopped', () => {
+test('continues after a short write', () => {
   const file = new SlowFile();
   const sink = new LogSink(file, () => undefined);
   sink.line('abc\n');
@@ -49,7 +49,7 @@ test('a short write goes on where it stopped', () => {
   expect(file.writes[1]?.text).toBe('bc\n');
 });
 
-test('a reader that stops costs lines beyond the bound, and the next line says how many', () => {
+test('drops lines over the limit while the reader is stalled, and logs their number', () => {
   const file = new SlowFile();
   let dropped = 0;
   const sink = new LogSink(file, (lines) => (dropped += lines), 10);
@@ -60,7 +60,7 @@ test('a reader that stops costs lines beyond the bound, and the next line says h
   expect(file.writes[1]?.text).toContain('"dropped log lines","count":6');
 });
 
-test('a full disk costs the lines of its time, and the next line says how many', () => {
+test('drops lines while the disk is full, and logs their number', () => {
   const file = new SlowFile();
   let dropped = 0;
   const sink = new LogSink(file, (lines) => (dropped += lines));
@@ -72,7 +72,7 @@ test('a full disk costs the lines of its time, and the next line says how many',
   expect(file.writes[2]?.text).toContain('d\n{"level":"warn","msg":"dropped log lines","count":2}');
 });
 
-test('a reader that is gone ends the sink in silence', () => {
+test('stops silently if the reader has gone', () => {
   const file = new SlowFile();
   const sink = new LogSink(file, () => undefined);
   sink.line('a\n');
@@ -84,7 +84,7 @@ test('a reader that is gone ends the sink in silence', () => {
   expect(file.sync).toEqual([]);
 });
 
-test('a close waits for what is written and then closes the file', async () => {
+test('close waits for pending writes', async () => {
   const file = new SlowFile();
   const sink = new LogSink(file, () => undefined);
   sink.line('a\n');
@@ -96,7 +96,7 @@ test('a close waits for what is written and then closes the file', async () => {
   await new Promise<void>((done) => sink.close(done));
 });
 
-test('the last lines of a dying process are written without the event loop', () => {
+test('flushSync writes the remaining lines without the event loop', () => {
   const file = new SlowFile();
   const sink = new LogSink(file, () => undefined);
   sink.line('in flight\n');
@@ -105,7 +105,7 @@ test('the last lines of a dying process are written without the event loop', () 
   expect(file.sync).toEqual(['last\n']);
 });
 
-test('a file is appended to, and one that cannot be opened is a named error', async () => {
+test('appends to a file, and reports one that cannot be opened', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-log-'));
   const path = join(folder, 'out.log');
   for (const line of ['one\n', 'two\n']) {
@@ -122,17 +122,17 @@ function pipe(): { path: string; reader: number } {
   const folder = mkdtempSync(join(tmpdir(), 'conclave-log-'));
   const path = join(folder, 'pipe');
   execFileSync('mkfifo', [path]);
-  // Opened for both, so that opening waits for nobody.
+  // Open for reading and writing, so that the call does not wait for a writer.
   const reader = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
   return { path, reader };
 }
 
-test('a pipe nobody reads does not hold the event loop up, and nothing is lost within the bound', async () => {
+test('an unread pipe neither blocks the event loop nor loses lines within the limit', async () => {
   const { path, reader } = pipe();
   const sink = new LogSink(openOutput(path), () => undefined);
   const line = `${'x'.repeat(999)}\n`;
   for (let i = 0; i < 500; i++) sink.line(line);
-  // A pipe holds 64 KiB: the write is stuck now, and turns of the event loop go on.
+  // A pipe holds 64 KiB, so the write is now blocked while the event loop keeps running.
   for (let turn = 0; turn < 100; turn++) await new Promise((next) => setImmediate(next));
   let isClosed = false;
   sink.close(() => (isClosed = true));
@@ -150,12 +150,12 @@ test('a pipe nobody reads does not hold the event loop up, and nothing is lost w
   closeSync(reader);
 });
 
-test('a pipe whose reader has gone is no error', async () => {
+test('ignores a pipe whose reader has closed', async () => {
   const { path, reader } = pipe();
   const sink = new LogSink(openOutput(path), () => undefined);
   closeSync(reader);
-  sink.line('to nobody\n');
+  sink.line('unread\n');
   await new Promise<void>((done) => sink.flush(done));
-  sink.line('still to nobody\n');
+  sink.line('also unread\n');
   await new Promise<void>((done) => sink.close(done));
 });

@@ -1,17 +1,16 @@
 /**
- * Where log lines go, without ever holding the process up.
+ * Writes log lines without ever blocking the event loop.
  *
- * Node writes to a pipe synchronously, so a reader that stops would stop the whole member (etcd's
- * issue 22214). A sink therefore writes through the thread pool, one write in flight, and gathers
- * meanwhile up to a bound; beyond it lines are counted and lost, and the next line that gets through
- * says how many. A disk that is full loses lines in the same way. A reader that is gone ends the sink in
- * silence. Nothing here throws.
+ * Node writes to pipes synchronously, so a stalled reader would stall the member (etcd issue
+ * 22214). A sink therefore writes through the thread pool, with one write in flight, and buffers a
+ * bounded amount behind it. If the buffer or the disk is full, lines are dropped and their number
+ * is logged later. If the reader has gone, the sink stops silently. No method throws.
  */
 import { encodeUtf8, type LogLevel } from '@conclave/base';
 
-/** What a sink writes to; replaced in tests. */
+/** The destination of a sink. */
 export interface SinkFile {
-  /** What goes before a line of this level. */
+  /** Returns a prefix for lines of this level. */
   head?(level: LogLevel): string;
   write(
     bytes: Uint8Array,
@@ -23,9 +22,9 @@ export interface SinkFile {
 
 const BUFFER_CHARS_MAX = 1024 * 1024;
 const RETRY_MS = 20;
-/** Faults that pass: what could not be written is lost, and the next line is tried. */
+/** After one of these errors, the lines are dropped but later writes are still attempted. */
 const PASSING: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT', 'EIO']);
-/** How long a last synchronous write waits for the one in flight. */
+/** How long `flushSync` waits for the write in flight. */
 const LAST_WAIT_MS = 10;
 
 export class LogSink {
@@ -46,7 +45,7 @@ export class LogSink {
     this.#charsMax = charsMax;
   }
 
-  /** Takes a line; it is on its way when this returns, or counted as lost. */
+  /** Queues a line, or counts it as dropped. */
   line(line: string, level: LogLevel = 'info'): void {
     if (this.#isDead) return;
     const text = `${this.#file.head?.(level) ?? ''}${line}`;
@@ -120,11 +119,11 @@ export class LogSink {
     try {
       this.#file.close();
     } catch {
-      // The descriptor was taken away from us: there is nothing left to close.
+      // The descriptor was already closed.
     }
   }
 
-  /** `done` once everything is written, or nothing more can be. */
+  /** Calls `done` when all lines are written or the sink has failed. */
   flush(done: () => void): void {
     if (!this.#isWriting) {
       setImmediate(done);
@@ -137,18 +136,18 @@ export class LogSink {
     };
   }
 
-  /** As `flush`, and the sink takes nothing afterwards. */
+  /** Like `flush`, and then closes the file. */
   close(done: () => void): void {
     this.#isClosing = true;
     if (!this.#isWriting) this.#closeFile();
     this.flush(done);
   }
 
-  /** For the last moment of a process: writes what is left without waiting for the event loop. */
+  /** Writes the queued lines synchronously, just before the process exits. */
   flushSync(): void {
     if (this.#isDead) return;
     if (this.#isWriting) {
-      // The pool's thread finishes the write in flight; only then may the rest follow it.
+      // Give the write in flight time to finish, to keep the lines in order.
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LAST_WAIT_MS);
     }
     if (this.#lines.length === 0) return;

@@ -1,6 +1,4 @@
-/**
- * Log lines with a level, to any number of outputs.
- */
+/** Filters log lines by level and writes them to each output. */
 import { assert, type LogFields, type LogLevel } from '@conclave/base';
 
 import { formatLine, LOG_LEVELS, type LogFormat } from './log-format.js';
@@ -14,12 +12,12 @@ export interface LoggerOptions {
   readonly format: LogFormat;
   /** `stderr`, `stdout`, `default`, `systemd/journal`, or paths of files to append to. */
   readonly outputs: readonly string[];
-  /** For files; null or absent: they grow. */
+  /** If it is not set, files are not rotated. */
   readonly rotation?: LogRotation | null;
   readonly wallMs?: () => number;
   /** Opens an output; replaced in tests. */
   readonly open?: (output: string) => SinkFile;
-  /** Told how many lines were lost. */
+  /** Called with the number of dropped lines. */
   readonly dropped?: (lines: number) => void;
 }
 
@@ -34,13 +32,13 @@ export class Logger {
 
   /** Throws a `ConclaveError` with code `log-output` if an output cannot be opened. */
   constructor(options: LoggerOptions) {
-    assert(options.outputs.length <= OUTPUTS_MAX, 'a few outputs at most');
+    assert(options.outputs.length <= OUTPUTS_MAX, 'the number of outputs is within the limit');
     this.#format = options.format;
     this.#wallMs = options.wallMs ?? Date.now;
     this.#levelIndex = LOG_LEVELS.indexOf(options.level);
     const open = options.open ?? ((output) => openOutput(output, options.rotation));
     const dropped = options.dropped ?? ((): void => undefined);
-    // `default` and `stderr` are one file; a line goes to it once.
+    // `default` means `stderr`, which must not receive a line twice.
     const outputs = new Set(options.outputs.map((o) => (o === 'default' ? 'stderr' : o)));
     this.#sinks = [...outputs].map((output) => new LogSink(open(output), dropped));
   }
@@ -53,12 +51,11 @@ export class Logger {
     this.#levelIndex = LOG_LEVELS.indexOf(level);
   }
 
-  /** True if a line of this level is written: to save building its fields. */
   enabled(level: LogLevel): boolean {
     return LOG_LEVELS.indexOf(level) >= this.#levelIndex;
   }
 
-  /** A `caller` among the fields replaces the one the catalogue of messages knows. */
+  /** A `caller` field overrides the caller from `KNOWN_MESSAGES`. */
   log(level: LogLevel, message: string, fields: LogFields = NO_FIELDS): void {
     if (!this.enabled(level)) return;
     const given = fields['caller'];
@@ -68,7 +65,7 @@ export class Logger {
     for (const sink of this.#sinks) sink.line(line, level);
   }
 
-  /** Everything written out (or its reader gone), then `done`. */
+  /** Calls `done` when every output is flushed or has failed. */
   close(done: () => void): void {
     let open = this.#sinks.length;
     if (open === 0) setImmediate(done);
@@ -79,7 +76,7 @@ export class Logger {
     }
   }
 
-  /** For the last moment of a process that is stopping at once. */
+  /** Flushes synchronously, just before the process exits. */
   flushSync(): void {
     for (const sink of this.#sinks) sink.flushSync();
   }

@@ -1,13 +1,12 @@
 /**
- * Messages that people and programs look for in a member's log: the texts are etcd's, word for word.
- *
- * Rooms write them as literals through `Probe.log` (pure rooms import no adapter); this list says what
- * `caller` goes with them. A text that is put together brings its `caller` among the fields.
+ * The log messages that operators and programs search for, which match etcd's exactly. Packages log
+ * them as literals through `Probe.log`, and this list supplies the `caller` field. A message with
+ * variable parts passes its own `caller`.
  */
 
-/** Text to caller, `place/what`. */
+/** Maps each message to its caller. */
 export const KNOWN_MESSAGES: ReadonlyMap<string, string> = new Map([
-  // Start.
+  // Start-up.
   ['starting a new member', 'etcdserver/start'],
   ['restarting local member', 'etcdserver/start'],
   ['serving peer traffic', 'embed/serve'],
@@ -18,7 +17,7 @@ export const KNOWN_MESSAGES: ReadonlyMap<string, string> = new Map([
   ['failed to publish local member to cluster through raft', 'etcdserver/publish'],
   ['set initial cluster version', 'membership/cluster'],
   ['updated cluster version', 'membership/cluster'],
-  // Members and leadership.
+  // Membership and peers.
   ['added member', 'membership/cluster'],
   ['removed member', 'membership/cluster'],
   ['promote member', 'membership/cluster'],
@@ -29,7 +28,7 @@ export const KNOWN_MESSAGES: ReadonlyMap<string, string> = new Map([
   ['peer became inactive (message send to peer failed)', 'rafthttp/peer'],
   ['prober detected unhealthy status', 'rafthttp/probing'],
   ['rejected connection', 'embed/config'],
-  // Disk, snapshots, compaction.
+  // Disk, snapshots and compaction.
   ['compacted Raft logs', 'etcdserver/snapshot'],
   ['applying snapshot', 'etcdserver/snapshot'],
   ['applied snapshot', 'etcdserver/snapshot'],
@@ -51,12 +50,12 @@ export const KNOWN_MESSAGES: ReadonlyMap<string, string> = new Map([
   ['serving /health false due to an alarm', 'etcdhttp/health'],
   ['serving /health false; no leader', 'etcdhttp/health'],
   ['serving /health false; Range fails', 'etcdhttp/health'],
-  // The end.
+  // Shutdown.
   ['received signal; shutting down', 'osutil/interrupt'],
   ['leadership transfer starting', 'etcdserver/server'],
   ['leadership transfer failed', 'etcdserver/server'],
   ['the member has been permanently removed from the cluster', 'etcdserver/stop'],
 ]);
 
-/** `caller` of every other line. */
+/** The caller of all other messages. */
 export const DEFAULT_CALLER = 'conclave';

@@ -1,7 +1,7 @@
 /**
- * Connects a unix socket and returns its descriptor, for the sockets of systemd. Node's own `net` makes
- * stream sockets only, and none that is written to like a file; so the C library is called. `koffi` is
- * loaded here and not before: few processes ever need it.
+ * Connects to systemd's Unix sockets through libc. Node's `net` module has no datagram sockets, and
+ * provides no descriptor that can be written like a file. `koffi` is loaded on first use, because
+ * most processes never need it.
  */
 import { closeSync } from 'node:fs';
 import { getSystemErrorName } from 'node:util';
@@ -11,7 +11,7 @@ const SOCKET_TYPES = { stream: 1, datagram: 2 } as const;
 const SOCK_CLOEXEC = 0o2000000;
 const PATH_BYTES_MAX = 107;
 
-/** `path`: of a file, or `@name` of an abstract socket. Throws what went wrong. */
+/** Returns the descriptor. `path` is a file path, or `@name` for an abstract socket. */
 export function connectUnixSocket(path: string, type: keyof typeof SOCKET_TYPES): number {
   if (process.platform !== 'linux') throw new Error(`${path} is available only on Linux`);
   const koffi = require('koffi') as typeof import('koffi');
@@ -32,7 +32,10 @@ export function connectUnixSocket(path: string, type: keyof typeof SOCKET_TYPES)
   return fd;
 }
 
-/** `struct sockaddr_un`: the family, then the path with a zero behind it; an abstract name has it before. */
+/**
+ * Builds a `struct sockaddr_un`. A path ends with a zero byte, and an abstract name starts with
+ * one.
+ */
 function addressOf(path: string): Buffer {
   const bytes = Buffer.from(path);
   if (!/^[/@]./.test(path) || bytes.length > PATH_BYTES_MAX) {

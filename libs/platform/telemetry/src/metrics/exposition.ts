@@ -1,5 +1,6 @@
 /**
- * Numbers and labels as Prometheus' Go library prints them: scripts compare such lines as text.
+ * Formats numbers and labels exactly as Prometheus's Go client does, because scripts compare them
+ * as text.
  */
 
 const DIGITS_BEFORE_EXPONENT = 6;
@@ -30,7 +31,7 @@ function escapeValue(value: string): string {
   return out;
 }
 
-/** `a="x",b="y"`, without braces; values are cut to `charsMax`. */
+/** Returns `a="x",b="y"` without braces. Values are truncated to `charsMax`. */
 export function formatLabels(
   names: readonly string[],
   labels: Readonly<Record<string, string>>,

@@ -1,6 +1,6 @@
 import { networkBytes } from './process-metrics.js';
 
-test('bytes of the network are found by the names of their columns', () => {
+test('finds the network byte counters by column name', () => {
   const netstat =
     'TcpExt: SyncookiesSent InOctets\nTcpExt: 1 2\n' +
     'IpExt: InNoRoutes InOctets OutOctets\nIpExt: 0 1234 567\n';

@@ -1,6 +1,6 @@
 /**
- * The metrics of the process, read when they are asked for. From /proc on Linux; elsewhere what
- * Node knows, and 0 for the rest.
+ * Process metrics, collected on demand. They come from Node and from /proc. Without /proc, those
+ * values are 0.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 
@@ -25,7 +25,7 @@ function limitOf(limits: string, name: string): number {
 
 function openFiles(): number {
   try {
-    // The directory being read is itself one of them.
+    // Exclude the descriptor that is used to read the directory.
     return readdirSync('/proc/self/fd').length - 1;
   } catch {
     return 0;
@@ -33,9 +33,8 @@ function openFiles(): number {
 }
 
 /**
- * Bytes of IP that came in and went out, as Prometheus' own clients count them: of the network namespace,
- * which a process in a container has to itself. netstat(8) reads the same table: a line of names, one of
- * values.
+ * Parses the IP byte counters from /proc/self/net/netstat, which has a line of names followed by a
+ * line of values. As in Prometheus's own clients, they cover the whole network namespace.
  */
 export function networkBytes(netstat: string): { received: number; sent: number } {
   const [names = [], values = []] = netstat
@@ -46,7 +45,7 @@ export function networkBytes(netstat: string): { received: number; sent: number 
   return { received: of('InOctets'), sent: of('OutOctets') };
 }
 
-/** The file descriptors of this process: how many it may have (0: not known) and how many it has. */
+/** The limit on file descriptors (0 if it is unknown), and the number that are open. */
 export const PROCESS_FILES = Object.freeze({
   get max(): number {
     return limitOf(readText('/proc/self/limits'), 'Max open files');
@@ -54,7 +53,7 @@ export const PROCESS_FILES = Object.freeze({
   open: openFiles,
 });
 
-/** Reads what does not change, once; `collect` fills in the rest at every scrape. */
+/** Reads the constant values once. `collect` reads the rest at each scrape. */
 export class ProcessMetrics {
   readonly #registry: MetricRegistry;
   readonly #startSeconds: number;
@@ -77,7 +76,7 @@ export class ProcessMetrics {
     const cpu = process.cpuUsage();
     const memory = process.memoryUsage();
     const stat = readText('/proc/self/stat');
-    // Behind the name in brackets, which may hold blanks: state is field 3 of proc(5).
+    // Skip the command name, which may contain spaces. `fields[0]` is field 3 of proc(5).
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const files = openFiles();
     this.#set('process_cpu_seconds_total', (cpu.user + cpu.system) / 1e6);

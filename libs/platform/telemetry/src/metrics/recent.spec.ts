@@ -2,7 +2,7 @@ import { Telemetry } from '../telemetry.js';
 
 const MINUTE_MS = 60_000;
 
-/** A member whose metrics are looked at in a time that the test moves. */
+/** A member's telemetry with a manual clock. */
 class Member {
   readonly telemetry = new Telemetry({
     log: { outputs: [], level: 'error', format: 'json' },
@@ -10,7 +10,7 @@ class Member {
   });
   #nowMs = 0;
 
-  /** Each minute `each` is done, and time goes on. */
+  /** Advances the clock, calling `each` once per minute. */
   pass(minutes: number, each: () => void = () => undefined): void {
     for (let i = 0; i < minutes; i++) {
       this.telemetry.tick(this.#nowMs);
@@ -34,7 +34,7 @@ class Member {
 
 const DELAY = 'conclave_recent_event_loop_delay_seconds';
 
-test('a few long stalls are not told, and many are forgotten after ten minutes', () => {
+test('ignores a few long stalls, and forgets many after ten minutes', () => {
   const member = new Member();
   member.pass(1, () => member.late(0.01, 60));
   member.late(0.3, 5);
@@ -47,7 +47,7 @@ test('a few long stalls are not told, and many are forgotten after ten minutes',
   expect(member.told(DELAY)).toBe(0.008);
 });
 
-test('of many observations one in a hundred may be worse', () => {
+test('ignores the slowest 1% of many observations', () => {
   const member = new Member();
   member.late(0, 990);
   member.late(20, 10);
@@ -56,13 +56,13 @@ test('of many observations one in a hundred may be worse', () => {
   expect(member.told(DELAY)).toBe(8.192);
 });
 
-test('a start is not judged', () => {
+test('reports nothing with fewer than 50 observations', () => {
   const member = new Member();
   member.late(0.3, 49);
   expect(member.told(DELAY)).toBe(0);
 });
 
-test('leader changes are those of an hour', () => {
+test('counts the leader changes of the last hour', () => {
   const member = new Member();
   const change = (): void => member.telemetry.count('etcd_server_leader_changes_seen_total');
   member.pass(1, change);

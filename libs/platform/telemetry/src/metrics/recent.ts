@@ -1,16 +1,17 @@
 /**
- * What counters and histograms, which count since the start of the process, say of the last minutes: for who
- * looks once and has nothing to compare with (`conclavectl doctor`).
- *
- * A copy of each is kept once a minute; what came since the oldest copy is told.
+ * Derives gauges for the last few minutes from cumulative counters and histograms, for clients such
+ * as `conclavectl doctor` that read the metrics only once. Each source is copied once a minute, and
+ * the gauge covers the time since the oldest copy.
  */
 import type { MetricRegistry, Series } from './registry.js';
 
 const EVERY_MS = 60_000;
-/** Of a histogram, one observation in so many may be worse than what is told, and always a few. */
+/**
+ * The slowest one in this many observations, and at least `OUTLIERS_MIN`, are ignored as outliers.
+ */
 const SPARED_OF = 100;
 const SPARED_MIN = 5;
-/** Fewer tell nothing: a start is busy. */
+/** With fewer observations, the result would be dominated by start-up. */
 const OBSERVATIONS_MIN = 50;
 
 interface Row {
@@ -31,7 +32,7 @@ interface Watched {
   readonly from: Series;
   readonly to: Series;
   readonly copiesMax: number;
-  /** The oldest first. */
+  /** Oldest first. */
   readonly copies: (readonly number[])[];
 }
 
@@ -39,7 +40,7 @@ export class RecentMetrics {
   readonly #watched: readonly Watched[];
   #copiedMs = Number.NEGATIVE_INFINITY;
 
-  /** Only of what the registry has. */
+  /** Skips metrics that are not in the registry. */
   constructor(registry: MetricRegistry) {
     this.#watched = Object.entries(ROWS).flatMap(([name, { from, minutes }]) => {
       const known = registry.has(name) && registry.has(from);
@@ -48,7 +49,7 @@ export class RecentMetrics {
     });
   }
 
-  /** To be called every second or so. */
+  /** Call about once a second. */
   tick(nowMs: number): void {
     if (nowMs - this.#copiedMs < EVERY_MS) return;
     this.#copiedMs = nowMs;
@@ -58,7 +59,7 @@ export class RecentMetrics {
     }
   }
 
-  /** Sets the gauges as of now. */
+  /** Updates the gauges. */
   collect(): void {
     for (const { from, to, copies } of this.#watched) {
       const [oldest = []] = copies;
@@ -72,7 +73,7 @@ function countsOf(series: Series): readonly number[] {
   return series.bounds.length > 0 ? Array.from(series.bucketCounts) : [series.value];
 }
 
-/** The highest bound that more than the spared observations lie above; 0: there is none. */
+/** Returns the highest bucket bound that is exceeded by more than the outliers, or 0. */
 function exceeded(counts: readonly number[], bounds: readonly number[]): number {
   const total = counts.reduce((sum, count) => sum + count, 0);
   if (total < OBSERVATIONS_MIN) return 0;

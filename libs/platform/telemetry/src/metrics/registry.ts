@@ -1,11 +1,11 @@
 /**
- * The numbers behind the metrics, and their Prometheus text.
+ * Stores metric values and renders them in Prometheus's text format.
  *
- * A metric without labels has one series from the start, at 0. A labelled one gets a series with
- * its first use; `touch` makes one at 0 beforehand. A frozen label object is remembered by identity,
- * so callers that keep theirs pay one WeakMap lookup and build no string.
+ * A metric without labels has one series, which starts at 0. A labelled series is created on first
+ * use. A frozen label object is cached by identity, so a caller that reuses it pays for one WeakMap
+ * lookup and builds no string.
  *
- * Invariant: at most `SERIES_MAX` series a metric, whatever labels outside input brings.
+ * Invariant: a metric has at most `SERIES_MAX` series, even if its labels come from external input.
  */
 import { assert, assertDefined } from '@conclave/base';
 
@@ -19,18 +19,18 @@ const LABEL_CHARS_MAX = 256;
 const NO_LABELS: Labels = Object.freeze({});
 const SEPARATOR = '\u0000';
 
-/** One time series; a handle to keep for hot paths. */
+/** One time series. Hot paths keep a reference to it. */
 export class Series {
-  /** Counter or gauge: its value. Histogram: the sum. */
+  /** The value of a counter or gauge, or the sum of a histogram. */
   value = 0;
-  /** Observations so far; only of histograms. */
+  /** The number of observations in a histogram. */
   count = 0;
   readonly labels: string;
-  /** The same, as they were given. */
+  /** The labels as an object. `labels` has them formatted. */
   readonly values: Labels;
-  /** Observations a bucket, not cumulated; the last is +Inf. */
+  /** Observations per bucket, not cumulative. The last bucket is +Inf. */
   readonly #counts: Float64Array | null;
-  /** Upper bounds of the buckets, without +Inf; empty if no histogram. */
+  /** The upper bounds of the buckets, without +Inf. Empty unless this is a histogram. */
   readonly bounds: readonly number[];
 
   constructor(labels: string, values: Labels, bounds: readonly number[] | null) {
@@ -41,7 +41,7 @@ export class Series {
   }
 
   add(by: number): void {
-    assert(by >= 0, 'a counter never falls');
+    assert(by >= 0, 'a counter never decreases');
     this.value += by;
   }
 
@@ -50,7 +50,7 @@ export class Series {
   }
 
   observe(value: number): void {
-    const counts = assertDefined(this.#counts, 'only a histogram observes');
+    const counts = assertDefined(this.#counts, 'the metric is a histogram');
     const { bounds } = this;
     let i = 0;
     while (i < bounds.length && value > (bounds[i] as number)) i++;
@@ -59,12 +59,12 @@ export class Series {
     this.count++;
   }
 
-  /** Observations a bucket, not cumulated, the last being +Inf; borrowed, empty if no histogram. */
+  /** A borrowed view of the observations per bucket. Empty unless this is a histogram. */
   get bucketCounts(): ArrayLike<number> {
     return this.#counts ?? [];
   }
 
-  /** The lines of a histogram: cumulated buckets, sum, count. */
+  /** Renders the cumulative buckets, the sum and the count. */
   histogramLines(name: string): string {
     const counts = assertDefined(this.#counts, 'only a histogram has buckets');
     let total = 0;
@@ -96,7 +96,7 @@ class Metric {
     return new Series(labels, values, this.spec.type === 'histogram' ? this.spec.buckets : null);
   }
 
-  /** Null if there are too many series already. */
+  /** Returns null if the series limit has been reached. */
   series(labels: Labels): Series | null {
     const known = this.#byObject.get(labels);
     if (known !== undefined) return known;
@@ -114,7 +114,7 @@ class Metric {
     return series;
   }
 
-  /** Drops every series, for gauges whose label is the value (versions). */
+  /** Removes all series. */
   clear(): void {
     this.#byKey.clear();
     this.#byObject = new WeakMap();
@@ -122,9 +122,9 @@ class Metric {
 
   #check(labels: Labels): void {
     for (const [name, value] of Object.entries(labels)) {
-      assert(this.spec.labels.includes(name), 'the catalogue knows the label');
+      assert(this.spec.labels.includes(name), 'the label is in the catalogue');
       const values = this.spec.values[name];
-      assert(values === undefined || values.includes(value), 'the catalogue knows the label value');
+      assert(values === undefined || values.includes(value), 'the label value is in the catalogue');
     }
     for (const name of this.spec.labels)
       assert(Object.hasOwn(labels, name), 'every label is given');
@@ -149,7 +149,7 @@ class Metric {
   }
 }
 
-/** One metric as of now, for exports other than the text. */
+/** The current values of one metric, for the OTLP exporter. */
 export interface MetricReading {
   readonly spec: MetricSpec;
   readonly points: readonly MetricPoint[];
@@ -157,11 +157,13 @@ export interface MetricReading {
 
 export interface MetricPoint {
   readonly labels: Labels;
-  /** Of a histogram: the sum. */
+  /** For a histogram, the sum. */
   readonly value: number;
-  /** Observations; 0 unless it is a histogram. */
+  /** The number of observations, or 0 unless this is a histogram. */
   readonly count: number;
-  /** Observations a bucket, not cumulated, the last being +Inf; empty unless it is a histogram. */
+  /**
+   * Observations per bucket, not cumulative, ending with +Inf. Empty unless this is a histogram.
+   */
   readonly counts: readonly number[];
 }
 
@@ -187,7 +189,7 @@ export class MetricRegistry {
     return this.#metrics.has(name);
   }
 
-  /** The series of `labels`, made now if it is new; null if there are too many of the metric. */
+  /** Returns the series, creating it if necessary, or null if the series limit has been reached. */
   series(name: string, labels: Labels | undefined): Series | null {
     const metric = this.#metrics.get(name);
     if (metric === undefined) assert(false, `the catalogue has no metric ${name}`);
@@ -205,7 +207,7 @@ export class MetricRegistry {
     this.#metrics.get(name)?.clear();
   }
 
-  /** Every metric that has a series. */
+  /** Returns every metric that has at least one series. */
   readings(): MetricReading[] {
     const readings: MetricReading[] = [];
     for (const metric of this.#metrics.values()) {
@@ -221,13 +223,13 @@ export class MetricRegistry {
   }
 
   /**
-   * The exposition in Prometheus' text format 0.0.4, sorted by name. `wanted`: only metrics with samples
-   * whose names begin so; empty: all.
+   * Renders Prometheus's text format 0.0.4, sorted by name. If `prefixes` is not empty, only
+   * metrics whose samples can match one of them are included.
    */
   text(wanted: readonly string[] = []): string {
     let out = '';
     for (const [name, metric] of this.#metrics) {
-      // Samples of a histogram have longer names than it has.
+      // A histogram's sample names have a suffix, so a prefix may be longer than the metric name.
       const isMeant = (start: string): boolean => name.startsWith(start) || start.startsWith(name);
       if (wanted.length === 0 || wanted.some(isMeant)) out += metric.text();
     }

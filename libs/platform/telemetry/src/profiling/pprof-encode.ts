@@ -1,6 +1,6 @@
 /**
- * A profile in the format of pprof (github.com/google/pprof, proto/profile.proto), which `go tool pprof`,
- * speedscope, Pyroscope and others open. Only what a profile of V8 has is written.
+ * Encodes a profile in the pprof format (github.com/google/pprof, proto/profile.proto), for `go
+ * tool pprof`, speedscope and Pyroscope. Only the fields that a V8 profile has are written.
  */
 import { gzipSync } from 'node:zlib';
 
@@ -8,7 +8,7 @@ import { gzipSync } from 'node:zlib';
 export interface Frame {
   readonly name: string;
   readonly file: string;
-  /** From 1. */
+  /** 1-based. */
   readonly line: number;
 }
 
@@ -19,16 +19,19 @@ export interface StackSample {
 }
 
 export interface Profile {
-  /** What each value of a sample counts, as `['cpu', 'nanoseconds']`; the last one is shown first. */
+  /**
+   * The type and unit of each sample value, such as `['cpu', 'nanoseconds']`. Tools show the last
+   * one by default.
+   */
   readonly types: readonly (readonly [type: string, unit: string])[];
   readonly samples: readonly StackSample[];
-  /** Between two samples, in the unit of the last type. */
+  /** The sampling period, in the unit of the last type. */
   readonly period: number;
   readonly wallMs: number;
   readonly durationMs: number;
 }
 
-/** Field numbers of `Profile`, as the format gives them. */
+/** The field numbers of the `Profile` message. */
 const FIELD = {
   sampleType: 1,
   sample: 2,
@@ -43,7 +46,7 @@ const FIELD = {
 } as const;
 const NS_PER_MS = 1e6;
 
-/** The bytes of a file; compressed, as tools expect it. */
+/** Returns the profile gzipped, as tools expect it. */
 export function encodeProfile(profile: Profile): Buffer {
   const strings = new Numbering<string>();
   strings.of('');
@@ -62,7 +65,7 @@ export function encodeProfile(profile: Profile): Buffer {
     });
     out.message(FIELD.sample, new Message().packed(1, ids).packed(2, values));
   }
-  // One mapping that has names, files and lines says that no symbols are to be looked for.
+  // A mapping that declares its functions, files and lines stops tools from trying to symbolize it.
   const program = strings.of(process.argv[1] ?? 'node');
   const named = new Message()
     .number(1, 1)
@@ -87,7 +90,7 @@ export function encodeProfile(profile: Profile): Buffer {
   return gzipSync(out.end());
 }
 
-/** Numbers from 0, one for each value in the order they first come. */
+/** Assigns consecutive numbers from 0 to distinct values. */
 class Numbering<T> {
   readonly #numbers = new Map<T, number>();
 
@@ -103,7 +106,7 @@ class Numbering<T> {
   }
 }
 
-/** A protobuf message being written; numbers are non-negative integers. */
+/** Writes a protobuf message. Numbers must be non-negative integers. */
 class Message {
   readonly #parts: Buffer[] = [];
 
@@ -133,7 +136,7 @@ class Message {
 function varint(value: number): Buffer {
   const bytes: number[] = [];
   let rest = value;
-  // Beyond 32 bits, so by division.
+  // Use division, because values can exceed the 32 bits of bitwise operators.
   while (rest >= 128) {
     bytes.push((rest % 128) + 128);
     rest = Math.floor(rest / 128);

@@ -1,6 +1,6 @@
 /**
- * `/debug/pprof/` (`--enable-pprof`), with the paths that `go tool pprof` and scrapers of profiles ask:
- * `profile?seconds=30` tells where the time goes, `heap` who holds the memory.
+ * Serves `/debug/pprof/` (`--enable-pprof`) with the paths that Go's tools expect:
+ * `profile?seconds=30` for CPU and `heap` for memory.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { encodeProfile } from './pprof-encode.js';
@@ -16,7 +16,7 @@ const INDEX = `Available profiles (open with go tool pprof URL):
   ${ROOT}cmdline             command line of this process
 `;
 
-/** Takes the requests below `/debug/pprof/`; leaves others alone and answers false. */
+/** The handler returns false for a path outside `/debug/pprof/`. */
 export function pprofPage(): (
   request: IncomingMessage,
   response: ServerResponse,

@@ -44,7 +44,7 @@ function read(bytes: Buffer): Read {
   return SCHEMA.toObject(message, { longs: Number, defaults: true }) as Read;
 }
 
-/** Each stack by its functions, the innermost first. */
+/** Returns each stack as function names, innermost first. */
 function stacks(profile: Read): string[] {
   const names = new Map(profile.function.map(({ id, name }) => [id, profile.stringTable[name]]));
   const at = new Map(profile.location.map(({ id, line }) => [id, line[0]?.functionId ?? 0]));
@@ -53,7 +53,7 @@ function stacks(profile: Read): string[] {
   });
 }
 
-test('a profile is written as pprof reads it', () => {
+test('encodes a profile that the pprof schema decodes', () => {
   const [inner, outer] = [
     { name: 'inner', file: 'a.js', line: 7 },
     { name: 'outer', file: 'a.js', line: 300 },
@@ -84,7 +84,7 @@ test('a profile is written as pprof reads it', () => {
   expect([profile.timeNanos, profile.period]).toEqual([1.7e18, 1e7]);
 });
 
-test('one CPU profile at a time is taken, and it ends when its reader goes', async () => {
+test('runs one CPU profile at a time, and stops it when the client disconnects', async () => {
   const profiler = new Profiler();
   let leave: () => void = () => undefined;
   const first = profiler.cpu(600_000, new Promise((done) => (leave = done)));
@@ -115,7 +115,7 @@ describe('/debug/pprof/', () => {
     return Buffer.from(await response.arrayBuffer());
   };
 
-  test('the CPU profile names who works', async () => {
+  test('the CPU profile contains the busy function', async () => {
     let isOver = false;
     const profile = get('/profile?seconds=0.5').finally(() => (isOver = true));
     while (!isOver) {
@@ -125,13 +125,13 @@ describe('/debug/pprof/', () => {
     expect(stacks(read(await profile)).join()).toContain('busyFunctionOfThisTest');
   });
 
-  test('the heap profile names who holds memory', async () => {
+  test('the heap profile contains the allocating function', async () => {
     const held = holdMemoryInThisTest();
     expect(stacks(read(await get('/heap'))).join()).toContain('holdMemoryInThisTest');
     expect(held.length).toBeGreaterThan(0);
   });
 
-  test('the index tells what there is, and other paths are left alone', async () => {
+  test('serves an index, rejects invalid requests and ignores other paths', async () => {
     expect(String(await get('/'))).toContain('/debug/pprof/profile?seconds=N');
     expect((await fetch(`${url}/goroutine`)).status).toBe(404);
     expect((await fetch(`${url}/profile?seconds=-1`)).status).toBe(400);
@@ -139,7 +139,7 @@ describe('/debug/pprof/', () => {
   });
 });
 
-/** Calls itself, since the compiler puts other functions into their callers, and their names are gone. */
+/** It is recursive so that V8 does not inline it, which would remove its name from the profile. */
 function busyFunctionOfThisTest(depth: number): number {
   return depth < 2 ? depth : busyFunctionOfThisTest(depth - 1) + busyFunctionOfThisTest(depth - 2);
 }

@@ -1,6 +1,6 @@
 /**
- * Profiles of this process by V8's own profilers: where the time goes, and who holds the heap. Buffers and
- * RocksDB keep their memory outside of the heap, so it is not in the second one.
+ * CPU and heap profiles from V8's profilers. Buffers and RocksDB allocate outside the JavaScript
+ * heap, so the heap profile does not include them.
  */
 import { Session } from 'node:inspector/promises';
 import type { HeapProfiler, Profiler as Cpu, Runtime } from 'node:inspector/promises';
@@ -8,11 +8,11 @@ import { timerMs } from '@conclave/base';
 
 import type { Frame, Profile, StackSample } from './pprof-encode.js';
 
-/** As Go's profiler: a hundred samples a second cost next to nothing. */
+/** 100 samples per second, as in Go. The overhead is negligible. */
 const CPU_INTERVAL_US = 10_000;
-/** As Go's: on average one sample in so many bytes allocated. */
+/** The average number of allocated bytes per sample, as in Go. */
 const HEAP_INTERVAL_BYTES = 512 * 1024;
-/** V8 writes time without work as a function. */
+/** The function name that V8 gives to idle time. */
 const IDLE = '(idle)';
 
 export class Profiler {
@@ -21,7 +21,7 @@ export class Profiler {
   readonly #startMs = Date.now();
   #isBusy = false;
 
-  /** From now on samples who allocates; what is freed leaves the profile again. */
+  /** Starts sampling allocations. Freed objects are removed from the profile. */
   constructor() {
     this.#session.connect();
     this.#heapReady = this.#session.post('HeapProfiler.startSampling', {
@@ -29,7 +29,9 @@ export class Profiler {
     });
   }
 
-  /** The next while; ends early when `stop` resolves. Null: another one is under way. */
+  /**
+   * Profiles for `ms`, or until `stop` resolves. Returns null if another profile is in progress.
+   */
   async cpu(ms: number, stop: Promise<void>): Promise<Profile | null> {
     if (this.#isBusy) return null;
     this.#isBusy = true;
@@ -49,7 +51,7 @@ export class Profiler {
     }
   }
 
-  /** What the heap holds of all that was allocated since the start. */
+  /** Returns the live allocations made since the profiler was created. */
   async heap(): Promise<Profile> {
     await this.#heapReady;
     const { profile } = await this.#session.post('HeapProfiler.getSamplingProfile');
@@ -76,7 +78,7 @@ function cpuProfile(profile: Cpu.Profile, wallMs: number): Profile {
   for (const [at, id] of samples.entries()) {
     const node = spent.get(id) ?? { count: 0, us: 0 };
     node.count++;
-    // A sample stands for the time until the next one.
+    // A sample accounts for the time until the next one.
     node.us += Math.max(0, timeDeltas[at + 1] ?? CPU_INTERVAL_US);
     spent.set(id, node);
   }
@@ -88,7 +90,7 @@ function cpuProfile(profile: Cpu.Profile, wallMs: number): Profile {
     if (count === 0 || node.callFrame.functionName === IDLE) continue;
     const stack: Frame[] = [];
     for (let at: Cpu.ProfileNode | undefined = node; at !== undefined; at = parents.get(at.id)) {
-      // The root is no function.
+      // The root node is not a function.
       if (parents.has(at.id)) stack.push(frameOf(at.callFrame));
     }
     stacks.push({ stack, values: [count, us * 1_000] });
