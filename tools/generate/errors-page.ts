@@ -46,7 +46,7 @@ function findProblems(ownErrors: readonly DocumentedError[]): string[] {
     'libs/transport/client-endpoints/src',
     'libs/transport/grpc/src',
     'libs/server/snapshot/src',
-    'apps/node/src',
+    'libs/ops/backup/src',
   ];
   const literals = [...api, ...others.flatMap(literalsIn)];
   const listed = [...EXTENSION_ERRORS, ...TRANSPORT_ERRORS].map(([, text]) => text);

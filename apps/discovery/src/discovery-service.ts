@@ -29,7 +29,6 @@ export class DiscoveryService {
   readonly #metricsServer: Http1Server;
   readonly #listener: PortListener;
   readonly #metricsListener: PortListener;
-  readonly #clientUrls: string[] = [];
   #sweep: NodeJS.Timeout | null = null;
   #retry: NodeJS.Timeout | null = null;
   #readiness: NodeJS.Timeout | null = null;
@@ -67,8 +66,10 @@ export class DiscoveryService {
         tracer,
       },
     );
-    this.#server = new Http1Server({ handler: (q, a) => this.#http.handle(q, a) });
-    this.#metricsServer = new Http1Server({ handler: (q, a) => this.#http.handleMetrics(q, a) });
+    this.#server = new Http1Server({ handler: (req, res) => this.#http.handle(req, res) });
+    this.#metricsServer = new Http1Server({
+      handler: (req, res) => this.#http.handleMetrics(req, res),
+    });
     const tls = config.clientTls ? new Tls(config.clientTls, { probe: telemetry }) : null;
     this.#listener = listenerFor(this.#server, telemetry, tls);
     this.#metricsListener = listenerFor(this.#metricsServer, telemetry, tls);
@@ -98,14 +99,9 @@ export class DiscoveryService {
     return service;
   }
 
-  get clientUrls(): readonly string[] {
-    return this.#clientUrls;
-  }
-
   async #listen(): Promise<void> {
     for (const url of this.#config.listenClientUrls) {
       const bound = await this.#listener.listen(url);
-      this.#clientUrls.push(bound.url);
       logListening(this.#telemetry, 'http', bound.url);
     }
     for (const url of this.#config.listenMetricsUrls) {

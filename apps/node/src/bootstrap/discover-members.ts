@@ -37,7 +37,6 @@ const DNS: SrvPorts = {
 export async function foundingMembers(
   config: NodeConfig,
   probe: Probe,
-  dns: SrvPorts = DNS,
 ): Promise<readonly InitialMember[]> {
   const { bootstrap } = config;
   // A token is only for a new cluster. A joining member can still find the cluster through DNS.
@@ -46,7 +45,7 @@ export async function foundingMembers(
     case 'static':
       return config.initialCluster;
     case 'srv':
-      return bySrv(config, bootstrap, probe, dns);
+      return bySrv(config, bootstrap, probe);
     case 'v2': {
       if (!asksToken) return config.initialCluster;
       const { url, proxy } = bootstrap;
@@ -139,7 +138,6 @@ async function bySrv(
   config: NodeConfig,
   { domain, serviceName }: { domain: string; serviceName: string },
   probe: Probe,
-  dns: SrvPorts,
 ): Promise<readonly InitialMember[]> {
   const query = {
     domain,
@@ -147,7 +145,7 @@ async function bySrv(
     ownName: config.name,
     ownPeerURLs: config.advertisePeerURLs,
   };
-  const { cluster, faults } = await srvCluster(query, dns);
+  const { cluster, faults } = await srvCluster(query, DNS);
   if (faults.length > 0) {
     probe.log('warn', 'failed to resolve during SRV discovery', { error: faults.join('; ') });
   }

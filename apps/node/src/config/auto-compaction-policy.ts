@@ -15,8 +15,8 @@ export function autoCompactionPolicy(
   errors: string[],
 ): AutoCompactionPolicy | null {
   if (mode !== 'periodic' && mode !== 'revision') {
-    const fault = mode === '' ? 'undefined auto-compaction-mode' : '';
-    errors.push(fault || `unknown auto-compaction-mode ${JSON.stringify(mode)}`);
+    if (mode === '') errors.push('undefined auto-compaction-mode');
+    else errors.push(`unknown auto-compaction-mode ${JSON.stringify(mode)}`);
     return null;
   }
   const isNumber = /^\d+$/.test(retention);

@@ -8,14 +8,16 @@ import type { Http1Handler, Tls } from '@conclave/sockets';
 import type { HashResult, Store } from '@conclave/mvcc';
 import type { MemberHash, StateHash } from '@conclave/replica';
 import type { MemberRecord } from '@conclave/statemachine';
+import { EtcdError } from '@conclave/wire';
 import { askPeer } from './peer-request.js';
 
 export const PEER_HASH_PATH = '/members/hashkv';
 const CLUSTER_ID_HEADER = 'x-etcd-cluster-id';
 const QUESTION_BYTES_MAX = 4_096;
+/** etcd sends the store's own message here, without the `etcdserver: ` prefix. */
 const REFUSALS: Readonly<Record<string, string>> = {
-  compacted: 'mvcc: required revision has been compacted',
-  'future-revision': 'mvcc: required revision is a future revision',
+  compacted: EtcdError.COMPACTED.replace('etcdserver: ', ''),
+  'future-revision': EtcdError.FUTURE_REVISION.replace('etcdserver: ', ''),
 };
 
 /** Serves the hash of `store`. */

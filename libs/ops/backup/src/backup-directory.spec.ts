@@ -10,7 +10,7 @@ import type { BackupsResponse } from '@conclave/wire';
 import { BackupDirectory } from './backup-directory.js';
 import { verifyBackup } from './backup-verifier.js';
 
-const SAVED = join(__dirname, '../../../libs/ops/migration/testdata/format-2.backup.gz');
+const SAVED = join(__dirname, '../../migration/testdata/format-2.backup.gz');
 const FILE = gunzipSync(fs.readFileSync(SAVED));
 const SHA_BYTES = 32;
 const WALL_MS = Date.parse('2026-01-02T03:04:05Z');

@@ -16,8 +16,7 @@ function* sources(directory: string): Generator<string> {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     const path = join(directory, entry.name);
     if (entry.isDirectory()) {
-      if (!['node_modules', 'dist', 'testing', 'sim'].includes(entry.name))
-        yield* sources(path);
+      if (!['node_modules', 'dist', 'testing', 'sim'].includes(entry.name)) yield* sources(path);
     } else if (entry.name.endsWith('.ts') && !NO_USE.test(path)) {
       yield path;
     }

@@ -231,13 +231,12 @@ describe('log lines', () => {
     ]);
   });
 
-  test('omits lines below the level, which can be changed', () => {
+  test('omits lines below the configured level', () => {
     const t = telemetry();
     t.log('debug', 'quiet');
-    t.logger.level = 'debug';
-    t.log('debug', 'loud');
+    t.log('info', 'loud');
     expect(lines.length).toBe(1);
-    expect(t.logger.enabled('debug')).toBe(true);
+    expect(lines[0]).toContain('loud');
   });
 
   test('the console format is one tab-separated line', () => {

@@ -44,7 +44,7 @@ export class FlagReader<F extends Flag = Flag> {
     return flag.type === 'bool' && flag.fallback === '' ? 'false' : flag.fallback;
   }
 
-  number(name: FlagName<F, 'int' | 'uint' | 'float'>): number {
+  number(name: FlagName<F, 'int' | 'uint'>): number {
     return Number(this.text(name));
   }
 

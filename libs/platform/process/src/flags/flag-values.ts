@@ -2,16 +2,7 @@
 import { editDistance } from '@conclave/base';
 import { urlFault } from '@conclave/sockets';
 
-export type FlagType =
-  | 'string'
-  | 'bool'
-  | 'int'
-  | 'uint'
-  | 'duration'
-  | 'urls'
-  | 'list'
-  | 'enum'
-  | 'float';
+export type FlagType = 'string' | 'bool' | 'int' | 'uint' | 'duration' | 'urls' | 'list' | 'enum';
 
 export interface Flag<Name extends string = string, Type extends FlagType = FlagType> {
   readonly name: Name;
@@ -91,10 +82,6 @@ export function checkValue(flag: Flag, text: string): CheckedValue {
       return flag.type === 'uint' && text.startsWith('-')
         ? parseError('the value must not be negative')
         : good(String(Number(text)));
-    case 'float':
-      return text !== '' && Number.isFinite(Number(text))
-        ? good(text)
-        : parseError('expected a number');
     case 'duration':
       return parseDurationMs(text) === null ? parseError(durationAdvice(text)) : good(text);
     case 'urls': {

@@ -28,7 +28,7 @@ export class Logger {
   readonly #sinks: readonly LogSink[];
   readonly #format: LogFormat;
   readonly #wallMs: () => number;
-  #levelIndex: number;
+  readonly #levelIndex: number;
 
   /** Throws a `ConclaveError` with code `log-output` if an output cannot be opened. */
   constructor(options: LoggerOptions) {
@@ -43,21 +43,9 @@ export class Logger {
     this.#sinks = [...outputs].map((output) => new LogSink(open(output), dropped));
   }
 
-  get level(): LogLevel {
-    return LOG_LEVELS[this.#levelIndex] as LogLevel;
-  }
-
-  set level(level: LogLevel) {
-    this.#levelIndex = LOG_LEVELS.indexOf(level);
-  }
-
-  enabled(level: LogLevel): boolean {
-    return LOG_LEVELS.indexOf(level) >= this.#levelIndex;
-  }
-
   /** A `caller` field overrides the caller from `KNOWN_MESSAGES`. */
   log(level: LogLevel, message: string, fields: LogFields = NO_FIELDS): void {
-    if (!this.enabled(level)) return;
+    if (LOG_LEVELS.indexOf(level) < this.#levelIndex) return;
     const given = fields['caller'];
     const known = KNOWN_MESSAGES.get(message) ?? DEFAULT_CALLER;
     const caller = typeof given === 'string' ? given : known;
