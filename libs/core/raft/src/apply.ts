@@ -1,6 +1,6 @@
 /**
- * Giving out committed entries to be applied: in order, each once, only what is durable here, and
- * no more at a time than the replica can swallow.
+ * Hands committed entries to the state machine: in order, exactly once, only when they are durable
+ * locally, and with a bound on the bytes that are being applied.
  */
 import { assertEq, assertLe, type Index } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
@@ -11,19 +11,19 @@ import { Role } from './ready.js';
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
-/** The last index that may be given out now. */
+/** The last index that may be applied now. */
 function applyLimit(r: Raft): Index {
   if (r.installing !== null) return 0;
   return Math.min(r.log.commit, r.unstable.durableIndex);
 }
 
-/** True if entries could be given out, or a read for them could be asked for. */
+/** Whether `takeCommitted` would return entries or request them from disk. */
 export function hasCommitted(r: Raft): boolean {
   if (r.log.applying >= applyLimit(r)) return false;
   return r.applyReading === 0 && r.applyingBytes < APPLYING_FACTOR * r.config.committedBytesMax;
 }
 
-/** Takes out the next committed entries; asks for a read if they are on disk only. */
+/** Returns the next committed entries. If they are only on disk, requests them and returns none. */
 export function takeCommitted(r: Raft): readonly Entry[] {
   if (!hasCommitted(r)) return NO_ENTRIES;
   const lo = r.log.applying + 1;
@@ -52,7 +52,7 @@ export function takeCommitted(r: Raft): readonly Entry[] {
   return entries;
 }
 
-/** Entries to apply came back from disk. None: the read is asked for again. */
+/** Receives the entries that were read for applying. If there are none, the read is repeated. */
 export function applyEntriesRead(r: Raft, entries: readonly Entry[]): void {
   r.applyReading = 0;
   const first = entries[0];
@@ -61,7 +61,9 @@ export function applyEntriesRead(r: Raft, entries: readonly Entry[]): void {
   r.applyRead = entries;
 }
 
-/** Everything up to `index` is applied; frees what need not be held any more. */
+/**
+ * Records that all entries up to `index` are applied, and evicts those that are no longer needed.
+ */
 export function noteApplied(r: Raft, index: Index): void {
   const changes = r.log.confChangesTo(index);
   assertLe(changes, r.confChangesHandled, 'appliedTo: each change was applied or rejected');
@@ -82,7 +84,7 @@ export function evict(r: Raft): void {
   r.log.evict(r.unstable.durableIndex, cacheBytesMax, unapplied, knownToAll(r));
 }
 
-/** What no member will ask its leader for: everybody else has it. 0 unless leader. */
+/** The highest applied index that every follower has. Returns 0 unless this node is the leader. */
 function knownToAll(r: Raft): Index {
   if (r.role !== Role.LEADER) return 0;
   let known = r.log.applied;

@@ -1,12 +1,12 @@
 /**
- * How the commit index moves. A leader commits what a quorum holds durably, and only by counting an
- * entry of its own term (thesis 3.6.2, figure 3.7); a follower is told.
+ * Advances the commit index. A leader commits an entry of its own term once it is durable on a
+ * quorum (thesis 3.6.2, figure 3.7). A follower learns the index from the leader.
  */
 import type { Index } from '@conclave/base';
 import type { Raft } from './raft.js';
 import { answerReads, hasCommittedInTerm } from './reads.js';
 
-/** A leader looks whether a quorum holds more than before. True if the commit index moved. */
+/** Advances the leader's commit index to the quorum's match index. Returns whether it advanced. */
 export function maybeCommit(r: Raft): boolean {
   const index = r.tracker.quorumMatch();
   if (index <= r.log.commit || r.log.term(index) !== r.term) return false;
@@ -24,8 +24,8 @@ export function maybeCommit(r: Raft): boolean {
 }
 
 /**
- * A follower is told that everything up to `commit` is committed, and knows its log to agree with
- * the leader's up to `agreed` only: the smaller of both holds.
+ * Advances a follower's commit index to the leader's `commit`, but not past `agreed`, the last
+ * index at which the two logs are known to match.
  */
 export function followCommit(r: Raft, commit: Index, agreed: Index): void {
   const index = commit < agreed ? commit : agreed;

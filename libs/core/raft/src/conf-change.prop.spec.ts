@@ -1,6 +1,7 @@
 /**
- * Chains of random changes: every configuration keeps its invariants, every two that follow each
- * other cannot decide apart, and a joint path ends where the simple steps would.
+ * Applies random sequences of changes. Every configuration must keep its invariants, the quorums of
+ * consecutive configurations must intersect, and joint and simple changes must reach the same
+ * result.
  */
 import { type Random } from '@conclave/base';
 import { ConfChangeTransition } from '@conclave/wire';
@@ -21,7 +22,7 @@ function someChanges(r: Random, most: number): SlotChange[] {
   }));
 }
 
-/** Every pair of quorums, one of either configuration, shares a member. */
+/** Whether every quorum of `a` intersects every quorum of `b`. */
 function quorumsMeet(a: SlotConfState, b: SlotConfState): boolean {
   const all = [...new Set([...a.voters, ...a.votersOutgoing, ...b.voters, ...b.votersOutgoing])];
   const decides = (c: SlotConfState, mask: number) =>
@@ -31,13 +32,13 @@ function quorumsMeet(a: SlotConfState, b: SlotConfState): boolean {
     });
   const everybody = (1 << all.length) - 1;
   for (let mask = 0; mask <= everybody; mask++) {
-    // If a set decides in `a`, those outside it must not decide in `b`.
+    // If a set is a quorum in `a`, its complement must not be a quorum in `b`.
     if (decides(a, mask) && decides(b, everybody & ~mask)) return false;
   }
   return true;
 }
 
-test('every change keeps the invariants, and quorums before and after it meet', () => {
+test('every change keeps the invariants, and consecutive quorums intersect', () => {
   withSeeds(process.env['SEED'], 300, (r) => {
     let conf = born(r);
     for (let n = 0; n < 12; n++) {
@@ -52,7 +53,7 @@ test('every change keeps the invariants, and quorums before and after it meet', 
   });
 });
 
-test('a joint change, once left, is what its simple steps would have made', () => {
+test('entering and leaving a joint configuration equals the sequence of simple changes', () => {
   withSeeds(process.env['SEED'], 500, (r) => {
     const start = born(r);
     const changes = someChanges(r, 5);
@@ -62,7 +63,7 @@ test('a joint change, once left, is what its simple steps would have made', () =
       const transition = ConfChangeTransition.AUTO;
       const result = changeConf(simple, { transition, changes: [change] });
       if (!result.ok) {
-        // A step may pass through no voters where the joint change does not.
+        // An intermediate simple change may leave no voters, although the joint change does not.
         expect(result.code).toBe('no-voters');
         simple = null;
         break;
@@ -81,7 +82,7 @@ test('a joint change, once left, is what its simple steps would have made', () =
   });
 });
 
-test('a sole voter replaces any configuration; nothing else is said that way', () => {
+test('a SOLE change replaces any configuration, and must add exactly one voter', () => {
   const confs = [
     { voters: [1, 2], learners: [3], votersOutgoing: [], learnersNext: [], autoLeave: false },
     { voters: [1, 2], learners: [], votersOutgoing: [1, 3], learnersNext: [3], autoLeave: true },
@@ -99,7 +100,7 @@ test('a sole voter replaces any configuration; nothing else is said that way', (
   }
 });
 
-test('a joint configuration takes no change but its end; one that is not has no end', () => {
+test('a joint configuration can only be left, and only a joint configuration can be left', () => {
   const conf = {
     voters: [1, 2],
     learners: [],

@@ -1,17 +1,19 @@
 /**
- * Configurations and the changes between them (thesis 4.1 to 4.3), as pure functions.
+ * Configuration changes (thesis 4.1 to 4.3) as pure functions.
  *
- * A simple change moves at most one voter; anything more goes through a joint configuration, in
- * which the outgoing voters keep their say until it is left. Invariants of a configuration:
- * voters (either half) and learners are disjoint; learnersNext is a subset of the outgoing voters;
- * when not joint, outgoing and learnersNext are empty and autoLeave is false; every list is sorted.
- * A node that is demoted while its old vote still counts waits in learnersNext.
+ * A simple change adds or removes at most one voter. Larger changes use a joint configuration, in
+ * which the outgoing voters still count until it is left. A demoted voter stays in `learnersNext`
+ * until then.
+ *
+ * Invariants: voters (incoming or outgoing) and learners are disjoint; `learnersNext` is a subset
+ * of the outgoing voters; every list is sorted; outside a joint configuration, `votersOutgoing` and
+ * `learnersNext` are empty and `autoLeave` is false.
  */
 import { assert, assertLe } from '@conclave/base';
 import { ConfChangeTransition, ConfChangeType } from '@conclave/wire';
 import type { Slot, SlotConfState } from './ready.js';
 
-/** A `ConfChange` of the wire room, with slots for ids. No changes: leave the joint config. */
+/** A `ConfChange` with slots instead of member IDs. An empty one leaves the joint configuration. */
 export interface SlotConfChange {
   readonly transition: ConfChangeTransition;
   readonly changes: readonly SlotChange[];
@@ -22,7 +24,6 @@ export interface SlotChange {
   readonly slot: Slot;
 }
 
-/** Why a change cannot be made to a configuration. */
 export type ConfChangeRefusal = 'already-joint' | 'not-joint' | 'no-voters' | 'bad-slot';
 
 export type ConfChangeResult =
@@ -48,7 +49,7 @@ export function isJoint(confState: SlotConfState): boolean {
   return confState.votersOutgoing.length > 0;
 }
 
-/** What `change` makes of `confState`; deterministic, so every member refuses the same ones. */
+/** Returns the resulting configuration. Deterministic, so all members reject the same changes. */
 export function changeConf(confState: SlotConfState, change: SlotConfChange): ConfChangeResult {
   for (const { slot } of change.changes) {
     if (!Number.isSafeInteger(slot) || slot <= 0) return { ok: false, code: 'bad-slot' };
@@ -63,7 +64,7 @@ export function changeConf(confState: SlotConfState, change: SlotConfChange): Co
   return enterJoint(confState, changes, transition !== ConfChangeTransition.JOINT_EXPLICIT);
 }
 
-/** Not a change that thesis 4 knows: everybody else is gone for good. */
+/** Forces a single-voter configuration for disaster recovery. This is not part of the thesis. */
 function soleVoter(changes: readonly SlotChange[]): ConfChangeResult {
   const [only] = changes;
   if (changes.length !== 1 || only?.type !== ConfChangeType.ADD_VOTER) {
@@ -85,7 +86,7 @@ function enterJoint(
   changes: readonly SlotChange[],
   autoLeave: boolean,
 ): ConfChangeResult {
-  // A configuration without voters cannot take part in a joint one: there is no old majority.
+  // A joint configuration needs an outgoing majority, so there must be at least one voter.
   if (confState.voters.length === 0) return { ok: false, code: 'no-voters' };
   const draft = draftOf(confState);
   for (const slot of confState.voters) draft.outgoing.add(slot);
@@ -103,7 +104,7 @@ function leaveJoint(confState: SlotConfState): ConfChangeResult {
   return { ok: true, confState: settle(draft, false) };
 }
 
-/** One change to the incoming half. Doing what is done already changes nothing. */
+/** Applies one change to the incoming configuration. Idempotent. */
 function makeChange(draft: Draft, { type, slot }: SlotChange): void {
   switch (type) {
     case ConfChangeType.ADD_VOTER:
@@ -149,14 +150,14 @@ function settle(draft: Draft, autoLeave: boolean): SlotConfState {
   return confState;
 }
 
-/** How many voters are in one and not in the other. */
+/** The size of the symmetric difference. */
 function difference(before: readonly Slot[], after: ReadonlySet<Slot>): number {
   let same = 0;
   for (const slot of before) if (after.has(slot)) same++;
   return before.length - same + (after.size - same);
 }
 
-/** The invariants above. */
+/** Asserts the invariants listed at the top of this file. */
 export function assertConfState(confState: SlotConfState): void {
   const outgoing = new Set(confState.votersOutgoing);
   const voters = new Set(confState.voters);

@@ -1,20 +1,20 @@
-/** The checks on `RaftConfig`, and the bounds that have no option. */
+/** Validation of `RaftConfig`, and the limits that are not configurable. */
 import { assert, assertLe, assertLt } from '@conclave/base';
 import type { RaftConfig } from './ready.js';
 
-/** Read requests that may wait, at a leader and at a follower each. */
+/** Maximum pending read requests, on a leader or on a follower. */
 export const READS_WAITING_MAX = 10_000;
 
-/** Entries in one proposal. */
+/** Maximum entries in one proposal. */
 export const PROPOSAL_ENTRIES_MAX = 10_000;
 
-/** Committed entries given out and not yet reported applied, in units of `committedBytesMax`. */
+/** Limit on committed entries that are being applied, as a multiple of `committedBytesMax`. */
 export const APPLYING_FACTOR = 2;
 
-/** Unapplied entries kept in memory beside the cache, in units of `committedBytesMax`. */
+/** Limit on unapplied entries in memory beyond the cache, as a multiple of `committedBytesMax`. */
 export const UNAPPLIED_FACTOR = 8;
 
-/** The config is our own: a wrong one is a programmer's error. */
+/** The configuration is not external input, so an invalid one is a programming error. */
 export function assertConfig(config: RaftConfig): void {
   assert(Number.isSafeInteger(config.slot) && config.slot > 0, 'RaftConfig: slot is positive');
   assertLe(1, config.heartbeatTicks, 'RaftConfig: heartbeatTicks');

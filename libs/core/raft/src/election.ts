@@ -1,6 +1,6 @@
 /**
- * Elections (thesis 3.4, 3.6, 9.6): changes of role, campaigns with and without PreVote, and how a
- * vote is given. A node counts its own vote only when it is durable, like any other's.
+ * Elections (thesis 3.4, 3.6, 9.6): role changes, campaigns with and without PreVote, and voting. A
+ * candidate counts its own vote only once that vote is durable.
  */
 import { assert, assertLt, type Term } from '@conclave/base';
 import { type Entry, EntryType, MessageType, type RaftMessage } from '@conclave/wire';
@@ -12,18 +12,18 @@ import { Role, type Slot } from './ready.js';
 import { dropForwarded, dropReads } from './reads.js';
 import { noteAllHeld, noteHeld } from './recall.js';
 
-/** Notes who leads; reads sent on to another leader are lost. */
+/** Sets the leader, and drops the reads that were forwarded to the previous one. */
 export function setLeader(r: Raft, leader: Slot): void {
   if (r.leader === leader) return;
   r.leader = leader;
   if (r.recall?.leaderTerm === 0) r.recall.leaderTerm = r.term;
-  // Whoever leads has voted for itself, durably. What it holds besides is counted by nobody.
+  // A leader has durably voted for itself in this term. Nothing is known about its durable log.
   if (leader !== 0 && leader !== r.slot) noteHeld(r, leader, r.term, 0);
   r.takeOverUntil = 0;
   dropForwarded(r);
 }
 
-/** Clears what belongs to the role and term that end. */
+/** Clears the state of the previous role and term. */
 function reset(r: Raft, term: Term, leader: Slot): void {
   noteAllHeld(r);
   if (r.term !== term) {
@@ -57,7 +57,7 @@ export function becomeFollower(r: Raft, term: Term, leader: Slot): void {
   announceRole(r);
 }
 
-/** Changes neither term nor vote; forgets the leader, so that two pre-candidates can agree. */
+/** Keeps the term and vote. Clears the leader, so that one pre-candidate can vote for another. */
 function becomePreCandidate(r: Raft): void {
   assert(r.role !== Role.LEADER, 'a leader does not campaign');
   r.role = Role.PRE_CANDIDATE;
@@ -76,7 +76,7 @@ function becomeCandidate(r: Raft): void {
   announceRole(r);
 }
 
-/** Takes the lead; the term opens with an empty entry, so that what came before can commit. */
+/** The new leader appends an empty entry, which allows the entries of earlier terms to commit. */
 function becomeLeader(r: Raft): void {
   assert(r.role === Role.CANDIDATE, 'only a candidate becomes leader');
   reset(r, r.term, r.slot);
@@ -93,14 +93,15 @@ function becomeLeader(r: Raft): void {
   announceRole(r);
   appendAsLeader(r, EntryType.NORMAL, EMPTY);
   r.termFirstIndex = r.log.lastIndex;
-  // An earlier leader's change may be among the uncommitted entries, so none is made before the
-  // first entry of this term is applied. It also meets the rule of a commit in the own term.
+  // The uncommitted entries may include a previous leader's configuration change, so new changes
+  // wait until the first entry of this term is applied. This also ensures that the leader has
+  // committed an entry in its own term.
   r.pendingConfIndex = r.termFirstIndex;
 }
 
 const EMPTY = new Uint8Array(0);
 
-/** Adds one entry of the present term to a leader's own log. */
+/** Appends one entry of the current term to the leader's log. */
 export function appendAsLeader(r: Raft, type: EntryType, data: Uint8Array): Entry {
   assert(r.role === Role.LEADER, 'only a leader adds entries');
   const entry: Entry = { term: r.term, index: r.log.lastIndex + 1, type, data };
@@ -111,7 +112,7 @@ export function appendAsLeader(r: Raft, type: EntryType, data: Uint8Array): Entr
   return entry;
 }
 
-/** Why this node may not start an election now; null if it may. */
+/** Returns why this node cannot campaign now, or null if it can. */
 export function campaignRefusal(r: Raft): CampaignRefusal | null {
   if (r.role === Role.LEADER) return 'leader';
   if (!isPromotable(r)) return 'not-promotable';
@@ -121,19 +122,19 @@ export function campaignRefusal(r: Raft): CampaignRefusal | null {
   return null;
 }
 
-/** A voter, as far as it knows, and not about to throw its log away for a snapshot. */
+/** Whether this node is a voter and is not installing a snapshot. */
 export function isPromotable(r: Raft): boolean {
   return r.installing === null && r.tracker.isVoter(r.slot);
 }
 
-/** Starts an election, if this node may; with PreVote, asks first whether it could win. */
+/** Starts an election if this node can campaign, beginning with PreVote if it is enabled. */
 export function campaign(r: Raft): void {
   if (refuseCampaign(r)) return;
   if (r.config.preVote) preCampaign(r);
   else realCampaign(r, false);
 }
 
-/** Starts an election at once, on the leader's word: no PreVote, and no lease protects anybody. */
+/** Handles TIMEOUT_NOW: campaigns immediately, bypassing PreVote and the leader lease. */
 export function takeOver(r: Raft): void {
   if (isPromotable(r) && r.log.hasUnappliedConfChange) {
     r.takeOverUntil = r.tick + r.config.electionTicks;
@@ -151,7 +152,7 @@ function refuseCampaign(r: Raft): boolean {
 
 function preCampaign(r: Raft): void {
   becomePreCandidate(r);
-  // Vouches for nothing, so it counts at once.
+  // A pre-vote needs no durable state, so it counts immediately.
   recordVote(r, r.slot, true);
   if (r.role === Role.PRE_CANDIDATE) askForVotes(r, MessageType.PRE_VOTE, r.term + 1, false);
 }
@@ -176,7 +177,7 @@ function askForVotes(
   }
 }
 
-/** Counts a vote in the election that is on, and acts on its outcome. The first answer stands. */
+/** Records a vote and acts on the election's result. Only a peer's first response counts. */
 export function recordVote(r: Raft, from: Slot, granted: boolean): void {
   if (!r.tracker.votes.has(from)) r.tracker.votes.set(from, granted);
   switch (r.tracker.voteResult()) {
@@ -192,7 +193,7 @@ export function recordVote(r: Raft, from: Slot, granted: boolean): void {
   }
 }
 
-/** The write that holds our vote for ourselves in `term` is durable. */
+/** Counts a candidate's own vote once it is durable. */
 export function ownVoteDurable(r: Raft): void {
   if (r.role !== Role.CANDIDATE) return;
   if (r.unstable.durableTerm !== r.term || r.unstable.durableVote !== r.slot) return;
@@ -200,15 +201,15 @@ export function ownVoteDurable(r: Raft): void {
 }
 
 /**
- * True if there is a leader, other than the one who asks, that we heard of within an election
- * timeout (thesis 4.2.3). A leader that asks for votes has lost its lead and needs no protection.
+ * Whether a leader other than `candidate` was in contact within the election timeout (thesis
+ * 4.2.3). A leader that requests votes has lost its leadership, so its lease does not apply.
  */
 export function hasFreshLeader(r: Raft, asker: Slot): boolean {
   if (!r.config.checkQuorum || r.leader === 0 || r.leader === asker) return false;
   return r.electionElapsed < r.config.electionTicks;
 }
 
-/** Answers a request for a vote or pre-vote of our term or a later one. Any member answers. */
+/** Responds to a vote or pre-vote request of the current or a later term. Learners respond too. */
 export function answerVote(r: Raft, m: RaftMessage): void {
   const pre = m.type === MessageType.PRE_VOTE;
   const free = r.vote === 0 && r.leader === 0;
@@ -216,7 +217,7 @@ export function answerVote(r: Raft, m: RaftMessage): void {
   const granted = canVote && r.log.isUpToDate(m.index, m.logTerm);
   r.emit({ kind: 'vote-cast', to: m.from, term: m.term, pre, granted });
   if (pre) {
-    // A grant echoes the term asked for; a refusal tells ours. Nothing durable changes.
+    // A grant echoes the requested term, and a rejection carries ours. No durable state changes.
     const { PRE_VOTE_RESPONSE } = MessageType;
     if (granted) r.send(voteResponse(PRE_VOTE_RESPONSE, m.from, r.slot, m.term, false, 0, 0));
     else refuseVote(r, PRE_VOTE_RESPONSE, m.from);
@@ -233,9 +234,9 @@ export function answerVote(r: Raft, m: RaftMessage): void {
 }
 
 /**
- * Refuses a vote or pre-vote, tells our term, and how far we know the log to be committed: a
- * candidate that waits for the vote of a removed member with a longer log may learn from it that the
- * removal is committed, and so that it needs that vote no more.
+ * Rejects a vote or pre-vote, and includes our term and commit index. A candidate that needs the
+ * vote of a removed member with a longer log learns from this that the removal is committed, and
+ * that it no longer needs that vote.
  */
 export function refuseVote(
   r: Raft,
@@ -249,7 +250,7 @@ export function refuseVote(
   r.sendAfterTerm(voteResponse(type, to, r.slot, r.term, true, told, known ? commitTerm : 0));
 }
 
-/** A refusal arrived. What it says of the commit index holds for ever if our log agrees there. */
+/** Adopts the commit index in a vote rejection if our log matches at that index. */
 export function learnCommit(r: Raft, m: RaftMessage): void {
   if (r.role === Role.LEADER || m.commit <= r.log.commit) return;
   if (!r.log.matches(m.commit, m.logTerm)) return;

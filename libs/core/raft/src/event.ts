@@ -1,6 +1,6 @@
 /**
- * What happens inside Raft, as data: for logs, metrics, transcripts and the judges of a simulation.
- * One flat shape. The probe must not call back into the node.
+ * Events for logs, metrics, transcripts and the simulator's checkers. A probe must not call back
+ * into the node.
  */
 import type { Index, Term } from '@conclave/base';
 import type { MessageType } from '@conclave/wire';
@@ -35,7 +35,7 @@ export type RaftEvent =
       readonly term: Term;
     }
   | { readonly kind: 'log-truncated'; readonly index: Index }
-  /** The log ends at `last`, though this node acknowledged `held` to `from`: its owner must end it. */
+  /** The log ends at `last`, but this node acknowledged `held` to `from`. The process must exit. */
   | {
       readonly kind: 'went-back';
       readonly from: Slot;

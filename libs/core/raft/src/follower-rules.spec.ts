@@ -1,4 +1,6 @@
-/** The rules of those who do not lead, one by one: timers, votes, answers, and what is installed. */
+/**
+ * Tests the individual rules for followers and candidates: timers, votes, responses and snapshots.
+ */
 import { ConfChangeType, EntryType, MessageType } from '@conclave/wire';
 import { entryBytes } from './raft-log.js';
 import { type RaftInitialState, Role } from './ready.js';
@@ -13,7 +15,7 @@ const { VOTE_RESPONSE, READ_INDEX } = MessageType;
 const entries = (...list: [number, number][]) =>
   list.map(([term, index]) => testEntry(term, index));
 
-/** Ticks until it campaigns. */
+/** Ticks until the node campaigns, and returns the number of ticks. */
 function wait(l: LoneNode): number {
   l.turn();
   l.events.length = 0;
@@ -32,7 +34,7 @@ describe('the election timer', () => {
     ['an append', (l) => l.hear(APPEND, 2)],
     ['a vote given in the present term', (l) => l.hear(VOTE, 2)],
     ['a campaign of its own', (l) => l.node.campaign()],
-  ])('starts anew with %s', (_name, act) => {
+  ])('is reset by %s', (_name, act) => {
     for (const seed of seeds) {
       const l = new LoneNode(testInitial([1, 2, 3]), { seed, electionTicks: 4 });
       l.tick(3);
@@ -45,7 +47,7 @@ describe('the election timer', () => {
     ['a vote that is refused', (l) => l.hear(VOTE, 2, { index: 0, logTerm: 0 })],
     ['a pre-vote that is given', (l) => l.hear(PRE_VOTE, 2, { index: 1, logTerm: 1 }, 2)],
     ['a word of a leader of an earlier term', (l) => l.hear(HEARTBEAT, 2, {}, 0)],
-  ])('goes on over %s', (_name, act) => {
+  ])('is not reset by %s', (_name, act) => {
     const waits = seeds.map((seed) => {
       const l = new LoneNode(testInitial([1, 2, 3], [1]), { seed, electionTicks: 4 });
       l.tick(3);
@@ -55,13 +57,13 @@ describe('the election timer', () => {
     expect([...new Set(waits)].sort()).toEqual([1, 2, 3, 4]);
   });
 
-  test('is drawn anew for every campaign', () => {
+  test('is randomized again for every campaign', () => {
     const l = new LoneNode(testInitial([1, 2, 3]), { electionTicks: 10 });
     const waits = new Set(seeds.map(() => wait(l)));
     expect([...waits].sort()).toEqual([10, 11, 12, 13, 14, 15, 16, 17, 18, 19]);
   });
 
-  test('of a member that may not campaign says so once a timeout', () => {
+  test('reports once per timeout that a member cannot campaign', () => {
     const initial = testInitial([1, 2, 3]);
     const data = new Uint8Array(0);
     const change = { term: 1, index: 1, type: EntryType.CONF_CHANGE, data };
@@ -75,11 +77,11 @@ describe('the election timer', () => {
   });
 });
 
-describe('the lease of a leader', () => {
+describe('the leader lease', () => {
   test.each([
     [9, []],
     [10, ['PRE_VOTE_RESPONSE 3']],
-  ])('after %i of 10 ticks without a word a pre-vote is answered by %j', (ticks, expected) => {
+  ])('after %i of 10 ticks without contact, a pre-vote produces %j', (ticks, expected) => {
     for (let seed = 1; seed <= 8; seed++) {
       const l = new LoneNode(testInitial([1, 2, 3]), { seed });
       l.hear(HEARTBEAT, 2);
@@ -91,7 +93,7 @@ describe('the lease of a leader', () => {
     }
   });
 
-  test('does not hold against the leader itself, nor without CheckQuorum', () => {
+  test('does not apply to the leader itself, or without CheckQuorum', () => {
     const l = new LoneNode();
     l.hear(HEARTBEAT, 2);
     l.turn();
@@ -104,7 +106,7 @@ describe('the lease of a leader', () => {
     expect(brief(other.turn())).toEqual(['PRE_VOTE_RESPONSE 3']);
   });
 
-  test('does not hold against a vote that the leader wants', () => {
+  test('does not apply to a vote that is part of a leadership transfer', () => {
     const l = new LoneNode();
     l.hear(HEARTBEAT, 2);
     l.turn();
@@ -115,8 +117,8 @@ describe('the lease of a leader', () => {
   });
 });
 
-describe('what is asked of voters', () => {
-  test('a pre-vote asks for the next term, a vote for the present one, of voters only', () => {
+describe('campaigning', () => {
+  test('requests pre-votes for the next term and votes for the current term, from voters only', () => {
     const l = new LoneNode(testInitial([1, 2, 3], [1, 1], 1, [4]));
     l.node.campaign();
     const ask = { index: 2, logTerm: 1 };
@@ -125,7 +127,7 @@ describe('what is asked of voters', () => {
     expect(l.turn()).toEqual([2, 3].map((to) => testMessage(VOTE, 1, to, 2, ask)));
   });
 
-  test('told to take over it asks at once, in the name of its leader', () => {
+  test('starts a forced election on TIMEOUT_NOW from the leader', () => {
     const l = new LoneNode();
     l.hear(HEARTBEAT, 2);
     l.turn();
@@ -135,7 +137,7 @@ describe('what is asked of voters', () => {
     expect(l.turn()).toEqual([2, 3].map((to) => testMessage(VOTE, 1, to, 2, { context: 1 })));
   });
 
-  test('a learner that is told to take over says that it may not', () => {
+  test('a learner refuses to campaign on TIMEOUT_NOW', () => {
     const initial = testInitial([2, 3], [], 1, [1]);
     const data = new Uint8Array(0);
     const change = { term: 1, index: 1, type: EntryType.CONF_CHANGE, data };
@@ -147,7 +149,7 @@ describe('what is asked of voters', () => {
     expect(l.events).toEqual([{ kind: 'campaign-refused', reason: 'not-promotable' }]);
   });
 
-  test('the first answer of a peer stands', () => {
+  test('counts only the first response from each peer', () => {
     const l = new LoneNode();
     l.node.campaign();
     l.turn();
@@ -158,7 +160,7 @@ describe('what is asked of voters', () => {
     expect(l.node.role).toBe(Role.FOLLOWER);
   });
 
-  test('answers of an earlier campaign are forgotten', () => {
+  test('discards the responses to an earlier campaign', () => {
     const l = new LoneNode();
     l.node.campaign();
     l.turn();
@@ -169,7 +171,7 @@ describe('what is asked of voters', () => {
     expect(l.node.role).toBe(Role.PRE_CANDIDATE);
   });
 
-  test('answers to a vote count for no pre-vote, and the other way round', () => {
+  test('does not count votes as pre-votes, or pre-votes as votes', () => {
     const l = new LoneNode();
     l.node.campaign();
     l.turn();
@@ -181,7 +183,7 @@ describe('what is asked of voters', () => {
     expect(l.node.role).toBe(Role.CANDIDATE);
   });
 
-  test('an own vote that is not durable counts for nothing; told durable twice it counts once', () => {
+  test('counts its own vote only once it is durable', () => {
     const l = new LoneNode(testInitial([1, 2, 3]), { preVote: false });
     l.node.campaign();
     expect(l.turn(false)).toEqual([]);
@@ -192,8 +194,8 @@ describe('what is asked of voters', () => {
   });
 });
 
-describe('a take-over that waits for a configuration change', () => {
-  /** Committed and not applied: a change; the leader has told it to take over. */
+describe('a TIMEOUT_NOW that waits for a configuration change', () => {
+  /** A follower that received TIMEOUT_NOW while a committed configuration change was unapplied. */
   function told(): LoneNode {
     const changes = [{ type: ConfChangeType.ADD_LEARNER, slot: 4 }];
     const data = new Uint8Array(0);
@@ -212,7 +214,7 @@ describe('a take-over that waits for a configuration change', () => {
     [29, Role.CANDIDATE],
     [30, Role.CANDIDATE],
     [31, Role.FOLLOWER],
-  ])('after %i of 30 ticks ends as %s', (ticks, role) => {
+  ])('after %i of 30 ticks leaves the node as %s', (ticks, role) => {
     const l = told();
     for (let n = 0; n < ticks; n++) {
       l.tick();
@@ -222,14 +224,14 @@ describe('a take-over that waits for a configuration change', () => {
     expect(l.node.role).toBe(role);
   });
 
-  test('is off when the leader is another', () => {
+  test('is cancelled when the leader changes', () => {
     const l = told();
     l.hear(HEARTBEAT, 3, {}, 2);
     l.node.appliedTo(1);
     expect(l.node.role).toBe(Role.FOLLOWER);
   });
 
-  test('is off when the same leader leads a later term', () => {
+  test('is cancelled when the same leader starts a later term', () => {
     const l = told();
     l.hear(HEARTBEAT, 2, {}, 2);
     l.node.appliedTo(1);
@@ -237,8 +239,8 @@ describe('a take-over that waits for a configuration change', () => {
   });
 });
 
-describe('a refused vote', () => {
-  test('tells the term and how far the log is committed', () => {
+describe('a vote rejection', () => {
+  test('carries the term and the commit index', () => {
     const initial = testInitial([1, 2, 3], [1, 1, 1]);
     const l = new LoneNode({ ...initial, hardState: { term: 1, vote: 0, commit: 2 } });
     l.hear(VOTE, 2, {}, 4);
@@ -248,7 +250,7 @@ describe('a refused vote', () => {
     expect(l.turn()).toEqual([testMessage(PRE_VOTE_RESPONSE, 1, 3, 4, told)]);
   });
 
-  test('tells of no commit whose term the disk alone knows', () => {
+  test('omits a commit index whose term is only on disk', () => {
     const initial: RaftInitialState = {
       ...testInitial([1, 2, 3]),
       applied: 5,
@@ -267,7 +269,7 @@ describe('a refused vote', () => {
     ['not if the terms differ', 2, 2, 1],
     ['not if it is known', 1, 1, 1],
     ['not if it is less', 0, 0, 1],
-  ])('what it tells %s', (_name, commit, logTerm, expected) => {
+  ])('has a commit index that is %s', (_name, commit, logTerm, expected) => {
     const initial = testInitial([1, 2, 3], [1, 1, 1]);
     const l = new LoneNode({ ...initial, hardState: { term: 1, vote: 0, commit: 1 } });
     l.node.campaign();
@@ -276,7 +278,7 @@ describe('a refused vote', () => {
     expect([l.node.commit, l.node.role]).toEqual([expected, Role.PRE_CANDIDATE]);
   });
 
-  test('a grant tells nothing of the commit index', () => {
+  test('a granted vote does not advance the commit index', () => {
     const l = new LoneNode(testInitial([1, 2, 3], [1, 1, 1]));
     l.node.campaign();
     l.turn();
@@ -285,8 +287,8 @@ describe('a refused vote', () => {
   });
 });
 
-describe('answers of a follower', () => {
-  test('an append that differs: the hint is the last place that can agree, with its term', () => {
+describe('follower responses', () => {
+  test('rejects a conflicting append with the last index that can match, and its term', () => {
     const l = new LoneNode(testInitial([1, 2, 3], [1, 1, 3, 3], 4));
     l.hear(APPEND, 2, { index: 4, logTerm: 2, entries: entries([4, 5]) });
     const hint = { index: 4, reject: true, rejectHint: 2, logTerm: 1 };
@@ -300,14 +302,14 @@ describe('answers of a follower', () => {
     [2, 2],
     [3, 3],
     [9, 3],
-  ])('an append with commit %i of entries up to 3 commits %i', (commit, expected) => {
+  ])('an append with commit index %i and entries up to 3 commits %i', (commit, expected) => {
     const l = new LoneNode(testInitial([1, 2, 3], [1, 1, 1, 1, 1], 1));
     l.hear(APPEND, 2, { index: 2, logTerm: 1, commit, entries: entries([1, 3]) });
     expect(l.turn()).toEqual([testMessage(APPEND_RESPONSE, 1, 2, 1, { index: 3 })]);
     expect([l.node.commit, l.node.lastIndex]).toEqual([expected, 5]);
   });
 
-  test('an append from before the commit index is acknowledged up to there', () => {
+  test('acknowledges the commit index for an append that starts before it', () => {
     const initial = testInitial([1, 2, 3], [1, 1, 1]);
     const l = new LoneNode({ ...initial, hardState: { term: 1, vote: 0, commit: 2 } });
     l.hear(APPEND, 2, { index: 1, logTerm: 1, entries: entries([1, 2], [1, 3]) });
@@ -316,14 +318,14 @@ describe('answers of a follower', () => {
     expect(l.turn()).toEqual([testMessage(APPEND_RESPONSE, 1, 2, 1, { index: 3 })]);
   });
 
-  test('a heartbeat is answered with its context, and tells the commit index', () => {
+  test('echoes the context of a heartbeat and adopts its commit index', () => {
     const l = new LoneNode(testInitial([1, 2, 3], [1, 1]));
     l.hear(HEARTBEAT, 2, { commit: 2, context: 8 });
     expect(l.turn()).toEqual([testMessage(HEARTBEAT_RESPONSE, 1, 2, 1, { context: 8 })]);
     expect(l.node.commit).toBe(2);
   });
 
-  test('a heartbeat that tells of more than the log holds ends the part of this node', () => {
+  test("stops participating if a heartbeat's commit index is beyond the log", () => {
     const l = new LoneNode(testInitial([1, 2, 3], [1, 1]));
     l.hear(HEARTBEAT, 2, { commit: 3 });
     expect(l.events).toContainEqual({ kind: 'went-back', from: 2, held: 3, last: 2 });
@@ -331,7 +333,7 @@ describe('answers of a follower', () => {
     expect([l.turn(), l.node.commit]).toEqual([[], 0]);
   });
 
-  test('a leader of an earlier term is told ours, and who campaigns there is refused', () => {
+  test('sends its term to a stale leader and rejects a stale candidate', () => {
     const l = new LoneNode(testInitial([1, 2, 3], [], 5));
     for (const type of [APPEND, HEARTBEAT, SNAPSHOT]) {
       l.hear(type, 2, {}, 4);
@@ -348,7 +350,7 @@ describe('answers of a follower', () => {
     expect([l.turn(), l.kinds()]).toEqual([[], ['message-ignored']]);
   });
 
-  test('proposals, reads and a wish to lead go to the leader, and nowhere without one', () => {
+  test('forwards proposals, reads and transfer requests, and fails them without a leader', () => {
     const l = new LoneNode();
     expect(l.propose('a')).toEqual({ ok: false, code: 'no-leader' });
     expect([l.node.readIndex(1), l.node.transferLeader(1)]).toEqual([false, 'not-leader']);
@@ -363,13 +365,13 @@ describe('answers of a follower', () => {
     const context = read?.context ?? 0;
     expect(read).toEqual(testMessage(READ_INDEX, 1, 2, 1, { context }));
     expect(next?.context).toBe(context + 1);
-    // The numbers of two lives of a member begin a multiple of 2^20 apart.
+    // The request numbers of two runs of a member start a multiple of 2^20 apart.
     expect([context > 1, (context - 1) % 0x10_0000]).toEqual([true, 0]);
     expect([wish, rest]).toEqual([testMessage(TRANSFER_LEADER, 1, 2, 1), []]);
   });
 });
 
-describe('an installed snapshot', () => {
+describe('snapshot installation', () => {
   const { confState } = testInitial([1, 2, 3]);
   const meta = { index: 9, term: 1, confState };
   const size = entryBytes(testEntry(1, 1));
@@ -388,7 +390,7 @@ describe('an installed snapshot', () => {
   test.each([
     ['is under way', false],
     ['has come back', true],
-  ])('leaves nothing of a read for apply that %s', (_name, answered) => {
+  ])('discards a read of entries to apply that %s', (_name, answered) => {
     const l = new LoneNode(testInitial([1, 2, 3]), { cacheBytesMax: 0, committedBytesMax: 1 });
     const list = entries([1, 1], [1, 2], [1, 3]);
     l.hear(APPEND, 2, { commit: 3, entries: list });
@@ -407,7 +409,7 @@ describe('an installed snapshot', () => {
     expect(l.committed).toEqual([10]);
   });
 
-  test('frees what batches that were never reported took', () => {
+  test('releases the budget of batches that were never reported as applied', () => {
     const initial = { ...testInitial([1, 2, 3]), entries: entries([1, 1], [1, 2], [1, 3]) };
     const hardState = { term: 1, vote: 0, commit: 3 };
     const l = new LoneNode({ ...initial, hardState }, { committedBytesMax: size });
@@ -429,7 +431,7 @@ describe('an installed snapshot', () => {
     expect(l.committed).toEqual([10, 11, 12]);
   });
 
-  test('that failed before anybody took it is not given out', () => {
+  test('is not included in a Ready if it has already failed', () => {
     const l = new LoneNode();
     announce(l);
     l.node.snapshotFailed();
@@ -439,7 +441,7 @@ describe('an installed snapshot', () => {
     expect(l.events).toEqual([]);
   });
 
-  test('while it is under way appends are ignored and nothing is given out to apply', () => {
+  test('ignores appends and applies nothing while it is in progress', () => {
     const l = new LoneNode(testInitial([1, 2, 3], [1, 1]));
     announce(l);
     l.turn();

@@ -1,8 +1,7 @@
-/** The window of one peer: full exactly at its bounds, and freed in order. */
 import { Inflights } from './inflights.js';
 
 describe('Inflights', () => {
-  test('is full at so many messages', () => {
+  test('is full at the message limit', () => {
     const window = new Inflights(3, 1_000);
     for (const index of [5, 6, 8]) {
       expect(window.full).toBe(false);
@@ -12,7 +11,7 @@ describe('Inflights', () => {
     expect(() => window.add(9, 1)).toThrow('not full');
   });
 
-  test('is full at so many bytes; the message that crosses the bound is let in', () => {
+  test('is full at the byte limit, and accepts the message that crosses it', () => {
     const exact = new Inflights(8, 10);
     exact.add(1, 9);
     expect(exact.full).toBe(false);
@@ -25,7 +24,7 @@ describe('Inflights', () => {
     expect([beyond.full, beyond.count]).toEqual([false, 0]);
   });
 
-  test('frees what ends at or below an index, in bytes too, over many rounds', () => {
+  test('frees messages and bytes up to an index, over many rounds', () => {
     const window = new Inflights(20, 1_000);
     let next = 1;
     let freed = 0;
@@ -42,7 +41,7 @@ describe('Inflights', () => {
     expect([window.count, window.full]).toEqual([0, false]);
   });
 
-  test('has room for one at least', () => {
+  test('rejects limits below 1', () => {
     expect(() => new Inflights(0, 1)).toThrow('room for one');
     expect(() => new Inflights(1, 0)).toThrow('room for one');
   });

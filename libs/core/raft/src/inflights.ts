@@ -1,10 +1,8 @@
 /**
- * The window of appends to one peer that are sent and not yet acknowledged, bounded in messages and
- * in bytes.
+ * The window of unacknowledged appends to one peer, bounded by message count and by bytes.
  *
- * Invariant: indexes rise from the oldest to the newest. The window is full at `messagesMax`
- * messages or once `bytesMax` is reached; the message that crosses the byte bound is still let in,
- * so one large entry never blocks for ever.
+ * Invariant: indexes increase from the oldest to the newest. The message that crosses `bytesMax` is
+ * still accepted, so that one large entry cannot block replication.
  */
 import { assert, assertLt, type Index } from '@conclave/base';
 
@@ -31,7 +29,7 @@ export class Inflights {
     return this.#count >= this.messagesMax || this.#bytes >= this.bytesMax;
   }
 
-  /** Notes a message whose last entry is `index`. */
+  /** Adds a message whose last entry is `index`. */
   add(index: Index, bytes: number): void {
     assert(!this.full, 'Inflights.add: the window is not full');
     if (this.#count === this.#indexes.length) this.#grow();

@@ -1,4 +1,6 @@
-/** What a leader does for peers whose entries it no longer holds: reads from disk, snapshots. */
+/**
+ * Tests how a leader catches up peers whose entries are not in memory: disk reads and snapshots.
+ */
 import { MessageType } from '@conclave/wire';
 import { testEntry, testInitial, testMessage } from './testing/fixtures.js';
 import { LoneNode } from './testing/lone-node.js';
@@ -10,7 +12,7 @@ const progress = (l: LoneNode, slot: number) =>
   l.node.status().progress.find((p) => p.slot === slot);
 
 describe('a peer whose entries are not in memory', () => {
-  /** A leader with entries 1 to 5 on disk, of which it holds the last in memory; term 1. */
+  /** A leader with entries 1 to 5 of term 1 on disk. Only entry 5 is in memory. */
   function lagging(): LoneNode {
     const initial = testInitial([1, 2, 3]);
     const l = new LoneNode({
@@ -25,7 +27,7 @@ describe('a peer whose entries are not in memory', () => {
     return l;
   }
 
-  test('waits for a read that begins with the entry before', () => {
+  test('waits for a read that starts at the preceding entry', () => {
     const l = lagging();
     expect(l.requests).toEqual([{ id: 1, lo: 1, hi: 5, bytesMax: 1 << 20 }]);
     l.hear(HEARTBEAT_RESPONSE, 2);
@@ -39,7 +41,7 @@ describe('a peer whose entries are not in memory', () => {
     expect(sent?.entries.map((e) => e.index)).toEqual([2, 3, 4]);
   });
 
-  test('with a full window gets nothing of a read that only told the term before', () => {
+  test('receives no entries from a read for the preceding term while its window is full', () => {
     const l = new LoneNode(
       {
         ...testInitial([1, 2, 3]),
@@ -63,7 +65,7 @@ describe('a peer whose entries are not in memory', () => {
     expect(progress(l, 2)?.next).toBe(3);
   });
 
-  test('tries again at the next heartbeat when a read brings nothing, or what was not asked for', () => {
+  test('is retried at the next heartbeat if a read returns no entries or the wrong ones', () => {
     for (const wrong of [[], [testEntry(1, 3)]]) {
       const l = lagging();
       l.node.entriesRead(1, wrong);
@@ -77,7 +79,7 @@ describe('a peer whose entries are not in memory', () => {
     }
   });
 
-  test('gets a snapshot at once when the log was cut while it was read', () => {
+  test('needs a snapshot immediately if the log was cut during the read', () => {
     const l = lagging();
     l.node.logCut(4, 1);
     l.node.entriesRead(1, []);
@@ -85,7 +87,7 @@ describe('a peer whose entries are not in memory', () => {
     expect([l.wantSnapshot, progress(l, 2)?.state]).toEqual([[2], 'snapshot']);
   });
 
-  test('gets nothing of an answer that came too late, or to another question', () => {
+  test('receives nothing from a stale read or a read with another ID', () => {
     const l = lagging();
     l.node.entriesRead(2, [testEntry(1, 1), testEntry(1, 2)]);
     expect(l.turn()).toEqual([]);
@@ -101,7 +103,9 @@ describe('a snapshot for a peer', () => {
   const meta = { index: 4, term: 1, confState };
   const wire = toWire(meta);
 
-  /** A leader whose log begins behind 4; slot 2 has less, slot 3 was not heard of. */
+  /**
+   * A leader whose log starts after index 4. Slot 2 is behind that, and slot 3 has not responded.
+   */
   function needed(): LoneNode {
     const l = new LoneNode({
       ...testInitial([1, 2, 3]),
@@ -117,7 +121,7 @@ describe('a snapshot for a peer', () => {
     return l;
   }
 
-  test('is announced with its meta, once an election timeout', () => {
+  test('is announced with its metadata once per election timeout', () => {
     const l = needed();
     expect(l.wantSnapshot).toEqual([2]);
     l.hear(HEARTBEAT_RESPONSE, 2);
@@ -142,7 +146,7 @@ describe('a snapshot for a peer', () => {
   test.each([
     [true, 5],
     [false, 1],
-  ])('reported as sent (%s) is followed by a probe at %i, at the next contact', (ok, next) => {
+  ])('reported with ok=%s is followed by a probe at %i on the next response', (ok, next) => {
     const l = needed();
     l.node.sendSnapshot(2, wire);
     l.turn();
@@ -155,7 +159,7 @@ describe('a snapshot for a peer', () => {
     else expect(l.wantSnapshot).toEqual([2, 2]);
   });
 
-  test('is not wanted for a peer that was not heard of for an election timeout', () => {
+  test('is not requested for a peer that has been inactive for an election timeout', () => {
     const l = new LoneNode(testInitial([1, 2, 3]));
     l.lead(2, 3);
     for (const from of [2, 3]) l.hear(APPEND_RESPONSE, from, { index: 1 });
@@ -177,7 +181,7 @@ describe('a snapshot for a peer', () => {
     expect([l.wantSnapshot, progress(l, 2)?.state]).toEqual([[2], 'snapshot']);
   });
 
-  test('of which nothing is known is not reported, nor for a peer that needs none', () => {
+  test('ignores reports for unknown peers and for peers that need no snapshot', () => {
     const l = needed();
     const before = l.node.status().progress;
     for (const slot of [3, 9]) l.node.reportSnapshot(slot, true);

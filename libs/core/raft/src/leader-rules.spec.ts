@@ -1,4 +1,4 @@
-/** A leader's rules one by one, each bound from both sides, each message by its fields. */
+/** Tests the individual rules for leaders, including both sides of every limit. */
 import { ConfChangeType, MessageType } from '@conclave/wire';
 import { APPLYING_FACTOR } from './config.js';
 import { entryBytes } from './raft-log.js';
@@ -14,7 +14,7 @@ const remove = (slot: number) => ({
   changes: [{ type: ConfChangeType.REMOVE, slot }],
 });
 
-/** A leader of `size` with nothing acknowledged. */
+/** The leader of `size` voters, before any acknowledgement. */
 function leader(size: number, changes = {}, learners: number[] = []): LoneNode {
   const slots = Array.from({ length: size }, (_, at) => at + 1);
   const l = new LoneNode(testInitial(slots, [], 1, learners), changes);
@@ -26,8 +26,8 @@ function leader(size: number, changes = {}, learners: number[] = []): LoneNode {
 const progress = (l: LoneNode, slot: number) =>
   l.node.status().progress.find((p) => p.slot === slot);
 
-describe('a transfer', () => {
-  test('to a peer that is probed and waited for sends to it once more, and to nobody else', () => {
+describe('a leadership transfer', () => {
+  test('to a paused peer sends another probe to that peer only', () => {
     const l = leader(3);
     expect(l.node.transferLeader(2)).toBe('ok');
     const [again, ...rest] = l.turn();
@@ -41,7 +41,7 @@ describe('a transfer', () => {
     expect(l.kinds()).toEqual(['begun 2']);
   });
 
-  test('to a peer that has everything tells it at once, and sends it nothing else', () => {
+  test('to an up-to-date peer sends only TIMEOUT_NOW, immediately', () => {
     const l = leader(3);
     l.hear(APPEND_RESPONSE, 2, { index: 1 });
     l.turn();
@@ -51,7 +51,7 @@ describe('a transfer', () => {
     expect(l.kinds()).toEqual(['begun 2', 'sent 2']);
   });
 
-  test('tells its target when it has all, and only its target', () => {
+  test('sends TIMEOUT_NOW only to the transferee, once it has caught up', () => {
     const l = leader(3);
     l.node.transferLeader(2);
     l.turn();
@@ -61,7 +61,7 @@ describe('a transfer', () => {
     expect(brief(l.turn())).toContain('TIMEOUT_NOW 2');
   });
 
-  test('to itself gives up the one that is on', () => {
+  test('to the leader itself aborts the transfer in progress', () => {
     const l = leader(3);
     l.node.transferLeader(2);
     expect(l.node.transferLeader(1)).toBe('self');
@@ -71,7 +71,7 @@ describe('a transfer', () => {
     expect(l.kinds()).toEqual([]);
   });
 
-  test('said again changes nothing, to another takes its place, to nobody is refused', () => {
+  test('is idempotent, is replaced by a new transferee, and rejects learners and unknown peers', () => {
     const l = leader(3, {}, [4]);
     expect([l.node.transferLeader(2), l.node.transferLeader(2)]).toEqual(['ok', 'ok']);
     expect(l.kinds()).toEqual(['begun 2']);
@@ -81,7 +81,7 @@ describe('a transfer', () => {
     expect(l.kinds()).toEqual(['aborted 2', 'begun 3']);
   });
 
-  test.each([1, 5, 9])('begun at tick %i has a whole election timeout', (at) => {
+  test.each([1, 5, 9])('started at tick %i lasts a full election timeout', (at) => {
     const l = leader(3);
     l.tick(at);
     l.hear(HEARTBEAT_RESPONSE, 2);
@@ -92,7 +92,7 @@ describe('a transfer', () => {
     expect([l.node.status().leadTransferee, l.node.role]).toEqual([0, Role.LEADER]);
   });
 
-  test('that a follower asks for goes to the asker, or to whom it names', () => {
+  test('requested by a follower goes to that follower or to the peer that it names', () => {
     const l = leader(3);
     l.hear(TRANSFER_LEADER, 3);
     expect(l.node.status().leadTransferee).toBe(3);
@@ -100,7 +100,7 @@ describe('a transfer', () => {
     expect(l.node.status().leadTransferee).toBe(2);
   });
 
-  test('takes no proposals; without one they are taken', () => {
+  test('rejects proposals while it is in progress', () => {
     const l = leader(3);
     expect(l.propose('a')).toEqual({ ok: true, index: 2 });
     l.node.transferLeader(2);
@@ -108,8 +108,11 @@ describe('a transfer', () => {
   });
 });
 
-describe('a leader whose disk hangs names the voter with most of its log', () => {
-  /** Acknowledged index by slot 2, 3, ... of entries up to 3, none of which is durable at 1. */
+describe('the successor of a leader with a stalled disk', () => {
+  /**
+   * `acked` has the match index of slots 2, 3 and so on. The leader's entries 2 and 3 are not
+   * durable.
+   */
   function named(acked: number[], learners: number[] = []): string[] {
     const voters = Array.from({ length: acked.length + 1 - learners.length }, (_, at) => at + 1);
     const l = new LoneNode(testInitial(voters, [], 1, learners), { diskStallTicks: 3 });
@@ -138,11 +141,11 @@ describe('a leader whose disk hangs names the voter with most of its log', () =>
     expect(named(acked)).toEqual(expected);
   });
 
-  test('never a learner', () => {
+  test('is never a learner', () => {
     expect(named([1, 1, 3], [4])).toEqual(['TIMEOUT_NOW 2']);
   });
 
-  test('nobody who was not heard of since CheckQuorum looked', () => {
+  test('is never a peer that has been inactive since the last quorum check', () => {
     const l = leader(3, { electionTicks: 4, diskStallTicks: 4 });
     l.tick(3);
     l.propose('a');
@@ -157,11 +160,11 @@ describe('a leader whose disk hangs names the voter with most of its log', () =>
   });
 });
 
-describe('a change of members that a leader applies', () => {
+describe('a configuration change applied by the leader', () => {
   test.each([
     [1, 2],
     [4, 1],
-  ])('aborts a transfer to slot %i, which goes', (to, slot) => {
+  ])('aborts a transfer to slot %i, which is removed', (to, slot) => {
     const l = leader(4, { slot });
     l.node.transferLeader(to);
     l.node.applyConfChange(remove(to));
@@ -169,14 +172,14 @@ describe('a change of members that a leader applies', () => {
     expect(l.kinds()).toEqual([`begun ${to}`, 'conf-changed', `aborted ${to}`]);
   });
 
-  test('leaves a transfer to who stays alone', () => {
+  test('keeps a transfer to a remaining voter', () => {
     const l = leader(4);
     l.node.transferLeader(2);
     l.node.applyConfChange(remove(4));
     expect(l.node.status().leadTransferee).toBe(2);
   });
 
-  test('commits what the smaller quorum holds', () => {
+  test('commits the entries that the smaller quorum has', () => {
     const l = leader(4);
     l.hear(APPEND_RESPONSE, 2, { index: 1 });
     expect(l.node.commit).toBe(0);
@@ -184,7 +187,7 @@ describe('a change of members that a leader applies', () => {
     expect(l.node.commit).toBe(1);
   });
 
-  test('answers reads that the smaller quorum has confirmed', () => {
+  test('completes reads that the smaller quorum has confirmed', () => {
     const l = leader(4);
     for (const from of [2, 3]) l.hear(APPEND_RESPONSE, from, { index: 1 });
     l.turn();
@@ -198,7 +201,7 @@ describe('a change of members that a leader applies', () => {
     expect(l.reads).toEqual([{ context: 7, index: 1 }]);
   });
 
-  test('has a newcomer probed with the last entry at once', () => {
+  test('probes a new member immediately with the last entry', () => {
     const l = leader(3);
     l.propose('a');
     l.turn();
@@ -216,7 +219,7 @@ describe('a change of members that a leader applies', () => {
     ]);
   });
 
-  test('that removes it: the others hear of the commit, one is named, it follows nobody', () => {
+  test('that removes the leader broadcasts the commit index, picks a successor and steps down', () => {
     const l = leader(3);
     for (const from of [2, 3]) l.hear(APPEND_RESPONSE, from, { index: 1 });
     l.turn();
@@ -229,7 +232,7 @@ describe('a change of members that a leader applies', () => {
     expect([l.node.role, l.node.leader]).toEqual([Role.FOLLOWER, 0]);
   });
 
-  test('that removes it leaves it in the lead if it was told to stay', () => {
+  test('that removes the leader keeps it in place if stepDownOnRemoval is false', () => {
     const l = leader(3, { stepDownOnRemoval: false });
     l.node.applyConfChange(remove(1));
     expect(l.node.role).toBe(Role.LEADER);
@@ -237,8 +240,8 @@ describe('a change of members that a leader applies', () => {
   });
 });
 
-describe('the time of a leader', () => {
-  test('heartbeats go out each time heartbeatTicks have passed, also in its second term', () => {
+describe('leader timers', () => {
+  test('sends heartbeats every heartbeatTicks, also in a second term', () => {
     const l = leader(3, { heartbeatTicks: 3 });
     const beats = (): number[] => {
       const at: number[] = [];
@@ -255,7 +258,7 @@ describe('the time of a leader', () => {
     expect(beats()).toEqual([3, 6]);
   });
 
-  test('CheckQuorum looks after electionTicks, not before, and again after as many', () => {
+  test('checks the quorum exactly every electionTicks', () => {
     const l = leader(3);
     l.tick(9);
     l.hear(HEARTBEAT_RESPONSE, 2);
@@ -268,7 +271,7 @@ describe('the time of a leader', () => {
     expect(l.kinds()).toContain('quorum-lost');
   });
 
-  test('who was heard of in an earlier term counts for nothing in the next', () => {
+  test('does not count activity from an earlier term', () => {
     const l = leader(3);
     l.hear(HEARTBEAT_RESPONSE, 2);
     l.hear(HEARTBEAT, 3, {}, 3);
@@ -286,15 +289,15 @@ describe('the time of a leader', () => {
     expect(l.node.role).toBe(Role.FOLLOWER);
   });
 
-  test('without CheckQuorum a silent quorum does not matter', () => {
+  test('keeps leading an inactive quorum without CheckQuorum', () => {
     const l = leader(3, { checkQuorum: false });
     l.tick(40);
     expect(l.node.role).toBe(Role.LEADER);
   });
 });
 
-describe('answers to heartbeats', () => {
-  test('an answer of a peer that has all is answered by nothing, of one behind by an append', () => {
+describe('heartbeat responses', () => {
+  test('trigger an append only if the peer is behind', () => {
     const l = leader(3);
     for (const from of [2, 3]) l.hear(APPEND_RESPONSE, from, { index: 1 });
     l.turn();
@@ -314,13 +317,13 @@ describe('answers to heartbeats', () => {
     expect([rest, sent?.entries]).toEqual([[], []]);
   });
 
-  test('one that is probed is asked again', () => {
+  test('trigger another probe', () => {
     const l = leader(3);
     l.hear(HEARTBEAT_RESPONSE, 3);
     expect(brief(l.turn())).toEqual(['APPEND 3']);
   });
 
-  test('a context to come confirms nothing, nor does 0; the newest confirms', () => {
+  test('confirm a read with the latest context, but not with 0 or a future context', () => {
     const l = leader(3);
     for (const from of [2, 3]) l.hear(APPEND_RESPONSE, from, { index: 1 });
     l.turn();
@@ -336,7 +339,7 @@ describe('answers to heartbeats', () => {
     expect(l.reads).toEqual([{ context: 7, index: 1 }]);
   });
 
-  test('a read that a follower asked for is answered to it, with its number and the index', () => {
+  test("complete a forwarded read with the follower's request number and the index", () => {
     const l = leader(3);
     for (const from of [2, 3]) l.hear(APPEND_RESPONSE, from, { index: 1 });
     l.turn();
@@ -350,8 +353,8 @@ describe('answers to heartbeats', () => {
   });
 });
 
-describe('acknowledgements', () => {
-  test('one beyond the log is malformed, the last entry is not', () => {
+describe('append responses', () => {
+  test('an index beyond the log is malformed, but the last index is not', () => {
     const l = leader(3);
     l.hear(APPEND_RESPONSE, 2, { index: 2 });
     expect([l.kinds(), l.node.commit]).toEqual([['message-ignored'], 0]);
@@ -359,13 +362,13 @@ describe('acknowledgements', () => {
     expect([l.kinds(), l.node.commit]).toEqual([[], 1]);
   });
 
-  test('an old one starts no stream and sends nothing', () => {
+  test('a stale acknowledgement neither ends probing nor sends anything', () => {
     const l = leader(3);
     l.hear(APPEND_RESPONSE, 2, { index: 0 });
     expect([progress(l, 2)?.state, l.turn()]).toEqual(['probe', []]);
   });
 
-  test('one that is no news ends a probe, so that the stream goes on', () => {
+  test('a repeated acknowledgement of the match index ends probing', () => {
     const l = leader(3);
     l.hear(APPEND_RESPONSE, 2, { index: 1 });
     l.node.reportUnreachable(2);
@@ -377,7 +380,7 @@ describe('acknowledgements', () => {
     expect(progress(l, 2)?.state).toBe('replicate');
   });
 
-  test('a refusal at the place of the probe steps back to the hint and is answered at once', () => {
+  test('a rejected probe is retried immediately at the hint', () => {
     const l = new LoneNode(testInitial([1, 2, 3], [1, 1, 1, 1], 1));
     l.lead(2, 3);
     expect(progress(l, 2)?.next).toBe(5);
@@ -388,7 +391,7 @@ describe('acknowledgements', () => {
     expect(l.turn()).toEqual([]);
   });
 
-  test("a refusal's hint in a term that ours has not there skips our later terms", () => {
+  test("a rejection skips the leader's entries of terms later than the hint's", () => {
     const l = new LoneNode(testInitial([1, 2, 3], [1, 3, 3, 3], 3));
     l.lead(2, 3);
     l.hear(APPEND_RESPONSE, 2, { index: 4, reject: true, rejectHint: 3, logTerm: 2 });
@@ -396,17 +399,17 @@ describe('acknowledgements', () => {
     expect([sent?.index, sent?.logTerm]).toEqual([1, 1]);
   });
 
-  test('a leader learns no commit index from a refused vote', () => {
+  test('a leader does not adopt the commit index of a vote rejection', () => {
     const l = leader(3);
     l.hear(VOTE_RESPONSE, 2, { reject: true, commit: 1, logTerm: 2 });
     expect([l.node.commit, l.node.role]).toEqual([0, Role.LEADER]);
   });
 });
 
-describe('the bound on uncommitted bytes', () => {
+describe('the limit on uncommitted bytes', () => {
   const limit = { ok: false, code: 'uncommitted-limit' };
 
-  test('is reached exactly, freed by what commits, and never met by what is empty', () => {
+  test('is exact, is released by commits, and does not apply to empty proposals', () => {
     const l = leader(3, { uncommittedBytesMax: 10 });
     expect(l.propose('1234').ok).toBe(true);
     expect(l.propose('1234567')).toEqual(limit);
@@ -419,13 +422,13 @@ describe('the bound on uncommitted bytes', () => {
     expect(l.propose('1234').ok).toBe(true);
   });
 
-  test('one that is too large is taken when nothing waits', () => {
+  test('accepts an oversized proposal if nothing is uncommitted', () => {
     const l = leader(3, { uncommittedBytesMax: 10 });
     expect(l.propose('12345678901').ok).toBe(true);
     expect(l.propose('1')).toEqual(limit);
   });
 
-  test('a new leader counts what it found uncommitted', () => {
+  test('includes the uncommitted entries that a new leader inherits', () => {
     const initial = testInitial([1, 2, 3], [1, 1, 1]);
     const l = new LoneNode(
       { ...initial, hardState: { term: 1, vote: 0, commit: 1 } },
@@ -436,7 +439,7 @@ describe('the bound on uncommitted bytes', () => {
     expect(l.propose('12').ok).toBe(true);
   });
 
-  test('a second lead does not count the bytes of the first again', () => {
+  test('does not count entries twice after a re-election', () => {
     const l = leader(3, { uncommittedBytesMax: 10 });
     l.propose('12345');
     l.turn();
@@ -448,8 +451,8 @@ describe('the bound on uncommitted bytes', () => {
   });
 });
 
-describe('what is given out to be applied', () => {
-  test('stops at its bound in bytes, to the byte, and goes on when some is applied', () => {
+describe('committed entries', () => {
+  test('are returned up to the exact byte limit, and resume as entries are applied', () => {
     const size = entryBytes(testEntry(1, 1));
     const l = new LoneNode(testInitial([1], [1, 1, 1, 1, 1, 1, 1, 1]), { committedBytesMax: size });
     l.lead();
@@ -463,8 +466,8 @@ describe('what is given out to be applied', () => {
   });
 });
 
-describe('a leader alone', () => {
-  test('answers reads without a heartbeat to its learners', () => {
+describe('a single-voter leader', () => {
+  test('completes reads without sending heartbeats to learners', () => {
     const l = new LoneNode(testInitial([1], [], 1, [2]));
     l.lead();
     l.turn();

@@ -1,4 +1,4 @@
-/** What each message carries, and that it carries nothing else: fields without meaning are 0. */
+/** Tests the fields of each message type. Unused fields must be 0. */
 import { EntryType, MessageType } from '@conclave/wire';
 import {
   appendMessage,
@@ -81,7 +81,7 @@ describe('messages', () => {
     ['snapshot', snapshotMessage(2, 1, 5, META), { type: MessageType.SNAPSHOT, snapshot: META }],
   ])('%s', (_name, message, fields) => {
     expect(message).toEqual({ ...BASE, ...fields });
-    // All are of one shape, so that what reads them stays fast.
+    // All messages must have the same shape, so that the code that reads them stays monomorphic.
     expect(Object.keys(message)).toEqual(Object.keys(plainMessage(VOTE, 0, 0, 0, 0)));
   });
 });

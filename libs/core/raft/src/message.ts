@@ -1,6 +1,6 @@
 /**
- * The messages Raft sends, one constructor for each type that differs. All build the same object
- * shape with the same order of fields. A message is never changed once made.
+ * Constructors for Raft messages. All messages have the same object shape, which keeps the code
+ * that reads them monomorphic. A message is immutable once it is returned.
  */
 import type { Index, Term } from '@conclave/base';
 import { type Entry, MessageType, type RaftMessage, type SnapshotMeta } from '@conclave/wire';
@@ -8,7 +8,7 @@ import type { Held, Slot } from './ready.js';
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
-/** Any message that has no more than a context. */
+/** A message that carries only a context. */
 export function plainMessage(
   type: MessageType,
   to: Slot,
@@ -32,12 +32,14 @@ export function plainMessage(
   };
 }
 
-/** "What did I hold?" See `recall.ts`. */
+/** Requests the sender's watermark from a peer. See `rollback-check.ts`. */
 export function recallQuestion(to: Slot, from: Slot): RaftMessage {
   return plainMessage(MessageType.HEARTBEAT_RESPONSE, to, from, 0, 0);
 }
 
-/** What you held before, and what you acknowledged (0: nothing) of the log that I lead in `led.term`. */
+/**
+ * Returns the peer's watermark, our term, and the peer's match index if we lead that term (else 0).
+ */
 export function recallAnswer(
   to: Slot,
   from: Slot,
@@ -74,7 +76,7 @@ export function appendMessage(
   };
 }
 
-/** `index` acknowledged, or refused with a hint at where the logs may agree. */
+/** Acknowledges `index`, or rejects it with a hint at where the logs may match. */
 export function appendResponse(
   to: Slot,
   from: Slot,
@@ -148,7 +150,7 @@ export function voteMessage(
   };
 }
 
-/** A refusal tells how far the refuser knows the log to be committed; a grant leaves both 0. */
+/** A rejection carries the sender's commit index and its term. Both are 0 in a grant. */
 export function voteResponse(
   type: typeof MessageType.VOTE_RESPONSE | typeof MessageType.PRE_VOTE_RESPONSE,
   to: Slot,

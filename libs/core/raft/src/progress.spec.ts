@@ -7,7 +7,7 @@ function peer(match: number, next: number, window = new Inflights(3, 1000)): Pro
   return progress;
 }
 
-describe('the window', () => {
+describe('the in-flight window', () => {
   test('is full by messages or by bytes, and freed up to an index', () => {
     const window = new Inflights(3, 100);
     window.add(1, 10);
@@ -23,7 +23,7 @@ describe('the window', () => {
     expect([window.count, window.full]).toEqual([0, false]);
   });
 
-  test('goes round its ring for ever', () => {
+  test('wraps around its ring buffer', () => {
     const window = new Inflights(10, 1e9);
     for (let i = 1; i < 500; i++) {
       if (window.full) window.freeTo(i - 7);
@@ -34,7 +34,7 @@ describe('the window', () => {
 });
 
 describe('progress', () => {
-  test('a probe is one append; an answer lets the next go', () => {
+  test('pauses after one probe and resumes on a response', () => {
     const p = peer(0, 5);
     p.sent(7, 3, 30);
     expect([p.isPaused, p.next]).toEqual([true, 5]);
@@ -42,7 +42,7 @@ describe('progress', () => {
     expect([p.isPaused, p.next]).toEqual([false, 3]);
   });
 
-  test('an old refusal is ignored: of another probe, or of what is acknowledged', () => {
+  test('ignores a rejection of an earlier probe or of an acknowledged index', () => {
     const p = peer(3, 6);
     expect(p.refuse(2, 1)).toBe(false);
     p.becomeReplicate();
@@ -52,7 +52,7 @@ describe('progress', () => {
     expect([p.state, p.next]).toEqual(['probe', 4]);
   });
 
-  test('next never falls to match or below, whatever the hint', () => {
+  test('keeps next above match for any hint', () => {
     const p = peer(3, 9);
     expect(p.refuse(8, 0)).toBe(true);
     expect(p.next).toBe(4);
@@ -63,22 +63,19 @@ describe('progress', () => {
     ['is probed', (p: Progress) => p.becomeProbe(), 4, 3, true, 6],
     ['is sent a stream', (p: Progress) => p.becomeReplicate(), 4, 3, true, 6],
     ['gets a snapshot', (p: Progress) => p.becomeSnapshot(), 8, 3, true, 6],
-  ])(
-    'one that %s keeps what is known, and nothing else',
-    (_name, act, next, match, active, ack) => {
-      const p = peer(3, 8);
-      p.recentActive = true;
-      p.readAck = 6;
-      Object.assign(p, { paused: true, snapshotTick: 5, reading: 4, readIndex: 7, sentCommit: 2 });
-      p.inflights.add(7, 1);
-      act(p);
-      expect([p.next, p.match, p.recentActive, p.readAck]).toEqual([next, match, active, ack]);
-      expect([p.paused, p.snapshotTick, p.reading, p.readIndex]).toEqual([false, 0, 0, -1]);
-      expect([p.sentCommit, p.inflights.count, p.snapshot]).toEqual([0, 0, null]);
-    },
-  );
+  ])('%s clears the per-state fields', (_name, act, next, match, active, ack) => {
+    const p = peer(3, 8);
+    p.recentActive = true;
+    p.readAck = 6;
+    Object.assign(p, { paused: true, snapshotTick: 5, reading: 4, readIndex: 7, sentCommit: 2 });
+    p.inflights.add(7, 1);
+    act(p);
+    expect([p.next, p.match, p.recentActive, p.readAck]).toEqual([next, match, active, ack]);
+    expect([p.paused, p.snapshotTick, p.reading, p.readIndex]).toEqual([false, 0, 0, -1]);
+    expect([p.sentCommit, p.inflights.count, p.snapshot]).toEqual([0, 0, null]);
+  });
 
-  test('after an announced snapshot the probe begins behind it, or behind what is acknowledged', () => {
+  test('probes after the announced snapshot or the match index, whichever is higher', () => {
     const confState = {
       voters: [],
       learners: [],
@@ -98,7 +95,7 @@ describe('progress', () => {
     }
   });
 
-  test('an acknowledgement moves match, and next if it is behind; what is known is no news', () => {
+  test('advances match and next on an acknowledgement, and ignores a stale one', () => {
     const p = peer(3, 6);
     p.paused = true;
     expect([p.acknowledge(3), p.match, p.next, p.paused]).toEqual([false, 3, 6, true]);
@@ -108,7 +105,7 @@ describe('progress', () => {
     expect([p.acknowledge(9), p.match, p.next]).toEqual([true, 9, 10]);
   });
 
-  test('an append sent moves next and the window, an empty one neither', () => {
+  test('advances next and the window only for a non-empty append', () => {
     const p = peer(3, 4);
     p.becomeReplicate();
     p.sent(3, 0, 0);
@@ -119,7 +116,7 @@ describe('progress', () => {
     expect([p.next, p.inflights.count, p.paused]).toEqual([10, 2, true]);
   });
 
-  test('a refusal steps back to behind the hint, by one at least, and lets the next probe go', () => {
+  test('moves next back to the hint, by at least one, and resumes probing', () => {
     for (const [hint, next] of [
       [9, 7],
       [7, 7],
@@ -137,7 +134,7 @@ describe('progress', () => {
     expect([p.refuse(7, 5), p.state]).toEqual([false, 'snapshot']);
   });
 
-  test('leaving replicate empties the window', () => {
+  test('clears the window when it leaves the replicate state', () => {
     const p = peer(3, 4);
     p.becomeReplicate();
     for (const last of [4, 5, 6]) p.sent(last, 1, 1);

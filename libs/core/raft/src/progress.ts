@@ -1,11 +1,11 @@
 /**
- * What a leader knows about one peer, and whether it may send to it now.
+ * The leader's view of one peer. The state determines what may be sent to it:
  *
- *     probe      one append, then wait: where the logs agree is not known yet
- *     replicate  stream of appends, bounded by the window; `next` runs ahead of what is acknowledged
- *     snapshot   nothing is sent but heartbeats until a snapshot is installed or has failed
+ *   probe      one append at a time, until the leader finds where the logs match
+ *   replicate  pipelined appends, bounded by `inflights`; `next` advances optimistically
+ *   snapshot   only heartbeats, until the snapshot is installed or has failed
  *
- * Invariant: match < next. In `probe` and `snapshot` the window is empty.
+ * Invariant: match < next. In `probe` and `snapshot`, `inflights` is empty.
  */
 import { assertLt, type Index, type Term } from '@conclave/base';
 import type { SnapshotMeta } from '@conclave/wire';
@@ -16,28 +16,28 @@ export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
 export class Progress {
   readonly slot: Slot;
-  /** Known to be durable there and equal to our log up to here. */
+  /** The highest index that is known to be durable on the peer and to match the leader's log. */
   match: Index = 0;
   /** The next entry to send. */
   next: Index;
   state: ProgressState = 'probe';
   learner: boolean;
-  /** A message of this peer was received since CheckQuorum last looked. */
+  /** Whether a response from this peer was received since the last quorum check. */
   recentActive: boolean;
-  /** No more appends until an answer to an append or a heartbeat arrives. */
+  /** Whether appends are suspended until the peer responds to an append or a heartbeat. */
   paused = false;
   readonly inflights: Inflights;
-  /** Highest commit index ever sent in an append on this stream; a hint that saves messages. */
+  /** The highest commit index sent in an append in this state. Avoids redundant messages. */
   sentCommit: Index = 0;
-  /** Largest read context this peer has confirmed in the present term. */
+  /** The highest read context that this peer has confirmed in the current term. */
   readAck = 0;
-  /** The snapshot that was announced; null until the replica has chosen one. */
+  /** The announced snapshot, or null until the replica has chosen one. */
   snapshot: SnapshotMeta | null = null;
-  /** Tick at which the snapshot was announced last. */
+  /** The tick at which the snapshot was last announced. */
   snapshotTick = 0;
-  /** Id of the outstanding EntriesRequest for this peer, or 0. */
+  /** The ID of the pending `EntriesRequest` for this peer, or 0. */
   reading = 0;
-  /** An entry of ours whose term was read back from disk: the one before those to send. */
+  /** The index and term of the entry before `next`, if its term had to be read from disk. */
   readIndex: Index = -1;
   readTerm: Term = 0;
 
@@ -49,7 +49,7 @@ export class Progress {
     this.inflights = inflights;
   }
 
-  /** Starts over, for a new term: nothing is known of the peer's log. */
+  /** Resets the progress for a new term, in which the peer's log is unknown. */
   reset(next: Index): void {
     this.match = 0;
     this.next = next;
@@ -85,12 +85,11 @@ export class Progress {
     assertLt(this.match, this.next, 'Progress: match < next');
   }
 
-  /** True if nothing may be sent now. */
   get isPaused(): boolean {
     return this.state === 'snapshot' || this.paused || this.reading !== 0;
   }
 
-  /** Notes an append that was just sent; `last` is its last index, or that before it if empty. */
+  /** Records a sent append. `last` is its last index, or the preceding index if it is empty. */
   sent(last: Index, count: number, bytes: number): void {
     if (this.state === 'probe') {
       this.paused = true;
@@ -103,7 +102,7 @@ export class Progress {
     this.paused = this.inflights.full;
   }
 
-  /** The peer acknowledged `index`. False if that is no news. */
+  /** Records that the peer acknowledged `index`. Returns false if the response is stale. */
   acknowledge(index: Index): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -113,8 +112,8 @@ export class Progress {
   }
 
   /**
-   * The peer refused an append after `rejected` and proposes to agree at `hint`. False if the
-   * answer is old news (a later message has moved on), so that nothing is to be done.
+   * Records that the peer rejected the append after `rejected`, and that the logs may match at
+   * `hint`. Returns false if the response is stale.
    */
   refuse(rejected: Index, hint: Index): boolean {
     if (this.state === 'replicate') {

@@ -1,4 +1,4 @@
-/** How entries enter the log: at the leader, or sent on to it (thesis 3.5, 6.2). */
+/** Proposals: the leader appends them, and a follower forwards them (thesis 3.5, 6.2). */
 import { assert, assertLe } from '@conclave/base';
 import { type Entry, EntryType, type RaftMessage } from '@conclave/wire';
 import { PROPOSAL_ENTRIES_MAX } from './config.js';
@@ -8,7 +8,9 @@ import { proposeMessage } from './message.js';
 import type { Raft } from './raft.js';
 import { type ProposedEntry, type ProposeResult, Role } from './ready.js';
 
-/** All entries or none. `leavesJoint` is for the one change there may be. */
+/**
+ * Accepts all entries or none. `leavesJoint` describes the configuration change, if there is one.
+ */
 export function propose(
   r: Raft,
   entries: readonly ProposedEntry[],
@@ -39,7 +41,7 @@ function proposeAsLeader(
     bytes += entry.data.length;
     if (entry.type === EntryType.CONF_CHANGE) changes++;
   }
-  // One large proposal is let in when nothing else waits; empty ones always are.
+  // An oversized proposal is accepted if nothing is uncommitted. Empty ones are always accepted.
   const tooMany = r.uncommittedBytes + bytes > r.config.uncommittedBytesMax;
   if (bytes > 0 && r.uncommittedBytes > 0 && tooMany)
     return { ok: false, code: 'uncommitted-limit' };
@@ -54,15 +56,15 @@ function proposeAsLeader(
   return { ok: true, index };
 }
 
-/** Changes of the configuration that a leader holds for followers; more are dropped. */
+/** Maximum forwarded configuration changes that a leader queues. Further ones are dropped. */
 export const HELD_CHANGES_MAX = 64;
-/** Bytes they hold together; one alone is always held. */
+/** Maximum total size of the queued changes. The first one is accepted regardless of its size. */
 const HELD_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * A follower sent a proposal on to us. What cannot be taken is dropped: nobody waits for it here. A change
- * of the configuration behind another one is held until it has its turn: the follower cannot know
- * when that is, so who asked there would wait for nothing.
+ * Handles a proposal forwarded by a follower, and drops it if it cannot be accepted. A
+ * configuration change that arrives while another is pending is queued instead: the follower cannot
+ * know when to retry, so its client would time out.
  */
 export function proposeForwarded(r: Raft, m: RaftMessage): void {
   if (m.entries.length === 0 || m.entries.length > PROPOSAL_ENTRIES_MAX) {
@@ -79,7 +81,7 @@ export function proposeForwarded(r: Raft, m: RaftMessage): void {
   r.emit({ kind: 'proposal-dropped', from: m.from, code: result.code });
 }
 
-/** False: there is no room. */
+/** Returns false if the queue is full. */
 function hold(r: Raft, data: Uint8Array): boolean {
   let bytes = data.length;
   for (const held of r.heldChanges) bytes += held.length;
@@ -89,7 +91,7 @@ function hold(r: Raft, data: Uint8Array): boolean {
   return true;
 }
 
-/** The change that has waited longest, if its turn has come; on a leader. */
+/** Proposes the oldest queued configuration change, if the leader can accept it now. */
 export function proposeHeld(r: Raft): void {
   const data = r.heldChanges[0];
   if (data === undefined) return;

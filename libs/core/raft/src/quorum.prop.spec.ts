@@ -1,9 +1,8 @@
-/** Quorums against a second version that says what a majority is, subset by subset. */
+/** Compares the quorum functions with a naive implementation that enumerates all subsets. */
 import { NUMBER_MAX, type Random } from '@conclave/base';
 import { jointIndex, jointVote, majorityIndex, majorityVote } from './quorum.js';
 import { withSeeds } from './testing/seed.js';
 
-/** Every subset of `slots`. */
 function subsets(slots: readonly number[]): number[][] {
   let out: number[][] = [[]];
   for (const slot of slots) out = [...out, ...out.map((set) => [...set, slot])];
@@ -21,7 +20,7 @@ function naiveIndex(voters: readonly number[], acked: ReadonlyMap<number, number
   return Math.max(...reached);
 }
 
-/** Won if those who granted hold a majority; lost if they cannot even with all who are missing. */
+/** Won if the grants are a majority, and lost if they cannot become one. */
 function naiveVote(voters: readonly number[], votes: ReadonlyMap<number, boolean>): string {
   if (voters.length === 0) return 'won';
   if (

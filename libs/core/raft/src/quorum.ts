@@ -1,14 +1,14 @@
 /**
- * Majorities of one or two sets of voters (thesis 4.3, joint consensus).
+ * Majority and joint quorums (thesis 4.3).
  *
- * Everything that needs agreement (votes, commit, ReadIndex, CheckQuorum) asks here, so a joint
- * configuration needs both majorities everywhere by construction. An empty set agrees to everything:
- * the outgoing half of a configuration that is not joint.
+ * Votes, commits, ReadIndex and CheckQuorum all use these functions, so a joint configuration
+ * always requires both majorities. An empty set, such as the outgoing voters of a non-joint
+ * configuration, agrees to everything.
  */
 import { type Index, NUMBER_MAX } from '@conclave/base';
 import type { Slot } from './ready.js';
 
-/** Looks up what a voter has acknowledged; 0 for nothing. */
+/** Returns the index that a voter has acknowledged, or 0. */
 export interface AckedIndexes {
   acked(slot: Slot): Index;
 }
@@ -43,7 +43,7 @@ export function jointIndex(
   return a < b ? a : b;
 }
 
-/** Where an election among `voters` stands; those missing from `votes` have not answered. */
+/** Returns the result of an election. Voters that are missing from `votes` have not responded. */
 export function majorityVote(
   voters: readonly Slot[],
   votes: ReadonlyMap<Slot, boolean>,

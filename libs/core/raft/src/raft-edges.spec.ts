@@ -1,4 +1,4 @@
-/** Edges of single rules of a node that whole clusters hardly ever show. */
+/** Tests edge cases that rarely occur in a whole cluster. */
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import type { RaftEvent } from './event.js';
 import { entryBytes } from './raft-log.js';
@@ -13,7 +13,7 @@ const { READ_INDEX_RESPONSE, SNAPSHOT, VOTE, VOTE_RESPONSE } = MessageType;
 interface LoneNode {
   readonly node: RawNode;
   readonly events: RaftEvent[];
-  /** Carries out one Ready with an instant disk; what is sent. */
+  /** Processes all pending output with an instant disk, and returns the sent messages. */
   turn(): RaftMessage[];
 }
 
@@ -34,7 +34,7 @@ function lone(initial = testInitial([1, 2, 3]), changes = {}): LoneNode {
   return { node, events, turn };
 }
 
-describe('what no correct peer sends is ignored', () => {
+describe('ignores malformed messages', () => {
   const bad: [string, Partial<RaftMessage>][] = [];
   for (const field of ['index', 'logTerm', 'commit', 'rejectHint', 'context', 'term'] as const) {
     for (const value of [-1, 0.5, Number.NaN, 2 ** 53]) bad.push([field, { [field]: value }]);
@@ -58,7 +58,7 @@ describe('what no correct peer sends is ignored', () => {
     expect([node.term, turn()]).toEqual([1, []]);
   });
 
-  test('numbers of 0 are numbers', () => {
+  test('but accepts fields that are 0', () => {
     const { node, events, turn } = lone();
     node.step(testMessage(APPEND, 2, 1, 1, entries([1, 1])));
     expect(events.filter((e) => e.kind === 'message-ignored')).toEqual([]);
@@ -67,7 +67,7 @@ describe('what no correct peer sends is ignored', () => {
 });
 
 describe('election timeouts', () => {
-  /** How many ticks each of many members waits until the event comes. */
+  /** The distinct numbers of ticks before a campaign, over many seeds. */
   function waits(prepare: (l: LoneNode) => void): Set<number> {
     const found = new Set<number>();
     for (let seed = 1; seed <= 400; seed++) {
@@ -93,13 +93,13 @@ describe('election timeouts', () => {
     ['a heartbeat', ({ node }) => node.step(testMessage(HEARTBEAT, 2, 1, 1))],
     ['a new term', ({ node }) => node.step(testMessage(HEARTBEAT, 2, 1, 9))],
     ['a vote given', ({ node }) => node.step(testMessage(VOTE, 2, 1, 9))],
-  ])('lie in [n, 2n) after %s', (_name, prepare) => {
+  ])('are in [n, 2n) after %s', (_name, prepare) => {
     expect([...waits(prepare)].sort()).toEqual(all);
   });
 });
 
 describe('votes', () => {
-  test('a vote in the present term is refused, not ignored, while a leader is alive', () => {
+  test('rejects, rather than ignores, a vote request in the current term while there is a leader', () => {
     const { node, events, turn } = lone();
     node.step(testMessage(HEARTBEAT, 2, 1, 1));
     turn();
@@ -109,7 +109,7 @@ describe('votes', () => {
     expect(turn()).toEqual([testMessage(VOTE_RESPONSE, 1, 3, 1, { reject: true })]);
   });
 
-  test('a pre-vote in the present term is answered when nobody leads, ignored when somebody does', () => {
+  test('responds to a pre-vote in the current term only if there is no leader', () => {
     const { node, events, turn } = lone();
     node.step(testMessage(PRE_VOTE, 3, 1, 1));
     expect(turn().map((m) => m.type)).toEqual([PRE_VOTE_RESPONSE]);
@@ -121,7 +121,7 @@ describe('votes', () => {
     expect(turn()).toEqual([]);
   });
 
-  test('a grant of another term than the one asked for counts for nothing', () => {
+  test('ignores a granted pre-vote for a term other than the requested one', () => {
     const { node, events, turn } = lone();
     node.campaign();
     expect(turn().map((m) => m.term)).toEqual([2, 2]);
@@ -134,7 +134,7 @@ describe('votes', () => {
 });
 
 describe('a Ready', () => {
-  test('shares one frozen list for everything that is empty', () => {
+  test('shares one frozen array for all empty lists', () => {
     const { node } = lone();
     node.step(testMessage(HEARTBEAT, 2, 1, 1));
     const first = node.ready();
@@ -157,7 +157,7 @@ describe('a snapshot', () => {
     snapshot: { index: 7, term: 1, confState: { ...wire, learnersNext: [] } },
   });
 
-  test('that is installed when nobody leads is acknowledged to nobody', () => {
+  test('is not acknowledged if there is no leader when it is installed', () => {
     const { node, turn } = lone();
     node.step(announced, meta);
     turn();
@@ -167,7 +167,7 @@ describe('a snapshot', () => {
     expect([node.lastIndex, node.commit, node.applied]).toEqual([7, 7, 7]);
   });
 
-  test('that is installed while its leader leads is acknowledged to it', () => {
+  test('is acknowledged to the leader when it is installed', () => {
     const { node, turn } = lone();
     node.step(announced, meta);
     turn();
@@ -175,7 +175,7 @@ describe('a snapshot', () => {
     expect(turn()).toEqual([testMessage(APPEND_RESPONSE, 1, 2, 1, { index: 7 })]);
   });
 
-  test('that brings what is there already only moves the commit index', () => {
+  test('that matches the log only advances the commit index', () => {
     const { node, events, turn } = lone(testInitial([1, 2, 3], [1, 1, 1, 1, 1, 1, 1, 1]));
     node.step(announced, meta);
     expect(turn()).toEqual([testMessage(APPEND_RESPONSE, 1, 2, 1, { index: 7 })]);
@@ -188,7 +188,7 @@ describe('windows and reads', () => {
   test.each([
     [0, 2],
     [1, 3],
-  ])('a window of two entries and %i bytes takes %i messages', (more, expected) => {
+  ])('a window of two entries plus %i bytes allows %i messages', (more, expected) => {
     const size = entryBytes(testEntry(1, 1)) - 4;
     const c = InstantCluster.of(2, { inflightBytesMax: 2 * (size + 1) + more, messageBytesMax: 1 });
     c.elect(1);
@@ -197,7 +197,7 @@ describe('windows and reads', () => {
     expect(sent).toHaveLength(expected);
   });
 
-  test('a read under the number 0 is forwarded and answered', () => {
+  test('forwards and completes a read with context 0', () => {
     const { node, turn } = lone();
     node.step(testMessage(HEARTBEAT, 2, 1, 1));
     turn();
@@ -207,7 +207,7 @@ describe('windows and reads', () => {
     expect(node.ready().readStates).toEqual([{ context: 0, index: 0 }]);
   });
 
-  test('a forwarded read waits for its answer an election timeout, not less', () => {
+  test('drops a forwarded read after exactly one election timeout', () => {
     const { node, turn } = lone(testInitial([1, 2, 3]), { electionTicks: 10 });
     node.step(testMessage(HEARTBEAT, 2, 1, 1));
     turn();

@@ -1,4 +1,4 @@
-/** The log against a plain array that forgets nothing. */
+/** Compares the log with a plain array that retains every entry. */
 import { type Random } from '@conclave/base';
 import { type Entry, EntryType } from '@conclave/wire';
 import { entryBytes, RaftLog, UNKNOWN_TERM } from './raft-log.js';
@@ -13,7 +13,7 @@ function entries(r: Random, first: number, term: number, count: number): Entry[]
   });
 }
 
-/** Terms by index, from 1; the model keeps all of them. */
+/** The term of every entry, by index. */
 class Model {
   terms: number[] = [0];
   confs: boolean[] = [false];
@@ -37,13 +37,13 @@ function check(log: RaftLog, model: Model, r: Random): void {
   expect(log.term(log.lastIndex + 1)).toBe(0);
   const unapplied = model.confs.some((conf, i) => conf && i > log.applied && i <= log.commit);
   expect(log.hasUnappliedConfChange).toBe(unapplied);
-  // The agreement: the largest index with a term that is not above the one asked for.
+  // findAgreement returns the highest index whose term is at most the given one.
   const index = log.cutIndex + r.below(log.lastIndex - log.cutIndex + 1);
   const term = r.below((model.terms.at(-1) as number) + 2);
   let naive = index;
   while (naive > log.cutIndex && (model.terms[naive] as number) > term) naive--;
   expect(log.findAgreement(index, term, log.cutIndex)).toBe(naive);
-  // What must be in memory is, and the bounds hold.
+  // Uncommitted entries are in memory, and the byte count is exact.
   expect(log.memoryFirst).toBeLessThanOrEqual(log.commit + 1);
   if (log.memoryFirst <= log.lastIndex) {
     const all = log.slice(log.memoryFirst, log.lastIndex + 1, Number.MAX_SAFE_INTEGER);
@@ -89,7 +89,7 @@ function step(log: RaftLog, model: Model, r: Random): void {
   }
 }
 
-test('the log answers as an array would, through appends, conflicts, cuts and evictions', () => {
+test('matches an array through appends, conflicts, cuts and evictions', () => {
   withSeeds(process.env['SEED'], 60, (r) => {
     const log = new RaftLog(0, 0, 0, 0, []);
     const model = new Model();
@@ -100,7 +100,7 @@ test('the log answers as an array would, through appends, conflicts, cuts and ev
   });
 });
 
-test('after a restart terms that only the disk knows are unknown, and come back with the cut', () => {
+test('reports terms that are only on disk as unknown after a restart, until the log is cut', () => {
   const tail = [5, 6].map((index) => ({
     term: 3,
     index,
@@ -122,14 +122,14 @@ test('after a restart terms that only the disk knows are unknown, and come back 
   expect([3, 4, 5].map((i) => log.term(i))).toEqual([0, 2, 3]);
 });
 
-test('committed entries are never replaced: the process stops', () => {
+test('asserts that committed entries are never replaced', () => {
   const log = new RaftLog(0, 0, 0, 0, []);
   log.append([{ term: 1, index: 1, type: EntryType.NORMAL, data: new Uint8Array(0) }]);
   log.commitTo(1);
   expect(() => log.truncate(1)).toThrow('a committed entry is never replaced');
 });
 
-test('entries that everybody has leave memory once they are applied, others stay in the cache', () => {
+test('evicts applied entries that all peers have, and caches the others', () => {
   const tail = Array.from({ length: 10 }, (_, i) => ({
     term: 1,
     index: i + 1,

@@ -1,4 +1,4 @@
-/** What the log holds in memory: exact sums, and who may go when. */
+/** Tests the log's memory accounting and eviction. */
 import { RaftLog, entryBytes } from './raft-log.js';
 import { testEntry } from './testing/fixtures.js';
 
@@ -10,14 +10,14 @@ function log(applied: number, last: number, cut = 0): RaftLog {
   return new RaftLog(cut, cut === 0 ? 0 : 1, applied, last, entries);
 }
 
-/** Gives out and applies everything up to `index`. */
+/** Applies all entries up to `index`. */
 function apply(of: RaftLog, index: number): void {
   of.applying = index;
   of.appliedTo(index);
 }
 
 describe('the cache', () => {
-  test.each([0, 1, 2, 4])('holds just as much as it may of what was applied before: %i', (n) => {
+  test.each([0, 1, 2, 4])('retains exactly %i previously applied entries when they fit', (n) => {
     const l = log(4, 6);
     l.evict(6, n * SIZE, 1e9);
     expect([l.memoryFirst, l.memoryBytes]).toEqual([5 - n, (2 + n) * SIZE]);
@@ -26,7 +26,7 @@ describe('the cache', () => {
     expect(less.memoryFirst).toBe(n === 0 ? 5 : 6 - n);
   });
 
-  test('counts what is applied from now on, each entry once', () => {
+  test('counts each newly applied entry once', () => {
     const l = log(1, 6);
     apply(l, 3);
     apply(l, 4);
@@ -38,13 +38,13 @@ describe('the cache', () => {
     expect(l.memoryFirst).toBe(3);
   });
 
-  test('what everybody has is not wanted any more', () => {
+  test('evicts entries that all peers have', () => {
     const l = log(4, 6);
     l.evict(6, 1e9, 1e9, 2);
     expect(l.memoryFirst).toBe(3);
   });
 
-  test('what is not durable stays, and so does what is not committed', () => {
+  test('retains entries that are not durable or not committed', () => {
     const l = log(4, 6);
     l.evict(3, 0, 0);
     expect(l.memoryFirst).toBe(4);
@@ -53,7 +53,7 @@ describe('the cache', () => {
     expect([l.memoryFirst, l.memoryBytes]).toEqual([7, 2 * SIZE]);
   });
 
-  test('committed entries that wait to be applied go beyond their own bound only', () => {
+  test('evicts committed but unapplied entries only beyond their own limit', () => {
     const l = log(2, 6);
     l.evict(6, 0, 4 * SIZE);
     expect(l.memoryFirst).toBe(3);
@@ -61,7 +61,7 @@ describe('the cache', () => {
     expect(l.memoryFirst).toBe(4);
   });
 
-  test('sums are right behind truncation, a cut and a reset', () => {
+  test('keeps exact byte counts after a truncation, a cut and a reset', () => {
     const l = new RaftLog(
       0,
       0,
@@ -87,7 +87,7 @@ describe('the cache', () => {
     expect(l.memoryFirst).toBe(11);
   });
 
-  test('entries are found after many have gone', () => {
+  test('finds entries after many evictions', () => {
     const l = log(0, 300);
     for (let index = 1; index <= 300; index++) {
       apply(l, index);
@@ -100,7 +100,7 @@ describe('the cache', () => {
     }
   });
 
-  test('a slice is within its bytes, one entry at least', () => {
+  test('limits a slice by bytes, but returns at least one entry', () => {
     const l = log(0, 6);
     const count = (bytes: number): number => l.slice(2, 6, bytes).length;
     expect([0, SIZE, 2 * SIZE - 1, 2 * SIZE, 4 * SIZE, 1e9].map(count)).toEqual([1, 1, 1, 2, 4, 4]);

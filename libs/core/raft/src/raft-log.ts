@@ -1,22 +1,21 @@
 /**
- * The log as Raft sees it: which entries there are, of which terms, how far they are committed and
- * applied, and the tail of them that is held in memory.
+ * Raft's view of the log: its indexes and terms, and the tail of entries that is in memory.
  *
- *     1 ... cut | on disk only ... | in memory: cache, unapplied, not yet durable ... last
- *                                  ^memoryFirst       ^applied  ^applying  ^commit
+ *   1 ... cut | only on disk ... | in memory: cached, unapplied, not yet durable ... last
+ *                                  ^memoryFirst     ^applied  ^applying  ^commit
  *
- * Invariants: cut <= applied <= applying <= commit <= last; what is not committed, or not durable,
- * is in memory; entries never change, a conflict replaces the tail (only behind `commit`).
- * Which of them are durable is the business of `unstable.ts`.
+ * Invariants: cut <= applied <= applying <= commit <= last. Entries that are uncommitted or not yet
+ * durable are in memory. Entries are immutable, and a conflict replaces only entries after
+ * `commit`. `unstable.ts` tracks which entries are durable.
  */
 import { assert, assertEq, assertLe, assertLt, type Index, type Term } from '@conclave/base';
 import { type Entry, EntryType } from '@conclave/wire';
 import { TermRuns } from './term-runs.js';
 
-/** A term that only the disk knows. */
+/** The term of an entry that is only on disk. */
 export const UNKNOWN_TERM: Term = -1;
 
-/** What an entry costs beside its data, in messages and in memory, roughly. */
+/** The approximate size of an entry without its data, in a message or in memory. */
 const ENTRY_OVERHEAD_BYTES = 32;
 
 export function entryBytes(entry: Entry): number {
@@ -26,24 +25,24 @@ export function entryBytes(entry: Entry): number {
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 export class RaftLog {
-  /** Everything up to and including this is gone from the log. */
+  /** The last index that was removed from the front of the log. */
   cutIndex: Index;
   cutTerm: Term;
   lastIndex: Index;
   commit: Index;
-  /** Last index given out to be applied. */
+  /** The last index that was returned in a Ready to be applied. */
   applying: Index;
   applied: Index;
   readonly #runs = new TermRuns();
   #entries: Entry[] = [];
-  /** Position in `#entries` of the first one still held. */
+  /** The position in `#entries` of the entry at `memoryFirst`. */
   #head = 0;
   /** Index of the first entry in memory; `lastIndex + 1` if there is none. */
   memoryFirst: Index;
   #bytes = 0;
-  /** Bytes of those in memory that are applied: the cache. */
+  /** The size of the applied entries that are still in memory. */
   #cacheBytes = 0;
-  /** Indexes of configuration changes behind `applied`, rising. */
+  /** The indexes of the configuration changes after `applied`, in ascending order. */
   #confIndexes: Index[] = [];
 
   constructor(
@@ -82,7 +81,7 @@ export class RaftLog {
     return this.#bytes;
   }
 
-  /** The term at `index`; 0 if the log has no such entry, `UNKNOWN_TERM` if only the disk knows. */
+  /** Returns the term at `index`, 0 if there is no such entry, or `UNKNOWN_TERM`. */
   term(index: Index): Term {
     if (index > this.lastIndex || index < this.cutIndex) return 0;
     if (index === this.cutIndex) return this.cutTerm;
@@ -90,7 +89,6 @@ export class RaftLog {
     return known === 0 || index < known ? UNKNOWN_TERM : this.#runs.term(index);
   }
 
-  /** True if our entry at `index` has `term`. */
   matches(index: Index, term: Term): boolean {
     if (index > this.lastIndex || index < this.cutIndex) return false;
     return this.term(index) === term;
@@ -102,7 +100,7 @@ export class RaftLog {
     return term > lastTerm || (term === lastTerm && index >= this.lastIndex);
   }
 
-  /** Position in `entries` of the first one that our log has not; its length if it has them all. */
+  /** Returns the position of the first of `entries` that is not in the log, or `entries.length`. */
   findNew(entries: readonly Entry[]): number {
     let at = 0;
     while (at < entries.length) {
@@ -114,9 +112,9 @@ export class RaftLog {
   }
 
   /**
-   * The largest index in [floor, index] whose term is at most `term`: where a log that holds `term`
-   * around `index` may agree with ours (fast log rejection). An index whose term only the disk knows
-   * is returned as it is: it may agree.
+   * Returns the highest index in [floor, index] whose term is at most `term`, which is where
+   * another log with `term` at `index` may match this one (etcd's `findConflictByTerm`). An index
+   * with an unknown term counts as a possible match.
    */
   findAgreement(index: Index, term: Term, floor: Index): Index {
     let at = Math.min(index, this.lastIndex);
@@ -128,24 +126,23 @@ export class RaftLog {
     return Math.max(at, floor);
   }
 
-  /** True if a configuration change is committed and not applied yet. */
+  /** Whether a configuration change is committed but not yet applied. */
   get hasUnappliedConfChange(): boolean {
     return this.#confIndexes.length > 0 && (this.#confIndexes[0] as Index) <= this.commit;
   }
 
-  /** How many configuration changes lie in (applied, index]. */
+  /** The number of configuration changes in (applied, index]. */
   confChangesTo(index: Index): number {
     let n = 0;
     while (n < this.#confIndexes.length && (this.#confIndexes[n] as Index) <= index) n++;
     return n;
   }
 
-  /** Adds entries behind the last one. */
   append(entries: readonly Entry[], from = 0): void {
     for (let i = from; i < entries.length; i++) this.#push(entries[i] as Entry);
   }
 
-  /** Drops `index` and everything behind it, because a leader's log differs there. */
+  /** Removes the entries from `index` on, which conflict with the leader's log. */
   truncate(index: Index): void {
     assertLt(this.commit, index, 'RaftLog.truncate: a committed entry is never replaced');
     assertLe(index, this.lastIndex, 'RaftLog.truncate: there is something to drop');
@@ -177,13 +174,13 @@ export class RaftLog {
     }
   }
 
-  /** The entry at `index`, which is in memory. */
+  /** Returns the entry at `index`, which must be in memory. */
   entry(index: Index): Entry {
     assertLe(this.memoryFirst, index, 'RaftLog.entry: in memory');
     return this.#entries[this.#head + index - this.memoryFirst] as Entry;
   }
 
-  /** Entries of [lo, hi) from memory: at least one if there is one, else within `bytesMax`. */
+  /** Returns entries in [lo, hi) from memory, up to `bytesMax` but at least one. */
   slice(lo: Index, hi: Index, bytesMax: number): readonly Entry[] {
     if (lo >= hi) return NO_ENTRIES;
     assertLe(this.memoryFirst, lo, 'RaftLog.slice: in memory');
@@ -205,7 +202,6 @@ export class RaftLog {
     this.commit = index;
   }
 
-  /** Everything up to `index` is applied. */
   appliedTo(index: Index): void {
     assertLe(this.applied, index, 'RaftLog.appliedTo: forward');
     assertLe(index, this.applying, 'RaftLog.appliedTo: given out before');
@@ -218,9 +214,9 @@ export class RaftLog {
   }
 
   /**
-   * Frees memory: applied entries that everybody has (up to `known`), others beyond `cacheBytesMax`, and
-   * committed ones waiting to be applied beyond `unappliedBytesMax` (they are read back). `durable`
-   * bounds them all.
+   * Evicts entries up to `durable` from memory: applied entries that all peers have (up to `known`)
+   * or that exceed `cacheBytesMax`, and committed but unapplied entries that exceed
+   * `unappliedBytesMax`. The latter are read back from disk later.
    */
   evict(durable: Index, cacheBytesMax: number, unappliedBytesMax: number, known = 0): void {
     while (this.memoryFirst <= this.lastIndex && this.memoryFirst <= durable) {
@@ -245,7 +241,7 @@ export class RaftLog {
     }
   }
 
-  /** The durable log now begins behind `index`. */
+  /** Records that the durable log now starts after `index`. */
   cut(index: Index, term: Term): void {
     if (index <= this.cutIndex) return;
     assertLe(index, this.applied, 'RaftLog.cut: only what is applied');
@@ -258,7 +254,7 @@ export class RaftLog {
     this.cutTerm = term;
   }
 
-  /** An installed snapshot replaces the whole log. */
+  /** Replaces the whole log with an installed snapshot. */
   reset(index: Index, term: Term): void {
     assertLt(this.commit, index, 'RaftLog.reset: a snapshot goes forward');
     this.#runs.clear();

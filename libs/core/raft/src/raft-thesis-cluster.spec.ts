@@ -1,6 +1,6 @@
 /**
- * Tests named after sentences of the Raft thesis: leadership transfer (3.10), membership changes
- * (4), linearizable reads (6.4), PreVote (9.6).
+ * Tests named after statements in the Raft thesis: leadership transfer (3.10), membership changes
+ * (4), linearizable reads (6.4) and PreVote (9.6).
  */
 import {
   ConfChangeTransition,
@@ -50,7 +50,7 @@ describe('3.10 leadership transfer', () => {
     expect([c.leader(), c.at(2).data]).toEqual([2, ['x']]);
   });
 
-  test('the target starts an election at once, and no lease of the old leader hinders it', () => {
+  test('the target starts an election immediately, regardless of the leader lease', () => {
     const c = InstantCluster.of(3);
     c.elect(1);
     c.at(1).node.transferLeader(3);
@@ -59,7 +59,7 @@ describe('3.10 leadership transfer', () => {
     expect(c.at(1).node.leader).toBe(3);
   });
 
-  test('if it does not complete after about an election timeout, the prior leader goes on', () => {
+  test('the prior leader resumes if the transfer does not complete within an election timeout', () => {
     const c = InstantCluster.of(3);
     c.elect(1);
     c.cut = (m) => m.type === TIMEOUT_NOW;
@@ -92,7 +92,7 @@ describe('4 membership changes', () => {
     expect(peers).toEqual([1, 2]);
   });
 
-  test('no change begins before the one before it has committed, and been applied', () => {
+  test('a change cannot start until the previous one is committed and applied', () => {
     const c = InstantCluster.of(3);
     c.elect(1);
     expect(change(c, 1, [{ type: REMOVE, slot: 3 }]).ok).toBe(true);
@@ -102,18 +102,18 @@ describe('4 membership changes', () => {
     expect(change(c, 1, [{ type: REMOVE, slot: 2 }]).ok).toBe(true);
   });
 
-  test('changes that followers send on while one is under way have their turn, in order', () => {
+  test('changes forwarded while another is pending are proposed in order', () => {
     const c = InstantCluster.of(5);
     c.elect(1);
     expect(change(c, 1, [{ type: ADD_LEARNER, slot: 6 }]).ok).toBe(true);
     for (const slot of [2, 3]) change(c, slot, [{ type: REMOVE, slot: slot + 2 }]);
-    // No time passes: each takes its turn when the one before is applied.
+    // Without any tick, each change is proposed when the previous one is applied.
     c.settle();
     const status = c.at(1).node.status();
     expect([status.confState.voters, status.confState.learners]).toEqual([[1, 2, 3], [6]]);
   });
 
-  test('what a leader holds for followers is bounded, and goes with its leadership', () => {
+  test('the queue of forwarded changes is bounded, and is dropped when the leader steps down', () => {
     const c = InstantCluster.of(3, { preVote: false, checkQuorum: false });
     c.elect(1);
     c.cut = (m) => m.type === APPEND;
@@ -144,7 +144,7 @@ describe('4 membership changes', () => {
     expect(change(c, 1, [{ type: REMOVE, slot: 3 }]).ok).toBe(true);
   });
 
-  test('a change that is truncated was never in force (it acts when applied)', () => {
+  test('a truncated change never takes effect', () => {
     const c = InstantCluster.of(3, { preVote: false, checkQuorum: false });
     c.elect(1);
     c.cut = () => true;
@@ -159,7 +159,7 @@ describe('4 membership changes', () => {
     expect(c.at(1).entries.map((e) => e.term)).toEqual([2, 3]);
   });
 
-  test('new servers join as non-voting members, which count for nothing (4.2.1)', () => {
+  test('new servers join as non-voting members, which do not count towards a quorum (4.2.1)', () => {
     const c = new InstantCluster([1, 2, 3].map(() => testInitial([1, 2], [], 1, [3])));
     c.elect(1);
     c.cut = (m) => m.from === 2 || m.to === 2;
@@ -210,7 +210,7 @@ describe('4 membership changes', () => {
   });
 
   test.each([0, 1, 2])(
-    'whoever leads leaves a joint configuration (leader lost in phase %d)',
+    'any leader leaves a joint configuration (leader lost in phase %d)',
     (phase) => {
       const c = new InstantCluster([1, 2, 3, 4].map(() => testInitial([1, 2, 3])));
       c.elect(1);
@@ -219,7 +219,7 @@ describe('4 membership changes', () => {
         { type: ADD_VOTER, slot: 4 },
       ];
       change(c, 1, demote, ConfChangeTransition.JOINT_AUTO_LEAVE);
-      // Phase 0: nothing has left the leader; 1: the change is out; 2: it is committed and applied.
+      // Phase 0: the change is not sent. Phase 1: it is sent. Phase 2: it is committed and applied.
       if (phase > 0) {
         for (const m of c.ready(1)) c.at(m.to).step(m);
         if (phase > 1) {
@@ -258,7 +258,7 @@ describe('6.4 read-only queries', () => {
     expect(c.at(1).reads).toEqual([{ context: 1, index: 1 }]);
   });
 
-  test('it needs a round of heartbeats acknowledged by a majority after the read has come', () => {
+  test('a majority must acknowledge a round of heartbeats sent after the read arrived', () => {
     const c = InstantCluster.of(3);
     c.elect(1);
     c.at(1).node.readIndex(1);
@@ -266,7 +266,7 @@ describe('6.4 read-only queries', () => {
       [HEARTBEAT, 1],
       [HEARTBEAT, 1],
     ]);
-    // An answer to a context that was never sent, and one to an older, confirm nothing.
+    // Responses with an older context, or one that was never sent, confirm nothing.
     for (const context of [0, 7]) {
       c.at(1).step(testMessage(HEARTBEAT_RESPONSE, 2, 1, 2, { context }));
       c.at(1).step(testMessage(APPEND_RESPONSE, 2, 1, 2, { index: 1 }));
@@ -289,7 +289,7 @@ describe('6.4 read-only queries', () => {
     expect(c.at(1).reads.map((r) => r.context)).toContain(51);
   });
 
-  test('followers ask the leader for a read index; a lost question is given up in time', () => {
+  test('followers request a read index from the leader, and a lost request times out', () => {
     const c = InstantCluster.of(3);
     c.elect(1);
     c.propose(1, 'x');
@@ -303,7 +303,7 @@ describe('6.4 read-only queries', () => {
     expect([c.at(3).reads.length, c.at(3).readsDropped]).toEqual([1, [6]]);
   });
 
-  test('an answer meant for a member before its restart fits none of its questions after', () => {
+  test('a response to a request from before a restart matches no later request', () => {
     const c = InstantCluster.of(3);
     c.elect(1);
     c.at(3).node.readIndex(1);
@@ -334,7 +334,7 @@ describe('9.6 preventing disruptions when a server rejoins', () => {
     expect([c.leader(), c.at(3).node.term, c.at(3).node.leader]).toEqual([1, 2, 1]);
   });
 
-  test('a pre-vote changes nothing durable at the one who grants it', () => {
+  test('granting a pre-vote changes no durable state', () => {
     const c = InstantCluster.of(3);
     c.at(2).step(testMessage(PRE_VOTE, 1, 2, 2));
     const [answer] = c.ready(2);

@@ -1,6 +1,6 @@
 /**
- * Tests named after sentences of Diego Ongaro's thesis, "Consensus: Bridging Theory and Practice"
- * (2014), by section.
+ * Tests named after statements in Diego Ongaro's thesis, "Consensus: Bridging Theory and Practice"
+ * (2014), grouped by section.
  */
 import { MessageType } from '@conclave/wire';
 import { Role } from './ready.js';
@@ -10,12 +10,12 @@ import { InstantCluster } from './testing/instant-cluster.js';
 const { APPEND, APPEND_RESPONSE, HEARTBEAT, VOTE, VOTE_RESPONSE } = MessageType;
 const plain = { preVote: false, checkQuorum: false };
 
-/** One member of three, on its own, with these terms in its log. */
+/** One isolated member of three, whose log has entries of the given terms. */
 function alone(terms: number[] = [], term = 1): InstantCluster {
   return new InstantCluster([testInitial([1, 2, 3], terms, term)], plain);
 }
 
-/** The answers a member gives to one message, its disk being instant. */
+/** Returns the member's responses to one message, with an instant disk. */
 function answers(c: InstantCluster, m: ReturnType<typeof testMessage>) {
   c.at(1).step(m);
   const out = c.ready(1);
@@ -224,11 +224,11 @@ describe('3.5 log replication', () => {
     expect(c.at(1).node.isLeader).toBe(true);
   });
 
-  test('entries that are there already are not cut off by an older, shorter append', () => {
+  test('an older, shorter append does not truncate matching entries', () => {
     const c = alone([1, 1, 1]);
     const fields = { index: 0, logTerm: 0, entries: [testEntry(1, 1)] };
     const [answer] = answers(c, testMessage(APPEND, 2, 1, 1, fields));
-    // Only what this message proves is acknowledged.
+    // The response acknowledges only what this message verifies.
     expect(answer).toMatchObject({ index: 1, reject: false });
     expect(c.at(1).node.lastIndex).toBe(3);
   });
@@ -283,7 +283,7 @@ describe('3.6 safety', () => {
 });
 
 describe('3.8 persisted state and server restarts', () => {
-  test('a server persists its term and vote before it answers or asks for votes', () => {
+  test('a server persists its term and vote before it grants or requests votes', () => {
     const c = alone();
     c.at(1).step(testMessage(VOTE, 2, 1, 2));
     expect(c.ready(1)).toEqual([]);
@@ -313,7 +313,7 @@ describe('3.8 persisted state and server restarts', () => {
     c.at(1).step(testMessage(APPEND, 2, 1, 1, fields));
     expect(c.ready(1)).toEqual([]);
     expect(c.at(1).node.commit).toBe(2);
-    // What is not durable here is not given out to be applied either.
+    // Entries that are not durable locally are not applied either.
     expect(
       c
         .at(1)

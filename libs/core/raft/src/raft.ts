@@ -1,7 +1,6 @@
 /**
- * The state of one Raft node. The rules that move it are plain functions over this object, split by
- * role: step*.ts (messages), election.ts, replication.ts, commit.ts, reads.ts, transfer.ts,
- * membership.ts, snapshot.ts. Outputs collect here until `RawNode.ready` takes them.
+ * The state of one Raft node. The algorithm consists of plain functions over this object, in
+ * `step/` and in one file per topic. Outputs accumulate here until `RawNode.ready` returns them.
  */
 import { type Index, Random, type Term } from '@conclave/base';
 import type { Entry, RaftMessage } from '@conclave/wire';
@@ -40,47 +39,55 @@ export class Raft {
   vote: Slot;
   leader: Slot = 0;
 
-  /** Ticks since the node began. */
+  /** Ticks since the node started. */
   tick = 0;
-  /** Follower: ticks since the leader was heard of. Leader: since CheckQuorum last looked. */
+  /**
+   * Follower: ticks since the last message from the leader. Leader: since the last quorum check.
+   */
   electionElapsed = 0;
   heartbeatElapsed = 0;
-  /** In [electionTicks, 2 * electionTicks), drawn anew at every change of role or term. */
+  /** In [electionTicks, 2 * electionTicks). Randomized again whenever the role or term changes. */
   electionTimeout = 0;
 
-  /** Leader: where leadership is being handed to; 0 for nobody. */
+  /** Leader: the target of the leadership transfer in progress, or 0. */
   leadTransferee: Slot = 0;
   /** Leader: a configuration change may be proposed once this index is applied. */
   pendingConfIndex: Index = 0;
   /**
-   * Leader: changes that followers sent on while another one was under way, the oldest first.
-   * Invariant: empty on everybody else, and at most HELD_CHANGES_MAX.
+   * Leader: configuration changes that were forwarded while another was pending, oldest first.
+   * Invariant: at most QUEUED_CHANGES_MAX, and empty in any other role.
    */
   heldChanges: Uint8Array[] = [];
-  /** Leader: bytes of its entries that are not committed. */
+  /** Leader: the size of the uncommitted entries. */
   uncommittedBytes = 0;
-  /** Leader: the append that opened the term; reads and changes need it committed. */
+  /**
+   * Leader: the first entry of this term. Reads and configuration changes wait for it to commit.
+   */
   termFirstIndex: Index = 0;
-  /** Follower: told to take over, which it does when its configuration changes are applied, up to
-   *  this tick; 0: not told. */
+  /**
+   * Follower: the last tick at which a deferred TIMEOUT_NOW is still valid, or 0. It is deferred
+   * while a committed configuration change is unapplied.
+   */
   takeOverUntil = 0;
 
-  /** What the others held in terms that are over, as we know it. */
+  /** The watermark of each peer, as observed by this node. */
   readonly held: Map<Slot, Held>;
-  /** Started again and not sure yet that nothing was lost; null: sure, or nobody can tell. */
+  /** The rollback check in progress after a restart, or null. */
   recall: Recall | null;
-  /** The log lacks what this node acknowledged. It takes no part any more. */
+  /**
+   * Whether the log has lost acknowledged entries. If so, the node ignores all messages and ticks.
+   */
   wentBack = false;
 
-  /** The snapshot being installed; null if there is none. */
+  /** The snapshot being installed, or null. */
   installing: SlotSnapshotMeta | null = null;
-  /** Configuration changes applied or refused since the last `appliedTo`. */
+  /** Configuration changes applied or rejected since the last `appliedTo`. */
   confChangesHandled = 0;
-  /** Id of the outstanding read for apply, or 0. */
+  /** The ID of the pending `EntriesRequest` for entries to apply, or 0. */
   applyReading = 0;
-  /** Entries that were read back for apply. */
+  /** Entries to apply that were read from disk. */
   applyRead: readonly Entry[] = [];
-  /** Bytes given out to be applied and not yet reported, by batch. */
+  /** The batches that were returned to be applied and are not yet reported as applied. */
   applyBatches: { last: Index; bytes: number }[] = [];
   applyingBytes = 0;
   lastReadId = 0;
@@ -92,7 +99,7 @@ export class Raft {
   entriesRequests: EntriesRequest[] = [];
   snapshotsToSend: Slot[] = [];
   snapshotToInstall: SlotSnapshotMeta | null = null;
-  /** Leader: there is something new to send to everybody. */
+  /** Leader: whether there are new entries or a new commit index to broadcast. */
   broadcastPending = false;
 
   constructor(config: RaftConfig, initial: RaftInitialState, probe: RaftProbe) {
@@ -103,7 +110,7 @@ export class Raft {
     this.diskStallTicks =
       config.diskStallTicks === 0 ? config.electionTicks : config.diskStallTicks;
     const { hardState, cut, applied, entries } = initial;
-    // The commit index rides along with other writes, so apply may be ahead of what was stored.
+    // The commit index is persisted only along with other writes, so `applied` may be ahead of it.
     const commit = Math.max(hardState.commit, applied, cut.index);
     this.log = new RaftLog(cut.index, cut.term, applied, commit, entries);
     this.unstable = new Unstable(hardState, this.log.lastIndex);
@@ -126,18 +133,18 @@ export class Raft {
     this.electionTimeout = this.config.electionTicks + this.random.below(this.config.electionTicks);
   }
 
-  /** True if a write of ours has not become durable within the bound. */
+  /** Whether a log write has been pending for `diskStallTicks` or longer. */
   get isDiskStalled(): boolean {
     const age = this.unstable.age(this.tick, this.term, this.vote, this.log.lastIndex);
     return age >= this.diskStallTicks;
   }
 
-  /** Sends at once: for what vouches for nothing on disk. */
+  /** Sends a message that does not depend on durable state. */
   send(message: RaftMessage): void {
     this.messages.push(message);
   }
 
-  /** Sends once our term and vote are durable. */
+  /** Sends a message once the term and vote are durable. */
   sendAfterTerm(message: RaftMessage): void {
     if (this.unstable.durableTerm === this.term && this.unstable.durableVote === this.vote) {
       this.send(message);
@@ -146,7 +153,7 @@ export class Raft {
     }
   }
 
-  /** Sends once everything up to now is durable: term, vote and the whole log. */
+  /** Sends a message once the term, the vote and the whole current log are durable. */
   sendAfterAppend(message: RaftMessage): void {
     if (this.unstable.isClean(this.term, this.vote, this.log.lastIndex)) this.send(message);
     else this.unstable.addMessage(message, this.tick);

@@ -1,6 +1,6 @@
 /**
- * How many entries a second three members replicate with instant disks and network, for proposals of
- * one entry each, `BATCH` of them to a Ready. Run: bundle this file with esbuild and start it.
+ * Measures the entries per second that three members replicate with instant disks and network, with
+ * `batch` single-entry proposals per Ready. To run it, bundle this file with esbuild.
  */
 import { EntryType, type RaftMessage } from '@conclave/wire';
 import { RawNode } from './raw-node.js';

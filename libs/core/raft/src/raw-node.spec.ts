@@ -26,8 +26,8 @@ describe('a single node', () => {
   });
 });
 
-describe('birth', () => {
-  /** Three founders as committed changes to an empty configuration; a newcomer has nothing. */
+describe('bootstrap', () => {
+  /** Three initial members whose logs add them to an empty configuration, and one empty member. */
   function founded(): InstantCluster {
     const empty = testInitial([]);
     const entries = [1, 2, 3].map((slot): Entry => {
@@ -44,7 +44,7 @@ describe('birth', () => {
     ]);
   }
 
-  test('founders wait until they have applied who they are, then elect in term 2', () => {
+  test('initial members apply the initial configuration before they elect a leader in term 2', () => {
     const c = founded();
     c.at(1).node.campaign();
     expect(c.at(1).node.role).toBe(Role.FOLLOWER);
@@ -53,7 +53,7 @@ describe('birth', () => {
     expect([c.at(1).node.term, c.at(1).node.lastIndex]).toEqual([2, 4]);
   });
 
-  test('a newcomer replays the founders from the log and ends in the configuration of all', () => {
+  test('a new member replays the initial configuration from the log', () => {
     const c = founded();
     c.settle();
     c.elect(1);
@@ -67,11 +67,11 @@ describe('birth', () => {
 });
 
 describe('a stalled disk', () => {
-  test('a leader whose own append is not durable within diskStallTicks steps down and names another', () => {
+  test('a leader steps down and picks a successor if an append is not durable within diskStallTicks', () => {
     const c = InstantCluster.of(3, { diskStallTicks: 4 });
     c.elect(1);
     c.propose(1, 'x');
-    // Everything works but the leader's disk.
+    // Only the leader's disk is stalled.
     for (let n = 0; n < 4; n++) {
       expect(c.at(1).node.isLeader).toBe(true);
       c.at(1).node.tick();
@@ -88,7 +88,7 @@ describe('a stalled disk', () => {
     );
   });
 
-  test('and does not campaign before its disk is well again', () => {
+  test('a member does not campaign until its disk recovers', () => {
     const c = InstantCluster.of(3, { diskStallTicks: 4 });
     c.at(1).step(testMessage(APPEND, 2, 1, 1, { entries: [testEntry(1, 1)] }));
     c.ready(1);
@@ -99,7 +99,7 @@ describe('a stalled disk', () => {
     expect(c.at(1).node.role).toBe(Role.PRE_CANDIDATE);
   });
 
-  test('the bound counts from when an entry arose, though no Ready was ever taken', () => {
+  test('the stall is measured from the proposal, even if no Ready was taken', () => {
     const c = InstantCluster.of(3, { diskStallTicks: 4 });
     c.elect(1);
     c.propose(1, 'x');
@@ -116,7 +116,7 @@ describe('a stalled disk', () => {
   });
 });
 
-describe('what a peer sends is checked and ignored, never asserted', () => {
+describe('ignores invalid messages instead of asserting', () => {
   const gap: Entry[] = [testEntry(1, 2), testEntry(1, 4)];
   const falling: Entry[] = [testEntry(3, 2), testEntry(2, 3)];
   test.each<[string, Partial<RaftMessage>]>([
@@ -140,7 +140,7 @@ describe('what a peer sends is checked and ignored, never asserted', () => {
     expect(after).toEqual({ ...before, leader: after.leader });
   });
 
-  test('an acknowledgement beyond the log, a snapshot without a meta, a response from a stranger', () => {
+  test('an acknowledgement beyond the log, a snapshot without metadata, an unknown sender', () => {
     const c = InstantCluster.of(3);
     c.elect(1);
     c.at(1).step(testMessage(APPEND_RESPONSE, 2, 1, 2, { index: 99 }));
@@ -154,7 +154,7 @@ describe('what a peer sends is checked and ignored, never asserted', () => {
     expect(reasons).toEqual(expect.arrayContaining(['malformed', 'unknown-sender']));
   });
 
-  test('a snapshot whose configuration does not name the receiver is not installed', () => {
+  test('a snapshot whose configuration does not include the receiver', () => {
     const c = InstantCluster.of(3);
     const { confState } = testInitial([1, 2]);
     const meta = toWire({ index: 9, term: 1, confState });
@@ -163,7 +163,7 @@ describe('what a peer sends is checked and ignored, never asserted', () => {
     expect(c.at(3).installing).toBeNull();
   });
 
-  test('a second leader of one term is not followed', () => {
+  test('a second leader in the same term', () => {
     const c = InstantCluster.of(3);
     c.elect(1);
     c.at(2).step(
@@ -174,7 +174,7 @@ describe('what a peer sends is checked and ignored, never asserted', () => {
 });
 
 describe('bounds', () => {
-  test('a partitioned leader refuses proposals early and its log stays small', () => {
+  test('a partitioned leader rejects proposals early, so its log stays small', () => {
     const c = InstantCluster.of(3, { uncommittedBytesMax: 1000, checkQuorum: false });
     c.elect(1);
     c.cut = (m) => m.from === 1 || m.to === 1;
@@ -185,7 +185,7 @@ describe('bounds', () => {
     expect(c.at(1).node.lastIndex).toBe(11);
   });
 
-  test('reads that wait are bounded, and all are dropped when the lead is lost', () => {
+  test('pending reads are bounded, and are dropped when leadership is lost', () => {
     const c = InstantCluster.of(3);
     c.elect(1);
     c.cut = () => true;
@@ -197,7 +197,7 @@ describe('bounds', () => {
     expect(c.at(1).readsDropped.length).toBe(10_000);
   });
 
-  test('committed entries are given out in pages, and no more than can be swallowed', () => {
+  test('committed entries are returned in bounded batches, with backpressure', () => {
     const c = InstantCluster.of(1, { committedBytesMax: 100 });
     c.elect(1);
     for (let n = 0; n < 20; n++) c.propose(1, `v${n}`);
@@ -209,7 +209,7 @@ describe('bounds', () => {
     expect(c.at(1).data.length).toBe(20);
   });
 
-  test('a slow state machine does not fill the memory: what it has not applied is read back', () => {
+  test('entries are evicted and read back if the state machine is slow', () => {
     const c = InstantCluster.of(1, { committedBytesMax: 100, cacheBytesMax: 0 });
     c.elect(1);
     const reads: number[] = [];
@@ -231,7 +231,7 @@ describe('bounds', () => {
 });
 
 describe('one-way partitions', () => {
-  /** All six directed links of three members, cut by the bits of `mask`. */
+  /** The six directed links between three members. Each bit of `mask` cuts one. */
   const links = [1, 2, 3].flatMap((a) =>
     [1, 2, 3].filter((b) => b !== a).map((b) => [a, b] as const),
   );
@@ -243,16 +243,16 @@ describe('one-way partitions', () => {
     [2, 3],
   ] as const;
 
-  test('under every one of 64 masks terms stay quiet, and after it there is a leader and a commit', () => {
+  test('for all 64 partitions, terms grow slowly and the cluster commits after healing', () => {
     for (let mask = 0; mask < 64; mask++) {
       const c = InstantCluster.of(3);
       c.elect(1);
       c.cut = (m) => !open(mask, m.from, m.to);
       c.tick(120);
       const term = Math.max(...[1, 2, 3].map((slot) => c.at(slot).node.term));
-      // At most one new term an election timeout.
+      // At most one new term per election timeout.
       expect(term).toBeLessThanOrEqual(2 + 12);
-      // A member linked both ways with both others and with a whole log can always lead.
+      // A member that is connected to both others in both directions can always be elected.
       const hub = [1, 2, 3].some((h) =>
         pairs.every(([a, b]) => (a !== h && b !== h) || (open(mask, a, b) && open(mask, b, a))),
       );
@@ -267,8 +267,8 @@ describe('one-way partitions', () => {
   });
 });
 
-describe('a member that starts again from its log', () => {
-  /** Everything up to 3 is applied; entry 4 is not committed. `from`: the first one in memory. */
+describe('a restarted member', () => {
+  /** Entries up to 3 are applied, and entry 4 is uncommitted. `from` is the first one in memory. */
   function restarted(from: number): RawNode {
     const initial = testInitial([1, 2], [1, 1, 1, 1]);
     const entries = initial.entries.slice(from - 1);
@@ -276,7 +276,7 @@ describe('a member that starts again from its log', () => {
     return new RawNode(testConfig(1), { ...initial, hardState, applied: 3, entries });
   }
 
-  test('tells with a refused vote how far it is committed, if it was given the applied entry', () => {
+  test('includes its commit index in a vote rejection if the last applied entry is in memory', () => {
     const told = [3, 4].map((from) => {
       const node = restarted(from);
       node.step(testMessage(MessageType.PRE_VOTE, 2, 1, 2, { index: 3, logTerm: 1 }));
@@ -289,7 +289,7 @@ describe('a member that starts again from its log', () => {
     ]);
   });
 
-  test('learns the commit index from whoever refuses a vote, be its term an earlier one', () => {
+  test('learns the commit index from a vote rejection, even one of an earlier term', () => {
     const hardState = { term: 5, vote: 0, commit: 3 };
     const node = new RawNode(testConfig(1), { ...testInitial([1, 2], [1, 1, 1, 1]), hardState });
     const { PRE_VOTE_RESPONSE } = MessageType;
@@ -300,13 +300,13 @@ describe('a member that starts again from its log', () => {
   });
 });
 
-describe('a silent leader', () => {
+describe('an unresponsive leader', () => {
   const hears = (node: RawNode): void => {
     node.step(testMessage(HEARTBEAT, 2, 1, 1));
     expect(node.leader).toBe(2);
   };
 
-  test('is not named any more by a learner, which cannot campaign, after two timeouts', () => {
+  test('is forgotten by a learner after two election timeouts', () => {
     const node = new RawNode(testConfig(1), testInitial([2, 3], [], 1, [1]));
     hears(node);
     for (let i = 0; i < 20; i++) node.tick();
@@ -314,7 +314,7 @@ describe('a silent leader', () => {
     hears(node);
   });
 
-  test('is not named any more by a follower that may not campaign because its disk hangs', () => {
+  test('is forgotten by a follower that cannot campaign because its disk is stalled', () => {
     const node = new RawNode(testConfig(1, { diskStallTicks: 5 }), testInitial([1, 2, 3]));
     hears(node);
     const entries = [testEntry(1, 1)];
@@ -326,7 +326,7 @@ describe('a silent leader', () => {
 });
 
 describe('outputs', () => {
-  test('a Ready is given once, and what it holds is never changed after', () => {
+  test('a Ready is returned once and is never modified afterwards', () => {
     const node = new RawNode(testConfig(1), testInitial([1, 2, 3]));
     node.campaign();
     const ready = node.ready();
@@ -338,7 +338,7 @@ describe('outputs', () => {
     expect(JSON.stringify(ready)).toBe(before);
   });
 
-  test('the same entry object is in the log, in messages and in the hands of apply', () => {
+  test('entry data is not copied', () => {
     const c = InstantCluster.of(1);
     c.elect(1);
     const data = new Uint8Array([1, 2, 3]);
@@ -347,7 +347,7 @@ describe('outputs', () => {
     expect(c.at(1).appends.at(-1)?.entries.at(-1)?.data).toBe(data);
   });
 
-  test('a restarted leader is elected again at once by those who still follow it', () => {
+  test('a restarted leader is re-elected immediately by its followers', () => {
     const c = InstantCluster.of(3);
     c.elect(1);
     c.at(1).crash();
@@ -356,7 +356,7 @@ describe('outputs', () => {
     expect(c.at(1).node.term).toBe(3);
   });
 
-  test('a leader counts only messages that it received for CheckQuorum', () => {
+  test('CheckQuorum counts only received messages', () => {
     const c = InstantCluster.of(3);
     c.elect(1);
     c.cut = (m) => m.to === 1;
@@ -367,7 +367,7 @@ describe('outputs', () => {
     expect(c.events.some(({ event }) => event.kind === 'quorum-lost')).toBe(true);
   });
 
-  test('a heartbeat tells each peer no more than it is known to have', () => {
+  test("a heartbeat's commit index does not exceed the peer's match index", () => {
     const c = InstantCluster.of(3);
     c.elect(1);
     c.cut = (m) => m.to === 3;

@@ -1,10 +1,10 @@
 /**
- * `RawNode`: Raft as a pure state machine, one object for one member. Inputs are method calls,
- * outputs a `Ready`. It never waits, knows no clock, no disk and no network; chance is its seed.
+ * Raft for one member, as a deterministic state machine. Inputs are method calls, and the output is
+ * a `Ready`. It has no clock, disk or network, and its only randomness comes from the seed.
  *
- *     inputs: tick, step, propose, readIndex, ..., and completions: appendDone, appliedTo,
- *             entriesRead, snapshotInstalled
- *     then:   while (node.hasReady()) handle(node.ready())
+ *   inputs:       tick, step, propose, readIndex, ...
+ *   completions:  appendDone, appliedTo, entriesRead, snapshotInstalled
+ *   afterwards:   while (node.hasReady()) handle(node.ready())
  */
 import { assert, assertLe, type Index, type Term } from '@conclave/base';
 import {
@@ -79,7 +79,7 @@ export class RawNode {
     return this.#raft.term;
   }
 
-  /** 0: unknown. */
+  /** The current leader, or 0 if it is unknown. */
   get leader(): Slot {
     return this.#raft.leader;
   }
@@ -97,8 +97,8 @@ export class RawNode {
   }
 
   /**
-   * One unit of time passes, or as many as `restTicks` allowed to sleep over. After a pause of the process,
-   * no more than if there had been none.
+   * Advances logical time by one tick, or by as many as `idleTicks` allowed. After a process pause,
+   * the caller must not pass more ticks than it would have without the pause.
    */
   tick(ticks = 1): void {
     tick(this.#raft, ticks);
@@ -109,20 +109,20 @@ export class RawNode {
     return this.#raft.isDiskStalled;
   }
 
-  /** How many ticks may pass at once, as things are now; of a part of one the rest is slept as well. */
+  /** How many ticks the caller may sleep before the next `tick`. May be fractional. */
   get restTicks(): number {
     return restTicks(this.#raft);
   }
 
   /**
-   * A message of a peer arrives. For SNAPSHOT, `snapshot` is the message's with slots for ids. What
-   * makes no sense is ignored.
+   * Handles a message from a peer, and ignores it if it is invalid. For SNAPSHOT, `snapshot` is the
+   * message's metadata with slots instead of member IDs.
    */
   step(message: RaftMessage, snapshot: SlotSnapshotMeta | null = null): void {
     step(this.#raft, message, snapshot);
   }
 
-  /** All entries or none; a follower sends them on to its leader (`index` 0). */
+  /** Proposes all entries or none. A follower forwards them to the leader and returns index 0. */
   propose(entries: readonly ProposedEntry[]): ProposeResult {
     for (const entry of entries) {
       assert(entry.type === EntryType.NORMAL, 'propose: changes go through proposeConfChange');
@@ -130,7 +130,7 @@ export class RawNode {
     return propose(this.#raft, entries, false);
   }
 
-  /** `data` is the encoded `change`, the bytes of its entry. At most one is in flight. */
+  /** `data` is the encoded `change`. At most one configuration change can be pending. */
   proposeConfChange(data: Uint8Array, change: SlotConfChange): ProposeResult {
     assert(
       change.transition !== ConfChangeTransition.SOLE,
@@ -140,43 +140,48 @@ export class RawNode {
     return propose(this.#raft, [entry], change.changes.length === 0);
   }
 
-  /** Starts an election now, if this node may. */
+  /** Starts an election now, if this node can campaign. */
   campaign(): void {
     campaign(this.#raft);
   }
 
-  /** What makes `change` impossible for the configuration in force; null if nothing does. */
+  /** Returns why `change` is invalid in the current configuration, or null if it is valid. */
   checkConfChange(change: SlotConfChange): ConfChangeRefusal | null {
     const result = changeConf(this.#raft.tracker.confState, change);
     return result.ok ? null : result.code;
   }
 
-  /** At apply of a committed change that `checkConfChange` admits. Answers the new configuration. */
+  /**
+   * Applies a committed change that passed `checkConfChange`, and returns the new configuration.
+   */
   applyConfChange(change: SlotConfChange): SlotConfState {
     return applyConfChange(this.#raft, change);
   }
 
-  /** At apply of a committed change that was refused: it changes nothing. */
+  /** Skips a committed change that failed validation. */
   rejectConfChange(): void {
     this.#raft.confChangesHandled++;
   }
 
-  /** Asks for a linearizable read; false if no leader is known. Numbers are never used twice. */
+  /**
+   * Requests a read index. Returns false if there is no leader or too many reads are pending. The
+   * caller must never reuse a context.
+   */
   readIndex(context: number): boolean {
     return requestRead(this.#raft, context);
   }
 
-  /** On a follower only for itself (`to` its own slot): asks the leader. */
+  /** A follower can only request a transfer to itself, which it forwards to the leader. */
   transferLeader(to: Slot): TransferResult {
     return transferLeader(this.#raft, to);
   }
 
-  /** A follower acts as if it had not heard of its leader; term, vote and timer stay. */
+  /** Makes a follower forget its leader, without changing its term, vote or election timer. */
   forgetLeader(): void {
     if (this.#raft.role === Role.FOLLOWER) setLeader(this.#raft, 0);
   }
 
-  /** Append `sequence`, and every one before it, is durable; its messages have been sent. */
+  /** Reports that all appends up to `sequence` are durable and their messages have been sent. */
   appendDone(sequence: number): void {
     const r = this.#raft;
     r.unstable.appendDone(sequence);
@@ -188,7 +193,7 @@ export class RawNode {
     evict(r);
   }
 
-  /** Everything up to `index` is applied. A report that is no news is ignored. */
+  /** Reports that all entries up to `index` are applied. A stale report is ignored. */
   appliedTo(index: Index): void {
     const r = this.#raft;
     if (index <= r.log.applied) return;
@@ -203,7 +208,7 @@ export class RawNode {
     }
   }
 
-  /** The answer to an EntriesRequest; empty if the entries are gone. An old answer is ignored. */
+  /** Completes an `EntriesRequest`, with no entries if they were cut. A stale result is ignored. */
   entriesRead(id: number, entries: readonly Entry[]): void {
     const r = this.#raft;
     if (id === r.applyReading) {
@@ -219,40 +224,41 @@ export class RawNode {
   }
 
   /**
-   * The snapshot of `snapshotToInstall` is installed. Earlier appends were done or are void: the
-   * durable log is exactly the cut at `meta`, with the term and vote of the last append.
+   * Reports that `snapshotToInstall` is installed. Earlier appends must be complete or void, so
+   * that the durable log is empty, starts after `meta`, and has the term and vote of the last
+   * append.
    */
   snapshotInstalled(meta: SlotSnapshotMeta): void {
     snapshotInstalled(this.#raft, meta);
   }
 
-  /** The snapshot of `snapshotToInstall` will not come. */
+  /** Reports that `snapshotToInstall` could not be installed. */
   snapshotFailed(): void {
     snapshotFailed(this.#raft);
   }
 
   /**
-   * The snapshot for a peer named in `snapshotsToSend` is chosen: announces it. False if it is not
-   * wanted any more. `meta` goes out as it is, with member ids.
+   * Announces the snapshot for a peer listed in `snapshotsToSend`. Returns false if it is no longer
+   * needed. `meta` has member IDs and is sent unchanged.
    */
   sendSnapshot(to: Slot, meta: SnapshotMeta): boolean {
     return announceSnapshot(this.#raft, to, meta);
   }
 
-  /** The snapshot for `slot` was sent whole, or was not. */
+  /** Reports whether the snapshot for `slot` was sent completely. */
   reportSnapshot(slot: Slot, ok: boolean): void {
     snapshotReported(this.#raft, slot, ok);
   }
 
-  /** Messages to `slot` were lost: go slow until it answers. */
+  /** Reports that messages to `slot` were lost. The leader falls back to probing. */
   reportUnreachable(slot: Slot): void {
     const peer = this.#raft.tracker.get(slot);
     if (this.isLeader && peer?.state === 'replicate') peer.becomeProbe();
   }
 
   /**
-   * `slot` can be reached again. A member that was just started hears of its leader now and not with the
-   * next heartbeat, and its answer brings what it lacks.
+   * Reports that `slot` is reachable again. The leader sends a heartbeat immediately, so that a
+   * restarted member starts to catch up without waiting for the next one.
    */
   reportReachable(slot: Slot): void {
     const r = this.#raft;
@@ -261,13 +267,13 @@ export class RawNode {
     askHeld(r, slot);
   }
 
-  /** What `slot` held, to be given to the next run; undefined: it never answered us. */
+  /** Returns the watermark of `slot`, if any. The caller persists it for the next start. */
   heldBy(slot: Slot): Held | undefined {
     noteAllHeld(this.#raft);
     return this.#raft.held.get(slot);
   }
 
-  /** The durable log now begins behind `index`, which is applied. */
+  /** Reports that the durable log now starts after `index`, which must be applied. */
   logCut(index: Index, term: Term): void {
     this.#raft.log.cut(index, term);
   }
@@ -289,7 +295,7 @@ export class RawNode {
     );
   }
 
-  /** Takes out everything that is to be done. */
+  /** Returns and clears all pending output. */
   ready(): Ready {
     const r = this.#raft;
     if (r.role === Role.LEADER) {
@@ -324,7 +330,7 @@ export class RawNode {
     return ready;
   }
 
-  /** A picture of the whole; allocates, so not for the hot path. */
+  /** Returns the node's status. It allocates, so avoid it on hot paths. */
   status(): RaftStatus {
     return raftStatus(this.#raft);
   }

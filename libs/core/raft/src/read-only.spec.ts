@@ -1,4 +1,4 @@
-/** The books of linearizable reads: each is answered or dropped, once. */
+/** Every read must be completed or dropped exactly once. */
 import { READS_WAITING_MAX } from './config.js';
 import { ForwardedReads, ReadOnly } from './read-only.js';
 
@@ -17,7 +17,7 @@ describe('ReadOnly', () => {
     expect([reads.length, reads.needsRound]).toEqual([0, false]);
   });
 
-  test('what waits for a commit in the term joins the next round, once', () => {
+  test("a read that waits for the term's first commit joins the next round once", () => {
     const reads = new ReadOnly();
     reads.add(1, 100, -1);
     expect(reads.needsRound).toBe(false);
@@ -29,13 +29,13 @@ describe('ReadOnly', () => {
     expect(reads.length).toBe(0);
   });
 
-  test('an index of 0 is one: nothing was ever committed', () => {
+  test('treats 0 as a valid index', () => {
     const reads = new ReadOnly();
     reads.add(1, 100, 0);
     expect(reads.needsRound).toBe(true);
   });
 
-  test('drops everything, and tells what it had asked itself', () => {
+  test('drops all requests and returns the local contexts', () => {
     const reads = new ReadOnly();
     reads.add(1, 100, 7);
     reads.add(2, 200, 7);
@@ -51,7 +51,7 @@ describe('ReadOnly', () => {
     expect(reads.needsRound).toBe(false);
   });
 
-  test('takes so many and no more', () => {
+  test('limits the number of pending reads', () => {
     const reads = new ReadOnly();
     for (let n = 1; n <= READS_WAITING_MAX; n++) expect(reads.add(1, n, 7)).toBe(true);
     expect(reads.add(1, 0, 7)).toBe(false);
@@ -59,14 +59,14 @@ describe('ReadOnly', () => {
 });
 
 describe('ForwardedReads', () => {
-  test('an answer fits the number that was sent, once', () => {
+  test('matches a response to its request once', () => {
     const reads = new ForwardedReads(500);
     const [a, b] = [reads.add(7, 1), reads.add(0, 1)];
     expect([a, b]).toEqual([501, 502]);
     expect([reads.take(b), reads.take(b), reads.take(500), reads.take(a)]).toEqual([0, -1, -1, 7]);
   });
 
-  test('those asked at or before a tick end, later ones stay', () => {
+  test('expires only the requests made at or before a tick', () => {
     const reads = new ForwardedReads(0);
     reads.add(7, 1);
     reads.add(8, 2);
@@ -77,7 +77,7 @@ describe('ForwardedReads', () => {
     expect(reads.take(third)).toBe(9);
   });
 
-  test('takes so many and no more', () => {
+  test('limits the number of pending reads', () => {
     const reads = new ForwardedReads(0);
     for (let n = 1; n <= READS_WAITING_MAX; n++) expect(reads.add(n, 1)).not.toBe(0);
     expect(reads.add(0, 1)).toBe(0);

@@ -1,44 +1,46 @@
 /**
- * ReadIndex (thesis 6.4): what a leader must know before it may say "read at this index".
+ * The bookkeeping for ReadIndex (thesis 6.4).
  *
- * The leader alone makes read contexts: a counter that never repeats. A heartbeat carries the
- * newest one; its answer confirms that one and every earlier one of the same term, for they were
- * sent before it. A read is answered once a quorum has confirmed the context given to it, and it
- * gets a context only after it has arrived, so no late answer to an earlier heartbeat can confirm
- * it. All reads that arrive between two rounds share one context.
+ * The leader numbers its heartbeat rounds with a counter that never repeats, and sends the latest
+ * number as the heartbeat's context. A response confirms that round and all earlier ones of the
+ * term. A read completes when a quorum has confirmed its round. That round starts after the read
+ * arrives, so a late response to an earlier heartbeat cannot confirm it. All reads that arrive
+ * between two rounds share one round.
  *
- * Invariants: contexts of `#pending` rise; requests of a leader that has committed nothing in its
- * own term wait without an index.
+ * Invariants: the rounds in `#pending` never decrease. Requests have no index until the leader has
+ * committed an entry in its own term.
  */
 import { assertLe, BoundedQueue, type Index } from '@conclave/base';
 import { READS_WAITING_MAX } from './config.js';
 import type { Slot } from './ready.js';
 
 export interface ReadRequest {
-  /** Who asked; our own slot for local reads. */
+  /** The requesting member, which is this node for a local read. */
   readonly from: Slot;
-  /** The asker's own number. */
+  /** The requester's number for this read. */
   readonly context: number;
-  /** Commit index when it was asked; -1 until the leader has committed in its term. */
+  /**
+   * The commit index when the request arrived, or -1 until the leader has committed in its term.
+   */
   index: Index;
-  /** The leader's context that confirms it; 0 until the next round is sent. */
+  /** The heartbeat round that confirms this request, or 0 until that round starts. */
   round: number;
 }
 
 export class ReadOnly {
-  /** The newest context sent. Never reset: unique over all terms of this process. */
+  /** The latest round. It is never reset, so it is unique across the terms of this process. */
   round = 0;
   readonly #pending = new BoundedQueue<ReadRequest>(READS_WAITING_MAX);
   /** Requests with an index that wait for the next round. */
   #fresh: ReadRequest[] = [];
-  /** Requests without an index: nothing is committed in this term yet. */
+  /** Requests that wait for the first commit of this term. */
   #waiting: ReadRequest[] = [];
 
   get length(): number {
     return this.#pending.length + this.#fresh.length + this.#waiting.length;
   }
 
-  /** False if there are too many. `index` -1: no commit in this term yet. */
+  /** Returns false if too many reads are pending. `index` is -1 before the term's first commit. */
   add(from: Slot, context: number, index: Index): boolean {
     if (this.length >= READS_WAITING_MAX) return false;
     const request = { from, context, index, round: 0 };
@@ -47,7 +49,7 @@ export class ReadOnly {
     return true;
   }
 
-  /** The leader committed in its own term: those that waited read at `commit` or later. */
+  /** Assigns `commit` to the requests that were waiting for the first commit of this term. */
   committed(commit: Index): void {
     for (const request of this.#waiting) {
       request.index = commit;
@@ -60,7 +62,7 @@ export class ReadOnly {
     return this.#fresh.length > 0;
   }
 
-  /** Starts a round for all fresh requests; answers its context. */
+  /** Starts a round for all fresh requests, and returns its number. */
   startRound(): number {
     this.round++;
     for (const request of this.#fresh) {
@@ -71,7 +73,7 @@ export class ReadOnly {
     return this.round;
   }
 
-  /** The next request whose round a quorum has confirmed up to `confirmed`, taken out. */
+  /** Removes and returns the oldest request if its round is at most `confirmed`. */
   takeConfirmed(confirmed: number): ReadRequest | undefined {
     const oldest = this.#pending.peek();
     if (oldest === undefined || oldest.round > confirmed) return undefined;
@@ -79,7 +81,7 @@ export class ReadOnly {
     return this.#pending.shift();
   }
 
-  /** Drops everything; answers the numbers that `self` had asked under. */
+  /** Drops all requests, and returns the contexts of those made by `self`. */
   drop(self: Slot): readonly number[] {
     const dropped: number[] = [];
     let request = this.#pending.shift();
@@ -101,19 +103,19 @@ interface Forwarded {
 }
 
 /**
- * Reads that a follower has sent on to its leader. On the wire they carry a number of their own,
- * started at a random point, so an answer that was meant for this member before a restart fits none.
+ * The reads that a follower has forwarded to the leader. Each is sent with a request number that
+ * starts at a random value, so that a response to a request from before a restart matches none.
  */
 export class ForwardedReads {
   #next: number;
-  /** In order of asking, hence of age. */
+  /** In request order, so the oldest is first. */
   readonly #byNumber = new Map<number, Forwarded>();
 
   constructor(start: number) {
     this.#next = start;
   }
 
-  /** The number to send; 0 if there are too many. */
+  /** Returns the request number to send, or 0 if too many reads are pending. */
   add(context: number, tick: number): number {
     if (this.#byNumber.size >= READS_WAITING_MAX) return 0;
     const number = ++this.#next;
@@ -121,7 +123,7 @@ export class ForwardedReads {
     return number;
   }
 
-  /** The asker's number for an answer, taken out; -1 if it fits none. */
+  /** Removes the request and returns its context, or -1 if the number is unknown. */
   take(number: number): number {
     const found = this.#byNumber.get(number);
     if (found === undefined) return -1;
@@ -129,7 +131,7 @@ export class ForwardedReads {
     return found.context;
   }
 
-  /** Drops those asked at or before `tick`, into `dropped`. */
+  /** Removes the requests made at or before `tick`, and adds their contexts to `dropped`. */
   expire(tick: number, dropped: number[]): void {
     for (const [number, read] of this.#byNumber) {
       if (read.tick > tick) return;

@@ -1,13 +1,13 @@
 /**
- * The flow of linearizable reads (thesis 6.4) around `read-only.ts`: local and forwarded requests,
- * rounds of heartbeats, answers, and what is lost when the leader changes.
+ * Linearizable reads (thesis 6.4): local and forwarded requests, their completion, and dropping
+ * them when the leader changes. `read-only.ts` has the bookkeeping.
  */
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import { plainMessage, readIndexResponse } from './message.js';
 import type { Raft } from './raft.js';
 import { Role, type Slot } from './ready.js';
 
-/** Asks for a read index under the caller's number; false if no leader is known or too many wait. */
+/** Requests a read index. Returns false if there is no leader or too many reads are pending. */
 export function requestRead(r: Raft, context: number): boolean {
   if (r.role === Role.LEADER) return addRead(r, r.slot, context);
   if (r.leader === 0) return false;
@@ -17,19 +17,19 @@ export function requestRead(r: Raft, context: number): boolean {
   return true;
 }
 
-/** A leader takes a request of its own or of a follower. */
+/** Queues a local or forwarded request on the leader. */
 export function addRead(r: Raft, from: Slot, context: number): boolean {
   const added = r.reads.add(from, context, hasCommittedInTerm(r) ? r.log.commit : -1);
   if (added && hasCommittedInTerm(r)) answerReads(r);
   return added;
 }
 
-/** Until then a new leader does not know how far the log is committed (thesis 6.4, step 1). */
+/** Until this is true, a new leader's commit index may be stale (thesis 6.4, step 1). */
 export function hasCommittedInTerm(r: Raft): boolean {
   return r.log.commit >= r.termFirstIndex;
 }
 
-/** Answers what needs no round or has been confirmed. */
+/** Completes the reads that a quorum has confirmed. A single voter needs no heartbeats. */
 export function answerReads(r: Raft): void {
   if (r.tracker.isSingleton(r.slot)) r.reads.startRound();
   const own = r.tracker.get(r.slot);
@@ -47,7 +47,7 @@ export function answerReads(r: Raft): void {
   }
 }
 
-/** A follower gets the answer to a read it has sent on. */
+/** Handles the leader's response to a forwarded read. */
 export function readAnswered(r: Raft, m: RaftMessage): void {
   const context = m.from === r.leader ? r.forwarded.take(m.context) : -1;
   if (context < 0) {
@@ -57,17 +57,17 @@ export function readAnswered(r: Raft, m: RaftMessage): void {
   r.readStates.push({ context, index: m.index });
 }
 
-/** The leader's own reads are lost with the lead. */
+/** Drops the pending reads of a leader that steps down. */
 export function dropReads(r: Raft): void {
   if (r.reads.length > 0) r.readsDropped.push(...r.reads.drop(r.slot));
 }
 
-/** Reads sent to a leader that is none any more are lost. */
+/** Drops the reads that were forwarded to the previous leader. */
 export function dropForwarded(r: Raft): void {
   r.forwarded.expire(r.tick, r.readsDropped);
 }
 
-/** Forwarded reads without an answer for an election timeout are given up. */
+/** Drops forwarded reads that had no response within an election timeout. */
 export function expireForwarded(r: Raft): void {
   r.forwarded.expire(r.tick - r.config.electionTicks, r.readsDropped);
 }

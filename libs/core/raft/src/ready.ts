@@ -1,10 +1,12 @@
 import type { Index, Term } from '@conclave/base';
 import type { Entry, EntryType, RaftMessage } from '@conclave/wire';
 
-/** A member inside the raft room: a small number that the replica assigns. 0 is nobody. */
+/**
+ * A small integer that the replica assigns to each member in place of its 64-bit ID. 0 means none.
+ */
 export type Slot = number;
 
-/** `ConfState` of the wire room, with slots for ids. */
+/** A `ConfState` with slots instead of member IDs. */
 export interface SlotConfState {
   readonly voters: readonly Slot[];
   readonly learners: readonly Slot[];
@@ -15,7 +17,7 @@ export interface SlotConfState {
 
 export interface SlotHardState {
   readonly term: Term;
-  /** 0: no vote in this term. */
+  /** 0 if this node has not voted in this term. */
   readonly vote: Slot;
   readonly commit: Index;
 }
@@ -36,22 +38,24 @@ export type Role = (typeof Role)[keyof typeof Role];
 
 export interface SoftState {
   readonly role: Role;
-  /** 0: unknown. */
+  /** 0 if the leader is unknown. */
   readonly leader: Slot;
 }
 
 /**
- * One durable write. Appends are numbered from 1 and must become durable in order; when this one is,
- * first send its `messages`, then call `RawNode.appendDone(sequence)`.
+ * One durable write. Appends are numbered from 1 and must become durable in order. When one is
+ * durable, send its `messages` and then call `RawNode.appendDone(sequence)`.
  */
 export interface Append {
   readonly sequence: number;
-  /** Null when unchanged since the append before. */
+  /** Null if unchanged since the previous append. */
   readonly hardState: SlotHardState | null;
-  /** Contiguous; the first may overwrite entries of earlier appends (a conflict was truncated).
-   *  Without entries and hardState there is nothing to write: done when the append before is. */
+  /**
+   * Contiguous entries, which may overwrite those of earlier appends after a conflict. An append
+   * without entries and hard state is complete as soon as the previous one is.
+   */
   readonly entries: readonly Entry[];
-  /** Messages that vouch for this write (votes, acknowledgements): never sent before it is durable. */
+  /** Votes and acknowledgements, which must not be sent until this write is durable. */
   readonly messages: readonly RaftMessage[];
 }
 
@@ -62,7 +66,7 @@ export interface ReadState {
   readonly index: Index;
 }
 
-/** Entries that raft needs and no longer holds in memory; answer with `RawNode.entriesRead`. */
+/** A request for entries that are no longer in memory. Complete it with `RawNode.entriesRead`. */
 export interface EntriesRequest {
   readonly id: number;
   readonly lo: Index;
@@ -70,23 +74,27 @@ export interface EntriesRequest {
   readonly bytesMax: number;
 }
 
-/** What the replica does next. Everything is taken out: a Ready is given once. */
+/** The work that the caller must do next. Each item is returned only once. */
 export interface Ready {
   readonly softState: SoftState | null;
   readonly append: Append | null;
-  /** May be sent at once. */
+  /** Messages that may be sent immediately. */
   readonly messages: readonly RaftMessage[];
-  /** Committed, durable here, next to be applied, in order. Report with `appliedTo`. */
+  /** The next entries to apply, committed and locally durable. Report progress with `appliedTo`. */
   readonly committed: readonly Entry[];
   readonly readStates: readonly ReadState[];
-  /** Read requests (contexts) that were lost to a leader change: fail or retry under a new number. */
+  /** The contexts of reads that were lost. Fail them, or retry them with a new context. */
   readonly readsDropped: readonly number[];
   readonly entriesRequests: readonly EntriesRequest[];
-  /** The snapshot a leader announced and we accepted: fetch and install it, then call
-   *  `snapshotInstalled` or `snapshotFailed`. */
+  /**
+   * A snapshot that the leader announced and this node accepted. Receive and install it, then call
+   * `snapshotInstalled` or `snapshotFailed`.
+   */
   readonly snapshotToInstall: SlotSnapshotMeta | null;
-  /** Peers that need a snapshot from us: announce the one chosen with `sendSnapshot(slot, meta)`,
-   *  report with `reportSnapshot(slot, ok)`. */
+  /**
+   * Peers that need a snapshot. Announce it with `sendSnapshot`, and report the result with
+   * `reportSnapshot`.
+   */
   readonly snapshotsToSend: readonly Slot[];
 }
 
@@ -126,57 +134,64 @@ export interface RaftStatus {
   readonly applied: Index;
   readonly firstIndex: Index;
   readonly lastIndex: Index;
-  /** Last index durable here. */
+  /** The last index that is durable locally. */
   readonly durableIndex: Index;
   readonly leadTransferee: Slot;
   readonly confState: SlotConfState;
-  /** Empty unless leader. */
+  /** Empty unless this node is the leader. */
   readonly progress: readonly PeerProgress[];
 }
 
 export interface RaftConfig {
   readonly slot: Slot;
-  /** Ticks without a leader before an election; randomised in [n, 2n). Also the lease of CheckQuorum. */
+  /**
+   * The election timeout n, randomized in [n, 2n). Also the CheckQuorum interval and leader lease.
+   */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
   readonly preVote: boolean;
   readonly checkQuorum: boolean;
-  /** Bounds per message, per peer window, and for uncommitted proposals at the leader. */
+  /** Limits per message, per peer, and on the leader's uncommitted entries. */
   readonly messageBytesMax: number;
   readonly inflightMessagesMax: number;
   readonly inflightBytesMax: number;
   readonly uncommittedBytesMax: number;
-  /** Committed entries handed out per Ready. */
+  /** Maximum size of the committed entries in one Ready. */
   readonly committedBytesMax: number;
-  /** Entries held in memory behind the applied index for followers that lag a little. */
+  /** Maximum size of the applied entries that stay in memory for slightly lagging followers. */
   readonly cacheBytesMax: number;
-  /** A leader whose own append is not durable within this many ticks steps down; 0: electionTicks. */
+  /**
+   * A leader steps down if its append is not durable within this many ticks. 0 means
+   * `electionTicks`.
+   */
   readonly diskStallTicks: number;
   readonly disableProposalForwarding: boolean;
   readonly stepDownOnRemoval: boolean;
-  /** False: a leader takes any configuration change at any time. For tests of what follows. */
+  /** If false, a leader accepts any configuration change at any time. For tests only. */
   readonly confChangeValidation?: boolean;
-  /** For the randomised timeouts. */
+  /** Seeds the randomized election timeouts. */
   readonly seed: number;
 }
 
-/** What a member is known to have held: its term, and all that is committed up to `index`. */
+/** A lower bound on a member's durable state: its term, and the committed entries up to `index`. */
 export interface Held {
   readonly term: Term;
   readonly index: Index;
 }
 
-/** What `log` recovered. Entries are those in memory; older ones down to `cut.index` are on disk. */
+/**
+ * The recovered state. `entries` is the in-memory tail; earlier entries after `cut` are on disk.
+ */
 export interface RaftInitialState {
   readonly hardState: SlotHardState;
-  /** Everything up to and including this was cut from the log; index 0, term 0 at birth. */
+  /** The last entry that was removed from the log. Its index and term are 0 in a new cluster. */
   readonly cut: SlotSnapshotMeta;
   /** The configuration as of `applied`. */
   readonly confState: SlotConfState;
   readonly applied: Index;
   readonly entries: readonly Entry[];
-  /** It was started before: it asks the others what it held then (`recall.ts`). */
+  /** Whether the member has run before, in which case it performs the rollback check. */
   readonly restarted?: boolean;
-  /** What the others held, as this member remembers from earlier runs. */
+  /** The peers' watermarks, as persisted by earlier runs. */
   readonly held?: ReadonlyMap<Slot, Held>;
 }

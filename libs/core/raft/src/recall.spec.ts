@@ -1,21 +1,20 @@
-/** What a restarted member asks the others before it votes (`recall.ts`). */
 import { MessageType } from '@conclave/wire';
 import { testInitial, testMessage } from './testing/fixtures.js';
 import { LoneNode, brief } from './testing/lone-node.js';
 
 const { APPEND, APPEND_RESPONSE, HEARTBEAT_RESPONSE, PRE_VOTE } = MessageType;
-/** Of three, with five entries of term 2. */
+/** One of three members, with five entries, in term 2. */
 const RESTARTED = { ...testInitial([1, 2, 3], [1, 1, 2, 2, 2], 2), restarted: true };
 const QUESTION = 'HEARTBEAT_RESPONSE';
 
 interface Told {
-  /** In terms that are over. */
+  /** The watermark. */
   readonly held?: readonly [term: number, index: number];
-  /** In the term it leads. */
+  /** The responder's term, and our match index if it is the leader. */
   readonly led?: readonly [term: number, match: number];
 }
 
-/** The answer of a member to the question what we held. */
+/** Delivers a peer's response to the watermark request. */
 function tell(l: LoneNode, from: number, { held = [0, 0], led = [2, 0] }: Told = {}): void {
   const [logTerm, index] = held;
   const [context, commit] = led;
@@ -23,7 +22,7 @@ function tell(l: LoneNode, from: number, { held = [0, 0], led = [2, 0] }: Told =
 }
 
 describe('a restarted member', () => {
-  test('asks every other one, again each tick, until it has answered', () => {
+  test('queries every peer on each tick until it responds', () => {
     const l = new LoneNode(RESTARTED);
     expect(brief(l.turn())).toEqual([`${QUESTION} 2`, `${QUESTION} 3`]);
     tell(l, 2);
@@ -36,7 +35,7 @@ describe('a restarted member', () => {
     expect(l.turn()).toEqual([]);
   });
 
-  test('votes when all have answered, and for whoever asked meanwhile', () => {
+  test('responds to deferred vote requests once all peers have responded', () => {
     const l = new LoneNode(RESTARTED);
     l.hear(PRE_VOTE, 3, { index: 5, logTerm: 2 }, 3);
     tell(l, 2);
@@ -45,7 +44,7 @@ describe('a restarted member', () => {
     expect(brief(l.turn())).toEqual(['PRE_VOTE_RESPONSE 3']);
   });
 
-  test('votes after an election timeout though one is silent: it may be gone for good', () => {
+  test('votes after an election timeout even if a peer has not responded', () => {
     const l = new LoneNode(RESTARTED);
     l.hear(PRE_VOTE, 3, { index: 5, logTerm: 2 }, 3);
     tell(l, 3);
@@ -55,13 +54,13 @@ describe('a restarted member', () => {
     expect(brief(l.turn())).toContain('PRE_VOTE_RESPONSE 3');
   });
 
-  test('starts no election before', () => {
+  test('does not campaign during the check', () => {
     const l = new LoneNode(RESTARTED);
     l.node.campaign();
     expect(l.events).toEqual([{ kind: 'campaign-refused', reason: 'recalling' }]);
   });
 
-  test('that is the only voter waits for nobody', () => {
+  test('does not wait if it is the only voter', () => {
     const l = new LoneNode({ ...testInitial([1], [1, 1]), restarted: true });
     l.node.campaign();
     l.turn();
@@ -73,7 +72,7 @@ describe('a restarted member', () => {
     ['its term', { held: [3, 5] }, 5],
     ['an entry that a leader counts on', { led: [2, 6] }, 6],
     ['the term of a leader that it answered', { led: [3, 1] }, 1],
-  ])('that lost %s takes no part any more', (_, told, held) => {
+  ])('stops participating if it lost %s', (_, told, held) => {
     const l = new LoneNode(RESTARTED);
     l.turn();
     tell(l, 2, told);
@@ -83,10 +82,10 @@ describe('a restarted member', () => {
     expect(l.turn()).toEqual([]);
   });
 
-  test('is not blamed for what it acknowledged in this run, nor for what a leader made it drop', () => {
+  test('reports no rollback for entries from this run or entries that a leader truncated', () => {
     const l = new LoneNode(RESTARTED);
     const entry = { term: 3, index: 5, type: 0, data: new Uint8Array() } as const;
-    // The fifth entry was never committed: the leader of term 3 has another one.
+    // Entry 5 was never committed, and the leader of term 3 replaces it.
     l.hear(APPEND, 2, { index: 4, logTerm: 2, commit: 4, entries: [entry] }, 3);
     l.turn();
     tell(l, 3, { held: [2, 4], led: [2, 9] });
@@ -94,7 +93,7 @@ describe('a restarted member', () => {
     expect(l.kinds()).not.toContain('went-back');
   });
 
-  test('is told of what it lost though a new leader has given it back already', () => {
+  test('detects a rollback even after a new leader has restored the entries', () => {
     const l = new LoneNode({ ...testInitial([1, 2, 3], [1], 1), restarted: true });
     const entries = [2, 3].map((index) => ({
       ...{ term: 1, index, type: 0 as const },
@@ -107,14 +106,14 @@ describe('a restarted member', () => {
   });
 });
 
-describe('the others', () => {
+describe('a peer of a restarted member', () => {
   const ask = (l: LoneNode, from: number) => {
     l.turn();
     l.hear(HEARTBEAT_RESPONSE, from, {}, 0);
     return l.turn()[0];
   };
 
-  test('a leader tells what was acknowledged to it; when its term is over, what is committed of it', () => {
+  test('reports the match index while it leads, and the committed part of it afterwards', () => {
     const l = new LoneNode(testInitial([1, 2, 3]));
     l.lead(2);
     l.propose('a', 'b');
@@ -127,7 +126,7 @@ describe('the others', () => {
     );
     l.hear(APPEND, 3, { index: 3, logTerm: 2 }, 4);
     l.turn();
-    // It leads now, so it was in that term.
+    // Slot 3 is now the leader, so it has reached term 4.
     const held = { logTerm: 4, index: 2, context: 4 };
     expect(ask(l, 3)).toMatchObject({ ...held, commit: 0 });
     expect([l.node.heldBy(2), l.node.heldBy(3)]).toEqual([
@@ -136,18 +135,18 @@ describe('the others', () => {
     ]);
   });
 
-  test('a follower knows the term of who led it', () => {
+  test('reports the term in which the member was its leader', () => {
     const l = new LoneNode(testInitial([1, 2, 3]));
     l.hear(MessageType.HEARTBEAT, 2, {}, 5);
     expect(ask(l, 2)).toMatchObject({ logTerm: 5, index: 0 });
   });
 
-  test('whoever remembers nothing says so', () => {
+  test('reports zeros if it has no watermark', () => {
     const l = new LoneNode(testInitial([1, 2, 3]));
     expect(ask(l, 2)).toMatchObject({ reject: true, index: 0, logTerm: 0, commit: 0 });
   });
 
-  test('what was kept of an earlier run is told', () => {
+  test('reports a watermark from an earlier run', () => {
     const l = new LoneNode({
       ...testInitial([1, 2, 3]),
       held: new Map([[2, { term: 7, index: 70 }]]),

@@ -1,15 +1,17 @@
 /**
- * A member whose disk went back in time (an old copy, a restored machine) has lost entries it
- * acknowledged and votes it cast, and nothing on that disk says so. The others know: whoever led remembers
- * what each member acknowledged to it. So a member that was started again asks them, and until they have
- * answered it gives no vote and starts no election. Who does not answer within an election timeout is
- * not waited for: an election must not hang on a member that is gone.
+ * Detects that this member's disk was rolled back, for example by restoring a VM snapshot.
  *
- * Question and answer are heartbeat responses of term 0, which nobody sends else: builds that do not know
- * them ignore them. Nothing of this touches the path of a write.
+ * Such a member has lost votes and acknowledged entries, and its disk shows no sign of it. Its
+ * peers can detect it, because a leader records what each member acknowledged (its watermark). A
+ * restarted member therefore requests its watermark from every peer, and neither votes nor
+ * campaigns until they respond. It waits for at most one election timeout, so that a failed peer
+ * cannot block an election.
  *
- * Invariant: no false alarm. What was acknowledged in this run is held against the log as it is now, what
- * was before against the log as the run began.
+ * Requests and responses are heartbeat responses with term 0, which older builds ignore. The write
+ * path is not involved.
+ *
+ * Invariant: there are no false positives. A watermark from this run is compared with the current
+ * log, and an earlier one with the log at startup.
  */
 import type { Index, Term } from '@conclave/base';
 import { MessageType, type RaftMessage } from '@conclave/wire';
@@ -18,15 +20,15 @@ import type { Raft } from './raft.js';
 import { type Held, Role, type Slot } from './ready.js';
 import { step } from './step.js';
 
-/** What the member knows of itself while it asks; null on `Raft` once it is over. */
+/** The state of a rollback check in progress. See `election/rollback-check.ts`. */
 export interface Recall {
-  /** As the run began. */
+  /** The term and last index at startup. */
   readonly term: Term;
   readonly lastIndex: Index;
-  /** The first term of this run in which a leader was heard; 0: none yet. */
+  /** The first term of this run in which a leader was known, or 0. */
   leaderTerm: Term;
   readonly answered: Set<Slot>;
-  /** Votes asked of us meanwhile, the newest of each member. */
+  /** Vote requests that are deferred until the check ends: the latest from each member. */
   readonly votes: Map<Slot, RaftMessage>;
 }
 
@@ -38,13 +40,12 @@ export function isRecall(m: RaftMessage): boolean {
   return m.type === MessageType.HEARTBEAT_RESPONSE && m.term === 0;
 }
 
-/** Time passes: asks again, or ends the waiting. */
 export function goOnRecalling(r: Raft): void {
   if (endIfRecalled(r)) return;
   for (const { slot } of r.tracker.peers) askHeld(r, slot);
 }
 
-/** `slot` can be reached: a question that was lost is asked again. */
+/** Requests this node's watermark from `slot`, unless it has already responded. */
 export function askHeld(r: Raft, slot: Slot): void {
   if (r.recall === null || slot === r.slot || r.recall.answered.has(slot)) return;
   r.send(recallQuestion(slot, r.slot));
@@ -65,7 +66,7 @@ export function handleRecall(r: Raft, m: RaftMessage): void {
   const term = isOld ? recall.term : r.term;
   const last = isOld ? recall.lastIndex : r.log.lastIndex;
   if (m.logTerm > term || m.index > last) return wentBack(r, m.from, m.index, last);
-  // What is not committed must be there only as long as the leader's term lasts.
+  // Uncommitted entries must be present only during the term of the leader that sent them.
   const isMissing = m.context === r.term && m.commit > r.log.lastIndex;
   if (isMissing || (m.commit > 0 && m.context > r.term)) {
     return wentBack(r, m.from, m.commit, r.log.lastIndex);
@@ -76,15 +77,15 @@ export function handleRecall(r: Raft, m: RaftMessage): void {
 
 const NOTHING_HELD: Held = Object.freeze({ term: 0, index: 0 });
 
-/** Our log ends at `last`, though we acknowledged `held` to `from`: this node must end. */
+/** Stops the node, because its log ends at `last` although it acknowledged `held` to `from`. */
 export function wentBack(r: Raft, from: Slot, held: Index, last: Index): void {
   r.wentBack = true;
   r.emit({ kind: 'went-back', from, held, last });
 }
 
 /**
- * True: nothing is waited for. Over when every other voter has answered, or after an election timeout. A
- * configuration that is about to change, or does not name us, says nothing of who the others are.
+ * Whether every other voter has responded, or an election timeout has passed. The set of voters is
+ * not reliable while a configuration change is unapplied or this node is not a voter.
  */
 export function endIfRecalled(r: Raft): boolean {
   const { recall, tracker } = r;
@@ -100,14 +101,14 @@ export function endIfRecalled(r: Raft): boolean {
   return true;
 }
 
-/** `slot` was in `term`, durably, and held all that is committed up to `index`. Neither falls. */
+/** Raises the watermark of `slot`. Neither its term nor its index ever decreases. */
 export function noteHeld(r: Raft, slot: Slot, term: Term, index: Index): void {
   const held = r.held.get(slot) ?? NOTHING_HELD;
   if (term <= held.term && index <= held.index) return;
   r.held.set(slot, { term: Math.max(term, held.term), index: Math.max(index, held.index) });
 }
 
-/** A leader's view of the others ends with its term: what counts for ever is kept. */
+/** Records the committed part of each peer's match index, which stays valid after this term. */
 export function noteAllHeld(r: Raft): void {
   if (r.role !== Role.LEADER) return;
   for (const { slot, match } of r.tracker.peers) {

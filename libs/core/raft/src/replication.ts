@@ -1,6 +1,6 @@
 /**
- * How a leader brings its log to the others (thesis 3.5): appends within each peer's window,
- * heartbeats, and what to do when the entries a peer needs are on disk only, or gone.
+ * Log replication on the leader (thesis 3.5): appends within each peer's window, heartbeats, and
+ * catching up peers whose entries are only on disk or already cut.
  */
 import { assertEq, assertLe, type Index, type Term } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
@@ -13,7 +13,7 @@ import { needSnapshot } from './snapshot.js';
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
-/** Sends what is new, and the commit index, to everybody that may be sent to. */
+/** Sends new entries and the commit index to every peer that is not paused. */
 export function broadcastAppend(r: Raft): void {
   r.broadcastPending = false;
   for (const peer of r.tracker.peers) {
@@ -21,19 +21,19 @@ export function broadcastAppend(r: Raft): void {
   }
 }
 
-/** As many appends as the window takes; an empty one if only the commit index is news. */
+/** Fills the peer's window with appends. Sends an empty one if only the commit index is new. */
 export function sendAppends(r: Raft, peer: Progress): void {
   while (peer.next <= r.log.lastIndex) {
     if (!sendAppend(r, peer, false)) break;
   }
-  // The peer learns of commits only up to what it is known to have, or is being sent.
+  // A peer can only commit entries that have been sent to it.
   const useful = Math.min(r.log.commit, peer.next - 1);
   if (peer.state === 'replicate' && peer.sentCommit < useful) sendAppend(r, peer, true);
 }
 
 /**
- * One append to `peer`; false if nothing was sent: it is paused, there is nothing to say, or the
- * entries are being fetched.
+ * Sends one append. Returns false if the peer is paused, there is nothing to send, or the peer
+ * first needs a disk read or a snapshot.
  */
 export function sendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean): boolean {
   if (peer.isPaused) return false;
@@ -57,7 +57,7 @@ export function sendAppend(r: Raft, peer: Progress, sendIfEmpty: boolean): boole
   return true;
 }
 
-/** The term of the entry before the next to send, if we know it. */
+/** The term of the entry before `peer.next`, or `UNKNOWN_TERM`. */
 function termBefore(r: Raft, peer: Progress): Term {
   const prev = peer.next - 1;
   const known = r.log.term(prev);
@@ -78,7 +78,7 @@ function emitAppend(
   if (r.log.commit > peer.sentCommit) peer.sentCommit = r.log.commit;
 }
 
-/** Asks the replica for entries that are on disk only; the peer waits for them. */
+/** Requests entries that are only on disk. The peer is paused until they arrive. */
 function requestEntries(r: Raft, peer: Progress, withPrevious: boolean): void {
   const lo = withPrevious ? peer.next - 1 : peer.next;
   const id = ++r.lastReadId;
@@ -86,7 +86,9 @@ function requestEntries(r: Raft, peer: Progress, withPrevious: boolean): void {
   r.entriesRequests.push({ id, lo, hi: r.log.memoryFirst, bytesMax: r.config.messageBytesMax });
 }
 
-/** Entries for a peer came back from disk. None, or not those asked for: they were cut meanwhile. */
+/**
+ * Sends the entries that were read for a peer. They may be missing if the log was cut meanwhile.
+ */
 export function peerEntriesRead(r: Raft, peer: Progress, entries: readonly Entry[]): void {
   peer.reading = 0;
   if (r.role !== Role.LEADER || peer.isPaused) return;
@@ -102,7 +104,7 @@ export function peerEntriesRead(r: Raft, peer: Progress, entries: readonly Entry
     peer.readTerm = first.term;
     rest = entries.slice(1);
   }
-  // The read failed or came for another place: the next heartbeat's answer tries again.
+  // The read failed or returned other entries. The next heartbeat response triggers a retry.
   const wrong = first === undefined || (rest === entries && first.index !== peer.next);
   const prevTerm = termBefore(r, peer);
   if (wrong || prevTerm === UNKNOWN_TERM) {
@@ -119,7 +121,7 @@ export function peerEntriesRead(r: Raft, peer: Progress, entries: readonly Entry
   sendAppends(r, peer);
 }
 
-/** A heartbeat to everybody, with the newest read context. Commit never exceeds what a peer has. */
+/** Sends heartbeats with the latest read round. The commit index is capped at each peer's match. */
 export function broadcastHeartbeat(r: Raft): void {
   for (const peer of r.tracker.peers) {
     if (peer.slot !== r.slot) sendHeartbeat(r, peer);

@@ -1,10 +1,10 @@
-/** How long nobody needs time to pass, and what passes at once then. */
+/** Tests how long an idle node may sleep, and advancing several ticks at once. */
 import { MessageType } from '@conclave/wire';
 import { testInitial } from './testing/fixtures.js';
 import { InstantCluster } from './testing/instant-cluster.js';
 import { LoneNode, brief } from './testing/lone-node.js';
 
-/** A leader and two followers that have all there is. */
+/** A leader and two up-to-date followers. */
 function settled(): InstantCluster {
   const c = InstantCluster.of(3, { electionTicks: 10 });
   c.elect(1);
@@ -14,7 +14,7 @@ function settled(): InstantCluster {
 
 const restOf = (c: InstantCluster): number[] => [1, 2, 3].map((slot) => c.at(slot).node.restTicks);
 
-test('a leader is heard four times within an election timeout, when all have all there is', () => {
+test('an idle leader sends four heartbeats per election timeout if all peers are up to date', () => {
   const c = settled();
   expect(c.at(1).node.restTicks).toBe(2.5);
   c.cut = (m) => m.to === 3;
@@ -27,7 +27,7 @@ test('a leader is heard four times within an election timeout, when all have all
   expect(c.at(1).node.restTicks).toBe(2.5);
 });
 
-test('a leader that is asked for a read index, or is to hand over, does not rest', () => {
+test('a leader is not idle during a read or a leadership transfer', () => {
   const c = settled();
   c.cut = () => true;
   c.at(1).node.readIndex(1);
@@ -38,20 +38,20 @@ test('a leader that is asked for a read index, or is to hand over, does not rest
   expect(other.at(1).node.restTicks).toBe(1);
 });
 
-test('ticks that pass at once bring one heartbeat', () => {
+test('several ticks at once produce one heartbeat', () => {
   const c = settled();
   c.at(1).node.tick(3);
   expect(brief(c.ready(1))).toEqual(['HEARTBEAT 2', 'HEARTBEAT 3']);
 });
 
-test('a leader at rest that hears nobody steps down after an election timeout', () => {
+test('an idle leader without responses steps down after an election timeout', () => {
   const c = settled();
   c.cut = () => true;
   for (let ticks = 0; ticks < 20; ticks += 2.5) c.at(1).node.tick(ticks % 5 === 0 ? 2 : 3);
   expect(c.at(1).node.isLeader).toBe(false);
 });
 
-test('a follower looks at the time before it would campaign, and at each tick from then on', () => {
+test('a follower wakes before it would campaign, and on every tick after that', () => {
   const c = settled();
   expect(restOf(c)).toEqual([2.5, 7, 7]);
   const { node } = c.at(2);
@@ -62,7 +62,7 @@ test('a follower looks at the time before it would campaign, and at each tick fr
 });
 
 test.each([1, 2, 3, 4, 5, 8, 10, 50])(
-  'no rest of a follower is so long that it campaigns in it; election timeout %i ticks',
+  'a follower never sleeps past its election timeout of %i ticks',
   (electionTicks) => {
     const l = new LoneNode(testInitial([1, 2, 3]), { electionTicks: electionTicks + 1 });
     l.hear(MessageType.HEARTBEAT, 2, {}, 1);
@@ -75,7 +75,7 @@ test.each([1, 2, 3, 4, 5, 8, 10, 50])(
   },
 );
 
-test('nobody rests without a leader', () => {
+test('no node is idle without a leader', () => {
   const c = InstantCluster.of(3, { electionTicks: 10 });
   expect(restOf(c)).toEqual([1, 1, 1]);
 });

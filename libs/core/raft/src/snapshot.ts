@@ -1,9 +1,9 @@
 /**
- * Raft's part in snapshots (thesis 5.2, 5.3): when a leader needs one for a peer, and when a
- * follower takes one. Making, sending, verifying and installing are the replica's.
+ * Decides when a leader sends a snapshot and when a follower accepts one (thesis 5.2, 5.3). The
+ * replica creates, transfers, verifies and installs it.
  *
- * While a snapshot is being installed the old log stands still: no appends are taken and nothing is
- * given out to be applied; votes, heartbeats and terms go on.
+ * During an installation, the follower accepts no appends and applies no entries. It still handles
+ * votes, heartbeats and term changes.
  */
 import { assert, assertDefined, assertEq } from '@conclave/base';
 import type { RaftMessage, SnapshotMeta } from '@conclave/wire';
@@ -12,7 +12,9 @@ import type { Progress } from './progress.js';
 import type { Raft } from './raft.js';
 import { Role, type Slot, type SlotSnapshotMeta } from './ready.js';
 
-/** `peer` lacks entries that are gone from our log. A silent peer is not worth a snapshot. */
+/**
+ * Requests a snapshot for a peer that needs entries before the cut, unless the peer is inactive.
+ */
 export function needSnapshot(r: Raft, peer: Progress): void {
   if (!peer.recentActive) return;
   peer.becomeSnapshot();
@@ -20,7 +22,7 @@ export function needSnapshot(r: Raft, peer: Progress): void {
   r.emit({ kind: 'snapshot', step: 'needed', peer: peer.slot, index: peer.next });
 }
 
-/** The replica has chosen the snapshot for `to`; false if it is not wanted any more. */
+/** Announces the snapshot that the replica chose. Returns false if it is no longer needed. */
 export function announceSnapshot(r: Raft, to: Slot, meta: SnapshotMeta): boolean {
   const peer = r.tracker.get(to);
   if (r.role !== Role.LEADER || peer === undefined || peer.state !== 'snapshot') return false;
@@ -31,14 +33,14 @@ export function announceSnapshot(r: Raft, to: Slot, meta: SnapshotMeta): boolean
   return true;
 }
 
-/** The announcement, or the answer to it, may be lost: say it again once an election timeout. */
+/** Repeats the announcement once per election timeout, in case it or its response was lost. */
 export function announceAgain(r: Raft, peer: Progress): void {
   if (peer.snapshot === null || r.tick - peer.snapshotTick < r.config.electionTicks) return;
   peer.snapshotTick = r.tick;
   r.send(snapshotMessage(peer.slot, r.slot, r.term, peer.snapshot));
 }
 
-/** The replica sent the snapshot, or gave up. Either way the peer is probed at the next contact. */
+/** Handles the result of a transfer. In either case, the peer is probed on its next response. */
 export function snapshotReported(r: Raft, slot: Slot, ok: boolean): void {
   const peer = r.tracker.get(slot);
   if (r.role !== Role.LEADER || peer === undefined || peer.state !== 'snapshot') return;
@@ -47,7 +49,7 @@ export function snapshotReported(r: Raft, slot: Slot, ok: boolean): void {
   peer.paused = true;
 }
 
-/** A leader announces a snapshot; `meta` is the message's, with slots for ids. */
+/** Handles a snapshot announcement. `meta` is its metadata with slots instead of member IDs. */
 export function handleSnapshot(r: Raft, m: RaftMessage, meta: SlotSnapshotMeta | null): void {
   if (meta === null || m.snapshot === null) {
     r.emit({ kind: 'message-ignored', type: m.type, from: m.from, reason: 'malformed' });
@@ -68,7 +70,7 @@ export function handleSnapshot(r: Raft, m: RaftMessage, meta: SlotSnapshotMeta |
     return;
   }
   if (r.log.matches(meta.index, meta.term)) {
-    // We have all of it: only the commit index is news.
+    // The log already contains the snapshot's entries, so only the commit index advances.
     r.emit({ kind: 'snapshot', step: 'skipped', peer: m.from, index: meta.index });
     r.log.commitTo(meta.index);
     acknowledgeCommit(r, m.from);
@@ -84,12 +86,12 @@ function names({ confState }: SlotSnapshotMeta, slot: Slot): boolean {
   return voters.includes(slot) || learners.includes(slot) || votersOutgoing.includes(slot);
 }
 
-/** Committed entries are the leader's too, so this is always a true acknowledgement. */
+/** Acknowledges the commit index, up to which the log always matches the leader's. */
 export function acknowledgeCommit(r: Raft, to: Slot): void {
   r.sendAfterAppend(appendResponse(to, r.slot, r.term, r.log.commit, false, 0, 0));
 }
 
-/** The replica switched to the snapshot: log and state are exactly `meta`. */
+/** Resets the log and configuration to the snapshot that the replica installed. */
 export function snapshotInstalled(r: Raft, meta: SlotSnapshotMeta): void {
   const expected = assertDefined(r.installing, 'snapshotInstalled: one was accepted');
   assertEq(meta.index, expected.index, 'snapshotInstalled: the one that was accepted');
@@ -109,7 +111,7 @@ export function snapshotInstalled(r: Raft, meta: SlotSnapshotMeta): void {
   if (r.leader !== 0) acknowledgeCommit(r, r.leader);
 }
 
-/** The snapshot did not come or did not verify: the old log goes on. */
+/** Resumes with the old log after a failed installation. */
 export function snapshotFailed(r: Raft): void {
   if (r.installing === null) return;
   r.emit({ kind: 'snapshot', step: 'failed', peer: r.leader, index: r.installing.index });

@@ -1,4 +1,4 @@
-/** A picture of a node for status calls and logs. */
+/** Builds the status of a node. */
 import type { Raft } from './raft.js';
 import { type PeerProgress, type RaftStatus, Role } from './ready.js';
 

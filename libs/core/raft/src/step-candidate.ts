@@ -1,4 +1,4 @@
-/** The rules of candidates and pre-candidates: count answers, or yield to a leader of the term. */
+/** Message handling for candidates and pre-candidates: count votes, or follow the term's leader. */
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import { becomeFollower, recordVote } from './election.js';
 import type { Raft } from './raft.js';

@@ -1,4 +1,4 @@
-/** The rules of followers and learners: take the leader's entries, answer, and wait. */
+/** Message handling for followers and learners. */
 import { assertLt, type Index } from '@conclave/base';
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import { followCommit } from './commit.js';
@@ -39,7 +39,7 @@ export function stepFollower(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta
   ignore(r, m, 'not-for-role');
 }
 
-/** The leader of the term speaks. False if it cannot be: the term has another one. */
+/** Records contact with the leader. Returns false if this term already has a different leader. */
 function heardLeader(r: Raft, m: RaftMessage): boolean {
   if (r.leader !== 0 && r.leader !== m.from) {
     ignore(r, m, 'second-leader');
@@ -60,7 +60,7 @@ function handleAppend(r: Raft, m: RaftMessage): void {
     acknowledgeCommit(r, m.from);
     return;
   }
-  // After a restart the disk alone may know the term at `commit`; what is committed agrees anyway.
+  // After a restart, the term at `commit` may be unknown, but committed entries always match.
   if (!log.matches(m.index, m.logTerm) && log.term(m.index) !== UNKNOWN_TERM) {
     refuseAppend(r, m);
     return;
@@ -71,7 +71,7 @@ function handleAppend(r: Raft, m: RaftMessage): void {
   r.sendAfterAppend(appendResponse(m.from, r.slot, r.term, agreed, false, 0, 0));
 }
 
-/** Adds what is new; drops our tail only where an entry really differs (thesis 3.5). */
+/** Appends the new entries, truncating the log only at an actual conflict (thesis 3.5). */
 function takeEntries(r: Raft, m: RaftMessage): void {
   const { log } = r;
   const from = log.findNew(m.entries);
@@ -88,8 +88,8 @@ function takeEntries(r: Raft, m: RaftMessage): void {
 }
 
 /**
- * Our log differs at `m.index`, or ends before. The hint is the last place that can agree: entries of
- * a term above the leader's term there cannot.
+ * Rejects an append whose preceding entry is not in the log. The hint is the last index that can
+ * match, which excludes entries with a term above the leader's term at `m.index`.
  */
 function refuseAppend(r: Raft, m: RaftMessage): void {
   const { log } = r;
@@ -103,7 +103,7 @@ function refuseAppend(r: Raft, m: RaftMessage): void {
 function handleHeartbeat(r: Raft, m: RaftMessage): void {
   const { lastIndex } = r.log;
   if (m.commit > lastIndex) {
-    // A leader never tells more than we acknowledged to it in this very term.
+    // A leader never sends a commit index above what this node acknowledged in the same term.
     wentBack(r, m.from, m.commit, lastIndex);
     return;
   }

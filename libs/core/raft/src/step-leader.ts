@@ -1,4 +1,4 @@
-/** The rules of leaders: acknowledgements, heartbeats' answers, and what followers send on. */
+/** Message handling for leaders: append and heartbeat responses, and forwarded requests. */
 import type { Index } from '@conclave/base';
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import { maybeCommit } from './commit.js';
@@ -47,8 +47,8 @@ export function stepLeader(r: Raft, m: RaftMessage): void {
 }
 
 /**
- * The peer's log differs after `m.index`. With its term at the hint we skip in our own log every
- * entry of a later term, so one round trip passes a whole term of differences from either side.
+ * Handles a rejected append. The leader skips its own entries with a term above the peer's term at
+ * the hint, so each round trip skips a whole conflicting term on either side.
  */
 function handleRefusal(r: Raft, m: RaftMessage, peer: Progress): void {
   let hint = m.rejectHint;
@@ -76,26 +76,28 @@ function handleAcknowledgement(r: Raft, m: RaftMessage, peer: Progress): void {
       peer.becomeReplicate();
       break;
     case 'snapshot':
-      // Whatever brought it here, and however old: if our log goes on from there, so do we.
+      // Resume replication if the log continues from the peer's match index, however it got there.
       if (peer.match >= r.log.cutIndex) peer.becomeReplicate();
       break;
     case 'replicate':
       peer.inflights.freeTo(m.index);
       break;
   }
-  // Everybody is told of a commit together, at the next Ready.
+  // A new commit index is broadcast with the next Ready.
   if (!maybeCommit(r) && wasPaused) sendAppend(r, peer, true);
   sendAppends(r, peer);
   tellIfReady(r, peer);
 }
 
-/** The peer has all that the announced snapshot brings, and our log was cut beyond it meanwhile. */
+/**
+ * Whether the peer has installed the announced snapshot, but the log has since been cut beyond it.
+ */
 function isOutrun(r: Raft, peer: Progress, acknowledged: Index): boolean {
   const { snapshot, match } = peer;
   return snapshot !== null && acknowledged >= snapshot.index && match < r.log.cutIndex;
 }
 
-/** The peer is alive: whatever it was paused for may have been lost, so try again. */
+/** Resumes a paused peer, because the message that it was waiting for may have been lost. */
 function handleHeartbeatResponse(r: Raft, m: RaftMessage, peer: Progress): void {
   peer.paused = false;
   if (peer.state === 'snapshot') announceAgain(r, peer);

@@ -1,7 +1,6 @@
 /**
- * A message arrives: what every role does alike (thesis figure 3.1, "rules for servers"): terms
- * first, votes, then the role's own rules. What a peer sends is checked and ignored if it makes no
- * sense, never asserted.
+ * Message handling that is common to all roles (thesis figure 3.1, "Rules for Servers"): terms
+ * first, then votes, then the role's own rules. Invalid messages are ignored, never asserted on.
  */
 import { NUMBER_MAX, unreachable } from '@conclave/base';
 import { MessageType, type RaftMessage } from '@conclave/wire';
@@ -20,7 +19,7 @@ export function ignore(r: Raft, m: RaftMessage, reason: IgnoreReason): void {
   r.emit({ kind: 'message-ignored', type: m.type, from: m.from, reason });
 }
 
-/** `snapshot`: for SNAPSHOT, what `m.snapshot` says with slots for ids. */
+/** For SNAPSHOT, `snapshot` is `m.snapshot` with slots instead of member IDs. */
 export function step(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null): void {
   if (m.from <= 0 || m.from === r.slot || !isWellFormed(m)) {
     ignore(r, m, 'malformed');
@@ -77,9 +76,9 @@ function stepRole(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null): v
 }
 
 /**
- * A message of a later term. False if it is not to be acted on: a vote asked for while our leader is
- * alive (thesis 4.2.3), unless the leader itself wants it. Pre-votes are of a term to come: neither
- * they nor a grant of them move ours.
+ * Handles a message with a higher term, and returns whether to process it further. A vote request
+ * is ignored during the leader lease (thesis 4.2.3), unless it is part of a leadership transfer.
+ * Pre-votes and their grants carry a future term, so they do not change ours.
  */
 function raiseTerm(r: Raft, m: RaftMessage): boolean {
   const asksVote = m.type === MessageType.VOTE || m.type === MessageType.PRE_VOTE;
@@ -92,7 +91,7 @@ function raiseTerm(r: Raft, m: RaftMessage): boolean {
     return false;
   }
   if (m.type === MessageType.PRE_VOTE_RESPONSE && !m.reject) {
-    // Ours, if it is for the term we would campaign in.
+    // The grant is current only if it is for the term in which this node would campaign.
     if (r.role === Role.PRE_CANDIDATE && m.term === r.term + 1) stepCandidate(r, m, null);
     else ignore(r, m, 'stale');
     return false;
@@ -107,7 +106,6 @@ function isVoteRefusal(m: RaftMessage): boolean {
   return answersVote && m.reject;
 }
 
-/** Only the leader of its term sends these. */
 function isFromLeader(m: RaftMessage): boolean {
   return (
     m.type === MessageType.APPEND ||
@@ -117,8 +115,8 @@ function isFromLeader(m: RaftMessage): boolean {
 }
 
 /**
- * A message of an earlier term. Who leads or campaigns there is told our term, so that a node left
- * behind at a higher term, protected from elections by PreVote and lease, does not stay stuck.
+ * Handles a message with a lower term. A stale leader or candidate receives our term. Otherwise a
+ * node with a higher term, which PreVote and the lease keep from winning, could never rejoin.
  */
 function stepOldTerm(r: Raft, m: RaftMessage): void {
   if (isFromLeader(m)) {
@@ -130,14 +128,14 @@ function stepOldTerm(r: Raft, m: RaftMessage): void {
   } else if (m.type === MessageType.PROPOSE && r.role === Role.LEADER) {
     if (r.tracker.get(m.from) !== undefined) proposeForwarded(r, m);
   } else if (isVoteRefusal(m)) {
-    // Whoever refuses a pre-vote says so in its own term, which may be behind ours.
+    // A pre-vote rejection carries the sender's term, which may be lower than ours.
     learnCommit(r, m);
   } else {
     ignore(r, m, 'old-term');
   }
 }
 
-/** Numbers in range, entries in order behind `index`: what no correct peer breaks. */
+/** Checks that all numbers are in range and that the entries follow `index` in order. */
 function isWellFormed(m: RaftMessage): boolean {
   if (!isCount(m.term) || m.term >= NUMBER_MAX || !isCount(m.index) || !isCount(m.logTerm)) {
     return false;

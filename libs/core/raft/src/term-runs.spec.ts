@@ -1,4 +1,3 @@
-/** Runs of terms: what is merged, what is forgotten, and what is refused. */
 import { TermRuns } from './term-runs.js';
 
 /** Terms of the entries from `first` on. */
@@ -12,7 +11,7 @@ const terms = (of: TermRuns, lo: number, hi: number): number[] =>
   Array.from({ length: hi - lo }, (_, at) => of.term(lo + at));
 
 describe('TermRuns', () => {
-  test('tells the term and the first index of each run, also of runs of one', () => {
+  test('returns the term and first index of each run, including runs of one entry', () => {
     const r = runs(1, [1, 1, 2, 5, 5, 5, 6]);
     expect(terms(r, 1, 8)).toEqual([1, 1, 2, 5, 5, 5, 6]);
     expect([1, 2, 3, 4, 6, 7].map((index) => r.runFirst(index))).toEqual([1, 1, 3, 4, 4, 7]);
@@ -20,7 +19,7 @@ describe('TermRuns', () => {
     expect(new TermRuns().first).toBe(0);
   });
 
-  test('refuses a term that falls and an index that does not rise', () => {
+  test('rejects a decreasing term and a non-increasing index', () => {
     expect(() => runs(1, [2, 1])).toThrow('terms do not fall');
     const r = runs(4, [2]);
     expect(() => r.append(4, 3)).toThrow('indexes rise');
@@ -32,7 +31,7 @@ describe('TermRuns', () => {
     [3, [1, 1]],
     [4, [1, 1, 2]],
     [7, [1, 1, 2, 5, 5, 5]],
-  ])('forgets %i and everything behind it, and goes on with another term', (index, left) => {
+  ])('truncates at %i and continues with another term', (index, left) => {
     const r = runs(1, [1, 1, 2, 5, 5, 5]);
     r.truncate(index);
     expect(terms(r, 1, index)).toEqual(left);
@@ -41,18 +40,18 @@ describe('TermRuns', () => {
     expect(r.runFirst(index)).toBe(index);
   });
 
-  test.each([1, 2, 3, 4, 5])('forgets everything up to %i', (index) => {
+  test.each([1, 2, 3, 4, 5])('cuts up to %i', (index) => {
     const r = runs(1, [1, 1, 2, 5, 5, 5]);
     r.cut(index, 6);
     expect(r.first).toBe(index + 1);
     expect(terms(r, index + 1, 7)).toEqual([1, 1, 2, 5, 5, 5].slice(index));
     expect(() => r.term(index)).toThrow('the term is known');
-    // What is gone already is no news.
+    // Cutting at an earlier index has no effect.
     r.cut(index - 1, 6);
     expect(r.first).toBe(index + 1);
   });
 
-  test('is empty when all is cut, and a cut of nothing is none', () => {
+  test('is empty after everything is cut, and ignores further cuts', () => {
     const r = runs(1, [1, 2]);
     r.cut(2, 2);
     expect(r.first).toBe(0);

@@ -1,8 +1,8 @@
 /**
- * The term of each log entry, held as runs: (first index, term) where the term changes.
+ * The term of each log entry, stored as runs of (first index, term).
  *
- * A retained log of millions of entries has as many runs as it saw leaders, so terms of entries that
- * are on disk only can be answered without a read. Invariant: both arrays rise strictly.
+ * There is one run per term, so the terms of entries that are only on disk are available without a
+ * read. Invariant: both arrays are strictly increasing.
  */
 import { assert, assertLe, assertLt, type Index, type Term } from '@conclave/base';
 
@@ -15,7 +15,7 @@ export class TermRuns {
     return this.#firsts[0] ?? 0;
   }
 
-  /** Notes that the entry at `index` (behind all noted so far) has `term`. */
+  /** Records the term of `index`, which must follow all recorded indexes. */
   append(index: Index, term: Term): void {
     const n = this.#firsts.length;
     if (n > 0) {
@@ -28,7 +28,7 @@ export class TermRuns {
     this.#terms.push(term);
   }
 
-  /** Forgets `index` and everything behind it. */
+  /** Removes `index` and all later indexes. */
   truncate(index: Index): void {
     while (this.#firsts.length > 0 && (this.#firsts[this.#firsts.length - 1] as Index) >= index) {
       this.#firsts.pop();
@@ -36,7 +36,7 @@ export class TermRuns {
     }
   }
 
-  /** Forgets everything up to and including `index`; entries behind it up to `last` are kept. */
+  /** Removes all indexes up to and including `index`. `last` is the last index of the log. */
   cut(index: Index, last: Index): void {
     if (this.#firsts.length === 0 || (this.#firsts[0] as Index) > index) return;
     if (index >= last) {
@@ -54,12 +54,12 @@ export class TermRuns {
     this.#terms = [];
   }
 
-  /** The term of `index`, which is known and in the log. O(log runs). */
+  /** Returns the term of `index`, which must be recorded. O(log runs). */
   term(index: Index): Term {
     return this.#terms[this.#find(index)] as Term;
   }
 
-  /** The first index of the run that holds `index`. */
+  /** The first index of the run that contains `index`. */
   runFirst(index: Index): Index {
     return this.#firsts[this.#find(index)] as Index;
   }

@@ -1,6 +1,6 @@
 /**
- * Time: election timers, heartbeats, CheckQuorum (thesis 6.2), the watch on the own disk, and the
- * end of transfers that do not succeed. Ticks go on whatever the disk and apply do.
+ * Timers: elections, heartbeats, CheckQuorum (thesis 6.2), disk stall detection and the timeout of
+ * leadership transfers. Ticks do not depend on the progress of the disk or the state machine.
  */
 import { becomeFollower, campaign, isPromotable, setLeader } from './election.js';
 import { proposeHeld } from './propose.js';
@@ -26,14 +26,14 @@ export function tick(r: Raft, ticks: number): void {
     r.electionElapsed = 0;
     campaign(r);
   }
-  // Whoever led has been silent: one that may not campaign (a learner, say) does not name it any more.
+  // The leader timed out. A node that cannot campaign, such as a learner, must still forget it.
   if (r.role === Role.FOLLOWER) setLeader(r, 0);
 }
 
 /**
- * How many ticks, and parts of one, may pass at once, so that nobody notices: 1 unless all members have
- * all there is and wait for nothing. Then a leader is heard four times within the shortest election
- * timeout, and a follower looks at the time when several of its heartbeats are missing.
+ * Returns how many ticks, possibly fractional, the node may sleep. This is 1 unless the node is
+ * idle. An idle leader sends four heartbeats per minimum election timeout, and an idle follower
+ * wakes after three quarters of it.
  */
 export function restTicks(r: Raft): number {
   const { electionTicks, heartbeatTicks } = r.config;
@@ -69,7 +69,7 @@ function tickLeader(r: Raft, ticks: number): void {
       becomeFollower(r, r.term, 0);
       return;
     }
-    // Proposals were refused for an election timeout: the target is not worth more.
+    // A transfer has blocked proposals for an election timeout, so abort it.
     abortTransfer(r);
   }
   r.heartbeatElapsed += ticks;
@@ -77,6 +77,6 @@ function tickLeader(r: Raft, ticks: number): void {
     r.heartbeatElapsed = 0;
     broadcastHeartbeat(r);
   }
-  // Its turn may have come without an entry applied: when a transfer was given up, say.
+  // A queued change can become acceptable without an applied entry, as after an aborted transfer.
   proposeHeld(r);
 }

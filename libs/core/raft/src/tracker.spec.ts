@@ -1,4 +1,3 @@
-/** Members by the configuration in force, and who alone is a quorum. */
 import { EMPTY_CONF_STATE } from './conf-change.js';
 import type { SlotConfState } from './ready.js';
 import { Tracker } from './tracker.js';
@@ -28,7 +27,7 @@ describe('Tracker', () => {
     expect(tracker(changes).isSingleton(1)).toBe(expected);
   });
 
-  test('who is promoted or demoted keeps its progress and changes its kind', () => {
+  test('keeps the progress of a promoted or demoted member', () => {
     const t = tracker({ voters: [1, 2], learners: [3] });
     const [two, three] = [t.get(2), t.get(3)];
     expect([two?.learner, three?.learner]).toEqual([false, true]);
@@ -38,7 +37,7 @@ describe('Tracker', () => {
     expect(two?.next).toBe(5);
   });
 
-  test('who comes starts at the given place and counts as heard of; who goes is gone', () => {
+  test('starts a new member as active at the given index, and deletes a removed one', () => {
     const t = tracker({ voters: [2, 1] });
     expect(t.peers.map((peer) => peer.slot)).toEqual([1, 2]);
     t.change(conf({ voters: [1, 4], votersOutgoing: [1] }), 9);
@@ -47,11 +46,11 @@ describe('Tracker', () => {
     expect([t.isVoter(4), t.isVoter(2)]).toEqual([true, false]);
   });
 
-  test('a quorum was heard of since the last look, one of each half when joint', () => {
+  test('requires an active majority in each half of a joint configuration', () => {
     const t = tracker({ voters: [1, 2, 3], votersOutgoing: [1, 4] });
     for (const peer of t.peers) peer.recentActive = peer.slot === 2 || peer.slot === 4;
     expect(t.takeQuorumActive(1)).toBe(true);
-    // A new period: nobody but itself was heard of yet.
+    // In the new period, only the node itself is active.
     expect(t.peers.map((peer) => peer.recentActive)).toEqual([true, false, false, false]);
     expect(t.takeQuorumActive(1)).toBe(false);
     for (const peer of t.peers) peer.recentActive = peer.slot === 2;

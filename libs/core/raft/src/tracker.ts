@@ -1,7 +1,6 @@
 /**
- * The members as the configuration in force names them: a `Progress` for each (leaders read them),
- * and the votes of the election that is on. Every question of quorum is answered here, over both
- * halves of a joint configuration.
+ * Tracks the active configuration, the `Progress` of each member and the votes of the current
+ * election. All quorum decisions are made here, over both halves of a joint configuration.
  */
 import { type Index } from '@conclave/base';
 import { assertConfState, EMPTY_CONF_STATE } from './conf-change.js';
@@ -12,7 +11,7 @@ import type { Slot, SlotConfState } from './ready.js';
 
 export class Tracker {
   confState: SlotConfState = EMPTY_CONF_STATE;
-  /** By slot, rising: the order in which a leader sends, the same on every run. */
+  /** Sorted by slot, so that the leader sends in a deterministic order. */
   peers: readonly Progress[] = [];
   readonly votes = new Map<Slot, boolean>();
   readonly #bySlot = new Map<Slot, Progress>();
@@ -32,7 +31,10 @@ export class Tracker {
     return this.#bySlot.get(slot);
   }
 
-  /** Takes a new configuration: progress is kept for those who stay, and made for those who come. */
+  /**
+   * Switches to a new configuration. Remaining members keep their progress; new ones start at
+   * `next`.
+   */
   change(confState: SlotConfState, next: Index): void {
     assertConfState(confState);
     const learners = new Set(confState.learners);
@@ -49,7 +51,7 @@ export class Tracker {
       if (peer === undefined) {
         const window = new Inflights(this.#messagesMax, this.#bytesMax);
         peer = new Progress(slot, next, learners.has(slot), window);
-        // Counts as heard of once, else CheckQuorum may end the leader before it could answer.
+        // Start as active, so that CheckQuorum does not fail before the new member can respond.
         peer.recentActive = true;
         this.#bySlot.set(slot, peer);
       }
@@ -73,17 +75,20 @@ export class Tracker {
     );
   }
 
-  /** The largest index that a quorum holds durably. */
+  /** The highest index that is durable on a quorum. */
   quorumMatch(): Index {
     return jointIndex(this.confState.voters, this.confState.votersOutgoing, this.#matches);
   }
 
-  /** The largest read context that a quorum has confirmed. */
+  /** The highest read round that a quorum has confirmed. */
   quorumReadAck(): number {
     return jointIndex(this.confState.voters, this.confState.votersOutgoing, this.#readAcks);
   }
 
-  /** True if a quorum was heard of since the last look; `self` always is. Starts a new period. */
+  /**
+   * Returns whether a quorum, counting `self`, was active since the last call, and resets the
+   * flags.
+   */
   takeQuorumActive(self: Slot): boolean {
     const active = new Map<Slot, boolean>();
     for (const peer of this.peers) {

@@ -1,6 +1,6 @@
 /**
- * The scenario catalogue as golden transcripts: testdata/NN-name.txt, one file or more for each
- * scenario. `REWRITE=1` writes what the code does now; read the diff before keeping it.
+ * Runs the golden transcripts in testdata/NN-name.txt, where NN is the scenario number. `REWRITE=1`
+ * records the current output; review the diff before committing it.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ describe('transcripts', () => {
     else expect(text).toBe(source);
   });
 
-  test('every scenario of the catalogue has a transcript with a claim', () => {
+  test('every scenario has a transcript with an assertion', () => {
     const numbers = new Set(files.map((name) => Number(name.slice(0, 2))));
     for (let n = 1; n <= SCENARIOS; n++) expect(numbers).toContain(n);
     for (const name of files) {

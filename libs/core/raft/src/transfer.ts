@@ -1,6 +1,6 @@
 /**
- * Handing leadership over (thesis 3.10): the target is brought up to date while no proposal is
- * taken, then told to campaign at once. Given up after an election timeout.
+ * Leadership transfer (thesis 3.10). The leader rejects proposals, brings the transferee up to date
+ * and sends it TIMEOUT_NOW. The transfer is aborted after an election timeout.
  */
 import { MessageType } from '@conclave/wire';
 import { plainMessage } from './message.js';
@@ -12,8 +12,8 @@ import { sendAppend } from './replication.js';
 export type TransferResult = 'ok' | 'not-leader' | 'unknown' | 'learner' | 'self';
 
 /**
- * A leader hands over to `to`; another target replaces an earlier one. A follower can ask the leader
- * to hand over to itself only.
+ * Starts a transfer to `to`, replacing any transfer in progress. A follower can only request a
+ * transfer to itself.
  */
 export function transferLeader(r: Raft, to: Slot): TransferResult {
   if (r.role !== Role.LEADER) {
@@ -41,7 +41,7 @@ export function transferLeader(r: Raft, to: Slot): TransferResult {
   return 'ok';
 }
 
-/** Tells the target to campaign once it has the whole log. */
+/** Sends TIMEOUT_NOW if `peer` is the transferee and has the whole log. */
 export function tellIfReady(r: Raft, peer: Progress): boolean {
   if (peer.slot !== r.leadTransferee || peer.match !== r.log.lastIndex) return false;
   tellToTakeOver(r, peer.slot);
@@ -59,7 +59,7 @@ export function abortTransfer(r: Raft): void {
   r.leadTransferee = 0;
 }
 
-/** A leader that must go names the voter that has most of its log, so that nobody waits. */
+/** Sends TIMEOUT_NOW to the most up-to-date active voter, before the leader steps down. */
 export function handOver(r: Raft): void {
   let best: Progress | null = null;
   for (const peer of r.tracker.peers) {

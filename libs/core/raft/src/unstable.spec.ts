@@ -25,7 +25,7 @@ function replace(log: RaftLog, unstable: Unstable, list: Entry[]): void {
 }
 
 describe('durability', () => {
-  test('an entry written, replaced and put back is durable with its second write only (ABA)', () => {
+  test('an entry that is replaced and then restored is durable only after its second write (ABA)', () => {
     const { log, unstable } = fresh();
     replace(log, unstable, [entry(2, 2)]);
     const first = unstable.takeAppend(2, 0, log, 0);
@@ -38,7 +38,7 @@ describe('durability', () => {
       [3],
       [2, 4],
     ]);
-    // The log has 2/2 again, exactly what the first write holds; the second lies between on disk.
+    // The log has 2/2 again, as in the first write, but the second write overwrites it on disk.
     unstable.appendDone(1);
     expect(unstable.durableIndex).toBe(1);
     unstable.appendDone(2);
@@ -47,7 +47,7 @@ describe('durability', () => {
     expect(unstable.durableIndex).toBe(3);
   });
 
-  test('an acknowledgement of entries that were replaced before their write never leaves', () => {
+  test('drops an acknowledgement of entries that were replaced before they were written', () => {
     const { log, unstable } = fresh();
     const vouch = (term: number, index: number, reject = false): RaftMessage =>
       testMessage(MessageType.APPEND_RESPONSE, 1, 2, term, { index, reject });
@@ -79,7 +79,7 @@ describe('durability', () => {
     expect(unstable.durableIndex).toBe(4);
   });
 
-  test('a new commit index alone is not worth a write; it rides along with the next entries', () => {
+  test('writes a new commit index only along with the next entries', () => {
     const { log, unstable } = fresh();
     log.commitTo(1);
     expect(unstable.takeAppend(1, 0, log, 0)).toBeNull();
@@ -87,7 +87,7 @@ describe('durability', () => {
     expect(unstable.takeAppend(1, 0, log, 0)?.hardState).toEqual({ term: 1, vote: 0, commit: 1 });
   });
 
-  test('the age of a write counts from when it arose, given out or not', () => {
+  test('measures the age of a write from its creation, whether or not it is in flight', () => {
     const { log, unstable } = fresh();
     log.append([entry(1, 2)]);
     unstable.touch(10);
@@ -96,14 +96,14 @@ describe('durability', () => {
     expect(unstable.age(15, 1, 0, 2)).toBe(5);
     unstable.appendDone(1);
     expect(unstable.age(99, 1, 0, 2)).toBe(0);
-    // A snapshot takes the place of what was still to be written.
+    // A snapshot replaces the entries that were still to be written.
     log.append([entry(1, 3)]);
     unstable.touch(100);
     unstable.reset(9);
     expect(unstable.age(200, 1, 0, 9)).toBe(0);
   });
 
-  test('a truncation takes back what is durable, given out or under way behind it, no more', () => {
+  test('a truncation lowers the durable and in-flight indexes exactly to the conflict', () => {
     const { log, unstable } = fresh();
     log.append([entry(1, 2), entry(1, 3), entry(1, 4)]);
     unstable.takeAppend(1, 0, log, 0);
@@ -118,7 +118,7 @@ describe('durability', () => {
     expect(unstable.durableIndex).toBe(4);
   });
 
-  test('nothing is under way only if term, vote, log and messages are all durable', () => {
+  test('is clean only if the term, vote, log and messages are all durable', () => {
     const { log, unstable } = fresh();
     expect(unstable.isClean(1, 0, 1)).toBe(true);
     expect([unstable.isClean(2, 0, 1), unstable.isClean(1, 2, 1)]).toEqual([false, false]);
@@ -132,7 +132,7 @@ describe('durability', () => {
     expect(unstable.isClean(1, 0, 1)).toBe(true);
   });
 
-  test('a write holds term and vote when either changed, and is durable with both', () => {
+  test('writes the term and vote together when either changes', () => {
     const { log, unstable } = fresh();
     expect(unstable.takeAppend(1, 3, log, 0)?.hardState).toEqual({ term: 1, vote: 3, commit: 0 });
     expect(unstable.takeAppend(1, 3, log, 0)).toBeNull();
@@ -146,7 +146,7 @@ describe('durability', () => {
     expect(unstable.takeAppend(2, 0, log, 0)?.hardState).toBeNull();
   });
 
-  test('after an installed snapshot earlier appends vouch for nothing', () => {
+  test('appends from before a snapshot do not affect the durable index', () => {
     const { log, unstable } = fresh();
     log.append([entry(1, 2), entry(1, 3)]);
     unstable.takeAppend(1, 0, log, 0);
@@ -159,7 +159,7 @@ describe('durability', () => {
     expect([append?.hardState, append?.entries.map((e) => e.index)]).toEqual([null, [10]]);
   });
 
-  test('appends in flight are bounded; what comes later waits for the next', () => {
+  test('limits the appends in flight and batches later entries', () => {
     const { log, unstable } = fresh();
     for (let i = 0; i < APPENDS_IN_FLIGHT_MAX + 5; i++) {
       log.append([entry(1, log.lastIndex + 1)]);

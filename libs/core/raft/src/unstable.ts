@@ -1,22 +1,21 @@
 /**
- * What is durable here, and what is on its way: the numbered appends that the replica writes, in
- * order, while Raft goes on.
+ * Tracks which state is durable, and the numbered appends that the replica is still writing.
  *
- * An append vouches for the log up to its last entry. When a conflict truncates the log at index k,
- * every append still in flight vouches for k-1 at most: its entries from k on are replaced by a
- * later append, even if a third one puts the very same entry back (the ABA race: first and third
- * write carry the same index and term, the second lies between them on disk). So durability needs no
- * comparison of terms: it is exact.
+ * An append covers the log up to its last entry. When a conflict truncates the log at index k,
+ * every append in flight covers at most k-1. This holds even if a later append restores the same
+ * entry, because the conflicting write lies between the two on disk (the ABA race). Durability is
+ * therefore exact without comparing terms.
  *
- * Messages that vouch for a write (votes, acknowledgements) ride in it and leave when it is durable.
- * Invariant: durableIndex <= emittedIndex <= last index of the log.
+ * Votes and acknowledgements are attached to an append, and are sent when it is durable.
+ *
+ * Invariant: durableIndex <= emittedIndex <= the last index of the log.
  */
 import { assert, assertLe, assertLt, type Index, type Term } from '@conclave/base';
 import { type Entry, MessageType, type RaftMessage } from '@conclave/wire';
 import type { RaftLog } from './raft-log.js';
 import type { Append, Slot, SlotHardState } from './ready.js';
 
-/** Appends in flight; with more, entries wait here for the next. */
+/** Maximum appends in flight. At the limit, new entries accumulate for the next append. */
 export const APPENDS_IN_FLIGHT_MAX = 1024;
 
 interface InFlight {
@@ -24,7 +23,7 @@ interface InFlight {
   vouches: Index;
   readonly term: Term;
   readonly vote: Slot;
-  /** Tick at which the oldest part of it arose. */
+  /** The tick at which its oldest content was created. */
   readonly since: number;
 }
 
@@ -33,7 +32,7 @@ const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 export class Unstable {
   durableIndex: Index;
-  /** Term and vote as they are durable here. */
+  /** The durable term and vote. */
   durableTerm: Term;
   durableVote: Slot;
   #emittedIndex: Index;
@@ -43,7 +42,7 @@ export class Unstable {
   #sequence = 0;
   #inFlight: InFlight[] = [];
   #messages: RaftMessage[] = [];
-  /** Tick at which the first thing not yet given out arose; -1 if there is none. */
+  /** The tick of the oldest change that is not yet in an append, or -1. */
   #pendingSince = -1;
 
   constructor(hardState: SlotHardState, lastIndex: Index) {
@@ -56,7 +55,7 @@ export class Unstable {
     this.#emittedCommit = hardState.commit;
   }
 
-  /** Nothing is waiting to be written or being written. */
+  /** Whether no write is pending or in flight. */
   isClean(term: Term, vote: Slot, lastIndex: Index): boolean {
     return (
       this.durableTerm === term &&
@@ -67,30 +66,30 @@ export class Unstable {
     );
   }
 
-  /** Queues a message that leaves once everything so far is durable. */
+  /** Queues a message that is sent once the current state is durable. */
   addMessage(message: RaftMessage, tick: number): void {
     this.#messages.push(message);
     this.touch(tick);
   }
 
-  /** Something to write arose. */
+  /** Records that there is something to write. */
   touch(tick: number): void {
     if (this.#pendingSince < 0) this.#pendingSince = tick;
   }
 
-  /** The log dropped `index` and everything behind it. */
+  /** Records that the log was truncated from `index` on. */
   truncated(index: Index): void {
     const kept = index - 1;
     if (this.durableIndex > kept) this.durableIndex = kept;
     if (this.#emittedIndex > kept) this.#emittedIndex = kept;
     for (const append of this.#inFlight) if (append.vouches > kept) append.vouches = kept;
-    // What waits here and vouches for more would leave with a write that never had it.
+    // Drop queued acknowledgements of truncated entries, which the next append will not contain.
     const isFalse = (m: RaftMessage): boolean =>
       m.type === MessageType.APPEND_RESPONSE && !m.reject && m.index > kept;
     if (this.#messages.some(isFalse)) this.#messages = this.#messages.filter((m) => !isFalse(m));
   }
 
-  /** A snapshot was installed: the durable log is exactly what it says. */
+  /** Records that an installed snapshot replaced the durable log. */
   reset(index: Index): void {
     for (const append of this.#inFlight) append.vouches = 0;
     this.durableIndex = index;
@@ -98,11 +97,11 @@ export class Unstable {
     this.#emittedCommit = index;
   }
 
-  /** Ticks since the oldest write that is not durable arose; 0 if there is none. */
+  /** Returns the age in ticks of the oldest change that is not durable, or 0 if there is none. */
   age(tick: number, term: Term, vote: Slot, lastIndex: Index): number {
     const oldest = this.#inFlight[0];
     if (oldest !== undefined) return tick - oldest.since;
-    // What was to be written may have gone with the log that a snapshot replaced.
+    // A snapshot may have replaced the entries that were still to be written.
     if (!this.hasAppend(term, vote, lastIndex)) this.#pendingSince = -1;
     return this.#pendingSince < 0 ? 0 : tick - this.#pendingSince;
   }
@@ -117,7 +116,7 @@ export class Unstable {
     );
   }
 
-  /** The next append, or null. A new commit index alone is not worth a write: it rides along. */
+  /** Returns the next append, or null. A new commit index alone does not cause a write. */
   takeAppend(term: Term, vote: Slot, log: RaftLog, tick: number): Append | null {
     if (!this.hasAppend(term, vote, log.lastIndex)) return null;
     const stateChanged = this.#emittedTerm !== term || this.#emittedVote !== vote;
@@ -142,7 +141,7 @@ export class Unstable {
     return { sequence, hardState, entries, messages };
   }
 
-  /** Append `sequence`, and with it every one before, is durable. */
+  /** Records that all appends up to `sequence` are durable. */
   appendDone(sequence: number): void {
     assertLe(sequence, this.#sequence, 'appendDone: given out before');
     assert(this.#inFlight.length > 0, 'appendDone: an append is in flight');

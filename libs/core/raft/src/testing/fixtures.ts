@@ -1,4 +1,4 @@
-/** Settings, entries, first states and messages for tests, with the fields that matter to them. */
+/** Factories for configurations, entries, initial states and messages in tests. */
 import { encodeUtf8 } from '@conclave/base';
 import { type Entry, EntryType, type MessageType, type RaftMessage } from '@conclave/wire';
 import { plainMessage } from '../message.js';
@@ -25,12 +25,12 @@ export function testConfig(slot: Slot, changes: Partial<RaftConfig> = {}): RaftC
   };
 }
 
-/** A log entry of `term` at `index` with a text that tells both. */
+/** An entry whose data contains its term and index. */
 export function testEntry(term: number, index: number): Entry {
   return { term, index, type: EntryType.NORMAL, data: encodeUtf8(`t${term}i${index}`) };
 }
 
-/** `terms`: of the entries 1, 2, ... that the member has on disk. */
+/** `terms` lists the terms of the member's entries, starting at index 1. */
 export function testInitial(
   voters: readonly Slot[],
   terms: readonly number[] = [],
@@ -47,7 +47,6 @@ export function testInitial(
   };
 }
 
-/** A message of any type with the fields that matter. */
 export function testMessage(
   type: MessageType,
   from: Slot,

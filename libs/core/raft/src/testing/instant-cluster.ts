@@ -1,7 +1,4 @@
-/**
- * A few members with instant disks for tests of one rule at a time: messages wait in a list, and are
- * delivered by `settle` unless `cut` says they are lost.
- */
+/** A test cluster with instant disks. Messages are queued until `settle` delivers them. */
 import { encodeUtf8 } from '@conclave/base';
 import { EntryType, type RaftMessage } from '@conclave/wire';
 import type { RaftEvent } from '../event.js';
@@ -13,7 +10,7 @@ export class InstantCluster {
   readonly members = new Map<Slot, SteppedMember>();
   readonly events: { slot: Slot; event: RaftEvent }[] = [];
   network: RaftMessage[] = [];
-  /** Messages it answers true for are lost. */
+  /** Messages for which this returns true are dropped. */
   cut: (m: RaftMessage) => boolean = () => false;
 
   constructor(initials: readonly RaftInitialState[], changes: Partial<RaftConfig> = {}) {
@@ -42,7 +39,7 @@ export class InstantCluster {
     return member;
   }
 
-  /** Everything happens that can, disks included, until nothing is left to do. */
+  /** Processes output, writes and messages until no work remains. */
   settle(): void {
     for (let round = 0; round < 1000; round++) {
       let busy = false;
@@ -89,7 +86,7 @@ export class InstantCluster {
     return 0;
   }
 
-  /** Takes a Ready of one member without making anything durable; its messages, by type. */
+  /** Takes a member's pending output without making it durable, and returns the sent messages. */
   ready(slot: Slot): RaftMessage[] {
     const before = this.network.length;
     const member = this.at(slot);

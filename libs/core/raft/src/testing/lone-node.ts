@@ -1,6 +1,6 @@
 /**
- * One node for tests of single rules, with messages of peers made up by the test. Its disk is
- * instant unless a turn says otherwise; nothing is applied by itself.
+ * A single node for tests that supply the peers' messages. Its disk is instant by default, and it
+ * never reports entries as applied.
  */
 import { encodeUtf8 } from '@conclave/base';
 import { EntryType, MessageType, type RaftMessage } from '@conclave/wire';
@@ -23,12 +23,12 @@ export class LoneNode {
   readonly events: RaftEvent[] = [];
   readonly reads: ReadState[] = [];
   readonly dropped: number[] = [];
-  /** Indexes given out to be applied. */
+  /** The indexes that were returned to be applied. */
   readonly committed: number[] = [];
   readonly requests: EntriesRequest[] = [];
   readonly wantSnapshot: Slot[] = [];
   readonly slot: Slot;
-  /** Appends that were given out and are not durable. */
+  /** The sequence number of the latest append. */
   sequence = 0;
 
   constructor(
@@ -40,7 +40,9 @@ export class LoneNode {
     this.node = new RawNode(config, initial, { event: (e) => void this.events.push(e) });
   }
 
-  /** Carries out all there is to do; what is sent, what vouches for a write behind its write. */
+  /**
+   * Processes all pending output and returns the sent messages. Appends complete only if `durable`.
+   */
   turn(durable = true): RaftMessage[] {
     const out: RaftMessage[] = [];
     while (this.node.hasReady()) {
@@ -60,7 +62,7 @@ export class LoneNode {
     return out;
   }
 
-  /** A message of a peer in the present term, or another one. */
+  /** Delivers a message from a peer, by default in the current term. */
   hear(
     type: MessageType,
     from: Slot,
@@ -70,7 +72,9 @@ export class LoneNode {
     this.node.step(testMessage(type, from, this.slot, term, fields));
   }
 
-  /** Becomes leader of the next term by the votes of `voters`; its first messages as leader. */
+  /**
+   * Wins the next election with the votes of `voters`, and returns the first messages as leader.
+   */
   lead(...voters: Slot[]): RaftMessage[] {
     this.node.campaign();
     this.turn();
@@ -92,13 +96,13 @@ export class LoneNode {
     for (let n = 0; n < count; n++) this.node.tick();
   }
 
-  /** Kinds of the events since the last look. */
+  /** Returns the kinds of the events since the last call. */
   kinds(): string[] {
     return this.events.splice(0).map((e) => (e.kind === 'transfer' ? `${e.step} ${e.to}` : e.kind));
   }
 }
 
-/** Messages in a short form: type, receiver. */
+/** Formats each message as its type and receiver. */
 export function brief(messages: readonly RaftMessage[]): string[] {
   const names = new Map<number, string>(Object.entries(MessageType).map(([k, v]) => [v, k]));
   return messages.map((m) => `${names.get(m.type)} ${m.to}`);

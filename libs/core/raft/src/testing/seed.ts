@@ -1,7 +1,7 @@
-/** Seeds of random tests: each test prints its seed in a failure, and `SEED=` sets it. */
+/** Seeds for random tests. A failure reports its seed, and `SEED=` selects one. */
 import { Random } from '@conclave/base';
 
-/** Runs `body` with `count` random generators of known seeds; a failure names the seed. */
+/** Runs `body` with seeds 1 to `count`, or only with `seed` if it is set. */
 export function withSeeds(
   seed: string | undefined,
   count: number,

@@ -1,9 +1,8 @@
 /**
- * One member that a test moves step by step: a RawNode with a model of its disk and state machine.
+ * A `RawNode` with a model of its disk and state machine, which a test advances step by step.
  *
- * The disk keeps what was done, in order; a crash loses what was not. The state machine is the list
- * of applied data, and survives a crash. Appends and batches to apply queue up until they are asked
- * for, one by one.
+ * Appends and committed batches are queued until the test processes them. A crash loses the queued
+ * work. The state machine is the list of applied data, and survives a crash.
  */
 import { assert, assertDefined, assertEq, decodeUtf8, type Index } from '@conclave/base';
 import {
@@ -27,17 +26,16 @@ import type {
   SlotSnapshotMeta,
 } from '../ready.js';
 
-/** What a snapshot holds, beside its meta. */
+/** The contents of a snapshot. */
 export interface StateImage {
   readonly meta: SlotSnapshotMeta;
   readonly data: readonly string[];
 }
 
 export interface SteppedMemberPorts {
-  /** A message leaves. */
   send(message: RaftMessage): void;
   event(slot: Slot, event: RaftEvent): void;
-  /** Where images of announced snapshots are kept, by index. */
+  /** The contents of announced snapshots, by index. */
   readonly images: Map<Index, StateImage>;
 }
 
@@ -53,7 +51,7 @@ export class SteppedMember {
   config: RaftConfig;
   readonly #ports: SteppedMemberPorts;
   node: RawNode;
-  /** Durable. */
+  /** Durable state. */
   hardState: SlotHardState;
   entries: Entry[];
   cut: SlotSnapshotMeta;
@@ -62,7 +60,7 @@ export class SteppedMember {
   applied: Index;
   appliedTerm: number;
   confState: SlotConfState;
-  /** Work that is not done yet. */
+  /** Queued work. */
   appends: Append[] = [];
   batches: (readonly Entry[])[] = [];
   installing: SlotSnapshotMeta | null = null;
@@ -70,7 +68,7 @@ export class SteppedMember {
   reads: { readonly context: number; readonly index: Index }[] = [];
   readsDropped: number[] = [];
   alive = true;
-  /** The state at each applied index behind the cut, to fall back to. */
+  /** The state at each applied index after the cut, for rolling back. */
   #marks: Mark[] = [];
 
   constructor(
@@ -107,7 +105,7 @@ export class SteppedMember {
     return this.cut.index + this.entries.length;
   }
 
-  /** Loses everything that is not durable; `seed` is for the new run's chance. */
+  /** Loses everything that is not durable. */
   crash(): void {
     this.alive = false;
     this.appends = [];
@@ -119,8 +117,8 @@ export class SteppedMember {
   }
 
   /**
-   * Begins again from what is durable. `applied`: how far the state machine was flushed.
-   * `cacheEntries`: how many entries behind it are given from memory, the others are on disk only.
+   * Restarts from the durable state. `applied` is the index up to which the state machine was
+   * flushed, and `cacheEntries` is the number of applied entries to load into memory.
    */
   restart(seed: number, cacheEntries = Number.MAX_SAFE_INTEGER, applied = this.applied): void {
     this.config = { ...this.config, seed };
@@ -154,7 +152,7 @@ export class SteppedMember {
     this.#marks.push({ index, term, length: this.data.length, confState });
   }
 
-  /** Takes a Ready: messages leave, work queues up. */
+  /** Takes a Ready, sends its messages and queues its other work. */
   takeReady(): Ready {
     const ready = this.node.ready();
     for (const m of ready.messages) this.#ports.send(m);
@@ -182,7 +180,7 @@ export class SteppedMember {
     return out;
   }
 
-  /** The oldest append becomes durable, its messages leave. */
+  /** Makes the oldest append durable and sends its messages. */
   doAppend(): Append {
     const append = assertDefined(this.appends.shift(), 'an append is waiting');
     this.write(append);
@@ -196,7 +194,6 @@ export class SteppedMember {
     this.hardState = { ...this.hardState, commit: Math.min(this.hardState.commit, last) };
   }
 
-  /** What an append does to the disk. */
   write(append: Append): void {
     if (append.hardState !== null) this.hardState = append.hardState;
     const first = append.entries[0];
@@ -207,7 +204,7 @@ export class SteppedMember {
     this.entries.push(...append.entries);
   }
 
-  /** The oldest batch is applied. */
+  /** Applies the oldest batch. */
   doApply(): readonly Entry[] {
     const batch = assertDefined(this.batches.shift(), 'a batch is waiting');
     for (const entry of batch) {
@@ -231,7 +228,7 @@ export class SteppedMember {
     }
   }
 
-  /** Cuts the log behind `index`, which is applied. */
+  /** Removes the entries up to `index`, which must be applied. */
   compact(index: Index): void {
     const entry = assertDefined(this.entries[index - this.cut.index - 1], 'compact: in the log');
     this.entries.splice(0, index - this.cut.index);
@@ -240,25 +237,25 @@ export class SteppedMember {
     this.node.logCut(index, entry.term);
   }
 
-  /** A snapshot of the state as applied. */
+  /** Returns a snapshot of the applied state. */
   image(): StateImage {
     const meta = { index: this.applied, term: this.appliedTerm, confState: this.confState };
     return { meta, data: [...this.data] };
   }
 
-  /** Chooses the present state as the snapshot for `to`. */
+  /** Announces the current state as the snapshot for `to`. */
   sendSnapshot(to: Slot): boolean {
     const image = this.image();
     this.#ports.images.set(image.meta.index, image);
     return this.node.sendSnapshot(to, toWire(image.meta));
   }
 
-  /** Installs what was accepted: log and state are replaced in one step. */
+  /** Installs the accepted snapshot, replacing the log and state in one step. */
   install(): void {
     const meta = assertDefined(this.installing, 'a snapshot was accepted');
     const image = assertDefined(this.#ports.images.get(meta.index), 'its image is there');
     this.installing = null;
-    // Appends that were on their way are finished first, as the replica has to.
+    // Like the replica, complete the appends in flight first.
     while (this.appends.length > 0) this.doAppend();
     this.entries = [];
     this.cut = meta;
@@ -282,7 +279,7 @@ export class SteppedMember {
   }
 }
 
-/** Ids are slots in tests. */
+/** In tests, a member's ID equals its slot. */
 export function toWire(meta: SlotSnapshotMeta): SnapshotMeta {
   const { voters, learners, votersOutgoing, learnersNext, autoLeave } = meta.confState;
   const confState = {

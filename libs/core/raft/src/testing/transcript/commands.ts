@@ -1,4 +1,4 @@
-/** The commands of the transcripts: each moves the members of an `Interpreter` and prints lines. */
+/** The transcript commands. Each acts on the members of a `TranscriptCluster` and prints lines. */
 import { encodeUtf8 } from '@conclave/base';
 import {
   type ConfChangeTransition,
@@ -111,7 +111,7 @@ function confChange(i: Interpreter, { words, options }: Arguments): void {
   printResult(i, i.member(words[0]).node.proposeConfChange(data, { transition, changes }));
 }
 
-/** What a Ready holds beside its messages, in lines. */
+/** Prints the contents of a Ready other than its messages. */
 function describeReady(i: Interpreter, member: SteppedMember, ready: Ready): void {
   const { slot } = member;
   if (ready.append !== null) {
@@ -133,7 +133,7 @@ function describeReady(i: Interpreter, member: SteppedMember, ready: Ready): voi
   }
 }
 
-/** process-ready N...: takes one Ready; its append and its batch wait. */
+/** process-ready N...: takes one Ready, and queues its append and committed entries. */
 function processReady(i: Interpreter, { words }: Arguments): void {
   for (const word of words) takeReady(i, i.member(word));
 }
@@ -189,7 +189,7 @@ function sendSnapshot(i: Interpreter, { words }: Arguments): void {
   i.print(member.sendSnapshot(to) ? 'announced' : 'not wanted');
 }
 
-/** stabilize [N...]: everything that can happen happens, among these members. */
+/** stabilize [N...]: processes all work and messages among these members. */
 function stabilize(i: Interpreter, { words }: Arguments): void {
   const chosen = words.length === 0 ? [...i.members.keys()] : words.map(Number);
   for (let round = 0; round < ROUNDS_MAX; round++) {
@@ -220,8 +220,8 @@ function stabilize(i: Interpreter, { words }: Arguments): void {
 }
 
 /**
- * deliver [to=] [from=] [type=] [count=] [order=reverse] [times=N] [keep=on]: hands messages over;
- * those they cause wait, those kept may come again.
+ * deliver [to=] [from=] [type=] [count=] [order=reverse] [times=N] [keep=on]: delivers the matching
+ * messages, but not their responses. With `keep`, they can be delivered again.
  */
 function deliver(i: Interpreter, { options }: Arguments): void {
   const taken = i.take(options);
@@ -231,7 +231,7 @@ function deliver(i: Interpreter, { options }: Arguments): void {
   for (const m of taken) for (let n = 0; n < copies; n++) i.deliver(m);
 }
 
-/** drop [to=] [from=] [type=] [count=]: loses messages. */
+/** drop [to=] [from=] [type=] [count=]: drops the matching messages. */
 function drop(i: Interpreter, { options }: Arguments): void {
   for (const m of i.take(options)) i.detail(`  drops ${formatMessage(m)}`);
 }
@@ -241,7 +241,7 @@ function tick(i: Interpreter, { words }: Arguments): void {
   for (let n = Number(words[1] ?? 1); n > 0; n--) i.member(words[0]).node.tick();
 }
 
-/** run N... ticks=T: T ticks of these members, with everything settled among them after each. */
+/** run N... ticks=T: ticks these members T times, and stabilizes them after each tick. */
 function run(i: Interpreter, { words, options }: Arguments): void {
   for (let n = Number(options.get('ticks') ?? 1); n > 0; n--) {
     for (const slot of words) i.member(slot).node.tick();
@@ -258,7 +258,7 @@ function status(i: Interpreter, { words }: Arguments): void {
   }
 }
 
-/** log N: the durable log, then what was applied. */
+/** log N: prints the durable log and the applied data. */
 function printLog(i: Interpreter, { words }: Arguments): void {
   const member = i.member(words[0]);
   i.print(
@@ -267,7 +267,7 @@ function printLog(i: Interpreter, { words }: Arguments): void {
   i.print(`applied=${member.applied} data=${member.data.join(',')}`);
 }
 
-/** expect N key=value...: what must be true now. */
+/** expect N key=value...: asserts on the member's state. */
 function expectStatus(i: Interpreter, { words, options }: Arguments): void {
   const member = i.member(words[0]);
   const s = member.node.status();
@@ -303,7 +303,7 @@ function expectStatus(i: Interpreter, { words, options }: Arguments): void {
   }
 }
 
-/** messages [to=] [from=] [type=] [count=N]: lists what waits; with `count`, there must be N. */
+/** messages [to=] [from=] [type=] [count=N]: lists queued messages, and asserts their count. */
 function messages(i: Interpreter, { options }: Arguments): void {
   const wanted = new Map(options);
   wanted.delete('count');
@@ -317,7 +317,7 @@ function messages(i: Interpreter, { options }: Arguments): void {
   }
 }
 
-/** isolate and friends are `drop`; crash N loses what is not durable, restart N begins again. */
+/** crash N: loses everything that is not durable. */
 function crash(i: Interpreter, { words }: Arguments): void {
   i.member(words[0]).crash();
 }
@@ -349,7 +349,7 @@ export const COMMANDS: ReadonlyMap<string, Command> = new Map<string, Command>([
   ['messages', messages],
   ['crash', crash],
   ['restart', restart],
-  // The disk forgets what it had made durable behind an index: a fault that Raft does not survive.
+  // Loses the durable entries after an index, a failure that Raft does not tolerate.
   ['lose-log', (i, { words }) => i.member(words[0]).loseLog(Number(words[1]))],
   ['campaign', (i, { words }) => i.member(words[0]).node.campaign()],
   ['forget-leader', (i, { words }) => i.member(words[0]).node.forgetLeader()],

@@ -1,17 +1,16 @@
 /**
- * Transcript files: blocks of command lines, `----`, and what they print, up to an empty line.
- * Lines that start with `#` between blocks are comments and are kept.
+ * Parses transcript files. A block consists of commands, `----` and their output, and ends at an
+ * empty line. Lines that start with `#` between blocks are comments and are preserved.
  */
 import { Interpreter } from './interpreter.js';
 
 export interface TranscriptRun {
-  /** The file as it should be. */
+  /** The transcript with the actual output. */
   readonly text: string;
-  /** How many blocks were run. */
   readonly blocks: number;
 }
 
-/** Runs every block of a transcript against fresh members. Throws where a claim fails. */
+/** Runs every block of a transcript on a new cluster. Throws if an assertion fails. */
 export function runTranscript(source: string): TranscriptRun {
   const lines = source.split('\n');
   const out: string[] = [];

@@ -1,4 +1,4 @@
-/** How transcripts write entries, messages, events and configurations: one line each, no ids. */
+/** Formats entries, messages, events and configurations as transcript lines. */
 import { decodeUtf8 } from '@conclave/base';
 import {
   ConfChangeType,
@@ -23,7 +23,7 @@ function text(data: Uint8Array): string {
   return full.length <= 24 ? full : `${full.slice(0, 8)}...(${data.length} bytes)`;
 }
 
-/** `term/index "data"`, as raft's papers number entries. */
+/** Formats an entry as `term/index "data"`. */
 export function formatEntry(entry: Entry): string {
   const at = `${entry.term}/${entry.index}`;
   if (entry.type === EntryType.NORMAL) {

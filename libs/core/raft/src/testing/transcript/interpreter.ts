@@ -1,10 +1,8 @@
 /**
- * The command language of the transcripts in testdata/: a few members, a network that holds every
- * message until it is told to deliver or drop it, and commands that move one thing at a time.
- * See libs/core/raft/README.md for the list of commands.
+ * Runs the commands of the transcripts in testdata/. `commands.ts` defines them.
  *
- * A line may end with `=> text`: its output must contain the text, or with `!> text`: it must not.
- * Such a claim holds even when transcripts are rewritten.
+ * A line that ends with `=> text` asserts that its output contains the text, and `!> text` that it
+ * does not. These assertions are checked even when transcripts are rewritten.
  */
 import type { RaftMessage } from '@conclave/wire';
 import type { Slot } from '../../ready.js';
@@ -15,7 +13,7 @@ import { COMMANDS } from './commands.js';
 
 export type LogLevel = 'quiet' | 'events' | 'all';
 
-/** Arguments of a command: words, and `key=value` options. */
+/** The arguments of a command: positional words and `key=value` options. */
 export interface Arguments {
   readonly words: readonly string[];
   readonly options: ReadonlyMap<string, string>;
@@ -29,7 +27,6 @@ export class Interpreter {
   readonly #leaders = new Map<number, Slot>();
   #lines: string[] = [];
 
-  /** Adds a line to the transcript. */
   print(line: string): void {
     this.#lines.push(line);
   }
@@ -69,7 +66,7 @@ export class Interpreter {
     this.detail(`  sends ${formatMessage(m)}`);
   }
 
-  /** Messages that fit `to`, `from` and `type`, taken out of the network, in order. */
+  /** Removes and returns the queued messages that match `to`, `from` and `type`, in order. */
   take(options: ReadonlyMap<string, string>): RaftMessage[] {
     const taken: RaftMessage[] = [];
     const kept: RaftMessage[] = [];
@@ -89,7 +86,7 @@ export class Interpreter {
     to.step(m);
   }
 
-  /** Runs one block of command lines; answers what they print. */
+  /** Runs one block of commands and returns its output. */
   run(lines: readonly string[]): string {
     const out: string[] = [];
     for (const line of lines) {
@@ -125,7 +122,7 @@ function fits(m: RaftMessage, options: ReadonlyMap<string, string>): boolean {
   return type === undefined || type.split(',').includes(typeName(m.type));
 }
 
-/** `1`, `1,2` or `(1,2)`. */
+/** Parses `1`, `1,2` or `(1,2)`. */
 export function slots(list: string | undefined): Slot[] {
   if (list === undefined) return [];
   const bare = list.replace(/[()]/g, '');
