@@ -5,11 +5,10 @@
 import { assertEq, assertLe, type Index } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
 import { APPLYING_FACTOR, UNAPPLIED_FACTOR } from './config.js';
-import type { Raft } from './raft.js';
+import { NO_ENTRIES } from './message.js';
 import { entryBytes } from './raft-log.js';
+import type { Raft } from './raft.js';
 import { Role } from './ready.js';
-
-const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 /** The last index that may be applied now. */
 function applyLimit(r: Raft): Index {

@@ -6,7 +6,9 @@ import type { Index, Term } from '@conclave/base';
 import { type Entry, MessageType, type RaftMessage, type SnapshotMeta } from '@conclave/wire';
 import type { Held, Slot } from './ready.js';
 
-const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
+type MutableMessage = { -readonly [K in keyof RaftMessage]: RaftMessage[K] };
+
+export const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 /** A message that carries only a context. */
 export function plainMessage(
@@ -15,7 +17,7 @@ export function plainMessage(
   from: Slot,
   term: Term,
   context: number,
-): RaftMessage {
+): MutableMessage {
   return {
     type,
     to,
@@ -60,20 +62,12 @@ export function appendMessage(
   commit: Index,
   entries: readonly Entry[],
 ): RaftMessage {
-  return {
-    type: MessageType.APPEND,
-    to,
-    from,
-    term,
-    logTerm: prevTerm,
-    index: prevIndex,
-    commit,
-    reject: false,
-    rejectHint: 0,
-    context: 0,
-    entries,
-    snapshot: null,
-  };
+  const m = plainMessage(MessageType.APPEND, to, from, term, 0);
+  m.logTerm = prevTerm;
+  m.index = prevIndex;
+  m.commit = commit;
+  m.entries = entries;
+  return m;
 }
 
 /** Acknowledges `index`, or rejects it with a hint at where the logs may match. */
@@ -86,20 +80,12 @@ export function appendResponse(
   rejectHint: Index,
   hintTerm: Term,
 ): RaftMessage {
-  return {
-    type: MessageType.APPEND_RESPONSE,
-    to,
-    from,
-    term,
-    logTerm: hintTerm,
-    index,
-    commit: 0,
-    reject,
-    rejectHint,
-    context: 0,
-    entries: NO_ENTRIES,
-    snapshot: null,
-  };
+  const m = plainMessage(MessageType.APPEND_RESPONSE, to, from, term, 0);
+  m.logTerm = hintTerm;
+  m.index = index;
+  m.reject = reject;
+  m.rejectHint = rejectHint;
+  return m;
 }
 
 export function heartbeatMessage(
@@ -109,20 +95,9 @@ export function heartbeatMessage(
   commit: Index,
   context: number,
 ): RaftMessage {
-  return {
-    type: MessageType.HEARTBEAT,
-    to,
-    from,
-    term,
-    logTerm: 0,
-    index: 0,
-    commit,
-    reject: false,
-    rejectHint: 0,
-    context,
-    entries: NO_ENTRIES,
-    snapshot: null,
-  };
+  const m = plainMessage(MessageType.HEARTBEAT, to, from, term, context);
+  m.commit = commit;
+  return m;
 }
 
 export function voteMessage(
@@ -134,20 +109,10 @@ export function voteMessage(
   lastTerm: Term,
   forced: boolean,
 ): RaftMessage {
-  return {
-    type,
-    to,
-    from,
-    term,
-    logTerm: lastTerm,
-    index: lastIndex,
-    commit: 0,
-    reject: false,
-    rejectHint: 0,
-    context: forced ? 1 : 0,
-    entries: NO_ENTRIES,
-    snapshot: null,
-  };
+  const m = plainMessage(type, to, from, term, forced ? 1 : 0);
+  m.logTerm = lastTerm;
+  m.index = lastIndex;
+  return m;
 }
 
 /** A rejection carries the sender's commit index and its term. Both are 0 in a grant. */
@@ -160,20 +125,11 @@ export function voteResponse(
   commit: Index,
   commitTerm: Term,
 ): RaftMessage {
-  return {
-    type,
-    to,
-    from,
-    term,
-    logTerm: commitTerm,
-    index: 0,
-    commit,
-    reject,
-    rejectHint: 0,
-    context: 0,
-    entries: NO_ENTRIES,
-    snapshot: null,
-  };
+  const m = plainMessage(type, to, from, term, 0);
+  m.logTerm = commitTerm;
+  m.commit = commit;
+  m.reject = reject;
+  return m;
 }
 
 export function readIndexResponse(
@@ -183,20 +139,9 @@ export function readIndexResponse(
   index: Index,
   context: number,
 ): RaftMessage {
-  return {
-    type: MessageType.READ_INDEX_RESPONSE,
-    to,
-    from,
-    term,
-    logTerm: 0,
-    index,
-    commit: 0,
-    reject: false,
-    rejectHint: 0,
-    context,
-    entries: NO_ENTRIES,
-    snapshot: null,
-  };
+  const m = plainMessage(MessageType.READ_INDEX_RESPONSE, to, from, term, context);
+  m.index = index;
+  return m;
 }
 
 export function proposeMessage(
@@ -205,20 +150,9 @@ export function proposeMessage(
   term: Term,
   entries: readonly Entry[],
 ): RaftMessage {
-  return {
-    type: MessageType.PROPOSE,
-    to,
-    from,
-    term,
-    logTerm: 0,
-    index: 0,
-    commit: 0,
-    reject: false,
-    rejectHint: 0,
-    context: 0,
-    entries,
-    snapshot: null,
-  };
+  const m = plainMessage(MessageType.PROPOSE, to, from, term, 0);
+  m.entries = entries;
+  return m;
 }
 
 export function snapshotMessage(
@@ -227,18 +161,7 @@ export function snapshotMessage(
   term: Term,
   snapshot: SnapshotMeta,
 ): RaftMessage {
-  return {
-    type: MessageType.SNAPSHOT,
-    to,
-    from,
-    term,
-    logTerm: 0,
-    index: 0,
-    commit: 0,
-    reject: false,
-    rejectHint: 0,
-    context: 0,
-    entries: NO_ENTRIES,
-    snapshot,
-  };
+  const m = plainMessage(MessageType.SNAPSHOT, to, from, term, 0);
+  m.snapshot = snapshot;
+  return m;
 }

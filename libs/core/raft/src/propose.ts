@@ -68,7 +68,7 @@ const HELD_BYTES_MAX = 4 * 1024 * 1024;
  */
 export function proposeForwarded(r: Raft, m: RaftMessage): void {
   if (m.entries.length === 0 || m.entries.length > PROPOSAL_ENTRIES_MAX) {
-    r.emit({ kind: 'message-ignored', type: m.type, from: m.from, reason: 'malformed' });
+    r.ignore(m, 'malformed');
     return;
   }
   // Only the entry that leaves a joint configuration is empty.

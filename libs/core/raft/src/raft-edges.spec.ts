@@ -1,37 +1,17 @@
 /** Tests edge cases that rarely occur in a whole cluster. */
 import { MessageType, type RaftMessage } from '@conclave/wire';
-import type { RaftEvent } from './event.js';
 import { entryBytes } from './raft-log.js';
-import { RawNode } from './raw-node.js';
 import { Role } from './ready.js';
-import { testConfig, testEntry, testInitial, testMessage } from './testing/fixtures.js';
+import { testEntry, testInitial, testMessage } from './testing/fixtures.js';
 import { InstantCluster } from './testing/instant-cluster.js';
+import { LoneNode } from './testing/lone-node.js';
 
 const { APPEND, APPEND_RESPONSE, HEARTBEAT, PRE_VOTE, PRE_VOTE_RESPONSE } = MessageType;
 const { READ_INDEX_RESPONSE, SNAPSHOT, VOTE, VOTE_RESPONSE } = MessageType;
 
-interface LoneNode {
-  readonly node: RawNode;
-  readonly events: RaftEvent[];
-  /** Processes all pending output with an instant disk, and returns the sent messages. */
-  turn(): RaftMessage[];
-}
-
-function lone(initial = testInitial([1, 2, 3]), changes = {}): LoneNode {
-  const events: RaftEvent[] = [];
-  const node = new RawNode(testConfig(1, changes), initial, { event: (e) => events.push(e) });
-  const turn = (): RaftMessage[] => {
-    const out: RaftMessage[] = [];
-    while (node.hasReady()) {
-      const { messages, append } = node.ready();
-      out.push(...messages);
-      if (append === null) continue;
-      out.push(...append.messages);
-      node.appendDone(append.sequence);
-    }
-    return out;
-  };
-  return { node, events, turn };
+function lone(initial = testInitial([1, 2, 3]), changes = {}) {
+  const l = new LoneNode(initial, changes);
+  return { node: l.node, events: l.events, turn: () => l.turn() };
 }
 
 describe('ignores malformed messages', () => {
@@ -68,7 +48,7 @@ describe('ignores malformed messages', () => {
 
 describe('election timeouts', () => {
   /** The distinct numbers of ticks before a campaign, over many seeds. */
-  function waits(prepare: (l: LoneNode) => void): Set<number> {
+  function waits(prepare: (l: ReturnType<typeof lone>) => void): Set<number> {
     const found = new Set<number>();
     for (let seed = 1; seed <= 400; seed++) {
       const l = lone(testInitial([1, 2, 3]), { seed, electionTicks: 4 });
@@ -87,7 +67,7 @@ describe('election timeouts', () => {
   }
   const all = [4, 5, 6, 7];
 
-  test.each<[string, (l: LoneNode) => void]>([
+  test.each<[string, (l: ReturnType<typeof lone>) => void]>([
     ['a start', () => {}],
     ['a campaign that nobody answers', ({ node }) => node.campaign()],
     ['a heartbeat', ({ node }) => node.step(testMessage(HEARTBEAT, 2, 1, 1))],

@@ -10,6 +10,7 @@
  */
 import { assert, assertEq, assertLe, assertLt, type Index, type Term } from '@conclave/base';
 import { type Entry, EntryType } from '@conclave/wire';
+import { NO_ENTRIES } from './message.js';
 import { TermRuns } from './term-runs.js';
 
 /** The term of an entry that is only on disk. */
@@ -21,8 +22,6 @@ const ENTRY_OVERHEAD_BYTES = 32;
 export function entryBytes(entry: Entry): number {
   return entry.data.length + ENTRY_OVERHEAD_BYTES;
 }
-
-const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 export class RaftLog {
   /** The last index that was removed from the front of the log. */

@@ -5,9 +5,8 @@
 import { type Index, Random, type Term } from '@conclave/base';
 import type { Entry, RaftMessage } from '@conclave/wire';
 import { assertConfig } from './config.js';
-import type { RaftEvent, RaftProbe } from './event.js';
+import type { IgnoreReason, RaftEvent, RaftProbe } from './event.js';
 import { RaftLog } from './raft-log.js';
-import { type Recall, newRecall } from './recall.js';
 import { ForwardedReads, ReadOnly } from './read-only.js';
 import {
   type EntriesRequest,
@@ -21,6 +20,18 @@ import {
 } from './ready.js';
 import { Tracker } from './tracker.js';
 import { Unstable } from './unstable.js';
+
+/** The state of a rollback check in progress. See `election/rollback-check.ts`. */
+export interface Recall {
+  /** The term and last index at startup. */
+  readonly term: Term;
+  readonly lastIndex: Index;
+  /** The first term of this run in which a leader was known, or 0. */
+  leaderTerm: Term;
+  readonly answered: Set<Slot>;
+  /** Vote requests that are deferred until the check ends: the latest from each member. */
+  readonly votes: Map<Slot, RaftMessage>;
+}
 
 export class Raft {
   readonly config: RaftConfig;
@@ -121,12 +132,24 @@ export class Raft {
     this.term = hardState.term;
     this.vote = hardState.vote;
     this.held = new Map(initial.held);
-    this.recall = initial.restarted ? newRecall(this.term, this.log.lastIndex) : null;
+    this.recall = initial.restarted
+      ? {
+          term: this.term,
+          lastIndex: this.log.lastIndex,
+          leaderTerm: 0,
+          answered: new Set(),
+          votes: new Map(),
+        }
+      : null;
     this.drawElectionTimeout();
   }
 
   emit(event: RaftEvent): void {
     this.probe.event(event);
+  }
+
+  ignore(m: RaftMessage, reason: IgnoreReason): void {
+    this.emit({ kind: 'message-ignored', type: m.type, from: m.from, reason });
   }
 
   drawElectionTimeout(): void {

@@ -23,7 +23,6 @@ import { applyConfChange, maybeLeaveJoint } from './membership.js';
 import { propose, proposeHeld } from './propose.js';
 import { Raft } from './raft.js';
 import { answerReads, requestRead } from './reads.js';
-import { askHeld, endIfRecalled, goOnRecalling, noteAllHeld } from './recall.js';
 import {
   type Held,
   type ProposedEntry,
@@ -38,6 +37,7 @@ import {
   type SlotSnapshotMeta,
   type SoftState,
 } from './ready.js';
+import { askHeld, noteAllHeld } from './recall.js';
 import {
   broadcastAppend,
   broadcastHeartbeat,
@@ -51,8 +51,8 @@ import {
   snapshotReported,
 } from './snapshot.js';
 import { raftStatus } from './status.js';
-import { step } from './step.js';
-import { restTicks, tick } from './tick.js';
+import { maybeEndRollbackCheck, step } from './step.js';
+import { restTicks, tick, tickRollbackCheck } from './tick.js';
 import { transferLeader, type TransferResult } from './transfer.js';
 
 const NONE: readonly never[] = Object.freeze([]);
@@ -64,7 +64,7 @@ export class RawNode {
 
   constructor(config: RaftConfig, initial: RaftInitialState, probe: RaftProbe = NO_RAFT_PROBE) {
     this.#raft = new Raft(config, initial, probe);
-    goOnRecalling(this.#raft);
+    tickRollbackCheck(this.#raft);
   }
 
   get role(): Role {
@@ -198,7 +198,7 @@ export class RawNode {
     const r = this.#raft;
     if (index <= r.log.applied) return;
     noteApplied(r, index);
-    endIfRecalled(r);
+    maybeEndRollbackCheck(r);
     maybeLeaveJoint(r);
     proposeHeld(r);
     if (r.takeOverUntil !== 0 && !r.log.hasUnappliedConfChange) {

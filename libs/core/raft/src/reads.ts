@@ -51,7 +51,7 @@ export function answerReads(r: Raft): void {
 export function readAnswered(r: Raft, m: RaftMessage): void {
   const context = m.from === r.leader ? r.forwarded.take(m.context) : -1;
   if (context < 0) {
-    r.emit({ kind: 'message-ignored', type: m.type, from: m.from, reason: 'stale' });
+    r.ignore(m, 'stale');
     return;
   }
   r.readStates.push({ context, index: m.index });

@@ -16,33 +16,11 @@
 import type { Index, Term } from '@conclave/base';
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import { recallAnswer, recallQuestion } from './message.js';
-import type { Raft } from './raft.js';
+import type { Raft, Recall } from './raft.js';
 import { type Held, Role, type Slot } from './ready.js';
-import { step } from './step.js';
-
-/** The state of a rollback check in progress. See `election/rollback-check.ts`. */
-export interface Recall {
-  /** The term and last index at startup. */
-  readonly term: Term;
-  readonly lastIndex: Index;
-  /** The first term of this run in which a leader was known, or 0. */
-  leaderTerm: Term;
-  readonly answered: Set<Slot>;
-  /** Vote requests that are deferred until the check ends: the latest from each member. */
-  readonly votes: Map<Slot, RaftMessage>;
-}
-
-export function newRecall(term: Term, lastIndex: Index): Recall {
-  return { term, lastIndex, leaderTerm: 0, answered: new Set(), votes: new Map() };
-}
 
 export function isRecall(m: RaftMessage): boolean {
   return m.type === MessageType.HEARTBEAT_RESPONSE && m.term === 0;
-}
-
-export function goOnRecalling(r: Raft): void {
-  if (endIfRecalled(r)) return;
-  for (const { slot } of r.tracker.peers) askHeld(r, slot);
 }
 
 /** Requests this node's watermark from `slot`, unless it has already responded. */
@@ -51,28 +29,33 @@ export function askHeld(r: Raft, slot: Slot): void {
   r.send(recallQuestion(slot, r.slot));
 }
 
-export function handleRecall(r: Raft, m: RaftMessage): void {
+/** Handles a watermark request or response. Returns true if a response confirmed our log. */
+export function handleRecall(r: Raft, m: RaftMessage): boolean {
   if (!m.reject) {
     const { term, index } = r.held.get(m.from) ?? NOTHING_HELD;
     const peer = r.role === Role.LEADER ? r.tracker.get(m.from) : undefined;
     r.send(
       recallAnswer(m.from, r.slot, { term, index }, { term: r.term, match: peer?.match ?? 0 }),
     );
-    return;
+    return false;
   }
   const { recall } = r;
-  if (recall === null) return;
+  if (recall === null) return false;
   const isOld = recall.leaderTerm === 0 || m.logTerm < recall.leaderTerm;
   const term = isOld ? recall.term : r.term;
   const last = isOld ? recall.lastIndex : r.log.lastIndex;
-  if (m.logTerm > term || m.index > last) return wentBack(r, m.from, m.index, last);
+  if (m.logTerm > term || m.index > last) {
+    wentBack(r, m.from, m.index, last);
+    return false;
+  }
   // Uncommitted entries must be present only during the term of the leader that sent them.
   const isMissing = m.context === r.term && m.commit > r.log.lastIndex;
   if (isMissing || (m.commit > 0 && m.context > r.term)) {
-    return wentBack(r, m.from, m.commit, r.log.lastIndex);
+    wentBack(r, m.from, m.commit, r.log.lastIndex);
+    return false;
   }
   recall.answered.add(m.from);
-  endIfRecalled(r);
+  return true;
 }
 
 const NOTHING_HELD: Held = Object.freeze({ term: 0, index: 0 });
@@ -87,18 +70,12 @@ export function wentBack(r: Raft, from: Slot, held: Index, last: Index): void {
  * Whether every other voter has responded, or an election timeout has passed. The set of voters is
  * not reliable while a configuration change is unapplied or this node is not a voter.
  */
-export function endIfRecalled(r: Raft): boolean {
-  const { recall, tracker } = r;
-  if (recall === null) return true;
-  if (r.tick < r.config.electionTicks) {
-    if (!tracker.isVoter(r.slot) || r.log.hasUnappliedConfChange) return false;
-    for (const { slot, learner } of tracker.peers) {
-      if (slot !== r.slot && !learner && !recall.answered.has(slot)) return false;
-    }
-  }
-  r.recall = null;
-  for (const vote of recall.votes.values()) step(r, vote, null);
-  return true;
+export function isRollbackCheckDone(r: Raft, check: Recall): boolean {
+  if (r.tick >= r.config.electionTicks) return true;
+  if (!r.tracker.isVoter(r.slot) || r.log.hasUnappliedConfChange) return false;
+  return r.tracker.peers.every(
+    ({ slot, learner }) => slot === r.slot || learner || check.answered.has(slot),
+  );
 }
 
 /** Raises the watermark of `slot`. Neither its term nor its index ever decreases. */

@@ -4,14 +4,12 @@
  */
 import { assertEq, assertLe, type Index, type Term } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
-import { appendMessage, heartbeatMessage } from './message.js';
+import { appendMessage, heartbeatMessage, NO_ENTRIES } from './message.js';
 import type { Progress } from './progress.js';
-import type { Raft } from './raft.js';
 import { entryBytes, UNKNOWN_TERM } from './raft-log.js';
+import type { Raft } from './raft.js';
 import { Role } from './ready.js';
 import { needSnapshot } from './snapshot.js';
-
-const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 /** Sends new entries and the commit index to every peer that is not paused. */
 export function broadcastAppend(r: Raft): void {

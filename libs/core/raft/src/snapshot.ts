@@ -52,12 +52,11 @@ export function snapshotReported(r: Raft, slot: Slot, ok: boolean): void {
 /** Handles a snapshot announcement. `meta` is its metadata with slots instead of member IDs. */
 export function handleSnapshot(r: Raft, m: RaftMessage, meta: SlotSnapshotMeta | null): void {
   if (meta === null || m.snapshot === null) {
-    r.emit({ kind: 'message-ignored', type: m.type, from: m.from, reason: 'malformed' });
+    r.ignore(m, 'malformed');
     return;
   }
   if (r.installing !== null) {
-    const reason = 'installing-snapshot';
-    r.emit({ kind: 'message-ignored', type: m.type, from: m.from, reason });
+    r.ignore(m, 'installing-snapshot');
     return;
   }
   if (meta.index <= r.log.commit) {
@@ -66,7 +65,7 @@ export function handleSnapshot(r: Raft, m: RaftMessage, meta: SlotSnapshotMeta |
     return;
   }
   if (!names(meta, r.slot)) {
-    r.emit({ kind: 'message-ignored', type: m.type, from: m.from, reason: 'malformed' });
+    r.ignore(m, 'malformed');
     return;
   }
   if (r.log.matches(meta.index, meta.term)) {

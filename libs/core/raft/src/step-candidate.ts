@@ -4,7 +4,6 @@ import { becomeFollower, recordVote } from './election.js';
 import type { Raft } from './raft.js';
 import { Role, type SlotSnapshotMeta } from './ready.js';
 import { noteHeld } from './recall.js';
-import { ignore } from './step.js';
 import { stepFollower } from './step-follower.js';
 
 export function stepCandidate(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null): void {
@@ -27,5 +26,5 @@ export function stepCandidate(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMet
     default:
       break;
   }
-  ignore(r, m, 'not-for-role');
+  r.ignore(m, 'not-for-role');
 }

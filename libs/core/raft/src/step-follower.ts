@@ -4,27 +4,23 @@ import { MessageType, type RaftMessage } from '@conclave/wire';
 import { followCommit } from './commit.js';
 import { setLeader, takeOver } from './election.js';
 import { appendResponse, plainMessage } from './message.js';
-import type { Raft } from './raft.js';
 import { UNKNOWN_TERM } from './raft-log.js';
-import type { SlotSnapshotMeta } from './ready.js';
+import type { Raft } from './raft.js';
 import { readAnswered } from './reads.js';
+import type { SlotSnapshotMeta } from './ready.js';
 import { wentBack } from './recall.js';
 import { acknowledgeCommit, handleSnapshot } from './snapshot.js';
-import { ignore } from './step.js';
 
 export function stepFollower(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null): void {
   switch (m.type) {
     case MessageType.APPEND:
-      if (!heardLeader(r, m)) return;
-      handleAppend(r, m);
+      if (heardLeader(r, m)) handleAppend(r, m);
       return;
     case MessageType.HEARTBEAT:
-      if (!heardLeader(r, m)) return;
-      handleHeartbeat(r, m);
+      if (heardLeader(r, m)) handleHeartbeat(r, m);
       return;
     case MessageType.SNAPSHOT:
-      if (!heardLeader(r, m)) return;
-      handleSnapshot(r, m, snapshot);
+      if (heardLeader(r, m)) handleSnapshot(r, m, snapshot);
       return;
     case MessageType.TIMEOUT_NOW:
       if (m.from !== r.leader) break;
@@ -36,13 +32,13 @@ export function stepFollower(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta
     default:
       break;
   }
-  ignore(r, m, 'not-for-role');
+  r.ignore(m, 'not-for-role');
 }
 
 /** Records contact with the leader. Returns false if this term already has a different leader. */
 function heardLeader(r: Raft, m: RaftMessage): boolean {
   if (r.leader !== 0 && r.leader !== m.from) {
-    ignore(r, m, 'second-leader');
+    r.ignore(m, 'second-leader');
     return false;
   }
   r.electionElapsed = 0;
@@ -52,7 +48,7 @@ function heardLeader(r: Raft, m: RaftMessage): boolean {
 
 function handleAppend(r: Raft, m: RaftMessage): void {
   if (r.installing !== null) {
-    ignore(r, m, 'installing-snapshot');
+    r.ignore(m, 'installing-snapshot');
     return;
   }
   const { log } = r;

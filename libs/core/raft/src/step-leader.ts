@@ -8,13 +8,12 @@ import type { Raft } from './raft.js';
 import { addRead, answerReads } from './reads.js';
 import { sendAppend, sendAppends } from './replication.js';
 import { announceAgain } from './snapshot.js';
-import { ignore } from './step.js';
 import { tellIfReady, transferLeader } from './transfer.js';
 
 export function stepLeader(r: Raft, m: RaftMessage): void {
   const peer = r.tracker.get(m.from);
   if (peer === undefined) {
-    ignore(r, m, 'unknown-sender');
+    r.ignore(m, 'unknown-sender');
     return;
   }
   switch (m.type) {
@@ -31,7 +30,7 @@ export function stepLeader(r: Raft, m: RaftMessage): void {
       proposeForwarded(r, m);
       return;
     case MessageType.READ_INDEX:
-      if (!addRead(r, m.from, m.context)) ignore(r, m, 'queue-full');
+      if (!addRead(r, m.from, m.context)) r.ignore(m, 'queue-full');
       return;
     case MessageType.TRANSFER_LEADER:
       transferLeader(r, m.context === 0 ? m.from : m.context);
@@ -39,10 +38,10 @@ export function stepLeader(r: Raft, m: RaftMessage): void {
     case MessageType.APPEND:
     case MessageType.HEARTBEAT:
     case MessageType.SNAPSHOT:
-      ignore(r, m, 'second-leader');
+      r.ignore(m, 'second-leader');
       return;
     default:
-      ignore(r, m, 'not-for-role');
+      r.ignore(m, 'not-for-role');
   }
 }
 
@@ -59,7 +58,7 @@ function handleRefusal(r: Raft, m: RaftMessage, peer: Progress): void {
 
 function handleAcknowledgement(r: Raft, m: RaftMessage, peer: Progress): void {
   if (m.index > r.log.lastIndex) {
-    ignore(r, m, 'malformed');
+    r.ignore(m, 'malformed');
     return;
   }
   const wasPaused = peer.isPaused;

@@ -5,29 +5,24 @@
 import { NUMBER_MAX, unreachable } from '@conclave/base';
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import { answerVote, becomeFollower, hasFreshLeader, learnCommit, refuseVote } from './election.js';
-import type { IgnoreReason } from './event.js';
 import { appendResponse } from './message.js';
 import { proposeForwarded } from './propose.js';
 import type { Raft } from './raft.js';
 import { Role, type SlotSnapshotMeta } from './ready.js';
-import { handleRecall, isRecall } from './recall.js';
+import { handleRecall, isRecall, isRollbackCheckDone } from './recall.js';
 import { stepCandidate } from './step-candidate.js';
 import { stepFollower } from './step-follower.js';
 import { stepLeader } from './step-leader.js';
 
-export function ignore(r: Raft, m: RaftMessage, reason: IgnoreReason): void {
-  r.emit({ kind: 'message-ignored', type: m.type, from: m.from, reason });
-}
-
 /** For SNAPSHOT, `snapshot` is `m.snapshot` with slots instead of member IDs. */
 export function step(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null): void {
   if (m.from <= 0 || m.from === r.slot || !isWellFormed(m)) {
-    ignore(r, m, 'malformed');
+    r.ignore(m, 'malformed');
     return;
   }
   if (r.wentBack) return;
   if (isRecall(m)) {
-    handleRecall(r, m);
+    if (handleRecall(r, m)) maybeEndRollbackCheck(r);
     return;
   }
   if (r.recall !== null && (m.type === MessageType.VOTE || m.type === MessageType.PRE_VOTE)) {
@@ -56,6 +51,14 @@ export function step(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null)
     default:
       stepRole(r, m, snapshot);
   }
+}
+
+/** Ends the rollback check if it is done, and handles the vote requests that it deferred. */
+export function maybeEndRollbackCheck(r: Raft): void {
+  const check = r.recall;
+  if (check === null || !isRollbackCheckDone(r, check)) return;
+  r.recall = null;
+  for (const vote of check.votes.values()) step(r, vote, null);
 }
 
 function stepRole(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null): void {
@@ -93,7 +96,7 @@ function raiseTerm(r: Raft, m: RaftMessage): boolean {
   if (m.type === MessageType.PRE_VOTE_RESPONSE && !m.reject) {
     // The grant is current only if it is for the term in which this node would campaign.
     if (r.role === Role.PRE_CANDIDATE && m.term === r.term + 1) stepCandidate(r, m, null);
-    else ignore(r, m, 'stale');
+    else r.ignore(m, 'stale');
     return false;
   }
   becomeFollower(r, m.term, isFromLeader(m) ? m.from : 0);
@@ -131,7 +134,7 @@ function stepOldTerm(r: Raft, m: RaftMessage): void {
     // A pre-vote rejection carries the sender's term, which may be lower than ours.
     learnCommit(r, m);
   } else {
-    ignore(r, m, 'old-term');
+    r.ignore(m, 'old-term');
   }
 }
 

@@ -5,16 +5,17 @@
 import { becomeFollower, campaign, isPromotable, setLeader } from './election.js';
 import { proposeHeld } from './propose.js';
 import type { Raft } from './raft.js';
-import { Role } from './ready.js';
 import { expireForwarded } from './reads.js';
-import { goOnRecalling } from './recall.js';
+import { Role } from './ready.js';
+import { askHeld } from './recall.js';
 import { broadcastHeartbeat } from './replication.js';
+import { maybeEndRollbackCheck } from './step.js';
 import { abortTransfer, handOver } from './transfer.js';
 
 export function tick(r: Raft, ticks: number): void {
   if (r.wentBack) return;
   r.tick += ticks;
-  goOnRecalling(r);
+  tickRollbackCheck(r);
   if (r.role === Role.LEADER) {
     tickLeader(r, ticks);
     return;
@@ -44,6 +45,13 @@ export function restTicks(r: Raft): number {
     return 1;
   }
   return Math.max(1, Math.floor((3 * electionTicks) / 4) - r.electionElapsed);
+}
+
+/** Ends the rollback check if it is done, and otherwise repeats its unanswered requests. */
+export function tickRollbackCheck(r: Raft): void {
+  maybeEndRollbackCheck(r);
+  if (r.recall === null) return;
+  for (const { slot } of r.tracker.peers) askHeld(r, slot);
 }
 
 function isSettled(r: Raft): boolean {

@@ -11,7 +11,8 @@
  * Invariant: durableIndex <= emittedIndex <= the last index of the log.
  */
 import { assert, assertLe, assertLt, type Index, type Term } from '@conclave/base';
-import { type Entry, MessageType, type RaftMessage } from '@conclave/wire';
+import { MessageType, type RaftMessage } from '@conclave/wire';
+import { NO_ENTRIES } from './message.js';
 import type { RaftLog } from './raft-log.js';
 import type { Append, Slot, SlotHardState } from './ready.js';
 
@@ -28,7 +29,6 @@ interface InFlight {
 }
 
 const NO_MESSAGES: readonly RaftMessage[] = Object.freeze([]);
-const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 export class Unstable {
   durableIndex: Index;

@@ -8,6 +8,8 @@ import {
 } from '@conclave/wire';
 import type { SlotChange } from '../../conf-change.js';
 import type { ProposeResult, RaftConfig, RaftInitialState, Ready } from '../../ready.js';
+import { SteppedMember } from '../stepped-member.js';
+import { type Arguments, type Interpreter, type LogLevel, slots } from './cluster.js';
 import {
   formatConf,
   formatEntries,
@@ -16,8 +18,6 @@ import {
   formatProgress,
   formatStatus,
 } from './format.js';
-import { type Arguments, type Interpreter, type LogLevel, slots } from './interpreter.js';
-import { SteppedMember } from '../stepped-member.js';
 
 export type Command = (i: Interpreter, args: Arguments) => void;
 

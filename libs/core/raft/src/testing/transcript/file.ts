@@ -2,7 +2,8 @@
  * Parses transcript files. A block consists of commands, `----` and their output, and ends at an
  * empty line. Lines that start with `#` between blocks are comments and are preserved.
  */
-import { Interpreter } from './interpreter.js';
+import { Interpreter } from './cluster.js';
+import { runBlock } from './interpreter.js';
 
 export interface TranscriptRun {
   /** The transcript with the actual output. */
@@ -33,7 +34,7 @@ export function runTranscript(source: string): TranscriptRun {
       while (at < lines.length && (lines[at] as string).trim() !== '') at++;
     }
     try {
-      out.push(...block, '----', interpreter.run(block));
+      out.push(...block, '----', runBlock(interpreter, block));
     } catch (error) {
       const reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
       throw new Error(`in block:\n${block.join('\n')}\n${reason}`);
