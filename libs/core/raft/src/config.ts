@@ -1,6 +1,6 @@
 /** Validation of `RaftConfig`, and the limits that are not configurable. */
 import { assert, assertLe, assertLt } from '@conclave/base';
-import type { RaftConfig } from './ready.js';
+import type { RaftConfig } from './types.js';
 
 /** Maximum pending read requests, on a leader or on a follower. */
 export const READS_WAITING_MAX = 10_000;

@@ -4,7 +4,7 @@
  */
 import type { Index, Term } from '@conclave/base';
 import type { MessageType } from '@conclave/wire';
-import type { Role, Slot } from './ready.js';
+import type { Role, Slot } from './types.js';
 
 export type RaftEvent =
   | { readonly kind: 'role'; readonly role: Role; readonly term: Term; readonly leader: Slot }

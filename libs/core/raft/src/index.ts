@@ -6,7 +6,7 @@ export {
   isJoint,
   type SlotChange,
   type SlotConfChange,
-} from './conf-change.js';
+} from './membership/conf-change.js';
 export {
   type CampaignRefusal,
   type IgnoreReason,
@@ -33,5 +33,5 @@ export {
   type SlotHardState,
   type SlotSnapshotMeta,
   type SoftState,
-} from './ready.js';
-export type { TransferResult } from './transfer.js';
+} from './types.js';
+export type { TransferResult } from './election/transfer.js';

@@ -4,7 +4,7 @@
  */
 import type { Index, Term } from '@conclave/base';
 import { type Entry, MessageType, type RaftMessage, type SnapshotMeta } from '@conclave/wire';
-import type { Held, Slot } from './ready.js';
+import type { Held, Slot } from './types.js';
 
 type MutableMessage = { -readonly [K in keyof RaftMessage]: RaftMessage[K] };
 

@@ -1,7 +1,7 @@
 /** Tests edge cases that rarely occur in a whole cluster. */
 import { MessageType, type RaftMessage } from '@conclave/wire';
-import { entryBytes } from './raft-log.js';
-import { Role } from './ready.js';
+import { entryBytes } from './log/raft-log.js';
+import { Role } from './types.js';
 import { testEntry, testInitial, testMessage } from './testing/fixtures.js';
 import { InstantCluster } from './testing/instant-cluster.js';
 import { LoneNode } from './testing/lone-node.js';

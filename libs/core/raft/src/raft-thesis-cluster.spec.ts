@@ -8,9 +8,9 @@ import {
   encodeConfChange,
   MessageType,
 } from '@conclave/wire';
-import type { SlotChange } from './conf-change.js';
-import { HELD_CHANGES_MAX } from './propose.js';
-import { Role } from './ready.js';
+import type { SlotChange } from './membership/conf-change.js';
+import { HELD_CHANGES_MAX } from './replication/propose.js';
+import { Role } from './types.js';
 import { testInitial, testMessage } from './testing/fixtures.js';
 import { InstantCluster } from './testing/instant-cluster.js';
 

@@ -3,7 +3,7 @@
  * (2014), grouped by section.
  */
 import { MessageType } from '@conclave/wire';
-import { Role } from './ready.js';
+import { Role } from './types.js';
 import { testEntry, testInitial, testMessage } from './testing/fixtures.js';
 import { InstantCluster } from './testing/instant-cluster.js';
 

@@ -6,8 +6,8 @@ import { type Index, Random, type Term } from '@conclave/base';
 import type { Entry, RaftMessage } from '@conclave/wire';
 import { assertConfig } from './config.js';
 import type { IgnoreReason, RaftEvent, RaftProbe } from './event.js';
-import { RaftLog } from './raft-log.js';
-import { ForwardedReads, ReadOnly } from './read-only.js';
+import { RaftLog } from './log/raft-log.js';
+import { ForwardedReads, ReadOnly } from './reads/read-only.js';
 import {
   type EntriesRequest,
   type Held,
@@ -17,9 +17,9 @@ import {
   Role,
   type Slot,
   type SlotSnapshotMeta,
-} from './ready.js';
-import { Tracker } from './tracker.js';
-import { Unstable } from './unstable.js';
+} from './types.js';
+import { Tracker } from './tracker/tracker.js';
+import { Unstable } from './log/unstable.js';
 
 /** The state of a rollback check in progress. See `election/rollback-check.ts`. */
 export interface Recall {

@@ -8,7 +8,7 @@ import {
   type RaftMessage,
 } from '@conclave/wire';
 import { RawNode } from './raw-node.js';
-import { Role } from './ready.js';
+import { Role } from './types.js';
 import { toWire } from './testing/stepped-member.js';
 import { testConfig, testEntry, testInitial, testMessage } from './testing/fixtures.js';
 import { InstantCluster } from './testing/instant-cluster.js';

@@ -14,15 +14,19 @@ import {
   type RaftMessage,
   type SnapshotMeta,
 } from '@conclave/wire';
-import { applyEntriesRead, evict, hasCommitted, noteApplied, takeCommitted } from './apply.js';
-import { maybeCommit } from './commit.js';
-import { changeConf, type ConfChangeRefusal, type SlotConfChange } from './conf-change.js';
-import { campaign, ownVoteDurable, setLeader, takeOver } from './election.js';
+import { applyEntriesRead, evict, hasCommitted, noteApplied, takeCommitted } from './log/apply.js';
+import { maybeCommit } from './replication/commit.js';
+import {
+  changeConf,
+  type ConfChangeRefusal,
+  type SlotConfChange,
+} from './membership/conf-change.js';
+import { campaign, ownVoteDurable, setLeader, takeOver } from './election/election.js';
 import { NO_RAFT_PROBE, type RaftProbe } from './event.js';
-import { applyConfChange, maybeLeaveJoint } from './membership.js';
-import { propose, proposeHeld } from './propose.js';
+import { applyConfChange, maybeLeaveJoint } from './membership/membership.js';
+import { propose, proposeHeld } from './replication/propose.js';
 import { Raft } from './raft.js';
-import { answerReads, requestRead } from './reads.js';
+import { answerReads, requestRead } from './reads/reads.js';
 import {
   type Held,
   type ProposedEntry,
@@ -36,24 +40,24 @@ import {
   type SlotConfState,
   type SlotSnapshotMeta,
   type SoftState,
-} from './ready.js';
-import { askHeld, noteAllHeld } from './recall.js';
+} from './types.js';
+import { askHeld, noteAllHeld } from './election/rollback-check.js';
 import {
   broadcastAppend,
   broadcastHeartbeat,
   peerEntriesRead,
   sendHeartbeat,
-} from './replication.js';
+} from './replication/replication.js';
 import {
   announceSnapshot,
   snapshotFailed,
   snapshotInstalled,
   snapshotReported,
-} from './snapshot.js';
+} from './replication/snapshot.js';
 import { raftStatus } from './status.js';
-import { maybeEndRollbackCheck, step } from './step.js';
+import { maybeEndRollbackCheck, step } from './step/step.js';
 import { restTicks, tick, tickRollbackCheck } from './tick.js';
-import { transferLeader, type TransferResult } from './transfer.js';
+import { transferLeader, type TransferResult } from './election/transfer.js';
 
 const NONE: readonly never[] = Object.freeze([]);
 

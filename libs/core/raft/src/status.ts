@@ -1,6 +1,6 @@
 /** Builds the status of a node. */
 import type { Raft } from './raft.js';
-import { type PeerProgress, type RaftStatus, Role } from './ready.js';
+import { type PeerProgress, type RaftStatus, Role } from './types.js';
 
 export function raftStatus(r: Raft): RaftStatus {
   const progress: PeerProgress[] = [];

@@ -2,15 +2,15 @@
  * Timers: elections, heartbeats, CheckQuorum (thesis 6.2), disk stall detection and the timeout of
  * leadership transfers. Ticks do not depend on the progress of the disk or the state machine.
  */
-import { becomeFollower, campaign, isPromotable, setLeader } from './election.js';
-import { proposeHeld } from './propose.js';
+import { becomeFollower, campaign, isPromotable, setLeader } from './election/election.js';
+import { proposeHeld } from './replication/propose.js';
 import type { Raft } from './raft.js';
-import { expireForwarded } from './reads.js';
-import { Role } from './ready.js';
-import { askHeld } from './recall.js';
-import { broadcastHeartbeat } from './replication.js';
-import { maybeEndRollbackCheck } from './step.js';
-import { abortTransfer, handOver } from './transfer.js';
+import { expireForwarded } from './reads/reads.js';
+import { Role } from './types.js';
+import { askHeld } from './election/rollback-check.js';
+import { broadcastHeartbeat } from './replication/replication.js';
+import { maybeEndRollbackCheck } from './step/step.js';
+import { abortTransfer, handOver } from './election/transfer.js';
 
 export function tick(r: Raft, ticks: number): void {
   if (r.wentBack) return;

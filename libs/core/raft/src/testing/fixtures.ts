@@ -2,7 +2,7 @@
 import { encodeUtf8 } from '@conclave/base';
 import { type Entry, EntryType, type MessageType, type RaftMessage } from '@conclave/wire';
 import { plainMessage } from '../message.js';
-import type { RaftConfig, RaftInitialState, Slot } from '../ready.js';
+import type { RaftConfig, RaftInitialState, Slot } from '../types.js';
 
 export function testConfig(slot: Slot, changes: Partial<RaftConfig> = {}): RaftConfig {
   return {

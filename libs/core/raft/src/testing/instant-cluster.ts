@@ -2,7 +2,7 @@
 import { encodeUtf8 } from '@conclave/base';
 import { EntryType, type RaftMessage } from '@conclave/wire';
 import type { RaftEvent } from '../event.js';
-import type { RaftConfig, RaftInitialState, Slot } from '../ready.js';
+import type { RaftConfig, RaftInitialState, Slot } from '../types.js';
 import { testConfig, testInitial } from './fixtures.js';
 import { SteppedMember } from './stepped-member.js';
 

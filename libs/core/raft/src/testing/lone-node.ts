@@ -13,7 +13,7 @@ import type {
   RaftInitialState,
   ReadState,
   Slot,
-} from '../ready.js';
+} from '../types.js';
 import { testConfig, testInitial, testMessage } from './fixtures.js';
 
 const { PRE_VOTE_RESPONSE, VOTE_RESPONSE } = MessageType;

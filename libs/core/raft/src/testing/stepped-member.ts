@@ -12,7 +12,7 @@ import {
   type RaftMessage,
   type SnapshotMeta,
 } from '@conclave/wire';
-import type { SlotConfChange } from '../conf-change.js';
+import type { SlotConfChange } from '../membership/conf-change.js';
 import type { RaftEvent } from '../event.js';
 import { RawNode } from '../raw-node.js';
 import type {
@@ -24,7 +24,7 @@ import type {
   SlotConfState,
   SlotHardState,
   SlotSnapshotMeta,
-} from '../ready.js';
+} from '../types.js';
 
 /** The contents of a snapshot. */
 export interface StateImage {

@@ -1,6 +1,6 @@
 /** The members of a transcript, and a network that queues messages until a command handles them. */
 import type { RaftMessage } from '@conclave/wire';
-import type { Slot } from '../../ready.js';
+import type { Slot } from '../../types.js';
 import { type StateImage, SteppedMember } from '../stepped-member.js';
 import { formatEvent, formatMessage, typeName } from './format.js';
 

@@ -6,8 +6,8 @@ import {
   encodeConfChange,
   EntryType,
 } from '@conclave/wire';
-import type { SlotChange } from '../../conf-change.js';
-import type { ProposeResult, RaftConfig, RaftInitialState, Ready } from '../../ready.js';
+import type { SlotChange } from '../../membership/conf-change.js';
+import type { ProposeResult, RaftConfig, RaftInitialState, Ready } from '../../types.js';
 import { SteppedMember } from '../stepped-member.js';
 import { type Arguments, type Interpreter, type LogLevel, slots } from './cluster.js';
 import {

@@ -9,7 +9,7 @@ import {
   type RaftMessage,
 } from '@conclave/wire';
 import type { RaftEvent } from '../../event.js';
-import type { PeerProgress, RaftStatus, SlotConfState } from '../../ready.js';
+import type { PeerProgress, RaftStatus, SlotConfState } from '../../types.js';
 
 const NAMES = new Map<MessageType, string>();
 for (const [name, type] of Object.entries(MessageType)) NAMES.set(type, name);

@@ -1,0 +1,94 @@
+/**
+ * Detects that this member's disk was rolled back, for example by restoring a VM snapshot.
+ *
+ * Such a member has lost votes and acknowledged entries, and its disk shows no sign of it. Its
+ * peers can detect it, because a leader records what each member acknowledged (its watermark). A
+ * restarted member therefore requests its watermark from every peer, and neither votes nor
+ * campaigns until they respond. It waits for at most one election timeout, so that a failed peer
+ * cannot block an election.
+ *
+ * Requests and responses are heartbeat responses with term 0, which older builds ignore. The write
+ * path is not involved.
+ *
+ * Invariant: there are no false positives. A watermark from this run is compared with the current
+ * log, and an earlier one with the log at startup.
+ */
+import type { Index, Term } from '@conclave/base';
+import { MessageType, type RaftMessage } from '@conclave/wire';
+import { recallAnswer, recallQuestion } from '../message.js';
+import type { Raft, Recall } from '../raft.js';
+import { type Held, Role, type Slot } from '../types.js';
+
+export function isRecall(m: RaftMessage): boolean {
+  return m.type === MessageType.HEARTBEAT_RESPONSE && m.term === 0;
+}
+
+/** Requests this node's watermark from `slot`, unless it has already responded. */
+export function askHeld(r: Raft, slot: Slot): void {
+  if (r.recall === null || slot === r.slot || r.recall.answered.has(slot)) return;
+  r.send(recallQuestion(slot, r.slot));
+}
+
+/** Handles a watermark request or response. Returns true if a response confirmed our log. */
+export function handleRecall(r: Raft, m: RaftMessage): boolean {
+  if (!m.reject) {
+    const { term, index } = r.held.get(m.from) ?? NOTHING_HELD;
+    const peer = r.role === Role.LEADER ? r.tracker.get(m.from) : undefined;
+    r.send(
+      recallAnswer(m.from, r.slot, { term, index }, { term: r.term, match: peer?.match ?? 0 }),
+    );
+    return false;
+  }
+  const { recall } = r;
+  if (recall === null) return false;
+  const isOld = recall.leaderTerm === 0 || m.logTerm < recall.leaderTerm;
+  const term = isOld ? recall.term : r.term;
+  const last = isOld ? recall.lastIndex : r.log.lastIndex;
+  if (m.logTerm > term || m.index > last) {
+    wentBack(r, m.from, m.index, last);
+    return false;
+  }
+  // Uncommitted entries must be present only during the term of the leader that sent them.
+  const isMissing = m.context === r.term && m.commit > r.log.lastIndex;
+  if (isMissing || (m.commit > 0 && m.context > r.term)) {
+    wentBack(r, m.from, m.commit, r.log.lastIndex);
+    return false;
+  }
+  recall.answered.add(m.from);
+  return true;
+}
+
+const NOTHING_HELD: Held = Object.freeze({ term: 0, index: 0 });
+
+/** Stops the node, because its log ends at `last` although it acknowledged `held` to `from`. */
+export function wentBack(r: Raft, from: Slot, held: Index, last: Index): void {
+  r.wentBack = true;
+  r.emit({ kind: 'went-back', from, held, last });
+}
+
+/**
+ * Whether every other voter has responded, or an election timeout has passed. The set of voters is
+ * not reliable while a configuration change is unapplied or this node is not a voter.
+ */
+export function isRollbackCheckDone(r: Raft, check: Recall): boolean {
+  if (r.tick >= r.config.electionTicks) return true;
+  if (!r.tracker.isVoter(r.slot) || r.log.hasUnappliedConfChange) return false;
+  return r.tracker.peers.every(
+    ({ slot, learner }) => slot === r.slot || learner || check.answered.has(slot),
+  );
+}
+
+/** Raises the watermark of `slot`. Neither its term nor its index ever decreases. */
+export function noteHeld(r: Raft, slot: Slot, term: Term, index: Index): void {
+  const held = r.held.get(slot) ?? NOTHING_HELD;
+  if (term <= held.term && index <= held.index) return;
+  r.held.set(slot, { term: Math.max(term, held.term), index: Math.max(index, held.index) });
+}
+
+/** Records the committed part of each peer's match index, which stays valid after this term. */
+export function noteAllHeld(r: Raft): void {
+  if (r.role !== Role.LEADER) return;
+  for (const { slot, match } of r.tracker.peers) {
+    if (slot !== r.slot && match > 0) noteHeld(r, slot, r.term, Math.min(match, r.log.commit));
+  }
+}

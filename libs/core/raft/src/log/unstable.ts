@@ -1,0 +1,162 @@
+/**
+ * Tracks which state is durable, and the numbered appends that the replica is still writing.
+ *
+ * An append covers the log up to its last entry. When a conflict truncates the log at index k,
+ * every append in flight covers at most k-1. This holds even if a later append restores the same
+ * entry, because the conflicting write lies between the two on disk (the ABA race). Durability is
+ * therefore exact without comparing terms.
+ *
+ * Votes and acknowledgements are attached to an append, and are sent when it is durable.
+ *
+ * Invariant: durableIndex <= emittedIndex <= the last index of the log.
+ */
+import { assert, assertLe, assertLt, type Index, type Term } from '@conclave/base';
+import { MessageType, type RaftMessage } from '@conclave/wire';
+import { NO_ENTRIES } from '../message.js';
+import type { RaftLog } from './raft-log.js';
+import type { Append, Slot, SlotHardState } from '../types.js';
+
+/** Maximum appends in flight. At the limit, new entries accumulate for the next append. */
+export const APPENDS_IN_FLIGHT_MAX = 1024;
+
+interface InFlight {
+  readonly sequence: number;
+  vouches: Index;
+  readonly term: Term;
+  readonly vote: Slot;
+  /** The tick at which its oldest content was created. */
+  readonly since: number;
+}
+
+const NO_MESSAGES: readonly RaftMessage[] = Object.freeze([]);
+
+export class Unstable {
+  durableIndex: Index;
+  /** The durable term and vote. */
+  durableTerm: Term;
+  durableVote: Slot;
+  #emittedIndex: Index;
+  #emittedTerm: Term;
+  #emittedVote: Slot;
+  #emittedCommit: Index;
+  #sequence = 0;
+  #inFlight: InFlight[] = [];
+  #messages: RaftMessage[] = [];
+  /** The tick of the oldest change that is not yet in an append, or -1. */
+  #pendingSince = -1;
+
+  constructor(hardState: SlotHardState, lastIndex: Index) {
+    this.durableIndex = lastIndex;
+    this.durableTerm = hardState.term;
+    this.durableVote = hardState.vote;
+    this.#emittedIndex = lastIndex;
+    this.#emittedTerm = hardState.term;
+    this.#emittedVote = hardState.vote;
+    this.#emittedCommit = hardState.commit;
+  }
+
+  /** Whether no write is pending or in flight. */
+  isClean(term: Term, vote: Slot, lastIndex: Index): boolean {
+    return (
+      this.durableTerm === term &&
+      this.durableVote === vote &&
+      this.durableIndex === lastIndex &&
+      this.#inFlight.length === 0 &&
+      this.#messages.length === 0
+    );
+  }
+
+  /** Queues a message that is sent once the current state is durable. */
+  addMessage(message: RaftMessage, tick: number): void {
+    this.#messages.push(message);
+    this.touch(tick);
+  }
+
+  /** Records that there is something to write. */
+  touch(tick: number): void {
+    if (this.#pendingSince < 0) this.#pendingSince = tick;
+  }
+
+  /** Records that the log was truncated from `index` on. */
+  truncated(index: Index): void {
+    const kept = index - 1;
+    if (this.durableIndex > kept) this.durableIndex = kept;
+    if (this.#emittedIndex > kept) this.#emittedIndex = kept;
+    for (const append of this.#inFlight) if (append.vouches > kept) append.vouches = kept;
+    // Drop queued acknowledgements of truncated entries, which the next append will not contain.
+    const isFalse = (m: RaftMessage): boolean =>
+      m.type === MessageType.APPEND_RESPONSE && !m.reject && m.index > kept;
+    if (this.#messages.some(isFalse)) this.#messages = this.#messages.filter((m) => !isFalse(m));
+  }
+
+  /** Records that an installed snapshot replaced the durable log. */
+  reset(index: Index): void {
+    for (const append of this.#inFlight) append.vouches = 0;
+    this.durableIndex = index;
+    this.#emittedIndex = index;
+    this.#emittedCommit = index;
+  }
+
+  /** Returns the age in ticks of the oldest change that is not durable, or 0 if there is none. */
+  age(tick: number, term: Term, vote: Slot, lastIndex: Index): number {
+    const oldest = this.#inFlight[0];
+    if (oldest !== undefined) return tick - oldest.since;
+    // A snapshot may have replaced the entries that were still to be written.
+    if (!this.hasAppend(term, vote, lastIndex)) this.#pendingSince = -1;
+    return this.#pendingSince < 0 ? 0 : tick - this.#pendingSince;
+  }
+
+  hasAppend(term: Term, vote: Slot, lastIndex: Index): boolean {
+    if (this.#inFlight.length >= APPENDS_IN_FLIGHT_MAX) return false;
+    return (
+      this.#messages.length > 0 ||
+      this.#emittedIndex < lastIndex ||
+      this.#emittedTerm !== term ||
+      this.#emittedVote !== vote
+    );
+  }
+
+  /** Returns the next append, or null. A new commit index alone does not cause a write. */
+  takeAppend(term: Term, vote: Slot, log: RaftLog, tick: number): Append | null {
+    if (!this.hasAppend(term, vote, log.lastIndex)) return null;
+    const stateChanged = this.#emittedTerm !== term || this.#emittedVote !== vote;
+    const hasEntries = this.#emittedIndex < log.lastIndex;
+    let hardState: SlotHardState | null = null;
+    if (stateChanged || (hasEntries && this.#emittedCommit !== log.commit)) {
+      hardState = { term, vote, commit: log.commit };
+      this.#emittedTerm = term;
+      this.#emittedVote = vote;
+      this.#emittedCommit = log.commit;
+    }
+    const entries = hasEntries
+      ? log.slice(this.#emittedIndex + 1, log.lastIndex + 1, Number.MAX_SAFE_INTEGER)
+      : NO_ENTRIES;
+    this.#emittedIndex = log.lastIndex;
+    const messages = this.#messages.length > 0 ? this.#messages : NO_MESSAGES;
+    if (this.#messages.length > 0) this.#messages = [];
+    const sequence = ++this.#sequence;
+    const since = this.#pendingSince < 0 ? tick : this.#pendingSince;
+    this.#pendingSince = -1;
+    this.#inFlight.push({ sequence, vouches: log.lastIndex, term, vote, since });
+    return { sequence, hardState, entries, messages };
+  }
+
+  /** Records that all appends up to `sequence` are durable. */
+  appendDone(sequence: number): void {
+    assertLe(sequence, this.#sequence, 'appendDone: given out before');
+    assert(this.#inFlight.length > 0, 'appendDone: an append is in flight');
+    const first = (this.#inFlight[0] as InFlight).sequence;
+    assertLe(first, sequence, 'appendDone: in order, each once');
+    const n = sequence - first + 1;
+    const done = this.#inFlight[n - 1] as InFlight;
+    assertLt(n - 1, this.#inFlight.length, 'appendDone: in flight');
+    for (let i = 0; i < n; i++) {
+      const vouches = (this.#inFlight[i] as InFlight).vouches;
+      if (vouches > this.durableIndex) this.durableIndex = vouches;
+    }
+    this.durableTerm = done.term;
+    this.durableVote = done.vote;
+    this.#inFlight.splice(0, n);
+    assertLe(this.durableIndex, this.#emittedIndex, 'durable <= given out');
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * Linearizable reads (thesis 6.4): local and forwarded requests, their completion, and dropping
+ * them when the leader changes. `read-only.ts` has the bookkeeping.
+ */
+import { MessageType, type RaftMessage } from '@conclave/wire';
+import { plainMessage, readIndexResponse } from '../message.js';
+import type { Raft } from '../raft.js';
+import { Role, type Slot } from '../types.js';
+
+/** Requests a read index. Returns false if there is no leader or too many reads are pending. */
+export function requestRead(r: Raft, context: number): boolean {
+  if (r.role === Role.LEADER) return addRead(r, r.slot, context);
+  if (r.leader === 0) return false;
+  const number = r.forwarded.add(context, r.tick);
+  if (number === 0) return false;
+  r.send(plainMessage(MessageType.READ_INDEX, r.leader, r.slot, r.term, number));
+  return true;
+}
+
+/** Queues a local or forwarded request on the leader. */
+export function addRead(r: Raft, from: Slot, context: number): boolean {
+  const added = r.reads.add(from, context, hasCommittedInTerm(r) ? r.log.commit : -1);
+  if (added && hasCommittedInTerm(r)) answerReads(r);
+  return added;
+}
+
+/** Until this is true, a new leader's commit index may be stale (thesis 6.4, step 1). */
+export function hasCommittedInTerm(r: Raft): boolean {
+  return r.log.commit >= r.termFirstIndex;
+}
+
+/** Completes the reads that a quorum has confirmed. A single voter needs no heartbeats. */
+export function answerReads(r: Raft): void {
+  if (r.tracker.isSingleton(r.slot)) r.reads.startRound();
+  const own = r.tracker.get(r.slot);
+  if (own !== undefined) own.readAck = r.reads.round;
+  const confirmed = r.tracker.quorumReadAck();
+  let request = r.reads.takeConfirmed(confirmed);
+  while (request !== undefined) {
+    if (request.from === r.slot) {
+      r.readStates.push({ context: request.context, index: request.index });
+    } else {
+      const { from, index, context } = request;
+      r.send(readIndexResponse(from, r.slot, r.term, index, context));
+    }
+    request = r.reads.takeConfirmed(confirmed);
+  }
+}
+
+/** Handles the leader's response to a forwarded read. */
+export function readAnswered(r: Raft, m: RaftMessage): void {
+  const context = m.from === r.leader ? r.forwarded.take(m.context) : -1;
+  if (context < 0) {
+    r.ignore(m, 'stale');
+    return;
+  }
+  r.readStates.push({ context, index: m.index });
+}
+
+/** Drops the pending reads of a leader that steps down. */
+export function dropReads(r: Raft): void {
+  if (r.reads.length > 0) r.readsDropped.push(...r.reads.drop(r.slot));
+}
+
+/** Drops the reads that were forwarded to the previous leader. */
+export function dropForwarded(r: Raft): void {
+  r.forwarded.expire(r.tick, r.readsDropped);
+}
+
+/** Drops forwarded reads that had no response within an election timeout. */
+export function expireForwarded(r: Raft): void {
+  r.forwarded.expire(r.tick - r.config.electionTicks, r.readsDropped);
+}
