@@ -1,6 +1,6 @@
 export {
   changeConf,
-  type ConfChangeRefusal,
+  type ConfChangeErrorCode,
   type ConfChangeResult,
   EMPTY_CONF_STATE,
   isJoint,
@@ -18,7 +18,7 @@ export { RawNode } from './raw-node.js';
 export {
   type Append,
   type EntriesRequest,
-  type Held,
+  type PeerWatermark,
   type PeerProgress,
   type ProposedEntry,
   type ProposeResult,

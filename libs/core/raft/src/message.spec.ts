@@ -51,7 +51,7 @@ describe('messages', () => {
       { type: MessageType.APPEND_RESPONSE, index: 9 },
     ],
     [
-      'refusal of an append',
+      'rejected append',
       appendResponse(2, 1, 5, 9, true, 6, 3),
       { type: MessageType.APPEND_RESPONSE, index: 9, reject: true, rejectHint: 6, logTerm: 3 },
     ],

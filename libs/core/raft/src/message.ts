@@ -4,7 +4,7 @@
  */
 import type { Index, Term } from '@conclave/base';
 import { type Entry, MessageType, type RaftMessage, type SnapshotMeta } from '@conclave/wire';
-import type { Held, Slot } from './types.js';
+import type { PeerWatermark, Slot } from './types.js';
 
 type MutableMessage = { -readonly [K in keyof RaftMessage]: RaftMessage[K] };
 
@@ -35,22 +35,22 @@ export function plainMessage(
 }
 
 /** Requests the sender's watermark from a peer. See `rollback-check.ts`. */
-export function recallQuestion(to: Slot, from: Slot): RaftMessage {
+export function watermarkRequest(to: Slot, from: Slot): RaftMessage {
   return plainMessage(MessageType.HEARTBEAT_RESPONSE, to, from, 0, 0);
 }
 
 /**
  * Returns the peer's watermark, our term, and the peer's match index if we lead that term (else 0).
  */
-export function recallAnswer(
+export function watermarkResponse(
   to: Slot,
   from: Slot,
-  held: Held,
-  led: { readonly term: Term; readonly match: Index },
+  watermark: PeerWatermark,
+  leading: { readonly term: Term; readonly match: Index },
 ): RaftMessage {
-  const question = recallQuestion(to, from);
-  const { term: logTerm, index } = held;
-  return { ...question, logTerm, index, commit: led.match, context: led.term, reject: true };
+  const request = watermarkRequest(to, from);
+  const { term: logTerm, index } = watermark;
+  return { ...request, logTerm, index, commit: leading.match, context: leading.term, reject: true };
 }
 
 export function appendMessage(

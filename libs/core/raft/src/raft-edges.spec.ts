@@ -4,14 +4,14 @@ import { entryBytes } from './log/raft-log.js';
 import { Role } from './types.js';
 import { testEntry, testInitial, testMessage } from './testing/fixtures.js';
 import { InstantCluster } from './testing/instant-cluster.js';
-import { LoneNode } from './testing/lone-node.js';
+import { IsolatedNode } from './testing/isolated-node.js';
 
 const { APPEND, APPEND_RESPONSE, HEARTBEAT, PRE_VOTE, PRE_VOTE_RESPONSE } = MessageType;
 const { READ_INDEX_RESPONSE, SNAPSHOT, VOTE, VOTE_RESPONSE } = MessageType;
 
-function lone(initial = testInitial([1, 2, 3]), changes = {}) {
-  const l = new LoneNode(initial, changes);
-  return { node: l.node, events: l.events, turn: () => l.turn() };
+function isolated(initial = testInitial([1, 2, 3]), changes = {}) {
+  const l = new IsolatedNode(initial, changes);
+  return { node: l.node, events: l.events, drain: () => l.drain() };
 }
 
 describe('ignores malformed messages', () => {
@@ -24,41 +24,41 @@ describe('ignores malformed messages', () => {
   });
   bad.push(['entries that do not follow', entries([1, 2])]);
   bad.push(['entries with a gap', entries([1, 1], [1, 3])]);
-  bad.push(['entries of falling terms', entries([2, 1], [1, 2])]);
+  bad.push(['entries with decreasing terms', entries([2, 1], [1, 2])]);
   bad.push(['entries below the previous term', { logTerm: 2, index: 4, ...entries([1, 5]) }]);
-  bad.push(['entries of a term to come', entries([3, 1])]);
-  bad.push(['a previous entry of a term to come', { logTerm: 3, index: 1 }]);
-  bad.push(['from nobody', { from: 0 }]);
+  bad.push(['entries of a future term', entries([3, 1])]);
+  bad.push(['a previous entry of a future term', { logTerm: 3, index: 1 }]);
+  bad.push(['from slot 0', { from: 0 }]);
   bad.push(['from itself', { from: 1 }]);
 
   test.each(bad)('%s %j', (_name, fields) => {
-    const { node, events, turn } = lone();
+    const { node, events, drain } = isolated();
     node.step(testMessage(APPEND, 2, 1, 2, fields));
     expect(events.map((e) => e.kind)).toEqual(['message-ignored']);
-    expect([node.term, turn()]).toEqual([1, []]);
+    expect([node.term, drain()]).toEqual([1, []]);
   });
 
   test('but accepts fields that are 0', () => {
-    const { node, events, turn } = lone();
+    const { node, events, drain } = isolated();
     node.step(testMessage(APPEND, 2, 1, 1, entries([1, 1])));
     expect(events.filter((e) => e.kind === 'message-ignored')).toEqual([]);
-    expect(turn()).toEqual([testMessage(APPEND_RESPONSE, 1, 2, 1, { index: 1 })]);
+    expect(drain()).toEqual([testMessage(APPEND_RESPONSE, 1, 2, 1, { index: 1 })]);
   });
 });
 
 describe('election timeouts', () => {
   /** The distinct numbers of ticks before a campaign, over many seeds. */
-  function waits(prepare: (l: ReturnType<typeof lone>) => void): Set<number> {
+  function waits(prepare: (l: ReturnType<typeof isolated>) => void): Set<number> {
     const found = new Set<number>();
     for (let seed = 1; seed <= 400; seed++) {
-      const l = lone(testInitial([1, 2, 3]), { seed, electionTicks: 4 });
+      const l = isolated(testInitial([1, 2, 3]), { seed, electionTicks: 4 });
       prepare(l);
-      l.turn();
+      l.drain();
       l.events.length = 0;
       let ticks = 0;
       while (!l.events.some((e) => e.kind === 'role' && e.role === Role.PRE_CANDIDATE)) {
         l.node.tick();
-        l.turn();
+        l.drain();
         if (++ticks > 20) throw new Error(`seed ${seed}: no campaign`);
       }
       found.add(ticks);
@@ -67,12 +67,12 @@ describe('election timeouts', () => {
   }
   const all = [4, 5, 6, 7];
 
-  test.each<[string, (l: ReturnType<typeof lone>) => void]>([
+  test.each<[string, (l: ReturnType<typeof isolated>) => void]>([
     ['a start', () => {}],
-    ['a campaign that nobody answers', ({ node }) => node.campaign()],
+    ['a campaign without responses', ({ node }) => node.campaign()],
     ['a heartbeat', ({ node }) => node.step(testMessage(HEARTBEAT, 2, 1, 1))],
     ['a new term', ({ node }) => node.step(testMessage(HEARTBEAT, 2, 1, 9))],
-    ['a vote given', ({ node }) => node.step(testMessage(VOTE, 2, 1, 9))],
+    ['a granted vote', ({ node }) => node.step(testMessage(VOTE, 2, 1, 9))],
   ])('are in [n, 2n) after %s', (_name, prepare) => {
     expect([...waits(prepare)].sort()).toEqual(all);
   });
@@ -80,31 +80,31 @@ describe('election timeouts', () => {
 
 describe('votes', () => {
   test('rejects, rather than ignores, a vote request in the current term while there is a leader', () => {
-    const { node, events, turn } = lone();
+    const { node, events, drain } = isolated();
     node.step(testMessage(HEARTBEAT, 2, 1, 1));
-    turn();
+    drain();
     events.length = 0;
     node.step(testMessage(VOTE, 3, 1, 1));
     expect(events.map((e) => e.kind)).toEqual(['vote-cast']);
-    expect(turn()).toEqual([testMessage(VOTE_RESPONSE, 1, 3, 1, { reject: true })]);
+    expect(drain()).toEqual([testMessage(VOTE_RESPONSE, 1, 3, 1, { reject: true })]);
   });
 
   test('responds to a pre-vote in the current term only if there is no leader', () => {
-    const { node, events, turn } = lone();
+    const { node, events, drain } = isolated();
     node.step(testMessage(PRE_VOTE, 3, 1, 1));
-    expect(turn().map((m) => m.type)).toEqual([PRE_VOTE_RESPONSE]);
+    expect(drain().map((m) => m.type)).toEqual([PRE_VOTE_RESPONSE]);
     node.step(testMessage(HEARTBEAT, 2, 1, 1));
-    turn();
+    drain();
     events.length = 0;
     node.step(testMessage(PRE_VOTE, 3, 1, 1));
     expect(events.map((e) => e.kind)).toEqual(['vote-ignored']);
-    expect(turn()).toEqual([]);
+    expect(drain()).toEqual([]);
   });
 
   test('ignores a granted pre-vote for a term other than the requested one', () => {
-    const { node, events, turn } = lone();
+    const { node, events, drain } = isolated();
     node.campaign();
-    expect(turn().map((m) => m.term)).toEqual([2, 2]);
+    expect(drain().map((m) => m.term)).toEqual([2, 2]);
     for (const term of [3, 9]) node.step(testMessage(PRE_VOTE_RESPONSE, 2, 1, term));
     expect([node.role, node.term]).toEqual([Role.PRE_CANDIDATE, 1]);
     expect(events.filter((e) => e.kind === 'message-ignored')).toHaveLength(2);
@@ -115,7 +115,7 @@ describe('votes', () => {
 
 describe('a Ready', () => {
   test('shares one frozen array for all empty lists', () => {
-    const { node } = lone();
+    const { node } = isolated();
     node.step(testMessage(HEARTBEAT, 2, 1, 1));
     const first = node.ready();
     const empty = [first.readStates, first.readsDropped, first.entriesRequests];
@@ -138,27 +138,27 @@ describe('a snapshot', () => {
   });
 
   test('is not acknowledged if there is no leader when it is installed', () => {
-    const { node, turn } = lone();
+    const { node, drain } = isolated();
     node.step(announced, meta);
-    turn();
+    drain();
     node.forgetLeader();
     node.snapshotInstalled(meta);
-    expect(turn()).toEqual([]);
+    expect(drain()).toEqual([]);
     expect([node.lastIndex, node.commit, node.applied]).toEqual([7, 7, 7]);
   });
 
   test('is acknowledged to the leader when it is installed', () => {
-    const { node, turn } = lone();
+    const { node, drain } = isolated();
     node.step(announced, meta);
-    turn();
+    drain();
     node.snapshotInstalled(meta);
-    expect(turn()).toEqual([testMessage(APPEND_RESPONSE, 1, 2, 1, { index: 7 })]);
+    expect(drain()).toEqual([testMessage(APPEND_RESPONSE, 1, 2, 1, { index: 7 })]);
   });
 
   test('that matches the log only advances the commit index', () => {
-    const { node, events, turn } = lone(testInitial([1, 2, 3], [1, 1, 1, 1, 1, 1, 1, 1]));
+    const { node, events, drain } = isolated(testInitial([1, 2, 3], [1, 1, 1, 1, 1, 1, 1, 1]));
     node.step(announced, meta);
-    expect(turn()).toEqual([testMessage(APPEND_RESPONSE, 1, 2, 1, { index: 7 })]);
+    expect(drain()).toEqual([testMessage(APPEND_RESPONSE, 1, 2, 1, { index: 7 })]);
     expect(events.map((e) => (e.kind === 'snapshot' ? e.step : ''))).toEqual(['skipped']);
     expect([node.lastIndex, node.commit, node.applied]).toEqual([8, 7, 0]);
   });
@@ -178,21 +178,21 @@ describe('windows and reads', () => {
   });
 
   test('forwards and completes a read with context 0', () => {
-    const { node, turn } = lone();
+    const { node, drain } = isolated();
     node.step(testMessage(HEARTBEAT, 2, 1, 1));
-    turn();
+    drain();
     expect(node.readIndex(0)).toBe(true);
-    const [asked] = turn();
+    const [asked] = drain();
     node.step(testMessage(READ_INDEX_RESPONSE, 2, 1, 1, { context: asked?.context ?? 0 }));
     expect(node.ready().readStates).toEqual([{ context: 0, index: 0 }]);
   });
 
   test('drops a forwarded read after exactly one election timeout', () => {
-    const { node, turn } = lone(testInitial([1, 2, 3]), { electionTicks: 10 });
+    const { node, drain } = isolated(testInitial([1, 2, 3]), { electionTicks: 10 });
     node.step(testMessage(HEARTBEAT, 2, 1, 1));
-    turn();
+    drain();
     node.readIndex(7);
-    turn();
+    drain();
     for (let n = 0; n < 9; n++) {
       node.tick();
       node.step(testMessage(HEARTBEAT, 2, 1, 1));

@@ -9,7 +9,7 @@ import {
   MessageType,
 } from '@conclave/wire';
 import type { SlotChange } from './membership/conf-change.js';
-import { HELD_CHANGES_MAX } from './replication/propose.js';
+import { QUEUED_CHANGES_MAX } from './replication/propose.js';
 import { Role } from './types.js';
 import { testInitial, testMessage } from './testing/fixtures.js';
 import { InstantCluster } from './testing/instant-cluster.js';
@@ -118,7 +118,7 @@ describe('4 membership changes', () => {
     c.elect(1);
     c.cut = (m) => m.type === APPEND;
     expect(change(c, 1, [{ type: ADD_LEARNER, slot: 4 }]).ok).toBe(true);
-    for (let slot = 5; slot < 5 + HELD_CHANGES_MAX + 1; slot++) {
+    for (let slot = 5; slot < 5 + QUEUED_CHANGES_MAX + 1; slot++) {
       change(c, 2, [{ type: ADD_LEARNER, slot }]);
     }
     c.settle();

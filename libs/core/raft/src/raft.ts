@@ -10,7 +10,7 @@ import { RaftLog } from './log/raft-log.js';
 import { ForwardedReads, ReadOnly } from './reads/read-only.js';
 import {
   type EntriesRequest,
-  type Held,
+  type PeerWatermark,
   type RaftConfig,
   type RaftInitialState,
   type ReadState,
@@ -22,15 +22,15 @@ import { Tracker } from './tracker/tracker.js';
 import { Unstable } from './log/unstable.js';
 
 /** The state of a rollback check in progress. See `election/rollback-check.ts`. */
-export interface Recall {
+export interface RollbackCheck {
   /** The term and last index at startup. */
   readonly term: Term;
   readonly lastIndex: Index;
   /** The first term of this run in which a leader was known, or 0. */
   leaderTerm: Term;
-  readonly answered: Set<Slot>;
+  readonly responded: Set<Slot>;
   /** Vote requests that are deferred until the check ends: the latest from each member. */
-  readonly votes: Map<Slot, RaftMessage>;
+  readonly deferredVotes: Map<Slot, RaftMessage>;
 }
 
 export class Raft {
@@ -68,7 +68,7 @@ export class Raft {
    * Leader: configuration changes that were forwarded while another was pending, oldest first.
    * Invariant: at most QUEUED_CHANGES_MAX, and empty in any other role.
    */
-  heldChanges: Uint8Array[] = [];
+  queuedChanges: Uint8Array[] = [];
   /** Leader: the size of the uncommitted entries. */
   uncommittedBytes = 0;
   /**
@@ -79,25 +79,25 @@ export class Raft {
    * Follower: the last tick at which a deferred TIMEOUT_NOW is still valid, or 0. It is deferred
    * while a committed configuration change is unapplied.
    */
-  takeOverUntil = 0;
+  timeoutNowDeadline = 0;
 
   /** The watermark of each peer, as observed by this node. */
-  readonly held: Map<Slot, Held>;
+  readonly watermarks: Map<Slot, PeerWatermark>;
   /** The rollback check in progress after a restart, or null. */
-  recall: Recall | null;
+  rollbackCheck: RollbackCheck | null;
   /**
    * Whether the log has lost acknowledged entries. If so, the node ignores all messages and ticks.
    */
-  wentBack = false;
+  rolledBack = false;
 
   /** The snapshot being installed, or null. */
   installing: SlotSnapshotMeta | null = null;
   /** Configuration changes applied or rejected since the last `appliedTo`. */
   confChangesHandled = 0;
   /** The ID of the pending `EntriesRequest` for entries to apply, or 0. */
-  applyReading = 0;
+  applyReadId = 0;
   /** Entries to apply that were read from disk. */
-  applyRead: readonly Entry[] = [];
+  entriesToApply: readonly Entry[] = [];
   /** The batches that were returned to be applied and are not yet reported as applied. */
   applyBatches: { last: Index; bytes: number }[] = [];
   applyingBytes = 0;
@@ -131,14 +131,14 @@ export class Raft {
     this.forwarded = new ForwardedReads(this.random.uint32() * 0x10_0000);
     this.term = hardState.term;
     this.vote = hardState.vote;
-    this.held = new Map(initial.held);
-    this.recall = initial.restarted
+    this.watermarks = new Map(initial.watermarks);
+    this.rollbackCheck = initial.restarted
       ? {
           term: this.term,
           lastIndex: this.log.lastIndex,
           leaderTerm: 0,
-          answered: new Set(),
-          votes: new Map(),
+          responded: new Set(),
+          deferredVotes: new Map(),
         }
       : null;
     this.drawElectionTimeout();

@@ -14,21 +14,27 @@ import {
   type RaftMessage,
   type SnapshotMeta,
 } from '@conclave/wire';
-import { applyEntriesRead, evict, hasCommitted, noteApplied, takeCommitted } from './log/apply.js';
+import {
+  applyEntriesRead,
+  evict,
+  hasCommitted,
+  recordApplied,
+  takeCommitted,
+} from './log/apply.js';
 import { maybeCommit } from './replication/commit.js';
 import {
   changeConf,
-  type ConfChangeRefusal,
+  type ConfChangeErrorCode,
   type SlotConfChange,
 } from './membership/conf-change.js';
-import { campaign, ownVoteDurable, setLeader, takeOver } from './election/election.js';
+import { campaign, ownVoteDurable, setLeader, handleTimeoutNow } from './election/election.js';
 import { NO_RAFT_PROBE, type RaftProbe } from './event.js';
 import { applyConfChange, maybeLeaveJoint } from './membership/membership.js';
-import { propose, proposeHeld } from './replication/propose.js';
+import { propose, proposeQueuedChange } from './replication/propose.js';
 import { Raft } from './raft.js';
-import { answerReads, requestRead } from './reads/reads.js';
+import { completeReads, requestRead } from './reads/reads.js';
 import {
-  type Held,
+  type PeerWatermark,
   type ProposedEntry,
   type ProposeResult,
   type RaftConfig,
@@ -41,7 +47,7 @@ import {
   type SlotSnapshotMeta,
   type SoftState,
 } from './types.js';
-import { askHeld, noteAllHeld } from './election/rollback-check.js';
+import { requestWatermark, recordWatermarks } from './election/rollback-check.js';
 import {
   broadcastAppend,
   broadcastHeartbeat,
@@ -56,7 +62,7 @@ import {
 } from './replication/snapshot.js';
 import { raftStatus } from './status.js';
 import { maybeEndRollbackCheck, step } from './step/step.js';
-import { restTicks, tick, tickRollbackCheck } from './tick.js';
+import { idleTicks, tick, tickRollbackCheck } from './tick.js';
 import { transferLeader, type TransferResult } from './election/transfer.js';
 
 const NONE: readonly never[] = Object.freeze([]);
@@ -114,8 +120,8 @@ export class RawNode {
   }
 
   /** How many ticks the caller may sleep before the next `tick`. May be fractional. */
-  get restTicks(): number {
-    return restTicks(this.#raft);
+  get idleTicks(): number {
+    return idleTicks(this.#raft);
   }
 
   /**
@@ -150,7 +156,7 @@ export class RawNode {
   }
 
   /** Returns why `change` is invalid in the current configuration, or null if it is valid. */
-  checkConfChange(change: SlotConfChange): ConfChangeRefusal | null {
+  checkConfChange(change: SlotConfChange): ConfChangeErrorCode | null {
     const result = changeConf(this.#raft.tracker.confState, change);
     return result.ok ? null : result.code;
   }
@@ -201,26 +207,26 @@ export class RawNode {
   appliedTo(index: Index): void {
     const r = this.#raft;
     if (index <= r.log.applied) return;
-    noteApplied(r, index);
+    recordApplied(r, index);
     maybeEndRollbackCheck(r);
     maybeLeaveJoint(r);
-    proposeHeld(r);
-    if (r.takeOverUntil !== 0 && !r.log.hasUnappliedConfChange) {
-      const inTime = r.tick <= r.takeOverUntil;
-      r.takeOverUntil = 0;
-      if (inTime) takeOver(r);
+    proposeQueuedChange(r);
+    if (r.timeoutNowDeadline !== 0 && !r.log.hasUnappliedConfChange) {
+      const inTime = r.tick <= r.timeoutNowDeadline;
+      r.timeoutNowDeadline = 0;
+      if (inTime) handleTimeoutNow(r);
     }
   }
 
   /** Completes an `EntriesRequest`, with no entries if they were cut. A stale result is ignored. */
   entriesRead(id: number, entries: readonly Entry[]): void {
     const r = this.#raft;
-    if (id === r.applyReading) {
+    if (id === r.applyReadId) {
       applyEntriesRead(r, entries);
       return;
     }
     for (const peer of r.tracker.peers) {
-      if (peer.reading === id) {
+      if (peer.pendingReadId === id) {
         peerEntriesRead(r, peer, entries);
         return;
       }
@@ -268,13 +274,13 @@ export class RawNode {
     const r = this.#raft;
     const peer = r.tracker.get(slot);
     if (r.role === Role.LEADER && peer !== undefined && slot !== r.slot) sendHeartbeat(r, peer);
-    askHeld(r, slot);
+    requestWatermark(r, slot);
   }
 
   /** Returns the watermark of `slot`, if any. The caller persists it for the next start. */
-  heldBy(slot: Slot): Held | undefined {
-    noteAllHeld(this.#raft);
-    return this.#raft.held.get(slot);
+  peerWatermark(slot: Slot): PeerWatermark | undefined {
+    recordWatermarks(this.#raft);
+    return this.#raft.watermarks.get(slot);
   }
 
   /** Reports that the durable log now starts after `index`, which must be applied. */
@@ -306,7 +312,7 @@ export class RawNode {
       if (r.broadcastPending) broadcastAppend(r);
       if (r.reads.needsRound) {
         r.reads.startRound();
-        answerReads(r);
+        completeReads(r);
         broadcastHeartbeat(r);
       }
     }

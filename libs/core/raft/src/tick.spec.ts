@@ -2,7 +2,7 @@
 import { MessageType } from '@conclave/wire';
 import { testInitial } from './testing/fixtures.js';
 import { InstantCluster } from './testing/instant-cluster.js';
-import { LoneNode, brief } from './testing/lone-node.js';
+import { IsolatedNode, brief } from './testing/isolated-node.js';
 
 /** A leader and two up-to-date followers. */
 function settled(): InstantCluster {
@@ -12,30 +12,31 @@ function settled(): InstantCluster {
   return c;
 }
 
-const restOf = (c: InstantCluster): number[] => [1, 2, 3].map((slot) => c.at(slot).node.restTicks);
+const idleTicks = (c: InstantCluster): number[] =>
+  [1, 2, 3].map((slot) => c.at(slot).node.idleTicks);
 
 test('an idle leader sends four heartbeats per election timeout if all peers are up to date', () => {
   const c = settled();
-  expect(c.at(1).node.restTicks).toBe(2.5);
+  expect(c.at(1).node.idleTicks).toBe(2.5);
   c.cut = (m) => m.to === 3;
   c.propose(1, 'a');
   c.settle();
-  expect(c.at(1).node.restTicks).toBe(1);
+  expect(c.at(1).node.idleTicks).toBe(1);
   c.cut = () => false;
   c.tick();
   c.settle();
-  expect(c.at(1).node.restTicks).toBe(2.5);
+  expect(c.at(1).node.idleTicks).toBe(2.5);
 });
 
 test('a leader is not idle during a read or a leadership transfer', () => {
   const c = settled();
   c.cut = () => true;
   c.at(1).node.readIndex(1);
-  expect(c.at(1).node.restTicks).toBe(1);
+  expect(c.at(1).node.idleTicks).toBe(1);
   const other = settled();
   other.cut = () => true;
   other.at(1).node.transferLeader(2);
-  expect(other.at(1).node.restTicks).toBe(1);
+  expect(other.at(1).node.idleTicks).toBe(1);
 });
 
 test('several ticks at once produce one heartbeat', () => {
@@ -53,22 +54,22 @@ test('an idle leader without responses steps down after an election timeout', ()
 
 test('a follower wakes before it would campaign, and on every tick after that', () => {
   const c = settled();
-  expect(restOf(c)).toEqual([2.5, 7, 7]);
+  expect(idleTicks(c)).toEqual([2.5, 7, 7]);
   const { node } = c.at(2);
   node.tick(7);
-  expect([node.restTicks, node.role]).toEqual([1, 'follower']);
+  expect([node.idleTicks, node.role]).toEqual([1, 'follower']);
   node.tick(2);
-  expect([node.restTicks, node.role]).toEqual([1, 'follower']);
+  expect([node.idleTicks, node.role]).toEqual([1, 'follower']);
 });
 
 test.each([1, 2, 3, 4, 5, 8, 10, 50])(
   'a follower never sleeps past its election timeout of %i ticks',
   (electionTicks) => {
-    const l = new LoneNode(testInitial([1, 2, 3]), { electionTicks: electionTicks + 1 });
-    l.hear(MessageType.HEARTBEAT, 2, {}, 1);
-    for (let elapsed = 0; l.node.restTicks > 1;) {
-      elapsed += l.node.restTicks;
-      l.node.tick(l.node.restTicks);
+    const l = new IsolatedNode(testInitial([1, 2, 3]), { electionTicks: electionTicks + 1 });
+    l.receive(MessageType.HEARTBEAT, 2, {}, 1);
+    for (let elapsed = 0; l.node.idleTicks > 1;) {
+      elapsed += l.node.idleTicks;
+      l.node.tick(l.node.idleTicks);
       expect(elapsed).toBeLessThan(electionTicks + 1);
     }
     expect(l.node.role).toBe('follower');
@@ -77,5 +78,5 @@ test.each([1, 2, 3, 4, 5, 8, 10, 50])(
 
 test('no node is idle without a leader', () => {
   const c = InstantCluster.of(3, { electionTicks: 10 });
-  expect(restOf(c)).toEqual([1, 1, 1]);
+  expect(idleTicks(c)).toEqual([1, 1, 1]);
 });

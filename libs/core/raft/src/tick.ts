@@ -3,17 +3,17 @@
  * leadership transfers. Ticks do not depend on the progress of the disk or the state machine.
  */
 import { becomeFollower, campaign, isPromotable, setLeader } from './election/election.js';
-import { proposeHeld } from './replication/propose.js';
+import { proposeQueuedChange } from './replication/propose.js';
 import type { Raft } from './raft.js';
 import { expireForwarded } from './reads/reads.js';
 import { Role } from './types.js';
-import { askHeld } from './election/rollback-check.js';
+import { requestWatermark } from './election/rollback-check.js';
 import { broadcastHeartbeat } from './replication/replication.js';
 import { maybeEndRollbackCheck } from './step/step.js';
-import { abortTransfer, handOver } from './election/transfer.js';
+import { abortTransfer, handOffLeadership } from './election/transfer.js';
 
 export function tick(r: Raft, ticks: number): void {
-  if (r.wentBack) return;
+  if (r.rolledBack) return;
   r.tick += ticks;
   tickRollbackCheck(r);
   if (r.role === Role.LEADER) {
@@ -36,12 +36,17 @@ export function tick(r: Raft, ticks: number): void {
  * idle. An idle leader sends four heartbeats per minimum election timeout, and an idle follower
  * wakes after three quarters of it.
  */
-export function restTicks(r: Raft): number {
+export function idleTicks(r: Raft): number {
   const { electionTicks, heartbeatTicks } = r.config;
   if (r.role === Role.LEADER) {
-    return isSettled(r) ? Math.max(heartbeatTicks, electionTicks / 4) : 1;
+    return isIdle(r) ? Math.max(heartbeatTicks, electionTicks / 4) : 1;
   }
-  if (r.role !== Role.FOLLOWER || r.leader === 0 || r.recall !== null || r.takeOverUntil > 0) {
+  if (
+    r.role !== Role.FOLLOWER ||
+    r.leader === 0 ||
+    r.rollbackCheck !== null ||
+    r.timeoutNowDeadline > 0
+  ) {
     return 1;
   }
   return Math.max(1, Math.floor((3 * electionTicks) / 4) - r.electionElapsed);
@@ -50,11 +55,11 @@ export function restTicks(r: Raft): number {
 /** Ends the rollback check if it is done, and otherwise repeats its unanswered requests. */
 export function tickRollbackCheck(r: Raft): void {
   maybeEndRollbackCheck(r);
-  if (r.recall === null) return;
-  for (const { slot } of r.tracker.peers) askHeld(r, slot);
+  if (r.rollbackCheck === null) return;
+  for (const { slot } of r.tracker.peers) requestWatermark(r, slot);
 }
 
-function isSettled(r: Raft): boolean {
+function isIdle(r: Raft): boolean {
   const { lastIndex, commit } = r.log;
   if (commit < lastIndex || r.reads.length > 0 || r.leadTransferee !== 0) return false;
   return r.tracker.peers.every((peer) => peer.match === lastIndex);
@@ -65,7 +70,7 @@ function tickLeader(r: Raft, ticks: number): void {
   // serving reads and keepalives.
   if (r.isDiskStalled && !r.tracker.isSingleton(r.slot)) {
     r.emit({ kind: 'disk-stalled', term: r.term });
-    handOver(r);
+    handOffLeadership(r);
     becomeFollower(r, r.term, 0);
     return;
   }
@@ -86,5 +91,5 @@ function tickLeader(r: Raft, ticks: number): void {
     broadcastHeartbeat(r);
   }
   // A queued change can become acceptable without an applied entry, as after an aborted transfer.
-  proposeHeld(r);
+  proposeQueuedChange(r);
 }

@@ -174,7 +174,7 @@ export interface RaftConfig {
 }
 
 /** A lower bound on a member's durable state: its term, and the committed entries up to `index`. */
-export interface Held {
+export interface PeerWatermark {
   readonly term: Term;
   readonly index: Index;
 }
@@ -193,5 +193,5 @@ export interface RaftInitialState {
   /** Whether the member has run before, in which case it performs the rollback check. */
   readonly restarted?: boolean;
   /** The peers' watermarks, as persisted by earlier runs. */
-  readonly held?: ReadonlyMap<Slot, Held>;
+  readonly watermarks?: ReadonlyMap<Slot, PeerWatermark>;
 }

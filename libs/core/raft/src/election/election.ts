@@ -10,35 +10,35 @@ import type { Raft } from '../raft.js';
 import { UNKNOWN_TERM } from '../log/raft-log.js';
 import { Role, type Slot } from '../types.js';
 import { dropForwarded, dropReads } from '../reads/reads.js';
-import { noteAllHeld, noteHeld } from './rollback-check.js';
+import { recordWatermarks, raiseWatermark } from './rollback-check.js';
 
 /** Sets the leader, and drops the reads that were forwarded to the previous one. */
 export function setLeader(r: Raft, leader: Slot): void {
   if (r.leader === leader) return;
   r.leader = leader;
-  if (r.recall?.leaderTerm === 0) r.recall.leaderTerm = r.term;
+  if (r.rollbackCheck?.leaderTerm === 0) r.rollbackCheck.leaderTerm = r.term;
   // A leader has durably voted for itself in this term. Nothing is known about its durable log.
-  if (leader !== 0 && leader !== r.slot) noteHeld(r, leader, r.term, 0);
-  r.takeOverUntil = 0;
+  if (leader !== 0 && leader !== r.slot) raiseWatermark(r, leader, r.term, 0);
+  r.timeoutNowDeadline = 0;
   dropForwarded(r);
 }
 
 /** Clears the state of the previous role and term. */
 function reset(r: Raft, term: Term, leader: Slot): void {
-  noteAllHeld(r);
+  recordWatermarks(r);
   if (r.term !== term) {
-    assertLt(r.term, term, 'a term never falls');
+    assertLt(r.term, term, 'the term never decreases');
     r.term = term;
     r.vote = 0;
     r.unstable.touch(r.tick);
   }
   setLeader(r, leader);
-  r.takeOverUntil = 0;
+  r.timeoutNowDeadline = 0;
   r.electionElapsed = 0;
   r.heartbeatElapsed = 0;
   r.drawElectionTimeout();
   r.leadTransferee = 0;
-  r.heldChanges = [];
+  r.queuedChanges = [];
   r.uncommittedBytes = 0;
   r.broadcastPending = false;
   r.tracker.votes.clear();
@@ -47,14 +47,14 @@ function reset(r: Raft, term: Term, leader: Slot): void {
   for (const peer of r.tracker.peers) peer.reset(r.log.lastIndex + 1);
 }
 
-function announceRole(r: Raft): void {
+function emitRole(r: Raft): void {
   r.emit({ kind: 'role', role: r.role, term: r.term, leader: r.leader });
 }
 
 export function becomeFollower(r: Raft, term: Term, leader: Slot): void {
   reset(r, term, leader);
   r.role = Role.FOLLOWER;
-  announceRole(r);
+  emitRole(r);
 }
 
 /** Keeps the term and vote. Clears the leader, so that one pre-candidate can vote for another. */
@@ -65,7 +65,7 @@ function becomePreCandidate(r: Raft): void {
   setLeader(r, 0);
   r.electionElapsed = 0;
   r.drawElectionTimeout();
-  announceRole(r);
+  emitRole(r);
 }
 
 function becomeCandidate(r: Raft): void {
@@ -73,7 +73,7 @@ function becomeCandidate(r: Raft): void {
   reset(r, r.term + 1, 0);
   r.vote = r.slot;
   r.role = Role.CANDIDATE;
-  announceRole(r);
+  emitRole(r);
 }
 
 /** The new leader appends an empty entry, which allows the entries of earlier terms to commit. */
@@ -90,7 +90,7 @@ function becomeLeader(r: Raft): void {
   for (let i = r.log.commit + 1; i <= r.log.lastIndex; i++) {
     r.uncommittedBytes += r.log.entry(i).data.length;
   }
-  announceRole(r);
+  emitRole(r);
   appendAsLeader(r, EntryType.NORMAL, EMPTY);
   r.termFirstIndex = r.log.lastIndex;
   // The uncommitted entries may include a previous leader's configuration change, so new changes
@@ -118,7 +118,7 @@ export function campaignRefusal(r: Raft): CampaignRefusal | null {
   if (!isPromotable(r)) return 'not-promotable';
   if (r.log.hasUnappliedConfChange) return 'unapplied-conf-change';
   if (r.isDiskStalled) return 'disk-stalled';
-  if (r.recall !== null) return 'recalling';
+  if (r.rollbackCheck !== null) return 'recalling';
   return null;
 }
 
@@ -131,16 +131,16 @@ export function isPromotable(r: Raft): boolean {
 export function campaign(r: Raft): void {
   if (refuseCampaign(r)) return;
   if (r.config.preVote) preCampaign(r);
-  else realCampaign(r, false);
+  else startElection(r, false);
 }
 
 /** Handles TIMEOUT_NOW: campaigns immediately, bypassing PreVote and the leader lease. */
-export function takeOver(r: Raft): void {
+export function handleTimeoutNow(r: Raft): void {
   if (isPromotable(r) && r.log.hasUnappliedConfChange) {
-    r.takeOverUntil = r.tick + r.config.electionTicks;
+    r.timeoutNowDeadline = r.tick + r.config.electionTicks;
     return;
   }
-  if (!refuseCampaign(r)) realCampaign(r, true);
+  if (!refuseCampaign(r)) startElection(r, true);
 }
 
 function refuseCampaign(r: Raft): boolean {
@@ -154,15 +154,15 @@ function preCampaign(r: Raft): void {
   becomePreCandidate(r);
   // A pre-vote needs no durable state, so it counts immediately.
   recordVote(r, r.slot, true);
-  if (r.role === Role.PRE_CANDIDATE) askForVotes(r, MessageType.PRE_VOTE, r.term + 1, false);
+  if (r.role === Role.PRE_CANDIDATE) requestVotes(r, MessageType.PRE_VOTE, r.term + 1, false);
 }
 
-function realCampaign(r: Raft, forced: boolean): void {
+function startElection(r: Raft, forced: boolean): void {
   becomeCandidate(r);
-  askForVotes(r, MessageType.VOTE, r.term, forced);
+  requestVotes(r, MessageType.VOTE, r.term, forced);
 }
 
-function askForVotes(
+function requestVotes(
   r: Raft,
   type: typeof MessageType.VOTE | typeof MessageType.PRE_VOTE,
   term: Term,
@@ -182,7 +182,7 @@ export function recordVote(r: Raft, from: Slot, granted: boolean): void {
   if (!r.tracker.votes.has(from)) r.tracker.votes.set(from, granted);
   switch (r.tracker.voteResult()) {
     case 'won':
-      if (r.role === Role.PRE_CANDIDATE) realCampaign(r, false);
+      if (r.role === Role.PRE_CANDIDATE) startElection(r, false);
       else becomeLeader(r);
       return;
     case 'lost':
@@ -204,13 +204,13 @@ export function ownVoteDurable(r: Raft): void {
  * Whether a leader other than `candidate` was in contact within the election timeout (thesis
  * 4.2.3). A leader that requests votes has lost its leadership, so its lease does not apply.
  */
-export function hasFreshLeader(r: Raft, asker: Slot): boolean {
-  if (!r.config.checkQuorum || r.leader === 0 || r.leader === asker) return false;
+export function inLeaderLease(r: Raft, candidate: Slot): boolean {
+  if (!r.config.checkQuorum || r.leader === 0 || r.leader === candidate) return false;
   return r.electionElapsed < r.config.electionTicks;
 }
 
 /** Responds to a vote or pre-vote request of the current or a later term. Learners respond too. */
-export function answerVote(r: Raft, m: RaftMessage): void {
+export function handleVoteRequest(r: Raft, m: RaftMessage): void {
   const pre = m.type === MessageType.PRE_VOTE;
   const free = r.vote === 0 && r.leader === 0;
   const canVote = r.vote === m.from || free || (pre && m.term > r.term);
@@ -220,11 +220,11 @@ export function answerVote(r: Raft, m: RaftMessage): void {
     // A grant echoes the requested term, and a rejection carries ours. No durable state changes.
     const { PRE_VOTE_RESPONSE } = MessageType;
     if (granted) r.send(voteResponse(PRE_VOTE_RESPONSE, m.from, r.slot, m.term, false, 0, 0));
-    else refuseVote(r, PRE_VOTE_RESPONSE, m.from);
+    else rejectVote(r, PRE_VOTE_RESPONSE, m.from);
     return;
   }
   if (!granted) {
-    refuseVote(r, MessageType.VOTE_RESPONSE, m.from);
+    rejectVote(r, MessageType.VOTE_RESPONSE, m.from);
     return;
   }
   r.vote = m.from;
@@ -238,7 +238,7 @@ export function answerVote(r: Raft, m: RaftMessage): void {
  * vote of a removed member with a longer log learns from this that the removal is committed, and
  * that it no longer needs that vote.
  */
-export function refuseVote(
+export function rejectVote(
   r: Raft,
   type: typeof MessageType.VOTE_RESPONSE | typeof MessageType.PRE_VOTE_RESPONSE,
   to: Slot,
@@ -246,8 +246,8 @@ export function refuseVote(
   const { commit } = r.log;
   const commitTerm = r.log.term(commit);
   const known = commitTerm !== UNKNOWN_TERM;
-  const told = known ? commit : 0;
-  r.sendAfterTerm(voteResponse(type, to, r.slot, r.term, true, told, known ? commitTerm : 0));
+  const sentCommit = known ? commit : 0;
+  r.sendAfterTerm(voteResponse(type, to, r.slot, r.term, true, sentCommit, known ? commitTerm : 0));
 }
 
 /** Adopts the commit index in a vote rejection if our log matches at that index. */

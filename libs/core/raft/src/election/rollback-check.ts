@@ -15,54 +15,54 @@
  */
 import type { Index, Term } from '@conclave/base';
 import { MessageType, type RaftMessage } from '@conclave/wire';
-import { recallAnswer, recallQuestion } from '../message.js';
-import type { Raft, Recall } from '../raft.js';
-import { type Held, Role, type Slot } from '../types.js';
+import { watermarkResponse, watermarkRequest } from '../message.js';
+import type { Raft, RollbackCheck } from '../raft.js';
+import { type PeerWatermark, Role, type Slot } from '../types.js';
 
-export function isRecall(m: RaftMessage): boolean {
+export function isWatermarkMessage(m: RaftMessage): boolean {
   return m.type === MessageType.HEARTBEAT_RESPONSE && m.term === 0;
 }
 
 /** Requests this node's watermark from `slot`, unless it has already responded. */
-export function askHeld(r: Raft, slot: Slot): void {
-  if (r.recall === null || slot === r.slot || r.recall.answered.has(slot)) return;
-  r.send(recallQuestion(slot, r.slot));
+export function requestWatermark(r: Raft, slot: Slot): void {
+  if (r.rollbackCheck === null || slot === r.slot || r.rollbackCheck.responded.has(slot)) return;
+  r.send(watermarkRequest(slot, r.slot));
 }
 
 /** Handles a watermark request or response. Returns true if a response confirmed our log. */
-export function handleRecall(r: Raft, m: RaftMessage): boolean {
+export function handleWatermarkMessage(r: Raft, m: RaftMessage): boolean {
   if (!m.reject) {
-    const { term, index } = r.held.get(m.from) ?? NOTHING_HELD;
+    const { term, index } = r.watermarks.get(m.from) ?? NO_WATERMARK;
     const peer = r.role === Role.LEADER ? r.tracker.get(m.from) : undefined;
     r.send(
-      recallAnswer(m.from, r.slot, { term, index }, { term: r.term, match: peer?.match ?? 0 }),
+      watermarkResponse(m.from, r.slot, { term, index }, { term: r.term, match: peer?.match ?? 0 }),
     );
     return false;
   }
-  const { recall } = r;
-  if (recall === null) return false;
-  const isOld = recall.leaderTerm === 0 || m.logTerm < recall.leaderTerm;
-  const term = isOld ? recall.term : r.term;
-  const last = isOld ? recall.lastIndex : r.log.lastIndex;
+  const { rollbackCheck: check } = r;
+  if (check === null) return false;
+  const isOld = check.leaderTerm === 0 || m.logTerm < check.leaderTerm;
+  const term = isOld ? check.term : r.term;
+  const last = isOld ? check.lastIndex : r.log.lastIndex;
   if (m.logTerm > term || m.index > last) {
-    wentBack(r, m.from, m.index, last);
+    reportRollback(r, m.from, m.index, last);
     return false;
   }
   // Uncommitted entries must be present only during the term of the leader that sent them.
   const isMissing = m.context === r.term && m.commit > r.log.lastIndex;
   if (isMissing || (m.commit > 0 && m.context > r.term)) {
-    wentBack(r, m.from, m.commit, r.log.lastIndex);
+    reportRollback(r, m.from, m.commit, r.log.lastIndex);
     return false;
   }
-  recall.answered.add(m.from);
+  check.responded.add(m.from);
   return true;
 }
 
-const NOTHING_HELD: Held = Object.freeze({ term: 0, index: 0 });
+const NO_WATERMARK: PeerWatermark = Object.freeze({ term: 0, index: 0 });
 
 /** Stops the node, because its log ends at `last` although it acknowledged `held` to `from`. */
-export function wentBack(r: Raft, from: Slot, held: Index, last: Index): void {
-  r.wentBack = true;
+export function reportRollback(r: Raft, from: Slot, held: Index, last: Index): void {
+  r.rolledBack = true;
   r.emit({ kind: 'went-back', from, held, last });
 }
 
@@ -70,25 +70,29 @@ export function wentBack(r: Raft, from: Slot, held: Index, last: Index): void {
  * Whether every other voter has responded, or an election timeout has passed. The set of voters is
  * not reliable while a configuration change is unapplied or this node is not a voter.
  */
-export function isRollbackCheckDone(r: Raft, check: Recall): boolean {
+export function isRollbackCheckDone(r: Raft, check: RollbackCheck): boolean {
   if (r.tick >= r.config.electionTicks) return true;
   if (!r.tracker.isVoter(r.slot) || r.log.hasUnappliedConfChange) return false;
   return r.tracker.peers.every(
-    ({ slot, learner }) => slot === r.slot || learner || check.answered.has(slot),
+    ({ slot, learner }) => slot === r.slot || learner || check.responded.has(slot),
   );
 }
 
 /** Raises the watermark of `slot`. Neither its term nor its index ever decreases. */
-export function noteHeld(r: Raft, slot: Slot, term: Term, index: Index): void {
-  const held = r.held.get(slot) ?? NOTHING_HELD;
-  if (term <= held.term && index <= held.index) return;
-  r.held.set(slot, { term: Math.max(term, held.term), index: Math.max(index, held.index) });
+export function raiseWatermark(r: Raft, slot: Slot, term: Term, index: Index): void {
+  const watermark = r.watermarks.get(slot) ?? NO_WATERMARK;
+  if (term <= watermark.term && index <= watermark.index) return;
+  r.watermarks.set(slot, {
+    term: Math.max(term, watermark.term),
+    index: Math.max(index, watermark.index),
+  });
 }
 
 /** Records the committed part of each peer's match index, which stays valid after this term. */
-export function noteAllHeld(r: Raft): void {
+export function recordWatermarks(r: Raft): void {
   if (r.role !== Role.LEADER) return;
   for (const { slot, match } of r.tracker.peers) {
-    if (slot !== r.slot && match > 0) noteHeld(r, slot, r.term, Math.min(match, r.log.commit));
+    if (slot !== r.slot && match > 0)
+      raiseWatermark(r, slot, r.term, Math.min(match, r.log.commit));
   }
 }

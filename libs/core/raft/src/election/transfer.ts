@@ -34,7 +34,7 @@ export function transferLeader(r: Raft, to: Slot): TransferResult {
   // The transfer has one election timeout from now.
   r.electionElapsed = 0;
   r.emit({ kind: 'transfer', to, step: 'begun' });
-  if (!tellIfReady(r, peer)) {
+  if (!maybeSendTimeoutNow(r, peer)) {
     if (peer.state === 'probe') peer.paused = false;
     sendAppend(r, peer, true);
   }
@@ -42,13 +42,13 @@ export function transferLeader(r: Raft, to: Slot): TransferResult {
 }
 
 /** Sends TIMEOUT_NOW if `peer` is the transferee and has the whole log. */
-export function tellIfReady(r: Raft, peer: Progress): boolean {
+export function maybeSendTimeoutNow(r: Raft, peer: Progress): boolean {
   if (peer.slot !== r.leadTransferee || peer.match !== r.log.lastIndex) return false;
-  tellToTakeOver(r, peer.slot);
+  sendTimeoutNow(r, peer.slot);
   return true;
 }
 
-function tellToTakeOver(r: Raft, to: Slot): void {
+function sendTimeoutNow(r: Raft, to: Slot): void {
   r.send(plainMessage(MessageType.TIMEOUT_NOW, to, r.slot, r.term, 0));
   r.emit({ kind: 'transfer', to, step: 'sent' });
 }
@@ -60,12 +60,12 @@ export function abortTransfer(r: Raft): void {
 }
 
 /** Sends TIMEOUT_NOW to the most up-to-date active voter, before the leader steps down. */
-export function handOver(r: Raft): void {
+export function handOffLeadership(r: Raft): void {
   let best: Progress | null = null;
   for (const peer of r.tracker.peers) {
     if (peer.slot === r.slot || !r.tracker.confState.voters.includes(peer.slot)) continue;
     if (peer.match < r.log.commit || !peer.recentActive) continue;
     if (best === null || peer.match > best.match) best = peer;
   }
-  if (best !== null) tellToTakeOver(r, best.slot);
+  if (best !== null) sendTimeoutNow(r, best.slot);
 }

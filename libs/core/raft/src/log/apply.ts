@@ -19,7 +19,7 @@ function applyLimit(r: Raft): Index {
 /** Whether `takeCommitted` would return entries or request them from disk. */
 export function hasCommitted(r: Raft): boolean {
   if (r.log.applying >= applyLimit(r)) return false;
-  return r.applyReading === 0 && r.applyingBytes < APPLYING_FACTOR * r.config.committedBytesMax;
+  return r.applyReadId === 0 && r.applyingBytes < APPLYING_FACTOR * r.config.committedBytesMax;
 }
 
 /** Returns the next committed entries. If they are only on disk, requests them and returns none. */
@@ -31,12 +31,12 @@ export function takeCommitted(r: Raft): readonly Entry[] {
   let entries: readonly Entry[];
   if (lo >= r.log.memoryFirst) {
     entries = r.log.slice(lo, limit + 1, bytesMax);
-  } else if (r.applyRead.length > 0) {
-    entries = r.applyRead;
-    r.applyRead = NO_ENTRIES;
+  } else if (r.entriesToApply.length > 0) {
+    entries = r.entriesToApply;
+    r.entriesToApply = NO_ENTRIES;
   } else {
     const id = ++r.lastReadId;
-    r.applyReading = id;
+    r.applyReadId = id;
     const hi = Math.min(limit + 1, r.log.memoryFirst);
     r.entriesRequests.push({ id, lo, hi, bytesMax });
     return NO_ENTRIES;
@@ -53,17 +53,21 @@ export function takeCommitted(r: Raft): readonly Entry[] {
 
 /** Receives the entries that were read for applying. If there are none, the read is repeated. */
 export function applyEntriesRead(r: Raft, entries: readonly Entry[]): void {
-  r.applyReading = 0;
+  r.applyReadId = 0;
   const first = entries[0];
   if (first === undefined) return;
-  assertEq(first.index, r.log.applying + 1, 'entriesRead: what apply asked for');
-  r.applyRead = entries;
+  assertEq(
+    first.index,
+    r.log.applying + 1,
+    'entriesRead: the entries are those requested for applying',
+  );
+  r.entriesToApply = entries;
 }
 
 /**
  * Records that all entries up to `index` are applied, and evicts those that are no longer needed.
  */
-export function noteApplied(r: Raft, index: Index): void {
+export function recordApplied(r: Raft, index: Index): void {
   const changes = r.log.confChangesTo(index);
   assertLe(changes, r.confChangesHandled, 'appliedTo: each change was applied or rejected');
   r.confChangesHandled -= changes;
@@ -80,11 +84,11 @@ export function noteApplied(r: Raft, index: Index): void {
 export function evict(r: Raft): void {
   const { cacheBytesMax, committedBytesMax } = r.config;
   const unapplied = cacheBytesMax + UNAPPLIED_FACTOR * committedBytesMax;
-  r.log.evict(r.unstable.durableIndex, cacheBytesMax, unapplied, knownToAll(r));
+  r.log.evict(r.unstable.durableIndex, cacheBytesMax, unapplied, replicatedToAll(r));
 }
 
 /** The highest applied index that every follower has. Returns 0 unless this node is the leader. */
-function knownToAll(r: Raft): Index {
+function replicatedToAll(r: Raft): Index {
   if (r.role !== Role.LEADER) return 0;
   let known = r.log.applied;
   for (const peer of r.tracker.peers) {

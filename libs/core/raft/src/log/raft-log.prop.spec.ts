@@ -42,7 +42,7 @@ function check(log: RaftLog, model: Model, r: Random): void {
   const term = r.below((model.terms.at(-1) as number) + 2);
   let naive = index;
   while (naive > log.cutIndex && (model.terms[naive] as number) > term) naive--;
-  expect(log.findAgreement(index, term, log.cutIndex)).toBe(naive);
+  expect(log.findConflictByTerm(index, term, log.cutIndex)).toBe(naive);
   // Uncommitted entries are in memory, and the byte count is exact.
   expect(log.memoryFirst).toBeLessThanOrEqual(log.commit + 1);
   if (log.memoryFirst <= log.lastIndex) {
@@ -116,8 +116,8 @@ test('reports terms that are only on disk as unknown after a restart, until the 
     3,
     0,
   ]);
-  expect(log.findAgreement(4, 1, 2)).toBe(4);
-  expect(log.findAgreement(6, 2, 2)).toBe(4);
+  expect(log.findConflictByTerm(4, 1, 2)).toBe(4);
+  expect(log.findConflictByTerm(6, 2, 2)).toBe(4);
   log.cut(4, 2);
   expect([3, 4, 5].map((i) => log.term(i))).toEqual([0, 2, 3]);
 });

@@ -54,7 +54,7 @@ export class RaftLog {
     this.cutIndex = cutIndex;
     this.cutTerm = cutTerm;
     const first = tail.length > 0 ? (tail[0] as Entry).index : cutIndex + 1;
-    assertLt(cutIndex, first, 'RaftLog: entries lie behind the cut');
+    assertLt(cutIndex, first, 'RaftLog: entries follow the cut');
     assertLe(first, applied + 1, 'RaftLog: every entry to apply is given');
     this.memoryFirst = first;
     this.lastIndex = first - 1;
@@ -115,7 +115,7 @@ export class RaftLog {
    * another log with `term` at `index` may match this one (etcd's `findConflictByTerm`). An index
    * with an unknown term counts as a possible match.
    */
-  findAgreement(index: Index, term: Term, floor: Index): Index {
+  findConflictByTerm(index: Index, term: Term, floor: Index): Index {
     let at = Math.min(index, this.lastIndex);
     while (at > floor && at > this.cutIndex) {
       const own = this.term(at);
@@ -144,7 +144,7 @@ export class RaftLog {
   /** Removes the entries from `index` on, which conflict with the leader's log. */
   truncate(index: Index): void {
     assertLt(this.commit, index, 'RaftLog.truncate: a committed entry is never replaced');
-    assertLe(index, this.lastIndex, 'RaftLog.truncate: there is something to drop');
+    assertLe(index, this.lastIndex, 'RaftLog.truncate: the index is in the log');
     assertLe(this.memoryFirst, index, 'RaftLog.truncate: uncommitted entries are in memory');
     const keep = index - this.memoryFirst;
     for (let i = this.#head + keep; i < this.#entries.length; i++) {
@@ -162,7 +162,7 @@ export class RaftLog {
     assertLe(
       this.lastIndex === this.cutIndex ? this.cutTerm : 0,
       entry.term,
-      'RaftLog: term falls',
+      'RaftLog: terms never decrease',
     );
     this.#runs.append(entry.index, entry.term);
     this.#entries.push(entry);
@@ -203,7 +203,7 @@ export class RaftLog {
 
   appliedTo(index: Index): void {
     assertLe(this.applied, index, 'RaftLog.appliedTo: forward');
-    assertLe(index, this.applying, 'RaftLog.appliedTo: given out before');
+    assertLe(index, this.applying, 'RaftLog.appliedTo: already returned in a Ready');
     for (let i = Math.max(this.applied + 1, this.memoryFirst); i <= index; i++) {
       this.#cacheBytes += entryBytes(this.entry(i));
     }
@@ -243,9 +243,9 @@ export class RaftLog {
   /** Records that the durable log now starts after `index`. */
   cut(index: Index, term: Term): void {
     if (index <= this.cutIndex) return;
-    assertLe(index, this.applied, 'RaftLog.cut: only what is applied');
+    assertLe(index, this.applied, 'RaftLog.cut: the index is applied');
     const own = this.term(index);
-    assert(own === term || own === UNKNOWN_TERM, 'RaftLog.cut: the term is ours');
+    assert(own === term || own === UNKNOWN_TERM, 'RaftLog.cut: the term matches the log');
     while (this.memoryFirst <= index && this.memoryFirst <= this.lastIndex) this.#dropFirst();
     if (this.memoryFirst <= index) this.memoryFirst = index + 1;
     this.#runs.cut(index, this.lastIndex);
@@ -255,7 +255,7 @@ export class RaftLog {
 
   /** Replaces the whole log with an installed snapshot. */
   reset(index: Index, term: Term): void {
-    assertLt(this.commit, index, 'RaftLog.reset: a snapshot goes forward');
+    assertLt(this.commit, index, 'RaftLog.reset: the snapshot is after the commit index');
     this.#runs.clear();
     this.#entries = [];
     this.#head = 0;

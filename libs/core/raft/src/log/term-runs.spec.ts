@@ -20,9 +20,9 @@ describe('TermRuns', () => {
   });
 
   test('rejects a decreasing term and a non-increasing index', () => {
-    expect(() => runs(1, [2, 1])).toThrow('terms do not fall');
+    expect(() => runs(1, [2, 1])).toThrow('terms never decrease');
     const r = runs(4, [2]);
-    expect(() => r.append(4, 3)).toThrow('indexes rise');
+    expect(() => r.append(4, 3)).toThrow('indexes increase');
   });
 
   test.each([

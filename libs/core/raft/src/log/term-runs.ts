@@ -20,8 +20,8 @@ export class TermRuns {
     const n = this.#firsts.length;
     if (n > 0) {
       const newest = this.#terms[n - 1] as Term;
-      assertLt(this.#firsts[n - 1] as Index, index, 'TermRuns.append: indexes rise');
-      assertLe(newest, term, 'TermRuns.append: terms do not fall');
+      assertLt(this.#firsts[n - 1] as Index, index, 'TermRuns.append: indexes increase');
+      assertLe(newest, term, 'TermRuns.append: terms never decrease');
       if (newest === term) return;
     }
     this.#firsts.push(index);

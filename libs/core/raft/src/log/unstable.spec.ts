@@ -49,14 +49,14 @@ describe('durability', () => {
 
   test('drops an acknowledgement of entries that were replaced before they were written', () => {
     const { log, unstable } = fresh();
-    const vouch = (term: number, index: number, reject = false): RaftMessage =>
+    const ack = (term: number, index: number, reject = false): RaftMessage =>
       testMessage(MessageType.APPEND_RESPONSE, 1, 2, term, { index, reject });
     replace(log, unstable, [entry(2, 2), entry(2, 3)]);
-    for (const message of [vouch(2, 2), vouch(2, 3), vouch(2, 9, true)]) {
+    for (const message of [ack(2, 2), ack(2, 3), ack(2, 9, true)]) {
       unstable.addMessage(message, 0);
     }
     replace(log, unstable, [entry(3, 3)]);
-    unstable.addMessage(vouch(3, 3), 0);
+    unstable.addMessage(ack(3, 3), 0);
     const append = unstable.takeAppend(3, 0, log, 0);
     expect(append?.messages.map((m) => [m.term, m.index])).toEqual([
       [2, 2],
@@ -74,7 +74,7 @@ describe('durability', () => {
     unstable.appendDone(2);
     expect(unstable.durableIndex).toBe(3);
     expect(() => unstable.appendDone(2)).toThrow('in order');
-    expect(() => unstable.appendDone(9)).toThrow('given out before');
+    expect(() => unstable.appendDone(9)).toThrow('already returned in a Ready');
     unstable.appendDone(3);
     expect(unstable.durableIndex).toBe(4);
   });

@@ -19,9 +19,9 @@ import type { Append, Slot, SlotHardState } from '../types.js';
 /** Maximum appends in flight. At the limit, new entries accumulate for the next append. */
 export const APPENDS_IN_FLIGHT_MAX = 1024;
 
-interface InFlight {
+interface InFlightAppend {
   readonly sequence: number;
-  vouches: Index;
+  coveredIndex: Index;
   readonly term: Term;
   readonly vote: Slot;
   /** The tick at which its oldest content was created. */
@@ -40,7 +40,7 @@ export class Unstable {
   #emittedVote: Slot;
   #emittedCommit: Index;
   #sequence = 0;
-  #inFlight: InFlight[] = [];
+  #inFlight: InFlightAppend[] = [];
   #messages: RaftMessage[] = [];
   /** The tick of the oldest change that is not yet in an append, or -1. */
   #pendingSince = -1;
@@ -79,19 +79,21 @@ export class Unstable {
 
   /** Records that the log was truncated from `index` on. */
   truncated(index: Index): void {
-    const kept = index - 1;
-    if (this.durableIndex > kept) this.durableIndex = kept;
-    if (this.#emittedIndex > kept) this.#emittedIndex = kept;
-    for (const append of this.#inFlight) if (append.vouches > kept) append.vouches = kept;
+    const lastRetained = index - 1;
+    if (this.durableIndex > lastRetained) this.durableIndex = lastRetained;
+    if (this.#emittedIndex > lastRetained) this.#emittedIndex = lastRetained;
+    for (const append of this.#inFlight)
+      if (append.coveredIndex > lastRetained) append.coveredIndex = lastRetained;
     // Drop queued acknowledgements of truncated entries, which the next append will not contain.
-    const isFalse = (m: RaftMessage): boolean =>
-      m.type === MessageType.APPEND_RESPONSE && !m.reject && m.index > kept;
-    if (this.#messages.some(isFalse)) this.#messages = this.#messages.filter((m) => !isFalse(m));
+    const isInvalid = (m: RaftMessage): boolean =>
+      m.type === MessageType.APPEND_RESPONSE && !m.reject && m.index > lastRetained;
+    if (this.#messages.some(isInvalid))
+      this.#messages = this.#messages.filter((m) => !isInvalid(m));
   }
 
   /** Records that an installed snapshot replaced the durable log. */
   reset(index: Index): void {
-    for (const append of this.#inFlight) append.vouches = 0;
+    for (const append of this.#inFlight) append.coveredIndex = 0;
     this.durableIndex = index;
     this.#emittedIndex = index;
     this.#emittedCommit = index;
@@ -137,26 +139,26 @@ export class Unstable {
     const sequence = ++this.#sequence;
     const since = this.#pendingSince < 0 ? tick : this.#pendingSince;
     this.#pendingSince = -1;
-    this.#inFlight.push({ sequence, vouches: log.lastIndex, term, vote, since });
+    this.#inFlight.push({ sequence, coveredIndex: log.lastIndex, term, vote, since });
     return { sequence, hardState, entries, messages };
   }
 
   /** Records that all appends up to `sequence` are durable. */
   appendDone(sequence: number): void {
-    assertLe(sequence, this.#sequence, 'appendDone: given out before');
+    assertLe(sequence, this.#sequence, 'appendDone: already returned in a Ready');
     assert(this.#inFlight.length > 0, 'appendDone: an append is in flight');
-    const first = (this.#inFlight[0] as InFlight).sequence;
+    const first = (this.#inFlight[0] as InFlightAppend).sequence;
     assertLe(first, sequence, 'appendDone: in order, each once');
     const n = sequence - first + 1;
-    const done = this.#inFlight[n - 1] as InFlight;
+    const done = this.#inFlight[n - 1] as InFlightAppend;
     assertLt(n - 1, this.#inFlight.length, 'appendDone: in flight');
     for (let i = 0; i < n; i++) {
-      const vouches = (this.#inFlight[i] as InFlight).vouches;
-      if (vouches > this.durableIndex) this.durableIndex = vouches;
+      const coveredIndex = (this.#inFlight[i] as InFlightAppend).coveredIndex;
+      if (coveredIndex > this.durableIndex) this.durableIndex = coveredIndex;
     }
     this.durableTerm = done.term;
     this.durableVote = done.vote;
     this.#inFlight.splice(0, n);
-    assertLe(this.durableIndex, this.#emittedIndex, 'durable <= given out');
+    assertLe(this.durableIndex, this.#emittedIndex, 'durable <= emitted');
   }
 }

@@ -9,7 +9,7 @@ import { assertConfState, changeConf, isJoint, type SlotChange } from './conf-ch
 import type { SlotConfState } from '../types.js';
 import { withSeeds } from '../testing/seed.js';
 
-function born(r: Random): SlotConfState {
+function randomConfState(r: Random): SlotConfState {
   const voters = [1, 2, 3, 4].slice(0, 1 + r.below(4));
   const learners = r.chance(0.3) ? [6] : [];
   return { voters, learners, votersOutgoing: [], learnersNext: [], autoLeave: false };
@@ -23,31 +23,31 @@ function someChanges(r: Random, most: number): SlotChange[] {
 }
 
 /** Whether every quorum of `a` intersects every quorum of `b`. */
-function quorumsMeet(a: SlotConfState, b: SlotConfState): boolean {
+function quorumsIntersect(a: SlotConfState, b: SlotConfState): boolean {
   const all = [...new Set([...a.voters, ...a.votersOutgoing, ...b.voters, ...b.votersOutgoing])];
   const decides = (c: SlotConfState, mask: number) =>
     [c.voters, c.votersOutgoing].every((half) => {
       const yes = half.filter((slot) => (mask & (1 << all.indexOf(slot))) !== 0).length;
       return half.length === 0 || yes * 2 > half.length;
     });
-  const everybody = (1 << all.length) - 1;
-  for (let mask = 0; mask <= everybody; mask++) {
+  const fullMask = (1 << all.length) - 1;
+  for (let mask = 0; mask <= fullMask; mask++) {
     // If a set is a quorum in `a`, its complement must not be a quorum in `b`.
-    if (decides(a, mask) && decides(b, everybody & ~mask)) return false;
+    if (decides(a, mask) && decides(b, fullMask & ~mask)) return false;
   }
   return true;
 }
 
 test('every change keeps the invariants, and consecutive quorums intersect', () => {
   withSeeds(process.env['SEED'], 300, (r) => {
-    let conf = born(r);
+    let conf = randomConfState(r);
     for (let n = 0; n < 12; n++) {
       const transition = r.pick([0, 1, 2] as const);
       const result = changeConf(conf, { transition, changes: someChanges(r, 4) });
       if (!result.ok) continue;
       assertConfState(result.confState);
       expect(result.confState.voters.length).toBeGreaterThan(0);
-      expect(quorumsMeet(conf, result.confState)).toBe(true);
+      expect(quorumsIntersect(conf, result.confState)).toBe(true);
       conf = result.confState;
     }
   });
@@ -55,7 +55,7 @@ test('every change keeps the invariants, and consecutive quorums intersect', () 
 
 test('entering and leaving a joint configuration equals the sequence of simple changes', () => {
   withSeeds(process.env['SEED'], 500, (r) => {
-    const start = born(r);
+    const start = randomConfState(r);
     const changes = someChanges(r, 5);
     if (changes.length === 0) return;
     let simple: SlotConfState | null = start;

@@ -24,11 +24,11 @@ export interface SlotChange {
   readonly slot: Slot;
 }
 
-export type ConfChangeRefusal = 'already-joint' | 'not-joint' | 'no-voters' | 'bad-slot';
+export type ConfChangeErrorCode = 'already-joint' | 'not-joint' | 'no-voters' | 'bad-slot';
 
 export type ConfChangeResult =
   | { readonly ok: true; readonly confState: SlotConfState }
-  | { readonly ok: false; readonly code: ConfChangeRefusal };
+  | { readonly ok: false; readonly code: ConfChangeErrorCode };
 
 export const EMPTY_CONF_STATE: SlotConfState = Object.freeze({
   voters: [],
@@ -74,11 +74,15 @@ function soleVoter(changes: readonly SlotChange[]): ConfChangeResult {
 }
 
 function simpleChange(confState: SlotConfState, change: SlotChange): ConfChangeResult {
-  const draft = draftOf(confState);
+  const draft = toDraft(confState);
   makeChange(draft, change);
   if (draft.voters.size === 0) return { ok: false, code: 'no-voters' };
-  assertLe(difference(confState.voters, draft.voters), 1, 'a simple change moves one voter');
-  return { ok: true, confState: settle(draft, false) };
+  assertLe(
+    difference(confState.voters, draft.voters),
+    1,
+    'a simple change affects at most one voter',
+  );
+  return { ok: true, confState: fromDraft(draft, false) };
 }
 
 function enterJoint(
@@ -88,20 +92,20 @@ function enterJoint(
 ): ConfChangeResult {
   // A joint configuration needs an outgoing majority, so there must be at least one voter.
   if (confState.voters.length === 0) return { ok: false, code: 'no-voters' };
-  const draft = draftOf(confState);
+  const draft = toDraft(confState);
   for (const slot of confState.voters) draft.outgoing.add(slot);
   for (const change of changes) makeChange(draft, change);
   if (draft.voters.size === 0) return { ok: false, code: 'no-voters' };
-  return { ok: true, confState: settle(draft, autoLeave) };
+  return { ok: true, confState: fromDraft(draft, autoLeave) };
 }
 
 function leaveJoint(confState: SlotConfState): ConfChangeResult {
   if (!isJoint(confState)) return { ok: false, code: 'not-joint' };
-  const draft = draftOf(confState);
+  const draft = toDraft(confState);
   for (const slot of draft.learnersNext) draft.learners.add(slot);
   draft.learnersNext.clear();
   draft.outgoing.clear();
-  return { ok: true, confState: settle(draft, false) };
+  return { ok: true, confState: fromDraft(draft, false) };
 }
 
 /** Applies one change to the incoming configuration. Idempotent. */
@@ -125,7 +129,7 @@ function makeChange(draft: Draft, { type, slot }: SlotChange): void {
   }
 }
 
-function draftOf(confState: SlotConfState): Draft {
+function toDraft(confState: SlotConfState): Draft {
   return {
     voters: new Set(confState.voters),
     learners: new Set(confState.learners),
@@ -138,7 +142,7 @@ function sorted(slots: ReadonlySet<Slot>): readonly Slot[] {
   return [...slots].sort((a, b) => a - b);
 }
 
-function settle(draft: Draft, autoLeave: boolean): SlotConfState {
+function fromDraft(draft: Draft, autoLeave: boolean): SlotConfState {
   const confState: SlotConfState = {
     voters: sorted(draft.voters),
     learners: sorted(draft.learners),
@@ -162,14 +166,14 @@ export function assertConfState(confState: SlotConfState): void {
   const outgoing = new Set(confState.votersOutgoing);
   const voters = new Set(confState.voters);
   for (const slot of confState.learners) {
-    assert(!voters.has(slot) && !outgoing.has(slot), 'ConfState: a learner is no voter');
+    assert(!voters.has(slot) && !outgoing.has(slot), 'ConfState: learners and voters are disjoint');
   }
   for (const slot of confState.learnersNext) {
-    assert(outgoing.has(slot), 'ConfState: a demoted voter is an outgoing one');
-    assert(!voters.has(slot), 'ConfState: a demoted voter is not an incoming one');
+    assert(outgoing.has(slot), 'ConfState: learnersNext is a subset of the outgoing voters');
+    assert(!voters.has(slot), 'ConfState: learnersNext and the incoming voters are disjoint');
   }
   if (!isJoint(confState)) {
-    assert(confState.learnersNext.length === 0, 'ConfState: none waits when not joint');
-    assert(!confState.autoLeave, 'ConfState: nothing to leave when not joint');
+    assert(confState.learnersNext.length === 0, 'ConfState: learnersNext is empty unless joint');
+    assert(!confState.autoLeave, 'ConfState: autoLeave is false unless joint');
   }
 }

@@ -9,11 +9,11 @@ import { EntryType } from '@conclave/wire';
 import { changeConf, isJoint, type SlotConfChange } from './conf-change.js';
 import { maybeCommit } from '../replication/commit.js';
 import { appendAsLeader, becomeFollower } from '../election/election.js';
-import { answerReads } from '../reads/reads.js';
+import { completeReads } from '../reads/reads.js';
 import type { Raft } from '../raft.js';
 import { Role, type SlotConfState } from '../types.js';
 import { broadcastAppend } from '../replication/replication.js';
-import { abortTransfer, handOver } from '../election/transfer.js';
+import { abortTransfer, handOffLeadership } from '../election/transfer.js';
 
 /**
  * Whether the leader must reject a change now. `leaving`: the change leaves a joint configuration.
@@ -31,7 +31,7 @@ export function appendConfChange(r: Raft, data: Uint8Array): void {
 /** Applies a committed change, which the caller has validated with `RawNode.checkConfChange`. */
 export function applyConfChange(r: Raft, change: SlotConfChange): SlotConfState {
   const result = changeConf(r.tracker.confState, change);
-  assert(result.ok, 'applyConfChange: a change that the configuration admits');
+  assert(result.ok, 'applyConfChange: the change is valid');
   r.confChangesHandled++;
   // A new member starts at the last entry, so that it can be probed immediately.
   r.tracker.change(result.confState, Math.max(1, r.log.lastIndex));
@@ -52,13 +52,13 @@ function confChanged(r: Raft): void {
   if (!voter && r.config.stepDownOnRemoval) {
     // Send the commit index to the remaining members before TIMEOUT_NOW.
     broadcastAppend(r);
-    handOver(r);
+    handOffLeadership(r);
     becomeFollower(r, r.term, 0);
     return;
   }
   // A smaller quorum may already have more entries. The broadcast probes new members.
   maybeCommit(r);
-  answerReads(r);
+  completeReads(r);
   r.broadcastPending = true;
 }
 

@@ -97,7 +97,7 @@ export class ReadOnly {
   }
 }
 
-interface Forwarded {
+interface ForwardedRead {
   readonly context: number;
   readonly tick: number;
 }
@@ -109,7 +109,7 @@ interface Forwarded {
 export class ForwardedReads {
   #next: number;
   /** In request order, so the oldest is first. */
-  readonly #byNumber = new Map<number, Forwarded>();
+  readonly #byNumber = new Map<number, ForwardedRead>();
 
   constructor(start: number) {
     this.#next = start;

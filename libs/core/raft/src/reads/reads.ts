@@ -20,7 +20,7 @@ export function requestRead(r: Raft, context: number): boolean {
 /** Queues a local or forwarded request on the leader. */
 export function addRead(r: Raft, from: Slot, context: number): boolean {
   const added = r.reads.add(from, context, hasCommittedInTerm(r) ? r.log.commit : -1);
-  if (added && hasCommittedInTerm(r)) answerReads(r);
+  if (added && hasCommittedInTerm(r)) completeReads(r);
   return added;
 }
 
@@ -30,7 +30,7 @@ export function hasCommittedInTerm(r: Raft): boolean {
 }
 
 /** Completes the reads that a quorum has confirmed. A single voter needs no heartbeats. */
-export function answerReads(r: Raft): void {
+export function completeReads(r: Raft): void {
   if (r.tracker.isSingleton(r.slot)) r.reads.startRound();
   const own = r.tracker.get(r.slot);
   if (own !== undefined) own.readAck = r.reads.round;
@@ -48,7 +48,7 @@ export function answerReads(r: Raft): void {
 }
 
 /** Handles the leader's response to a forwarded read. */
-export function readAnswered(r: Raft, m: RaftMessage): void {
+export function handleReadIndexResponse(r: Raft, m: RaftMessage): void {
   const context = m.from === r.leader ? r.forwarded.take(m.context) : -1;
   if (context < 0) {
     r.ignore(m, 'stale');

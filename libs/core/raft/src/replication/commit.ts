@@ -4,7 +4,7 @@
  */
 import type { Index } from '@conclave/base';
 import type { Raft } from '../raft.js';
-import { answerReads, hasCommittedInTerm } from '../reads/reads.js';
+import { completeReads, hasCommittedInTerm } from '../reads/reads.js';
 
 /** Advances the leader's commit index to the quorum's match index. Returns whether it advanced. */
 export function maybeCommit(r: Raft): boolean {
@@ -18,7 +18,7 @@ export function maybeCommit(r: Raft): boolean {
   r.broadcastPending = true;
   if (!opened && hasCommittedInTerm(r)) {
     r.reads.committed(index);
-    answerReads(r);
+    completeReads(r);
   }
   return true;
 }

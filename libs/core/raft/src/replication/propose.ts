@@ -16,7 +16,7 @@ export function propose(
   entries: readonly ProposedEntry[],
   leavesJoint: boolean,
 ): ProposeResult {
-  assertLe(1, entries.length, 'propose: something');
+  assertLe(1, entries.length, 'propose: at least one entry');
   assertLe(entries.length, PROPOSAL_ENTRIES_MAX, 'propose: PROPOSAL_ENTRIES_MAX');
   if (r.role === Role.LEADER) return proposeAsLeader(r, entries, leavesJoint);
   if (r.leader === 0 || r.config.disableProposalForwarding) return NO_LEADER;
@@ -57,9 +57,9 @@ function proposeAsLeader(
 }
 
 /** Maximum forwarded configuration changes that a leader queues. Further ones are dropped. */
-export const HELD_CHANGES_MAX = 64;
+export const QUEUED_CHANGES_MAX = 64;
 /** Maximum total size of the queued changes. The first one is accepted regardless of its size. */
-const HELD_BYTES_MAX = 4 * 1024 * 1024;
+const QUEUED_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
  * Handles a proposal forwarded by a follower, and drops it if it cannot be accepted. A
@@ -76,26 +76,26 @@ export function proposeForwarded(r: Raft, m: RaftMessage): void {
   const result = proposeAsLeader(r, m.entries, leaves);
   if (result.ok) return;
   if (result.code === 'conf-change-pending' && m.entries.length === 1 && !leaves) {
-    if (hold(r, (m.entries[0] as Entry).data)) return;
+    if (enqueueChange(r, (m.entries[0] as Entry).data)) return;
   }
   r.emit({ kind: 'proposal-dropped', from: m.from, code: result.code });
 }
 
 /** Returns false if the queue is full. */
-function hold(r: Raft, data: Uint8Array): boolean {
+function enqueueChange(r: Raft, data: Uint8Array): boolean {
   let bytes = data.length;
-  for (const held of r.heldChanges) bytes += held.length;
-  if (r.heldChanges.length >= HELD_CHANGES_MAX) return false;
-  if (r.heldChanges.length > 0 && bytes > HELD_BYTES_MAX) return false;
-  r.heldChanges.push(data);
+  for (const queued of r.queuedChanges) bytes += queued.length;
+  if (r.queuedChanges.length >= QUEUED_CHANGES_MAX) return false;
+  if (r.queuedChanges.length > 0 && bytes > QUEUED_BYTES_MAX) return false;
+  r.queuedChanges.push(data);
   return true;
 }
 
 /** Proposes the oldest queued configuration change, if the leader can accept it now. */
-export function proposeHeld(r: Raft): void {
-  const data = r.heldChanges[0];
+export function proposeQueuedChange(r: Raft): void {
+  const data = r.queuedChanges[0];
   if (data === undefined) return;
-  assert(r.role === Role.LEADER, 'only a leader holds changes');
+  assert(r.role === Role.LEADER, 'only a leader queues changes');
   const result = proposeAsLeader(r, [{ type: EntryType.CONF_CHANGE, data }], false);
-  if (result.ok) r.heldChanges.shift();
+  if (result.ok) r.queuedChanges.shift();
 }

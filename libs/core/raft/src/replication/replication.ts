@@ -80,7 +80,7 @@ function emitAppend(
 function requestEntries(r: Raft, peer: Progress, withPrevious: boolean): void {
   const lo = withPrevious ? peer.next - 1 : peer.next;
   const id = ++r.lastReadId;
-  peer.reading = id;
+  peer.pendingReadId = id;
   r.entriesRequests.push({ id, lo, hi: r.log.memoryFirst, bytesMax: r.config.messageBytesMax });
 }
 
@@ -88,7 +88,7 @@ function requestEntries(r: Raft, peer: Progress, withPrevious: boolean): void {
  * Sends the entries that were read for a peer. They may be missing if the log was cut meanwhile.
  */
 export function peerEntriesRead(r: Raft, peer: Progress, entries: readonly Entry[]): void {
-  peer.reading = 0;
+  peer.pendingReadId = 0;
   if (r.role !== Role.LEADER || peer.isPaused) return;
   const first = entries[0];
   const prev = peer.next - 1;
@@ -112,7 +112,7 @@ export function peerEntriesRead(r: Raft, peer: Progress, entries: readonly Entry
   if (rest.length > 0) {
     const last = rest[rest.length - 1] as Entry;
     assertEq(last.index, peer.next + rest.length - 1, 'entriesRead: contiguous');
-    assertLe(last.index, r.log.lastIndex, 'entriesRead: of our log');
+    assertLe(last.index, r.log.lastIndex, 'entriesRead: the entries are in the log');
     const windowFull = peer.state === 'replicate' && peer.inflights.full;
     if (!windowFull) emitAppend(r, peer, prev, prevTerm, rest);
   }

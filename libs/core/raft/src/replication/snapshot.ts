@@ -34,7 +34,7 @@ export function announceSnapshot(r: Raft, to: Slot, meta: SnapshotMeta): boolean
 }
 
 /** Repeats the announcement once per election timeout, in case it or its response was lost. */
-export function announceAgain(r: Raft, peer: Progress): void {
+export function repeatAnnouncement(r: Raft, peer: Progress): void {
   if (peer.snapshot === null || r.tick - peer.snapshotTick < r.config.electionTicks) return;
   peer.snapshotTick = r.tick;
   r.send(snapshotMessage(peer.slot, r.slot, r.term, peer.snapshot));
@@ -64,7 +64,7 @@ export function handleSnapshot(r: Raft, m: RaftMessage, meta: SlotSnapshotMeta |
     acknowledgeCommit(r, m.from);
     return;
   }
-  if (!names(meta, r.slot)) {
+  if (!includesMember(meta, r.slot)) {
     r.ignore(m, 'malformed');
     return;
   }
@@ -80,7 +80,7 @@ export function handleSnapshot(r: Raft, m: RaftMessage, meta: SlotSnapshotMeta |
   r.emit({ kind: 'snapshot', step: 'accepted', peer: m.from, index: meta.index });
 }
 
-function names({ confState }: SlotSnapshotMeta, slot: Slot): boolean {
+function includesMember({ confState }: SlotSnapshotMeta, slot: Slot): boolean {
   const { voters, learners, votersOutgoing } = confState;
   return voters.includes(slot) || learners.includes(slot) || votersOutgoing.includes(slot);
 }
@@ -92,17 +92,21 @@ export function acknowledgeCommit(r: Raft, to: Slot): void {
 
 /** Resets the log and configuration to the snapshot that the replica installed. */
 export function snapshotInstalled(r: Raft, meta: SlotSnapshotMeta): void {
-  const expected = assertDefined(r.installing, 'snapshotInstalled: one was accepted');
-  assertEq(meta.index, expected.index, 'snapshotInstalled: the one that was accepted');
-  assertEq(meta.term, expected.term, 'snapshotInstalled: the one that was accepted, term');
+  const expected = assertDefined(r.installing, 'snapshotInstalled: a snapshot was accepted');
+  assertEq(
+    meta.index,
+    expected.index,
+    'snapshotInstalled: the index matches the accepted snapshot',
+  );
+  assertEq(meta.term, expected.term, 'snapshotInstalled: the term matches the accepted snapshot');
   assert(r.role !== Role.LEADER, 'a leader never installs a snapshot');
   r.log.reset(meta.index, meta.term);
   r.unstable.reset(meta.index);
   r.installing = null;
   r.snapshotToInstall = null;
   r.confChangesHandled = 0;
-  r.applyReading = 0;
-  r.applyRead = [];
+  r.applyReadId = 0;
+  r.entriesToApply = [];
   r.applyBatches = [];
   r.applyingBytes = 0;
   r.tracker.change(meta.confState, r.log.lastIndex + 1);

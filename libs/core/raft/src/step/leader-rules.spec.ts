@@ -4,7 +4,7 @@ import { APPLYING_FACTOR } from '../config.js';
 import { entryBytes } from '../log/raft-log.js';
 import { Role } from '../types.js';
 import { testEntry, testInitial, testMessage } from '../testing/fixtures.js';
-import { brief, LoneNode } from '../testing/lone-node.js';
+import { brief, IsolatedNode } from '../testing/isolated-node.js';
 
 const { APPEND, APPEND_RESPONSE, HEARTBEAT, HEARTBEAT_RESPONSE, TIMEOUT_NOW } = MessageType;
 const { READ_INDEX, TRANSFER_LEADER, VOTE_RESPONSE } = MessageType;
@@ -15,22 +15,22 @@ const remove = (slot: number) => ({
 });
 
 /** The leader of `size` voters, before any acknowledgement. */
-function leader(size: number, changes = {}, learners: number[] = []): LoneNode {
+function leader(size: number, changes = {}, learners: number[] = []): IsolatedNode {
   const slots = Array.from({ length: size }, (_, at) => at + 1);
-  const l = new LoneNode(testInitial(slots, [], 1, learners), changes);
+  const l = new IsolatedNode(testInitial(slots, [], 1, learners), changes);
   l.lead(...slots.filter((slot) => slot !== l.slot));
   l.events.length = 0;
   return l;
 }
 
-const progress = (l: LoneNode, slot: number) =>
+const progress = (l: IsolatedNode, slot: number) =>
   l.node.status().progress.find((p) => p.slot === slot);
 
 describe('a leadership transfer', () => {
   test('to a paused peer sends another probe to that peer only', () => {
     const l = leader(3);
     expect(l.node.transferLeader(2)).toBe('ok');
-    const [again, ...rest] = l.turn();
+    const [again, ...rest] = l.drain();
     expect(rest).toEqual([]);
     expect([again?.type, again?.to, again?.index, again?.entries.length]).toEqual([
       APPEND,
@@ -43,22 +43,22 @@ describe('a leadership transfer', () => {
 
   test('to an up-to-date peer sends only TIMEOUT_NOW, immediately', () => {
     const l = leader(3);
-    l.hear(APPEND_RESPONSE, 2, { index: 1 });
-    l.turn();
+    l.receive(APPEND_RESPONSE, 2, { index: 1 });
+    l.drain();
     l.kinds();
     l.node.transferLeader(2);
-    expect(l.turn()).toEqual([testMessage(TIMEOUT_NOW, 1, 2, 2)]);
+    expect(l.drain()).toEqual([testMessage(TIMEOUT_NOW, 1, 2, 2)]);
     expect(l.kinds()).toEqual(['begun 2', 'sent 2']);
   });
 
   test('sends TIMEOUT_NOW only to the transferee, once it has caught up', () => {
     const l = leader(3);
     l.node.transferLeader(2);
-    l.turn();
-    l.hear(APPEND_RESPONSE, 3, { index: 1 });
-    expect(brief(l.turn())).not.toContain('TIMEOUT_NOW 3');
-    l.hear(APPEND_RESPONSE, 2, { index: 1 });
-    expect(brief(l.turn())).toContain('TIMEOUT_NOW 2');
+    l.drain();
+    l.receive(APPEND_RESPONSE, 3, { index: 1 });
+    expect(brief(l.drain())).not.toContain('TIMEOUT_NOW 3');
+    l.receive(APPEND_RESPONSE, 2, { index: 1 });
+    expect(brief(l.drain())).toContain('TIMEOUT_NOW 2');
   });
 
   test('to the leader itself aborts the transfer in progress', () => {
@@ -84,7 +84,7 @@ describe('a leadership transfer', () => {
   test.each([1, 5, 9])('started at tick %i lasts a full election timeout', (at) => {
     const l = leader(3);
     l.tick(at);
-    l.hear(HEARTBEAT_RESPONSE, 2);
+    l.receive(HEARTBEAT_RESPONSE, 2);
     l.node.transferLeader(2);
     l.tick(9);
     expect(l.node.status().leadTransferee).toBe(2);
@@ -94,9 +94,9 @@ describe('a leadership transfer', () => {
 
   test('requested by a follower goes to that follower or to the peer that it names', () => {
     const l = leader(3);
-    l.hear(TRANSFER_LEADER, 3);
+    l.receive(TRANSFER_LEADER, 3);
     expect(l.node.status().leadTransferee).toBe(3);
-    l.hear(TRANSFER_LEADER, 3, { context: 2 });
+    l.receive(TRANSFER_LEADER, 3, { context: 2 });
     expect(l.node.status().leadTransferee).toBe(2);
   });
 
@@ -115,28 +115,28 @@ describe('the successor of a leader with a stalled disk', () => {
    */
   function named(acked: number[], learners: number[] = []): string[] {
     const voters = Array.from({ length: acked.length + 1 - learners.length }, (_, at) => at + 1);
-    const l = new LoneNode(testInitial(voters, [], 1, learners), { diskStallTicks: 3 });
+    const l = new IsolatedNode(testInitial(voters, [], 1, learners), { diskStallTicks: 3 });
     l.lead(...voters.slice(1));
     l.propose('a', 'b');
-    l.turn(false);
+    l.drain(false);
     acked.forEach((index, at) => {
-      if (index > 0) l.hear(APPEND_RESPONSE, at + 2, { index });
+      if (index > 0) l.receive(APPEND_RESPONSE, at + 2, { index });
     });
-    l.turn(false);
+    l.drain(false);
     l.tick(2);
     expect(l.node.role).toBe(Role.LEADER);
-    l.turn(false);
+    l.drain(false);
     l.tick();
     expect(l.node.role).toBe(Role.FOLLOWER);
-    return brief(l.turn(false)).filter((m) => m.startsWith('TIMEOUT'));
+    return brief(l.drain(false)).filter((m) => m.startsWith('TIMEOUT'));
   }
 
   test.each([
-    ['the first of two with as much', [1, 2, 3, 3], ['TIMEOUT_NOW 4']],
-    ['the one with more', [1, 2, 3, 2], ['TIMEOUT_NOW 4']],
-    ['the last if it has most', [1, 1, 2, 3], ['TIMEOUT_NOW 5']],
-    ['the only one with all that is committed', [1, 0], ['TIMEOUT_NOW 2']],
-    ['nobody without an answer', [0, 0], []],
+    ['is the first of two equal voters', [1, 2, 3, 3], ['TIMEOUT_NOW 4']],
+    ['is the voter with the longest log', [1, 2, 3, 2], ['TIMEOUT_NOW 4']],
+    ['is the last voter if its log is longest', [1, 1, 2, 3], ['TIMEOUT_NOW 5']],
+    ['is the only voter with all committed entries', [1, 0], ['TIMEOUT_NOW 2']],
+    ['is absent if no voter responded', [0, 0], []],
   ])('%s', (_name, acked, expected) => {
     expect(named(acked)).toEqual(expected);
   });
@@ -149,14 +149,14 @@ describe('the successor of a leader with a stalled disk', () => {
     const l = leader(3, { electionTicks: 4, diskStallTicks: 4 });
     l.tick(3);
     l.propose('a');
-    l.turn(false);
-    l.hear(APPEND_RESPONSE, 2, { index: 2 });
-    l.hear(APPEND_RESPONSE, 3, { index: 1 });
+    l.drain(false);
+    l.receive(APPEND_RESPONSE, 2, { index: 2 });
+    l.receive(APPEND_RESPONSE, 3, { index: 1 });
     l.tick();
-    l.hear(HEARTBEAT_RESPONSE, 3);
+    l.receive(HEARTBEAT_RESPONSE, 3);
     l.tick(3);
     expect(l.node.role).toBe(Role.FOLLOWER);
-    expect(brief(l.turn(false))).toContain('TIMEOUT_NOW 3');
+    expect(brief(l.drain(false))).toContain('TIMEOUT_NOW 3');
   });
 });
 
@@ -181,7 +181,7 @@ describe('a configuration change applied by the leader', () => {
 
   test('commits the entries that the smaller quorum has', () => {
     const l = leader(4);
-    l.hear(APPEND_RESPONSE, 2, { index: 1 });
+    l.receive(APPEND_RESPONSE, 2, { index: 1 });
     expect(l.node.commit).toBe(0);
     l.node.applyConfChange(remove(4));
     expect(l.node.commit).toBe(1);
@@ -189,28 +189,28 @@ describe('a configuration change applied by the leader', () => {
 
   test('completes reads that the smaller quorum has confirmed', () => {
     const l = leader(4);
-    for (const from of [2, 3]) l.hear(APPEND_RESPONSE, from, { index: 1 });
-    l.turn();
+    for (const from of [2, 3]) l.receive(APPEND_RESPONSE, from, { index: 1 });
+    l.drain();
     l.node.readIndex(7);
-    const asked = l.turn().find((m) => m.type === HEARTBEAT);
-    l.hear(HEARTBEAT_RESPONSE, 2, { context: asked?.context ?? 0 });
-    l.turn();
+    const asked = l.drain().find((m) => m.type === HEARTBEAT);
+    l.receive(HEARTBEAT_RESPONSE, 2, { context: asked?.context ?? 0 });
+    l.drain();
     expect(l.reads).toEqual([]);
     l.node.applyConfChange(remove(4));
-    l.turn();
+    l.drain();
     expect(l.reads).toEqual([{ context: 7, index: 1 }]);
   });
 
   test('probes a new member immediately with the last entry', () => {
     const l = leader(3);
     l.propose('a');
-    l.turn();
+    l.drain();
     l.node.applyConfChange({
       transition: 0,
       changes: [{ type: ConfChangeType.ADD_LEARNER, slot: 4 }],
     });
     expect(progress(l, 4)?.next).toBe(2);
-    const [sent] = l.turn().filter((m) => m.to === 4);
+    const [sent] = l.drain().filter((m) => m.to === 4);
     expect([sent?.type, sent?.index, sent?.logTerm, sent?.entries.length]).toEqual([
       APPEND,
       1,
@@ -221,14 +221,14 @@ describe('a configuration change applied by the leader', () => {
 
   test('that removes the leader broadcasts the commit index, picks a successor and steps down', () => {
     const l = leader(3);
-    for (const from of [2, 3]) l.hear(APPEND_RESPONSE, from, { index: 1 });
-    l.turn();
+    for (const from of [2, 3]) l.receive(APPEND_RESPONSE, from, { index: 1 });
+    l.drain();
     l.kinds();
     l.propose('a');
-    l.turn();
-    l.hear(APPEND_RESPONSE, 2, { index: 2 });
+    l.drain();
+    l.receive(APPEND_RESPONSE, 2, { index: 2 });
     l.node.applyConfChange(remove(1));
-    expect(brief(l.turn())).toEqual(['APPEND 2', 'APPEND 3', 'TIMEOUT_NOW 2']);
+    expect(brief(l.drain())).toEqual(['APPEND 2', 'APPEND 3', 'TIMEOUT_NOW 2']);
     expect([l.node.role, l.node.leader]).toEqual([Role.FOLLOWER, 0]);
   });
 
@@ -247,13 +247,13 @@ describe('leader timers', () => {
       const at: number[] = [];
       for (let n = 1; n <= 8; n++) {
         l.tick();
-        if (l.turn().some((m) => m.type === HEARTBEAT)) at.push(n);
+        if (l.drain().some((m) => m.type === HEARTBEAT)) at.push(n);
       }
       return at;
     };
     expect(beats()).toEqual([3, 6]);
-    l.hear(HEARTBEAT, 2, {}, 3);
-    l.turn();
+    l.receive(HEARTBEAT, 2, {}, 3);
+    l.drain();
     l.lead(2, 3);
     expect(beats()).toEqual([3, 6]);
   });
@@ -261,7 +261,7 @@ describe('leader timers', () => {
   test('checks the quorum exactly every electionTicks', () => {
     const l = leader(3);
     l.tick(9);
-    l.hear(HEARTBEAT_RESPONSE, 2);
+    l.receive(HEARTBEAT_RESPONSE, 2);
     l.tick();
     expect(l.node.role).toBe(Role.LEADER);
     l.tick(9);
@@ -273,8 +273,8 @@ describe('leader timers', () => {
 
   test('does not count activity from an earlier term', () => {
     const l = leader(3);
-    l.hear(HEARTBEAT_RESPONSE, 2);
-    l.hear(HEARTBEAT, 3, {}, 3);
+    l.receive(HEARTBEAT_RESPONSE, 2);
+    l.receive(HEARTBEAT, 3, {}, 3);
     l.lead(2);
     expect(progress(l, 2)?.recentActive).toBe(false);
     expect(progress(l, 1)).toEqual({
@@ -299,14 +299,14 @@ describe('leader timers', () => {
 describe('heartbeat responses', () => {
   test('trigger an append only if the peer is behind', () => {
     const l = leader(3);
-    for (const from of [2, 3]) l.hear(APPEND_RESPONSE, from, { index: 1 });
-    l.turn();
-    l.hear(HEARTBEAT_RESPONSE, 2);
-    expect(l.turn()).toEqual([]);
+    for (const from of [2, 3]) l.receive(APPEND_RESPONSE, from, { index: 1 });
+    l.drain();
+    l.receive(HEARTBEAT_RESPONSE, 2);
+    expect(l.drain()).toEqual([]);
     l.propose('a');
-    l.turn();
-    l.hear(HEARTBEAT_RESPONSE, 2);
-    const [sent, ...rest] = l.turn();
+    l.drain();
+    l.receive(HEARTBEAT_RESPONSE, 2);
+    const [sent, ...rest] = l.drain();
     expect([sent?.type, sent?.to, sent?.index, sent?.logTerm, sent?.commit]).toEqual([
       APPEND,
       2,
@@ -319,34 +319,34 @@ describe('heartbeat responses', () => {
 
   test('trigger another probe', () => {
     const l = leader(3);
-    l.hear(HEARTBEAT_RESPONSE, 3);
-    expect(brief(l.turn())).toEqual(['APPEND 3']);
+    l.receive(HEARTBEAT_RESPONSE, 3);
+    expect(brief(l.drain())).toEqual(['APPEND 3']);
   });
 
   test('confirm a read with the latest context, but not with 0 or a future context', () => {
     const l = leader(3);
-    for (const from of [2, 3]) l.hear(APPEND_RESPONSE, from, { index: 1 });
-    l.turn();
+    for (const from of [2, 3]) l.receive(APPEND_RESPONSE, from, { index: 1 });
+    l.drain();
     l.node.readIndex(7);
-    const context = l.turn().find((m) => m.type === HEARTBEAT)?.context ?? 0;
+    const context = l.drain().find((m) => m.type === HEARTBEAT)?.context ?? 0;
     for (const wrong of [context + 1, context + 9, 0]) {
-      l.hear(HEARTBEAT_RESPONSE, 2, { context: wrong });
+      l.receive(HEARTBEAT_RESPONSE, 2, { context: wrong });
     }
-    l.turn();
+    l.drain();
     expect([context, l.reads]).toEqual([1, []]);
-    l.hear(HEARTBEAT_RESPONSE, 2, { context });
-    l.turn();
+    l.receive(HEARTBEAT_RESPONSE, 2, { context });
+    l.drain();
     expect(l.reads).toEqual([{ context: 7, index: 1 }]);
   });
 
   test("complete a forwarded read with the follower's request number and the index", () => {
     const l = leader(3);
-    for (const from of [2, 3]) l.hear(APPEND_RESPONSE, from, { index: 1 });
-    l.turn();
-    l.hear(READ_INDEX, 3, { context: 41 });
-    const context = l.turn().find((m) => m.type === HEARTBEAT)?.context ?? 0;
-    l.hear(HEARTBEAT_RESPONSE, 2, { context });
-    expect(l.turn()).toEqual([
+    for (const from of [2, 3]) l.receive(APPEND_RESPONSE, from, { index: 1 });
+    l.drain();
+    l.receive(READ_INDEX, 3, { context: 41 });
+    const context = l.drain().find((m) => m.type === HEARTBEAT)?.context ?? 0;
+    l.receive(HEARTBEAT_RESPONSE, 2, { context });
+    expect(l.drain()).toEqual([
       testMessage(MessageType.READ_INDEX_RESPONSE, 1, 3, 2, { index: 1, context: 41 }),
     ]);
     expect(l.reads).toEqual([]);
@@ -356,52 +356,52 @@ describe('heartbeat responses', () => {
 describe('append responses', () => {
   test('an index beyond the log is malformed, but the last index is not', () => {
     const l = leader(3);
-    l.hear(APPEND_RESPONSE, 2, { index: 2 });
+    l.receive(APPEND_RESPONSE, 2, { index: 2 });
     expect([l.kinds(), l.node.commit]).toEqual([['message-ignored'], 0]);
-    l.hear(APPEND_RESPONSE, 2, { index: 1 });
+    l.receive(APPEND_RESPONSE, 2, { index: 1 });
     expect([l.kinds(), l.node.commit]).toEqual([[], 1]);
   });
 
   test('a stale acknowledgement neither ends probing nor sends anything', () => {
     const l = leader(3);
-    l.hear(APPEND_RESPONSE, 2, { index: 0 });
-    expect([progress(l, 2)?.state, l.turn()]).toEqual(['probe', []]);
+    l.receive(APPEND_RESPONSE, 2, { index: 0 });
+    expect([progress(l, 2)?.state, l.drain()]).toEqual(['probe', []]);
   });
 
   test('a repeated acknowledgement of the match index ends probing', () => {
     const l = leader(3);
-    l.hear(APPEND_RESPONSE, 2, { index: 1 });
+    l.receive(APPEND_RESPONSE, 2, { index: 1 });
     l.node.reportUnreachable(2);
     expect(progress(l, 2)?.state).toBe('probe');
-    l.turn();
-    l.hear(APPEND_RESPONSE, 2, { index: 0 });
+    l.drain();
+    l.receive(APPEND_RESPONSE, 2, { index: 0 });
     expect(progress(l, 2)?.state).toBe('probe');
-    l.hear(APPEND_RESPONSE, 2, { index: 1 });
+    l.receive(APPEND_RESPONSE, 2, { index: 1 });
     expect(progress(l, 2)?.state).toBe('replicate');
   });
 
   test('a rejected probe is retried immediately at the hint', () => {
-    const l = new LoneNode(testInitial([1, 2, 3], [1, 1, 1, 1], 1));
+    const l = new IsolatedNode(testInitial([1, 2, 3], [1, 1, 1, 1], 1));
     l.lead(2, 3);
     expect(progress(l, 2)?.next).toBe(5);
-    l.hear(APPEND_RESPONSE, 2, { index: 4, reject: true, rejectHint: 2, logTerm: 1 });
-    const [sent] = l.turn();
+    l.receive(APPEND_RESPONSE, 2, { index: 4, reject: true, rejectHint: 2, logTerm: 1 });
+    const [sent] = l.drain();
     expect([sent?.to, sent?.index, sent?.logTerm, sent?.entries.length]).toEqual([2, 2, 1, 3]);
-    l.hear(APPEND_RESPONSE, 2, { index: 4, reject: true, rejectHint: 0 });
-    expect(l.turn()).toEqual([]);
+    l.receive(APPEND_RESPONSE, 2, { index: 4, reject: true, rejectHint: 0 });
+    expect(l.drain()).toEqual([]);
   });
 
   test("a rejection skips the leader's entries of terms later than the hint's", () => {
-    const l = new LoneNode(testInitial([1, 2, 3], [1, 3, 3, 3], 3));
+    const l = new IsolatedNode(testInitial([1, 2, 3], [1, 3, 3, 3], 3));
     l.lead(2, 3);
-    l.hear(APPEND_RESPONSE, 2, { index: 4, reject: true, rejectHint: 3, logTerm: 2 });
-    const [sent] = l.turn();
+    l.receive(APPEND_RESPONSE, 2, { index: 4, reject: true, rejectHint: 3, logTerm: 2 });
+    const [sent] = l.drain();
     expect([sent?.index, sent?.logTerm]).toEqual([1, 1]);
   });
 
   test('a leader does not adopt the commit index of a vote rejection', () => {
     const l = leader(3);
-    l.hear(VOTE_RESPONSE, 2, { reject: true, commit: 1, logTerm: 2 });
+    l.receive(VOTE_RESPONSE, 2, { reject: true, commit: 1, logTerm: 2 });
     expect([l.node.commit, l.node.role]).toEqual([0, Role.LEADER]);
   });
 });
@@ -416,8 +416,8 @@ describe('the limit on uncommitted bytes', () => {
     expect(l.propose('123456').ok).toBe(true);
     expect(l.propose('1')).toEqual(limit);
     expect(l.propose('').ok).toBe(true);
-    l.turn();
-    l.hear(APPEND_RESPONSE, 2, { index: 2 });
+    l.drain();
+    l.receive(APPEND_RESPONSE, 2, { index: 2 });
     expect(l.propose('12345')).toEqual(limit);
     expect(l.propose('1234').ok).toBe(true);
   });
@@ -430,7 +430,7 @@ describe('the limit on uncommitted bytes', () => {
 
   test('includes the uncommitted entries that a new leader inherits', () => {
     const initial = testInitial([1, 2, 3], [1, 1, 1]);
-    const l = new LoneNode(
+    const l = new IsolatedNode(
       { ...initial, hardState: { term: 1, vote: 0, commit: 1 } },
       { uncommittedBytesMax: 10 },
     );
@@ -442,9 +442,9 @@ describe('the limit on uncommitted bytes', () => {
   test('does not count entries twice after a re-election', () => {
     const l = leader(3, { uncommittedBytesMax: 10 });
     l.propose('12345');
-    l.turn();
-    l.hear(HEARTBEAT, 2, {}, 3);
-    l.turn();
+    l.drain();
+    l.receive(HEARTBEAT, 2, {}, 3);
+    l.drain();
     l.lead(2, 3);
     expect(l.propose('123456')).toEqual(limit);
     expect(l.propose('12345').ok).toBe(true);
@@ -454,25 +454,27 @@ describe('the limit on uncommitted bytes', () => {
 describe('committed entries', () => {
   test('are returned up to the exact byte limit, and resume as entries are applied', () => {
     const size = entryBytes(testEntry(1, 1));
-    const l = new LoneNode(testInitial([1], [1, 1, 1, 1, 1, 1, 1, 1]), { committedBytesMax: size });
+    const l = new IsolatedNode(testInitial([1], [1, 1, 1, 1, 1, 1, 1, 1]), {
+      committedBytesMax: size,
+    });
     l.lead();
     expect(l.committed).toEqual(Array.from({ length: APPLYING_FACTOR }, (_, at) => at + 1));
     l.node.appliedTo(1);
-    l.turn();
+    l.drain();
     expect(l.committed).toEqual([1, 2, 3]);
     l.node.appliedTo(3);
-    l.turn();
+    l.drain();
     expect(l.committed).toEqual([1, 2, 3, 4, 5]);
   });
 });
 
 describe('a single-voter leader', () => {
   test('completes reads without sending heartbeats to learners', () => {
-    const l = new LoneNode(testInitial([1], [], 1, [2]));
+    const l = new IsolatedNode(testInitial([1], [], 1, [2]));
     l.lead();
-    l.turn();
+    l.drain();
     l.node.readIndex(7);
-    expect(l.turn()).toEqual([]);
+    expect(l.drain()).toEqual([]);
     expect(l.reads).toEqual([{ context: 7, index: 1 }]);
   });
 });

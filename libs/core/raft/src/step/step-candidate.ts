@@ -3,7 +3,7 @@ import { MessageType, type RaftMessage } from '@conclave/wire';
 import { becomeFollower, recordVote } from '../election/election.js';
 import type { Raft } from '../raft.js';
 import { Role, type SlotSnapshotMeta } from '../types.js';
-import { noteHeld } from '../election/rollback-check.js';
+import { raiseWatermark } from '../election/rollback-check.js';
 import { stepFollower } from './step-follower.js';
 
 export function stepCandidate(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null): void {
@@ -16,7 +16,7 @@ export function stepCandidate(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMet
       return;
     case MessageType.VOTE_RESPONSE:
       if (r.role !== Role.CANDIDATE) break;
-      if (!m.reject) noteHeld(r, m.from, m.term, 0);
+      if (!m.reject) raiseWatermark(r, m.from, m.term, 0);
       recordVote(r, m.from, !m.reject);
       return;
     case MessageType.PRE_VOTE_RESPONSE:

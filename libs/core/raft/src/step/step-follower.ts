@@ -2,32 +2,32 @@
 import { assertLt, type Index } from '@conclave/base';
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import { followCommit } from '../replication/commit.js';
-import { setLeader, takeOver } from '../election/election.js';
+import { setLeader, handleTimeoutNow } from '../election/election.js';
 import { appendResponse, plainMessage } from '../message.js';
 import { UNKNOWN_TERM } from '../log/raft-log.js';
 import type { Raft } from '../raft.js';
-import { readAnswered } from '../reads/reads.js';
+import { handleReadIndexResponse } from '../reads/reads.js';
 import type { SlotSnapshotMeta } from '../types.js';
-import { wentBack } from '../election/rollback-check.js';
+import { reportRollback } from '../election/rollback-check.js';
 import { acknowledgeCommit, handleSnapshot } from '../replication/snapshot.js';
 
 export function stepFollower(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null): void {
   switch (m.type) {
     case MessageType.APPEND:
-      if (heardLeader(r, m)) handleAppend(r, m);
+      if (acceptLeader(r, m)) handleAppend(r, m);
       return;
     case MessageType.HEARTBEAT:
-      if (heardLeader(r, m)) handleHeartbeat(r, m);
+      if (acceptLeader(r, m)) handleHeartbeat(r, m);
       return;
     case MessageType.SNAPSHOT:
-      if (heardLeader(r, m)) handleSnapshot(r, m, snapshot);
+      if (acceptLeader(r, m)) handleSnapshot(r, m, snapshot);
       return;
     case MessageType.TIMEOUT_NOW:
       if (m.from !== r.leader) break;
-      takeOver(r);
+      handleTimeoutNow(r);
       return;
     case MessageType.READ_INDEX_RESPONSE:
-      readAnswered(r, m);
+      handleReadIndexResponse(r, m);
       return;
     default:
       break;
@@ -36,7 +36,7 @@ export function stepFollower(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta
 }
 
 /** Records contact with the leader. Returns false if this term already has a different leader. */
-function heardLeader(r: Raft, m: RaftMessage): boolean {
+function acceptLeader(r: Raft, m: RaftMessage): boolean {
   if (r.leader !== 0 && r.leader !== m.from) {
     r.ignore(m, 'second-leader');
     return false;
@@ -58,17 +58,17 @@ function handleAppend(r: Raft, m: RaftMessage): void {
   }
   // After a restart, the term at `commit` may be unknown, but committed entries always match.
   if (!log.matches(m.index, m.logTerm) && log.term(m.index) !== UNKNOWN_TERM) {
-    refuseAppend(r, m);
+    rejectAppend(r, m);
     return;
   }
   const agreed = m.index + m.entries.length;
-  takeEntries(r, m);
+  appendEntries(r, m);
   followCommit(r, m.commit, agreed);
   r.sendAfterAppend(appendResponse(m.from, r.slot, r.term, agreed, false, 0, 0));
 }
 
 /** Appends the new entries, truncating the log only at an actual conflict (thesis 3.5). */
-function takeEntries(r: Raft, m: RaftMessage): void {
+function appendEntries(r: Raft, m: RaftMessage): void {
   const { log } = r;
   const from = log.findNew(m.entries);
   if (from === m.entries.length) return;
@@ -87,9 +87,9 @@ function takeEntries(r: Raft, m: RaftMessage): void {
  * Rejects an append whose preceding entry is not in the log. The hint is the last index that can
  * match, which excludes entries with a term above the leader's term at `m.index`.
  */
-function refuseAppend(r: Raft, m: RaftMessage): void {
+function rejectAppend(r: Raft, m: RaftMessage): void {
   const { log } = r;
-  const hint: Index = log.findAgreement(m.index, m.logTerm, log.commit);
+  const hint: Index = log.findConflictByTerm(m.index, m.logTerm, log.commit);
   const term = log.term(hint);
   r.emit({ kind: 'append-rejected', from: m.from, index: m.index, term: m.logTerm });
   const hintTerm = term === UNKNOWN_TERM ? 0 : term;
@@ -100,7 +100,7 @@ function handleHeartbeat(r: Raft, m: RaftMessage): void {
   const { lastIndex } = r.log;
   if (m.commit > lastIndex) {
     // A leader never sends a commit index above what this node acknowledged in the same term.
-    wentBack(r, m.from, m.commit, lastIndex);
+    reportRollback(r, m.from, m.commit, lastIndex);
     return;
   }
   followCommit(r, m.commit, lastIndex);

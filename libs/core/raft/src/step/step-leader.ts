@@ -5,10 +5,10 @@ import { maybeCommit } from '../replication/commit.js';
 import type { Progress } from '../tracker/progress.js';
 import { proposeForwarded } from '../replication/propose.js';
 import type { Raft } from '../raft.js';
-import { addRead, answerReads } from '../reads/reads.js';
+import { addRead, completeReads } from '../reads/reads.js';
 import { sendAppend, sendAppends } from '../replication/replication.js';
-import { announceAgain } from '../replication/snapshot.js';
-import { tellIfReady, transferLeader } from '../election/transfer.js';
+import { repeatAnnouncement } from '../replication/snapshot.js';
+import { maybeSendTimeoutNow, transferLeader } from '../election/transfer.js';
 
 export function stepLeader(r: Raft, m: RaftMessage): void {
   const peer = r.tracker.get(m.from);
@@ -19,7 +19,7 @@ export function stepLeader(r: Raft, m: RaftMessage): void {
   switch (m.type) {
     case MessageType.APPEND_RESPONSE:
       peer.recentActive = true;
-      if (m.reject) handleRefusal(r, m, peer);
+      if (m.reject) handleRejection(r, m, peer);
       else handleAcknowledgement(r, m, peer);
       return;
     case MessageType.HEARTBEAT_RESPONSE:
@@ -49,10 +49,11 @@ export function stepLeader(r: Raft, m: RaftMessage): void {
  * Handles a rejected append. The leader skips its own entries with a term above the peer's term at
  * the hint, so each round trip skips a whole conflicting term on either side.
  */
-function handleRefusal(r: Raft, m: RaftMessage, peer: Progress): void {
+function handleRejection(r: Raft, m: RaftMessage, peer: Progress): void {
   let hint = m.rejectHint;
-  if (m.logTerm > 0) hint = r.log.findAgreement(hint, m.logTerm, Math.min(hint, r.log.cutIndex));
-  if (!peer.refuse(m.index, hint)) return;
+  if (m.logTerm > 0)
+    hint = r.log.findConflictByTerm(hint, m.logTerm, Math.min(hint, r.log.cutIndex));
+  if (!peer.reject(m.index, hint)) return;
   sendAppend(r, peer, true);
 }
 
@@ -62,14 +63,14 @@ function handleAcknowledgement(r: Raft, m: RaftMessage, peer: Progress): void {
     return;
   }
   const wasPaused = peer.isPaused;
-  const news = peer.acknowledge(m.index);
-  if (peer.state === 'snapshot' && isOutrun(r, peer, m.index)) {
+  const advanced = peer.acknowledge(m.index);
+  if (peer.state === 'snapshot' && isSnapshotObsolete(r, peer, m.index)) {
     peer.snapshot = null;
     peer.becomeProbe();
     sendAppend(r, peer, true);
     return;
   }
-  if (!news && !(peer.state === 'probe' && peer.match === m.index && m.index > 0)) return;
+  if (!advanced && !(peer.state === 'probe' && peer.match === m.index && m.index > 0)) return;
   switch (peer.state) {
     case 'probe':
       peer.becomeReplicate();
@@ -85,13 +86,13 @@ function handleAcknowledgement(r: Raft, m: RaftMessage, peer: Progress): void {
   // A new commit index is broadcast with the next Ready.
   if (!maybeCommit(r) && wasPaused) sendAppend(r, peer, true);
   sendAppends(r, peer);
-  tellIfReady(r, peer);
+  maybeSendTimeoutNow(r, peer);
 }
 
 /**
  * Whether the peer has installed the announced snapshot, but the log has since been cut beyond it.
  */
-function isOutrun(r: Raft, peer: Progress, acknowledged: Index): boolean {
+function isSnapshotObsolete(r: Raft, peer: Progress, acknowledged: Index): boolean {
   const { snapshot, match } = peer;
   return snapshot !== null && acknowledged >= snapshot.index && match < r.log.cutIndex;
 }
@@ -99,11 +100,11 @@ function isOutrun(r: Raft, peer: Progress, acknowledged: Index): boolean {
 /** Resumes a paused peer, because the message that it was waiting for may have been lost. */
 function handleHeartbeatResponse(r: Raft, m: RaftMessage, peer: Progress): void {
   peer.paused = false;
-  if (peer.state === 'snapshot') announceAgain(r, peer);
+  if (peer.state === 'snapshot') repeatAnnouncement(r, peer);
   else if (peer.match < r.log.lastIndex || peer.state === 'probe') sendAppend(r, peer, true);
   if (m.context === 0 || m.context > r.reads.round) return;
   if (m.context > peer.readAck) {
     peer.readAck = m.context;
-    answerReads(r);
+    completeReads(r);
   }
 }

@@ -5,17 +5,21 @@
 import { NUMBER_MAX, unreachable } from '@conclave/base';
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import {
-  answerVote,
+  handleVoteRequest,
   becomeFollower,
-  hasFreshLeader,
+  inLeaderLease,
   learnCommit,
-  refuseVote,
+  rejectVote,
 } from '../election/election.js';
 import { appendResponse } from '../message.js';
 import { proposeForwarded } from '../replication/propose.js';
 import type { Raft } from '../raft.js';
 import { Role, type SlotSnapshotMeta } from '../types.js';
-import { handleRecall, isRecall, isRollbackCheckDone } from '../election/rollback-check.js';
+import {
+  handleWatermarkMessage,
+  isWatermarkMessage,
+  isRollbackCheckDone,
+} from '../election/rollback-check.js';
 import { stepCandidate } from './step-candidate.js';
 import { stepFollower } from './step-follower.js';
 import { stepLeader } from './step-leader.js';
@@ -26,13 +30,16 @@ export function step(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null)
     r.ignore(m, 'malformed');
     return;
   }
-  if (r.wentBack) return;
-  if (isRecall(m)) {
-    if (handleRecall(r, m)) maybeEndRollbackCheck(r);
+  if (r.rolledBack) return;
+  if (isWatermarkMessage(m)) {
+    if (handleWatermarkMessage(r, m)) maybeEndRollbackCheck(r);
     return;
   }
-  if (r.recall !== null && (m.type === MessageType.VOTE || m.type === MessageType.PRE_VOTE)) {
-    r.recall.votes.set(m.from, m);
+  if (
+    r.rollbackCheck !== null &&
+    (m.type === MessageType.VOTE || m.type === MessageType.PRE_VOTE)
+  ) {
+    r.rollbackCheck.deferredVotes.set(m.from, m);
     return;
   }
   if (m.term > r.term && !raiseTerm(r, m)) return;
@@ -43,11 +50,11 @@ export function step(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null)
   switch (m.type) {
     case MessageType.VOTE:
     case MessageType.PRE_VOTE:
-      if (m.type === MessageType.PRE_VOTE && m.term === r.term && hasFreshLeader(r, m.from)) {
+      if (m.type === MessageType.PRE_VOTE && m.term === r.term && inLeaderLease(r, m.from)) {
         r.emit({ kind: 'vote-ignored', from: m.from, term: m.term, reason: 'leader-alive' });
         return;
       }
-      answerVote(r, m);
+      handleVoteRequest(r, m);
       return;
     case MessageType.VOTE_RESPONSE:
     case MessageType.PRE_VOTE_RESPONSE:
@@ -61,10 +68,10 @@ export function step(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null)
 
 /** Ends the rollback check if it is done, and handles the vote requests that it deferred. */
 export function maybeEndRollbackCheck(r: Raft): void {
-  const check = r.recall;
+  const check = r.rollbackCheck;
   if (check === null || !isRollbackCheckDone(r, check)) return;
-  r.recall = null;
-  for (const vote of check.votes.values()) step(r, vote, null);
+  r.rollbackCheck = null;
+  for (const vote of check.deferredVotes.values()) step(r, vote, null);
 }
 
 function stepRole(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null): void {
@@ -90,13 +97,13 @@ function stepRole(r: Raft, m: RaftMessage, snapshot: SlotSnapshotMeta | null): v
  * Pre-votes and their grants carry a future term, so they do not change ours.
  */
 function raiseTerm(r: Raft, m: RaftMessage): boolean {
-  const asksVote = m.type === MessageType.VOTE || m.type === MessageType.PRE_VOTE;
-  if (asksVote && m.context !== 1 && hasFreshLeader(r, m.from)) {
+  const isVoteRequest = m.type === MessageType.VOTE || m.type === MessageType.PRE_VOTE;
+  if (isVoteRequest && m.context !== 1 && inLeaderLease(r, m.from)) {
     r.emit({ kind: 'vote-ignored', from: m.from, term: m.term, reason: 'leader-alive' });
     return false;
   }
   if (m.type === MessageType.PRE_VOTE) {
-    answerVote(r, m);
+    handleVoteRequest(r, m);
     return false;
   }
   if (m.type === MessageType.PRE_VOTE_RESPONSE && !m.reject) {
@@ -109,10 +116,10 @@ function raiseTerm(r: Raft, m: RaftMessage): boolean {
   return true;
 }
 
-function isVoteRefusal(m: RaftMessage): boolean {
-  const answersVote =
+function isVoteRejection(m: RaftMessage): boolean {
+  const isVoteResponse =
     m.type === MessageType.VOTE_RESPONSE || m.type === MessageType.PRE_VOTE_RESPONSE;
-  return answersVote && m.reject;
+  return isVoteResponse && m.reject;
 }
 
 function isFromLeader(m: RaftMessage): boolean {
@@ -131,12 +138,12 @@ function stepOldTerm(r: Raft, m: RaftMessage): void {
   if (isFromLeader(m)) {
     r.sendAfterTerm(appendResponse(m.from, r.slot, r.term, 0, false, 0, 0));
   } else if (m.type === MessageType.VOTE) {
-    refuseVote(r, MessageType.VOTE_RESPONSE, m.from);
+    rejectVote(r, MessageType.VOTE_RESPONSE, m.from);
   } else if (m.type === MessageType.PRE_VOTE) {
-    refuseVote(r, MessageType.PRE_VOTE_RESPONSE, m.from);
+    rejectVote(r, MessageType.PRE_VOTE_RESPONSE, m.from);
   } else if (m.type === MessageType.PROPOSE && r.role === Role.LEADER) {
     if (r.tracker.get(m.from) !== undefined) proposeForwarded(r, m);
-  } else if (isVoteRefusal(m)) {
+  } else if (isVoteRejection(m)) {
     // A pre-vote rejection carries the sender's term, which may be lower than ours.
     learnCommit(r, m);
   } else {

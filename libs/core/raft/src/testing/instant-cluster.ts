@@ -60,7 +60,7 @@ export class InstantCluster {
       }
       if (!busy) return;
     }
-    throw new Error('settle: no end in sight');
+    throw new Error('settle: too many rounds');
   }
 
   tick(count = 1): void {

@@ -198,7 +198,7 @@ export class SteppedMember {
     if (append.hardState !== null) this.hardState = append.hardState;
     const first = append.entries[0];
     if (first === undefined) return;
-    assert(first.index > this.cut.index, 'an append lies behind the cut');
+    assert(first.index > this.cut.index, 'an append follows the cut');
     assert(first.index <= this.lastDurable + 1, 'an append leaves no gap');
     this.entries.length = first.index - this.cut.index - 1;
     this.entries.push(...append.entries);
@@ -253,7 +253,7 @@ export class SteppedMember {
   /** Installs the accepted snapshot, replacing the log and state in one step. */
   install(): void {
     const meta = assertDefined(this.installing, 'a snapshot was accepted');
-    const image = assertDefined(this.#ports.images.get(meta.index), 'its image is there');
+    const image = assertDefined(this.#ports.images.get(meta.index), 'the snapshot contents exist');
     this.installing = null;
     // Like the replica, complete the appends in flight first.
     while (this.appends.length > 0) this.doAppend();

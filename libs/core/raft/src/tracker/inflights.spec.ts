@@ -36,13 +36,13 @@ describe('Inflights', () => {
       expect(window.count).toBe(next - 1 - freed);
       expect(window.full).toBe(next - 1 - freed >= 20);
     }
-    expect(() => window.add(next - 1, 1)).toThrow('indexes rise');
+    expect(() => window.add(next - 1, 1)).toThrow('indexes increase');
     window.clear();
     expect([window.count, window.full]).toEqual([0, false]);
   });
 
   test('rejects limits below 1', () => {
-    expect(() => new Inflights(0, 1)).toThrow('room for one');
-    expect(() => new Inflights(1, 0)).toThrow('room for one');
+    expect(() => new Inflights(0, 1)).toThrow('at least 1');
+    expect(() => new Inflights(1, 0)).toThrow('at least 1');
   });
 });

@@ -16,7 +16,7 @@ export class Inflights {
   #bytes = 0;
 
   constructor(messagesMax: number, bytesMax: number) {
-    assert(messagesMax >= 1 && bytesMax >= 1, 'Inflights: room for one at least');
+    assert(messagesMax >= 1 && bytesMax >= 1, 'Inflights: limits are at least 1');
     this.messagesMax = messagesMax;
     this.bytesMax = bytesMax;
   }
@@ -36,7 +36,7 @@ export class Inflights {
     const capacity = this.#indexes.length;
     if (this.#count > 0) {
       const newest = this.#indexes[(this.#head + this.#count - 1) % capacity] as number;
-      assertLt(newest, index, 'Inflights.add: indexes rise');
+      assertLt(newest, index, 'Inflights.add: indexes increase');
     }
     const at = (this.#head + this.#count) % capacity;
     this.#indexes[at] = index;

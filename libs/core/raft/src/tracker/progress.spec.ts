@@ -38,31 +38,31 @@ describe('progress', () => {
     const p = peer(0, 5);
     p.sent(7, 3, 30);
     expect([p.isPaused, p.next]).toEqual([true, 5]);
-    expect(p.refuse(4, 2)).toBe(true);
+    expect(p.reject(4, 2)).toBe(true);
     expect([p.isPaused, p.next]).toEqual([false, 3]);
   });
 
   test('ignores a rejection of an earlier probe or of an acknowledged index', () => {
     const p = peer(3, 6);
-    expect(p.refuse(2, 1)).toBe(false);
+    expect(p.reject(2, 1)).toBe(false);
     p.becomeReplicate();
     p.sent(8, 5, 50);
-    expect(p.refuse(3, 1)).toBe(false);
-    expect(p.refuse(7, 5)).toBe(true);
+    expect(p.reject(3, 1)).toBe(false);
+    expect(p.reject(7, 5)).toBe(true);
     expect([p.state, p.next]).toEqual(['probe', 4]);
   });
 
   test('keeps next above match for any hint', () => {
     const p = peer(3, 9);
-    expect(p.refuse(8, 0)).toBe(true);
+    expect(p.reject(8, 0)).toBe(true);
     expect(p.next).toBe(4);
   });
 
   test.each([
-    ['starts over', (p: Progress) => p.reset(9), 9, 0, false, 0],
-    ['is probed', (p: Progress) => p.becomeProbe(), 4, 3, true, 6],
-    ['is sent a stream', (p: Progress) => p.becomeReplicate(), 4, 3, true, 6],
-    ['gets a snapshot', (p: Progress) => p.becomeSnapshot(), 8, 3, true, 6],
+    ['reset', (p: Progress) => p.reset(9), 9, 0, false, 0],
+    ['becomeProbe', (p: Progress) => p.becomeProbe(), 4, 3, true, 6],
+    ['becomeReplicate', (p: Progress) => p.becomeReplicate(), 4, 3, true, 6],
+    ['becomeSnapshot', (p: Progress) => p.becomeSnapshot(), 8, 3, true, 6],
   ])('%s clears the per-state fields', (_name, act, next, match, active, ack) => {
     const p = peer(3, 8);
     p.recentActive = true;
@@ -71,7 +71,7 @@ describe('progress', () => {
     p.inflights.add(7, 1);
     act(p);
     expect([p.next, p.match, p.recentActive, p.readAck]).toEqual([next, match, active, ack]);
-    expect([p.paused, p.snapshotTick, p.reading, p.readIndex]).toEqual([false, 0, 0, -1]);
+    expect([p.paused, p.snapshotTick, p.pendingReadId, p.readIndex]).toEqual([false, 0, 0, -1]);
     expect([p.sentCommit, p.inflights.count, p.snapshot]).toEqual([0, 0, null]);
   });
 
@@ -127,11 +127,16 @@ describe('progress', () => {
     ] as const) {
       const p = peer(3, 8);
       Object.assign(p, { paused: true, reading: 4 });
-      expect([p.refuse(7, hint), p.next, p.paused, p.reading]).toEqual([true, next, false, 0]);
+      expect([p.reject(7, hint), p.next, p.paused, p.pendingReadId]).toEqual([
+        true,
+        next,
+        false,
+        0,
+      ]);
     }
     const p = peer(3, 8);
     p.becomeSnapshot();
-    expect([p.refuse(7, 5), p.state]).toEqual([false, 'snapshot']);
+    expect([p.reject(7, 5), p.state]).toEqual([false, 'snapshot']);
   });
 
   test('clears the window when it leaves the replicate state', () => {

@@ -36,7 +36,7 @@ export class Progress {
   /** The tick at which the snapshot was last announced. */
   snapshotTick = 0;
   /** The ID of the pending `EntriesRequest` for this peer, or 0. */
-  reading = 0;
+  pendingReadId = 0;
   /** The index and term of the entry before `next`, if its term had to be read from disk. */
   readIndex: Index = -1;
   readTerm: Term = 0;
@@ -78,7 +78,7 @@ export class Progress {
     this.paused = false;
     this.snapshot = null;
     this.snapshotTick = 0;
-    this.reading = 0;
+    this.pendingReadId = 0;
     this.readIndex = -1;
     this.sentCommit = 0;
     this.inflights.clear();
@@ -86,7 +86,7 @@ export class Progress {
   }
 
   get isPaused(): boolean {
-    return this.state === 'snapshot' || this.paused || this.reading !== 0;
+    return this.state === 'snapshot' || this.paused || this.pendingReadId !== 0;
   }
 
   /** Records a sent append. `last` is its last index, or the preceding index if it is empty. */
@@ -115,7 +115,7 @@ export class Progress {
    * Records that the peer rejected the append after `rejected`, and that the logs may match at
    * `hint`. Returns false if the response is stale.
    */
-  refuse(rejected: Index, hint: Index): boolean {
+  reject(rejected: Index, hint: Index): boolean {
     if (this.state === 'replicate') {
       if (rejected <= this.match) return false;
       this.becomeProbe();
@@ -124,7 +124,7 @@ export class Progress {
     if (this.state === 'snapshot' || this.next - 1 !== rejected) return false;
     this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);
     this.paused = false;
-    this.reading = 0;
+    this.pendingReadId = 0;
     return true;
   }
 }

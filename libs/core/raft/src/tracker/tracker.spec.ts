@@ -22,7 +22,7 @@ describe('Tracker', () => {
     ['both halves', { voters: [1], votersOutgoing: [1] }, true],
     ['the other half has another', { voters: [1], votersOutgoing: [2] }, false],
     ['the other half has two', { voters: [1], votersOutgoing: [1, 2] }, false],
-    ['a learner beside', { voters: [1], learners: [2] }, true],
+    ['one voter and a learner', { voters: [1], learners: [2] }, true],
   ])('a single member is a quorum: %s', (_name, changes, expected) => {
     expect(tracker(changes).isSingleton(1)).toBe(expected);
   });

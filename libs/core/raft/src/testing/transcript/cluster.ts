@@ -12,7 +12,7 @@ export interface Arguments {
   readonly options: ReadonlyMap<string, string>;
 }
 
-export class Interpreter {
+export class TranscriptCluster {
   readonly members = new Map<Slot, SteppedMember>();
   network: RaftMessage[] = [];
   logLevel: LogLevel = 'all';

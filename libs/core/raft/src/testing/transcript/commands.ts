@@ -9,7 +9,7 @@ import {
 import type { SlotChange } from '../../membership/conf-change.js';
 import type { ProposeResult, RaftConfig, RaftInitialState, Ready } from '../../types.js';
 import { SteppedMember } from '../stepped-member.js';
-import { type Arguments, type Interpreter, type LogLevel, slots } from './cluster.js';
+import { type Arguments, type TranscriptCluster, type LogLevel, slots } from './cluster.js';
 import {
   formatConf,
   formatEntries,
@@ -19,7 +19,7 @@ import {
   formatStatus,
 } from './format.js';
 
-export type Command = (i: Interpreter, args: Arguments) => void;
+export type Command = (i: TranscriptCluster, args: Arguments) => void;
 
 const ROUNDS_MAX = 1000;
 
@@ -48,7 +48,7 @@ function configOf(slot: number, options: ReadonlyMap<string, string>): RaftConfi
 }
 
 /** add-nodes N [voters=(1,2)] [learners=(3)] [index=I] [log=1,1,2] [term=T] and config options. */
-function addNodes(i: Interpreter, { words, options }: Arguments): void {
+function addNodes(i: TranscriptCluster, { words, options }: Arguments): void {
   const index = Number(options.get('index') ?? 0);
   const voters = slots(options.get('voters'));
   const learners = slots(options.get('learners'));
@@ -74,12 +74,12 @@ function addNodes(i: Interpreter, { words, options }: Arguments): void {
   }
 }
 
-function printResult(i: Interpreter, result: ProposeResult): void {
+function printResult(i: TranscriptCluster, result: ProposeResult): void {
   i.print(result.ok ? `proposed at ${result.index}` : `refused: ${result.code}`);
 }
 
 /** propose N data... [size=bytes]; `-` is an empty entry. All in one proposal. */
-function propose(i: Interpreter, { words, options }: Arguments): void {
+function propose(i: TranscriptCluster, { words, options }: Arguments): void {
   const size = Number(options.get('size') ?? 0);
   const entries = words.slice(1).map((word) => ({
     type: EntryType.NORMAL,
@@ -96,7 +96,7 @@ const CHANGE_TYPES: Readonly<Record<string, ConfChangeType>> = {
 const TRANSITIONS = ['auto', 'implicit', 'explicit'];
 
 /** conf-change N [transition=auto|implicit|explicit] v1 l2 r3; no changes: leave the joint config. */
-function confChange(i: Interpreter, { words, options }: Arguments): void {
+function confChange(i: TranscriptCluster, { words, options }: Arguments): void {
   const at = TRANSITIONS.indexOf(options.get('transition') ?? 'auto');
   const transition = at as ConfChangeTransition;
   const changes: SlotChange[] = words.slice(1).map((word) => ({
@@ -112,7 +112,7 @@ function confChange(i: Interpreter, { words, options }: Arguments): void {
 }
 
 /** Prints the contents of a Ready other than its messages. */
-function describeReady(i: Interpreter, member: SteppedMember, ready: Ready): void {
+function describeReady(i: TranscriptCluster, member: SteppedMember, ready: Ready): void {
   const { slot } = member;
   if (ready.append !== null) {
     const { sequence, hardState, entries, messages } = ready.append;
@@ -134,23 +134,23 @@ function describeReady(i: Interpreter, member: SteppedMember, ready: Ready): voi
 }
 
 /** process-ready N...: takes one Ready, and queues its append and committed entries. */
-function processReady(i: Interpreter, { words }: Arguments): void {
+function processReady(i: TranscriptCluster, { words }: Arguments): void {
   for (const word of words) takeReady(i, i.member(word));
 }
 
-function takeReady(i: Interpreter, member: SteppedMember): boolean {
+function takeReady(i: TranscriptCluster, member: SteppedMember): boolean {
   if (!member.alive || !member.node.hasReady()) return false;
   describeReady(i, member, member.takeReady());
   return true;
 }
 
 /** process-append N [count]: the oldest appends become durable. */
-function processAppend(i: Interpreter, { words }: Arguments): void {
+function processAppend(i: TranscriptCluster, { words }: Arguments): void {
   const member = i.member(words[0]);
   for (let n = Number(words[1] ?? 1); n > 0; n--) doAppend(i, member);
 }
 
-function doAppend(i: Interpreter, member: SteppedMember): boolean {
+function doAppend(i: TranscriptCluster, member: SteppedMember): boolean {
   const next = member.appends[0];
   if (next === undefined) return false;
   i.detail(`  ${member.slot} append #${next.sequence} is durable`);
@@ -159,12 +159,12 @@ function doAppend(i: Interpreter, member: SteppedMember): boolean {
 }
 
 /** process-apply N [count]: the oldest batches are applied. */
-function processApply(i: Interpreter, { words }: Arguments): void {
+function processApply(i: TranscriptCluster, { words }: Arguments): void {
   const member = i.member(words[0]);
   for (let n = Number(words[1] ?? 1); n > 0; n--) doApply(i, member);
 }
 
-function doApply(i: Interpreter, member: SteppedMember): boolean {
+function doApply(i: TranscriptCluster, member: SteppedMember): boolean {
   if (member.batches.length === 0) return false;
   const batch = member.doApply();
   const before = formatEntries(batch);
@@ -175,14 +175,14 @@ function doApply(i: Interpreter, member: SteppedMember): boolean {
 }
 
 /** process-snapshot N [fail]: the accepted snapshot is installed, or fails. */
-function processSnapshot(i: Interpreter, { words }: Arguments): void {
+function processSnapshot(i: TranscriptCluster, { words }: Arguments): void {
   const member = i.member(words[0]);
   if (words[1] === 'fail') member.failInstall();
   else member.install();
 }
 
 /** send-snapshot FROM TO: the leader chooses its applied state as the snapshot. */
-function sendSnapshot(i: Interpreter, { words }: Arguments): void {
+function sendSnapshot(i: TranscriptCluster, { words }: Arguments): void {
   const member = i.member(words[0]);
   const to = Number(words[1]);
   member.snapshotsToSend = member.snapshotsToSend.filter((slot) => slot !== to);
@@ -190,7 +190,7 @@ function sendSnapshot(i: Interpreter, { words }: Arguments): void {
 }
 
 /** stabilize [N...]: processes all work and messages among these members. */
-function stabilize(i: Interpreter, { words }: Arguments): void {
+function stabilize(i: TranscriptCluster, { words }: Arguments): void {
   const chosen = words.length === 0 ? [...i.members.keys()] : words.map(Number);
   for (let round = 0; round < ROUNDS_MAX; round++) {
     let busy = false;
@@ -216,14 +216,14 @@ function stabilize(i: Interpreter, { words }: Arguments): void {
     }
     if (!busy) return;
   }
-  throw new Error('stabilize: no end in sight');
+  throw new Error('stabilize: too many rounds');
 }
 
 /**
  * deliver [to=] [from=] [type=] [count=] [order=reverse] [times=N] [keep=on]: delivers the matching
  * messages, but not their responses. With `keep`, they can be delivered again.
  */
-function deliver(i: Interpreter, { options }: Arguments): void {
+function deliver(i: TranscriptCluster, { options }: Arguments): void {
   const taken = i.take(options);
   if (options.get('keep') === 'on') i.network.push(...taken);
   if (options.get('order') === 'reverse') taken.reverse();
@@ -232,24 +232,24 @@ function deliver(i: Interpreter, { options }: Arguments): void {
 }
 
 /** drop [to=] [from=] [type=] [count=]: drops the matching messages. */
-function drop(i: Interpreter, { options }: Arguments): void {
+function drop(i: TranscriptCluster, { options }: Arguments): void {
   for (const m of i.take(options)) i.detail(`  drops ${formatMessage(m)}`);
 }
 
 /** tick N [count]. */
-function tick(i: Interpreter, { words }: Arguments): void {
+function tick(i: TranscriptCluster, { words }: Arguments): void {
   for (let n = Number(words[1] ?? 1); n > 0; n--) i.member(words[0]).node.tick();
 }
 
 /** run N... ticks=T: ticks these members T times, and stabilizes them after each tick. */
-function run(i: Interpreter, { words, options }: Arguments): void {
+function run(i: TranscriptCluster, { words, options }: Arguments): void {
   for (let n = Number(options.get('ticks') ?? 1); n > 0; n--) {
     for (const slot of words) i.member(slot).node.tick();
     stabilize(i, { words, options: new Map() });
   }
 }
 
-function status(i: Interpreter, { words }: Arguments): void {
+function status(i: TranscriptCluster, { words }: Arguments): void {
   const chosen = words.length === 0 ? [...i.members.keys()] : words;
   for (const slot of chosen) {
     const s = i.member(slot).node.status();
@@ -259,7 +259,7 @@ function status(i: Interpreter, { words }: Arguments): void {
 }
 
 /** log N: prints the durable log and the applied data. */
-function printLog(i: Interpreter, { words }: Arguments): void {
+function printLog(i: TranscriptCluster, { words }: Arguments): void {
   const member = i.member(words[0]);
   i.print(
     `cut=${member.cut.term}/${member.cut.index} ${member.entries.map(formatEntry).join(', ')}`,
@@ -268,7 +268,7 @@ function printLog(i: Interpreter, { words }: Arguments): void {
 }
 
 /** expect N key=value...: asserts on the member's state. */
-function expectStatus(i: Interpreter, { words, options }: Arguments): void {
+function expectStatus(i: TranscriptCluster, { words, options }: Arguments): void {
   const member = i.member(words[0]);
   const s = member.node.status();
   const facts = new Map<string, string>([
@@ -304,7 +304,7 @@ function expectStatus(i: Interpreter, { words, options }: Arguments): void {
 }
 
 /** messages [to=] [from=] [type=] [count=N]: lists queued messages, and asserts their count. */
-function messages(i: Interpreter, { options }: Arguments): void {
+function messages(i: TranscriptCluster, { options }: Arguments): void {
   const wanted = new Map(options);
   wanted.delete('count');
   const before = i.network;
@@ -318,11 +318,11 @@ function messages(i: Interpreter, { options }: Arguments): void {
 }
 
 /** crash N: loses everything that is not durable. */
-function crash(i: Interpreter, { words }: Arguments): void {
+function crash(i: TranscriptCluster, { words }: Arguments): void {
   i.member(words[0]).crash();
 }
 
-function restart(i: Interpreter, { words, options }: Arguments): void {
+function restart(i: TranscriptCluster, { words, options }: Arguments): void {
   const cached = Number(options.get('cached') ?? Number.MAX_SAFE_INTEGER);
   const member = i.member(words[0]);
   const seed = Number(options.get('seed') ?? member.slot + 100);

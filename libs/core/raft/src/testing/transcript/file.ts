@@ -2,7 +2,7 @@
  * Parses transcript files. A block consists of commands, `----` and their output, and ends at an
  * empty line. Lines that start with `#` between blocks are comments and are preserved.
  */
-import { Interpreter } from './cluster.js';
+import { TranscriptCluster } from './cluster.js';
 import { runBlock } from './interpreter.js';
 
 export interface TranscriptRun {
@@ -15,7 +15,7 @@ export interface TranscriptRun {
 export function runTranscript(source: string): TranscriptRun {
   const lines = source.split('\n');
   const out: string[] = [];
-  const interpreter = new Interpreter();
+  const interpreter = new TranscriptCluster();
   let blocks = 0;
   let at = 0;
   while (at < lines.length) {

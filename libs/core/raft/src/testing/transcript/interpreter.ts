@@ -4,11 +4,11 @@
  * A line that ends with `=> text` asserts that its output contains the text, and `!> text` that it
  * does not. These assertions are checked even when transcripts are rewritten.
  */
-import type { Arguments, Interpreter } from './cluster.js';
+import type { Arguments, TranscriptCluster } from './cluster.js';
 import { COMMANDS } from './commands.js';
 
 /** Runs one block of commands and returns its output. */
-export function runBlock(cluster: Interpreter, lines: readonly string[]): string {
+export function runBlock(cluster: TranscriptCluster, lines: readonly string[]): string {
   const out: string[] = [];
   for (const line of lines) {
     if (line.trim() === '' || line.startsWith('#')) continue;
@@ -17,7 +17,7 @@ export function runBlock(cluster: Interpreter, lines: readonly string[]): string
   return out.length === 0 ? 'ok' : out.join('\n');
 }
 
-function runLine(cluster: Interpreter, line: string): readonly string[] {
+function runLine(cluster: TranscriptCluster, line: string): readonly string[] {
   const claim = /^(.*?)\s+([=!])>\s+(.*)$/.exec(line);
   const command = claim === null ? line : (claim[1] as string);
   const parsed = parse(command);

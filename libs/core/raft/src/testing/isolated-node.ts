@@ -18,7 +18,7 @@ import { testConfig, testInitial, testMessage } from './fixtures.js';
 
 const { PRE_VOTE_RESPONSE, VOTE_RESPONSE } = MessageType;
 
-export class LoneNode {
+export class IsolatedNode {
   readonly node: RawNode;
   readonly events: RaftEvent[] = [];
   readonly reads: ReadState[] = [];
@@ -43,7 +43,7 @@ export class LoneNode {
   /**
    * Processes all pending output and returns the sent messages. Appends complete only if `durable`.
    */
-  turn(durable = true): RaftMessage[] {
+  drain(durable = true): RaftMessage[] {
     const out: RaftMessage[] = [];
     while (this.node.hasReady()) {
       const ready = this.node.ready();
@@ -63,7 +63,7 @@ export class LoneNode {
   }
 
   /** Delivers a message from a peer, by default in the current term. */
-  hear(
+  receive(
     type: MessageType,
     from: Slot,
     fields: Partial<RaftMessage> = {},
@@ -77,13 +77,13 @@ export class LoneNode {
    */
   lead(...voters: Slot[]): RaftMessage[] {
     this.node.campaign();
-    this.turn();
+    this.drain();
     const term = this.node.term + 1;
-    for (const from of voters) this.hear(PRE_VOTE_RESPONSE, from, {}, term);
-    this.turn();
-    for (const from of voters) this.hear(VOTE_RESPONSE, from);
+    for (const from of voters) this.receive(PRE_VOTE_RESPONSE, from, {}, term);
+    this.drain();
+    for (const from of voters) this.receive(VOTE_RESPONSE, from);
     if (!this.node.isLeader) throw new Error('not elected');
-    return this.turn();
+    return this.drain();
   }
 
   propose(...texts: string[]): ProposeResult {
