@@ -2,7 +2,7 @@ import type { Index } from '@conclave/base';
 import type { Timers } from './timers.js';
 import type { Cancel } from './types.js';
 
-/** Who waits beyond that is told at once that it did not happen. */
+/** Beyond this many waiters, a new one fails immediately. */
 const WAITERS_MAX = 100_000;
 
 interface Waiter {
@@ -12,8 +12,8 @@ interface Waiter {
 }
 
 /**
- * Who waits for an index to be applied here; each is told once, at the latest at its deadline, and then is
- * not held any more, whether anything is applied or not.
+ * Callbacks that wait for an index to be applied. Each is called once, at the latest at its
+ * deadline, and is then released.
  */
 export class AppliedWaiters {
   readonly #timers: Timers;

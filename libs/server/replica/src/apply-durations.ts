@@ -2,20 +2,20 @@ import { type Probe, type ProbeSeries, assertLt, seriesOf } from '@conclave/base
 import type { Applied } from '@conclave/statemachine';
 
 const MS_PER_S = 1_000;
-/** More operations than there are would be a leak of series. */
+/** Bounds the number of metric series. */
 const OPERATIONS_MAX = 64;
 
-/** Series of one operation, each made with its first entry. */
+/** The series of one operation, created on first use. */
 interface Operation {
   succeeded: ProbeSeries | null;
   failed: ProbeSeries | null;
 }
 
-/** `etcd_server_apply_duration_seconds`, by operation and success; their series are found once. */
+/** Records `etcd_server_apply_duration_seconds` by operation and success, and caches the series. */
 export class ApplyDurations {
   readonly #probe: Probe;
   readonly #operations = new Map<string, Operation>();
-  /** Of the entry before: the next one is mostly like it. */
+  /** The previous entry's operation, which the next entry usually repeats. */
   #lastName = '';
   #last: Operation = { succeeded: null, failed: null };
 
@@ -23,7 +23,7 @@ export class ApplyDurations {
     this.#probe = probe;
   }
 
-  /** `applied` took `ms`. Nothing is told of empty entries and changes of members. */
+  /** Records that an entry took `ms` to apply. Skips empty entries and configuration changes. */
   observe({ operation, result }: Applied, ms: number): void {
     if (operation === '') return;
     if (operation !== this.#lastName) this.#turnTo(operation);

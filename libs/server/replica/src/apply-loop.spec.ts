@@ -5,7 +5,7 @@ import type { Entry } from '@conclave/wire';
 import { ApplyLoop } from './apply-loop.js';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
 
-/** A machine whose entries take `costMs` each, and what the loop makes of it. */
+/** An apply loop over a fake state machine in which each entry takes `costMs`. */
 function setUp(costMs: number) {
   const tasks = new TaskQueue();
   const world = {
@@ -57,7 +57,7 @@ function entries(n: number): Entry[] {
   }));
 }
 
-test('how long each entry took is told by operation and success', () => {
+test('records the duration of each entry by operation and success', () => {
   const { world, loop } = setUp(4);
   loop.push(entries(2));
   const name = 'etcd_server_apply_duration_seconds';
@@ -67,7 +67,7 @@ test('how long each entry took is told by operation and success', () => {
   ]);
 });
 
-test('slow entries give the event loop its turn after 10 ms, however few they are', () => {
+test('yields to the event loop after 10 ms', () => {
   const { tasks, world, loop } = setUp(4);
   loop.push(entries(7));
   expect(world.slices).toEqual([3]);
@@ -76,7 +76,7 @@ test('slow entries give the event loop its turn after 10 ms, however few they ar
   expect(world.slow).toBe(0);
 });
 
-test('fast entries go on for 256 in a turn', () => {
+test('yields to the event loop after 256 entries', () => {
   const { tasks, world, loop } = setUp(0);
   loop.push(entries(600));
   expect(world.slices).toEqual([256]);
@@ -84,13 +84,13 @@ test('fast entries go on for 256 in a turn', () => {
   expect(world.slices).toEqual([256, 512, 600]);
 });
 
-test('an entry that takes longer than the warning is counted', () => {
+test('counts an entry that exceeds the warning threshold', () => {
   const { world, loop } = setUp(150);
   loop.push(entries(1));
   expect(world.slow).toBe(1);
 });
 
-test('it pauses while the engine is too far behind, and goes on when it is told', () => {
+test('pauses while the engine is too far behind, and resumes on run', () => {
   const { tasks, world, loop } = setUp(0);
   world.overlayBytes = 1_000;
   loop.push(entries(3));

@@ -6,29 +6,30 @@ import type { EntryTraces } from './entry-traces.js';
 import { ApplyDurations } from './apply-durations.js';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
 
-/** Entries applied, and time spent, before the event loop gets its turn. */
+/** Limits on the entries and time of one slice, after which the loop yields to the event loop. */
 const SLICE_ENTRIES = 256;
 const SLICE_MS = 10;
-/** etcd's default of --warning-apply-duration. */
+/** etcd's default for --warning-apply-duration. */
 const WARNING_MS = 100;
 
 type ApplyPorts = Pick<ReplicaPorts, 'machine' | 'watches' | 'scheduler' | 'clock' | 'probe'> & {
-  /** Null: traces are off. */
+  /** Null if tracing is disabled. */
   readonly traces: EntryTraces | null;
 };
 
 export interface ApplyEvents {
-  /** After each entry, in order. */
+  /** Called after each entry, in order. */
   applied(entry: Entry, applied: Applied): void;
-  /** After each slice. */
+  /** Called after each slice. */
   sliceDone(index: Index): void;
 }
 
 /**
- * Applies committed entries in order. An entry is applied only once what it must read is in memory,
- * and then without I/O. Pauses while the engine is too far behind, and while a snapshot is installed.
+ * Applies committed entries in order. The data that an entry reads is prefetched, so applying it
+ * performs no I/O. The loop pauses while the engine is too far behind, and while a snapshot is
+ * being installed.
  *
- * Invariant: entries are contiguous; `applied` grows by one each time.
+ * Invariant: entries are applied without gaps.
  */
 export class ApplyLoop {
   readonly #options: ReplicaOptions;
@@ -37,9 +38,9 @@ export class ApplyLoop {
   #queue: Entry[] = [];
   #head = 0;
   #state: 'idle' | 'scheduled' | 'reading' | 'paused' = 'idle';
-  /** Completions that arrive for a state that a snapshot has replaced. */
+  /** Incremented by `pause`, so that prefetches for a replaced state are ignored. */
   #generation = 0;
-  /** Of the rights that watches were last held against. */
+  /** The auth version against which the watchers' permissions were last checked. */
   #authVersion = 0;
   readonly #warningMs: number;
   readonly #durations: ApplyDurations;
@@ -56,13 +57,15 @@ export class ApplyLoop {
     return this.#queue.length - this.#head;
   }
 
-  /** Committed entries, in order; bounded by raft's committedBytesMax and `appliedTo`. */
+  /**
+   * Queues committed entries. Raft bounds the queue through `committedBytesMax` and `appliedTo`.
+   */
   push(entries: readonly Entry[]): void {
     for (const entry of entries) this.#queue.push(entry);
     if (this.#state === 'idle') this.run();
   }
 
-  /** Goes on after a pause for the engine, or begins. */
+  /** Applies one slice. Also resumes the loop after the engine has caught up. */
   run(): void {
     if (this.#state === 'reading' || this.#state === 'paused') return;
     this.#state = 'idle';
@@ -87,7 +90,7 @@ export class ApplyLoop {
     if (sliceOver && this.backlog > 0 && this.#state === 'idle') this.#later();
   }
 
-  /** Forgets what is queued: a snapshot overtakes it. */
+  /** Discards the queued entries and stops, for a snapshot installation or a shutdown. */
   pause(): void {
     this.#state = 'paused';
     this.#generation++;
@@ -116,7 +119,7 @@ export class ApplyLoop {
     return ready;
   }
 
-  /** Answers the time after it. */
+  /** Applies one entry and returns the time at which it finished. */
   #apply(entry: Entry, nowMs: number): number {
     const { machine, clock, traces } = this.#ports;
     assertEq(entry.index, machine.appliedIndex + 1, 'apply: the next entry');
@@ -131,7 +134,7 @@ export class ApplyLoop {
     return afterMs;
   }
 
-  /** A watch ends with the right to it, before it could see anything that was written later. */
+  /** Cancels watchers that lost their permission before they can receive any later event. */
   #followRights(): void {
     const { version } = this.#ports.machine.auth;
     if (version === this.#authVersion) return;
@@ -139,7 +142,9 @@ export class ApplyLoop {
     this.#ports.watches.rightsChanged();
   }
 
-  /** It held up everything else; at most one a `warningMs`, so the log is not flooded. */
+  /**
+   * Reports a slow entry. Each takes at least `warningMs`, which limits the rate of these lines.
+   */
   #slow(entry: Entry, { operation, result }: Applied, tookMs: number): void {
     const { probe } = this.#ports;
     probe.count('etcd_server_slow_apply_total');

@@ -7,7 +7,7 @@ import type { Proposal, ProposalResult } from './types.js';
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 
-/** A member whose revision grows by one a second; `asked` tells when which revision was compacted. */
+/** A fake member whose revision grows by one per second. `requests` has [time, revision] pairs. */
 class GrowingMember {
   readonly asked: [number, number][] = [];
   readonly lines: string[] = [];
@@ -53,7 +53,7 @@ class GrowingMember {
 }
 
 describe('periodic', () => {
-  test('first after the period, then every period, to what the revision was a period ago', () => {
+  test('compacts every period to the revision from one period ago', () => {
     const member = new GrowingMember({ mode: 'periodic', periodMs: 10 * MINUTE });
     member.pass(31 * MINUTE);
     expect(member.asked).toEqual([
@@ -67,7 +67,7 @@ describe('periodic', () => {
     ]);
   });
 
-  test('a period of more than an hour: first after it, then every hour', () => {
+  test('with a period above one hour, compacts after the period and then hourly', () => {
     const member = new GrowingMember({ mode: 'periodic', periodMs: 3 * HOUR });
     member.pass(5 * HOUR + MINUTE);
     expect(member.asked).toEqual([
@@ -77,7 +77,7 @@ describe('periodic', () => {
     ]);
   });
 
-  test('only the leader compacts, but a new one knows what the revision was', () => {
+  test('compacts only on the leader, but samples on followers too', () => {
     const member = new GrowingMember({ mode: 'periodic', periodMs: 10 * MINUTE });
     member.isLeader = false;
     member.pass(25 * MINUTE);
@@ -87,13 +87,13 @@ describe('periodic', () => {
     expect(member.asked).toEqual([[26 * MINUTE, 961]]);
   });
 
-  test('an unchanged revision is not compacted again; a failure is tried at the next sample', () => {
+  test('retries a failure at the next sample, and skips an unchanged revision', () => {
     const member = new GrowingMember({ mode: 'periodic', periodMs: 10 * MINUTE });
     member.answer = { ok: false, code: 'timeout' };
     member.pass(11 * MINUTE);
     expect(member.asked.map(([at]) => at)).toEqual([10 * MINUTE, 11 * MINUTE]);
     expect(member.lines).toContain('failed auto periodic compaction');
-    // Somebody else has compacted further: that will do.
+    // A revision that is already compacted counts as success.
     const result = { ok: false, code: 'compacted', revision: 1 } as const;
     member.answer = { ok: true, term: 2, result };
     member.grows = false;
@@ -104,7 +104,7 @@ describe('periodic', () => {
 });
 
 describe('revision', () => {
-  test('every five minutes to the present revision less what is kept', () => {
+  test('compacts every five minutes to the current revision minus the retention', () => {
     const member = new GrowingMember({ mode: 'revision', keep: 400 });
     member.pass(15 * MINUTE);
     expect(member.asked).toEqual([

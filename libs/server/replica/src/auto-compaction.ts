@@ -3,7 +3,7 @@ import { CompactionRequest, RequestField } from '@conclave/wire';
 import { proposal } from './leader-duties.js';
 import type { ProposalResult, ReplicaView } from './types.js';
 
-/** How `--auto-compaction-mode` and `--auto-compaction-retention` are meant. */
+/** The parsed `--auto-compaction-mode` and `--auto-compaction-retention`. */
 export type AutoCompactionPolicy =
   | { readonly mode: 'periodic'; readonly periodMs: number }
   | { readonly mode: 'revision'; readonly keep: number };
@@ -15,19 +15,20 @@ export interface AutoCompactionPorts {
 
 const HOUR_MS = 3_600_000;
 const REVISION_EVERY_MS = 5 * 60_000;
-/** Samples in one compaction interval: etcd's figure. */
+/** Samples per compaction interval, as in etcd. */
 const SAMPLES_PER_INTERVAL = 10;
 const TIMEOUT_MS = 10_000;
-/** 1,000,000 samples an hour's tenth apart: more than eleven years. */
+/** Bounds the number of samples to 1,000,000, which covers more than eleven years. */
 export const PERIOD_MS_MAX = 1_000_000 * (HOUR_MS / SAMPLES_PER_INTERVAL);
 
 /**
- * Compacts by itself, as etcd: on the leader alone, through the log like any other compaction.
+ * Automatic compaction, as in etcd. The leader proposes it like any other compaction.
  *
- * `periodic` with period P: every member samples its revision each tenth of min(P, 1 h), leading or not, so
- * that whoever leads next knows what the revision was P ago; the first compaction comes P after the
- * start, the next ones each min(P, 1 h). `revision`: each 5 minutes to the present revision less `keep`.
- * What was compacted is not asked for again; a compaction that failed is, at the next sample.
+ * `periodic` with period P: every member samples its revision ten times per min(P, 1 h), so that a
+ * new leader has the revision from P ago. The first compaction runs P after startup, and later ones
+ * every min(P, 1 h). `revision`: every 5 minutes, compacts to the current revision minus `keep`.
+ *
+ * A failed compaction is retried at the next sample.
  */
 export class AutoCompaction {
   readonly #policy: AutoCompactionPolicy;
@@ -39,7 +40,9 @@ export class AutoCompaction {
   #nextMs: number;
   #lastSuccessMs: number;
   #last: Revision = 0;
-  /** What must pass since the last success: the whole period before the first. */
+  /**
+   * The minimum time since the last success. Before the first compaction, this is the full period.
+   */
   #waitMs: number;
   #underWay = false;
 
@@ -64,7 +67,7 @@ export class AutoCompaction {
     this.#nextMs = nowMs + this.#stepMs;
   }
 
-  /** Time passes; call often. After a long gap one step is made, not all that were missed. */
+  /** Call this frequently. After a long gap, missed steps are skipped. */
   poll(nowMs: number): void {
     if (nowMs < this.#nextMs) return;
     this.#nextMs = nowMs + this.#stepMs;
@@ -107,7 +110,7 @@ export class AutoCompaction {
   }
 }
 
-/** Null: it is compacted, by us or by somebody before. */
+/** Returns the error code, or null if the revision is compacted, even by an earlier request. */
 function faultOf(result: ProposalResult): string | null {
   if (!result.ok) return result.code;
   return result.result.ok || result.result.code === 'compacted' ? null : result.result.code;

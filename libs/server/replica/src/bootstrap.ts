@@ -16,9 +16,8 @@ export interface FoundingMember {
 }
 
 /**
- * The beginning of a new cluster, the same on every member: one configuration entry a member, in term
- * 1, committed, sorted by id. It is the whole log before the first election, which is why the
- * first leader has term 2.
+ * The initial log of a new cluster, which is identical on every member: one committed configuration
+ * entry per member, in term 1, sorted by ID. The first leader therefore has term 2.
  */
 export function foundingLog(members: readonly FoundingMember[]): {
   readonly hardState: HardState;
@@ -38,7 +37,7 @@ export function foundingLog(members: readonly FoundingMember[]): {
   return { hardState: { term: 1, vote: 0n, commit: entries.length }, entries };
 }
 
-/** What the last survivor of a cluster writes behind its log: it alone is the configuration. */
+/** The entry that --force-new-cluster appends to make this member the only voter. */
 export function soleVoterEntry(id: bigint, term: Term, index: Index): Entry {
   const data = encodeConfChange({
     transition: ConfChangeTransition.SOLE,

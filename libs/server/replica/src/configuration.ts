@@ -14,18 +14,18 @@ export interface ConfigurationPorts {
   readonly scheduler: Scheduler;
   readonly transport: PeerTransport;
   stopped(): boolean;
-  /** This member was removed from the cluster. */
+  /** Called when this member is removed from the cluster. */
   removed(): void;
 }
 
 /**
- * Who is in the cluster, carried from the state machine to raft and to the transport: a change that was
- * applied is made in raft, kept with the state, and links follow it.
+ * Propagates membership changes from the state machine to Raft and to the transport, and stores
+ * Raft's resulting configuration in the state machine.
  */
 export class Configuration {
   readonly #ports: ConfigurationPorts;
   #isLearner = false;
-  /** As the links know them. */
+  /** The member list that the transport last received. */
   #linked: readonly MemberRecord[] = [];
   #isLinking = false;
 
@@ -37,18 +37,18 @@ export class Configuration {
     return this.#isLearner;
   }
 
-  /** This member as the cluster lists it; undefined when it is none. */
+  /** This member's record, or undefined if it is not in the cluster. */
   get self(): MemberRecord | undefined {
     return this.#ports.machine.members.find((m) => m.id === this.#ports.memberId);
   }
 
-  /** The state is another one: loaded, or replaced by a snapshot. */
+  /** Call this after the state was loaded or replaced by a snapshot. */
   loaded(): void {
     this.#changed();
     this.#link();
   }
 
-  /** An entry that changes the configuration was applied. */
+  /** Call this after a configuration change entry was applied. */
   applied(applied: Applied): void {
     assert(applied.confChange !== null, 'a configuration entry says what to do');
     const { raft, machine, slots } = this.#ports;
@@ -60,7 +60,7 @@ export class Configuration {
     const slotChange = toSlotChange(change, slots);
     const refusal = raft.checkConfChange(slotChange);
     if (refusal === 'not-joint') {
-      // An earlier leader's word to leave what is left already: harmless.
+      // A previous leader also proposed leaving the joint configuration. This is harmless.
       raft.rejectConfChange();
       machine.confStateChanged(machine.confState);
       return;
@@ -71,12 +71,14 @@ export class Configuration {
     this.#changed();
   }
 
-  /** Entries were applied: any of them may have changed a member's name or URLs. */
+  /** Call this after applying entries, any of which may have changed a member's name or URLs. */
   follow(): void {
     if (this.#ports.machine.members !== this.#linked) this.#linkSoon();
   }
 
-  /** Links end after this turn's messages: who is removed shall hear that it is committed. */
+  /**
+   * Updates the transport after pending messages are sent, so a removed member receives the commit.
+   */
   #linkSoon(): void {
     if (this.#isLinking) return;
     this.#isLinking = true;

@@ -8,7 +8,7 @@ import type { ProposalResult } from './types.js';
 const seed = Number(process.env['SEED'] ?? 41);
 const CORRUPT = 2;
 
-/** What each member told, who differs, and why. */
+/** Each row has the cluster size, the reported hashes and the members that should be flagged. */
 test.each<[string, number, [bigint, number][], bigint[]]>([
   [
     'all agree',
@@ -76,11 +76,11 @@ test.each<[string, number, [bigint, number][], bigint[]]>([
   expect(differing(new Map(told), members)).toEqual(wrong);
 });
 
-/** Three members, of which the leader compares; a test says by how much the answers are off. */
+/** Three members with a corruption check on the leader. `off` is added to a member's hash. */
 class Checked {
   readonly cluster = new MiniCluster({ members: 3, seed });
   readonly off = new Map<bigint, number>();
-  /** Who does not answer. */
+  /** Members that do not respond. */
   readonly silent = new Set<bigint>();
   asked = 0;
   readonly #check: CorruptionCheck;
@@ -145,7 +145,7 @@ class Checked {
   }
 }
 
-test('states are compared each period, and the member that differs is named in an alarm', () => {
+test('compares states periodically and raises an alarm for the member that differs', () => {
   const checked = new Checked({ stateEveryMs: 1_000, compactionsEveryMs: 0 });
   checked.put('a');
   checked.pass(3_500);
@@ -157,7 +157,7 @@ test('states are compared each period, and the member that differs is named in a
   expect(checked.corrupt).toEqual([wrong.id]);
 });
 
-test('compactions are compared until all members have told the same, then no more', () => {
+test('checks a compaction until all members have reported its hash', () => {
   const checked = new Checked({ stateEveryMs: 0, compactionsEveryMs: 1_000 });
   const [silent, wrong] = checked.others as [MiniMember, MiniMember];
   checked.pass(2_500);

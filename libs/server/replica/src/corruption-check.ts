@@ -3,25 +3,24 @@ import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wi
 import { proposal } from './leader-duties.js';
 import type { ReplicaView } from './types.js';
 
-/** HashKV of a member at one revision. Two of the same `compactRevision` are of the same versions. */
+/** A member's HashKV at one revision. Two hashes are comparable if `compactRevision` is equal. */
 export interface StateHash {
   readonly hash: number;
-  /** The compacted revision that the hash was made with. */
   readonly compactRevision: Revision;
-  /** Where that member stood. */
+  /** The member's current revision. */
   readonly revision: Revision;
 }
 
 export interface MemberHash {
   readonly memberId: bigint;
-  /** Null: no answer, or that member does not have the revision, any more or yet. */
+  /** Null if the member did not respond or does not have the revision. */
   readonly answer: StateHash | null;
 }
 
 export interface CorruptionCheckOptions {
-  /** Between two comparisons of the present state; 0: none. */
+  /** The interval between checks of the current state. 0 disables them. */
   readonly stateEveryMs: number;
-  /** Between two comparisons of what compactions left; 0: none. */
+  /** The interval between checks of the compaction hashes. 0 disables them. */
   readonly compactionsEveryMs: number;
 }
 
@@ -31,19 +30,19 @@ export interface CorruptionCheckPorts {
     'isLeader' | 'machine' | 'memberId' | 'propose' | 'linearizableRead'
   >;
   readonly probe: Probe;
-  /** Asks all other members, and answers once, within bounded time. */
+  /** Requests the hash from all other members. Calls `done` once, within a bounded time. */
   ask(revision: Revision, done: (hashes: readonly MemberHash[]) => void): void;
 }
 
 const TIMEOUT_MS = 10_000;
 
 /**
- * Compares the state of the members, on the leader, and raises alarm CORRUPT for those that differ, as
- * etcd does: then nothing is written any more until somebody has looked. Equal logs make equal states, so a
- * difference means a damaged disk or a fault of the program.
+ * Compares the members' states on the leader, and raises the CORRUPT alarm for those that differ,
+ * as etcd does. The alarm blocks writes until an operator disarms it. Equal logs produce equal
+ * states, so a difference indicates disk corruption or a bug.
  *
- * The state: HashKV of all at the leader's revision. Compactions: each member hashed its state when it
- * compacted, at the same revision; these are compared later, at no cost.
+ * The state check compares HashKV at the leader's revision. The compaction check compares the
+ * hashes that the members already computed while compacting, so it costs no extra scan.
  */
 export class CorruptionCheck {
   readonly #options: CorruptionCheckOptions;
@@ -51,7 +50,7 @@ export class CorruptionCheck {
   #stateMs: number;
   #compactionsMs: number;
   #underWay = false;
-  /** All members agreed on the compactions up to here. */
+  /** The latest compaction revision that was checked on all members. */
   #agreed: Revision = 0;
 
   constructor(options: CorruptionCheckOptions, ports: CorruptionCheckPorts, nowMs: number) {
@@ -61,7 +60,7 @@ export class CorruptionCheck {
     this.#compactionsMs = nowMs;
   }
 
-  /** Time passes; call often. One comparison at a time. */
+  /** Call this frequently. At most one check runs at a time. */
   poll(nowMs: number): void {
     const { stateEveryMs, compactionsEveryMs } = this.#options;
     if (this.#underWay || !this.#ports.replica.isLeader) return;
@@ -85,7 +84,7 @@ export class CorruptionCheck {
     store.hashKv(0, (own) => {
       if (!own.ok) return failed(own.code);
       ask(own.hashRevision, (hashes) => {
-        // Whatever the others had applied when they answered, this member has after it.
+        // After a linearizable read, this member has applied everything that the responders had.
         replica.linearizableRead(TIMEOUT_MS, (error) => {
           if (error !== null) return failed(error);
           this.#underWay = false;
@@ -106,7 +105,7 @@ export class CorruptionCheck {
     });
   }
 
-  /** From the newest compaction to older ones, until there is one that all members can tell of. */
+  /** Checks compactions from newest to oldest, until all members have a comparable hash for one. */
   #compareCompactions(): void {
     const { replica, probe, ask } = this.#ports;
     const unchecked = replica.machine.store.compactionHashes
@@ -131,7 +130,7 @@ export class CorruptionCheck {
     next();
   }
 
-  /** Raises the alarm for those that differ; answers how many could be compared. */
+  /** Raises the alarm for members that differ, and returns the number of comparable hashes. */
   #compare(
     revision: Revision,
     own: Pick<StateHash, 'hash' | 'compactRevision'>,
@@ -171,8 +170,8 @@ export class CorruptionCheck {
 }
 
 /**
- * Of members that should have told the same: those that a majority of all `members` contradicts. Where no
- * majority agrees it may be anyone: 0, which stands for the whole cluster.
+ * Returns the members whose hash differs from that of a majority of all `members`. If hashes differ
+ * and no majority agrees, returns ID 0, which stands for the whole cluster.
  */
 export function differing(told: ReadonlyMap<bigint, number>, members: number): readonly bigint[] {
   const counts = new Map<number, number>();

@@ -2,7 +2,7 @@ import { EMPTY_BYTES, TRACE_CONTEXT_BYTES, type TraceSpan, type Tracer } from '@
 import { type Entry, EntryType, RequestHeader, encodeInternalRaftRequest } from '@conclave/wire';
 import { EntryTraces } from './entry-traces.js';
 
-/** Writes down what happens to each span. */
+/** Records the start and end of each span. */
 class FakeTracer implements Tracer {
   readonly lines: string[] = [];
   #count = 0;
@@ -45,7 +45,7 @@ function entry(index: number, trace: Uint8Array = EMPTY_BYTES, term = 1): Entry 
   return { index, term, type: EntryType.NORMAL, data };
 }
 
-test('on the leader: log write until durable, replicate until committed, apply until applied', () => {
+test('the leader traces the log write, replication and apply', () => {
   const tracer = new FakeTracer();
   const traces = new EntryTraces(tracer);
   const traced = entry(2, CONTEXT);
@@ -61,7 +61,7 @@ test('on the leader: log write until durable, replicate until committed, apply u
   expect(traces.size).toBe(0);
 });
 
-test('a quorum of others may commit before our own write is durable; its span ends with the write', () => {
+test('the write span ends with the write, even if the entry is committed first', () => {
   const tracer = new FakeTracer();
   const traces = new EntryTraces(tracer);
   const written = traces.appending([entry(1, CONTEXT)], true);
@@ -72,7 +72,7 @@ test('a quorum of others may commit before our own write is durable; its span en
   expect(tracer.take()).toEqual(['end log write 1']);
 });
 
-test('entries without a context, or with one that is not sampled, have no spans', () => {
+test('entries without a sampled context have no spans', () => {
   const tracer = new FakeTracer();
   const traces = new EntryTraces(tracer);
   const unsampled = new Uint8Array(TRACE_CONTEXT_BYTES);
@@ -81,7 +81,7 @@ test('entries without a context, or with one that is not sampled, have no spans'
   expect(traces.size).toBe(0);
 });
 
-test('an entry overwritten in a later term, and what a snapshot overtakes, end their spans', () => {
+test('an overwrite or a snapshot ends the spans of an entry', () => {
   const tracer = new FakeTracer();
   const traces = new EntryTraces(tracer);
   const first = traces.appending([entry(5, CONTEXT, 1)], false);
@@ -97,7 +97,7 @@ test('an entry overwritten in a later term, and what a snapshot overtakes, end t
   expect(tracer.take()).toEqual([]);
 });
 
-test('a shorter log of a later term ends the spans of all that was behind, and of nothing before', () => {
+test('a truncation ends the spans of only the truncated entries', () => {
   const tracer = new FakeTracer();
   const traces = new EntryTraces(tracer);
   traces.appending([entry(4, CONTEXT), entry(5), entry(6, CONTEXT), entry(8, CONTEXT)], false);
@@ -116,7 +116,7 @@ test('a shorter log of a later term ends the spans of all that was behind, and o
   expect(traces.size).toBe(1);
 });
 
-test('no more than 1,024 entries are held, and none of the rest is traced', () => {
+test('at most 1,024 entries are traced at a time', () => {
   const tracer = new FakeTracer();
   const traces = new EntryTraces(tracer);
   for (let i = 1; i <= 1_100; i++) traces.appending([entry(i, CONTEXT)], false);

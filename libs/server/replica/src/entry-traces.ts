@@ -3,13 +3,13 @@ import type { Index, TraceSpan, Tracer } from '@conclave/base';
 import { traceOfEntry } from '@conclave/wire';
 import type { Entry } from '@conclave/wire';
 
-/** Traced entries between append and apply; more are written and applied without spans. */
+/** Maximum traced entries between append and apply. Further entries get no spans. */
 const ENTRIES_MAX = 1_024;
 
-/** Where one traced entry is on this member. A span is null when its stage is over or not begun. */
+/** The spans of one traced entry. A span is null before and after its stage. */
 interface EntryTrace {
   readonly index: Index;
-  /** The bytes in the entry that name the trace. */
+  /** The trace context stored in the entry. */
   readonly context: Uint8Array;
   write: TraceSpan | null;
   /** Only on the leader. */
@@ -18,20 +18,19 @@ interface EntryTrace {
 }
 
 /**
- * The spans of traced entries on one member: `log write` until it is durable here, on the leader
- * `replicate` until it is committed, `apply` from then on until it is applied, queue included.
+ * Creates the spans of traced entries: `log write` until the entry is durable locally, `replicate`
+ * (on the leader) until it is committed, and `apply` until it is applied, including queueing.
  *
- * The context comes with the entry, so it does not matter which member the client asked: leader and
- * followers alike add their spans to its trace. Made only where traces are on. An entry that is not
- * traced costs a few byte compares, also while others are held: no look-up by its index.
+ * The entry carries the trace context, so every member adds its spans to the same trace. An
+ * untraced entry costs only a few byte comparisons and no map lookup.
  *
- * Invariants: at most `ENTRIES_MAX` are held, indexes ascending; each span begun is ended, at the latest
- * by `clear`.
+ * Invariants: at most `ENTRIES_MAX` entries are tracked, in index order. Every span is ended, at
+ * the latest by `clear`.
  */
 export class EntryTraces {
   readonly #tracer: Tracer;
   readonly #held = new Map<Index, EntryTrace>();
-  /** Indexes of the first and the last one held; none: nothing is below the first, all above the last. */
+  /** The range of tracked indexes, which allows untraced entries to skip the map. */
   #lowest: Index = Number.POSITIVE_INFINITY;
   #highest: Index = 0;
 
@@ -43,11 +42,13 @@ export class EntryTraces {
     return this.#held.size;
   }
 
-  /** These go to the log now. Answers the traced ones for `written`; null: there is none. */
+  /**
+   * Starts the spans of entries being appended. Returns the traces to pass to `written`, or null.
+   */
   appending(entries: readonly Entry[], isLeader: boolean): readonly EntryTrace[] | null {
     let traced: EntryTrace[] | null = null;
     const first = entries[0];
-    // What an earlier term had from this index on is no more.
+    // These entries overwrite those of an earlier term.
     if (first !== undefined && first.index <= this.#highest) this.#dropFrom(first.index);
     for (const entry of entries) {
       const context = traceOfEntry(entry.data);
@@ -60,7 +61,7 @@ export class EntryTraces {
     return traced;
   }
 
-  /** What `appending` answered is durable here. */
+  /** Ends the write spans of the traces that `appending` returned. */
   written(traced: readonly EntryTrace[]): void {
     for (const one of traced) {
       one.write?.end();
@@ -68,7 +69,7 @@ export class EntryTraces {
     }
   }
 
-  /** In order, without gaps. */
+  /** Entries must be reported in order and without gaps. */
   committed(entries: readonly Entry[]): void {
     const last = entries[entries.length - 1];
     if (last === undefined || last.index < this.#lowest) return;
@@ -88,7 +89,7 @@ export class EntryTraces {
     if (one !== undefined) this.#drop(one, '');
   }
 
-  /** A snapshot took the place of what is held, or the member stops. */
+  /** Ends all spans, after a snapshot installation or at shutdown. */
   clear(): void {
     for (const one of this.#held.values()) this.#drop(one, 'interrupted by a snapshot or shutdown');
   }
@@ -126,7 +127,7 @@ export class EntryTraces {
       const next = this.#held.keys().next();
       this.#lowest = next.done === true ? Number.POSITIVE_INFINITY : next.value;
     }
-    // Committed by others before this member's own write of it is done: that span ends by itself.
+    // If the entry was committed before the local write completed, `written` ends that span.
     if (failure !== '') {
       one.write?.end(failure);
       one.write = null;

@@ -38,7 +38,7 @@ function numbers(cluster: MiniCluster): (number | null)[] {
   return cluster.members.map((m) => m.replica?.machine.feature ?? null);
 }
 
-/** Fields of the requests in a member's log. */
+/** The request field numbers that occur in a member's log. */
 function fieldsIn(member: MiniMember): Set<number> {
   const { firstIndex, lastIndex } = member.log;
   const fields = new Set<number>();
@@ -53,7 +53,7 @@ function fieldsIn(member: MiniMember): Set<number> {
   return fields;
 }
 
-/** Dies and starts again with a build that supports `feature`. */
+/** Crashes a member and restarts it with a build that supports `feature`. */
 function restart(cluster: MiniCluster, features: number[], at: number, feature: number): void {
   const member = cluster.members[at] as MiniMember;
   cluster.crash(member);
@@ -65,8 +65,8 @@ function published(cluster: MiniCluster): boolean {
   return cluster.members.every((m) => m.running.published);
 }
 
-describe('members of two builds', () => {
-  test('the number is raised after the last member is upgraded; before, any may go back', () => {
+describe('a mixed-version cluster', () => {
+  test('raises the feature number after the last upgrade, and allows downgrades until then', () => {
     const features = [0, 0, 0];
     const cluster = new MiniCluster({ members: 3, seed, features });
     put(cluster, 'a');
@@ -92,13 +92,13 @@ describe('members of two builds', () => {
     expect(hashes.size).toBe(1);
   });
 
-  test('a member that is away keeps the number down, for it may come back older', () => {
+  test('does not raise the feature number while a member is disconnected', () => {
     const features = [1, 1, 0];
     const cluster = new MiniCluster({ members: 3, seed: seed + 1, features });
     cluster.until('all are published', () => published(cluster));
     const [, , last] = cluster.members as [MiniMember, MiniMember, MiniMember];
     cluster.crash(last);
-    // As if it had published the newer build and gone right then.
+    // Simulate a member that published the newer build and then crashed.
     const publish = ClusterMemberAttrSetRequest.create({ memberID: 3n, feature: 1 });
     propose(cluster, FIELD_PUBLISH, ClusterMemberAttrSetRequest.encode(publish));
     cluster.advance(5_000);
@@ -108,7 +108,7 @@ describe('members of two builds', () => {
     cluster.until('the number is raised', () => numbers(cluster).every((n) => n === 1));
   });
 
-  test('behind the raise an older build ends at its entry, and never applies it', () => {
+  test('stops an older build at the entry that raises the feature number', () => {
     const features = [1, 1, 1];
     const cluster = new MiniCluster({
       members: 3,
@@ -118,7 +118,7 @@ describe('members of two builds', () => {
     });
     cluster.until('the number is raised', () => numbers(cluster).every((n) => n === 1));
     const [first] = cluster.members as [MiniMember];
-    // Its state was never flushed: the log alone tells.
+    // The state was never flushed, so only the log has the new feature number.
     restart(cluster, features, 0, 0);
     expect(() => cluster.advance(5_000)).toThrow(featureTooLow(1, 0));
     expect(first.running.machine.feature).toBe(0);
@@ -136,7 +136,7 @@ describe('members of two builds', () => {
   });
 });
 
-test('the version of the cluster rises once every member reports the next one', () => {
+test('the cluster version is raised once every member supports the next one', () => {
   const features = [Feature.AUTH, Feature.AUTH, Feature.AUTH];
   const cluster = new MiniCluster({ members: 3, seed, features });
   const versions = (): string =>
@@ -153,7 +153,7 @@ describe('lease checkpoints', () => {
   const grant = (cluster: MiniCluster, ID: bigint, TTL: number): void =>
     propose(cluster, FIELD_GRANT, LeaseGrantRequest.encode({ ID, TTL }));
 
-  test('nothing of them appears in log or state while one member is older', () => {
+  test('are not written while one member runs an older build', () => {
     const features = [1, 1, 0];
     const options = { members: 3, seed, features, leaseCheckpointMs: 1_000 };
     const cluster = new MiniCluster(options);
@@ -169,7 +169,7 @@ describe('lease checkpoints', () => {
     );
   });
 
-  test('a lease lives its TTL over crashes of every leader, and what is left is in the state', () => {
+  test('let a lease expire close to its TTL despite repeated leader crashes', () => {
     const leaseCheckpointMs = 5_000;
     const features = [1, 1, 1];
     const cluster = new MiniCluster({ members: 3, seed, features, leaseCheckpointMs });
@@ -191,7 +191,7 @@ describe('lease checkpoints', () => {
     const livedMs = cluster.nowMs - startMs;
     expect(changes).toBeGreaterThan(5);
     expect(livedMs).toBeGreaterThanOrEqual(120_000);
-    // An interval, an election, its extension, and the step of this test a change.
+    // Each leader change adds a checkpoint interval, an election and the lease extension.
     expect(livedMs).toBeLessThanOrEqual(120_000 + changes * (leaseCheckpointMs + 5_000) + 18_000);
   });
 });

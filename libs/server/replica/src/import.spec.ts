@@ -1,4 +1,4 @@
-/** A cluster takes the place of another one while members die, are left behind and get a snapshot of it. */
+/** Imports another cluster while one member is down and later catches up through a snapshot. */
 import { encodeUtf8 } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
 import { ImportRequest, ImportStep, type ImportVersion, Lease, RequestField } from '@conclave/wire';
@@ -7,7 +7,7 @@ import { MiniCluster } from './testing/mini-cluster.js';
 
 const seed = Number(process.env['SEED'] ?? 51);
 const SESSION = { session: 0n, sequence: 0, lowestUnanswered: 0 };
-/** Shorter than the time that everything takes. */
+/** Its TTL is shorter than the import. */
 const LEASE = Lease.create({ ID: 7n, TTL: 2 });
 
 function step(cluster: MiniCluster, fields: Partial<ImportRequest>): void {
@@ -27,7 +27,7 @@ function version(key: string, main: number, count = 1): ImportVersion {
 }
 
 test.each(['copying', 'following'] as const)(
-  'a member that was away gets a snapshot while the others are %s, and all are equal',
+  'a member that receives a snapshot during the %s phase reaches the same state',
   (phase) => {
     const options = { members: 3, catchUpEntries: 3, snapshotCount: 5, flushIntervalMs: 60 };
     const cluster = new MiniCluster({ ...options, seed });
@@ -57,7 +57,7 @@ test.each(['copying', 'following'] as const)(
     }
     cluster.advance(200);
     if (phase === 'following') returns();
-    // Leases end at the source alone, however long it takes, and run anew after the switch.
+    // During an import, leases expire only at the source. They restart when the import ends.
     cluster.advance(10_000);
     const { machine } = (cluster.leader as MiniMember).running;
     expect(machine.leases.exists(LEASE.ID)).toBe(true);

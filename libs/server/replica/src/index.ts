@@ -1,4 +1,4 @@
-/** The loop of one member. Start at README.md. */
+/** The main loop of a member. See README.md. */
 export { AutoCompaction, type AutoCompactionPolicy, PERIOD_MS_MAX } from './auto-compaction.js';
 export {
   CorruptionCheck,

@@ -11,12 +11,12 @@ import {
 } from '@conclave/wire';
 import type { Proposal, ProposalResult, ReplicaView } from './types.js';
 
-/** etcd's figures: a pass every 500 ms, 500 leases a pass, 16 proposals in flight. */
+/** As in etcd: a pass every 500 ms, 500 leases per pass, and 16 proposals in flight. */
 const LEASE_PASS_MS = 500;
 const LEASES_PER_PASS = 500;
 const REVOKES_IN_FLIGHT_MAX = 16;
 const VERSION_RETRY_MS = 1_000;
-/** etcd's figure; twice a second that is its rate, too. */
+/** As in etcd. At two passes per second, this also matches etcd's rate. */
 const CHECKPOINTS_PER_ENTRY = 1_000;
 const CHECKPOINT_ENTRIES_IN_FLIGHT_MAX = 4;
 const FEATURE_RETRY_MS = 1_000;
@@ -27,15 +27,14 @@ const NS_PER_MS = 1_000_000n;
 export interface DutyPorts {
   readonly replica: Pick<ReplicaView, 'machine' | 'isConnected' | 'clock'>;
   propose(proposal: Proposal, done: (result: ProposalResult) => void): void;
-  /** Proposes that `id`, which nobody counts any more, is removed; `done` once it is over. */
+  /** Proposes the removal of a demoted member, and calls `done` when the proposal completes. */
   removeLeaving(id: bigint, done: () => void): void;
 }
 
 /**
- * What only a leader does on its own: revokes leases past their deadline, records what is left of long
- * ones, names the cluster version of a new cluster, raises its feature number once every member supports
- * a higher one, and removes those that were demoted on their way out. All of it goes through the log;
- * apply ignores an expiry or checkpoint whose term is not that of the leader any more.
+ * The leader's background work: expiring leases and v2 keys, checkpointing leases, setting the
+ * cluster version, raising the feature number, and removing members that were demoted in order to
+ * leave. All of it is proposed through the log.
  */
 export class LeaderDuties {
   readonly #ports: DutyPorts;
@@ -49,7 +48,9 @@ export class LeaderDuties {
   #versionAskedMs = Number.NEGATIVE_INFINITY;
   #leavingAskedMs = Number.NEGATIVE_INFINITY;
   #v2InFlight = false;
-  /** As of the last poll: an answer to an expiry of an earlier term must not propose under that term. */
+  /**
+   * The term of the last poll. Applying an expiry or checkpoint from another term has no effect.
+   */
   #term: Term = 0;
 
   constructor(ports: DutyPorts, options: { clusterVersion: string; leaseRetryMs: number }) {
@@ -58,7 +59,7 @@ export class LeaderDuties {
     this.#retryMs = options.leaseRetryMs;
   }
 
-  /** Called as time passes on a leader that has applied the first entry of its own term. */
+  /** Call this periodically once the leader has applied the first entry of its term. */
   poll(nowMs: number, term: Term): void {
     this.#term = term;
     this.#setVersion(nowMs);
@@ -66,7 +67,7 @@ export class LeaderDuties {
     if (nowMs >= this.#dueMs) {
       this.#dueMs = nowMs + LEASE_PASS_MS;
       this.#raiseFeature(nowMs);
-      // While the data of another cluster come in, leases end there and not here.
+      // During an import, leases expire in the source cluster.
       const isImporting = this.#ports.replica.machine.importPhase !== 'none';
       if (!isImporting) this.#checkpoint(nowMs);
       this.#expireV2();
@@ -78,7 +79,7 @@ export class LeaderDuties {
     this.#revoke();
   }
 
-  /** No longer the leader: what was due is the next leader's business. */
+  /** Call this when the member stops leading. The next leader expires the pending leases. */
   stop(): void {
     this.#due = [];
     this.#leavingAskedMs = Number.NEGATIVE_INFINITY;
@@ -97,7 +98,7 @@ export class LeaderDuties {
     }
   }
 
-  /** etcd's SYNC, but only when something is due: an idle cluster writes nothing. */
+  /** Proposes etcd's SYNC, but only when a key is due, so that an idle cluster writes nothing. */
   #expireV2(): void {
     const { machine, clock } = this.#ports.replica;
     if (this.#v2InFlight) return;
@@ -107,12 +108,12 @@ export class LeaderDuties {
     const body = V2Request.encode(V2Request.create({ method: 'SYNC', time }));
     this.#ports.propose(proposal(RequestField.V2, body), (result) => {
       this.#v2InFlight = false;
-      // One entry ends so many; the rest is due as well.
+      // One entry expires a limited number of keys, so more may be due.
       if (result.ok && result.result.ok) this.#expireV2();
     });
   }
 
-  /** Only while the feature is there: without it, nothing of it appears in the log. */
+  /** Checkpoints are written only if the whole cluster supports them. */
   #checkpoint(nowMs: number): void {
     const { machine } = this.#ports.replica;
     if (machine.feature < Feature.LEASE_CHECKPOINT) return;
@@ -125,7 +126,7 @@ export class LeaderDuties {
         term: this.#term,
         index: machine.appliedIndex,
       });
-      // Lost or not: the next one comes an interval later.
+      // A lost checkpoint is not retried, because the next one follows an interval later.
       this.#ports.propose(proposal(RequestField.LEASE_CHECKPOINT, body), () => {
         this.#checkpointsInFlight--;
       });
@@ -133,9 +134,9 @@ export class LeaderDuties {
   }
 
   /**
-   * To what every member is known to support, by its own word in the log. All must be connected too, as
-   * for etcd's cluster version: one that is away may be on its way back to an older build. And nobody may be
-   * on its way out: whoever is need not support it.
+   * Raises the feature number to the lowest one that the members have published. As for etcd's
+   * cluster version, all members must be connected, because a disconnected one may be downgrading.
+   * No member may be leaving, because it might not support the new number.
    */
   #raiseFeature(nowMs: number): void {
     const { machine } = this.#ports.replica;
@@ -150,7 +151,7 @@ export class LeaderDuties {
     this.#ports.propose(proposal(RequestField.FEATURE_SET, body), () => undefined);
   }
 
-  /** One at a time, as every change of the configuration; not before the joint one is left. */
+  /** Removes one member at a time, and only after the joint configuration has been left. */
   #removeLeaving(nowMs: number): void {
     const { machine } = this.#ports.replica;
     const [leaving] = machine.leaving;
@@ -163,7 +164,10 @@ export class LeaderDuties {
     });
   }
 
-  /** That of this build: of a new cluster at once, of another once every member reports as much. */
+  /**
+   * Proposes this build's version: immediately in a new cluster, otherwise once all members support
+   * it.
+   */
   #setVersion(nowMs: number): void {
     const { clusterVersion, feature } = this.#ports.replica.machine;
     const isNew = clusterVersion === '';
@@ -178,17 +182,17 @@ export class LeaderDuties {
   }
 }
 
-/** Of two versions `major.minor.0`. */
+/** Compares two versions of the form `major.minor.0`. */
 function isLater(a: string, b: string): boolean {
   const [major = 0, minor = 0] = a.split('.').map(Number);
   const [otherMajor = 0, otherMinor = 0] = b.split('.').map(Number);
   return major > otherMajor || (major === otherMajor && minor > otherMinor);
 }
 
-/** What a member asks on its own is asked by the administrator whom every secured cluster has. */
+/** Internal proposals run as root, a user that exists whenever authentication is enabled. */
 const MEMBER: Caller = Object.freeze({ username: ROOT, revision: 0 });
 
-/** A member's own proposal, outside any session. */
+/** Builds a proposal that the member makes itself, outside any session. */
 export function proposal(field: number, body: Uint8Array): Proposal {
   return { field, body, session: 0n, sequence: 0, lowestUnanswered: 0, caller: MEMBER };
 }

@@ -12,7 +12,7 @@ function lines(): { probe: typeof NO_PROBE; seen: [string, string, LogFields][] 
   return { probe, seen };
 }
 
-test('a leader that is elected, changed and lost is told in the words of etcd’s raft', () => {
+test("logs the election, change and loss of a leader with etcd's messages", () => {
   const { probe, seen } = lines();
   const leadership = new Leadership(0xan, probe);
   expect(leadership.update(0xbn, false, 2, 100)).toBe(true);
@@ -27,7 +27,7 @@ test('a leader that is elected, changed and lost is told in the words of etcd’
   expect(leadership.sinceMs).toBe(300);
 });
 
-test('a slow write of the log is a warning with what was expected', () => {
+test('logs a slow log write as a warning with the expected duration', () => {
   const { probe, seen } = lines();
   reportSlowSync(probe, 1_234.5, 1_000);
   const fields = { took: '1.234s', 'expected-duration': '1s' };

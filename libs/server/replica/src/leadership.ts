@@ -2,7 +2,7 @@ import type { Probe } from '@conclave/base';
 import { hexId } from '@conclave/base';
 import type { Cancel } from './types.js';
 
-/** Who leads, since when, and who wants to know. Changes only through `update`. */
+/** Tracks the current leader and notifies listeners of changes. */
 export class Leadership {
   readonly #memberId: bigint;
   readonly #probe: Probe;
@@ -39,12 +39,12 @@ export class Leadership {
     this.announce();
   }
 
-  /** When the present leader (or the last one, if there is none) became known. */
+  /** When the current leader, or the last one if there is none, became known. */
   get sinceMs(): number {
     return this.#sinceMs;
   }
 
-  /** True: another leader than before, or none. */
+  /** Returns whether the leader changed, which includes losing it. */
   update(leaderId: bigint, isLeader: boolean, term: number, nowMs: number): boolean {
     const changed = leaderId !== this.#leaderId;
     const before = this.#leaderId;
@@ -58,7 +58,7 @@ export class Leadership {
     return true;
   }
 
-  /** etcd's lines, word for word: alert rules look for them. */
+  /** Logs etcd's exact messages, because alert rules match on them. */
   #tell(before: bigint, leaderId: bigint, term: number): void {
     const self = hexId(this.#memberId);
     const [from, to] = [hexId(before), hexId(leaderId)];

@@ -2,12 +2,12 @@ import type { Term } from '@conclave/base';
 import type { Leases } from '@conclave/lease';
 
 /**
- * When this member is the primary of the leases: from the moment it leads until it follows again.
+ * Makes this member's lessor the primary while the member leads.
  *
- * A new leader may still have entries of earlier leaders to apply: renewals that took a checkpoint back,
- * among others. So it counts every lease anew at the first entry of its own term, behind which nothing
- * of an earlier term can come. Nobody can have renewed a lease in between: a renewal waits for a
- * linearizable read, and that one for this very entry. Until then no lease is ended or checkpointed.
+ * A new leader may still have to apply entries of earlier terms, such as renewals that clear a
+ * checkpoint. It therefore recomputes all deadlines when it applies the first entry of its own
+ * term. No lease can be renewed before that, because a renewal waits for a linearizable read, which
+ * waits for the same entry. No lease expires or is checkpointed before that either.
  */
 export class LeasePrimacy {
   readonly #leases: Leases;
@@ -15,24 +15,26 @@ export class LeasePrimacy {
   readonly #checkpointMs: number;
   #countedTerm: Term = 0;
 
-  /** `extendMs`: what an election may have taken; `checkpointMs`: 0 for no checkpoints. */
+  /**
+   * `extendMs` is added to deadlines to allow for the election. A `checkpointMs` of 0 disables
+   * checkpoints.
+   */
   constructor(leases: Leases, extendMs: number, checkpointMs = 0) {
     this.#leases = leases;
     this.#extendMs = extendMs;
     this.#checkpointMs = checkpointMs;
   }
 
-  /** This member leads. */
   lead(nowMs: number): void {
     this.#leases.promote(nowMs, this.#extendMs, this.#checkpointMs);
   }
 
-  /** It is to hear of the first entry that this member applies of the term in which it leads. */
+  /** Whether deadlines have yet to be recomputed for `term`. */
   awaits(term: Term): boolean {
     return term !== this.#countedTerm;
   }
 
-  /** That entry was applied. */
+  /** Call this after applying an entry of the term that this member leads. */
   appliedOwn(term: Term, nowMs: number): void {
     if (!this.awaits(term)) return;
     this.#countedTerm = term;

@@ -1,6 +1,6 @@
 /**
- * How a voter leaves: demoted by a joint change, removed once nobody counts its vote. If it vanished while
- * it still counted, the loss of the leader at that moment would leave no quorum.
+ * A voter leaves in two steps: a joint change demotes it, and it is removed once its vote no longer
+ * counts. If it exited while still counted, a leader failure at that moment would lose the quorum.
  */
 import { Feature } from '@conclave/statemachine';
 import { ConfChangeTransition, ConfChangeType, MemberChange } from '@conclave/wire';
@@ -14,7 +14,7 @@ function leaderOf(cluster: MiniCluster): MiniMember {
   return cluster.leader as MiniMember;
 }
 
-/** As `MemberRemove` proposes it. */
+/** Proposes the same change as `MemberRemove`. */
 function leave(at: MiniMember, id: bigint): ProposalResult[] {
   const answers: ProposalResult[] = [];
   const requestID = at.running.nextRequestId();
@@ -50,7 +50,7 @@ test.each([
   [5, 'a follower'],
   [2, 'the leader'],
   [3, 'the leader'],
-])('of %i members, %s leaves: demoted, no member at once, then removed', (members, who) => {
+])('with %i members, %s is demoted, leaves the member list and is then removed', (members, who) => {
   const cluster = new MiniCluster({ members, seed });
   const leader = published(cluster);
   const others = cluster.members.filter((m) => m !== leader);
@@ -73,7 +73,7 @@ test.each([
   }
 });
 
-test('a new leader ends what the one before began, however far that came', () => {
+test('a new leader completes a removal that was interrupted at any point', () => {
   for (let pause = 0; pause < 12; pause++) {
     const cluster = new MiniCluster({ members: 4, seed: seed + pause });
     const leader = published(cluster);
@@ -81,7 +81,7 @@ test('a new leader ends what the one before began, however far that came', () =>
     leave(leader, victim.id);
     let tasks = 0;
     cluster.afterTask = () => {
-      // Somewhere in the middle of it the leader dies for good.
+      // The leader fails permanently partway through the removal.
       if (++tasks === 6 * pause && leader.replica !== null) cluster.crash(leader);
     };
     cluster.advance(200);

@@ -1,8 +1,8 @@
 /**
- * Proposals by the index of the entry that was made of them. Those under way lie close together, so a ring
- * finds them by a few bits of the index, where a map would hash, and move what it holds, at each of them.
+ * Pending proposals by the index of their entry. These indexes are close together, so a ring buffer
+ * is cheaper than a Map, which would hash and rehash.
  *
- * Invariant: a proposal at index i lies in slot i modulo the size of the ring; `size` counts them.
+ * Invariant: a proposal with index i is in slot i modulo the ring size.
  */
 import type { Index } from '@conclave/base';
 import type { PendingProposal } from './proposal-table.js';
@@ -14,7 +14,7 @@ export class LedProposals {
   readonly #slotsMax: number;
   #slots: (PendingProposal | null)[] = new Array<null>(SLOTS_FIRST).fill(null);
 
-  /** `slotsMax` is a power of two. */
+  /** `slotsMax` must be a power of two. */
   constructor(slotsMax: number) {
     this.#slotsMax = slotsMax;
   }
@@ -24,7 +24,7 @@ export class LedProposals {
     return found !== null && found.index === index ? found : null;
   }
 
-  /** Answers who had to leave for it: one at the same index, or so far away that the ring is too small. */
+  /** Returns the displaced proposal, which has the same index or collides in a full-size ring. */
   set(proposal: PendingProposal): PendingProposal | null {
     const { index } = proposal;
     let at = this.#slotOf(index);
@@ -46,7 +46,7 @@ export class LedProposals {
     return true;
   }
 
-  /** In no order. */
+  /** Returns the proposals in no particular order. */
   all(): PendingProposal[] {
     return this.size === 0 ? [] : this.#slots.filter((one) => one !== null);
   }

@@ -26,20 +26,20 @@ function peer(slot: number, match: number, recentActive = true): PeerProgress {
   return { slot, match, next: match + 1, state: 'replicate', recentActive, learner: false };
 }
 
-test('nobody who lags: the log is cut as far as wanted', () => {
+test('allows the full cut if no member lags', () => {
   const { world, hold } = setup();
   expect(hold.limit(500)).toBe(500);
   world.peers = [peer(SELF, 3), peer(2, 900), peer(3, 500)];
   expect(hold.limit(500)).toBe(500);
 });
 
-test('the slowest member that follows holds the log back', () => {
+test('retains entries for the slowest follower', () => {
   const { world, hold } = setup();
   world.peers = [peer(SELF, 900), peer(2, 450), peer(3, 300)];
   expect(hold.limit(500)).toBe(300);
 });
 
-test('a member that is away, or behind the cut already, holds nothing back', () => {
+test('retains nothing for a member that is disconnected or already behind the cut', () => {
   const { world, hold } = setup();
   world.peers = [peer(SELF, 900), peer(2, 300, false), peer(3, 99)];
   expect(hold.limit(500)).toBe(500);
@@ -47,7 +47,7 @@ test('a member that is away, or behind the cut already, holds nothing back', () 
   expect(hold.limit(500)).toBe(300);
 });
 
-test('a snapshot on its way holds the log back; one whose index is not known yet, all of it', () => {
+test('retains entries after a snapshot in flight, and all entries until its index is known', () => {
   const { world, hold } = setup();
   world.snapshot = 250;
   expect(hold.limit(500)).toBe(250);
@@ -55,7 +55,7 @@ test('a snapshot on its way holds the log back; one whose index is not known yet
   expect(hold.limit(500)).toBe(0);
 });
 
-test('a member that got a snapshot has 30 s to acknowledge it', () => {
+test('retains entries for 30 s after delivering a snapshot', () => {
   const { world, hold } = setup();
   hold.delivered(2, 280);
   world.peers = [peer(SELF, 900), peer(2, 40)];
@@ -66,7 +66,7 @@ test('a member that got a snapshot has 30 s to acknowledge it', () => {
   expect(hold.limit(500)).toBe(500);
 });
 
-test('once acknowledged, where it follows counts', () => {
+test('uses the match index once the snapshot is acknowledged', () => {
   const { world, hold } = setup();
   hold.delivered(2, 280);
   world.peers = [peer(SELF, 900), peer(2, 310)];
@@ -75,7 +75,7 @@ test('once acknowledged, where it follows counts', () => {
   expect(hold.limit(500)).toBe(500);
 });
 
-test('a leader no more: what it knew of others is forgotten', () => {
+test('forgets delivered snapshots after losing leadership', () => {
   const { world, hold } = setup();
   hold.delivered(2, 280);
   expect(hold.limit(500)).toBe(500);
@@ -83,7 +83,7 @@ test('a leader no more: what it knew of others is forgotten', () => {
   expect(hold.limit(500)).toBe(500);
 });
 
-test('nobody holds back more than a million entries', () => {
+test('retains at most one million entries', () => {
   const { world, hold } = setup();
   world.peers = [peer(SELF, 3_000_000), peer(2, 150)];
   expect(hold.limit(2_000_000)).toBe(1_000_000);

@@ -5,41 +5,43 @@ import type { ReplicaOptions, ReplicaPorts } from './options.js';
 import type { SlotTable } from './slot-table.js';
 
 /**
- * A member that lags holds the log back by so many entries at most: beyond, it will need a snapshot, but
- * the disk does not fill.
+ * The most entries that a lagging member can retain. Beyond this it needs a snapshot, which keeps
+ * the disk from filling.
  */
 const HELD_ENTRIES_MAX = 1_000_000;
-/** As etcd: so long a member that got a snapshot may take to install it and ask for what follows. */
+/**
+ * As in etcd: the time that a member has to install a snapshot and request the following entries.
+ */
 const FOLLOW_UP_MS = 30_000;
 
 export interface LogHoldPorts {
   readonly clock: Clock;
-  /** Of all members as the leader knows them; empty when not leading. */
+  /** The progress of all members. Empty unless this member is the leader. */
   progress(): readonly PeerProgress[];
-  /** This member; it holds nothing back. */
+  /** This member's slot. */
   readonly slot: number;
   isConnected(slot: number): boolean;
-  /** The log begins behind it. */
+  /** The log starts after this index. */
   cutIndex(): Index;
-  /** See `SnapshotTransfer.heldIndex`. */
+  /** See `SnapshotTransfer.retainedIndex`. */
   snapshotIndex(): Index | null;
 }
 
 /**
- * How far the log may be cut without sending a member into a snapshot, or from one snapshot into the
- * next: entries are kept for members that follow, however slowly, for those that are getting a snapshot,
- * and for those that have just got one. A member that is away holds nothing back.
+ * Limits how far the log is cut, so that followers do not need a snapshot, or one snapshot after
+ * another. Entries are retained for active followers and for members that are receiving or have
+ * just received a snapshot, but not for disconnected members.
  */
 export class LogHold {
   readonly #ports: LogHoldPorts;
-  /** Slots of members that got a snapshot and have not acknowledged it yet. */
+  /** By slot: snapshots that were delivered but not yet acknowledged. */
   readonly #delivered = new Map<number, { readonly index: Index; readonly untilMs: number }>();
 
   constructor(ports: LogHoldPorts) {
     this.#ports = ports;
   }
 
-  /** `slot` has a snapshot that stands at `index`. */
+  /** Records that `slot` has received a snapshot at `index`. */
   delivered(slot: number, index: Index): void {
     this.#delivered.set(slot, { index, untilMs: this.#ports.clock.monotonicMs() + FOLLOW_UP_MS });
   }
@@ -59,7 +61,7 @@ export class LogHold {
     return limit;
   }
 
-  /** Where `peer` goes on; null: it holds nothing back. */
+  /** The index after which `peer` needs entries, or null if none are retained for it. */
   #needOf(peer: PeerProgress, nowMs: number): Index | null {
     const { slot, match, recentActive } = peer;
     const delivered = this.#delivered.get(slot);
@@ -67,13 +69,13 @@ export class LogHold {
       if (match < delivered.index && nowMs < delivered.untilMs) return delivered.index;
       this.#delivered.delete(slot);
     }
-    // Behind the cut nothing helps it but a snapshot.
+    // A peer that is behind the cut needs a snapshot anyway.
     if (match < this.#ports.cutIndex()) return null;
     return recentActive || this.#ports.isConnected(slot) ? match : null;
   }
 }
 
-/** Wired to the parts of a replica. */
+/** Creates the retention policy of a replica. */
 export function logHold(
   { memberId }: ReplicaOptions,
   { clock, log, snapshots, transport }: ReplicaPorts,

@@ -10,7 +10,7 @@ import { MiniCluster } from './testing/mini-cluster.js';
 import type { MiniMember } from './testing/mini-cluster.js';
 import type { ProposalResult } from './types.js';
 
-/** What a member does besides answering: disks that fail, restarts, load. */
+/** Tests a member's behaviour under disk failures, restarts and load. */
 const FIELD_PUT = 4;
 const FIELD_COMPACTION = 7;
 const FIELD_LEASE_GRANT = 8;
@@ -38,7 +38,7 @@ function written(cluster: MiniCluster, answers: readonly ProposalResult[]): void
   expect(answers[0]).toMatchObject({ ok: true, result: { ok: true } });
 }
 
-test('after the first failed write of the log nothing is answered and nothing is sent', () => {
+test('a member sends no responses or messages after a log write fails', () => {
   const cluster = new MiniCluster({ members: 3, seed });
   const leader = leaderOf(cluster);
   written(cluster, put(leader, 'a', '1'));
@@ -56,7 +56,7 @@ test('after the first failed write of the log nothing is answered and nothing is
   const term = leader.running.term;
   cluster.advance(5_000);
   expect(lost).toEqual([]);
-  // Nothing left it any more, so the others elected one of themselves.
+  // It sent no more messages, so the other members elected a new leader.
   const other = cluster.members.find((m) => m !== leader && m.running.isLeader);
   expect(other?.running.term).toBeGreaterThan(term);
   let stopped = false;
@@ -64,7 +64,7 @@ test('after the first failed write of the log nothing is answered and nothing is
   expect(stopped).toBe(true);
 });
 
-test('a failed write of the state stops the whole member', () => {
+test('a failed state write stops the member', () => {
   const cluster = new MiniCluster({ members: 1, seed });
   const member = leaderOf(cluster);
   written(cluster, put(member, 'a', '1'));
@@ -74,7 +74,7 @@ test('a failed write of the state stops the whole member', () => {
   expect(put(member, 'c', '1')).toEqual([{ ok: false, code: 'stopped' }]);
 });
 
-test('a member that replays a long log alone takes the lead in one new term', () => {
+test('a single member that replays a long log is elected in the next term', () => {
   const cluster = new MiniCluster({ members: 1, seed });
   const member = leaderOf(cluster);
   for (let i = 0; i < 40; i++) {
@@ -87,13 +87,13 @@ test('a member that replays a long log alone takes the lead in one new term', ()
   expect(leaderOf(cluster).running.term).toBe(term + 1);
 });
 
-test('a compaction that a crash broke off is finished after the start', () => {
+test('a compaction that was interrupted by a crash completes after the restart', () => {
   const cluster = new MiniCluster({ members: 1, seed, flushIntervalMs: 60 });
   const member = leaderOf(cluster);
   for (let i = 0; i < 400; i++) written(cluster, put(member, 'k', `${i}`));
   const { store } = member.running.machine;
   const { revision } = store;
-  // Scheduled, and not a step of it is done before the crash.
+  // The compaction is scheduled but makes no progress before the crash.
   store.compactionStep = () => false;
   const request = CompactionRequest.create({ revision });
   const answers = propose(member, FIELD_COMPACTION, CompactionRequest.encode(request));
@@ -107,7 +107,7 @@ test('a compaction that a crash broke off is finished after the start', () => {
   cluster.until('it is finished', () => done);
 });
 
-test('what a follower vouches for while a write is under way leaves with it, without one more', () => {
+test('acknowledgements queued behind a write are sent without another write', () => {
   const cluster = new MiniCluster({ members: 3, seed });
   const leader = leaderOf(cluster);
   cluster.advance(3_000);
@@ -120,7 +120,7 @@ test('what a follower vouches for while a write is under way leaves with it, wit
     if (request.entries.length === 0 && request.hardState === null) empty++;
     append(request, (failure) => held.push(() => done(failure)));
   };
-  // Its write goes on while the others commit, and it is told so.
+  // The follower's write stays in flight while the others commit.
   for (let i = 0; i < 5; i++) written(cluster, put(leader, 'k', `${i}`));
   cluster.advance(300);
   expect(held.length).toBeGreaterThan(0);
@@ -132,12 +132,12 @@ test('what a follower vouches for while a write is under way leaves with it, wit
   expect(empty).toBe(0);
 });
 
-test('a leader that was stopped ends no lease in the term of the next one', () => {
+test("a paused leader does not expire leases in its successor's term", () => {
   const cluster = new MiniCluster({ members: 3, seed });
   const old = leaderOf(cluster);
   const grant = LeaseGrantRequest.encode(LeaseGrantRequest.create({ ID: 7n, TTL: 2 }));
   written(cluster, propose(old, FIELD_LEASE_GRANT, grant));
-  // Stopped: no time passes for it, nothing arrives, and it does not know that it was replaced.
+  // Pause the leader: it gets no ticks or messages, and is unaware that it was replaced.
   const stopped = old.running;
   const [receive, poll] = [stopped.receive.bind(stopped), stopped.poll.bind(stopped)];
   stopped.poll = () => undefined;
@@ -152,7 +152,7 @@ test('a leader that was stopped ends no lease in the term of the next one', () =
     }
   };
   renewFor(4_000);
-  // It wakes up: the first message tells of the next term, and then its clock is looked at.
+  // Resume it, so that it polls immediately after the first message of the new term.
   cluster.network.cut.clear();
   stopped.receive = (from, messages) => {
     receive(from, messages);
@@ -167,7 +167,7 @@ test('a leader that was stopped ends no lease in the term of the next one', () =
 test.each([
   [1, 'says nothing: it sends no heartbeats'],
   [3, 'says that heartbeats were late'],
-])('a leader of %i that was held up %s', (members) => {
+])('a stalled leader of %i members %s', (members) => {
   const cluster = new MiniCluster({ members, seed });
   const leader = leaderOf(cluster);
   cluster.nowMs += 1_000;
@@ -176,7 +176,7 @@ test.each([
   expect(late).toHaveLength(members === 1 ? 0 : 1);
 });
 
-test('other URLs of a member reach the links with the entry that changes them', () => {
+test("the transport receives a member's new URLs when the update is applied", () => {
   const cluster = new MiniCluster({ members: 3, seed });
   const leader = leaderOf(cluster);
   const peerUrls = ['http://10.0.0.9:2380'];

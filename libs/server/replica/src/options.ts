@@ -15,7 +15,6 @@ import type { RaftMessage, SnapshotMeta } from '@conclave/wire';
 import type { HeldStore } from './peers-held.js';
 import type { Trail } from './trail.js';
 
-/** What a replica is told once, at its start. */
 export interface ReplicaOptions {
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -23,69 +22,73 @@ export interface ReplicaOptions {
   readonly name: string;
   readonly clientURLs: readonly string[];
   readonly incarnation: bigint;
-  /** Length of a raft tick in milliseconds: the heartbeat interval. */
+  /** The length of a Raft tick, which is also the heartbeat interval. */
   readonly tickMs: number;
   readonly electionTicks: number;
   readonly preVote: boolean;
-  /** Largest entry accepted, header included. */
+  /** The maximum size of an entry, including its header. */
   readonly requestBytesMax: number;
-  /** Entries kept in the log behind the applied index for followers that lag. */
+  /** The number of applied entries that the log retains for lagging followers. */
   readonly catchUpEntries: number;
-  /** Entries between two cuts of the log, at least. */
+  /** The minimum number of entries between two cuts of the log. */
   readonly snapshotCount: number;
-  /** A flush of the engine is asked for after so many bytes, or so long after a change. */
+  /** The engine is flushed after this many bytes, or this long after a change. */
   readonly flushBytes: number;
   readonly flushIntervalMs: number;
-  /** Bytes of state above which the api refuses writes; absent: no limit. */
+  /** The state size above which the API rejects writes. Unlimited by default. */
   readonly quotaBytes?: number;
-  /** Applied entries may be ahead of the engine by so many bytes; then apply pauses. */
+  /** Applying pauses when this many applied bytes have not been written to the engine. */
   readonly overlayBytesMax: number;
-  /** An entry that takes longer to apply is logged and counted; default 100. */
+  /** An entry that takes this long to apply is logged and counted. Defaults to 100. */
   readonly warningApplyMs?: number;
-  /** `major.minor.0`, proposed by the leader when the cluster has no version yet. */
+  /** This build's cluster version, as `major.minor.0`. */
   readonly clusterVersion: string;
-  /** How often the leader records what is left of a long lease, in milliseconds; 0 or absent: never. */
+  /** The interval between checkpoints of a lease's remaining TTL. 0 or absent disables them. */
   readonly leaseCheckpointMs?: number;
-  /** It was started before: it makes sure that its disk did not go back in time. */
+  /**
+   * Whether the member has run before, in which case it checks that its disk was not rolled back.
+   */
   readonly restarted?: boolean;
-  /** For raft's randomised timeouts. */
+  /** Seeds Raft's election timeouts and the request IDs. */
   readonly seed: number;
 }
 
-/** How Raft messages leave. Implemented over `link`, and by the simulator. */
+/** Sends Raft messages. Implemented over `peer-links`, and by the simulator. */
 export interface PeerTransport {
-  /** Borrowed for the call: the transport encodes or copies. Messages may be lost, never altered. */
+  /** `messages` is valid only during the call. Messages may be lost, but are never altered. */
   send(to: bigint, messages: readonly RaftMessage[]): void;
-  /** Monotonic time since when `id` is connected without a break; null when it is not. */
+  /** The monotonic time since which `id` has been continuously connected, or null. */
   connectedSinceMs(id: bigint): number | null;
-  /** Who is a member now; called at start and after every membership change. */
+  /** Called at startup and after every membership change. */
   membersChanged(members: readonly MemberRecord[]): void;
-  /** Calls to a member. */
+  /** The channel for calls to a member. */
   channel(id: bigint): Channel | null;
 }
 
-/** Snapshots beside the message stream. Implemented by the app over `snapshot`, `link`, `storage`. */
+/** Transfers snapshots outside the Raft message stream. `member` implements it over `snapshot`. */
 export interface SnapshotTransfer {
   /**
-   * Streams the engine's present state to a member. `done(meta)` once that member has it whole and
-   * verified; null when it did not come to that.
+   * Streams the engine's current state to a member. Calls `done(meta)` once that member has
+   * verified it, or `done(null)` if the transfer fails.
    */
   send(to: bigint, done: (meta: SnapshotMeta | null) => void): void;
-  /** The received and verified snapshot `meta`, out of the transfer's hands; null: there is none. */
+  /**
+   * Takes ownership of the received and verified snapshot `meta`. Returns null if there is none.
+   */
   take(meta: SnapshotMeta): ReceivedState | null;
   /**
-   * Entries behind this index will be needed by members that are getting a snapshot, or may go on with
-   * one. 0: all of them; null: none.
+   * The log must retain the entries after this index for snapshots that are being sent or may be
+   * resumed. 0 means all entries, and null means none.
    */
   readonly heldIndex: Index | null;
   /**
-   * The engine is about to be closed: ends every sending. `released` is called once nothing of that
-   * engine is held; snapshots of another engine, taken afterwards, are not waited for.
+   * Aborts all outgoing transfers before the engine is closed, and calls `released` once that
+   * engine is no longer in use. It does not wait for later snapshots of another engine.
    */
   release(released: () => void): void;
 }
 
-/** A whole state in a directory of its own, open and flushed. */
+/** A complete state in its own directory, open and flushed. */
 export interface ReceivedState {
   readonly stateNumber: number;
   readonly engine: Engine;
@@ -95,7 +98,7 @@ export interface ReplicaPorts {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly probe: Probe;
-  /** Absent: traces are off. */
+  /** Absent if tracing is disabled. */
   readonly tracer?: Tracer | null;
   readonly log: DurableLog;
   readonly engine: Engine;
@@ -104,12 +107,12 @@ export interface ReplicaPorts {
   readonly watches: WatchHub;
   readonly transport: PeerTransport;
   readonly snapshots: SnapshotTransfer;
-  /** Absent: what others held is forgotten at the end of the process. */
+  /** If absent, the peers' watermarks are not persisted. */
   readonly held?: HeldStore;
-  /** Absent: who changed what is not remembered. */
+  /** If absent, no audit log is recorded. */
   readonly trail?: Trail;
-  /** The member cannot go on (disk failure, broken promise of a part): end the process. */
+  /** Called on a disk failure or a broken invariant. The process must exit. */
   readonly fatal: (message: string) => void;
-  /** This member was removed from the cluster. */
+  /** Called when this member is removed from the cluster. */
   readonly removed: () => void;
 }

@@ -9,13 +9,11 @@ import type { ConfChange, RaftMessage } from '@conclave/wire';
 import type { PeerTransport } from './options.js';
 import type { SlotTable } from './slot-table.js';
 
-/**
- * Gathers the messages of one turn, so that each peer gets one frame. Order per peer is kept.
- */
+/** Batches outgoing messages, so that each peer receives one frame per drain, in order. */
 export class Outbox {
   readonly #slots: SlotTable;
   readonly #transport: PeerTransport;
-  /** By slot; emptied by `flush`. */
+  /** By slot. */
   readonly #messages = new Map<number, RaftMessage[]>();
 
   constructor(slots: SlotTable, transport: PeerTransport) {
@@ -40,7 +38,7 @@ export class Outbox {
   }
 }
 
-/** A configuration change with slots for ids, as raft takes it. */
+/** Converts member IDs to slots. */
 export function toSlotChange(change: ConfChange, slots: SlotTable): SlotConfChange {
   return {
     transition: change.transition,
@@ -48,7 +46,7 @@ export function toSlotChange(change: ConfChange, slots: SlotTable): SlotConfChan
   };
 }
 
-/** The change that removes a member whose vote nobody counts. */
+/** The change that removes a demoted member. */
 export function removal(id: bigint, requestID: bigint): ConfChange {
   return {
     transition: ConfChangeTransition.AUTO,
@@ -57,7 +55,7 @@ export function removal(id: bigint, requestID: bigint): ConfChange {
   };
 }
 
-/** The same from an entry's data, which this process encoded itself. */
+/** Decodes a change that this process encoded, and converts member IDs to slots. */
 export function decodeSlotChange(data: Uint8Array, slots: SlotTable): SlotConfChange {
   return toSlotChange(decodeConfChange(data), slots);
 }

@@ -1,24 +1,27 @@
 import { hexId } from '@conclave/base';
-import type { Held, RawNode, Slot } from '@conclave/raft';
+import type { PeerWatermark, RawNode, Slot } from '@conclave/raft';
 import type { SlotTable } from './slot-table.js';
 
 /**
- * What the other members held, kept over restarts of this one, so that a member whose disk went back in
- * time can be told (`raft/src/recall.ts`). Written when a member goes away or leadership ends: no write of
- * a client ever waits for it, and one that is lost costs only a part of the memory.
+ * Persists the peers' watermarks for Raft's rollback check (`raft/src/election/rollback-check.ts`).
+ * They are written when a peer disconnects or the leader changes. Client writes never wait for
+ * this, and a lost update only makes the check less sensitive.
  */
 export interface HeldStore {
-  /** By member id, as last kept. */
-  readonly known: ReadonlyMap<bigint, Held>;
-  keep(id: bigint, held: Held): void;
+  /** The last saved watermarks, by member ID. */
+  readonly known: ReadonlyMap<bigint, PeerWatermark>;
+  keep(id: bigint, held: PeerWatermark): void;
 }
 
-/** The memory of earlier runs, as raft takes it. */
-export function heldBySlot(store: HeldStore | undefined, slots: SlotTable): Map<Slot, Held> {
+/** Returns the saved watermarks by slot. */
+export function heldBySlot(
+  store: HeldStore | undefined,
+  slots: SlotTable,
+): Map<Slot, PeerWatermark> {
   return new Map([...(store?.known ?? [])].map(([id, held]) => [slots.slotOf(id), held]));
 }
 
-/** Keeps what is new about these members. */
+/** Saves the watermarks of `ids` that have changed. */
 export function keepHeld(
   store: HeldStore | undefined,
   raft: RawNode,
@@ -27,14 +30,14 @@ export function keepHeld(
 ): void {
   if (store === undefined) return;
   for (const id of ids) {
-    const held = raft.heldBy(slots.slotOf(id));
+    const held = raft.peerWatermark(slots.slotOf(id));
     if (held === undefined) continue;
     const kept = store.known.get(id);
     if (kept?.term !== held.term || kept.index !== held.index) store.keep(id, held);
   }
 }
 
-/** What to do about a member that cannot be believed any more. */
+/** Advice for the operator of a member that has lost durable state. */
 export const REPLACE_ADVICE =
   'this member may have lost votes, so it cannot safely rejoin. ' +
   'Run `conclavectl member remove` and `conclavectl member add`, then start it with ' +

@@ -7,15 +7,15 @@ export interface PhysicalCompactionPorts {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly probe: Probe;
-  /** The member stopped, or a snapshot is replacing the state. */
+  /** Whether the member has stopped or is installing a snapshot. */
   isOver(): boolean;
-  /** Carries the changed rows away, and then gives their space back. */
+  /** Writes the deletions to the engine and then reclaims their space. */
   readonly writer: StateWriter;
 }
 
 /**
- * Frees what a compaction made superfluous, in slices, each in a turn of its own. One run goes on until
- * nothing is left, whatever was compacted meanwhile; a state that was loaded may have some left too.
+ * Deletes compacted revisions, one slice per event-loop iteration. A run continues until nothing is
+ * left, so it also covers compactions that are applied meanwhile.
  */
 export class PhysicalCompaction {
   readonly #ports: PhysicalCompactionPorts;
@@ -27,12 +27,12 @@ export class PhysicalCompaction {
     this.#ports = ports;
   }
 
-  /** A state was loaded: goes on with what was not finished, if there is something. */
+  /** Resumes any unfinished compaction after a state was loaded. */
   resume(): void {
     if (this.#ports.machine.store.compactRevision > 0) this.#start(0);
   }
 
-  /** A compaction was applied. */
+  /** Call this after a compaction was applied. */
   start(): void {
     this.#ports.writer.space.compacted();
     this.#start(1);

@@ -33,7 +33,7 @@ function pending(
 }
 
 describe('ProposalTable', () => {
-  test('a proposal is answered once, by whatever comes first', () => {
+  test('completes a proposal only once', () => {
     const table = new ProposalTable();
     const answers: ProposalResult[] = [];
     table.add(pending(1n, answers));
@@ -43,7 +43,7 @@ describe('ProposalTable', () => {
     expect(answers).toEqual([{ ok: true, result: OK, term: 3 }]);
   });
 
-  test('a deadline fails it with the reason given', () => {
+  test('fails a proposal at its deadline with the given code', () => {
     const table = new ProposalTable();
     const answers: ProposalResult[] = [];
     table.add(pending(1n, answers));
@@ -53,7 +53,7 @@ describe('ProposalTable', () => {
     expect(answers).toEqual([{ ok: false, code: 'timeout-connection-lost' }]);
   });
 
-  test('only what no leader took, and what may be repeated, is proposed again', () => {
+  test('proposes again only what Raft has not accepted or what is repeatable', () => {
     const table = new ProposalTable();
     table.add(pending(1n, []));
     table.add(pending(2n, [], { proposedTerm: 2 }));
@@ -64,7 +64,7 @@ describe('ProposalTable', () => {
     expect(again).toEqual([1n, 3n]);
   });
 
-  test('an entry of our own is known by its index and term, one of another leader there is not ours', () => {
+  test('matches a local entry by both index and term', () => {
     const table = new ProposalTable();
     const answers: ProposalResult[] = [];
     table.add(pending(1n, answers, { proposedTerm: 2, index: 7 }));
@@ -76,7 +76,7 @@ describe('ProposalTable', () => {
     expect(table.size).toBe(0);
   });
 
-  test('one whose entry another of ours has overwritten waits on, and is found by its id', () => {
+  test('finds a proposal by request ID after its entry was overwritten', () => {
     const table = new ProposalTable();
     const first: ProposalResult[] = [];
     const second: ProposalResult[] = [];
@@ -90,7 +90,7 @@ describe('ProposalTable', () => {
     expect(table.size).toBe(0);
   });
 
-  test('one proposed again is found where it is now, and no more where it was', () => {
+  test('finds a repeated proposal only at its new index', () => {
     const table = new ProposalTable();
     const answers: ProposalResult[] = [];
     const again = pending(1n, answers, { proposedTerm: 2, index: 7, repeatable: true });
@@ -107,7 +107,7 @@ describe('ProposalTable', () => {
     expect(table.size).toBe(0);
   });
 
-  test('each is found, however many there are and however far apart their entries lie', () => {
+  test('finds many proposals with widely spaced indexes', () => {
     const table = new ProposalTable();
     const answers: ProposalResult[] = [];
     const near = Array.from({ length: 3_000 }, (_, i) => 7 + i);
@@ -121,7 +121,7 @@ describe('ProposalTable', () => {
     expect([answers.length, table.size]).toEqual([indexes.length, 0]);
   });
 
-  test('a cancelled proposal is forgotten', () => {
+  test('does not complete a cancelled proposal', () => {
     const table = new ProposalTable();
     const answers: ProposalResult[] = [];
     const cancelled = pending(1n, answers);
@@ -132,7 +132,7 @@ describe('ProposalTable', () => {
     expect(table.size).toBe(0);
   });
 
-  test('it is full at so many bytes, whoever holds them; one alone is always let in', () => {
+  test('enforces the byte limit, but always accepts the first proposal', () => {
     const table = new ProposalTable();
     expect(table.isFull(PROPOSAL_BYTES_MAX + 1)).toBe(false);
     const data = new Uint8Array(PROPOSAL_BYTES_MAX - 10);

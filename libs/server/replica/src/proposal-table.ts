@@ -5,9 +5,9 @@ import type { Entry, EntryType } from '@conclave/wire';
 import { LedProposals } from './led-proposals.js';
 import { type GroupDone, NO_ORIGIN, type Origin, type ReplicaErrorCode } from './types.js';
 
-/** Proposals that nobody has an answer for yet; more are refused before they are proposed. */
+/** Maximum pending proposals. Further ones are rejected before they reach Raft. */
 export const PROPOSALS_MAX = 65_536;
-/** Bytes they hold. Without a leader nothing else bounds them; one alone is always let in. */
+/** Maximum total size, which nothing else bounds without a leader. The first proposal is exempt. */
 export const PROPOSAL_BYTES_MAX = 256 * 1024 * 1024;
 
 export interface PendingProposal {
@@ -16,31 +16,32 @@ export interface PendingProposal {
   readonly data: Uint8Array;
   readonly startMs: number;
   readonly deadlineMs: number;
-  /** May be proposed once more under a new leader: the session table applies it once. */
+  /**
+   * Whether it can be proposed again to a new leader, because the session table deduplicates it.
+   */
   readonly repeatable: boolean;
-  /** 0: not handed to raft yet (no leader was known). */
+  /** The term in which Raft accepted it, or 0 if Raft has not accepted it yet. */
   proposedTerm: Term;
-  /** Of the entry that this member, then leader, made of it; 0: there is none, or a leader was sent it. */
+  /** The index of its entry if this member appended it as the leader, otherwise 0. */
   index: Index;
   /** See `Proposal`. */
   readonly origin: Origin;
-  /** From the request until its answer; null: not traced. */
+  /** Covers the time from request to response. Null if it is not traced. */
   readonly span: TraceSpan | null;
   readonly done: GroupDone;
-  /** Its place in its group, for `done`. */
+  /** Its position in its group, which is passed to `done`. */
   readonly at: number;
 }
 
 /**
- * Who waits for which entry. A proposal is in the table from the moment it is accepted until its entry
- * was applied here, it failed, or its time ran out; it is answered exactly once.
+ * The pending proposals. A proposal stays in the table until its entry is applied locally or it
+ * fails, times out or is cancelled. Its callback is called exactly once unless it is cancelled.
  *
- * A leader knows index and term of the entry it makes, and no two entries have the same (thesis 3.5): so
- * its own are found by index, a small number, and only those sent on to another leader, or to nobody
- * yet, by request id.
+ * Index and term identify an entry (thesis 3.5), so the leader finds its own proposals by index.
+ * Only proposals that were forwarded or not yet accepted need the slower lookup by request ID.
  *
- * Invariants: answered proposals are not in the table; ids are never reused; `#bytes` is the sum of what
- * the table holds; one is in `#led` under its index if that is not 0, else in `#others`.
+ * Invariants: request IDs are never reused. `#bytes` is the total size of the proposals. A proposal
+ * is in `#byIndex` if its index is not 0, and in `#byRequestId` otherwise.
  */
 export class ProposalTable {
   readonly #led = new LedProposals(2 * PROPOSALS_MAX);
@@ -51,7 +52,7 @@ export class ProposalTable {
     return this.#led.size + this.#others.size;
   }
 
-  /** No room for `count` more that have so many bytes together. */
+  /** Whether `count` more proposals with a total of `bytes` would exceed a limit. */
   isFull(bytes: number, count = 1): boolean {
     const size = this.size + count;
     return size > 1 && (size > PROPOSALS_MAX || this.#bytes + bytes > PROPOSAL_BYTES_MAX);
@@ -63,12 +64,12 @@ export class ProposalTable {
     this.#bytes += proposal.data.length;
   }
 
-  /** Nobody waits for it any more; nothing if it was answered. */
+  /** Removes a proposal without calling its callback. Does nothing if it has completed. */
   cancel(proposal: PendingProposal): void {
     if (this.#remove(proposal)) proposal.span?.end('cancelled');
   }
 
-  /** A proposal of this table was handed to raft once more; `index` as for a new one. */
+  /** Records that a pending proposal was submitted to Raft again. */
   proposed(proposal: PendingProposal, term: Term, index: Index): void {
     const held = this.#take(proposal);
     proposal.proposedTerm = term;
@@ -77,8 +78,8 @@ export class ProposalTable {
   }
 
   /**
-   * `entry` was applied; its request id is 0n if it has none. `term` is that of now, for the answer. Answers
-   * where it came from.
+   * Completes the proposal of an applied entry, if there is one, and returns its origin.
+   * `requestId` is 0n if the entry has none. `term` is the current term, for the response.
    */
   applied(entry: Entry, requestId: bigint, result: ApplyResult, term: Term): Origin {
     const led = this.#led.get(entry.index);
@@ -110,7 +111,7 @@ export class ProposalTable {
     }
     const displaced = this.#led.set(proposal);
     if (displaced === null) return;
-    // Of an earlier term of ours: its entry was overwritten, or this one would not be at its index.
+    // A proposal with the same index is from an earlier term, and its entry was overwritten.
     if (displaced.index === proposal.index)
       assertLt(
         displaced.proposedTerm,
@@ -121,21 +122,21 @@ export class ProposalTable {
     this.#put(displaced);
   }
 
-  /** False: it was gone already. */
+  /** Returns false if the proposal is not in the table. */
   #take(proposal: PendingProposal): boolean {
     const { index, requestId } = proposal;
     if (index === 0) return this.#others.delete(requestId);
     return this.#led.delete(proposal);
   }
 
-  /** False: it was gone already. */
+  /** Like `#take`, and also releases its bytes. */
   #remove(proposal: PendingProposal): boolean {
     if (!this.#take(proposal)) return false;
     this.#bytes -= proposal.data.length;
     return true;
   }
 
-  /** In a new array: whoever is told may change the table. */
+  /** Returns a copy, because callbacks may modify the table. */
   #all(): PendingProposal[] {
     return [...this.#led.all(), ...this.#others.values()];
   }
@@ -144,7 +145,7 @@ export class ProposalTable {
     for (const proposal of this.#all()) this.fail(proposal, code);
   }
 
-  /** Fails what is past its deadline; `codeOf` says why it took so long. */
+  /** Fails the proposals that are past their deadline, with the code that `codeOf` returns. */
   expire(nowMs: number, codeOf: (proposal: PendingProposal) => ReplicaErrorCode): void {
     for (const proposal of this.#led.all()) {
       if (proposal.deadlineMs <= nowMs) this.fail(proposal, codeOf(proposal));
@@ -154,7 +155,7 @@ export class ProposalTable {
     }
   }
 
-  /** Those not handed to raft, and the repeatable ones handed over in an earlier term. */
+  /** Visits the proposals that Raft has not accepted, and repeatable ones from earlier terms. */
   forEachToPropose(term: Term, visit: (proposal: PendingProposal) => void): void {
     for (const proposal of this.#all()) {
       if (proposal.proposedTerm === 0) visit(proposal);

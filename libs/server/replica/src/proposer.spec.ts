@@ -10,7 +10,9 @@ const RUN = { memberId: 1n, incarnation: 1n, seed: 1, wallMs: 0 };
 
 function setUp() {
   const answer = { ok: true, index: 1 } as ProposeResult;
-  /** `taken` entries in `calls`, none of which may have had more than `most`. */
+  /**
+   * Counts the accepted entries (`taken`) and calls. Rejects calls with more than `most` entries.
+   */
   const raft = { term: 2, commit: 0, answer, taken: 0, calls: 0, most: 1_000 };
   const log: ProposedEntry[] = [];
   const world = { nowMs: 0, stopped: false, failed: 0, raft };
@@ -59,7 +61,7 @@ function setUp() {
     const asked = { ...proposal(0n), field: RequestField.LEASE_REVOKE };
     proposer.propose(asked, 1_000, (result) => answers.push(result));
   };
-  /** Proposes one of each size together; what each was answered is in `told`, by its place. */
+  /** Proposes one request of each size as a group. `results` has their results, by position. */
   const group = (sizes: readonly number[]) => {
     const told: (ProposalResult | null)[] = sizes.map(() => null);
     const cancel = proposer.proposeGroup(
@@ -79,7 +81,7 @@ function setUp() {
 
 const refused = (code: string) => ({ ok: false, code });
 
-test('what no leader has taken is refused when too much is uncommitted', () => {
+test('rejects a new proposal if too many bytes are uncommitted', () => {
   const { raft, answers, put, world } = setUp();
   raft.answer = { ok: false, code: 'uncommitted-limit' };
   put();
@@ -87,7 +89,7 @@ test('what no leader has taken is refused when too much is uncommitted', () => {
   expect(world.failed).toBe(1);
 });
 
-test('what an earlier leader has taken is not called refused, for it may have been done', () => {
+test('does not reject a proposal that a previous leader accepted and may have committed', () => {
   const { raft, answers, put, proposer, world } = setUp();
   put(9n);
   expect(raft.taken).toBe(1);
@@ -103,7 +105,7 @@ test('what an earlier leader has taken is not called refused, for it may have be
   expect(answers).toEqual([refused('timeout')]);
 });
 
-test('under load writes are refused first, then revocations, and never the end of leases', () => {
+test('under load, rejects writes first, then revocations, and never internal proposals', () => {
   const { raft, answers, put, putOwn, revoke } = setUp();
   raft.commit = APPLY_BACKLOG_MAX + 1;
   put();
@@ -119,14 +121,14 @@ test('under load writes are refused first, then revocations, and never the end o
   expect([answers.length, raft.taken]).toEqual([2, 3]);
 });
 
-test('a request that is too large is refused before it is proposed, and counted', () => {
+test('rejects and counts an oversized request without proposing it', () => {
   const { raft, answers, put, world } = setUp();
   put(0n, 1_000);
   expect(answers).toEqual([refused('request-too-large')]);
   expect([raft.taken, world.failed]).toEqual([0, 1]);
 });
 
-test('what could not be handed over in time was never proposed', () => {
+test('fails with deadline if Raft never accepted the proposal', () => {
   const { raft, answers, put, proposer } = setUp();
   raft.answer = { ok: false, code: 'no-leader' };
   put();
@@ -136,7 +138,7 @@ test('what could not be handed over in time was never proposed', () => {
   expect(answers).toEqual([refused('deadline')]);
 });
 
-test('a group is one to raft, and each of it is refused, answered and cancelled by itself', () => {
+test('submits a group in one call, and rejects, completes and cancels its proposals individually', () => {
   const { raft, group, applied, proposer } = setUp();
   const { told, cancel } = group([10, 1_000, 10, 10]);
   expect([raft.calls, raft.taken]).toEqual([1, 3]);
@@ -147,7 +149,7 @@ test('a group is one to raft, and each of it is refused, answered and cancelled 
   expect(proposer.size).toBe(0);
 });
 
-test('of a group that is too much for raft, what it takes one by one is proposed', () => {
+test('submits proposals one by one if their group is too large', () => {
   const { raft, group, applied } = setUp();
   raft.most = 1;
   const { told } = group([10, 10]);

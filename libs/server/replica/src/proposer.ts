@@ -27,15 +27,14 @@ import {
   type ReplicaErrorCode,
 } from './types.js';
 
-/** Committed and not applied: more, and new writes are refused (etcd's figures); revocations later. */
+/** Writes are rejected above this many committed but unapplied entries, as in etcd. */
 export const APPLY_BACKLOG_MAX = 5_000;
 export const REVOKE_BACKLOG_MAX = 10_000;
-/** A larger one would hold up what else the turn has to do. */
+/** Bounds the time for which one group blocks the event loop. */
 export const PROPOSAL_GROUP_MAX = 1_000;
 type Done = (result: ProposalResult) => void;
 const NOTHING = (): void => undefined;
 
-/** What the proposer asks of the replica around it. */
 export interface ProposerPorts {
   readonly raft: RawNode;
   readonly slots: SlotTable;
@@ -44,15 +43,15 @@ export interface ProposerPorts {
   appliedIndex(): Index;
   leaderKnown(): boolean;
   stopped(): boolean;
-  /** Something was given to raft: drain it in this turn. */
+  /** Schedules a drain of Raft's output. */
   wake(): void;
-  /** Why a proposal handed to raft got no answer in time. */
+  /** Returns the likely reason why a proposal that Raft accepted timed out. */
   timeoutCode(pending: PendingProposal): ReplicaErrorCode;
 }
 
 /**
- * The way in for writes: refuses before proposing, gives each request an id, hands those that came
- * together to raft as one, keeps them while no leader takes them, and answers each once.
+ * The entry point for writes. It applies admission control, assigns request IDs, submits each group
+ * to Raft in one call, queues proposals while no leader accepts them, and completes each once.
  */
 export class Proposer {
   readonly #ports: ProposerPorts;
@@ -79,7 +78,9 @@ export class Proposer {
     return this.#alone(p, timeoutMs, isRevoke ? REVOKE_BACKLOG_MAX : APPLY_BACKLOG_MAX, done);
   }
 
-  /** The member's own: few, and not refused under load, or leases would not end just then. */
+  /**
+   * Proposes an internal request. It bypasses the backlog limit, so that leases expire under load.
+   */
   proposeOwn(p: Proposal, timeoutMs: number, done: Done): Cancel {
     return this.#alone(p, timeoutMs, Number.POSITIVE_INFINITY, done);
   }
@@ -93,7 +94,7 @@ export class Proposer {
     return () => cancel(0);
   }
 
-  /** Refuses what must be, each by itself, and hands the others to raft as one. */
+  /** Checks each proposal individually, and submits the accepted ones to Raft together. */
   #propose(
     group: readonly Proposal[],
     timeoutMs: number,
@@ -150,7 +151,7 @@ export class Proposer {
     };
     const data = encodeInternalRaftRequest(header, p.field, p.body);
     if (span === null || data.length <= this.#requestBytesMax) return data;
-    // A request that fits only without the context goes without it.
+    // Drop the trace context if it pushes the request over the size limit.
     header.trace = EMPTY_BYTES;
     return encodeInternalRaftRequest(header, p.field, p.body);
   }
@@ -181,7 +182,7 @@ export class Proposer {
     return () => this.#table.cancel(pending);
   }
 
-  /** `entry` was applied; `term` is that of now, for the answer. Answers where it came from. */
+  /** See `ProposalTable.applied`. */
   applied(entry: Entry, { requestId, result }: Applied, term: Term): Origin {
     return requestId === 0n ? NO_ORIGIN : this.#table.applied(entry, requestId, result, term);
   }
@@ -197,13 +198,15 @@ export class Proposer {
     });
   }
 
-  /** What no leader has taken yet, and what an earlier leader may have lost. */
+  /**
+   * Submits the proposals that no leader has accepted, and those that a previous one may have lost.
+   */
   proposeWaiting(): void {
     if (!this.#ports.leaderKnown()) return;
     this.#table.forEachToPropose(this.#ports.raft.term, (pending) => this.#again(pending));
   }
 
-  /** Raft takes all of them; if they are too many together, those that it takes one by one. */
+  /** Submits the group. If it is too large as a whole, submits its proposals one by one. */
   #accept(group: readonly PendingProposal[]): void {
     if (group.length === 0) return;
     const first = this.#hand(group);
@@ -224,7 +227,9 @@ export class Proposer {
     this.#ports.wake();
   }
 
-  /** `bytes` and `count`: of those in front of it that are not in the table yet. */
+  /**
+   * `bytes` and `count` cover the earlier proposals of the group, which are not in the table yet.
+   */
   #refusal(data: Uint8Array, backlogMax: number, bytes = 0, count = 0): ReplicaErrorCode | null {
     const { raft, appliedIndex, stopped } = this.#ports;
     if (stopped()) return 'stopped';
@@ -247,7 +252,8 @@ export class Proposer {
   #again(pending: PendingProposal): void {
     const index = this.#hand([pending]);
     if (index === null) {
-      // Refused is only what no leader has ever taken: "too many requests" says that nothing was done.
+      // "Too many requests" promises that nothing was done, so it is wrong if a leader has accepted
+      // it.
       if (pending.proposedTerm !== 0) return;
       this.#failed();
       this.#table.fail(pending, 'too-many-requests');
@@ -258,9 +264,9 @@ export class Proposer {
   }
 
   /**
-   * Gives them to raft: a change of members alone, or any others. Answers the index of the first
-   * entry made of them; 0: sent on to the leader; -1: nobody takes them now, they wait until they
-   * can be handed over, or for their deadline; null: too much waits.
+   * Submits one configuration change or a group of normal entries. Returns the index of the first
+   * entry, 0 if they were forwarded, -1 if they must be retried later, or null if too many bytes
+   * are uncommitted.
    */
   #hand(group: readonly PendingProposal[]): Index | null {
     const { raft, slots } = this.#ports;

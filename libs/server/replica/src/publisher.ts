@@ -10,18 +10,18 @@ const FIELD_MEMBER_ATTR_SET = 1_301;
 
 export interface PublisherPorts {
   readonly probe: Probe;
-  /** The highest feature number this build supports: published with the rest. */
+  /** The highest feature number that this build supports. */
   readonly feature: number;
   propose(proposal: Proposal, done: (result: ProposalResult) => void): void;
   published(): void;
-  /** The cluster knows this member id by another incarnation: this is not the member it took in. */
+  /** Called if the cluster has this member ID under another incarnation. */
   refused(message: string): void;
 }
 
 /**
- * Makes this member's name and client URLs known to the cluster, once a start, through the log. A
- * member is ready to serve when this was applied: then it has a leader, a quorum, and is up to date
- * with what was committed before it asked.
+ * Publishes this member's name and client URLs through the log, once per start. When that entry is
+ * applied, the member is ready to serve: it has a leader and a quorum, and has applied everything
+ * that was committed before.
  */
 export class Publisher {
   readonly #options: ReplicaOptions;

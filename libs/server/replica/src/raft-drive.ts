@@ -14,7 +14,7 @@ import type { StateWriter } from './state-writer.js';
 import type { Tempo } from './tempo.js';
 import type { Timeline } from './timeline.js';
 
-/** As etcd has it. */
+/** etcd's threshold for the "slow fdatasync" warning. */
 const SLOW_SYNC_MS = 1_000;
 
 export interface RaftDriveParts {
@@ -24,7 +24,7 @@ export interface RaftDriveParts {
   readonly apply: ApplyLoop;
   readonly writer: StateWriter;
   readonly hold: LogHold;
-  /** Null: traces are off. */
+  /** Null if tracing is disabled. */
   readonly traces: EntryTraces | null;
   readonly timeline: Timeline;
   readonly tempo: Tempo;
@@ -32,18 +32,19 @@ export interface RaftDriveParts {
 
 export interface RaftDriveEvents {
   softState(state: SoftState): void;
-  /** A write of entries to the log became durable after `ms`. */
+  /** Called when a log write with entries became durable, with its duration. */
   written(ms: number): void;
-  /** A snapshot replaced the state. */
+  /** Called after a snapshot replaced the state. */
   installed(): void;
   fatal(message: string): void;
 }
 
 /**
- * Does what raft wants done: takes each `Ready` out and carries its parts to log, peers, apply, reads
- * and snapshots; brings completions back. Inputs of one turn are drained together.
+ * Processes each `Ready`: passes its parts to the log, the peers, the apply loop, the read queue
+ * and the snapshot transfer, and reports their completions to Raft. All inputs of one event-loop
+ * iteration are drained together.
  *
- * Invariant: what vouches for a write (`Append.messages`) leaves after the write is durable.
+ * Invariant: the `messages` of an append are sent only after that append is durable.
  */
 export class RaftDrive {
   readonly #ports: ReplicaPorts;
@@ -55,7 +56,7 @@ export class RaftDrive {
   #draining = false;
   #stopped = false;
   #appendsInFlight = 0;
-  /** Appends that hold messages only, behind the last one the log was given; in order. */
+  /** Appends that contain only messages and wait for an earlier write, in order. */
   #riders: Append[] = [];
 
   constructor(ports: ReplicaPorts, parts: RaftDriveParts, events: RaftDriveEvents) {
@@ -66,18 +67,17 @@ export class RaftDrive {
     this.#switch = new SnapshotSwitch(ports, parts.apply, parts.writer);
   }
 
-  /** True while a snapshot replaces the state. */
   get installing(): boolean {
     return this.#switch.running;
   }
 
-  /** Completions that come later are not acted on. */
+  /** Makes the driver ignore all later completions. */
   stop(): void {
     this.#stopped = true;
     this.#parts.traces?.clear();
   }
 
-  /** Something changed: drain later in this turn. */
+  /** Schedules a drain. */
   wake(): void {
     if (this.#asked || this.#stopped) return;
     this.#asked = true;
@@ -94,7 +94,7 @@ export class RaftDrive {
     reads.flush(this.#ports.clock.monotonicMs());
     while (!this.#stopped && raft.hasReady()) this.#handle(raft.ready());
     this.#draining = false;
-    // Whatever ended this member in the middle of it: nothing leaves any more.
+    // A fatal error may have stopped the member during the drain. If so, send nothing.
     if (this.#stopped) return;
     this.#outbox.flush();
     writer.offer();
@@ -128,7 +128,7 @@ export class RaftDrive {
       vote: slots.idOf(append.hardState.vote),
     };
     if (hardState === null && entries.length === 0) {
-      // Nothing to write: it is done when the append before it is, without a write of its own.
+      // There is nothing to write, so this append is complete as soon as the previous one is.
       if (this.#appendsInFlight === 0) this.#appended(append);
       else this.#riders.push(append);
       return;
@@ -150,7 +150,7 @@ export class RaftDrive {
         const ms = nowMs - startMs;
         timeline.durable(group, nowMs);
         tempo.stir(nowMs);
-        // One call writes and syncs (the file is open with O_DSYNC): both metrics are of it.
+        // With O_DSYNC, one call both writes and syncs, so both metrics have the same value.
         probe.observe('etcd_disk_wal_fsync_duration_seconds', ms / 1_000);
         probe.observe('etcd_disk_wal_write_duration_seconds', ms / 1_000);
         probe.gauge('etcd_disk_wal_write_bytes_total', log.writtenBytes);
@@ -175,7 +175,7 @@ export class RaftDrive {
 
   #read(id: number, lo: Index, hi: Index, bytesMax: number): void {
     this.#ports.log.read(lo, hi, bytesMax, (failure, entries) => {
-      // A stop closes the log under a read.
+      // A shutdown may close the log during a read.
       if (this.#stopped) return;
       if (failure) {
         this.#events.fatal(`cannot read the WAL: ${failure.message}`);
@@ -217,7 +217,7 @@ export class RaftDrive {
   }
 }
 
-/** Answers the number of their group. */
+/** Records an append in the timeline, and returns its group number. */
 function handed(timeline: Timeline, entries: readonly Entry[], nowMs: number): number {
   const first = entries[0] as Entry;
   const last = entries[entries.length - 1] as Entry;

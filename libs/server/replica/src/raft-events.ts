@@ -5,9 +5,9 @@ import { wentBackText } from './peers-held.js';
 import type { SlotTable } from './slot-table.js';
 
 /**
- * What raft does inside, for those who operate it: changes of role and why they came, as log lines with
- * etcd's words, and what went wrong as counts. Events of every message are left out: they would be a
- * flood just when the network is bad.
+ * Reports Raft events to operators: role changes and their reasons as etcd's log lines, and
+ * failures as metrics. Per-message events are omitted, because they would flood the log during
+ * network problems.
  */
 export function raftEvents(
   memberId: bigint,

@@ -21,7 +21,7 @@ function setUp(applied = { index: 0 }, leader = { known: true }) {
 }
 
 describe('ReadQueue', () => {
-  test('reads of one turn share one context and are answered once applied', () => {
+  test('batches reads under one context and completes them once the index is applied', () => {
     const { queue, asked, answers, read } = setUp();
     read();
     read();
@@ -35,7 +35,7 @@ describe('ReadQueue', () => {
     expect(answers).toEqual([null, null]);
   });
 
-  test('a retry asks under a new number, and the answer to the old one finds nobody', () => {
+  test('retries with a new context and ignores a response to the old one', () => {
     const { queue, asked, answers, read } = setUp();
     read();
     queue.flush(0);
@@ -49,7 +49,7 @@ describe('ReadQueue', () => {
     expect(answers).toEqual([null]);
   });
 
-  test('reads lost to a leader change fail as such', () => {
+  test('fails dropped reads with leader-changed', () => {
     const { queue, answers, read } = setUp();
     read();
     queue.flush(0);
@@ -58,7 +58,7 @@ describe('ReadQueue', () => {
     expect(queue.size).toBe(0);
   });
 
-  test('without a leader reads wait, and are asked for as soon as one is known', () => {
+  test('queues reads without a leader and requests an index once there is one', () => {
     const { queue, asked, answers, read, leader } = setUp({ index: 9 }, { known: false });
     read();
     queue.flush(0);
@@ -69,7 +69,7 @@ describe('ReadQueue', () => {
     expect(answers).toEqual([null]);
   });
 
-  test('a read past its deadline times out wherever it waits', () => {
+  test('times out a read in any stage', () => {
     const { queue, answers, read } = setUp({ index: 0 }, { known: false });
     read(100);
     queue.flush(0);
@@ -83,7 +83,7 @@ describe('ReadQueue', () => {
     expect(confirmed.answers).toEqual(['timeout']);
   });
 
-  test('a cancelled read is not answered', () => {
+  test('does not complete a cancelled read', () => {
     const { queue, answers, read } = setUp();
     read()();
     queue.flush(0);

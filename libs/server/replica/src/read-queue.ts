@@ -3,16 +3,16 @@ import type { Index, Probe, TraceSpan } from '@conclave/base';
 import type { ReadRound, Timeline } from './timeline.js';
 import type { Cancel, ReplicaErrorCode } from './types.js';
 
-/** Reads waiting for their index, and batches under way; more are refused. */
+/** Maximum pending reads, beyond which they are rejected, and maximum batches in flight. */
 const READS_MAX = 65_536;
 const BATCHES_MAX = 64;
-/** etcd's read-index retry. */
+/** etcd's retry interval for ReadIndex. */
 const RETRY_MS = 500;
 
 interface Read {
   readonly deadlineMs: number;
   done: ((error: ReplicaErrorCode | null) => void) | null;
-  /** What the read waits for now; null: it is not traced. */
+  /** The span of the current stage, or null if the read is not traced. */
   span: TraceSpan | null;
   readonly trace: TraceSpan | null;
 }
@@ -20,12 +20,12 @@ interface Read {
 interface Batch {
   context: number;
   askedMs: number;
-  /** False: no leader was known when it was to be asked. */
+  /** False if Raft did not accept the request, usually because there is no leader. */
   asked: boolean;
   readonly reads: Read[];
 }
 
-/** Reads confirmed at `index`, not applied so far yet. */
+/** Reads that have a read index and wait for it to be applied. */
 interface Confirmed {
   readonly index: Index;
   readonly round: ReadRound;
@@ -33,7 +33,7 @@ interface Confirmed {
 }
 
 export interface ReadPorts {
-  /** False: no leader is known; ask again later. */
+  /** Requests a read index. Returns false if the request must be retried later. */
   ask(context: number): boolean;
   applied(): Index;
   nowMs(): number;
@@ -42,8 +42,8 @@ export interface ReadPorts {
 }
 
 /**
- * Linearizable reads (thesis 6.4): all reads that arrive in one turn share one read index. A context
- * number is never reused, not by a retry either: a late answer to an old number finds nobody.
+ * Linearizable reads (thesis 6.4). All reads of one event-loop iteration share one ReadIndex
+ * request. Every request, including a retry, has a new context, so a late response matches nothing.
  */
 export class ReadQueue {
   readonly #ports: ReadPorts;
@@ -61,7 +61,7 @@ export class ReadQueue {
     return this.#size;
   }
 
-  /** The caller sees to it that `flush` is called in this turn. */
+  /** Queues a read. The caller must schedule a `flush`. */
   add(
     deadlineMs: number,
     done: (error: ReplicaErrorCode | null) => void,
@@ -84,7 +84,7 @@ export class ReadQueue {
     };
   }
 
-  /** Asks for an index for everything gathered. */
+  /** Requests one read index for all queued reads. */
   flush(nowMs: number): void {
     if (this.#gathering.length === 0 || this.#batches.size >= BATCHES_MAX) return;
     const batch: Batch = { context: 0, askedMs: nowMs, asked: false, reads: this.#gathering };
@@ -116,7 +116,7 @@ export class ReadQueue {
     }
   }
 
-  /** Lost to a leader change. */
+  /** Fails the batches that were lost in a leader change. */
   dropped(contexts: readonly number[]): void {
     for (const context of contexts) {
       const batch = this.#batches.get(context);
@@ -127,7 +127,7 @@ export class ReadQueue {
     }
   }
 
-  /** A leader is known again: asks for those that could not be asked. */
+  /** Retries the batches that were waiting for a leader. */
   leaderKnown(nowMs: number): void {
     for (const batch of [...this.#batches.values()]) {
       if (batch.asked) continue;
@@ -136,7 +136,7 @@ export class ReadQueue {
     }
   }
 
-  /** Retries under new numbers, fails what is past its deadline. */
+  /** Retries slow batches with new contexts, and fails the reads that are past their deadline. */
   poll(nowMs: number): void {
     for (const batch of [...this.#batches.values()]) {
       if (this.#expire(batch.reads, nowMs) > 0) {
@@ -160,7 +160,7 @@ export class ReadQueue {
     this.flush(nowMs);
   }
 
-  /** Deadlines of reads that only wait for apply; apply runs on, so a slower beat is enough. */
+  /** Fails the reads that reach their deadline while waiting for their index to be applied. */
   pollConfirmed(nowMs: number): void {
     for (let n = this.#confirmed.length; n > 0; n--) {
       const entry = this.#confirmed.shift() as Confirmed;
@@ -188,7 +188,7 @@ export class ReadQueue {
     batch.asked = this.#ports.ask(batch.context);
   }
 
-  /** How many ended. */
+  /** Returns the number of reads that timed out. */
   #expire(reads: readonly Read[], nowMs: number): number {
     let count = 0;
     for (const read of reads) {
@@ -219,7 +219,7 @@ export class ReadQueue {
   }
 }
 
-/** The index is known; now this member must catch up with it. */
+/** Moves a traced read from its `read index` span to `apply wait`. */
 function waitForApply(read: Read): void {
   if (read.done === null) return;
   read.span?.end();

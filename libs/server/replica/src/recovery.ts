@@ -9,10 +9,10 @@ import { raftEvents } from './raft-events.js';
 import type { SlotTable } from './slot-table.js';
 
 const MIB = 1024 * 1024;
-/** How much of the log is read into memory at start, from the end. */
+/** The size of each read when the tail of the log is loaded at startup. */
 const LOADED_BYTES_MAX = 64 * MIB;
 
-/** Raft as it goes on from what is on disk. */
+/** Creates the Raft node from the recovered log and state. */
 export function newRaft(
   options: ReplicaOptions,
   ports: ReplicaPorts,
@@ -28,7 +28,9 @@ export function newRaft(
   return new RawNode(raftConfig(options, slots), initial, events);
 }
 
-/** Raft's bounds. The soft ones may differ between members; none changes bytes or apply. */
+/**
+ * These limits do not affect the stored data or the apply results, so members may differ in them.
+ */
 function raftConfig(options: ReplicaOptions, slots: SlotTable): RaftConfig {
   return {
     slot: slots.slotOf(options.memberId),
@@ -50,10 +52,10 @@ function raftConfig(options: ReplicaOptions, slots: SlotTable): RaftConfig {
 }
 
 /**
- * Raft's beginning from what log and state hold. The state is as of its last flush, the log goes on
- * behind it.
+ * Builds Raft's initial state. The state machine is as of its last flush, and the log continues
+ * from there.
  *
- * Invariant: cut <= applied <= last; nothing between cut and last is missing.
+ * Invariant: cut <= applied <= last, and the log has no gaps.
  */
 function initialRaftState(log: DurableLog, machine: Machine, slots: SlotTable): RaftInitialState {
   const applied = machine.appliedIndex;
@@ -64,7 +66,7 @@ function initialRaftState(log: DurableLog, machine: Machine, slots: SlotTable): 
     hardState: {
       term: hardState.term,
       vote: slots.slotOf(hardState.vote),
-      // A commit index is stored with the next write only; what is applied was committed.
+      // The stored commit index may lag, but every applied entry is committed.
       commit: Math.max(hardState.commit, applied),
     },
     cut: {
@@ -74,15 +76,15 @@ function initialRaftState(log: DurableLog, machine: Machine, slots: SlotTable): 
     },
     confState: slots.toSlots(machine.confState),
     applied,
-    // Right behind an installed snapshot the log is empty: it ends at its cut.
+    // Immediately after a snapshot installation, the log is empty and ends at its cut.
     entries: loadEntries(log, Math.max(log.firstIndex, Math.min(applied, log.lastIndex))),
   };
 }
 
 /**
- * The applied entry, everything behind it, and the last entry in any case, which tells raft where the
- * log ends. The term of the applied one is needed: whoever refuses a vote says how far it knows the log
- * to be committed, and without the term cannot. The rest stays on disk until a follower asks for it.
+ * Loads the entries from `from` to the end of the log. They include the last applied entry, because
+ * a vote rejection needs its term to report the commit index. Earlier entries stay on disk until a
+ * follower needs them.
  */
 function loadEntries(log: DurableLog, from: number): Entry[] {
   const entries: Entry[] = [];

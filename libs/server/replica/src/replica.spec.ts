@@ -43,7 +43,7 @@ function write(cluster: MiniCluster, key: string, value: string): void {
 }
 
 describe('one member', () => {
-  test('is born at revision 1, elects itself in term 2 and answers its first write at revision 2', () => {
+  test('starts at revision 1, elects itself in term 2 and writes revision 2', () => {
     const cluster = new MiniCluster({ members: 1, seed });
     const leader = leaderOf(cluster);
     expect(leader.running.term).toBe(2);
@@ -54,7 +54,7 @@ describe('one member', () => {
     expect(get(cluster, leader, 'a')).toBe('1');
   });
 
-  test('publishes itself and then knows its name and client URLs', () => {
+  test('publishes its name and client URLs', () => {
     const cluster = new MiniCluster({ members: 1, seed });
     const leader = leaderOf(cluster);
     cluster.until('it is published', () => leader.running.published);
@@ -64,7 +64,7 @@ describe('one member', () => {
     expect(leader.running.machine.clusterVersion).toBe('3.7.0');
   });
 
-  test('after a power loss every acknowledged write is there, flushed or not', () => {
+  test('retains every acknowledged write after a power loss, flushed or not', () => {
     const cluster = new MiniCluster({ members: 1, seed, flushIntervalMs: 300 });
     for (let round = 0; round < 6; round++) {
       for (let i = 0; i < 20; i++) write(cluster, `k${round}-${i}`, String(i));
@@ -76,7 +76,7 @@ describe('one member', () => {
     }
   });
 
-  test('a stop leaves a state that needs no replay', () => {
+  test('needs no replay after a clean shutdown', () => {
     const cluster = new MiniCluster({ members: 1, seed });
     write(cluster, 'a', '1');
     const member = leaderOf(cluster);
@@ -92,7 +92,7 @@ describe('one member', () => {
 });
 
 describe('three members', () => {
-  test('a write answered by the leader is read on every member after a read index', () => {
+  test('an acknowledged write is visible to a linearizable read on every member', () => {
     const cluster = new MiniCluster({ members: 3, seed });
     write(cluster, 'a', '1');
     for (const member of cluster.members) {
@@ -104,7 +104,7 @@ describe('three members', () => {
     }
   });
 
-  test('a follower forwards a write and answers it itself', () => {
+  test('a follower forwards a write and responds when it has applied it', () => {
     const cluster = new MiniCluster({ members: 3, seed });
     const leader = leaderOf(cluster);
     const follower = cluster.members.find((m) => m !== leader) as MiniMember;
@@ -114,7 +114,7 @@ describe('three members', () => {
     expect(answers[0]).toMatchObject({ ok: true, result: { ok: true } });
   });
 
-  test('a new leader takes over and loses nothing when the old one dies', () => {
+  test('no write is lost when the leader crashes', () => {
     const cluster = new MiniCluster({ members: 3, seed });
     for (let i = 0; i < 10; i++) write(cluster, `a${i}`, String(i));
     const old = leaderOf(cluster);
@@ -128,7 +128,7 @@ describe('three members', () => {
     cluster.until('the old one catches up', () => get(cluster, old, 'b') === '1');
   });
 
-  test('a write without quorum fails in time with a reason, and nothing is lost after', () => {
+  test('a write without a quorum times out, and writes succeed after the partition heals', () => {
     const cluster = new MiniCluster({ members: 3, seed });
     const leader = leaderOf(cluster);
     cluster.advance(3_000);
@@ -156,11 +156,11 @@ describe('three members', () => {
     cluster.crash(leader);
     cluster.network.cut.clear();
     cluster.until('the answer', () => answers.length > 0);
-    // Nobody opened the session, so the one application says so; what counts is that it came.
+    // The session was never opened, so this error shows that the entry was applied.
     expect(answers[0]).toMatchObject({ ok: true, result: { ok: false, code: 'session-unknown' } });
   });
 
-  test('leadership is handed over on request', () => {
+  test('leadership is transferred on request', () => {
     const cluster = new MiniCluster({ members: 3, seed });
     const old = leaderOf(cluster);
     write(cluster, 'a', '1');
@@ -171,7 +171,7 @@ describe('three members', () => {
     expect(old.running.leaderId).not.toBe(0n);
   });
 
-  test('a follower behind the cut log is caught up by a snapshot, then by entries', () => {
+  test('a follower behind the cut catches up through a snapshot and then through entries', () => {
     const cluster = new MiniCluster({
       members: 3,
       seed,
@@ -199,7 +199,7 @@ describe('three members', () => {
     cluster.until('it follows after a restart', () => get(cluster, follower, 'b') === '1');
   });
 
-  test('a restarted one publishes itself as soon as it knows a leader: clients wait for that', () => {
+  test('a restarted member publishes itself as soon as there is a leader', () => {
     const cluster = new MiniCluster({ members: 3, seed });
     const leader = leaderOf(cluster);
     const follower = cluster.members.find((m) => m !== leader) as MiniMember;

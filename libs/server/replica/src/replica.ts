@@ -34,20 +34,20 @@ import { type TransferPorts, bestTransferee, leaveSlowDisk, transferLeader } fro
 import type { Cancel, Proposal, ProposalResult, ReplicaDone } from './types.js';
 import type { GroupCancel, GroupDone, ReplicaView } from './types.js';
 
-/** How often deadlines of proposals and reads are looked at. */
+/** The interval between checks of proposal and read deadlines. */
 const EXPIRE_MS = 100;
-/** A leader whose disk is slow for so many seconds on end hands over. */
+/** A leader transfers leadership if its disk is slow for this many consecutive seconds. */
 const SLOW_DISK_SECONDS = 10;
 const NOTHING = (): void => undefined;
 
 /**
- * A member's loop: drives raft, log, state machine, watches and leases.
+ * The main loop of a member, which drives Raft, the log, the state machine, watches and leases.
  *
- * Everything that comes in (a message, a proposal, a completed disk write, time) changes raft and
- * asks for one `drain` in this turn; the drain takes what raft wants done, all at once: one log
- * write, one frame a peer. Completed writes come back as inputs.
+ * Every input (a message, a proposal, a completed write or a tick) updates Raft and schedules one
+ * drain. The drain processes all of Raft's output at once, with one log write and one frame per
+ * peer.
  *
- * Invariant: nothing that vouches for a write leaves before the write is durable.
+ * Invariant: votes and acknowledgements are sent only after the state they depend on is durable.
  */
 export class Replica implements ReplicaView {
   readonly clusterId: bigint;
@@ -136,7 +136,7 @@ export class Replica implements ReplicaView {
     this.#writer = new StateWriter(options, { ...ports, fatal }, this.machine.appliedIndex, {
       cutLimit: (wanted) => hold.limit(wanted),
       cut: () => this.#raft.logCut(this.#ports.log.cut.index, this.#ports.log.cut.term),
-      // Apply may have paused because the engine was too far behind.
+      // Applying may have paused because the engine was too far behind.
       batchDone: () => this.#apply.run(),
     });
     this.#drive = new RaftDrive(
@@ -230,7 +230,7 @@ export class Replica implements ReplicaView {
     return this.#proposer.size;
   }
 
-  /** The engine in use; a snapshot replaces it. */
+  /** The current engine. Installing a snapshot replaces it. */
   get engine(): Engine {
     return this.#writer.engine;
   }
@@ -240,7 +240,7 @@ export class Replica implements ReplicaView {
     return this.#raft;
   }
 
-  /** Messages from a peer whose hello was checked; `from` is its member id. */
+  /** Handles messages from a peer that has passed the handshake. `from` is its member ID. */
   receive(from: bigint, messages: readonly RaftMessage[]): void {
     if (this.#stopped || this.machine.isRemoved(from)) return;
     this.#tempo.heard(messages, this.nowMs);
@@ -250,7 +250,7 @@ export class Replica implements ReplicaView {
     this.#drive.wake();
   }
 
-  /** A peer cannot be reached at the moment, or can be again. */
+  /** Reports that a peer became unreachable or reachable. */
   peerState(id: bigint, isReachable: boolean): void {
     if (this.#stopped) return;
     const slot = this.slots.slotOf(id);
@@ -261,13 +261,15 @@ export class Replica implements ReplicaView {
     this.#drive.wake();
   }
 
-  /** When `poll` is due next, if `stirred` is not called before. */
+  /** Returns when `poll` is next due. `wake` is called if it becomes due earlier. */
   nextPollMs(stirred: () => void): number {
     const waiting = this.#proposer.size + this.#reads.size + this.#timers.length;
     return this.#tempo.nextMs(this.nowMs, waiting > 0, stirred);
   }
 
-  /** Time passes: call it when `nextPollMs` says, after sockets were read. */
+  /**
+   * Runs the timers. Call this at the time that `nextPollMs` returned, after reading the sockets.
+   */
   poll(): void {
     if (this.#stopped) return;
     const nowMs = this.nowMs;
@@ -281,7 +283,7 @@ export class Replica implements ReplicaView {
     this.#timers.poll(nowMs);
     this.watches.tick(nowMs);
     this.#writer.poll(nowMs);
-    // Clients wait for it.
+    // Checked on every poll, because the member serves no clients until it is published.
     const isDue = !this.published && this.leaderId !== 0n;
     if (isDue && this.#configuration.self) this.#publisher.poll(nowMs);
     if (nowMs >= this.#expireMs) {
@@ -292,7 +294,8 @@ export class Replica implements ReplicaView {
       this.#proposer.proposeWaiting();
       reportGauges(this.#ports.probe, this, this.#proposer.size);
     }
-    // Raft may follow another since this turn's messages: no expiry may bear the next leader's term.
+    // Raft may have stepped down since the last drain. An expiry must never carry the next leader's
+    // term.
     if (this.isLeader && this.#raft.isLeader) {
       if (this.machine.appliedTerm === this.term) this.#duties.poll(nowMs, this.term);
       if (this.#slowDisk.poll(nowMs)) {
@@ -379,7 +382,9 @@ export class Replica implements ReplicaView {
     this.#writer.space.free(done);
   }
 
-  /** Before a stop: hands leadership to the member that is furthest, if we have it. */
+  /**
+   * Transfers leadership, if this member has it, to the most up-to-date voter before a shutdown.
+   */
   handOver(timeoutMs: number, done: () => void): void {
     const ports = this.#transferPorts();
     const to = bestTransferee(ports);
@@ -388,7 +393,7 @@ export class Replica implements ReplicaView {
     this.#drive.drain();
   }
 
-  /** Fails what is pending, makes the state durable, closes log and engine. */
+  /** Fails pending requests, flushes the state and closes the log. */
   stop(done: () => void): void {
     if (this.#failed) return done();
     assert(!this.#stopped, 'stop: once');
@@ -400,7 +405,6 @@ export class Replica implements ReplicaView {
     this.#writer.drain(() => this.#ports.log.close(() => done()));
   }
 
-  /** A proposal of the member itself, with etcd's request timeout. */
   #own(p: Proposal, done: (result: ProposalResult) => void): void {
     this.#proposer.proposeOwn(p, 5_000 + 2 * this.electionMs, done);
   }
@@ -480,7 +484,7 @@ export class Replica implements ReplicaView {
     this.#waiters.applied(this.machine.appliedIndex);
   }
 
-  /** True once the cluster knows this member's name and client URLs: it may serve. */
+  /** Whether this member's name and client URLs are published, after which it may serve clients. */
   get published(): boolean {
     return this.#publisher.done;
   }

@@ -1,7 +1,7 @@
 import type { Probe } from '@conclave/base';
 import type { ReplicaView } from './types.js';
 
-/** What is read off a member ten times a second. */
+/** Updates the member's gauges. Called ten times per second. */
 export function reportGauges(probe: Probe, replica: ReplicaView, pendingProposals: number): void {
   probe.gauge('etcd_server_has_leader', replica.leaderId === 0n ? 0 : 1);
   probe.gauge('etcd_server_is_leader', replica.isLeader ? 1 : 0);
@@ -11,7 +11,7 @@ export function reportGauges(probe: Probe, replica: ReplicaView, pendingProposal
   probe.gauge('etcd_server_proposals_pending', pendingProposals);
 }
 
-/** A write to the log took long: whoever waits for a quorum with this member waited as long. */
+/** Logs etcd's warning for a slow log write. */
 export function reportSlowSync(probe: Probe, tookMs: number, expectedMs: number): void {
   probe.log('warn', 'slow fdatasync', {
     took: `${(tookMs / 1_000).toFixed(3)}s`,
@@ -19,14 +19,14 @@ export function reportSlowSync(probe: Probe, tookMs: number, expectedMs: number)
   });
 }
 
-/** A leader's loop was held up: heartbeats are late, and followers may soon look for another. */
+/** Logs etcd's warning that the leader's event loop stalled and delayed its heartbeats. */
 export function reportLateHeartbeat(
   probe: Probe,
   { machine }: ReplicaView,
   tickMs: number,
   stalledMs: number,
 ): void {
-  // One that is alone sends none.
+  // A single member sends no heartbeats.
   if (stalledMs === 0 || machine.members.length < 2) return;
   probe.count('etcd_server_heartbeat_send_failures_total');
   const why = 'took too long, leader is overloaded likely from slow disk';

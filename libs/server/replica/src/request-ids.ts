@@ -2,20 +2,20 @@ import { Random, assert } from '@conclave/base';
 
 const LOW_MAX = 0x1_0000_0000_0000;
 
-/** What makes one run of a member differ from its others, and from those of other members. */
+/** The values that distinguish one run of a member from all other runs and members. */
 export interface RunOfMember {
   readonly memberId: bigint;
   readonly incarnation: bigint;
-  /** Chance, drawn anew at every start. */
+  /** A random value that is chosen at every start. */
   readonly seed: number;
   readonly wallMs: number;
 }
 
 /**
- * Numbers for requests, unlike any other of the cluster that may still be under way: 16 bits of the member
- * id, and 48 bits counted from a random place. A number that an earlier run gave to an entry which
- * is applied only now would answer the wrong proposal, so uniqueness must not hang on a clock that may be set
- * back (etcd's numbers do): two runs come near each other with a chance of 1 in 2^32 at most.
+ * Generates request IDs that are unique in the cluster: 16 bits of the member ID, and a 48-bit
+ * counter with a random start. An entry from an earlier run with the same ID would complete the
+ * wrong proposal. Unlike etcd's IDs, these therefore do not rely on the clock, which may be set
+ * back. The ranges of two runs overlap with a probability of at most 2^-32.
  */
 export class RequestIds {
   readonly #prefix: bigint;
@@ -33,7 +33,7 @@ export class RequestIds {
     this.#low = random.uint32() * 0x1_0000 + random.below(0x1_0000);
   }
 
-  /** Never 0n. */
+  /** Never returns 0n. */
   next(): bigint {
     this.#low = this.#low + 1 < LOW_MAX ? this.#low + 1 : 1;
     return this.#prefix | BigInt(this.#low);

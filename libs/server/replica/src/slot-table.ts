@@ -3,14 +3,14 @@ import type { Slot, SlotConfState, SlotSnapshotMeta } from '@conclave/raft';
 import type { ConfState, RaftMessage } from '@conclave/wire';
 
 /**
- * Member ids (64 bits) to slots (small numbers) and back. Inside raft a member is a slot; on disk and
- * on the wire it is its id. Slots are this process' own affair and are never stored.
+ * Maps 64-bit member IDs to the small integers (slots) that Raft uses. Slots are local to this
+ * process, and are never stored or sent.
  *
- * Invariant: a slot, once given, stays with its id for the life of the process.
+ * Invariant: a slot is never reassigned.
  */
 export class SlotTable {
   readonly #slots = new Map<bigint, Slot>();
-  /** Index 0 is nobody. */
+  /** Slot 0 means no member. */
   readonly #ids: bigint[] = [0n];
 
   slotOf(id: bigint): Slot {
@@ -27,7 +27,7 @@ export class SlotTable {
     return assertDefined(this.#ids[slot], 'SlotTable: a slot that was given out');
   }
 
-  /** The snapshot that a message tells of, with slots for ids. */
+  /** Returns a message's snapshot metadata with slots instead of member IDs. */
   snapshotOf({ snapshot }: RaftMessage): SlotSnapshotMeta | null {
     return snapshot && { ...snapshot, confState: this.toSlots(snapshot.confState) };
   }

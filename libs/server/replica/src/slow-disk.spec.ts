@@ -1,6 +1,6 @@
 import { SlowDisk } from './slow-disk.js';
 
-/** Seconds until it says so, `null` if it does not within `seconds`. */
+/** Returns the seconds until the detector triggers, or null if it does not within `seconds`. */
 function told(disk: SlowDisk, fromMs: number, seconds: number, writeMs: readonly number[]) {
   for (let s = 0; s < seconds; s++) {
     for (const ms of writeMs) disk.wrote(ms);
@@ -11,7 +11,7 @@ function told(disk: SlowDisk, fromMs: number, seconds: number, writeMs: readonly
 
 const OPTIONS = { limitMs: 100, windows: 10 };
 
-test('ten seconds of slow writes on end hand leadership over, nine do not', () => {
+test('triggers after ten consecutive seconds of slow writes, but not nine', () => {
   expect(told(new SlowDisk(OPTIONS), 0, 20, [200, 150])).toBe(9);
   const disk = new SlowDisk(OPTIONS);
   expect(told(disk, 0, 9, [200])).toBeNull();
@@ -19,22 +19,22 @@ test('ten seconds of slow writes on end hand leadership over, nine do not', () =
   expect(told(disk, 10_000, 9, [200])).toBeNull();
 });
 
-test('one slow write in a hundred is no reason, two are', () => {
+test('triggers on 2% slow writes, but not 1%', () => {
   const fast = new Array<number>(99).fill(1);
   expect(told(new SlowDisk(OPTIONS), 0, 30, [...fast, 500])).toBeNull();
   expect(told(new SlowDisk(OPTIONS), 0, 30, [...fast, 500, 500])).toBe(9);
 });
 
-test('a disk that has nothing to write is not slow', () => {
+test('does not trigger on an idle disk', () => {
   expect(told(new SlowDisk(OPTIONS), 0, 60, [])).toBeNull();
 });
 
-test('leadership does not go round where all disks are slow: each time it is kept longer', () => {
+test('backs off exponentially while the disk stays slow', () => {
   const disk = new SlowDisk(OPTIONS);
   expect(told(disk, 0, 20, [200])).toBe(9);
   expect(told(disk, 10_000, 500, [200])).toBe(59);
   expect(told(disk, 70_000, 500, [200])).toBe(119);
-  // Healthy for as long as it takes to be called slow: the first pause again, once the last is over.
+  // A healthy period resets the backoff to one minute.
   expect(told(disk, 190_000, 300, [1])).toBeNull();
   expect(told(disk, 490_000, 500, [200])).toBe(9);
   expect(told(disk, 500_000, 500, [200])).toBe(59);

@@ -4,22 +4,20 @@ const WINDOW_MS = 1_000;
 const FIRST_PAUSE_MS = 60_000;
 const PAUSE_MAX_MS = 3_600_000;
 
-/** When a disk is slow. */
 export interface SlowDiskOptions {
-  /** A write that takes longer is slow: the heartbeat interval. */
+  /** A write that takes longer than this is slow. Usually the heartbeat interval. */
   readonly limitMs: number;
-  /** So many seconds on end more than one write in a hundred is slow. */
+  /** The number of consecutive seconds in which more than 1% of the writes must be slow. */
   readonly windows: number;
 }
 
 /**
- * Says when the disk of a leader is so slow that another one should lead: for ten
- * seconds on end the 99th percentile of its log writes is above the heartbeat interval. A second without
- * a write, or with fast ones, begins anew.
+ * Detects that the leader's disk is slow enough to transfer leadership: the p99 latency of its log
+ * writes exceeds the limit in `windows` consecutive seconds. A second without slow writes resets
+ * the count.
  *
- * Where all disks are slow leadership must not go round: after each handing over this member keeps
- * what it gets for a minute, then for two, up to an hour; a healthy stretch as long as a slow one
- * forgets that.
+ * If all disks are slow, leadership must not circulate. After each transfer, the detector therefore
+ * backs off for one minute, doubling up to an hour. `windows` healthy seconds reset the backoff.
  */
 export class SlowDisk {
   readonly #options: SlowDiskOptions;
@@ -36,13 +34,15 @@ export class SlowDisk {
     this.#options = options;
   }
 
-  /** A write of the log became durable after `ms`. */
+  /** Records the duration of a log write. */
   wrote(ms: number): void {
     this.#writes++;
     if (ms > this.#options.limitMs) this.#slowWrites++;
   }
 
-  /** Called as time passes, on the leader. True: leadership should go; told once. */
+  /**
+   * Call this periodically on the leader. Returns true once when leadership should be transferred.
+   */
   poll(nowMs: number): boolean {
     if (nowMs < this.#windowEndMs) return false;
     this.#windowEndMs = nowMs + WINDOW_MS;
@@ -60,7 +60,7 @@ export class SlowDisk {
     return true;
   }
 
-  /** Not the leader (any more): what was seen does not count. */
+  /** Discards the samples when this member stops leading. */
   reset(): void {
     this.#writes = 0;
     this.#slowWrites = 0;

@@ -4,8 +4,8 @@ import { MiniCluster } from './testing/mini-cluster.js';
 import type { MiniMember } from './testing/mini-cluster.js';
 
 /**
- * A member that fell behind the log gets a snapshot, and dies at some point of installing it. All runs
- * with one seed are the same up to the crash, so counting tasks names every point there is.
+ * A lagging member receives a snapshot and crashes while installing it. Runs with the same seed are
+ * identical up to the crash, so counting tasks enumerates every crash point.
  */
 const FIELD_PUT = 4;
 const FIELD_GRANT = 8;
@@ -34,7 +34,7 @@ function put(cluster: MiniCluster, key: string, value: string): void {
   propose(cluster, FIELD_PUT, PutRequest.encode(request));
 }
 
-/** Three members; one is down while the log is cut behind its end, and has just been started again. */
+/** Three members, one of which has just restarted after the log was cut beyond its last entry. */
 function behind(salt = 0): Behind {
   const options = { members: 3, catchUpEntries: 3, snapshotCount: 5, flushIntervalMs: 60 };
   const cluster = new MiniCluster({ ...options, seed });
@@ -44,7 +44,7 @@ function behind(salt = 0): Behind {
   cluster.until('it is published', () => follower.running.published);
   cluster.advance(100);
   cluster.crash(follower);
-  // Until the leader takes it for away: before, it would keep its entries.
+  // Wait until the leader considers the member inactive and stops retaining entries for it.
   cluster.advance(2_500);
   // LeaseGrantRequest { TTL: 600, ID: 5 }.
   propose(cluster, FIELD_GRANT, Uint8Array.of(0x08, 0xd8, 0x04, 0x10, 0x05));
@@ -56,7 +56,7 @@ function behind(salt = 0): Behind {
   return { cluster, follower, old };
 }
 
-/** Equal in everything that is replicated, and going on. */
+/** Expects that the cluster accepts writes and that all members have the same state. */
 function expectWell({ cluster, follower }: Behind): void {
   put(cluster, 'after', '1');
   const leader = cluster.leader as MiniMember;
@@ -76,17 +76,17 @@ function expectWell({ cluster, follower }: Behind): void {
   expect([leader.engine.openSnapshots, follower.engine.openSnapshots]).toEqual([0, 0]);
 }
 
-test('an install ends with the old state gone, nothing held, everything equal', () => {
+test('an installation deletes the old state, releases all snapshots and yields an equal state', () => {
   const world = behind();
   world.cluster.until('it is installed', () => world.follower.lines.includes('applied snapshot'));
   expect(world.follower.current.stateNumber).toBe(world.old + 1);
   expectWell(world);
 });
 
-test('a crash after any task of an install loses nothing: the member catches up again', () => {
+test('a member catches up after a crash at any point of an installation', () => {
   const outcomes = new Map<string, number>();
   let points = 0;
-  // Odd and even: chance decides what a crash leaves of a switch, a write, a file under way.
+  // Each point runs twice, because the effect of a crash on operations in flight is random.
   for (let at = 0; ; at++) {
     const point = at >> 1;
     const world = behind(at);
@@ -123,7 +123,7 @@ test('a crash after any task of an install loses nothing: the member catches up 
   expect(points).toBeGreaterThan(20);
 });
 
-test('a crash in the middle of receiving: what was flushed is not sent again', () => {
+test('a transfer resumes from the flushed data after a crash', () => {
   const { cluster, follower } = behind();
   let flushes = 0;
   cluster.afterTask = () => {
@@ -143,7 +143,7 @@ test('a crash in the middle of receiving: what was flushed is not sent again', (
   expect(follower.current.stateNumber).toBe(half);
 });
 
-test('a stop in the middle of receiving keeps what was flushed, and closes it', () => {
+test('a shutdown during a transfer closes and retains the partial state', () => {
   const { cluster, follower } = behind();
   let closed = false;
   let stopped = false;
@@ -161,9 +161,9 @@ test('a stop in the middle of receiving keeps what was flushed, and closes it', 
   cluster.until('it is installed', () => follower.lines.includes('applied snapshot'));
 });
 
-test('a member that becomes the receiver lets go of the snapshots it was sending', () => {
+test('a member that installs a snapshot releases the snapshots that it was sending', () => {
   const { cluster, follower } = behind();
-  // As if it had led: somebody is still reading its old state.
+  // Simulate a former leader that is still sending its old state.
   const engine = follower.engine;
   let sent: unknown;
   follower.snapshots?.send(99n, (meta) => (sent = meta));
@@ -173,7 +173,7 @@ test('a member that becomes the receiver lets go of the snapshots it was sending
   expect(follower.directory.numbers).toEqual([follower.current.stateNumber]);
 });
 
-test('the log is not cut behind a snapshot on its way: one is enough, however slow and under load', () => {
+test('the log is not cut beyond a snapshot in flight, so one slow transfer suffices under load', () => {
   const world = behind();
   const { cluster, follower } = world;
   cluster.network.slowFrames = [];

@@ -5,13 +5,13 @@ import type { ApplyLoop } from './apply-loop.js';
 import type { ReceivedState, ReplicaPorts } from './options.js';
 import type { StateWriter } from './state-writer.js';
 
-/** `failed`: the member cannot go on; `missing`: the old state goes on. */
+/** `failed` is fatal. After `missing`, the member continues with its old state. */
 export type SwitchOutcome = 'installed' | 'missing' | { readonly failed: string };
 
 /**
- * Replaces the whole state by a received snapshot: lets what is in flight end, starts the log over
- * behind it, switches `member/current` (the one step that counts), and loads the new state. While it
- * runs nothing is applied or appended.
+ * Replaces the state with a received snapshot. It waits for the writes in flight, resets the log,
+ * switches `member/current` (the atomic commit point) and loads the new state. No entries are
+ * applied or appended meanwhile.
  */
 export class SnapshotSwitch {
   readonly #ports: ReplicaPorts;
@@ -53,7 +53,7 @@ export class SnapshotSwitch {
     else this.#whenAppended = install;
   }
 
-  /** The last append in flight has ended. */
+  /** Call this when the last append in flight has completed. */
   appendsDone(): void {
     const install = this.#whenAppended;
     this.#whenAppended = null;
@@ -93,7 +93,7 @@ export class SnapshotSwitch {
     );
   }
 
-  /** In its own time: whoever still reads a snapshot of the old engine must let go of it first. */
+  /** Closes and deletes the old state in the background, once all its readers have released it. */
   #dispose(engine: Engine, stateNumber: number): void {
     const report = (failure: DiskFailure | null): void => {
       if (!failure) return;

@@ -45,13 +45,13 @@ class Store {
     this.write(RequestField.COMPACTION, CompactionRequest.encode(request));
   }
 
-  /** How often each member gave space back. */
+  /** How many times each member has reclaimed space. */
   get times(): number[] {
     return this.cluster.members.map((m) => m.lines.filter((line) => line === GAVE_BACK).length);
   }
 }
 
-test('every member gives the space of deleted keys back by itself, soon after a compaction', () => {
+test('every member reclaims the space of deleted keys soon after a compaction', () => {
   const store = new Store({ members: 3 });
   for (let i = 0; i < 10; i++) store.put(`k${i}`);
   store.delete('k', 'l');
@@ -65,7 +65,7 @@ test('every member gives the space of deleted keys back by itself, soon after a 
   }
 });
 
-test('a compaction that dropped little waits for its turn, or until someone asks', () => {
+test('reclaiming after a small compaction is rate limited unless it is requested', () => {
   const store = new Store({ members: 1 });
   for (let i = 0; i < 200; i++) store.put(`k${i}`);
   for (const key of ['k0', 'k1']) {
@@ -73,7 +73,7 @@ test('a compaction that dropped little waits for its turn, or until someone asks
     store.compact();
     store.cluster.advance(500);
   }
-  // The first one in a long time needs not wait; 2 MB are rewritten every two seconds at most.
+  // The first reclaim is not delayed. After that, 2 MB can be rewritten every two seconds.
   expect(store.times).toEqual([1]);
   store.cluster.advance(3_000);
   expect(store.times).toEqual([2]);
@@ -85,7 +85,7 @@ test('a compaction that dropped little waits for its turn, or until someone asks
   expect(store.times).toEqual([3]);
 });
 
-test('near the quota nothing waits, also what an earlier life of the member left', () => {
+test('near the quota, space is reclaimed immediately, including after a restart', () => {
   const store = new Store({ members: 1, quotaBytes: 30 * VALUE_BYTES });
   for (let i = 0; i < 25; i++) store.put(`k${i}`);
   store.delete('k', 'l');

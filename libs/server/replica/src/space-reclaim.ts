@@ -1,39 +1,38 @@
 import type { Clock, Engine, Probe } from '@conclave/base';
 import type { Machine } from '@conclave/statemachine';
 
-/** Of the quota: from there on every compaction's space is given back at once. */
+/** Above this fraction of the quota, space is reclaimed immediately after every compaction. */
 const NEAR_QUOTA = 0.75;
-/** Bytes of state rewritten a second, on average, for compactions that dropped little. */
+/** The average rewrite rate for compactions that dropped few versions. */
 const REWRITE_BYTES_PER_SECOND = 1024 * 1024;
-/** Who waits for `free`; more are not made to wait. */
+/** Maximum callers waiting in `free`. Further ones are called back immediately. */
 const WAITING_MAX = 1_000;
 
 export interface SpaceReclaimPorts {
   readonly machine: Machine;
   readonly clock: Clock;
   readonly probe: Probe;
-  /** The engine failed: the member cannot go on. */
+  /** Called on a fatal engine failure. */
   readonly failed: (message: string) => void;
 }
 
 /**
- * Gives back the disk space that compactions free, while the member serves.
+ * Reclaims the disk space that compactions free, while the member keeps serving.
  *
- * What a compaction drops is deleted at once, but its bytes stay in the engine's tables until these are
- * rewritten, which costs as much as what lives in them. So that is done at once where it pays: when half as
- * many versions were dropped as there are keys, or when the quota is near. Otherwise it waits, so that on
- * average few bytes are rewritten a second.
+ * Deleted rows stay in the engine's tables until those are rewritten, at a cost proportional to the
+ * live data. The rewrite runs immediately if the dropped versions number at least half the keys, or
+ * if the quota is near. Otherwise it is rate limited.
  */
 export class SpaceReclaim {
   readonly #ports: SpaceReclaimPorts;
   readonly #quotaBytes: number;
   #engine: Engine;
-  /** A compaction is awaited whose rows are not all deleted yet. */
+  /** Whether a compaction is still deleting rows. */
   #awaiting = false;
-  /** Rows were deleted whose space was not given back. */
+  /** Whether there are deleted rows whose space has not been reclaimed. */
   #isDue = false;
   #running = false;
-  /** `store.droppedVersions` when the last reclaim began. */
+  /** `store.droppedVersions` when the last reclaim started. */
   #dropped = 0;
   #restUntilMs = Number.NEGATIVE_INFINITY;
   #waiting: (() => void)[] = [];
@@ -49,7 +48,7 @@ export class SpaceReclaim {
     return this.#awaiting || this.#isDue || this.#running;
   }
 
-  /** A compaction was applied, or there is one in a state that was loaded. */
+  /** Call this after a compaction was applied or a state was loaded. */
   compacted(): void {
     const { store } = this.#ports.machine;
     const revision = store.compactRevision;
@@ -62,13 +61,13 @@ export class SpaceReclaim {
     });
   }
 
-  /** A snapshot replaced the engine. */
+  /** Call this after a snapshot replaced the engine. */
   attach(engine: Engine): void {
     this.#engine = engine;
     this.compacted();
   }
 
-  /** `done` once all is given back that compactions free; now, if there is nothing. */
+  /** Reclaims pending space without the rate limit, and then calls `done`. */
   free(done: () => void): void {
     if (this.#isPending && this.#waiting.length < WAITING_MAX) this.#waiting.push(done);
     else done();

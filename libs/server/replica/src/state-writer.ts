@@ -4,26 +4,25 @@ import type { Machine } from '@conclave/statemachine';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
 import { SpaceReclaim } from './space-reclaim.js';
 
-/** Applied bytes that start a batch at once; less waits until the last one began so long ago. */
+/** A batch starts once this many bytes are pending, or this long after the last periodic one. */
 const BATCH_BYTES = 256 * 1024;
 const BATCH_MS = 50;
 
 export interface StateWriterEvents {
-  /** How far the log may be cut, when it is to be cut so far. */
+  /** Returns the index, at most `wanted`, up to which the log may be cut. */
   cutLimit(wanted: Index): Index;
-  /** The log was cut. */
+  /** Called after the log was cut. */
   cut(): void;
   batchDone(): void;
 }
 
 /**
- * Carries what was applied into the engine, and cuts the log behind it.
+ * Writes applied changes to the engine, and cuts the log once they are flushed.
  *
- * One batch is in flight; what is applied meanwhile forms the next. Nobody waits for a batch, so a small
- * one waits for company: a batch costs the same whether it holds one write or a hundred. A finished
- * batch is not durable: the engine's own WAL is never trusted. A flush is asked for every `flushBytes`
- * or `flushIntervalMs`, and the log is cut only behind the applied index noted before a flush that has
- * returned, and not where another member will go on (`LogHold`).
+ * One batch is in flight at a time. No request waits for a batch, so small ones are delayed to
+ * amortize the fixed cost. A completed batch is not durable, because the engine's WAL is not relied
+ * on. The engine is flushed every `flushBytes` or `flushIntervalMs`. The log is cut only up to the
+ * index that was written before a completed flush, and only as far as `LogRetention` allows.
  *
  * Invariant: cut <= flushed <= written <= applied.
  */
@@ -31,7 +30,6 @@ export class StateWriter {
   readonly #options: ReplicaOptions;
   readonly #ports: Pick<ReplicaPorts, 'machine' | 'probe' | 'fatal' | 'clock'>;
   readonly #events: StateWriterEvents;
-  /** Frees what compactions delete from the same engine. */
   readonly space: SpaceReclaim;
   #engine: Engine;
   readonly #log: DurableLog;
@@ -41,7 +39,7 @@ export class StateWriter {
   #stopped = false;
   #bytesSinceFlush = 0;
   #changedMs: number | null = null;
-  /** When `poll` last looked for something to write. */
+  /** When `poll` last tried to start a batch. */
   #kickedMs = Number.NEGATIVE_INFINITY;
   #written: Index;
   #flushed: Index;
@@ -78,7 +76,7 @@ export class StateWriter {
     return this.#ports.machine;
   }
 
-  /** Something was applied: starts a batch if that is worth one by now. */
+  /** Starts a batch if enough applied bytes are pending. */
   offer(): void {
     if (this.machine.overlayBytes >= BATCH_BYTES) this.kick();
   }
@@ -102,7 +100,7 @@ export class StateWriter {
       }
       this.#writing = false;
       this.#written = appliedIndex;
-      // A flush that began meanwhile does not cover this batch.
+      // A flush that started during this batch does not cover it.
       this.#changedMs ??= startMs;
       this.#bytesSinceFlush += bytes;
       const seconds = (this.#ports.clock.monotonicMs() - startMs) / 1_000;
@@ -115,7 +113,7 @@ export class StateWriter {
     });
   }
 
-  /** Time passes: what waits becomes a batch, and a flush follows when the last one is long ago. */
+  /** Starts a batch or a flush if its interval has passed. */
   poll(nowMs: number): void {
     if (nowMs - this.#kickedMs >= BATCH_MS) {
       this.#kickedMs = nowMs;
@@ -146,9 +144,9 @@ export class StateWriter {
     });
   }
 
-  /** Writes and flushes all that is left, then calls `done`; for a stop. */
+  /** Writes and flushes all remaining changes for a shutdown, then calls `done`. */
   drain(done: () => void): void {
-    // Once for the batch in flight, once for what was applied meanwhile.
+    // Wait for the batch in flight, then for one with the changes applied meanwhile.
     this.#whenIdle(() => {
       this.kick();
       this.#whenIdle(() => {
@@ -158,13 +156,13 @@ export class StateWriter {
     });
   }
 
-  /** Lets what is in flight end and starts nothing more: before a snapshot replaces the state. */
+  /** Stops starting work and waits for the work in flight, before a snapshot replaces the state. */
   pause(done: () => void): void {
     this.#stopped = true;
     this.#whenIdle(done);
   }
 
-  /** A snapshot replaced the engine and started the log over. */
+  /** Resumes with the engine of an installed snapshot. */
   resume(engine: Engine, applied: Index): void {
     this.#engine = engine;
     this.#stopped = false;

@@ -4,7 +4,7 @@ import { Timeline } from './timeline.js';
 
 const TICK_MS = 100;
 
-/** A member whose Raft can do without `restTicks` and counts those it gets. */
+/** A scheduler with a fake Raft node that has fixed `idleTicks` and counts its ticks. */
 class Stage {
   readonly raft = {
     isLeader: false,
@@ -27,7 +27,7 @@ class Stage {
     return this.tempo.nextMs(nowMs, isWaiting, () => void this.woken++);
   }
 
-  /** Ticks that are given out at `nowMs`. */
+  /** Returns the number of ticks delivered at `nowMs`. */
   pass(nowMs: number): number {
     const before = this.raft.ticks;
     this.tempo.pass(nowMs);
@@ -44,32 +44,32 @@ class Stage {
   }
 }
 
-/** At rest since 1,000 ms; its last tick was then. */
+/** A member that became idle at 1,000 ms, the time of its last tick. */
 function resting(isLeader: boolean, restTicks: number): Stage {
   const stage = new Stage(isLeader, restTicks);
   for (let nowMs = TICK_MS; nowMs <= 1_000; nowMs += TICK_MS) stage.pass(nowMs);
   return stage;
 }
 
-test('time passes every 10 ms for a second after something happened, then as seldom as may be', () => {
+test('polls every 10 ms for one second after activity, then as rarely as Raft allows', () => {
   const stage = resting(true, 2.5);
   expect(stage.next(990)).toBe(1_000);
   expect(stage.next(1_000)).toBe(1_250);
 });
 
-test('a member at rest of whom somebody waits for an answer has every tick', () => {
+test('polls on every tick while requests are pending', () => {
   const stage = resting(true, 2.5);
   expect(stage.next(1_030, true)).toBe(1_100);
   expect(stage.pass(1_250)).toBe(1);
 });
 
-test('ticks that were slept over are given out together', () => {
+test('delivers the ticks of a sleep together', () => {
   const stage = resting(true, 2.5);
   expect(stage.pass(stage.next(1_000))).toBe(2);
   expect(stage.pass(stage.next(1_250))).toBe(3);
 });
 
-test('a member at rest that gets something to do is woken, once', () => {
+test('wakes an idle member once on activity', () => {
   const stage = resting(true, 2.5);
   stage.next(1_000);
   stage.tempo.stir(1_001);
@@ -78,14 +78,14 @@ test('a member at rest that gets something to do is woken, once', () => {
   expect(stage.next(1_002)).toBe(1_012);
 });
 
-test('a rest that is cut short is not reported as a stall', () => {
+test('does not report an interrupted sleep as a stall', () => {
   const stage = resting(true, 2.5);
   stage.next(1_000);
   stage.tempo.stir(1_240);
   expect(stage.tempo.pass(stage.next(1_240))).toBe(0);
 });
 
-test('heartbeats do not wake a follower at rest, and all else does', () => {
+test('wakes an idle follower on any message except a heartbeat', () => {
   const stage = resting(false, 7);
   stage.next(1_000);
   stage.hear(1_100, MessageType.HEARTBEAT);
@@ -94,7 +94,7 @@ test('heartbeats do not wake a follower at rest, and all else does', () => {
   expect(stage.woken).toBe(1);
 });
 
-test('what a follower slept over has passed before a message counts', () => {
+test("delivers a sleeping follower's ticks before a message", () => {
   const stage = resting(false, 7);
   stage.next(1_000);
   expect(stage.hear(1_250, MessageType.HEARTBEAT)).toBe(2);
@@ -102,21 +102,21 @@ test('what a follower slept over has passed before a message counts', () => {
   expect(stage.pass(1_700)).toBe(2);
 });
 
-test('a follower that has an eye on time is given no tick by a message, or it could overlook its leader', () => {
+test('delivers no tick before a message to a follower that polls on every tick', () => {
   const stage = resting(false, 1);
   stage.next(1_000);
   expect(stage.hear(1_130, MessageType.HEARTBEAT)).toBe(0);
   expect(stage.pass(1_130)).toBe(1);
 });
 
-test('answers to a leader are no ticks: its heartbeats are as regular as time', () => {
+test('delivers no ticks to a leader on responses', () => {
   const stage = resting(true, 2.5);
   stage.next(1_000);
   expect(stage.hear(1_120, MessageType.HEARTBEAT_RESPONSE)).toBe(0);
   expect(stage.woken).toBe(0);
 });
 
-test('after a stall no more ticks are due than were to be slept over, and it is told', () => {
+test('reports a stall and delivers at most the planned ticks', () => {
   const stage = resting(true, 2.5);
   expect(stage.tempo.pass(5_000)).toBe(3_800);
   expect(stage.raft.ticks).toBe(11);
@@ -127,15 +127,18 @@ test('after a stall no more ticks are due than were to be slept over, and it is 
   expect(stage.pass(20_000)).toBe(3);
 });
 
-test.each([1, 2.5, 7])('a member that wakes when it was to has a tick, rest: %p', (restTicks) => {
-  // Sums of such numbers are rounded, and never the same way twice.
-  for (let beginMs = 0.1; beginMs < 50; beginMs += 0.1) {
-    const stage = new Stage(true, restTicks, beginMs);
-    let nowMs = beginMs + 1_000.3;
-    stage.pass(nowMs);
-    for (let n = 0; n < 10; n++) {
-      nowMs = stage.next(nowMs);
-      expect(stage.pass(nowMs)).toBeGreaterThan(0);
+test.each([1, 2.5, 7])(
+  'delivers a tick at every scheduled poll with %p idle ticks',
+  (restTicks) => {
+    // Fractional times exercise floating-point rounding.
+    for (let beginMs = 0.1; beginMs < 50; beginMs += 0.1) {
+      const stage = new Stage(true, restTicks, beginMs);
+      let nowMs = beginMs + 1_000.3;
+      stage.pass(nowMs);
+      for (let n = 0; n < 10; n++) {
+        nowMs = stage.next(nowMs);
+        expect(stage.pass(nowMs)).toBeGreaterThan(0);
+      }
     }
-  }
-});
+  },
+);

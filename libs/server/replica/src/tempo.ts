@@ -1,6 +1,7 @@
 /**
- * How time passes for a member: every 10 ms while it has something to do, and as seldom as Raft allows
- * once nothing was written, read or put off for a second. A member at rest costs what its wake-ups cost.
+ * Schedules a member's polls and Raft ticks. An active member polls every 10 ms. After one second
+ * without activity it polls as rarely as Raft allows, because wake-ups dominate an idle member's
+ * CPU use.
  */
 import type { RawNode } from '@conclave/raft';
 import { MessageType, type RaftMessage } from '@conclave/wire';
@@ -16,7 +17,7 @@ export class Tempo {
   #lastTickMs: number;
   #stirredMs: number;
   #atRest = false;
-  /** What is left of the ticks that were to be slept over. */
+  /** The ticks that remain of the current planned sleep. */
   #restTicks = 0;
   #stirred: () => void = () => undefined;
 
@@ -34,13 +35,14 @@ export class Tempo {
   }
 
   /**
-   * Time has passed: gives Raft the ticks that are due, but no more than one, or than were to be slept over,
-   * for a stall of ours is no silence of the others. Answers how long that stall was; 0: none.
+   * Delivers the ticks that are due, but at most one or as many as the planned sleep, so that a
+   * local stall is not mistaken for unresponsive peers. Returns the length of such a stall, or 0.
    */
   pass(nowMs: number): number {
     const ticksMax = Math.max(1, this.#restTicks);
     let ticks = 0;
-    // In the words of `nextMs`: rounded otherwise, a tick could be due and not come, for ever.
+    // Use the same expression as `nextMs`. With different rounding, a due tick might never be
+    // delivered.
     for (; ticks < ticksMax && nowMs >= this.#lastTickMs + this.#tickMs; ticks++) {
       this.#lastTickMs += this.#tickMs;
     }
@@ -51,7 +53,7 @@ export class Tempo {
     return stalledMs;
   }
 
-  /** Something began that time matters to. */
+  /** Records activity, and wakes the member if it is idle. */
   stir(nowMs: number): void {
     this.#stirredMs = nowMs;
     if (!this.#atRest) return;
@@ -60,8 +62,8 @@ export class Tempo {
   }
 
   /**
-   * Messages of another member came, and are given to Raft next. What a follower slept over was before
-   * them; a leader's time is not moved by answers, or its heartbeats would follow them.
+   * Call this before passing messages to Raft. A sleeping follower first receives the ticks that
+   * preceded them. A leader does not, or responses would shift the timing of its heartbeats.
    */
   heard(messages: readonly RaftMessage[], nowMs: number): void {
     if (this.#restTicks > 1 && !this.#raft.isLeader) this.pass(nowMs);
@@ -69,14 +71,14 @@ export class Tempo {
   }
 
   /**
-   * When time must pass next, with somebody `waiting` for it or not; `stirred` is called if a member at rest
-   * gets something to do before.
+   * Returns the time of the next poll. `isWaiting`: requests or timers are pending. `wake` is
+   * called if an idle member becomes active before then.
    */
   nextMs(nowMs: number, isWaiting: boolean, stirred: () => void): number {
     this.#stirred = stirred;
     this.#atRest = nowMs - this.#stirredMs >= QUIET_MS;
-    const restTicks = this.#atRest && !isWaiting ? this.#raft.restTicks : 1;
-    // Ticks that passed before a rest was cut short are still due; they are not a stall.
+    const restTicks = this.#atRest && !isWaiting ? this.#raft.idleTicks : 1;
+    // Ticks that elapsed before a sleep was interrupted are still due, and are not a stall.
     const slept = Math.min(this.#restTicks, Math.floor((nowMs - this.#lastTickMs) / this.#tickMs));
     this.#restTicks = Math.max(Math.ceil(restTicks), slept);
     if (!this.#atRest) return nowMs + BEAT_MS;

@@ -1,7 +1,7 @@
 import { Timeline } from './timeline.js';
 
 describe('Timeline', () => {
-  test('tells of an entry when its group went to the log, was durable and committed', () => {
+  test('returns when an entry was appended, durable and committed', () => {
     const timeline = new Timeline();
     const first = timeline.handed(1, 3, 100);
     const second = timeline.handed(4, 4, 110);
@@ -15,7 +15,7 @@ describe('Timeline', () => {
     expect(timeline.entry(5)).toBeNull();
   });
 
-  test('an entry that took the place of another has its own moments', () => {
+  test('returns the new timestamps of an overwritten index', () => {
     const timeline = new Timeline();
     timeline.handed(1, 5, 100);
     timeline.handed(6, 9, 110);
@@ -26,7 +26,7 @@ describe('Timeline', () => {
     expect(timeline.entry(7)).toBeNull();
   });
 
-  test('a write without an answer is found by when it was asked for', () => {
+  test('finds an incomplete write by its start time', () => {
     const timeline = new Timeline();
     timeline.handed(1, 1, 100);
     const group = timeline.handed(2, 2, 200);
@@ -37,7 +37,7 @@ describe('Timeline', () => {
     expect(timeline.entrySince(201)).toBeNull();
   });
 
-  test('what is long past is not known, and takes no room', () => {
+  test('evicts old groups', () => {
     const timeline = new Timeline();
     const old = timeline.handed(1, 1, 1);
     for (let index = 2; index <= 10_000; index++) {
@@ -52,7 +52,7 @@ describe('Timeline', () => {
     expect(timeline.entry(6_000)?.durableMs).toBe(6_000.5);
   });
 
-  test('tells how long the event loop stood still, also when it only just goes on', () => {
+  test('sums the event-loop stalls in an interval, including one that just ended', () => {
     const timeline = new Timeline();
     for (const ms of [10, 20, 320, 330, 345]) timeline.turn(ms);
     expect(timeline.stalledMs(0, 350)).toBe(300);
@@ -69,7 +69,7 @@ describe('Timeline', () => {
     ['when it had not begun', 15, 0],
     ['when it had just begun', 25, 0],
     ['before its first turn since', 845, 495],
-  ])('tells how long the event loop had stood still for what comes %s', (_when, ms, stalled) => {
+  ])('returns the preceding stall for a request that arrives %s', (_when, ms, stalled) => {
     const timeline = new Timeline();
     for (const turn of [10, 20, 320, 330, 350]) timeline.turn(turn);
     expect(timeline.stalledBeforeMs(ms)).toBe(stalled);

@@ -1,52 +1,50 @@
 /**
- * When this member did what for many requests at once: a group of entries went to the log, was durable,
- * was committed; its event loop stood still. A request that turned out slow looks up afterwards where
- * it waited, so the others pay nothing: the cost is a few numbers a group.
+ * Records when each group of entries was appended, durable and committed, and when the event loop
+ * stalled. A slow request looks up afterwards where it waited, so other requests pay only a few
+ * numbers per group. Only the last `GROUPS_MAX` groups are retained.
  *
- * What is here is of the last `GROUPS_MAX` groups; of older ones nothing is known.
- *
- * Invariants: groups, commits and stalls are in order of time and index, a group of no entry (an
- * earlier term's, overwritten) ends where the one before it does.
+ * Invariants: groups, commits and stalls are ordered by time and index. A group whose entries were
+ * all overwritten ends at the same index as the previous one.
  */
 import { type Index, assertLe } from '@conclave/base';
 
 const GROUPS_MAX = 4_096;
 const STALLS_MAX = 256;
-/** Turns of the event loop come every 10 to 25 ms; one that is so late held up what waited for it. */
+/** Polls are 10 to 25 ms apart. A longer gap than this counts as a stall. */
 const STALL_MS = 60;
-/** What had to wait is taken up at once then. */
+/** Input that waited during a stall is handled within this time after it. */
 const TAKEN_UP_MS = 10;
 
-/** Where the entry of a write was when; monotonic milliseconds, 0: not yet. */
+/** The timestamps of an entry, in monotonic milliseconds. 0 means not yet. */
 export interface EntryMoments {
-  /** Handed to the log of this member. */
+  /** When it was submitted to the local log. */
   readonly handedMs: number;
   readonly durableMs: number;
-  /** This member knew that a quorum has it. */
+  /** When this member learned that it is committed. */
   readonly committedMs: number;
 }
 
-/** Linearizable reads that were confirmed together; monotonic milliseconds. */
+/** The timestamps of a batch of linearizable reads, in monotonic milliseconds. */
 export interface ReadRound {
-  /** Their read index was known. */
+  /** When the read index was confirmed. */
   readonly knownMs: number;
-  /** It was applied. */
+  /** When the read index was applied. */
   appliedMs: number;
 }
 
 export class Timeline {
-  /** Of the reads that are being answered; null: they were not confirmed. */
+  /** The timestamps of the reads being completed, or null if they were not confirmed. */
   readRound: ReadRound | null = null;
-  /** Changes when the reads gathered so far are asked for: until then others may share one of them. */
+  /** The number of ReadIndex requests. Until it changes, new reads can join the same request. */
   readRounds = 0;
   readonly #groups = new Steps(GROUPS_MAX);
   readonly #durable = new Float64Array(GROUPS_MAX);
   readonly #commits = new Steps(GROUPS_MAX);
-  /** Their ends are the indexes here, their beginnings the times. */
+  /** For stalls, the ring's index is the end time and its time is the start time. */
   readonly #stalls = new Steps(STALLS_MAX);
   #turnMs = 0;
 
-  /** Entries [first, last] go to the log now. Answers the number of their group, for `durable`. */
+  /** Records an append of entries [first, last], and returns the group number for `durable`. */
   handed(first: Index, last: Index, nowMs: number): number {
     this.#groups.cutFrom(first);
     const group = this.#groups.push(last, nowMs);
@@ -62,30 +60,30 @@ export class Timeline {
     this.#commits.push(last, nowMs);
   }
 
-  /** The event loop has its turn; to be called every 10 to 25 ms. */
+  /** Records a poll. Call this every 10 to 25 ms. */
   turn(nowMs: number): void {
     if (this.#turnMs > 0 && nowMs - this.#turnMs > STALL_MS) this.#stalls.push(nowMs, this.#turnMs);
     this.#turnMs = nowMs;
   }
 
-  /** The next turn is not due before. */
+  /** Records a planned sleep, which is not a stall. */
   rest(untilMs: number): void {
     this.#turnMs = untilMs;
   }
 
-  /** Null: it is too old, or has not come yet. */
+  /** Returns null if the entry is too old or has not been appended. */
   entry(index: Index): EntryMoments | null {
     const group = this.#groups.find(index);
     return group === null ? null : this.#moments(group, index);
   }
 
-  /** Of the first entry that went to the log at `ms` or later; null: there is none. */
+  /** Returns the timestamps of the first group that was appended at or after `ms`, or null. */
   entrySince(ms: number): EntryMoments | null {
     const group = this.#groups.firstSince(ms);
     return group === null ? null : this.#moments(group, this.#groups.indexOf(group));
   }
 
-  /** How long the event loop stood still between two moments, the second of which is now. */
+  /** Returns how long the event loop was stalled between `fromMs` and now. */
   stalledMs(fromMs: number, nowMs: number): number {
     if (this.#turnMs === 0) return 0;
     let sum = nowMs - this.#turnMs > STALL_MS ? nowMs - Math.max(fromMs, this.#turnMs) : 0;
@@ -97,8 +95,8 @@ export class Timeline {
   }
 
   /**
-   * How long the event loop had stood still when it took up what came at `ms`. That may have waited
-   * for it, unseen.
+   * Returns the length of the stall that immediately preceded `ms`. A request that was read at `ms`
+   * may have waited that long in a socket buffer.
    */
   stalledBeforeMs(ms: number): number {
     const stalls = this.#stalls;
@@ -107,7 +105,7 @@ export class Timeline {
     for (let n = stalls.end - 1; beganMs > ms - STALL_MS && stalls.has(n); n--) {
       [beganMs, endMs] = [stalls.msOf(n), stalls.indexOf(n)];
     }
-    // Messages are taken up just before the turn that ends it, or just behind.
+    // Input is read just before or just after the poll that ends a stall.
     const stalled = ms - endMs < TAKEN_UP_MS ? Math.min(ms, endMs) - beganMs : 0;
     return beganMs > 0 && stalled > STALL_MS ? stalled : 0;
   }
@@ -122,12 +120,12 @@ export class Timeline {
   }
 }
 
-/** A ring of steps, each with the index that it reached and its time; both never fall. */
+/** A ring buffer of (index, time) pairs, in which neither value decreases. */
 class Steps {
   readonly #max: number;
   readonly #indexes: Float64Array;
   readonly #times: Float64Array;
-  /** Of the next step. */
+  /** The number of the next step. */
   end = 0;
 
   constructor(max: number) {
@@ -157,17 +155,17 @@ class Steps {
     return step;
   }
 
-  /** What reached `index` or more did not: something else took its place. */
+  /** Truncates the steps that reached `index`, because their entries were overwritten. */
   cutFrom(index: number): void {
     for (let n = this.end - 1; this.has(n) && this.indexOf(n) >= index; n--) {
       this.#indexes[n % this.#max] = index - 1;
     }
   }
 
-  /** The step that reached `index`; null: none has, or it is forgotten. */
+  /** Returns the step that reached `index`, or null if there is none or it was evicted. */
   find(index: number): number | null {
     const step = this.#first(this.#indexes, index);
-    // What the oldest one began with went with the one before it.
+    // The oldest step's first index is unknown, because the step before it was evicted.
     return step === this.end || (step > 0 && !this.has(step - 1)) ? null : step;
   }
 
@@ -176,7 +174,7 @@ class Steps {
     return step === this.end ? null : step;
   }
 
-  /** The first step whose value is not below `least`; `end`: there is none. */
+  /** Returns the first step whose value is at least `least`, or `end`. */
   #first(values: Float64Array, least: number): number {
     let lo = Math.max(0, this.end - this.#max);
     let hi = this.end;

@@ -3,7 +3,7 @@ import type { ReplicaErrorCode, ReplicaView } from './types.js';
 
 type Facts = Pick<ReplicaView, 'electionMs' | 'isConnected' | 'machine'>;
 
-/** Why a proposal made at `startMs` got no answer in time, as well as we know. */
+/** Returns the most likely reason why a proposal made at `startMs` timed out. */
 export function timeoutReason(
   facts: Facts,
   leadership: Leadership,

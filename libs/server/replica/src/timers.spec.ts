@@ -5,7 +5,7 @@ import { SlotTable } from './slot-table.js';
 import { Timers } from './timers.js';
 
 describe('Timers', () => {
-  test('tasks run in order of time, then of the order they were given', () => {
+  test('runs tasks in order of time, then of creation', () => {
     const seed = Number(process.env['SEED'] ?? 7);
     const random = new Random(seed);
     const timers = new Timers();
@@ -31,7 +31,7 @@ describe('Timers', () => {
     expect(timers.length).toBe(0);
   });
 
-  test('a task may give another one for the same time', () => {
+  test('a task can schedule another for the same time', () => {
     const timers = new Timers();
     let ran = 0;
     timers.at(1, () => void timers.at(1, () => void ran++));
@@ -40,7 +40,7 @@ describe('Timers', () => {
   });
 });
 
-test('cancelled tasks do not pile up until their time', () => {
+test('cancelled timers do not accumulate', () => {
   const timers = new Timers();
   const ran: number[] = [];
   for (let i = 0; i < 100_000; i++) timers.at(1_000 + i, () => ran.push(i))();
@@ -51,7 +51,7 @@ test('cancelled tasks do not pile up until their time', () => {
   expect(timers.length).toBe(0);
 });
 
-test('who waits for an index that is never applied is let go at the deadline, and counted out', () => {
+test('a waiter for an index that is not applied fails and is released at its deadline', () => {
   const timers = new Timers();
   const waiters = new AppliedWaiters(timers);
   const answers: boolean[] = [];
@@ -77,13 +77,13 @@ describe('RequestIds', () => {
     const seen = new Set<bigint>();
     take(new RequestIds(run), 1_000, seen);
     take(new RequestIds({ ...run, memberId: 0x4321n }), 1_000, seen);
-    // The same last 16 bits.
+    // A member ID with the same low 16 bits.
     take(new RequestIds({ ...run, memberId: 0x5551234n }), 1_000, seen);
     expect(seen.size).toBe(3_000);
     expect([...seen].every((id) => id > 0n && id < 1n << 64n)).toBe(true);
   });
 
-  test('two runs of a member share none, also when the clock stands still or is set back', () => {
+  test('differ between runs of a member, even if the clock stops or is set back', () => {
     const seen = new Set<bigint>();
     for (let seed = 1; seed <= 50; seed++) {
       take(new RequestIds({ ...run, seed, wallMs: 1_000 - seed }), 1_000, seen);
@@ -93,7 +93,7 @@ describe('RequestIds', () => {
   });
 });
 
-test('a slot stays with its id, and configurations go back and forth', () => {
+test('slots are stable, and configurations round-trip', () => {
   const slots = new SlotTable();
   const conf = {
     voters: [5n, 1n << 63n],

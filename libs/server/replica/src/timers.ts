@@ -1,9 +1,11 @@
 import { assert } from '@conclave/base';
 import type { Cancel } from './types.js';
 
-/** More would be a leak: each open call has a handful at most. */
+/** Exceeding this indicates a leak, because each open call has only a few timers. */
 const TIMERS_MAX = 1_000_000;
-/** Cancelled ones are swept out when they are so many, and more than half. */
+/**
+ * Cancelled timers are removed once there are this many and they are more than half of the heap.
+ */
 const SWEEP_MIN = 1_024;
 
 interface Timer {
@@ -13,8 +15,8 @@ interface Timer {
 }
 
 /**
- * Tasks for later, driven by the time that is handed in: a binary heap by (time, order given).
- * A cancelled task stays in the heap as an empty one until its time, or until the empty ones are most.
+ * Timers driven by `poll`, in a binary heap ordered by time and then by creation. A cancelled timer
+ * stays in the heap until it is due or a sweep removes it.
  */
 export class Timers {
   #heap: Timer[] = [];
@@ -38,7 +40,7 @@ export class Timers {
     };
   }
 
-  /** Runs what is due, in order of time. */
+  /** Runs the tasks that are due, in order. */
   poll(nowMs: number): void {
     for (let first = this.#heap[0]; first && first.atMs <= nowMs; first = this.#heap[0]) {
       const last = this.#heap.pop() as Timer;
@@ -53,7 +55,7 @@ export class Timers {
     }
   }
 
-  /** A sorted array is a heap. */
+  /** A sorted array is a valid heap. */
   #sweep(): void {
     this.#heap = this.#heap.filter((timer) => timer.task !== null);
     this.#heap.sort((a, b) => (before(a, b) ? -1 : 1));

@@ -2,8 +2,8 @@ import { type DiskDone, type Probe, type RollingFile, concatBytes } from '@concl
 import { TRAIL_HEAD } from './trail-format.js';
 
 /**
- * Writes the trail, one piece behind the other, and gives up for good with a line in the log when
- * that fails: behind a piece that is cut off nobody could read on.
+ * Serializes the writes to the audit log's file. After a failure it logs a warning and stops
+ * writing, because data after a torn block could not be read.
  */
 export class TrailFile {
   readonly #file: RollingFile;
@@ -23,7 +23,7 @@ export class TrailFile {
     return !this.#isWriting && !this.#failed;
   }
 
-  /** Null: it cannot be read. */
+  /** Returns null if the file cannot be read. */
   read(): { readonly older: Uint8Array; readonly newer: Uint8Array } | null {
     try {
       const saved = this.#file.readSync();
@@ -43,7 +43,7 @@ export class TrailFile {
     this.#add('roll');
   }
 
-  /** At once, if nothing is being written. */
+  /** Calls `done` once no write is in flight, which may be immediately. */
   whenIdle(done: () => void): void {
     if (this.#isWriting) this.#waiting.push(done);
     else done();

@@ -1,13 +1,13 @@
 /**
- * How the trail lies in its file, format 1: the line `conclave-trail 1`, then blocks. A block is the
- * length and the CRC-32C of what follows, 32 bits each, little-endian, and then as numbers of base
- * 128:
+ * The audit log's file format, version 1: the line `conclave-trail 1`, followed by blocks. A block
+ * starts with the length and CRC-32C of its body, as little-endian 32-bit integers. The body
+ * consists of varints:
  *
- *     authors that are new: their count, then of each user, client and operation as length and UTF-8
- *     first revision, time in seconds since 1970, count of revisions
- *     of each revision: seconds since the one before, and which of all authors of the file so far
+ *   the number of new authors, then each one's user, client and operation as length and UTF-8
+ *   the first revision, its Unix time in seconds, and the number of revisions
+ *   for each revision: the time delta, and the author's index among all authors in the file
  *
- * Time may go back, so its steps are 2n for n seconds and 2n - 1 for n seconds back.
+ * Time may go backwards, so a delta of n seconds is stored as 2n, and one of -n as 2n - 1.
  */
 import { concatBytes, crc32c, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import { VarintReader, writeVarint } from '@conclave/mvcc';
@@ -21,17 +21,17 @@ import {
 
 export const TRAIL_HEAD = encodeUtf8('conclave-trail 1\n');
 const FRAME_BYTES = 8;
-/** Numbers at the head of a block, and of one revision, at most. */
+/** Upper bounds on the encoded size of a block's header fields and of one revision. */
 const HEAD_BYTES = 40;
 const ROW_BYTES = 8;
 
-/** How much of a part is in a file. */
+/** How much of a segment has been written to the file. */
 export interface Saved {
   authors: number;
   count: number;
 }
 
-/** What `part` has beyond `saved`, which is moved on; null: nothing. */
+/** Encodes the records after `saved` and advances it. Returns null if there are none. */
 export function encodeNews(part: TrailPart, saved: Saved): Uint8Array | null {
   if (part.count === saved.count) return null;
   const blocks: Uint8Array[] = [];
@@ -42,7 +42,7 @@ export function encodeNews(part: TrailPart, saved: Saved): Uint8Array | null {
   return concatBytes(blocks);
 }
 
-/** Revisions up to position `end`, which have no gap. */
+/** Encodes the consecutive revisions up to position `end`. */
 function encodeBlock(part: TrailPart, saved: Saved, end: number): Uint8Array {
   const names = part.authors
     .slice(saved.authors)
@@ -97,8 +97,8 @@ function writeRows(
 }
 
 /**
- * What a file tells, up to the first byte that is damaged or missing. `isWhole`: there is none, so
- * that more may be written behind it.
+ * Decodes a file up to the first damaged or incomplete block. If `isIntact`, there is no such block
+ * and the file can be appended to.
  */
 export function decodePart(file: Uint8Array): { part: TrailPart; isWhole: boolean } {
   const part = new TrailPart();
@@ -115,7 +115,7 @@ export function decodePart(file: Uint8Array): { part: TrailPart; isWhole: boolea
   return { part, isWhole: at === file.length };
 }
 
-/** False: no part of ours has such a block, whatever its checksum. */
+/** Returns false if the block is invalid despite its checksum. */
 function decodeBlock(part: TrailPart, body: Uint8Array): boolean {
   const reader = new VarintReader(body);
   for (let left = reader.next(); left > 0; left--) {
@@ -139,7 +139,7 @@ function decodeBlock(part: TrailPart, body: Uint8Array): boolean {
   return reader.done;
 }
 
-/** Null: the bytes end before it does. */
+/** Returns null if the string is truncated. */
 function textOf(reader: VarintReader): string | null {
   const end = reader.next() + reader.at;
   if (!(end <= reader.bytes.length)) return null;

@@ -1,43 +1,43 @@
 /**
- * Who wrote a stretch of the store's revisions, and when: six bytes a revision, and each author
- * once.
+ * The author and time of a range of revisions, in six bytes per revision. Each distinct author is
+ * stored once.
  *
- *     position   0   1   2   3 ...       revisions follow each other but where a gap is noted,
- *     time      [ ] [ ] [ ] [ ]          as after a snapshot was installed
- *     author    [ ] [ ] [ ] [ ]   -> authors: user, client, operation
+ *   position   0   1   2   3 ...       revisions are consecutive within a run; a gap, such as
+ *   time      [ ] [ ] [ ] [ ]          after a snapshot installation, starts a new run
+ *   author    [ ] [ ] [ ] [ ]   -> authors: user, client, operation
  *
- * Invariant: revisions ascend.
+ * Invariant: revisions increase.
  */
 import { type Revision, assert, assertLt } from '@conclave/base';
 
-/** Half of what is remembered: there are two parts. */
+/** The audit log consists of two segments of this size. */
 export const PART_REVISIONS = 524_288;
 export const PIECE_REVISIONS = 16_384;
-/** They are told by 16 bits. */
+/** An author's index is stored in 16 bits. */
 export const AUTHORS_MAX = 65_535;
 const NAME_CHARACTERS = 256;
 const SEEN_MAX = 4_096;
 
 export interface TrailAuthor {
-  /** '': authentication was off, or the cluster did it. */
+  /** Empty if authentication was disabled or the cluster made the change itself. */
   readonly user: string;
   /**
-   * Where its client is, without a port, with `gateway NAME` behind it; '': it did not ask this
-   * member.
+   * The client's host, followed by `gateway NAME` if it used one. Empty if another member received
+   * the request.
    */
   readonly client: string;
-  /** As in metrics: `Put`, `Txn`, `LeaseExpire`. */
+  /** The name used in metrics, such as `Put`, `Txn` or `LeaseExpire`. */
   readonly operation: string;
 }
 
-/** What is known of how a revision came to be. */
+/** The audit record of one revision. */
 export interface Change extends TrailAuthor {
   readonly revision: Revision;
-  /** Seconds since 1970. */
+  /** Unix time in seconds. */
   readonly time: number;
 }
 
-/** What a client did last, by the name of its connection. */
+/** The last author of a connection, cached by connection name. */
 interface Seen {
   user: string;
   gateway: string;
@@ -46,7 +46,7 @@ interface Seen {
 }
 
 export interface Piece {
-  /** Seconds since 1970. */
+  /** Unix time in seconds. */
   readonly times: Uint32Array;
   readonly authors: Uint16Array;
 }
@@ -64,7 +64,7 @@ export class TrailPart {
   count = 0;
   readonly #ids = new Map<string, number>();
   #seen = new Map<string, Seen>();
-  /** 0: there is none. */
+  /** 0 if the segment is empty. */
   #last: Revision = 0;
 
   get isFull(): boolean {
@@ -79,7 +79,9 @@ export class TrailPart {
     return this.#last;
   }
 
-  /** See `Origin`. Most writes cost one look into a map. */
+  /**
+   * Adds a revision. See `RequestOrigin` for `client` and `gateway`. Usually costs one map lookup.
+   */
   add(
     revision: Revision,
     time: number,
@@ -100,7 +102,7 @@ export class TrailPart {
     this.addBy(revision, time, seen.author);
   }
 
-  /** The same for one of `authors`. */
+  /** Adds a revision whose author is already in `authors`. */
   addBy(revision: Revision, time: number, author: number): void {
     assertLt(this.#last, revision, 'TrailPart: revisions ascend');
     const position = this.count++;
@@ -116,20 +118,20 @@ export class TrailPart {
     this.#last = revision;
   }
 
-  /** Answers its place in `authors`. */
+  /** Returns the author's index in `authors`. */
   addAuthor(author: TrailAuthor): number {
     assert(this.authors.length < AUTHORS_MAX, 'TrailPart: not full');
     this.#ids.set(idOf(author), this.authors.length);
     return this.authors.push(author) - 1;
   }
 
-  /** -1: it is not known here. */
+  /** Returns -1 if the revision is not in this segment. */
   positionOf(revision: Revision): number {
     const position = this.firstFrom(revision);
     return position < this.count && this.revisionAt(position) === revision ? position : -1;
   }
 
-  /** Position of the first revision that is not below this one; `count`: there is none. */
+  /** Returns the position of the first revision at or after `revision`, or `count`. */
   firstFrom(revision: Revision): number {
     const at = lastBelow(this.stretches, (stretch) => stretch.revision <= revision);
     if (at < 0) return 0;
@@ -163,7 +165,7 @@ export class TrailPart {
     };
     const known = this.#ids.get(idOf(author));
     const seen = { user, gateway, operation, author: known ?? this.addAuthor(author) };
-    // Connections come and go.
+    // Bound the cache, which otherwise accumulates closed connections.
     if (this.#seen.size >= SEEN_MAX) this.#seen = new Map();
     this.#seen.set(client, seen);
     return seen;
@@ -175,8 +177,8 @@ function idOf({ user, client, operation }: TrailAuthor): string {
 }
 
 /**
- * `10.0.0.7` of `10.0.0.7:4711`, with `gateway g1` behind it for `gateway g1 10.0.0.5:4712`: ports come
- * and go. Gateways of older releases do not say where their clients are.
+ * Formats a client's address without its ephemeral port: `10.0.0.7:4711` through `gateway g1
+ * 10.0.0.5:4712` becomes `10.0.0.7 gateway g1`. Older gateways do not report the client's address.
  */
 function placeOf(client: string, gateway: string): string {
   if (client.startsWith('gateway ')) return client.slice(0, client.lastIndexOf(' '));
@@ -184,12 +186,15 @@ function placeOf(client: string, gateway: string): string {
   return `${hostOf(client)} ${gateway.slice(0, gateway.lastIndexOf(' '))}`;
 }
 
-/** An IPv4 address may come as one of IPv6. */
+/** Strips the port and brackets, and unwraps an IPv4-mapped IPv6 address. */
 function hostOf(address: string): string {
   return address.replace(/:\d+$/, '').replace(/^\[(?:::ffff:(?=.*\.))?(.*)\]$/, '$1');
 }
 
-/** The last of `rows` that `isBelow`; those are the first ones. -1: none is. */
+/**
+ * Binary search for the last row that satisfies `isBelow`, which must hold for a prefix. -1 if
+ * none.
+ */
 function lastBelow<T>(rows: readonly T[], isBelow: (row: T) => boolean): number {
   let lo = 0;
   let hi = rows.length;

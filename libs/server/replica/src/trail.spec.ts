@@ -10,7 +10,7 @@ import { VirtualClock } from '@conclave/testkit';
 import { PART_REVISIONS } from './trail-part.js';
 import { Trail } from './trail.js';
 
-/** In memory; a write is done at once, or fails. */
+/** An in-memory file whose writes complete or fail synchronously. */
 class MemoryFile implements RollingFile {
   older = EMPTY_BYTES;
   newer = EMPTY_BYTES;
@@ -34,13 +34,13 @@ class MemoryFile implements RollingFile {
 
 const EVENTS = [{}] as unknown as Applied['events'];
 
-/** Must stay readable for ever. */
+/** A file in format 1, which must always remain readable. */
 const SAVED =
   '636f6e636c6176652d747261696c20310a1b0000002f684fc30103616e6e0831302e302e302e37035075740280' +
   'e2cfaa06010000180000001c6e7fc80100000b4c6561736545787069726503bce2cfaa060100010a000000a847' +
   '4d460009bce2cfaa06010000';
 
-/** A member's trail, fed as by a replica. */
+/** Feeds an audit log as a replica would. */
 class Bench {
   readonly clock = new VirtualClock(1_700_000_000_000);
   readonly file = new MemoryFile();
@@ -48,7 +48,7 @@ class Bench {
   revision = 1;
   trail = this.start();
 
-  /** As after a restart with `lastIndex` entries in the log. */
+  /** Simulates a restart with `lastIndex` entries in the Raft log. */
   start(lastIndex = 0): Trail {
     const { clock, file } = this;
     this.trail = new Trail({ clock, file, probe: NO_PROBE, lastIndex });
@@ -62,7 +62,7 @@ class Bench {
     this.trail.applied({ ...applied, ...at } as Applied, { client: where, gateway });
   }
 
-  /** Quickly. */
+  /** A faster variant of `write` for many revisions. */
   writeMany(count: number): void {
     const applied = {
       events: EVENTS,
@@ -88,8 +88,8 @@ class Bench {
   }
 }
 
-describe('Trail', () => {
-  test('tells of a revision who made it, where they were, by what and when', () => {
+describe('AuditLog', () => {
+  test('records the user, client, operation and time of a revision', () => {
     const bench = new Bench();
     bench.write('ann', '10.0.0.7:4711');
     bench.wait(60);
@@ -106,13 +106,13 @@ describe('Trail', () => {
     ]);
   });
 
-  test('an entry that changes nothing is nobody’s', () => {
+  test('does not record an entry that changes nothing', () => {
     const bench = new Bench();
     bench.write('ann', 'x', 'Txn', { events: [] });
     expect(bench.trail.at(2)).toBeNull();
   });
 
-  test('goes on after a restart where the file ends, with the names it had', () => {
+  test('continues the file and its authors after a restart', () => {
     const bench = new Bench();
     for (const user of ['ann', 'bob', 'ann']) bench.write(user, `${user}:1`);
     bench.wait(2);
@@ -126,7 +126,7 @@ describe('Trail', () => {
     expect(trail.at(6)).toMatchObject({ client: 'eve', time: bench.now - 2 });
   });
 
-  test('what a crash took from the file is applied again, as old as what was saved last', () => {
+  test('gives revisions that are replayed after a crash the last saved time', () => {
     const bench = new Bench();
     bench.write('ann', 'a:1');
     bench.wait(2);
@@ -142,14 +142,14 @@ describe('Trail', () => {
     expect(trail.at(3)).toMatchObject({ user: 'bob', client: '', time: trail.since });
   });
 
-  test('of what was written before the first start with a trail no time is made up', () => {
+  test('does not record revisions that precede the first start with an audit log', () => {
     const bench = new Bench();
     bench.start(1);
     bench.write('ann', '');
     expect(bench.trail.at(2)).toBeNull();
   });
 
-  test('a damaged end is left out, and a new file begun', () => {
+  test('skips a damaged tail and starts a new file', () => {
     const bench = new Bench();
     bench.write('ann', 'a:1');
     bench.wait(2);
@@ -169,7 +169,7 @@ describe('Trail', () => {
     ]);
   });
 
-  test('no file is so bad that a member would not begin anew', () => {
+  test('starts a new file if the existing ones are garbage', () => {
     for (const bytes of [Uint8Array.of(1), new Uint8Array(100).fill(255)]) {
       const bench = new Bench();
       bench.file.newer = bytes;
@@ -181,7 +181,7 @@ describe('Trail', () => {
     }
   });
 
-  test('a disk that fails ends the saving, not the remembering', () => {
+  test('keeps recording in memory after a disk failure', () => {
     const bench = new Bench();
     bench.file.failure = { code: 'ENOSPC', message: 'no space left on device' };
     bench.write('ann', 'a:1');
@@ -194,7 +194,7 @@ describe('Trail', () => {
     expect(closed).toHaveBeenCalledTimes(1);
   });
 
-  test('remembers a bounded number of revisions, over gaps too', () => {
+  test('retains a bounded number of revisions, including across gaps', () => {
     const bench = new Bench();
     const count = 2 * PART_REVISIONS + 10;
     bench.writeMany(count - 5);
@@ -214,7 +214,7 @@ describe('Trail', () => {
     }
   });
 
-  test('a file of format 1 is read, and written the same', () => {
+  test('reads and writes format 1 unchanged', () => {
     const again = new Bench();
     again.write('ann', '10.0.0.7:4711');
     again.clock.run(60_000);
@@ -234,7 +234,7 @@ describe('Trail', () => {
     ]);
   });
 
-  test('another store in place of ours has other authors', () => {
+  test('is cleared when the store is restored', () => {
     const bench = new Bench();
     bench.write('ann', 'a:1');
     bench.revision = 0;
@@ -246,7 +246,7 @@ describe('Trail', () => {
     }
   });
 
-  test('moments are spread evenly over what is known, first and last included', () => {
+  test('samples revisions evenly, including the first and the last', () => {
     const bench = new Bench();
     for (let i = 0; i < 101; i++) {
       bench.write('', '');

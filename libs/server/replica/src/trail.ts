@@ -1,16 +1,14 @@
 /**
- * Who brought the store to its revisions, and when: what the log knows for a moment and the store
- * does not keep.
+ * The audit log: the author and time of each revision, which the store itself does not retain.
  *
- * It is no part of the state: each member has its own. The user of a write is known to all; where
- * its client is, only to the member that the client asked. So whoever wants to know all asks all
- * members.
+ * It is local to each member and is not replicated state. Every member has the user of a write, but
+ * only the member that received the request has the client's address, so a complete view requires
+ * querying all members.
  *
- * The last million of revisions are remembered, half of them at least, in memory and in a file
- * beside the data. The file is written once a second and never waited for. Whatever is wrong with
- * it, the member does without.
+ * Between half a million and a million revisions are retained, in memory and in a file. The file is
+ * written once per second, no request waits for it, and its failures never stop the member.
  *
- * Invariant: what is in the older part came before what is in the newer one.
+ * Invariant: all revisions in the older segment precede those in the newer one.
  */
 import type { Clock, Index, Probe, Revision, RollingFile } from '@conclave/base';
 import type { Applied } from '@conclave/statemachine';
@@ -24,16 +22,16 @@ const SAVE_MS = 1_000;
 
 export interface TrailPorts {
   readonly clock: Clock;
-  /** Null: it lives as long as the process. */
+  /** Null to keep the audit log only in memory. */
   readonly file: RollingFile | null;
   readonly probe: Probe;
-  /** What the log held when the member was opened. */
+  /** The last index of the Raft log at startup. */
   readonly lastIndex: Index;
 }
 
 export interface Moment {
   readonly revision: Revision;
-  /** Seconds since 1970. */
+  /** Unix time in seconds. */
   readonly time: number;
 }
 
@@ -45,7 +43,7 @@ export class Trail {
   #older = new TrailPart();
   #newer = new TrailPart();
   #saved: Saved = { authors: 0, count: 0 };
-  /** Seconds since 1970. */
+  /** Unix time in seconds. */
   #now: number;
   #saveMs = 0;
 
@@ -58,22 +56,24 @@ export class Trail {
     if (saved !== null) this.#goOn(saved);
   }
 
-  /** Time passes. */
+  /** Updates the current time, and saves new records once per second. */
   tick(nowMs: number): void {
     this.#now = Math.floor(this.#clock.wallMs() / 1_000);
     if (nowMs < this.#saveMs) return;
     this.#saveMs = nowMs + SAVE_MS;
-    // What a slow disk has not taken yet stays here until it has.
+    // If the previous write is still in flight, new records wait for the next tick.
     if (this.#file?.isIdle === true) this.#save();
   }
 
-  /** After each entry, in order; with whom this member answers. */
+  /**
+   * Call this after each applied entry, with the origin of its request if this member received it.
+   */
   applied(applied: Applied, { client, gateway }: Origin): void {
     if (applied.restored) this.#clear();
     if (applied.events.length === 0) return;
     const { index, revision, username, operation, txn } = applied;
     if (txn) this.lockCapacities.observe(txn);
-    // What an import brings was written elsewhere. What is applied again after a start is known.
+    // Imported revisions were written elsewhere, and replayed ones are already recorded.
     if (operation === 'Import' || revision <= this.#last) return;
     const time = index > this.#lastIndex ? this.#now : this.#lastTime;
     if (time === 0) return;
@@ -81,7 +81,7 @@ export class Trail {
     this.#newer.add(revision, time, username, client, gateway, operation);
   }
 
-  /** Null: not known here. */
+  /** Returns null if the revision is not recorded. */
   at(revision: Revision): Change | null {
     for (const part of [this.#newer, this.#older]) {
       const position = part.positionOf(revision);
@@ -90,15 +90,15 @@ export class Trail {
     return null;
   }
 
-  /** Of the oldest revision that is known; 0: none is. Seconds since 1970. */
+  /** The Unix time of the oldest recorded revision, or 0 if there is none. */
   get since(): number {
     const part = this.#older.count > 0 ? this.#older : this.#newer;
     return part.count > 0 ? part.timeAt(0) : 0;
   }
 
   /**
-   * Of the revisions known from `min` to `max` at most `limit`, evenly spread, the first and last
-   * included.
+   * Samples at most `limit` recorded revisions in [min, max], evenly spaced and including the first
+   * and the last.
    */
   moments(min: Revision, max: Revision, limit: number): readonly Moment[] {
     const [older, newer] = [this.#older, this.#newer];
@@ -113,7 +113,7 @@ export class Trail {
     });
   }
 
-  /** Writes what is not written yet; `done` comes whatever the disk says. */
+  /** Saves the remaining records. Calls `done` even if the write fails. */
   close(done: () => void): void {
     this.#save();
     if (this.#file === null) done();
@@ -124,9 +124,7 @@ export class Trail {
     return this.#newer.last || this.#older.last;
   }
 
-  /**
-   * What was written before a crash and not saved is as old as what was saved last, or little less.
-   */
+  /** The time of the last record, used as an estimate for revisions that were lost in a crash. */
   get #lastTime(): number {
     const part = this.#newer.count > 0 ? this.#newer : this.#older;
     return part.count > 0 ? part.timeAt(part.count - 1) : 0;
@@ -141,7 +139,7 @@ export class Trail {
     if (!isWhole && newer.length > 0) this.#roll();
   }
 
-  /** Another store took the place of ours: its revisions may be the same numbers. */
+  /** Clears both segments after a restore, because the new store may reuse revision numbers. */
   #clear(): void {
     this.#roll();
     this.#roll();

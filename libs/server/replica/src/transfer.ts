@@ -15,8 +15,8 @@ export interface TransferPorts {
 }
 
 /**
- * Hands leadership to `to` (thesis 3.10) and waits until it leads, `timeoutMs` at most. One that does not
- * lead can have it for itself only: it asks the leader.
+ * Transfers leadership to `to` (thesis 3.10), and waits up to `timeoutMs` for it to lead. A
+ * follower can only request a transfer to itself.
  */
 export function transferLeader(
   ports: TransferPorts,
@@ -52,7 +52,10 @@ export function leaveSlowDisk(ports: TransferPorts, probe: Probe, options: Repli
   transferLeader(ports, to, options.electionTicks * options.tickMs, () => undefined);
 }
 
-/** The voter that is furthest among those heard of lately; 0n if this member does not lead. */
+/**
+ * Returns the most up-to-date active voter, or 0n if there is none or this member is not the
+ * leader.
+ */
 export function bestTransferee({ raft, slots, leadership, memberId }: TransferPorts): bigint {
   if (!leadership.isLeader) return 0n;
   let best: PeerProgress | null = null;

@@ -6,10 +6,10 @@ import type { ApplyResult } from '@conclave/statemachine';
 import type { ConfChange } from '@conclave/wire';
 import type { Timeline } from './timeline.js';
 
-/** Why a proposal or read got no result. `api` maps these to etcd's code and text. */
+/** Why a proposal or read failed. `api` maps these codes to etcd's errors. */
 export type ReplicaErrorCode =
   | 'no-leader'
-  /** Time ran out; outcome unknown for a proposal. */
+  /** The request timed out. A proposal may still be applied. */
   | 'timeout'
   | 'timeout-leader-failed'
   | 'timeout-connection-lost'
@@ -20,7 +20,7 @@ export type ReplicaErrorCode =
   | 'not-leader'
   | 'bad-transferee'
   | 'transfer-timeout'
-  /** The client's own deadline or cancellation. */
+  /** The client's deadline passed, or it cancelled the request. */
   | 'deadline'
   | 'cancelled';
 
@@ -28,54 +28,54 @@ export type ProposalResult =
   | { readonly ok: true; readonly result: ApplyResult; readonly term: Term }
   | { readonly ok: false; readonly code: ReplicaErrorCode };
 
-/** Where a request came from, for the trail. */
+/** Where a request came from, for the audit log. */
 export interface Origin {
-  /** As the connection of the client is called. */
+  /** The name of the client's connection. */
   readonly client: string;
-  /** As that of its gateway is called; '': it came without one. */
+  /** The name of the gateway's connection, or empty for a direct request. */
   readonly gateway: string;
 }
 
 export const NO_ORIGIN: Origin = Object.freeze({ client: '', gateway: '' });
 
-/** A request to go through the log: InternalRaftRequest.<field> = body, under a header. */
+/** A request to replicate, encoded as an InternalRaftRequest with `body` in the field `field`. */
 export interface Proposal {
-  /** Field number inside InternalRaftRequest (4 put, 5 delete_range, 6 txn, ...). */
+  /** The field number in InternalRaftRequest (4 put, 5 delete_range, 6 txn, ...). */
   readonly field: number;
-  /** The request's own bytes; not changed afterwards. */
+  /** The encoded request. The caller must not modify it afterwards. */
   readonly body: Uint8Array;
-  /** 0n: not under a session. */
+  /** 0n if the request is not part of a session. */
   readonly session: bigint;
   readonly sequence: number;
   readonly lowestUnanswered: number;
-  /** By whose rights it is judged where it is applied. Absent: nobody's. */
+  /** The user whose permissions are checked when the entry is applied. Anonymous by default. */
   readonly caller?: Caller;
-  /** Where whoever asks is. Absent: nobody asks. */
+  /** Absent for internal proposals. */
   readonly origin?: Origin;
-  /** The span of the request, which the entry made of it continues; null or absent: not traced. */
+  /** The request's span, which the entry's spans continue. Null or absent if it is not traced. */
   readonly trace?: TraceSpan | null;
 }
 
-/** Told once: null when it worked. */
+/** Called once, with null on success. */
 export type ReplicaDone = (error: ReplicaErrorCode | null) => void;
 
-/** Cancels what was asked; its callback is not called any more. */
+/** Cancels a request. Its callback is not called afterwards. */
 export type Cancel = () => void;
 
-/** Told once of each proposal of a group, by its place there. */
+/** Called once for each proposal of a group, with its position in the group. */
 export type GroupDone = (result: ProposalResult, at: number) => void;
 
-/** Cancels the one at this place. */
+/** Cancels the proposal at this position. */
 export type GroupCancel = (at: number) => void;
 
-/** What `api` needs of its member. All callbacks run at most once, in a later turn or this one. */
+/** The replica as `api` uses it. Completion callbacks run at most once, possibly synchronously. */
 export interface ReplicaView {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly machine: Machine;
   readonly watches: WatchHub;
   readonly term: Term;
-  /** 0n: unknown. */
+  /** 0n if the leader is unknown. */
   readonly leaderId: bigint;
   /** False without a leader, and on a follower with a stalled disk: clients should use another member. */
   readonly hasUsableLeader: boolean;
@@ -87,15 +87,15 @@ export interface ReplicaView {
   readonly lastIndex: Index;
   readonly appliedIndex: Index;
   readonly clock: Clock;
-  /** Monotonic milliseconds of this turn. */
+  /** The current monotonic time. */
   readonly nowMs: number;
-  /** Election timeout in milliseconds. */
+  /** The election timeout. */
   readonly electionMs: number;
-  /** Where requests waited, for those that turn out slow. */
+  /** Timestamps for explaining slow requests. */
   readonly timeline: Timeline;
 
   propose(proposal: Proposal, timeoutMs: number, done: (result: ProposalResult) => void): Cancel;
-  /** The same for some that came together, at most `PROPOSAL_GROUP_MAX`: each costs less so. */
+  /** Proposes up to `PROPOSAL_GROUP_MAX` requests at once, which is cheaper than one by one. */
   proposeGroup(group: readonly Proposal[], timeoutMs: number, done: GroupDone): GroupCancel;
   proposeConfChange(
     change: ConfChange,
@@ -103,30 +103,35 @@ export interface ReplicaView {
     timeoutMs: number,
     done: (result: ProposalResult) => void,
   ): Cancel;
-  /** A number no other request of the cluster has; for ConfChange contexts and the like. */
+  /** Returns an ID that is unique in the cluster, for example for a ConfChange context. */
   nextRequestId(): bigint;
   /** Calls done(null) once a linearizable read may be served from `machine.store`. */
   linearizableRead(timeoutMs: number, done: ReplicaDone, trace?: TraceSpan | null): Cancel;
-  /** Hands the lead to the voter `to`; done(null) once it has it. */
+  /** Transfers leadership to the voter `to`, and calls done(null) once it leads. */
   transferLeader(to: bigint, timeoutMs: number, done: ReplicaDone): void;
-  /** Runs once applied >= index; for TimeToLive's wait. */
+  /** Calls done(true) once `index` is applied, or done(false) on a timeout. */
   whenApplied(index: Index, timeoutMs: number, done: (ok: boolean) => void): Cancel;
-  /** Calls to another member; null: not linked, or it is ourselves. The first question dials. */
+  /**
+   * The channel to another member, which dials on first use. Null for this or an unlinked member.
+   */
   memberChannel(id: bigint): Channel | null;
-  /** True while Raft hears `id` (or it is ourselves). */
+  /** Whether `id` is this member or has a Raft connection to it. */
   isConnected(id: bigint): boolean;
-  /** Milliseconds since `id` was last connected without a break; 0 when it is not. */
+  /** How long `id` has been continuously connected, or 0 if it is disconnected. */
   connectedForMs(id: bigint): number;
-  /** Match index of a member as the leader knows it; null when not leading. */
+  /** A member's match index, or null if this member is not the leader. */
   matchIndex(id: bigint): Index | null;
   /**
-   * Gives back the disk space that compactions free, which happens by itself, only later; `done` once the
-   * sizes say so, at once if there is nothing to give back.
+   * Reclaims the disk space of past compactions now instead of later. Calls `done` once the
+   * reported sizes reflect it, or immediately if there is nothing to reclaim.
    */
   freeSpace(done: () => void): void;
-  /** Told on every change of leader or term, until the returned Cancel is called. */
+  /**
+   * Calls `listener` when the leader, `hasUsableLeader` or the published state changes, until
+   * cancelled.
+   */
   onLeaderChange(listener: () => void): Cancel;
-  /** Calls `task` once, `delayMs` of ticks later. */
+  /** Calls `task` once, after `delayMs`. */
   after(delayMs: number, task: () => void): Cancel;
 }
 

@@ -7,7 +7,7 @@ import { MiniCluster, type MiniMember } from './testing/mini-cluster.js';
 const seed = Number(process.env['SEED'] ?? 61);
 const NS_PER_MS = 1_000_000n;
 
-/** What the leader answers: the event's JSON, or why there is none. */
+/** Proposes a v2 request, and returns the event's JSON or an error code. */
 function ask(cluster: MiniCluster, fields: Partial<V2Request>): string {
   cluster.until('a leader', () => cluster.leader !== undefined);
   const body = V2Request.encode(V2Request.create(fields));
@@ -35,7 +35,7 @@ function hashes(cluster: MiniCluster): Set<string> {
   return all;
 }
 
-test('the v2 keys are there once the last member is upgraded, and not before', () => {
+test('the v2 store becomes available only after the last member is upgraded', () => {
   const features: number[] = [Feature.IMPORT, Feature.V2, Feature.V2];
   const cluster = new MiniCluster({ members: 3, seed, features });
   cluster.until('the number of the older build', () =>
@@ -49,14 +49,14 @@ test('the v2 keys are there once the last member is upgraded, and not before', (
   cluster.until('the number is raised', () =>
     cluster.members.every((m) => m.replica?.machine.feature === Feature.V2),
   );
-  // As in an etcd of three members.
+  // The same index as in a three-member etcd cluster.
   expect(ask(cluster, { method: 'PUT', path: '/a' })).toContain('"modifiedIndex":8');
   cluster.until('all have it', () => cluster.members.every((m) => has(m, '/a')));
   cluster.advance(500);
   expect(hashes(cluster).size).toBe(1);
 });
 
-test('a key ends by an entry of whoever leads, and a cluster in which none is due writes nothing', () => {
+test('any leader expires v2 keys, and nothing is written while none is due', () => {
   const features = [Feature.V2, Feature.V2, Feature.V2];
   const cluster = new MiniCluster({ members: 3, seed: seed + 1, features });
   cluster.until('the v2 keys', () =>

@@ -1,6 +1,6 @@
 /**
- * Members in one process for this room's tests: whole ones, as they are shipped; disk, network and time
- * are models. Time passes only by `advance`; messages take one turn.
+ * An in-process cluster of real members with simulated disks, network and time. Time passes only in
+ * `advance`, and each message is delivered as one task.
  */
 import { type Current, NO_PROBE, type Probe, Random, assertDefined } from '@conclave/base';
 import type { DurableLog } from '@conclave/log';
@@ -28,18 +28,18 @@ import type { Replica } from '../replica.js';
 
 const CLUSTER = 77n;
 
-/** One member: what outlives a crash, and its running process. */
+/** One member's durable storage and its running process. */
 export class MiniMember {
   readonly id: bigint;
   readonly home: MemoryHome;
-  /** Null: it is dead. */
+  /** Null after a crash. */
   process: Member | null = null;
   snapshots: SnapshotTransfer | null = null;
   fatal: string | null = null;
-  /** What it has logged, over all its lives. */
+  /** The log messages of all runs. */
   readonly lines: string[] = [];
   readonly probe: Probe = { ...NO_PROBE, log: (_level, message) => void this.lines.push(message) };
-  /** Bumped by every start and crash: late completions of an earlier life are dropped. */
+  /** Incremented by every start and crash, so that the tasks of an earlier run are dropped. */
   life = 0;
 
   constructor(id: bigint, home: MemoryHome) {
@@ -87,7 +87,7 @@ type ReplicaSettings =
 export interface MiniOptions extends Partial<Pick<MemberOptions['replica'], ReplicaSettings>> {
   readonly members: number;
   readonly seed: number;
-  /** What the build of each member supports at its next start, by place; default: all there is. */
+  /** The feature number that each member supports at its next start. Defaults to the latest. */
   readonly features?: number[];
 }
 
@@ -95,11 +95,11 @@ export class MiniCluster {
   readonly tasks = new TaskQueue();
   readonly network = new LocalNetwork(this.tasks);
   readonly members: readonly MiniMember[];
-  /** What decides in crashes. */
+  /** Determines the effects of crashes. */
   readonly chance: Random;
   readonly #options: MiniOptions;
   nowMs = 1_000;
-  /** Told after every task: the place for a test to crash a member in the middle of what it does. */
+  /** Called after every task, so that a test can crash a member at any point. */
   afterTask: (() => void) | null = null;
 
   constructor(options: MiniOptions) {
@@ -161,7 +161,7 @@ export class MiniCluster {
     return this.#options.features?.[Number(id) - 1] ?? FEATURE_SUPPORTED;
   }
 
-  /** Small chunks of snapshots, many flushes: a short state still has many places to break. */
+  /** Small snapshot chunks and frequent flushes give even a small state many crash points. */
   #memberOptions(id: bigint): MemberOptions {
     const { members: _, seed: _seed, features: _features, ...replica } = this.#options;
     const advertiseClientURLs = [`http://127.0.0.1:${id}`];
@@ -183,7 +183,7 @@ export class MiniCluster {
     };
   }
 
-  /** The process dies; what was not durable may be lost. */
+  /** Kills the process. Data that is not durable may be lost. */
   crash(member: MiniMember): void {
     member.process = null;
     member.snapshots = null;
@@ -192,7 +192,7 @@ export class MiniCluster {
     member.home.crash(true);
   }
 
-  /** Lets `ms` pass, in steps of 20 ms, everything that becomes due included. */
+  /** Advances time in steps of 20 ms, and runs all tasks that become due. */
   advance(ms: number): void {
     for (const end = this.nowMs + ms; this.nowMs < end; this.nowMs += 20) {
       this.network.sweep();
@@ -205,7 +205,7 @@ export class MiniCluster {
     }
   }
 
-  /** Lets time pass until `check` holds. */
+  /** Advances time until `check` returns true. */
   until(what: string, check: () => boolean, ms = 20_000): void {
     for (const end = this.nowMs + ms; !check();) {
       if (this.nowMs >= end) throw new Error(`after ${ms} ms still not: ${what}`);
