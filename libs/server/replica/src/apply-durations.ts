@@ -37,7 +37,11 @@ export class ApplyDurations {
   #turnTo(name: string): void {
     let one = this.#operations.get(name);
     if (one === undefined) {
-      assertLt(this.#operations.size, OPERATIONS_MAX, 'ApplyDurations: operations have few names');
+      assertLt(
+        this.#operations.size,
+        OPERATIONS_MAX,
+        'ApplyDurations: the number of operations is bounded',
+      );
       one = { succeeded: null, failed: null };
       this.#operations.set(name, one);
     }

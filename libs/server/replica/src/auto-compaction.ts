@@ -1,6 +1,6 @@
-import { type Probe, type Revision, assert } from '@conclave/base';
+import { assert, type Probe, type Revision } from '@conclave/base';
 import { CompactionRequest, RequestField } from '@conclave/wire';
-import { proposal } from './leader-duties.js';
+import { proposal } from './member-proposal.js';
 import type { ProposalResult, ReplicaView } from './types.js';
 
 /** The parsed `--auto-compaction-mode` and `--auto-compaction-retention`. */
@@ -51,7 +51,7 @@ export class AutoCompaction {
     this.#ports = ports;
     this.#lastSuccessMs = nowMs;
     if (policy.mode === 'revision') {
-      assert(policy.keep > 0, 'a retention of 0 is no policy');
+      assert(policy.keep > 0, 'the retention is positive');
       this.#stepMs = REVISION_EVERY_MS;
       this.#samplesMax = 1;
       this.#waitMs = 0;
@@ -59,7 +59,7 @@ export class AutoCompaction {
       return;
     }
     const { periodMs } = policy;
-    assert(periodMs > 0 && periodMs <= PERIOD_MS_MAX, 'a period within its bounds');
+    assert(periodMs > 0 && periodMs <= PERIOD_MS_MAX, 'the period is in range');
     this.#stepMs = Math.max(1, Math.min(periodMs, HOUR_MS) / SAMPLES_PER_INTERVAL);
     this.#samplesMax = Math.max(1, Math.floor(periodMs / this.#stepMs));
     this.#waitMs = periodMs;

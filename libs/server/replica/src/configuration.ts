@@ -1,9 +1,13 @@
-import { assert } from '@conclave/base';
-import type { Scheduler } from '@conclave/base';
+import { assert, type Scheduler } from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
 import type { Applied, MemberRecord, StateMachine } from '@conclave/statemachine';
+import {
+  type ConfChange,
+  ConfChangeTransition,
+  ConfChangeType,
+  MemberChange,
+} from '@conclave/wire';
 import type { PeerTransport } from './options.js';
-import { toSlotChange } from './outbox.js';
 import type { SlotTable } from './slot-table.js';
 
 export interface ConfigurationPorts {
@@ -50,14 +54,14 @@ export class Configuration {
 
   /** Call this after a configuration change entry was applied. */
   applied(applied: Applied): void {
-    assert(applied.confChange !== null, 'a configuration entry says what to do');
+    assert(applied.confChange !== null, 'a configuration entry has a change');
     const { raft, machine, slots } = this.#ports;
     const { change } = applied.confChange;
     if (change === null) {
       raft.rejectConfChange();
       return;
     }
-    const slotChange = toSlotChange(change, slots);
+    const slotChange = slots.toSlotChange(change);
     const refusal = raft.checkConfChange(slotChange);
     if (refusal === 'not-joint') {
       // A previous leader also proposed leaving the joint configuration. This is harmless.
@@ -65,7 +69,7 @@ export class Configuration {
       machine.confStateChanged(machine.confState);
       return;
     }
-    assert(refusal === null, 'a committed change is possible');
+    assert(refusal === null, 'a committed change is valid');
     machine.confStateChanged(slots.toIds(raft.applyConfChange(slotChange)));
     this.#linkSoon();
     this.#changed();
@@ -100,4 +104,13 @@ export class Configuration {
     this.#linked = members;
     transport.membersChanged(leaving.length === 0 ? members : [...members, ...leaving]);
   }
+}
+
+/** The change that removes a demoted member. */
+export function removal(id: bigint, requestID: bigint): ConfChange {
+  return {
+    transition: ConfChangeTransition.AUTO,
+    changes: [{ type: ConfChangeType.REMOVE, id }],
+    context: MemberChange.encode(MemberChange.create({ requestID })),
+  };
 }

@@ -31,7 +31,7 @@ test.each<[string, number, [bigint, number][], bigint[]]>([
     [3n],
   ],
   [
-    'the one that asks differs',
+    'the leader differs',
     3,
     [
       [1n, 9],
@@ -53,7 +53,7 @@ test.each<[string, number, [bigint, number][], bigint[]]>([
     [2n, 4n],
   ],
   [
-    'of two members either may be wrong',
+    'two members disagree',
     2,
     [
       [1n, 7],
@@ -62,7 +62,7 @@ test.each<[string, number, [bigint, number][], bigint[]]>([
     [0n],
   ],
   [
-    'two of five are no majority',
+    'two of five are not a majority',
     5,
     [
       [1n, 7],
@@ -71,7 +71,7 @@ test.each<[string, number, [bigint, number][], bigint[]]>([
     ],
     [0n],
   ],
-  ['one alone tells nothing', 3, [[1n, 7]], []],
+  ['only one member reports', 3, [[1n, 7]], []],
 ])('%s', (_name, members, told, wrong) => {
   expect(differing(new Map(told), members)).toEqual(wrong);
 });
@@ -120,7 +120,7 @@ class Checked {
     const answers: ProposalResult[] = [];
     const proposal = { field, body, session: 0n, sequence: 0, lowestUnanswered: 0 };
     this.leader.running.propose(proposal, 7_000, (result) => answers.push(result));
-    this.cluster.until('the answer', () => answers.length > 0);
+    this.cluster.until('the response', () => answers.length > 0);
   }
 
   compact(): void {

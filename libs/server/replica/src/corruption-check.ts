@@ -1,6 +1,6 @@
-import { type Probe, type Revision, hexId } from '@conclave/base';
+import { hexId, type Probe, type Revision } from '@conclave/base';
 import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
-import { proposal } from './leader-duties.js';
+import { proposal } from './member-proposal.js';
 import type { ReplicaView } from './types.js';
 
 /** A member's HashKV at one revision. Two hashes are comparable if `compactRevision` is equal. */

@@ -95,14 +95,14 @@ export class EntryTraces {
   }
 
   #begin(entry: Entry, context: Uint8Array, isLeader: boolean): EntryTrace | null {
-    assertEq(context.length, TRACE_CONTEXT_BYTES, 'EntryTraces: a context is of one length');
+    assertEq(context.length, TRACE_CONTEXT_BYTES, 'EntryTraces: a context has a fixed length');
     const { index } = entry;
     const write = this.#span(context, 'log write', index);
     if (write === null) return null;
     write.set('conclave.entry.bytes', entry.data.length);
     const replicate = isLeader ? this.#span(context, 'replicate', index) : null;
     const one: EntryTrace = { index, context, write, replicate, apply: null };
-    assertLt(this.#highest, index, 'EntryTraces: one entry at an index, in order');
+    assertLt(this.#highest, index, 'EntryTraces: indexes increase');
     this.#held.set(index, one);
     this.#highest = index;
     this.#lowest = Math.min(this.#lowest, index);

@@ -25,7 +25,7 @@ function propose(cluster: MiniCluster, field: number, body: Uint8Array): void {
   cluster.leader?.running.propose({ field, body, ...session }, 7_000, (result) => {
     ok = result.ok && result.result.ok;
   });
-  cluster.until('the answer', () => ok !== null);
+  cluster.until('the response', () => ok !== null);
   expect(ok).toBe(true);
 }
 

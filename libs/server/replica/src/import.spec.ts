@@ -16,7 +16,7 @@ function step(cluster: MiniCluster, fields: Partial<ImportRequest>): void {
   const proposal = { field: RequestField.IMPORT, body, ...SESSION };
   let outcome: unknown = null;
   cluster.leader?.running.propose(proposal, 7_000, (result) => (outcome = result));
-  cluster.until('the answer', () => outcome !== null);
+  cluster.until('the response', () => outcome !== null);
   expect(outcome).toMatchObject({ ok: true, result: { ok: true } });
 }
 
@@ -68,6 +68,6 @@ test.each(['copying', 'following'] as const)(
     for (const m of cluster.members) m.running.machine.stateHash((hash) => hashes.add(hash));
     cluster.tasks.run();
     expect(hashes.size).toBe(1);
-    cluster.until('the lease ends, and its keys with it', () => machine.store.keyCount === 0);
+    cluster.until('the lease expires and its keys are deleted', () => machine.store.keyCount === 0);
   },
 );

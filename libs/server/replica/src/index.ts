@@ -7,22 +7,16 @@ export {
   type StateHash,
   differing,
 } from './corruption-check.js';
-export { type FoundingMember, foundingLog, soleVoterEntry } from './bootstrap.js';
-export { proposal as memberProposal } from './leader-duties.js';
+export { foundingLog, soleVoterEntry } from './bootstrap.js';
+export { proposal as memberProposal } from './member-proposal.js';
 export { lockNameOf } from './lock-capacities.js';
 export { type HeldStore, REPLACE_ADVICE } from './peers-held.js';
 export { PROPOSAL_GROUP_MAX } from './proposer.js';
 export { Replica } from './replica.js';
 export { type Moment, Trail } from './trail.js';
 export type { Change } from './trail-part.js';
-export type {
-  PeerTransport,
-  ReceivedState,
-  ReplicaOptions,
-  ReplicaPorts,
-  SnapshotTransfer,
-} from './options.js';
-export { type EntryMoments, type ReadRound, Timeline } from './timeline.js';
+export type { PeerTransport, ReceivedState, ReplicaOptions, SnapshotTransfer } from './options.js';
+export { type ReadRound, Timeline } from './timeline.js';
 export {
   type CallFailure,
   type Cancel,

@@ -1,24 +1,13 @@
-import { type Caller, ROOT } from '@conclave/auth';
 import type { Term } from '@conclave/base';
 import { Feature } from '@conclave/statemachine';
-import {
-  ClusterVersionSetRequest,
-  FeatureSet,
-  LeaseCheckpointRequest,
-  LeaseExpire,
-  RequestField,
-  V2Request,
-} from '@conclave/wire';
+import { ClusterVersionSetRequest, FeatureSet, RequestField, V2Request } from '@conclave/wire';
+import { LeaseExpiry } from './lease-expiry.js';
+import { proposal } from './member-proposal.js';
 import type { Proposal, ProposalResult, ReplicaView } from './types.js';
 
-/** As in etcd: a pass every 500 ms, 500 leases per pass, and 16 proposals in flight. */
+/** etcd's interval between lease expiry passes. */
 const LEASE_PASS_MS = 500;
-const LEASES_PER_PASS = 500;
-const REVOKES_IN_FLIGHT_MAX = 16;
 const VERSION_RETRY_MS = 1_000;
-/** As in etcd. At two passes per second, this also matches etcd's rate. */
-const CHECKPOINTS_PER_ENTRY = 1_000;
-const CHECKPOINT_ENTRIES_IN_FLIGHT_MAX = 4;
 const FEATURE_RETRY_MS = 1_000;
 const LEAVING_RETRY_MS = 1_000;
 
@@ -26,7 +15,7 @@ const NS_PER_MS = 1_000_000n;
 
 export interface DutyPorts {
   readonly replica: Pick<ReplicaView, 'machine' | 'isConnected' | 'clock'>;
-  propose(proposal: Proposal, done: (result: ProposalResult) => void): void;
+  readonly propose: (proposal: Proposal, done: (result: ProposalResult) => void) => void;
   /** Proposes the removal of a demoted member, and calls `done` when the proposal completes. */
   removeLeaving(id: bigint, done: () => void): void;
 }
@@ -39,29 +28,25 @@ export interface DutyPorts {
 export class LeaderDuties {
   readonly #ports: DutyPorts;
   readonly #clusterVersion: string;
-  readonly #retryMs: number;
+  readonly #leases: LeaseExpiry;
   #dueMs = 0;
-  #due: bigint[] = [];
-  #inFlight = 0;
-  #checkpointsInFlight = 0;
   #featureAskedMs = Number.NEGATIVE_INFINITY;
   #versionAskedMs = Number.NEGATIVE_INFINITY;
   #leavingAskedMs = Number.NEGATIVE_INFINITY;
   #v2InFlight = false;
-  /**
-   * The term of the last poll. Applying an expiry or checkpoint from another term has no effect.
-   */
-  #term: Term = 0;
 
   constructor(ports: DutyPorts, options: { clusterVersion: string; leaseRetryMs: number }) {
     this.#ports = ports;
     this.#clusterVersion = options.clusterVersion;
-    this.#retryMs = options.leaseRetryMs;
+    this.#leases = new LeaseExpiry(
+      { machine: ports.replica.machine, propose: ports.propose },
+      options.leaseRetryMs,
+    );
   }
 
   /** Call this periodically once the leader has applied the first entry of its term. */
   poll(nowMs: number, term: Term): void {
-    this.#term = term;
+    this.#leases.term = term;
     this.#setVersion(nowMs);
     this.#removeLeaving(nowMs);
     if (nowMs >= this.#dueMs) {
@@ -69,33 +54,17 @@ export class LeaderDuties {
       this.#raiseFeature(nowMs);
       // During an import, leases expire in the source cluster.
       const isImporting = this.#ports.replica.machine.importPhase !== 'none';
-      if (!isImporting) this.#checkpoint(nowMs);
+      if (!isImporting) this.#leases.proposeCheckpoints(nowMs);
       this.#expireV2();
-      const room = isImporting ? 0 : LEASES_PER_PASS - this.#due.length;
-      if (room > 0) {
-        this.#due.push(...this.#ports.replica.machine.leases.expired(nowMs, room, this.#retryMs));
-      }
+      if (!isImporting) this.#leases.collectExpired(nowMs);
     }
-    this.#revoke();
+    this.#leases.proposeExpiries();
   }
 
-  /** Call this when the member stops leading. The next leader expires the pending leases. */
+  /** Call this when the member stops leading. */
   stop(): void {
-    this.#due = [];
+    this.#leases.stop();
     this.#leavingAskedMs = Number.NEGATIVE_INFINITY;
-  }
-
-  #revoke(): void {
-    while (this.#inFlight < REVOKES_IN_FLIGHT_MAX && this.#due.length > 0) {
-      const lease = this.#due.shift() as bigint;
-      this.#inFlight++;
-      const expire = LeaseExpire.create({ leaseID: [lease], term: this.#term });
-      const body = LeaseExpire.encode(expire);
-      this.#ports.propose(proposal(RequestField.LEASE_EXPIRE, body), () => {
-        this.#inFlight--;
-        this.#revoke();
-      });
-    }
   }
 
   /** Proposes etcd's SYNC, but only when a key is due, so that an idle cluster writes nothing. */
@@ -111,26 +80,6 @@ export class LeaderDuties {
       // One entry expires a limited number of keys, so more may be due.
       if (result.ok && result.result.ok) this.#expireV2();
     });
-  }
-
-  /** Checkpoints are written only if the whole cluster supports them. */
-  #checkpoint(nowMs: number): void {
-    const { machine } = this.#ports.replica;
-    if (machine.feature < Feature.LEASE_CHECKPOINT) return;
-    while (this.#checkpointsInFlight < CHECKPOINT_ENTRIES_IN_FLIGHT_MAX) {
-      const due = machine.leases.dueCheckpoints(nowMs, CHECKPOINTS_PER_ENTRY);
-      if (due.length === 0) return;
-      this.#checkpointsInFlight++;
-      const body = LeaseCheckpointRequest.encode({
-        checkpoints: due.map(({ id, remaining }) => ({ ID: id, remainingTTL: remaining })),
-        term: this.#term,
-        index: machine.appliedIndex,
-      });
-      // A lost checkpoint is not retried, because the next one follows an interval later.
-      this.#ports.propose(proposal(RequestField.LEASE_CHECKPOINT, body), () => {
-        this.#checkpointsInFlight--;
-      });
-    }
   }
 
   /**
@@ -187,12 +136,4 @@ function isLater(a: string, b: string): boolean {
   const [major = 0, minor = 0] = a.split('.').map(Number);
   const [otherMajor = 0, otherMinor = 0] = b.split('.').map(Number);
   return major > otherMajor || (major === otherMajor && minor > otherMinor);
-}
-
-/** Internal proposals run as root, a user that exists whenever authentication is enabled. */
-const MEMBER: Caller = Object.freeze({ username: ROOT, revision: 0 });
-
-/** Builds a proposal that the member makes itself, outside any session. */
-export function proposal(field: number, body: Uint8Array): Proposal {
-  return { field, body, session: 0n, sequence: 0, lowestUnanswered: 0, caller: MEMBER };
 }

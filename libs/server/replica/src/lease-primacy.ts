@@ -1,4 +1,4 @@
-import type { Term } from '@conclave/base';
+import type { Clock, Term } from '@conclave/base';
 import type { Leases } from '@conclave/lease';
 
 /**
@@ -29,16 +29,11 @@ export class LeasePrimacy {
     this.#leases.promote(nowMs, this.#extendMs, this.#checkpointMs);
   }
 
-  /** Whether deadlines have yet to be recomputed for `term`. */
-  awaits(term: Term): boolean {
-    return term !== this.#countedTerm;
-  }
-
   /** Call this after applying an entry of the term that this member leads. */
-  appliedOwn(term: Term, nowMs: number): void {
-    if (!this.awaits(term)) return;
+  appliedOwn(term: Term, clock: Clock): void {
+    if (term === this.#countedTerm) return;
     this.#countedTerm = term;
-    this.lead(nowMs);
+    this.lead(clock.monotonicMs());
   }
 
   follow(): void {

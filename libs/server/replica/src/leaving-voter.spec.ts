@@ -38,7 +38,7 @@ function isGone(at: MiniMember | undefined, id: bigint): boolean {
 
 function published(cluster: MiniCluster): MiniMember {
   const leader = leaderOf(cluster);
-  cluster.until('all know that voters leave so', () =>
+  cluster.until('all members support joint removal', () =>
     cluster.members.every((m) => m.running.machine.feature >= Feature.JOINT_REMOVAL),
   );
   return leader;

@@ -5,41 +5,40 @@
  * Invariant: a proposal with index i is in slot i modulo the ring size.
  */
 import type { Index } from '@conclave/base';
-import type { PendingProposal } from './proposal-table.js';
 
 const SLOTS_FIRST = 1_024;
 
-export class LedProposals {
+export class LedProposals<T extends { readonly index: Index }> {
   size = 0;
   readonly #slotsMax: number;
-  #slots: (PendingProposal | null)[] = new Array<null>(SLOTS_FIRST).fill(null);
+  #slots: (T | null)[] = new Array<null>(SLOTS_FIRST).fill(null);
 
   /** `slotsMax` must be a power of two. */
   constructor(slotsMax: number) {
     this.#slotsMax = slotsMax;
   }
 
-  get(index: Index): PendingProposal | null {
-    const found = this.#slots[this.#slotOf(index)] as PendingProposal | null;
+  get(index: Index): T | null {
+    const found = this.#slots[this.#slotOf(index)] as T | null;
     return found !== null && found.index === index ? found : null;
   }
 
   /** Returns the displaced proposal, which has the same index or collides in a full-size ring. */
-  set(proposal: PendingProposal): PendingProposal | null {
+  set(proposal: T): T | null {
     const { index } = proposal;
     let at = this.#slotOf(index);
-    let before = this.#slots[at] as PendingProposal | null;
+    let before = this.#slots[at] as T | null;
     while (before !== null && before.index !== index && this.#slots.length < this.#slotsMax) {
       this.#grow();
       at = this.#slotOf(index);
-      before = this.#slots[at] as PendingProposal | null;
+      before = this.#slots[at] as T | null;
     }
     this.#slots[at] = proposal;
     if (before === null) this.size++;
     return before;
   }
 
-  delete(proposal: PendingProposal): boolean {
+  delete(proposal: T): boolean {
     if (this.get(proposal.index) !== proposal) return false;
     this.#slots[this.#slotOf(proposal.index)] = null;
     this.size--;
@@ -47,7 +46,7 @@ export class LedProposals {
   }
 
   /** Returns the proposals in no particular order. */
-  all(): PendingProposal[] {
+  all(): T[] {
     return this.size === 0 ? [] : this.#slots.filter((one) => one !== null);
   }
 

@@ -57,7 +57,7 @@ export class LogHold {
       if (peer.slot !== self) limit = Math.min(limit, this.#needOf(peer, nowMs) ?? wanted);
     }
     limit = Math.max(limit, wanted - HELD_ENTRIES_MAX);
-    assertLe(limit, wanted, 'a hold never cuts further');
+    assertLe(limit, wanted, 'retention never raises the cut index');
     return limit;
   }
 

@@ -34,7 +34,7 @@ function leaderOf(cluster: MiniCluster): MiniMember {
 }
 
 function written(cluster: MiniCluster, answers: readonly ProposalResult[]): void {
-  cluster.until('the answer', () => answers.length > 0);
+  cluster.until('the response', () => answers.length > 0);
   expect(answers[0]).toMatchObject({ ok: true, result: { ok: true } });
 }
 
@@ -165,8 +165,8 @@ test("a paused leader does not expire leases in its successor's term", () => {
 });
 
 test.each([
-  [1, 'says nothing: it sends no heartbeats'],
-  [3, 'says that heartbeats were late'],
+  [1, 'logs nothing, because it sends no heartbeats'],
+  [3, 'logs that heartbeats were late'],
 ])('a stalled leader of %i members %s', (members) => {
   const cluster = new MiniCluster({ members, seed });
   const leader = leaderOf(cluster);

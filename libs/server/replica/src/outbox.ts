@@ -1,11 +1,4 @@
-import type { SlotConfChange } from '@conclave/raft';
-import {
-  ConfChangeTransition,
-  ConfChangeType,
-  MemberChange,
-  decodeConfChange,
-} from '@conclave/wire';
-import type { ConfChange, RaftMessage } from '@conclave/wire';
+import type { RaftMessage } from '@conclave/wire';
 import type { PeerTransport } from './options.js';
 import type { SlotTable } from './slot-table.js';
 
@@ -36,26 +29,4 @@ export class Outbox {
     }
     this.#messages.clear();
   }
-}
-
-/** Converts member IDs to slots. */
-export function toSlotChange(change: ConfChange, slots: SlotTable): SlotConfChange {
-  return {
-    transition: change.transition,
-    changes: change.changes.map((c) => ({ type: c.type, slot: slots.slotOf(c.id) })),
-  };
-}
-
-/** The change that removes a demoted member. */
-export function removal(id: bigint, requestID: bigint): ConfChange {
-  return {
-    transition: ConfChangeTransition.AUTO,
-    changes: [{ type: ConfChangeType.REMOVE, id }],
-    context: MemberChange.encode(MemberChange.create({ requestID })),
-  };
-}
-
-/** Decodes a change that this process encoded, and converts member IDs to slots. */
-export function decodeSlotChange(data: Uint8Array, slots: SlotTable): SlotConfChange {
-  return toSlotChange(decodeConfChange(data), slots);
 }

@@ -1,5 +1,4 @@
-import { assert, assertEq, assertLt } from '@conclave/base';
-import type { Index, Term, TraceSpan } from '@conclave/base';
+import { assert, assertEq, assertLt, type Index, type Term, type TraceSpan } from '@conclave/base';
 import type { ApplyResult } from '@conclave/statemachine';
 import type { Entry, EntryType } from '@conclave/wire';
 import { LedProposals } from './led-proposals.js';
@@ -44,7 +43,7 @@ export interface PendingProposal {
  * is in `#byIndex` if its index is not 0, and in `#byRequestId` otherwise.
  */
 export class ProposalTable {
-  readonly #led = new LedProposals(2 * PROPOSALS_MAX);
+  readonly #led = new LedProposals<PendingProposal>(2 * PROPOSALS_MAX);
   readonly #others = new Map<bigint, PendingProposal>();
   #bytes = 0;
 
@@ -85,7 +84,7 @@ export class ProposalTable {
     const led = this.#led.get(entry.index);
     let proposal: PendingProposal | undefined;
     if (led !== null && led.proposedTerm === entry.term) {
-      assertEq(led.data.length, entry.data.length, 'ProposalTable: an entry of ours, unchanged');
+      assertEq(led.data.length, entry.data.length, 'ProposalTable: a local entry is unchanged');
       proposal = led;
     } else if (this.#others.size > 0 && requestId !== 0n) {
       proposal = this.#others.get(requestId);
@@ -116,7 +115,7 @@ export class ProposalTable {
       assertLt(
         displaced.proposedTerm,
         proposal.proposedTerm,
-        'ProposalTable: an index once a term',
+        'ProposalTable: an index is used once per term',
       );
     displaced.index = 0;
     this.#put(displaced);

@@ -1,20 +1,25 @@
 import { NOBODY } from '@conclave/auth';
-import { EMPTY_BYTES, assertLe } from '@conclave/base';
-import type { Index, Probe, Term, TraceSpan } from '@conclave/base';
+import {
+  assertLe,
+  EMPTY_BYTES,
+  type Index,
+  type Probe,
+  type Term,
+  type TraceSpan,
+} from '@conclave/base';
 import type { RawNode } from '@conclave/raft';
 import type { Applied } from '@conclave/statemachine';
 import {
-  EntryType,
-  RequestField,
+  type ConfChange,
+  decodeConfChange,
   encodeConfChange,
   encodeInternalRaftRequest,
+  type Entry,
+  EntryType,
+  RequestField,
 } from '@conclave/wire';
-import type { ConfChange, Entry } from '@conclave/wire';
-import { decodeSlotChange } from './outbox.js';
-import { ProposalTable } from './proposal-table.js';
-import type { PendingProposal } from './proposal-table.js';
-import { RequestIds } from './request-ids.js';
-import type { RunOfMember } from './request-ids.js';
+import { type PendingProposal, ProposalTable } from './proposal-table.js';
+import { RequestIds, type RunOfMember } from './request-ids.js';
 import type { SlotTable } from './slot-table.js';
 import {
   type Cancel,
@@ -101,7 +106,7 @@ export class Proposer {
     backlogMax: number,
     done: GroupDone,
   ): GroupCancel {
-    assertLe(group.length, PROPOSAL_GROUP_MAX, 'Proposer: the size of a group');
+    assertLe(group.length, PROPOSAL_GROUP_MAX, 'Proposer: the group size is bounded');
     const startMs = this.#ports.nowMs();
     const taken: PendingProposal[] = [];
     let bytes = 0;
@@ -273,7 +278,7 @@ export class Proposer {
     const { type, data } = group[0] as PendingProposal;
     const result =
       type === EntryType.CONF_CHANGE
-        ? raft.proposeConfChange(data, decodeSlotChange(data, slots))
+        ? raft.proposeConfChange(data, slots.toSlotChange(decodeConfChange(data)))
         : raft.propose(group);
     if (result.ok) return result.index;
     return result.code === 'uncommitted-limit' ? null : -1;

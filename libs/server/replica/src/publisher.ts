@@ -1,12 +1,10 @@
-import type { Probe } from '@conclave/base';
-import { hexId } from '@conclave/base';
-import { ClusterMemberAttrSetRequest } from '@conclave/wire';
-import { proposal } from './leader-duties.js';
+import { hexId, type Probe } from '@conclave/base';
+import { ClusterMemberAttrSetRequest, RequestField } from '@conclave/wire';
+import { proposal } from './member-proposal.js';
 import type { ReplicaOptions } from './options.js';
 import type { Proposal, ProposalResult } from './types.js';
 
 const RETRY_MS = 1_000;
-const FIELD_MEMBER_ATTR_SET = 1_301;
 
 export interface PublisherPorts {
   readonly probe: Probe;
@@ -51,7 +49,7 @@ export class Publisher {
         feature: this.#ports.feature,
       }),
     );
-    this.#ports.propose(proposal(FIELD_MEMBER_ATTR_SET, body), (result) => {
+    this.#ports.propose(proposal(RequestField.CLUSTER_MEMBER_ATTR_SET, body), (result) => {
       if (this.#done) return;
       const local = {
         'local-member-id': hexId(memberId),

@@ -90,7 +90,7 @@ function loadEntries(log: DurableLog, from: number): Entry[] {
   const entries: Entry[] = [];
   for (let at = from; at <= log.lastIndex;) {
     const part = log.readSync(at, log.lastIndex + 1, LOADED_BYTES_MAX);
-    assert(part.length > 0, 'the log gives one entry at least');
+    assert(part.length > 0, 'a read returns at least one entry');
     for (const entry of part) entries.push(entry);
     at += part.length;
   }

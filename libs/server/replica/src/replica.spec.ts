@@ -49,7 +49,7 @@ describe('one member', () => {
     expect(leader.running.term).toBe(2);
     expect(leader.running.machine.store.revision).toBe(1);
     const answers = put(leader, 'a', '1');
-    cluster.until('the answer', () => answers.length > 0);
+    cluster.until('the response', () => answers.length > 0);
     expect(answers[0]).toMatchObject({ ok: true, result: { ok: true, revision: 2 } });
     expect(get(cluster, leader, 'a')).toBe('1');
   });
@@ -110,7 +110,7 @@ describe('three members', () => {
     const follower = cluster.members.find((m) => m !== leader) as MiniMember;
     cluster.until('it knows the leader', () => follower.running.leaderId === leader.id);
     const answers = put(follower, 'a', '1');
-    cluster.until('the answer', () => answers.length > 0);
+    cluster.until('the response', () => answers.length > 0);
     expect(answers[0]).toMatchObject({ ok: true, result: { ok: true } });
   });
 
@@ -155,7 +155,7 @@ describe('three members', () => {
     cluster.advance(100);
     cluster.crash(leader);
     cluster.network.cut.clear();
-    cluster.until('the answer', () => answers.length > 0);
+    cluster.until('the response', () => answers.length > 0);
     // The session was never opened, so this error shows that the entry was applied.
     expect(answers[0]).toMatchObject({ ok: true, result: { ok: false, code: 'session-unknown' } });
   });

@@ -1,43 +1,52 @@
-import { assert } from '@conclave/base';
-import type { Channel, Clock, Engine, Index, Term, TraceSpan } from '@conclave/base';
-import type { RawNode, SoftState } from '@conclave/raft';
-import type { Applied, StateMachine } from '@conclave/statemachine';
-import { type WatchHub, publishEntry } from '@conclave/watch';
-import { type ConfChange, type Entry, EntryType, type RaftMessage } from '@conclave/wire';
+import {
+  assert,
+  type Channel,
+  type Clock,
+  type Engine,
+  type Index,
+  type Term,
+  type TraceSpan,
+} from '@conclave/base';
+import type { RawNode } from '@conclave/raft';
+import type { StateMachine } from '@conclave/statemachine';
+import type { WatchHub } from '@conclave/watch';
+import type { ConfChange, RaftMessage } from '@conclave/wire';
 import { AppliedWaiters } from './applied-waiters.js';
+import { ApplyEffects } from './apply-effects.js';
 import { ApplyLoop } from './apply-loop.js';
 import { Configuration } from './configuration.js';
 import { EntryTraces } from './entry-traces.js';
-import { LeaderDuties } from './leader-duties.js';
+import { LeaderRole } from './leader-role.js';
 import { Leadership } from './leadership.js';
-import { LeaseGrace } from './lease-grace.js';
-import { LeasePrimacy } from './lease-primacy.js';
 import { logHold } from './log-hold.js';
+import { requestTimeoutMs } from './member-proposal.js';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
-import { removal } from './outbox.js';
 import { keepHeld } from './peers-held.js';
-import { Proposer } from './proposer.js';
 import { PhysicalCompaction } from './physical-compaction.js';
+import { Proposer } from './proposer.js';
 import { Publisher } from './publisher.js';
 import { RaftDrive } from './raft-drive.js';
 import { ReadQueue } from './read-queue.js';
-import { reportGauges, reportLateHeartbeat } from './reports.js';
 import { campaignIfAlone, newRaft } from './recovery.js';
+import { reportGauges, reportLateHeartbeat } from './reports.js';
 import { SlotTable } from './slot-table.js';
-import { SlowDisk } from './slow-disk.js';
 import { StateWriter } from './state-writer.js';
-import { timeoutReason } from './timeout-reason.js';
 import { Tempo } from './tempo.js';
 import { Timeline } from './timeline.js';
+import { timeoutReason } from './timeout-reason.js';
 import { Timers } from './timers.js';
-import { type TransferPorts, bestTransferee, leaveSlowDisk, transferLeader } from './transfer.js';
-import type { Cancel, Proposal, ProposalResult, ReplicaDone } from './types.js';
-import type { GroupCancel, GroupDone, ReplicaView } from './types.js';
+import type {
+  Cancel,
+  GroupCancel,
+  GroupDone,
+  Proposal,
+  ProposalResult,
+  ReplicaDone,
+  ReplicaView,
+} from './types.js';
 
 /** The interval between checks of proposal and read deadlines. */
 const EXPIRE_MS = 100;
-/** A leader transfers leadership if its disk is slow for this many consecutive seconds. */
-const SLOW_DISK_SECONDS = 10;
 const NOTHING = (): void => undefined;
 
 /**
@@ -66,16 +75,13 @@ export class Replica implements ReplicaView {
   readonly #reads: ReadQueue;
   readonly #apply: ApplyLoop;
   readonly #writer: StateWriter;
-  readonly #duties: LeaderDuties;
-  readonly #primacy: LeasePrimacy;
-  readonly #grace: LeaseGrace;
   readonly #timers = new Timers();
   readonly #drive: RaftDrive;
   readonly #leadership: Leadership;
   readonly #publisher: Publisher;
   readonly #waiters = new AppliedWaiters(this.#timers);
-  readonly #slowDisk: SlowDisk;
-  readonly #compaction: PhysicalCompaction;
+  readonly #role: LeaderRole;
+
   readonly #configuration: Configuration;
   #stopped = false;
   #failed = false;
@@ -93,23 +99,21 @@ export class Replica implements ReplicaView {
     this.#leadership = new Leadership(options.memberId, ports.probe);
     this.#raft = newRaft(options, ports, this.slots, (message) => this.#fatal(message));
     this.#tempo = new Tempo(options.tickMs, this.#raft, this.timeline, this.nowMs);
-    const shared = { raft: this.#raft, slots: this.slots, timeline: this.timeline };
-    this.#configuration = new Configuration({
-      ...ports,
-      ...shared,
-      memberId: options.memberId,
+    const shared = {
+      raft: this.#raft,
+      slots: this.slots,
+      timeline: this.timeline,
+      probe: ports.probe,
+      nowMs: () => this.nowMs,
       stopped: () => this.#stopped,
-    });
-    this.#slowDisk = new SlowDisk({ limitMs: options.tickMs, windows: SLOW_DISK_SECONDS });
+      wake: () => this.#drive.wake(),
+    };
+    this.#configuration = new Configuration({ ...ports, ...shared, memberId: options.memberId });
     this.#proposer = new Proposer(
       {
         ...shared,
-        probe: ports.probe,
-        nowMs: () => this.nowMs,
         appliedIndex: () => this.machine.appliedIndex,
         leaderKnown: () => this.leaderId !== 0n,
-        stopped: () => this.#stopped,
-        wake: () => this.#drive.wake(),
         timeoutCode: ({ startMs }) => timeoutReason(this, this.#leadership, startMs),
       },
       { ...options, wallMs: ports.clock.wallMs() },
@@ -119,18 +123,8 @@ export class Replica implements ReplicaView {
       ...shared,
       ask: (context) => this.#raft.readIndex(context),
       applied: () => this.machine.appliedIndex,
-      nowMs: () => this.nowMs,
-      probe: ports.probe,
     });
     const traces = ports.tracer ? new EntryTraces(ports.tracer) : null;
-    this.#apply = new ApplyLoop(
-      options,
-      { ...ports, traces },
-      {
-        applied: (entry, applied) => this.#entryApplied(entry, applied),
-        sliceDone: (index) => this.#sliceApplied(index),
-      },
-    );
     const hold = logHold(options, ports, this.#raft, this.slots);
     const fatal = (message: string): void => this.#fatal(message);
     this.#writer = new StateWriter(options, { ...ports, fatal }, this.machine.appliedIndex, {
@@ -139,6 +133,30 @@ export class Replica implements ReplicaView {
       // Applying may have paused because the engine was too far behind.
       batchDone: () => this.#apply.run(),
     });
+    const compaction = new PhysicalCompaction({
+      ...ports,
+      isOver: () => this.#stopped || this.#drive.installing,
+      writer: this.#writer,
+    });
+    this.#role = new LeaderRole(options, ports, {
+      ...shared,
+      replica: this,
+      leadership: this.#leadership,
+      proposer: this.#proposer,
+      reads: this.#reads,
+    });
+    const effects = new ApplyEffects({
+      ...shared,
+      replica: this,
+      configuration: this.#configuration,
+      proposer: this.#proposer,
+      reads: this.#reads,
+      waiters: this.#waiters,
+      compaction,
+      primacy: this.#role.primacy,
+      auditLog: ports.trail,
+    });
+    this.#apply = new ApplyLoop(options, { ...ports, traces }, effects);
     this.#drive = new RaftDrive(
       ports,
       {
@@ -151,38 +169,22 @@ export class Replica implements ReplicaView {
         tempo: this.#tempo,
       },
       {
-        softState: (state) => this.#softState(state),
-        written: (ms) => this.#slowDisk.wrote(ms),
-        installed: () => this.#installed(),
+        softState: (state) => this.#role.update(state),
+        written: (ms) => this.#role.transfer.slowDisk.wrote(ms),
+        installed: () => effects.snapshotInstalled(),
         fatal,
       },
-    );
-    this.#compaction = new PhysicalCompaction({
-      ...ports,
-      isOver: () => this.#stopped || this.#drive.installing,
-      writer: this.#writer,
-    });
-    const { leaseCheckpointMs } = options;
-    this.#primacy = new LeasePrimacy(this.machine.leases, this.electionMs, leaseCheckpointMs);
-    this.#grace = new LeaseGrace(this.electionMs, 2 * options.tickMs, this.nowMs);
-    this.#duties = new LeaderDuties(
-      {
-        replica: this,
-        propose: (p, done) => this.#own(p, done),
-        removeLeaving: (id, done) => this.#removeLeaving(id, done),
-      },
-      { clusterVersion: options.clusterVersion, leaseRetryMs: 5_000 + 2 * this.electionMs },
     );
     this.#publisher = new Publisher(options, {
       probe: ports.probe,
       feature: this.machine.featureSupported,
-      propose: (p, done) => this.#own(p, done),
+      propose: (p, done) => this.#proposer.proposeOwn(p, requestTimeoutMs(this.electionMs), done),
       published: () => this.#leadership.announce(),
       refused: fatal,
     });
     this.#configuration.loaded();
     campaignIfAlone(this.#raft, this.machine.confState, this.memberId);
-    this.#compaction.resume();
+    compaction.resume();
     this.#drive.wake();
   }
 
@@ -224,6 +226,11 @@ export class Replica implements ReplicaView {
 
   get nowMs(): number {
     return this.clock.monotonicMs();
+  }
+
+  /** Whether this member's name and client URLs are published, after which it may serve clients. */
+  get published(): boolean {
+    return this.#publisher.done;
   }
 
   get pendingProposals(): number {
@@ -278,8 +285,7 @@ export class Replica implements ReplicaView {
     const lateMs = this.#tempo.pass(nowMs);
     if (this.isLeader) reportLateHeartbeat(this.#ports.probe, this, this.#options.tickMs, lateMs);
     this.#leadership.setDiskStalled(this.isDiskStalled);
-    const untilMs = this.#grace.poll(nowMs, lateMs > 0, this.appliedIndex, this.lastIndex);
-    this.machine.leases.enforceDeadlines(untilMs);
+    this.#role.enforceLeaseDeadlines(nowMs, lateMs > 0);
     this.#timers.poll(nowMs);
     this.watches.tick(nowMs);
     this.#writer.poll(nowMs);
@@ -294,14 +300,7 @@ export class Replica implements ReplicaView {
       this.#proposer.proposeWaiting();
       reportGauges(this.#ports.probe, this, this.#proposer.size);
     }
-    // Raft may have stepped down since the last drain. An expiry must never carry the next leader's
-    // term.
-    if (this.isLeader && this.#raft.isLeader) {
-      if (this.machine.appliedTerm === this.term) this.#duties.poll(nowMs, this.term);
-      if (this.#slowDisk.poll(nowMs)) {
-        leaveSlowDisk(this.#transferPorts(), this.#ports.probe, this.#options);
-      }
-    }
+    this.#role.poll(nowMs);
     this.#drive.drain();
   }
 
@@ -338,7 +337,7 @@ export class Replica implements ReplicaView {
   }
 
   transferLeader(to: bigint, timeoutMs: number, done: ReplicaDone): void {
-    transferLeader(this.#transferPorts(), to, timeoutMs, done);
+    this.#role.transfer.transferTo(to, timeoutMs, done);
   }
 
   whenApplied(index: Index, timeoutMs: number, done: (ok: boolean) => void): Cancel {
@@ -386,10 +385,9 @@ export class Replica implements ReplicaView {
    * Transfers leadership, if this member has it, to the most up-to-date voter before a shutdown.
    */
   handOver(timeoutMs: number, done: () => void): void {
-    const ports = this.#transferPorts();
-    const to = bestTransferee(ports);
+    const to = this.#role.transfer.bestTransferee();
     if (to === 0n) return done();
-    transferLeader(ports, to, timeoutMs, () => done());
+    this.#role.transfer.transferTo(to, timeoutMs, () => done());
     this.#drive.drain();
   }
 
@@ -403,90 +401,6 @@ export class Replica implements ReplicaView {
     this.#reads.failAll('stopped');
     this.#apply.pause();
     this.#writer.drain(() => this.#ports.log.close(() => done()));
-  }
-
-  #own(p: Proposal, done: (result: ProposalResult) => void): void {
-    this.#proposer.proposeOwn(p, 5_000 + 2 * this.electionMs, done);
-  }
-
-  #removeLeaving(id: bigint, done: () => void): void {
-    const requestID = this.nextRequestId();
-    const change = removal(id, requestID);
-    this.proposeConfChange(change, requestID, 5_000 + 2 * this.electionMs, done);
-  }
-
-  #transferPorts(): TransferPorts {
-    return {
-      raft: this.#raft,
-      slots: this.slots,
-      leadership: this.#leadership,
-      memberId: this.memberId,
-      after: (delayMs, task) => this.after(delayMs, task),
-      wake: () => this.#drive.wake(),
-    };
-  }
-
-  #softState(state: SoftState): void {
-    const nowMs = this.nowMs;
-    const wasLeader = this.isLeader;
-    const isLeader = state.role === 'leader';
-    const leaderId = this.slots.idOf(state.leader);
-    const changed = this.#leadership.update(leaderId, isLeader, this.term, nowMs);
-    if (isLeader && !wasLeader) this.#primacy.lead(nowMs);
-    if (!isLeader && wasLeader) {
-      this.#primacy.follow();
-      this.#duties.stop();
-      this.#slowDisk.reset();
-      // These reads wait for entries that this member cannot apply.
-      if (this.isDiskStalled) this.#reads.failAll('leader-changed');
-    }
-    if (changed && !isLeader) {
-      const ids = this.machine.members.map((member) => member.id);
-      keepHeld(this.#ports.held, this.#raft, this.slots, ids);
-    }
-    if (!changed) return;
-    this.#leadership.announce();
-    if (leaderId !== 0n) {
-      this.#proposer.proposeWaiting();
-      this.#reads.leaderKnown(nowMs);
-    }
-  }
-
-  #entryApplied(entry: Entry, applied: Applied): void {
-    if (this.#primacy.awaits(entry.term) && this.isLeader && entry.term === this.term) {
-      this.#primacy.appliedOwn(entry.term, this.nowMs);
-    }
-    if (entry.type === EntryType.CONF_CHANGE) this.#configuration.applied(applied);
-    if (applied.restored) this.watches.restored();
-    publishEntry(this.watches, applied.events);
-    if (applied.compacted !== null) {
-      this.watches.compacted(applied.compacted);
-      this.#compaction.start();
-    }
-    const origin = this.#proposer.applied(entry, applied, this.term);
-    this.#ports.trail?.applied(applied, origin);
-  }
-
-  #sliceApplied(index: Index): void {
-    this.#raft.appliedTo(index);
-    this.#configuration.follow();
-    this.#reads.applied(index);
-    this.#waiters.applied(index);
-    if (this.leaderId === 0n) campaignIfAlone(this.#raft, this.machine.confState, this.memberId);
-    this.#drive.wake();
-  }
-
-  #installed(): void {
-    this.watches.restored();
-    this.#compaction.resume();
-    this.#configuration.loaded();
-    this.#reads.applied(this.machine.appliedIndex);
-    this.#waiters.applied(this.machine.appliedIndex);
-  }
-
-  /** Whether this member's name and client URLs are published, after which it may serve clients. */
-  get published(): boolean {
-    return this.#publisher.done;
   }
 
   #fatal(message: string): void {

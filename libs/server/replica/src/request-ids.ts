@@ -22,7 +22,7 @@ export class RequestIds {
   #low: number;
 
   constructor({ memberId, incarnation, seed, wallMs }: RunOfMember) {
-    assert(Number.isSafeInteger(seed), 'RequestIds: a seed');
+    assert(Number.isSafeInteger(seed), 'RequestIds: the seed is an integer');
     this.#prefix = (memberId & 0xffffn) << 48n;
     const time = BigInt(Math.floor(wallMs));
     let mixed = seed;

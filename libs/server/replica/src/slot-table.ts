@@ -1,6 +1,6 @@
 import { assertDefined } from '@conclave/base';
-import type { Slot, SlotConfState, SlotSnapshotMeta } from '@conclave/raft';
-import type { ConfState, RaftMessage } from '@conclave/wire';
+import type { Slot, SlotConfChange, SlotConfState, SlotSnapshotMeta } from '@conclave/raft';
+import type { ConfChange, ConfState, RaftMessage } from '@conclave/wire';
 
 /**
  * Maps 64-bit member IDs to the small integers (slots) that Raft uses. Slots are local to this
@@ -24,7 +24,7 @@ export class SlotTable {
   }
 
   idOf(slot: Slot): bigint {
-    return assertDefined(this.#ids[slot], 'SlotTable: a slot that was given out');
+    return assertDefined(this.#ids[slot], 'SlotTable: the slot is assigned');
   }
 
   /** Returns a message's snapshot metadata with slots instead of member IDs. */
@@ -32,26 +32,36 @@ export class SlotTable {
     return snapshot && { ...snapshot, confState: this.toSlots(snapshot.confState) };
   }
 
-  toSlots(conf: ConfState): SlotConfState {
-    const map = (ids: readonly bigint[]): Slot[] => ids.map((id) => this.slotOf(id));
+  toSlotChange({ transition, changes }: ConfChange): SlotConfChange {
     return {
-      voters: map(conf.voters),
-      learners: map(conf.learners),
-      votersOutgoing: map(conf.votersOutgoing),
-      learnersNext: map(conf.learnersNext),
-      autoLeave: conf.autoLeave,
+      transition,
+      changes: changes.map(({ type, id }) => ({ type, slot: this.slotOf(id) })),
     };
   }
 
-  toIds(conf: SlotConfState): ConfState {
-    const map = (slots: readonly Slot[]): bigint[] =>
-      slots.map((slot) => this.idOf(slot)).sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
-    return {
-      voters: map(conf.voters),
-      learners: map(conf.learners),
-      votersOutgoing: map(conf.votersOutgoing),
-      learnersNext: map(conf.learnersNext),
-      autoLeave: conf.autoLeave,
-    };
+  toSlots(conf: ConfState): SlotConfState {
+    return mapMembers(conf, (ids) => ids.map((id) => this.slotOf(id)));
   }
+
+  toIds(conf: SlotConfState): ConfState {
+    return mapMembers(conf, (slots) =>
+      slots.map((slot) => this.idOf(slot)).sort((a, b) => (a < b ? -1 : a > b ? 1 : 0)),
+    );
+  }
+}
+
+type MemberLists<T> = Record<Exclude<keyof ConfState, 'autoLeave'>, readonly T[]> &
+  Pick<ConfState, 'autoLeave'>;
+
+function mapMembers<A, B>(
+  conf: MemberLists<A>,
+  map: (members: readonly A[]) => B[],
+): MemberLists<B> {
+  return {
+    voters: map(conf.voters),
+    learners: map(conf.learners),
+    votersOutgoing: map(conf.votersOutgoing),
+    learnersNext: map(conf.learnersNext),
+    autoLeave: conf.autoLeave,
+  };
 }

@@ -30,7 +30,7 @@ export class SlowDisk {
   #quietUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: SlowDiskOptions) {
-    assertLe(1, options.windows, 'SlowDisk: one window at least');
+    assertLe(1, options.windows, 'SlowDisk: at least one window');
     this.#options = options;
   }
 

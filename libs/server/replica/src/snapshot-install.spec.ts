@@ -25,7 +25,7 @@ function propose(cluster: MiniCluster, field: number, body: Uint8Array): void {
   cluster.leader?.running.propose({ field, body, ...session }, 7_000, (result) => {
     ok = result.ok && result.result.ok;
   });
-  cluster.until('the answer', () => ok !== null);
+  cluster.until('the response', () => ok !== null);
   expect(ok).toBe(true);
 }
 
@@ -101,7 +101,10 @@ test('a member catches up after a crash at any point of an installation', () => 
     };
     const done = (): boolean =>
       follower.lines.includes('applied snapshot') && follower.directory.numbers.length === 1;
-    cluster.until('the crash, or all is over', () => follower.replica === null || done());
+    cluster.until(
+      'the crash or the end of the installation',
+      () => follower.replica === null || done(),
+    );
     cluster.afterTask = null;
     if (follower.replica !== null) break;
     points++;

@@ -24,7 +24,7 @@ class Store {
     const answers: ProposalResult[] = [];
     const proposal = { field, body, session: 0n, sequence: 0, lowestUnanswered: 0 };
     this.leader.running.propose(proposal, 7_000, (result) => answers.push(result));
-    this.cluster.until('the answer', () => answers.length > 0);
+    this.cluster.until('the response', () => answers.length > 0);
     expect(answers[0]).toMatchObject({ ok: true, result: { ok: true } });
   }
 
@@ -81,7 +81,7 @@ test('reclaiming after a small compaction is rate limited unless it is requested
   store.compact();
   let given = false;
   store.leader.running.freeSpace(() => (given = true));
-  store.cluster.until('it is given back', () => given, 500);
+  store.cluster.until('space is reclaimed', () => given, 500);
   expect(store.times).toEqual([3]);
 });
 
@@ -102,6 +102,6 @@ test('near the quota, space is reclaimed immediately, including after a restart'
   const before = store.times[0] as number;
   store.cluster.crash(member);
   store.cluster.start(member);
-  store.cluster.until('space is given back', () => (store.times[0] as number) > before, 1_000);
+  store.cluster.until('space is reclaimed', () => (store.times[0] as number) > before, 1_000);
   expect(member.engine.sizeBytes().inUse).toBeLessThan(VALUE_BYTES);
 });

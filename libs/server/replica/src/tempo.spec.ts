@@ -8,7 +8,7 @@ const TICK_MS = 100;
 class Stage {
   readonly raft = {
     isLeader: false,
-    restTicks: 1,
+    idleTicks: 1,
     ticks: 0,
     tick(ticks = 1) {
       this.ticks += ticks;
@@ -17,9 +17,9 @@ class Stage {
   readonly tempo: Tempo;
   woken = 0;
 
-  constructor(isLeader: boolean, restTicks: number, beginMs = 0) {
+  constructor(isLeader: boolean, idleTicks: number, beginMs = 0) {
     this.raft.isLeader = isLeader;
-    this.raft.restTicks = restTicks;
+    this.raft.idleTicks = idleTicks;
     this.tempo = new Tempo(TICK_MS, this.raft, new Timeline(), beginMs);
   }
 
@@ -45,8 +45,8 @@ class Stage {
 }
 
 /** A member that became idle at 1,000 ms, the time of its last tick. */
-function resting(isLeader: boolean, restTicks: number): Stage {
-  const stage = new Stage(isLeader, restTicks);
+function resting(isLeader: boolean, idleTicks: number): Stage {
+  const stage = new Stage(isLeader, idleTicks);
   for (let nowMs = TICK_MS; nowMs <= 1_000; nowMs += TICK_MS) stage.pass(nowMs);
   return stage;
 }
@@ -129,10 +129,10 @@ test('reports a stall and delivers at most the planned ticks', () => {
 
 test.each([1, 2.5, 7])(
   'delivers a tick at every scheduled poll with %p idle ticks',
-  (restTicks) => {
+  (idleTicks) => {
     // Fractional times exercise floating-point rounding.
     for (let beginMs = 0.1; beginMs < 50; beginMs += 0.1) {
-      const stage = new Stage(true, restTicks, beginMs);
+      const stage = new Stage(true, idleTicks, beginMs);
       let nowMs = beginMs + 1_000.3;
       stage.pass(nowMs);
       for (let n = 0; n < 10; n++) {

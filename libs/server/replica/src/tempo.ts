@@ -12,18 +12,18 @@ const QUIET_MS = 1_000;
 
 export class Tempo {
   readonly #tickMs: number;
-  readonly #raft: Pick<RawNode, 'isLeader' | 'restTicks' | 'tick'>;
+  readonly #raft: Pick<RawNode, 'isLeader' | 'idleTicks' | 'tick'>;
   readonly #timeline: Timeline;
   #lastTickMs: number;
   #stirredMs: number;
   #atRest = false;
   /** The ticks that remain of the current planned sleep. */
-  #restTicks = 0;
+  #idleTicks = 0;
   #stirred: () => void = () => undefined;
 
   constructor(
     tickMs: number,
-    raft: Pick<RawNode, 'isLeader' | 'restTicks' | 'tick'>,
+    raft: Pick<RawNode, 'isLeader' | 'idleTicks' | 'tick'>,
     timeline: Timeline,
     nowMs: number,
   ) {
@@ -39,14 +39,14 @@ export class Tempo {
    * local stall is not mistaken for unresponsive peers. Returns the length of such a stall, or 0.
    */
   pass(nowMs: number): number {
-    const ticksMax = Math.max(1, this.#restTicks);
+    const ticksMax = Math.max(1, this.#idleTicks);
     let ticks = 0;
     // Use the same expression as `nextMs`. With different rounding, a due tick might never be
     // delivered.
     for (; ticks < ticksMax && nowMs >= this.#lastTickMs + this.#tickMs; ticks++) {
       this.#lastTickMs += this.#tickMs;
     }
-    this.#restTicks -= ticks;
+    this.#idleTicks -= ticks;
     const stalledMs = Math.max(0, nowMs - this.#lastTickMs - this.#tickMs);
     if (stalledMs > 0) this.#lastTickMs = nowMs;
     if (ticks > 0) this.#raft.tick(ticks);
@@ -66,7 +66,7 @@ export class Tempo {
    * preceded them. A leader does not, or responses would shift the timing of its heartbeats.
    */
   heard(messages: readonly RaftMessage[], nowMs: number): void {
-    if (this.#restTicks > 1 && !this.#raft.isLeader) this.pass(nowMs);
+    if (this.#idleTicks > 1 && !this.#raft.isLeader) this.pass(nowMs);
     if (!messages.every(isSignOfLife)) this.stir(nowMs);
   }
 
@@ -77,13 +77,13 @@ export class Tempo {
   nextMs(nowMs: number, isWaiting: boolean, stirred: () => void): number {
     this.#stirred = stirred;
     this.#atRest = nowMs - this.#stirredMs >= QUIET_MS;
-    const restTicks = this.#atRest && !isWaiting ? this.#raft.idleTicks : 1;
+    const idleTicks = this.#atRest && !isWaiting ? this.#raft.idleTicks : 1;
     // Ticks that elapsed before a sleep was interrupted are still due, and are not a stall.
-    const slept = Math.min(this.#restTicks, Math.floor((nowMs - this.#lastTickMs) / this.#tickMs));
-    this.#restTicks = Math.max(Math.ceil(restTicks), slept);
+    const slept = Math.min(this.#idleTicks, Math.floor((nowMs - this.#lastTickMs) / this.#tickMs));
+    this.#idleTicks = Math.max(Math.ceil(idleTicks), slept);
     if (!this.#atRest) return nowMs + BEAT_MS;
     const tickMs = Math.max(nowMs, this.#lastTickMs + this.#tickMs);
-    const dueMs = restTicks > 1 ? Math.max(tickMs, nowMs + restTicks * this.#tickMs) : tickMs;
+    const dueMs = idleTicks > 1 ? Math.max(tickMs, nowMs + idleTicks * this.#tickMs) : tickMs;
     this.#timeline.rest(dueMs);
     return dueMs;
   }

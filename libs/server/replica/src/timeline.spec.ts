@@ -63,12 +63,12 @@ describe('Timeline', () => {
   });
 
   test.each([
-    ['just before the turn that ends it', 319, 299],
-    ['just behind that', 322, 300],
-    ['when all has long gone on', 350, 0],
-    ['when it had not begun', 15, 0],
-    ['when it had just begun', 25, 0],
-    ['before its first turn since', 845, 495],
+    ['just before the poll that ends it', 319, 299],
+    ['just after that poll', 322, 300],
+    ['long after it', 350, 0],
+    ['before it', 15, 0],
+    ['just after its start', 25, 0],
+    ['during it', 845, 495],
   ])('returns the preceding stall for a request that arrives %s', (_when, ms, stalled) => {
     const timeline = new Timeline();
     for (const turn of [10, 20, 320, 330, 350]) timeline.turn(turn);

@@ -148,7 +148,7 @@ class Steps {
 
   push(index: number, ms: number): number {
     const step = this.end;
-    if (step > 0) assertLe(this.indexOf(step - 1), index, 'Steps: forward');
+    if (step > 0) assertLe(this.indexOf(step - 1), index, 'IndexTimeRing: indexes never decrease');
     this.#indexes[step % this.#max] = index;
     this.#times[step % this.#max] = ms;
     this.end++;

@@ -104,7 +104,7 @@ export class TrailPart {
 
   /** Adds a revision whose author is already in `authors`. */
   addBy(revision: Revision, time: number, author: number): void {
-    assertLt(this.#last, revision, 'TrailPart: revisions ascend');
+    assertLt(this.#last, revision, 'AuditSegment: revisions increase');
     const position = this.count++;
     const at = position % PIECE_REVISIONS;
     if (at === 0) {
@@ -120,7 +120,7 @@ export class TrailPart {
 
   /** Returns the author's index in `authors`. */
   addAuthor(author: TrailAuthor): number {
-    assert(this.authors.length < AUTHORS_MAX, 'TrailPart: not full');
+    assert(this.authors.length < AUTHORS_MAX, 'AuditSegment: not full');
     this.#ids.set(idOf(author), this.authors.length);
     return this.authors.push(author) - 1;
   }

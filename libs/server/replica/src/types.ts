@@ -1,8 +1,7 @@
-import type { Channel, Clock, Index, Revision, StatusCode, Term, TraceSpan } from '@conclave/base';
 import type { Caller } from '@conclave/auth';
-import type { Machine } from '@conclave/statemachine';
+import type { Channel, Clock, Index, StatusCode, Term, TraceSpan } from '@conclave/base';
+import type { ApplyResult, Machine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
-import type { ApplyResult } from '@conclave/statemachine';
 import type { ConfChange } from '@conclave/wire';
 import type { Timeline } from './timeline.js';
 
@@ -139,5 +138,3 @@ export interface CallFailure {
   readonly code: StatusCode;
   readonly message: string;
 }
-
-export type { Revision };

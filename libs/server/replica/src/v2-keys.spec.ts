@@ -18,7 +18,7 @@ function ask(cluster: MiniCluster, fields: Partial<V2Request>): string {
     else if (!result.result.ok) answer = result.result.code;
     else answer = decodeUtf8(V2Response.decode(result.result.body as Uint8Array).event);
   });
-  cluster.until('the answer', () => answer !== '');
+  cluster.until('the response', () => answer !== '');
   return answer;
 }
 
