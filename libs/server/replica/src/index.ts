@@ -1,22 +1,26 @@
 /** The main loop of a member. See README.md. */
-export { AutoCompaction, type AutoCompactionPolicy, PERIOD_MS_MAX } from './auto-compaction.js';
+export {
+  AutoCompaction,
+  type AutoCompactionPolicy,
+  PERIOD_MS_MAX,
+} from './maintenance/auto-compaction.js';
 export {
   CorruptionCheck,
   type CorruptionCheckOptions,
   type MemberHash,
   type StateHash,
   differing,
-} from './corruption-check.js';
-export { foundingLog, soleVoterEntry } from './bootstrap.js';
-export { proposal as memberProposal } from './member-proposal.js';
-export { lockNameOf } from './lock-capacities.js';
-export { type HeldStore, REPLACE_ADVICE } from './peers-held.js';
-export { PROPOSAL_GROUP_MAX } from './proposer.js';
+} from './maintenance/corruption-check.js';
+export { foundingLog, soleVoterEntry } from './membership/bootstrap.js';
+export { proposal as memberProposal } from './proposals/member-proposal.js';
+export { lockNameOf } from './audit/lock-capacities.js';
+export { type HeldStore, REPLACE_ADVICE } from './raft/watermarks.js';
+export { PROPOSAL_GROUP_MAX } from './proposals/proposer.js';
 export { Replica } from './replica.js';
-export { type Moment, Trail } from './trail.js';
-export type { Change } from './trail-part.js';
+export { type Moment, Trail } from './audit/audit-log.js';
+export type { Change } from './audit/audit-segment.js';
 export type { PeerTransport, ReceivedState, ReplicaOptions, SnapshotTransfer } from './options.js';
-export { type ReadRound, Timeline } from './timeline.js';
+export { type ReadRound, Timeline } from './telemetry/timeline.js';
 export {
   type CallFailure,
   type Cancel,

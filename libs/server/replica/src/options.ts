@@ -12,8 +12,8 @@ import type { DurableLog } from '@conclave/log';
 import type { MemberRecord, StateMachine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
 import type { RaftMessage, SnapshotMeta } from '@conclave/wire';
-import type { HeldStore } from './peers-held.js';
-import type { Trail } from './trail.js';
+import type { HeldStore } from './raft/watermarks.js';
+import type { Trail } from './audit/audit-log.js';
 
 export interface ReplicaOptions {
   readonly clusterId: bigint;

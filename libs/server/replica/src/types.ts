@@ -3,7 +3,7 @@ import type { Channel, Clock, Index, StatusCode, Term, TraceSpan } from '@concla
 import type { ApplyResult, Machine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
 import type { ConfChange } from '@conclave/wire';
-import type { Timeline } from './timeline.js';
+import type { Timeline } from './telemetry/timeline.js';
 
 /** Why a proposal or read failed. `api` maps these codes to etcd's errors. */
 export type ReplicaErrorCode =

@@ -1,0 +1,73 @@
+import type { Index } from '@conclave/base';
+import type { RawNode } from '@conclave/raft';
+import type { Applied } from '@conclave/statemachine';
+import { publishEntry } from '@conclave/watch';
+import { type Entry, EntryType } from '@conclave/wire';
+import { AppliedWaiters } from './applied-waiters.js';
+import type { ApplyEvents } from './apply-loop.js';
+import { Configuration } from '../membership/configuration.js';
+import { LeasePrimacy } from '../leases/lease-primacy.js';
+import { PhysicalCompaction } from '../maintenance/physical-compaction.js';
+import { Proposer } from '../proposals/proposer.js';
+import { ReadQueue } from '../reads/read-queue.js';
+import { campaignIfAlone } from '../raft/recovery.js';
+import type { Trail } from '../audit/audit-log.js';
+import type { ReplicaView } from '../types.js';
+
+export interface ApplyEffectsParts {
+  readonly replica: ReplicaView;
+  readonly raft: RawNode;
+  readonly configuration: Configuration;
+  readonly proposer: Proposer;
+  readonly reads: ReadQueue;
+  readonly waiters: AppliedWaiters;
+  readonly compaction: PhysicalCompaction;
+  readonly primacy: LeasePrimacy;
+  readonly auditLog: Trail | undefined;
+  /** Schedules a drain of Raft's output. */
+  wake(): void;
+}
+
+/** Notifies the other parts of the replica when entries are applied or a snapshot is installed. */
+export class ApplyEffects implements ApplyEvents {
+  readonly #parts: ApplyEffectsParts;
+
+  constructor(parts: ApplyEffectsParts) {
+    this.#parts = parts;
+  }
+
+  applied(entry: Entry, applied: Applied): void {
+    const { replica, primacy, configuration, compaction, proposer, auditLog } = this.#parts;
+    const { watches } = replica;
+    if (replica.isLeader && entry.term === replica.term)
+      primacy.appliedOwn(entry.term, replica.clock);
+    if (entry.type === EntryType.CONF_CHANGE) configuration.applied(applied);
+    if (applied.restored) watches.restored();
+    publishEntry(watches, applied.events);
+    if (applied.compacted !== null) {
+      watches.compacted(applied.compacted);
+      compaction.start();
+    }
+    const origin = proposer.applied(entry, applied, replica.term);
+    auditLog?.applied(applied, origin);
+  }
+
+  sliceDone(index: Index): void {
+    const { replica, raft, configuration, reads, waiters } = this.#parts;
+    raft.appliedTo(index);
+    configuration.follow();
+    reads.applied(index);
+    waiters.applied(index);
+    if (replica.leaderId === 0n) campaignIfAlone(raft, replica.machine.confState, replica.memberId);
+    this.#parts.wake();
+  }
+
+  snapshotInstalled(): void {
+    const { replica, compaction, configuration, reads, waiters } = this.#parts;
+    replica.watches.restored();
+    compaction.resume();
+    configuration.loaded();
+    reads.applied(replica.appliedIndex);
+    waiters.applied(replica.appliedIndex);
+  }
+}

@@ -1,0 +1,168 @@
+import { assert, assertEq } from '@conclave/base';
+import type { Index } from '@conclave/base';
+import type { Applied } from '@conclave/statemachine';
+import type { Entry } from '@conclave/wire';
+import type { EntryTraces } from '../telemetry/entry-traces.js';
+import { ApplyDurations } from './apply-durations.js';
+import type { ReplicaOptions, ReplicaPorts } from '../options.js';
+
+/** Limits on the entries and time of one slice, after which the loop yields to the event loop. */
+const SLICE_ENTRIES = 256;
+const SLICE_MS = 10;
+/** etcd's default for --warning-apply-duration. */
+const WARNING_MS = 100;
+
+type ApplyPorts = Pick<ReplicaPorts, 'machine' | 'watches' | 'scheduler' | 'clock' | 'probe'> & {
+  /** Null if tracing is disabled. */
+  readonly traces: EntryTraces | null;
+};
+
+export interface ApplyEvents {
+  /** Called after each entry, in order. */
+  applied(entry: Entry, applied: Applied): void;
+  /** Called after each slice. */
+  sliceDone(index: Index): void;
+}
+
+/**
+ * Applies committed entries in order. The data that an entry reads is prefetched, so applying it
+ * performs no I/O. The loop pauses while the engine is too far behind, and while a snapshot is
+ * being installed.
+ *
+ * Invariant: entries are applied without gaps.
+ */
+export class ApplyLoop {
+  readonly #options: ReplicaOptions;
+  readonly #ports: ApplyPorts;
+  readonly #events: ApplyEvents;
+  #queue: Entry[] = [];
+  #head = 0;
+  #state: 'idle' | 'scheduled' | 'reading' | 'paused' = 'idle';
+  /** Incremented by `pause`, so that prefetches for a replaced state are ignored. */
+  #generation = 0;
+  /** The auth version against which the watchers' permissions were last checked. */
+  #authVersion = 0;
+  readonly #warningMs: number;
+  readonly #durations: ApplyDurations;
+
+  constructor(options: ReplicaOptions, ports: ApplyPorts, events: ApplyEvents) {
+    this.#options = options;
+    this.#ports = ports;
+    this.#events = events;
+    this.#durations = new ApplyDurations(ports.probe);
+    this.#warningMs = options.warningApplyMs ?? WARNING_MS;
+  }
+
+  get backlog(): number {
+    return this.#queue.length - this.#head;
+  }
+
+  /**
+   * Queues committed entries. Raft bounds the queue through `committedBytesMax` and `appliedTo`.
+   */
+  push(entries: readonly Entry[]): void {
+    for (const entry of entries) this.#queue.push(entry);
+    if (this.#state === 'idle') this.run();
+  }
+
+  /** Applies one slice. Also resumes the loop after the engine has caught up. */
+  run(): void {
+    if (this.#state === 'reading' || this.#state === 'paused') return;
+    this.#state = 'idle';
+    const { machine, clock } = this.#ports;
+    const startMs = clock.monotonicMs();
+    let nowMs = startMs;
+    let count = 0;
+    let sliceOver = false;
+    while (this.#head < this.#queue.length) {
+      sliceOver = count === SLICE_ENTRIES || nowMs - startMs >= SLICE_MS;
+      if (sliceOver || machine.overlayBytes >= this.#options.overlayBytesMax) break;
+      const entry = this.#queue[this.#head] as Entry;
+      if (!this.#prefetched(entry)) break;
+      nowMs = this.#apply(entry, nowMs);
+      count++;
+    }
+    if (this.#head === this.#queue.length) {
+      this.#queue = [];
+      this.#head = 0;
+    }
+    if (count > 0) this.#events.sliceDone(machine.appliedIndex);
+    if (sliceOver && this.backlog > 0 && this.#state === 'idle') this.#later();
+  }
+
+  /** Discards the queued entries and stops, for a snapshot installation or a shutdown. */
+  pause(): void {
+    this.#state = 'paused';
+    this.#generation++;
+    this.#queue = [];
+    this.#head = 0;
+  }
+
+  resume(): void {
+    assert(this.#state === 'paused', 'ApplyLoop: was paused');
+    this.#state = 'idle';
+    this.#followRights();
+    this.run();
+  }
+
+  #prefetched(entry: Entry): boolean {
+    const generation = this.#generation;
+    let inTime = true;
+    const ready = this.#ports.machine.prefetch(entry, () => {
+      if (inTime) return;
+      if (generation !== this.#generation) return;
+      this.#state = 'idle';
+      this.run();
+    });
+    inTime = false;
+    if (!ready) this.#state = 'reading';
+    return ready;
+  }
+
+  /** Applies one entry and returns the time at which it finished. */
+  #apply(entry: Entry, nowMs: number): number {
+    const { machine, clock, traces } = this.#ports;
+    assertEq(entry.index, machine.appliedIndex + 1, 'apply: the next entry');
+    const applied = machine.apply(entry, nowMs);
+    this.#head++;
+    this.#followRights();
+    traces?.applied(entry);
+    this.#events.applied(entry, applied);
+    const afterMs = clock.monotonicMs();
+    this.#durations.observe(applied, afterMs - nowMs);
+    if (afterMs - nowMs >= this.#warningMs) this.#slow(entry, applied, afterMs - nowMs);
+    return afterMs;
+  }
+
+  /** Cancels watchers that lost their permission before they can receive any later event. */
+  #followRights(): void {
+    const { version } = this.#ports.machine.auth;
+    if (version === this.#authVersion) return;
+    this.#authVersion = version;
+    this.#ports.watches.rightsChanged();
+  }
+
+  /**
+   * Reports a slow entry. Each takes at least `warningMs`, which limits the rate of these lines.
+   */
+  #slow(entry: Entry, { operation, result }: Applied, tookMs: number): void {
+    const { probe } = this.#ports;
+    probe.count('etcd_server_slow_apply_total');
+    probe.log('warn', 'apply request took too long', {
+      took: `${tookMs.toFixed(3)}ms`,
+      'expected-duration': `${this.#warningMs}ms`,
+      prefix: '',
+      request: operation,
+      index: entry.index,
+      bytes: entry.data.length,
+      ...(result.ok ? {} : { error: result.code }),
+    });
+  }
+
+  #later(): void {
+    this.#state = 'scheduled';
+    this.#ports.scheduler.yieldTo(() => {
+      if (this.#state === 'scheduled') this.run();
+    });
+  }
+}

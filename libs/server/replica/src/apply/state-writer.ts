@@ -1,0 +1,206 @@
+import type { Engine, Index } from '@conclave/base';
+import type { DurableLog } from '@conclave/log';
+import type { Machine } from '@conclave/statemachine';
+import type { ReplicaOptions, ReplicaPorts } from '../options.js';
+import { SpaceReclaim } from '../maintenance/space-reclaim.js';
+
+/** A batch starts once this many bytes are pending, or this long after the last periodic one. */
+const BATCH_BYTES = 256 * 1024;
+const BATCH_MS = 50;
+
+export interface StateWriterEvents {
+  /** Returns the index, at most `wanted`, up to which the log may be cut. */
+  cutLimit(wanted: Index): Index;
+  /** Called after the log was cut. */
+  cut(): void;
+  batchDone(): void;
+}
+
+/**
+ * Writes applied changes to the engine, and cuts the log once they are flushed.
+ *
+ * One batch is in flight at a time. No request waits for a batch, so small ones are delayed to
+ * amortize the fixed cost. A completed batch is not durable, because the engine's WAL is not relied
+ * on. The engine is flushed every `flushBytes` or `flushIntervalMs`. The log is cut only up to the
+ * index that was written before a completed flush, and only as far as `LogRetention` allows.
+ *
+ * Invariant: cut <= flushed <= written <= applied.
+ */
+export class StateWriter {
+  readonly #options: ReplicaOptions;
+  readonly #ports: Pick<ReplicaPorts, 'machine' | 'probe' | 'fatal' | 'clock'>;
+  readonly #events: StateWriterEvents;
+  readonly space: SpaceReclaim;
+  #engine: Engine;
+  readonly #log: DurableLog;
+  #writing = false;
+  #flushing = false;
+  #cutting = false;
+  #stopped = false;
+  #bytesSinceFlush = 0;
+  #changedMs: number | null = null;
+  /** When `poll` last tried to start a batch. */
+  #kickedMs = Number.NEGATIVE_INFINITY;
+  #written: Index;
+  #flushed: Index;
+  readonly #idle: (() => void)[] = [];
+
+  constructor(
+    options: ReplicaOptions,
+    ports: ReplicaPorts,
+    applied: Index,
+    events: StateWriterEvents,
+  ) {
+    this.#options = options;
+    this.#ports = ports;
+    this.#engine = ports.engine;
+    this.#log = ports.log;
+    this.#written = applied;
+    this.#flushed = applied;
+    this.#events = events;
+    this.space = new SpaceReclaim(ports.engine, options.quotaBytes ?? Number.POSITIVE_INFINITY, {
+      ...ports,
+      failed: (message) => this.#fail(message),
+    });
+  }
+
+  get engine(): Engine {
+    return this.#engine;
+  }
+
+  get busy(): boolean {
+    return this.#writing || this.#flushing || this.#cutting;
+  }
+
+  get machine(): Machine {
+    return this.#ports.machine;
+  }
+
+  /** Starts a batch if enough applied bytes are pending. */
+  offer(): void {
+    if (this.machine.overlayBytes >= BATCH_BYTES) this.kick();
+  }
+
+  /** Starts a batch if none is in flight and there is something to write. */
+  kick(): void {
+    if (this.#writing || this.#stopped) return;
+    const { ops, appliedIndex } = this.machine.takeBatch();
+    if (ops.length === 0) return;
+    this.#writing = true;
+    let bytes = 0;
+    for (const op of ops) {
+      if (op.type === 'put') bytes += op.key.length + op.value.length;
+    }
+    const startMs = this.#ports.clock.monotonicMs();
+    this.#changedMs ??= startMs;
+    this.#engine.write(ops, (failure) => {
+      if (failure) {
+        this.#fail(`cannot write the state: ${failure.message}`);
+        return;
+      }
+      this.#writing = false;
+      this.#written = appliedIndex;
+      // A flush that started during this batch does not cover it.
+      this.#changedMs ??= startMs;
+      this.#bytesSinceFlush += bytes;
+      const seconds = (this.#ports.clock.monotonicMs() - startMs) / 1_000;
+      this.#ports.probe.observe('etcd_disk_backend_commit_duration_seconds', seconds);
+      this.machine.batchDone();
+      this.offer();
+      this.#events.batchDone();
+      if (this.#bytesSinceFlush >= this.#options.flushBytes) this.flush();
+      this.#settle();
+    });
+  }
+
+  /** Starts a batch or a flush if its interval has passed. */
+  poll(nowMs: number): void {
+    if (nowMs - this.#kickedMs >= BATCH_MS) {
+      this.#kickedMs = nowMs;
+      this.kick();
+    }
+    if (this.#changedMs !== null && nowMs - this.#changedMs >= this.#options.flushIntervalMs) {
+      this.flush();
+    }
+    if (!this.#stopped) this.space.poll(nowMs);
+  }
+
+  /** Makes everything written durable, then cuts the log if it has grown enough. */
+  flush(): void {
+    if (this.#flushing || this.#stopped) return;
+    const noted = this.#written;
+    this.#flushing = true;
+    this.#bytesSinceFlush = 0;
+    this.#changedMs = null;
+    this.#engine.flush((failure) => {
+      if (failure) {
+        this.#fail(`cannot flush the state: ${failure.message}`);
+        return;
+      }
+      this.#flushing = false;
+      if (noted > this.#flushed) this.#flushed = noted;
+      this.#cut();
+      this.#settle();
+    });
+  }
+
+  /** Writes and flushes all remaining changes for a shutdown, then calls `done`. */
+  drain(done: () => void): void {
+    // Wait for the batch in flight, then for one with the changes applied meanwhile.
+    this.#whenIdle(() => {
+      this.kick();
+      this.#whenIdle(() => {
+        if (this.#flushed < this.#written) this.flush();
+        this.#whenIdle(done);
+      });
+    });
+  }
+
+  /** Stops starting work and waits for the work in flight, before a snapshot replaces the state. */
+  pause(done: () => void): void {
+    this.#stopped = true;
+    this.#whenIdle(done);
+  }
+
+  /** Resumes with the engine of an installed snapshot. */
+  resume(engine: Engine, applied: Index): void {
+    this.#engine = engine;
+    this.#stopped = false;
+    this.#written = applied;
+    this.#flushed = applied;
+    this.#bytesSinceFlush = 0;
+    this.#changedMs = null;
+    this.space.attach(engine);
+  }
+
+  #cut(): void {
+    const { catchUpEntries, snapshotCount } = this.#options;
+    const target = this.#events.cutLimit(this.#flushed - catchUpEntries);
+    if (this.#cutting || target - this.#log.cut.index < snapshotCount) return;
+    this.#cutting = true;
+    this.#log.cutTo(target, this.machine.confState, (failure) => {
+      if (failure) {
+        this.#fail(`cannot compact the WAL: ${failure.message}`);
+        return;
+      }
+      this.#cutting = false;
+      this.#ports.probe.log('info', 'compacted Raft logs', { 'compact-index': target });
+      this.#events.cut();
+      this.#settle();
+    });
+  }
+
+  #whenIdle(done: () => void): void {
+    if (this.busy) this.#idle.push(done);
+    else done();
+  }
+
+  #settle(): void {
+    while (!this.busy && this.#idle.length > 0) (this.#idle.shift() as () => void)();
+  }
+
+  #fail(message: string): void {
+    this.#stopped = true;
+    this.#ports.fatal(message);
+  }
+}

@@ -1,0 +1,85 @@
+import { type DiskDone, type Probe, type RollingFile, concatBytes } from '@conclave/base';
+import { TRAIL_HEAD } from './audit-format.js';
+
+/**
+ * Serializes the writes to the audit log's file. After a failure it logs a warning and stops
+ * writing, because data after a torn block could not be read.
+ */
+export class TrailFile {
+  readonly #file: RollingFile;
+  readonly #probe: Probe;
+  #queue: (Uint8Array | 'roll')[] = [];
+  #isWriting = false;
+  #hasHead = false;
+  #failed = false;
+  #waiting: (() => void)[] = [];
+
+  constructor(file: RollingFile, probe: Probe) {
+    this.#file = file;
+    this.#probe = probe;
+  }
+
+  get isIdle(): boolean {
+    return !this.#isWriting && !this.#failed;
+  }
+
+  /** Returns null if the file cannot be read. */
+  read(): { readonly older: Uint8Array; readonly newer: Uint8Array } | null {
+    try {
+      const saved = this.#file.readSync();
+      this.#hasHead = saved.newer.length > 0;
+      return saved;
+    } catch (error) {
+      this.#giveUp((error as Error).message);
+      return null;
+    }
+  }
+
+  append(bytes: Uint8Array): void {
+    this.#add(bytes);
+  }
+
+  roll(): void {
+    this.#add('roll');
+  }
+
+  /** Calls `done` once no write is in flight, which may be immediately. */
+  whenIdle(done: () => void): void {
+    if (this.#isWriting) this.#waiting.push(done);
+    else done();
+  }
+
+  #add(what: Uint8Array | 'roll'): void {
+    if (this.#failed) return;
+    this.#queue.push(what);
+    if (!this.#isWriting) this.#next();
+  }
+
+  #next(): void {
+    const next = this.#queue.shift();
+    if (next === undefined) return this.#idle();
+    const done: DiskDone = (failure) => {
+      if (failure !== null) this.#giveUp(failure.message);
+      this.#next();
+    };
+    const hadHead = this.#hasHead;
+    this.#hasHead = next !== 'roll';
+    this.#isWriting = true;
+    if (next === 'roll') this.#file.roll(done);
+    else this.#file.append(hadHead ? next : concatBytes([TRAIL_HEAD, next]), done);
+  }
+
+  #idle(): void {
+    this.#isWriting = false;
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const done of waiting) done();
+  }
+
+  #giveUp(error: string): void {
+    this.#failed = true;
+    this.#queue = [];
+    const text = 'cannot write the audit log; it is kept in memory only until the member restarts';
+    this.#probe.log('warn', text, { error });
+  }
+}

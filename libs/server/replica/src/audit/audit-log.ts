@@ -1,0 +1,164 @@
+/**
+ * The audit log: the author and time of each revision, which the store itself does not retain.
+ *
+ * It is local to each member and is not replicated state. Every member has the user of a write, but
+ * only the member that received the request has the client's address, so a complete view requires
+ * querying all members.
+ *
+ * Between half a million and a million revisions are retained, in memory and in a file. The file is
+ * written once per second, no request waits for it, and its failures never stop the member.
+ *
+ * Invariant: all revisions in the older segment precede those in the newer one.
+ */
+import type { Clock, Index, Probe, Revision, RollingFile } from '@conclave/base';
+import type { Applied } from '@conclave/statemachine';
+import { LockCapacities } from './lock-capacities.js';
+import { TrailFile } from './audit-file.js';
+import { type Saved, decodePart, encodeNews } from './audit-format.js';
+import { type Change, TrailPart } from './audit-segment.js';
+import type { Origin } from '../types.js';
+
+const SAVE_MS = 1_000;
+
+export interface TrailPorts {
+  readonly clock: Clock;
+  /** Null to keep the audit log only in memory. */
+  readonly file: RollingFile | null;
+  readonly probe: Probe;
+  /** The last index of the Raft log at startup. */
+  readonly lastIndex: Index;
+}
+
+export interface Moment {
+  readonly revision: Revision;
+  /** Unix time in seconds. */
+  readonly time: number;
+}
+
+export class Trail {
+  readonly lockCapacities = new LockCapacities();
+  readonly #clock: Clock;
+  readonly #lastIndex: Index;
+  readonly #file: TrailFile | null;
+  #older = new TrailPart();
+  #newer = new TrailPart();
+  #saved: Saved = { authors: 0, count: 0 };
+  /** Unix time in seconds. */
+  #now: number;
+  #saveMs = 0;
+
+  constructor({ clock, file, probe, lastIndex }: TrailPorts) {
+    this.#clock = clock;
+    this.#lastIndex = lastIndex;
+    this.#now = Math.floor(clock.wallMs() / 1_000);
+    this.#file = file === null ? null : new TrailFile(file, probe);
+    const saved = this.#file?.read() ?? null;
+    if (saved !== null) this.#goOn(saved);
+  }
+
+  /** Updates the current time, and saves new records once per second. */
+  tick(nowMs: number): void {
+    this.#now = Math.floor(this.#clock.wallMs() / 1_000);
+    if (nowMs < this.#saveMs) return;
+    this.#saveMs = nowMs + SAVE_MS;
+    // If the previous write is still in flight, new records wait for the next tick.
+    if (this.#file?.isIdle === true) this.#save();
+  }
+
+  /**
+   * Call this after each applied entry, with the origin of its request if this member received it.
+   */
+  applied(applied: Applied, { client, gateway }: Origin): void {
+    if (applied.restored) this.#clear();
+    if (applied.events.length === 0) return;
+    const { index, revision, username, operation, txn } = applied;
+    if (txn) this.lockCapacities.observe(txn);
+    // Imported revisions were written elsewhere, and replayed ones are already recorded.
+    if (operation === 'Import' || revision <= this.#last) return;
+    const time = index > this.#lastIndex ? this.#now : this.#lastTime;
+    if (time === 0) return;
+    if (this.#newer.isFull) this.#roll();
+    this.#newer.add(revision, time, username, client, gateway, operation);
+  }
+
+  /** Returns null if the revision is not recorded. */
+  at(revision: Revision): Change | null {
+    for (const part of [this.#newer, this.#older]) {
+      const position = part.positionOf(revision);
+      if (position >= 0) return part.changeAt(position);
+    }
+    return null;
+  }
+
+  /** The Unix time of the oldest recorded revision, or 0 if there is none. */
+  get since(): number {
+    const part = this.#older.count > 0 ? this.#older : this.#newer;
+    return part.count > 0 ? part.timeAt(0) : 0;
+  }
+
+  /**
+   * Samples at most `limit` recorded revisions in [min, max], evenly spaced and including the first
+   * and the last.
+   */
+  moments(min: Revision, max: Revision, limit: number): readonly Moment[] {
+    const [older, newer] = [this.#older, this.#newer];
+    const [olderFrom, newerFrom] = [older.firstFrom(min), newer.firstFrom(min)];
+    const olderCount = Math.max(0, older.firstFrom(max + 1) - olderFrom);
+    const count = olderCount + Math.max(0, newer.firstFrom(max + 1) - newerFrom);
+    const rows = Math.min(count, limit);
+    return Array.from({ length: rows }, (_, i) => {
+      const at = rows === 1 ? count - 1 : Math.floor((i * (count - 1)) / (rows - 1));
+      if (at < olderCount) return momentAt(older, olderFrom + at);
+      return momentAt(newer, newerFrom + at - olderCount);
+    });
+  }
+
+  /** Saves the remaining records. Calls `done` even if the write fails. */
+  close(done: () => void): void {
+    this.#save();
+    if (this.#file === null) done();
+    else this.#file.whenIdle(done);
+  }
+
+  get #last(): Revision {
+    return this.#newer.last || this.#older.last;
+  }
+
+  /** The time of the last record, used as an estimate for revisions that were lost in a crash. */
+  get #lastTime(): number {
+    const part = this.#newer.count > 0 ? this.#newer : this.#older;
+    return part.count > 0 ? part.timeAt(part.count - 1) : 0;
+  }
+
+  #goOn({ older, newer }: { readonly older: Uint8Array; readonly newer: Uint8Array }): void {
+    const { part, isWhole } = decodePart(newer);
+    const before = decodePart(older).part;
+    if (part.count === 0 || before.last < part.first) this.#older = before;
+    this.#newer = part;
+    this.#saved = { authors: part.authors.length, count: part.count };
+    if (!isWhole && newer.length > 0) this.#roll();
+  }
+
+  /** Clears both segments after a restore, because the new store may reuse revision numbers. */
+  #clear(): void {
+    this.#roll();
+    this.#roll();
+  }
+
+  #roll(): void {
+    this.#save();
+    this.#file?.roll();
+    this.#older = this.#newer;
+    this.#newer = new TrailPart();
+    this.#saved = { authors: 0, count: 0 };
+  }
+
+  #save(): void {
+    const news = this.#file === null ? null : encodeNews(this.#newer, this.#saved);
+    if (news !== null) this.#file?.append(news);
+  }
+}
+
+function momentAt(part: TrailPart, position: number): Moment {
+  return { revision: part.revisionAt(position), time: part.timeAt(position) };
+}

@@ -1,0 +1,139 @@
+import type { Term } from '@conclave/base';
+import { Feature } from '@conclave/statemachine';
+import { ClusterVersionSetRequest, FeatureSet, RequestField, V2Request } from '@conclave/wire';
+import { LeaseExpiry } from '../leases/lease-expiry.js';
+import { proposal } from '../proposals/member-proposal.js';
+import type { Proposal, ProposalResult, ReplicaView } from '../types.js';
+
+/** etcd's interval between lease expiry passes. */
+const LEASE_PASS_MS = 500;
+const VERSION_RETRY_MS = 1_000;
+const FEATURE_RETRY_MS = 1_000;
+const LEAVING_RETRY_MS = 1_000;
+
+const NS_PER_MS = 1_000_000n;
+
+export interface DutyPorts {
+  readonly replica: Pick<ReplicaView, 'machine' | 'isConnected' | 'clock'>;
+  readonly propose: (proposal: Proposal, done: (result: ProposalResult) => void) => void;
+  /** Proposes the removal of a demoted member, and calls `done` when the proposal completes. */
+  removeLeaving(id: bigint, done: () => void): void;
+}
+
+/**
+ * The leader's background work: expiring leases and v2 keys, checkpointing leases, setting the
+ * cluster version, raising the feature number, and removing members that were demoted in order to
+ * leave. All of it is proposed through the log.
+ */
+export class LeaderDuties {
+  readonly #ports: DutyPorts;
+  readonly #clusterVersion: string;
+  readonly #leases: LeaseExpiry;
+  #dueMs = 0;
+  #featureAskedMs = Number.NEGATIVE_INFINITY;
+  #versionAskedMs = Number.NEGATIVE_INFINITY;
+  #leavingAskedMs = Number.NEGATIVE_INFINITY;
+  #v2InFlight = false;
+
+  constructor(ports: DutyPorts, options: { clusterVersion: string; leaseRetryMs: number }) {
+    this.#ports = ports;
+    this.#clusterVersion = options.clusterVersion;
+    this.#leases = new LeaseExpiry(
+      { machine: ports.replica.machine, propose: ports.propose },
+      options.leaseRetryMs,
+    );
+  }
+
+  /** Call this periodically once the leader has applied the first entry of its term. */
+  poll(nowMs: number, term: Term): void {
+    this.#leases.term = term;
+    this.#setVersion(nowMs);
+    this.#removeLeaving(nowMs);
+    if (nowMs >= this.#dueMs) {
+      this.#dueMs = nowMs + LEASE_PASS_MS;
+      this.#raiseFeature(nowMs);
+      // During an import, leases expire in the source cluster.
+      const isImporting = this.#ports.replica.machine.importPhase !== 'none';
+      if (!isImporting) this.#leases.proposeCheckpoints(nowMs);
+      this.#expireV2();
+      if (!isImporting) this.#leases.collectExpired(nowMs);
+    }
+    this.#leases.proposeExpiries();
+  }
+
+  /** Call this when the member stops leading. */
+  stop(): void {
+    this.#leases.stop();
+    this.#leavingAskedMs = Number.NEGATIVE_INFINITY;
+  }
+
+  /** Proposes etcd's SYNC, but only when a key is due, so that an idle cluster writes nothing. */
+  #expireV2(): void {
+    const { machine, clock } = this.#ports.replica;
+    if (this.#v2InFlight) return;
+    const time = BigInt(Math.floor(clock.wallMs())) * NS_PER_MS;
+    if (machine.v2.tree.due(time) === null) return;
+    this.#v2InFlight = true;
+    const body = V2Request.encode(V2Request.create({ method: 'SYNC', time }));
+    this.#ports.propose(proposal(RequestField.V2, body), (result) => {
+      this.#v2InFlight = false;
+      // One entry expires a limited number of keys, so more may be due.
+      if (result.ok && result.result.ok) this.#expireV2();
+    });
+  }
+
+  /**
+   * Raises the feature number to the lowest one that the members have published. As for etcd's
+   * cluster version, all members must be connected, because a disconnected one may be downgrading.
+   * No member may be leaving, because it might not support the new number.
+   */
+  #raiseFeature(nowMs: number): void {
+    const { machine } = this.#ports.replica;
+    if (nowMs - this.#featureAskedMs < FEATURE_RETRY_MS) return;
+    if (machine.leaving.length > 0) return;
+    let all = machine.featureSupported;
+    for (const { feature } of machine.members) if (feature < all) all = feature;
+    if (all <= machine.feature) return;
+    if (!machine.members.every(({ id }) => this.#ports.replica.isConnected(id))) return;
+    this.#featureAskedMs = nowMs;
+    const body = FeatureSet.encode({ feature: all });
+    this.#ports.propose(proposal(RequestField.FEATURE_SET, body), () => undefined);
+  }
+
+  /** Removes one member at a time, and only after the joint configuration has been left. */
+  #removeLeaving(nowMs: number): void {
+    const { machine } = this.#ports.replica;
+    const [leaving] = machine.leaving;
+    if (leaving === undefined) return;
+    if (machine.confState.votersOutgoing.length > 0) return;
+    if (nowMs - this.#leavingAskedMs < LEAVING_RETRY_MS) return;
+    this.#leavingAskedMs = nowMs;
+    this.#ports.removeLeaving(leaving.id, () => {
+      this.#leavingAskedMs = Number.NEGATIVE_INFINITY;
+    });
+  }
+
+  /**
+   * Proposes this build's version: immediately in a new cluster, otherwise once all members support
+   * it.
+   */
+  #setVersion(nowMs: number): void {
+    const { clusterVersion, feature } = this.#ports.replica.machine;
+    const isNew = clusterVersion === '';
+    if (!isNew && feature < Feature.ETCD_3_7) return;
+    if (!isNew && !isLater(this.#clusterVersion, clusterVersion)) return;
+    if (nowMs - this.#versionAskedMs < VERSION_RETRY_MS) return;
+    this.#versionAskedMs = nowMs;
+    const body = ClusterVersionSetRequest.encode(
+      ClusterVersionSetRequest.create({ ver: this.#clusterVersion }),
+    );
+    this.#ports.propose(proposal(RequestField.CLUSTER_VERSION_SET, body), () => undefined);
+  }
+}
+
+/** Compares two versions of the form `major.minor.0`. */
+function isLater(a: string, b: string): boolean {
+  const [major = 0, minor = 0] = a.split('.').map(Number);
+  const [otherMajor = 0, otherMinor = 0] = b.split('.').map(Number);
+  return major > otherMajor || (major === otherMajor && minor > otherMinor);
+}

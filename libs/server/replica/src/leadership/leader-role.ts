@@ -1,0 +1,106 @@
+import type { RawNode, SoftState } from '@conclave/raft';
+import { removal } from '../membership/configuration.js';
+import { LeaderDuties } from './leader-duties.js';
+import { Leadership } from './leadership.js';
+import { LeaseGrace } from '../leases/lease-grace.js';
+import { LeasePrimacy } from '../leases/lease-primacy.js';
+import { requestTimeoutMs } from '../proposals/member-proposal.js';
+import type { ReplicaOptions, ReplicaPorts } from '../options.js';
+import { keepHeld } from '../raft/watermarks.js';
+import { Proposer } from '../proposals/proposer.js';
+import { ReadQueue } from '../reads/read-queue.js';
+import { SlotTable } from '../raft/slot-table.js';
+import { LeadershipTransfer } from './transfer.js';
+import type { ReplicaView } from '../types.js';
+
+export interface LeaderRoleParts {
+  readonly replica: ReplicaView;
+  readonly raft: RawNode;
+  readonly slots: SlotTable;
+  readonly leadership: Leadership;
+  readonly proposer: Proposer;
+  readonly reads: ReadQueue;
+  /** Schedules a drain of Raft's output. */
+  readonly wake: () => void;
+}
+
+/** Reacts to changes of leadership, and runs the work that only the leader does. */
+export class LeaderRole {
+  readonly primacy: LeasePrimacy;
+  readonly transfer: LeadershipTransfer;
+  readonly #ports: ReplicaPorts;
+  readonly #parts: LeaderRoleParts;
+  readonly #grace: LeaseGrace;
+  readonly #duties: LeaderDuties;
+
+  constructor(options: ReplicaOptions, ports: ReplicaPorts, parts: LeaderRoleParts) {
+    this.#ports = ports;
+    this.#parts = parts;
+    const { replica, proposer } = parts;
+    const timeoutMs = requestTimeoutMs(replica.electionMs);
+    this.primacy = new LeasePrimacy(
+      ports.machine.leases,
+      replica.electionMs,
+      options.leaseCheckpointMs,
+    );
+    this.transfer = new LeadershipTransfer(options, {
+      ...parts,
+      probe: ports.probe,
+      after: (delayMs, task) => replica.after(delayMs, task),
+    });
+    this.#grace = new LeaseGrace(replica.electionMs, 2 * options.tickMs, replica.nowMs);
+    this.#duties = new LeaderDuties(
+      {
+        replica,
+        propose: (p, done) => proposer.proposeOwn(p, timeoutMs, done),
+        removeLeaving: (id, done) => {
+          const requestId = proposer.nextRequestId();
+          proposer.proposeConfChange(removal(id, requestId), requestId, timeoutMs, done);
+        },
+      },
+      { clusterVersion: options.clusterVersion, leaseRetryMs: timeoutMs },
+    );
+  }
+
+  /** Handles a change of this member's role or of the leader. */
+  update(state: SoftState): void {
+    const { replica, raft, slots, leadership, proposer, reads } = this.#parts;
+    const { nowMs, isLeader: wasLeader } = replica;
+    const isLeader = state.role === 'leader';
+    const leaderId = slots.idOf(state.leader);
+    const changed = leadership.update(leaderId, isLeader, raft.term, nowMs);
+    if (isLeader && !wasLeader) this.primacy.lead(nowMs);
+    if (!isLeader && wasLeader) {
+      this.primacy.follow();
+      this.#duties.stop();
+      this.transfer.slowDisk.reset();
+      // These reads wait for entries that this member cannot apply.
+      if (raft.isDiskStalled) reads.failAll('leader-changed');
+    }
+    if (!changed) return;
+    if (!isLeader) {
+      const ids = replica.machine.members.map((member) => member.id);
+      keepHeld(this.#ports.held, raft, slots, ids);
+    }
+    leadership.announce();
+    if (leaderId !== 0n) {
+      proposer.proposeWaiting();
+      reads.leaderKnown(nowMs);
+    }
+  }
+
+  /** Call this on every poll, in any role. See `LeaseGrace`. */
+  enforceLeaseDeadlines(nowMs: number, wasPaused: boolean): void {
+    const { appliedIndex, lastIndex, machine } = this.#parts.replica;
+    machine.leases.enforceDeadlines(this.#grace.poll(nowMs, wasPaused, appliedIndex, lastIndex));
+  }
+
+  poll(nowMs: number): void {
+    const { replica, raft } = this.#parts;
+    // Raft may have stepped down since the last drain, and an expiry must never carry the next
+    // leader's term.
+    if (!replica.isLeader || !raft.isLeader) return;
+    if (replica.machine.appliedTerm === raft.term) this.#duties.poll(nowMs, raft.term);
+    this.transfer.pollSlowDisk(nowMs);
+  }
+}

@@ -1,0 +1,86 @@
+import type { Probe } from '@conclave/base';
+import { hexId } from '@conclave/base';
+import type { Cancel } from '../types.js';
+
+/** Tracks the current leader and notifies listeners of changes. */
+export class Leadership {
+  readonly #memberId: bigint;
+  readonly #probe: Probe;
+  readonly #listeners = new Set<() => void>();
+  #leaderId = 0n;
+  #isLeader = false;
+  #sinceMs = 0;
+  #isDiskStalled = false;
+
+  constructor(memberId: bigint, probe: Probe) {
+    this.#memberId = memberId;
+    this.#probe = probe;
+  }
+
+  get leaderId(): bigint {
+    return this.#leaderId;
+  }
+
+  get isLeader(): boolean {
+    return this.#isLeader;
+  }
+
+  get hasUsableLeader(): boolean {
+    return this.#isLeader || (this.#leaderId !== 0n && !this.#isDiskStalled);
+  }
+
+  /** Logs a change and notifies the listeners, because it affects `hasUsableLeader`. */
+  setDiskStalled(isStalled: boolean): void {
+    if (isStalled === this.#isDiskStalled) return;
+    this.#isDiskStalled = isStalled;
+    if (isStalled)
+      this.#probe.log('warn', 'the disk has stalled; this member cannot store writes', {});
+    else this.#probe.log('info', 'the disk has resumed', {});
+    this.announce();
+  }
+
+  /** When the current leader, or the last one if there is none, became known. */
+  get sinceMs(): number {
+    return this.#sinceMs;
+  }
+
+  /** Returns whether the leader changed, which includes losing it. */
+  update(leaderId: bigint, isLeader: boolean, term: number, nowMs: number): boolean {
+    const changed = leaderId !== this.#leaderId;
+    const before = this.#leaderId;
+    this.#leaderId = leaderId;
+    this.#isLeader = isLeader;
+    if (!changed) return false;
+    this.#tell(before, leaderId, term);
+    if (leaderId === 0n) return true;
+    this.#sinceMs = nowMs;
+    this.#probe.count('etcd_server_leader_changes_seen_total');
+    return true;
+  }
+
+  /** Logs etcd's exact messages, because alert rules match on them. */
+  #tell(before: bigint, leaderId: bigint, term: number): void {
+    const self = hexId(this.#memberId);
+    const [from, to] = [hexId(before), hexId(leaderId)];
+    const what =
+      leaderId === 0n
+        ? `lost leader ${from}`
+        : before === 0n
+          ? `elected leader ${to}`
+          : `changed leader from ${from} to ${to}`;
+    const leader = leaderId === 0n ? from : to;
+    const fields = { caller: 'raft/node', 'local-member-id': self, term, leader };
+    this.#probe.log('info', `raft.node: ${self} ${what} at term ${term}`, fields);
+  }
+
+  onChange(listener: () => void): Cancel {
+    this.#listeners.add(listener);
+    return () => {
+      this.#listeners.delete(listener);
+    };
+  }
+
+  announce(): void {
+    for (const listener of [...this.#listeners]) listener();
+  }
+}

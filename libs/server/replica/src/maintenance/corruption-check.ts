@@ -1,0 +1,185 @@
+import { hexId, type Probe, type Revision } from '@conclave/base';
+import { AlarmAction, AlarmRequest, AlarmType, RequestField } from '@conclave/wire';
+import { proposal } from '../proposals/member-proposal.js';
+import type { ReplicaView } from '../types.js';
+
+/** A member's HashKV at one revision. Two hashes are comparable if `compactRevision` is equal. */
+export interface StateHash {
+  readonly hash: number;
+  readonly compactRevision: Revision;
+  /** The member's current revision. */
+  readonly revision: Revision;
+}
+
+export interface MemberHash {
+  readonly memberId: bigint;
+  /** Null if the member did not respond or does not have the revision. */
+  readonly answer: StateHash | null;
+}
+
+export interface CorruptionCheckOptions {
+  /** The interval between checks of the current state. 0 disables them. */
+  readonly stateEveryMs: number;
+  /** The interval between checks of the compaction hashes. 0 disables them. */
+  readonly compactionsEveryMs: number;
+}
+
+export interface CorruptionCheckPorts {
+  readonly replica: Pick<
+    ReplicaView,
+    'isLeader' | 'machine' | 'memberId' | 'propose' | 'linearizableRead'
+  >;
+  readonly probe: Probe;
+  /** Requests the hash from all other members. Calls `done` once, within a bounded time. */
+  ask(revision: Revision, done: (hashes: readonly MemberHash[]) => void): void;
+}
+
+const TIMEOUT_MS = 10_000;
+
+/**
+ * Compares the members' states on the leader, and raises the CORRUPT alarm for those that differ,
+ * as etcd does. The alarm blocks writes until an operator disarms it. Equal logs produce equal
+ * states, so a difference indicates disk corruption or a bug.
+ *
+ * The state check compares HashKV at the leader's revision. The compaction check compares the
+ * hashes that the members already computed while compacting, so it costs no extra scan.
+ */
+export class CorruptionCheck {
+  readonly #options: CorruptionCheckOptions;
+  readonly #ports: CorruptionCheckPorts;
+  #stateMs: number;
+  #compactionsMs: number;
+  #underWay = false;
+  /** The latest compaction revision that was checked on all members. */
+  #agreed: Revision = 0;
+
+  constructor(options: CorruptionCheckOptions, ports: CorruptionCheckPorts, nowMs: number) {
+    this.#options = options;
+    this.#ports = ports;
+    this.#stateMs = nowMs;
+    this.#compactionsMs = nowMs;
+  }
+
+  /** Call this frequently. At most one check runs at a time. */
+  poll(nowMs: number): void {
+    const { stateEveryMs, compactionsEveryMs } = this.#options;
+    if (this.#underWay || !this.#ports.replica.isLeader) return;
+    if (stateEveryMs > 0 && nowMs - this.#stateMs >= stateEveryMs) {
+      this.#stateMs = nowMs;
+      this.#underWay = true;
+      this.#compareState();
+    } else if (compactionsEveryMs > 0 && nowMs - this.#compactionsMs >= compactionsEveryMs) {
+      this.#compactionsMs = nowMs;
+      this.#compareCompactions();
+    }
+  }
+
+  #compareState(): void {
+    const { replica, probe, ask } = this.#ports;
+    const { store } = replica.machine;
+    const failed = (error: string): void => {
+      this.#underWay = false;
+      probe.log('warn', 'failed to check hash KV', { error });
+    };
+    store.hashKv(0, (own) => {
+      if (!own.ok) return failed(own.code);
+      ask(own.hashRevision, (hashes) => {
+        // After a linearizable read, this member has applied everything that the responders had.
+        replica.linearizableRead(TIMEOUT_MS, (error) => {
+          if (error !== null) return failed(error);
+          this.#underWay = false;
+          const ahead = hashes.filter(({ answer }) => answer && answer.revision > store.revision);
+          for (const { memberId, answer } of ahead) {
+            this.#raise(memberId, "revision from follower must be less than or equal to leader's", {
+              'leader-revision': store.revision,
+              'follower-revision': answer?.revision ?? 0,
+            });
+          }
+          const checked = this.#compare(own.hashRevision, own, hashes);
+          probe.log('info', 'finished peer corruption check', {
+            'number-of-peers-checked': checked,
+            'number-of-peers': hashes.length,
+          });
+        });
+      });
+    });
+  }
+
+  /** Checks compactions from newest to oldest, until all members have a comparable hash for one. */
+  #compareCompactions(): void {
+    const { replica, probe, ask } = this.#ports;
+    const unchecked = replica.machine.store.compactionHashes
+      .filter((hash) => hash.revision > this.#agreed)
+      .sort((a, b) => a.revision - b.revision);
+    const next = (): void => {
+      const own = unchecked.pop();
+      this.#underWay = own !== undefined;
+      if (own === undefined) return;
+      const { revision } = own;
+      ask(revision, (hashes) => {
+        if (this.#compare(revision, own, hashes) < hashes.length) return next();
+        this.#underWay = false;
+        this.#agreed = revision;
+        probe.log('info', 'successfully checked hash on whole cluster', {
+          'number-of-peers-checked': hashes.length,
+          revision,
+          compactRevision: own.compactRevision,
+        });
+      });
+    };
+    next();
+  }
+
+  /** Raises the alarm for members that differ, and returns the number of comparable hashes. */
+  #compare(
+    revision: Revision,
+    own: Pick<StateHash, 'hash' | 'compactRevision'>,
+    hashes: readonly MemberHash[],
+  ): number {
+    const { memberId } = this.#ports.replica;
+    const comparable = hashes.filter((h) => h.answer?.compactRevision === own.compactRevision);
+    const told = new Map([[memberId, own.hash]]);
+    for (const { memberId: id, answer } of comparable) if (answer) told.set(id, answer.hash);
+    for (const id of differing(told, hashes.length + 1)) {
+      this.#raise(id, 'Detected compaction hash mismatch', {
+        revision,
+        'compact-revision': own.compactRevision,
+        'leader-hash': own.hash,
+        'peer-hash': told.get(id) ?? 0,
+      });
+    }
+    return comparable.length;
+  }
+
+  #raise(id: bigint, message: string, fields: Readonly<Record<string, string | number>>): void {
+    const { replica, probe } = this.#ports;
+    const alarms = replica.machine.alarms.filter(({ alarm }) => alarm === AlarmType.CORRUPT);
+    if (alarms.some((alarm) => alarm.memberId === id)) return;
+    probe.log('error', message, {
+      ...fields,
+      'peer-id': hexId(id),
+      advice:
+        id === 0n
+          ? 'no majority of members has the same hash; compare each member with a backup'
+          : 'remove that member, add it again with an empty data directory, then run `conclavectl alarm disarm`',
+    });
+    const request = { action: AlarmAction.ACTIVATE, memberID: id, alarm: AlarmType.CORRUPT };
+    const body = AlarmRequest.encode(request);
+    replica.propose(proposal(RequestField.ALARM, body), TIMEOUT_MS, () => undefined);
+  }
+}
+
+/**
+ * Returns the members whose hash differs from that of a majority of all `members`. If hashes differ
+ * and no majority agrees, returns ID 0, which stands for the whole cluster.
+ */
+export function differing(told: ReadonlyMap<bigint, number>, members: number): readonly bigint[] {
+  const counts = new Map<number, number>();
+  for (const hash of told.values()) counts.set(hash, (counts.get(hash) ?? 0) + 1);
+  if (counts.size <= 1) return [];
+  for (const [right, count] of counts) {
+    if (count <= members / 2) continue;
+    return [...told].filter(([, hash]) => hash !== right).map(([id]) => id);
+  }
+  return [0n];
+}

@@ -1,0 +1,81 @@
+import type { Clock, Probe, Scheduler } from '@conclave/base';
+import type { Machine } from '@conclave/statemachine';
+import type { StateWriter } from '../apply/state-writer.js';
+
+export interface PhysicalCompactionPorts {
+  readonly machine: Machine;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+  readonly probe: Probe;
+  /** Whether the member has stopped or is installing a snapshot. */
+  isOver(): boolean;
+  /** Writes the deletions to the engine and then reclaims their space. */
+  readonly writer: StateWriter;
+}
+
+/**
+ * Deletes compacted revisions, one slice per event-loop iteration. A run continues until nothing is
+ * left, so it also covers compactions that are applied meanwhile.
+ */
+export class PhysicalCompaction {
+  readonly #ports: PhysicalCompactionPorts;
+  #running = false;
+  #startMs = 0;
+  #steps = 0;
+
+  constructor(ports: PhysicalCompactionPorts) {
+    this.#ports = ports;
+  }
+
+  /** Resumes any unfinished compaction after a state was loaded. */
+  resume(): void {
+    if (this.#ports.machine.store.compactRevision > 0) this.#start(0);
+  }
+
+  /** Call this after a compaction was applied. */
+  start(): void {
+    this.#ports.writer.space.compacted();
+    this.#start(1);
+  }
+
+  #start(steps: number): void {
+    this.#steps = Math.max(this.#steps, steps);
+    if (this.#running) return;
+    this.#running = true;
+    this.#startMs = this.#ports.clock.monotonicMs();
+    this.#ports.scheduler.yieldTo(() => this.#step());
+  }
+
+  #step(): void {
+    const { machine, scheduler, probe, clock } = this.#ports;
+    if (this.#ports.isOver()) {
+      this.#running = false;
+      this.#steps = 0;
+      return;
+    }
+    const stepMs = clock.monotonicMs();
+    const more = machine.store.compactionStep();
+    const pauseMs = clock.monotonicMs() - stepMs;
+    this.#ports.writer.kick();
+    if (this.#steps > 0) {
+      probe.observe('etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds', pauseMs);
+    }
+    if (more) {
+      this.#steps++;
+      scheduler.yieldTo(() => this.#step());
+      return;
+    }
+    this.#running = false;
+    const steps = this.#steps;
+    this.#steps = 0;
+    if (steps === 0) return;
+    const tookMs = clock.monotonicMs() - this.#startMs;
+    probe.observe('etcd_debugging_mvcc_db_compaction_total_duration_milliseconds', tookMs);
+    const wallSeconds = Math.floor(clock.wallMs() / 1_000);
+    probe.gauge('etcd_debugging_mvcc_db_compaction_last', wallSeconds);
+    probe.log('info', 'finished scheduled compaction', {
+      'compact-revision': machine.store.compactRevision,
+      took: `${tookMs.toFixed(3)}ms`,
+    });
+  }
+}

@@ -1,0 +1,164 @@
+import { assert, assertEq, assertLt, type Index, type Term, type TraceSpan } from '@conclave/base';
+import type { ApplyResult } from '@conclave/statemachine';
+import type { Entry, EntryType } from '@conclave/wire';
+import { LedProposals } from './proposal-ring.js';
+import { type GroupDone, NO_ORIGIN, type Origin, type ReplicaErrorCode } from '../types.js';
+
+/** Maximum pending proposals. Further ones are rejected before they reach Raft. */
+export const PROPOSALS_MAX = 65_536;
+/** Maximum total size, which nothing else bounds without a leader. The first proposal is exempt. */
+export const PROPOSAL_BYTES_MAX = 256 * 1024 * 1024;
+
+export interface PendingProposal {
+  readonly requestId: bigint;
+  readonly type: EntryType;
+  readonly data: Uint8Array;
+  readonly startMs: number;
+  readonly deadlineMs: number;
+  /**
+   * Whether it can be proposed again to a new leader, because the session table deduplicates it.
+   */
+  readonly repeatable: boolean;
+  /** The term in which Raft accepted it, or 0 if Raft has not accepted it yet. */
+  proposedTerm: Term;
+  /** The index of its entry if this member appended it as the leader, otherwise 0. */
+  index: Index;
+  /** See `Proposal`. */
+  readonly origin: Origin;
+  /** Covers the time from request to response. Null if it is not traced. */
+  readonly span: TraceSpan | null;
+  readonly done: GroupDone;
+  /** Its position in its group, which is passed to `done`. */
+  readonly at: number;
+}
+
+/**
+ * The pending proposals. A proposal stays in the table until its entry is applied locally or it
+ * fails, times out or is cancelled. Its callback is called exactly once unless it is cancelled.
+ *
+ * Index and term identify an entry (thesis 3.5), so the leader finds its own proposals by index.
+ * Only proposals that were forwarded or not yet accepted need the slower lookup by request ID.
+ *
+ * Invariants: request IDs are never reused. `#bytes` is the total size of the proposals. A proposal
+ * is in `#byIndex` if its index is not 0, and in `#byRequestId` otherwise.
+ */
+export class ProposalTable {
+  readonly #led = new LedProposals<PendingProposal>(2 * PROPOSALS_MAX);
+  readonly #others = new Map<bigint, PendingProposal>();
+  #bytes = 0;
+
+  get size(): number {
+    return this.#led.size + this.#others.size;
+  }
+
+  /** Whether `count` more proposals with a total of `bytes` would exceed a limit. */
+  isFull(bytes: number, count = 1): boolean {
+    const size = this.size + count;
+    return size > 1 && (size > PROPOSALS_MAX || this.#bytes + bytes > PROPOSAL_BYTES_MAX);
+  }
+
+  add(proposal: PendingProposal): void {
+    assert(!this.isFull(proposal.data.length), 'ProposalTable: checked by the caller');
+    this.#put(proposal);
+    this.#bytes += proposal.data.length;
+  }
+
+  /** Removes a proposal without calling its callback. Does nothing if it has completed. */
+  cancel(proposal: PendingProposal): void {
+    if (this.#remove(proposal)) proposal.span?.end('cancelled');
+  }
+
+  /** Records that a pending proposal was submitted to Raft again. */
+  proposed(proposal: PendingProposal, term: Term, index: Index): void {
+    const held = this.#take(proposal);
+    proposal.proposedTerm = term;
+    proposal.index = index;
+    if (held) this.#put(proposal);
+  }
+
+  /**
+   * Completes the proposal of an applied entry, if there is one, and returns its origin.
+   * `requestId` is 0n if the entry has none. `term` is the current term, for the response.
+   */
+  applied(entry: Entry, requestId: bigint, result: ApplyResult, term: Term): Origin {
+    const led = this.#led.get(entry.index);
+    let proposal: PendingProposal | undefined;
+    if (led !== null && led.proposedTerm === entry.term) {
+      assertEq(led.data.length, entry.data.length, 'ProposalTable: a local entry is unchanged');
+      proposal = led;
+    } else if (this.#others.size > 0 && requestId !== 0n) {
+      proposal = this.#others.get(requestId);
+    }
+    if (proposal === undefined) return NO_ORIGIN;
+    this.#remove(proposal);
+    proposal.span?.end();
+    proposal.done({ ok: true, result, term }, proposal.at);
+    return proposal.origin;
+  }
+
+  fail(proposal: PendingProposal, code: ReplicaErrorCode): void {
+    if (!this.#remove(proposal)) return;
+    proposal.span?.end(code);
+    proposal.done({ ok: false, code }, proposal.at);
+  }
+
+  #put(proposal: PendingProposal): void {
+    if (proposal.index === 0) {
+      assert(!this.#others.has(proposal.requestId), 'ProposalTable: a request id is used once');
+      this.#others.set(proposal.requestId, proposal);
+      return;
+    }
+    const displaced = this.#led.set(proposal);
+    if (displaced === null) return;
+    // A proposal with the same index is from an earlier term, and its entry was overwritten.
+    if (displaced.index === proposal.index)
+      assertLt(
+        displaced.proposedTerm,
+        proposal.proposedTerm,
+        'ProposalTable: an index is used once per term',
+      );
+    displaced.index = 0;
+    this.#put(displaced);
+  }
+
+  /** Returns false if the proposal is not in the table. */
+  #take(proposal: PendingProposal): boolean {
+    const { index, requestId } = proposal;
+    if (index === 0) return this.#others.delete(requestId);
+    return this.#led.delete(proposal);
+  }
+
+  /** Like `#take`, and also releases its bytes. */
+  #remove(proposal: PendingProposal): boolean {
+    if (!this.#take(proposal)) return false;
+    this.#bytes -= proposal.data.length;
+    return true;
+  }
+
+  /** Returns a copy, because callbacks may modify the table. */
+  #all(): PendingProposal[] {
+    return [...this.#led.all(), ...this.#others.values()];
+  }
+
+  failAll(code: ReplicaErrorCode): void {
+    for (const proposal of this.#all()) this.fail(proposal, code);
+  }
+
+  /** Fails the proposals that are past their deadline, with the code that `codeOf` returns. */
+  expire(nowMs: number, codeOf: (proposal: PendingProposal) => ReplicaErrorCode): void {
+    for (const proposal of this.#led.all()) {
+      if (proposal.deadlineMs <= nowMs) this.fail(proposal, codeOf(proposal));
+    }
+    for (const proposal of this.#others.values()) {
+      if (proposal.deadlineMs <= nowMs) this.fail(proposal, codeOf(proposal));
+    }
+  }
+
+  /** Visits the proposals that Raft has not accepted, and repeatable ones from earlier terms. */
+  forEachToPropose(term: Term, visit: (proposal: PendingProposal) => void): void {
+    for (const proposal of this.#all()) {
+      if (proposal.proposedTerm === 0) visit(proposal);
+      else if (proposal.repeatable && proposal.proposedTerm < term) visit(proposal);
+    }
+  }
+}

@@ -1,0 +1,286 @@
+import { NOBODY } from '@conclave/auth';
+import {
+  assertLe,
+  EMPTY_BYTES,
+  type Index,
+  type Probe,
+  type Term,
+  type TraceSpan,
+} from '@conclave/base';
+import type { RawNode } from '@conclave/raft';
+import type { Applied } from '@conclave/statemachine';
+import {
+  type ConfChange,
+  decodeConfChange,
+  encodeConfChange,
+  encodeInternalRaftRequest,
+  type Entry,
+  EntryType,
+  RequestField,
+} from '@conclave/wire';
+import { type PendingProposal, ProposalTable } from './proposal-table.js';
+import { RequestIds, type RunOfMember } from './request-ids.js';
+import type { SlotTable } from '../raft/slot-table.js';
+import {
+  type Cancel,
+  type GroupCancel,
+  type GroupDone,
+  NO_ORIGIN,
+  type Origin,
+  type Proposal,
+  type ProposalResult,
+  type ReplicaErrorCode,
+} from '../types.js';
+
+/** Writes are rejected above this many committed but unapplied entries, as in etcd. */
+export const APPLY_BACKLOG_MAX = 5_000;
+export const REVOKE_BACKLOG_MAX = 10_000;
+/** Bounds the time for which one group blocks the event loop. */
+export const PROPOSAL_GROUP_MAX = 1_000;
+type Done = (result: ProposalResult) => void;
+const NOTHING = (): void => undefined;
+
+export interface ProposerPorts {
+  readonly raft: RawNode;
+  readonly slots: SlotTable;
+  readonly probe: Probe;
+  nowMs(): number;
+  appliedIndex(): Index;
+  leaderKnown(): boolean;
+  stopped(): boolean;
+  /** Schedules a drain of Raft's output. */
+  wake(): void;
+  /** Returns the likely reason why a proposal that Raft accepted timed out. */
+  timeoutCode(pending: PendingProposal): ReplicaErrorCode;
+}
+
+/**
+ * The entry point for writes. It applies admission control, assigns request IDs, submits each group
+ * to Raft in one call, queues proposals while no leader accepts them, and completes each once.
+ */
+export class Proposer {
+  readonly #ports: ProposerPorts;
+  readonly #requestBytesMax: number;
+  readonly #table = new ProposalTable();
+  readonly #ids: RequestIds;
+
+  constructor(ports: ProposerPorts, run: RunOfMember, requestBytesMax: number) {
+    this.#ports = ports;
+    this.#requestBytesMax = requestBytesMax;
+    this.#ids = new RequestIds(run);
+  }
+
+  get size(): number {
+    return this.#table.size;
+  }
+
+  nextRequestId(): bigint {
+    return this.#ids.next();
+  }
+
+  propose(p: Proposal, timeoutMs: number, done: Done): Cancel {
+    const isRevoke = p.field === RequestField.LEASE_REVOKE;
+    return this.#alone(p, timeoutMs, isRevoke ? REVOKE_BACKLOG_MAX : APPLY_BACKLOG_MAX, done);
+  }
+
+  /**
+   * Proposes an internal request. It bypasses the backlog limit, so that leases expire under load.
+   */
+  proposeOwn(p: Proposal, timeoutMs: number, done: Done): Cancel {
+    return this.#alone(p, timeoutMs, Number.POSITIVE_INFINITY, done);
+  }
+
+  proposeGroup(group: readonly Proposal[], timeoutMs: number, done: GroupDone): GroupCancel {
+    return this.#propose(group, timeoutMs, APPLY_BACKLOG_MAX, done);
+  }
+
+  #alone(p: Proposal, timeoutMs: number, backlogMax: number, done: Done): Cancel {
+    const cancel = this.#propose([p], timeoutMs, backlogMax, done);
+    return () => cancel(0);
+  }
+
+  /** Checks each proposal individually, and submits the accepted ones to Raft together. */
+  #propose(
+    group: readonly Proposal[],
+    timeoutMs: number,
+    backlogMax: number,
+    done: GroupDone,
+  ): GroupCancel {
+    assertLe(group.length, PROPOSAL_GROUP_MAX, 'Proposer: the group size is bounded');
+    const startMs = this.#ports.nowMs();
+    const taken: PendingProposal[] = [];
+    let bytes = 0;
+    for (let at = 0; at < group.length; at++) {
+      const p = group[at] as Proposal;
+      const requestId = this.#ids.next();
+      const span = p.trace ? p.trace.child('propose') : null;
+      const data = this.#encode(p, requestId, span);
+      const refusal = this.#refusal(data, backlogMax, bytes, taken.length);
+      if (refusal !== null) {
+        this.#refuse(refusal, span, done, at);
+        continue;
+      }
+      bytes += data.length;
+      taken.push({
+        requestId,
+        type: EntryType.NORMAL,
+        data,
+        startMs,
+        deadlineMs: startMs + timeoutMs,
+        repeatable: p.session !== 0n,
+        proposedTerm: 0,
+        index: 0,
+        origin: p.origin ?? NO_ORIGIN,
+        span,
+        done,
+        at,
+      });
+    }
+    this.#accept(taken);
+    return (at) => {
+      const one = taken.find((pending) => pending.at === at);
+      if (one !== undefined) this.#table.cancel(one);
+    };
+  }
+
+  #encode(p: Proposal, requestId: bigint, span: TraceSpan | null): Uint8Array {
+    const caller = p.caller ?? NOBODY;
+    const header = {
+      ID: requestId,
+      username: caller.username,
+      authRevision: caller.revision,
+      session: p.session,
+      sequence: p.sequence,
+      lowestUnanswered: p.lowestUnanswered,
+      trace: span === null ? EMPTY_BYTES : span.contextBytes(),
+    };
+    const data = encodeInternalRaftRequest(header, p.field, p.body);
+    if (span === null || data.length <= this.#requestBytesMax) return data;
+    // Drop the trace context if it pushes the request over the size limit.
+    header.trace = EMPTY_BYTES;
+    return encodeInternalRaftRequest(header, p.field, p.body);
+  }
+
+  proposeConfChange(change: ConfChange, requestId: bigint, timeoutMs: number, done: Done): Cancel {
+    const data = encodeConfChange(change);
+    const refusal = this.#refusal(data, APPLY_BACKLOG_MAX);
+    if (refusal !== null) {
+      this.#refuse(refusal, null, done, 0);
+      return NOTHING;
+    }
+    const startMs = this.#ports.nowMs();
+    const pending: PendingProposal = {
+      requestId,
+      type: EntryType.CONF_CHANGE,
+      data,
+      startMs,
+      deadlineMs: startMs + timeoutMs,
+      repeatable: false,
+      proposedTerm: 0,
+      index: 0,
+      origin: NO_ORIGIN,
+      span: null,
+      done,
+      at: 0,
+    };
+    this.#accept([pending]);
+    return () => this.#table.cancel(pending);
+  }
+
+  /** See `ProposalTable.applied`. */
+  applied(entry: Entry, { requestId, result }: Applied, term: Term): Origin {
+    return requestId === 0n ? NO_ORIGIN : this.#table.applied(entry, requestId, result, term);
+  }
+
+  failAll(code: ReplicaErrorCode): void {
+    this.#table.failAll(code);
+  }
+
+  expire(nowMs: number): void {
+    this.#table.expire(nowMs, (pending) => {
+      this.#failed();
+      return pending.proposedTerm === 0 ? 'deadline' : this.#ports.timeoutCode(pending);
+    });
+  }
+
+  /**
+   * Submits the proposals that no leader has accepted, and those that a previous one may have lost.
+   */
+  proposeWaiting(): void {
+    if (!this.#ports.leaderKnown()) return;
+    this.#table.forEachToPropose(this.#ports.raft.term, (pending) => this.#again(pending));
+  }
+
+  /** Submits the group. If it is too large as a whole, submits its proposals one by one. */
+  #accept(group: readonly PendingProposal[]): void {
+    if (group.length === 0) return;
+    const first = this.#hand(group);
+    if (first === null && group.length > 1) {
+      for (const one of group) this.#accept([one]);
+      return;
+    }
+    for (let i = 0; i < group.length; i++) {
+      const one = group[i] as PendingProposal;
+      if (first === null) {
+        this.#refuse('too-many-requests', one.span, one.done, one.at);
+        continue;
+      }
+      if (first >= 0) one.proposedTerm = this.#ports.raft.term;
+      if (first > 0) one.index = first + i;
+      this.#table.add(one);
+    }
+    this.#ports.wake();
+  }
+
+  /**
+   * `bytes` and `count` cover the earlier proposals of the group, which are not in the table yet.
+   */
+  #refusal(data: Uint8Array, backlogMax: number, bytes = 0, count = 0): ReplicaErrorCode | null {
+    const { raft, appliedIndex, stopped } = this.#ports;
+    if (stopped()) return 'stopped';
+    if (raft.commit - appliedIndex() > backlogMax) return 'too-many-requests';
+    if (this.#table.isFull(bytes + data.length, count + 1)) return 'too-many-requests';
+    if (data.length > this.#requestBytesMax) return 'request-too-large';
+    return null;
+  }
+
+  #refuse(code: ReplicaErrorCode, span: TraceSpan | null, done: GroupDone, at: number): void {
+    this.#failed();
+    span?.end(code);
+    done({ ok: false, code }, at);
+  }
+
+  #failed(): void {
+    this.#ports.probe.count('etcd_server_proposals_failed_total');
+  }
+
+  #again(pending: PendingProposal): void {
+    const index = this.#hand([pending]);
+    if (index === null) {
+      // "Too many requests" promises that nothing was done, so it is wrong if a leader has accepted
+      // it.
+      if (pending.proposedTerm !== 0) return;
+      this.#failed();
+      this.#table.fail(pending, 'too-many-requests');
+    } else if (index >= 0) {
+      this.#table.proposed(pending, this.#ports.raft.term, index);
+      this.#ports.wake();
+    }
+  }
+
+  /**
+   * Submits one configuration change or a group of normal entries. Returns the index of the first
+   * entry, 0 if they were forwarded, -1 if they must be retried later, or null if too many bytes
+   * are uncommitted.
+   */
+  #hand(group: readonly PendingProposal[]): Index | null {
+    const { raft, slots } = this.#ports;
+    const { type, data } = group[0] as PendingProposal;
+    const result =
+      type === EntryType.CONF_CHANGE
+        ? raft.proposeConfChange(data, slots.toSlotChange(decodeConfChange(data)))
+        : raft.propose(group);
+    if (result.ok) return result.index;
+    return result.code === 'uncommitted-limit' ? null : -1;
+  }
+}

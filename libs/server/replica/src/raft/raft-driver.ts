@@ -1,0 +1,225 @@
+import type { Index } from '@conclave/base';
+import type { Append, RawNode, Ready, SlotSnapshotMeta, SoftState } from '@conclave/raft';
+import type { Entry, SnapshotMeta } from '@conclave/wire';
+import type { ApplyLoop } from '../apply/apply-loop.js';
+import type { EntryTraces } from '../telemetry/entry-traces.js';
+import type { LogHold } from '../snapshots/log-retention.js';
+import type { ReplicaPorts } from '../options.js';
+import { Outbox } from './outbox.js';
+import type { ReadQueue } from '../reads/read-queue.js';
+import { reportSlowSync } from '../telemetry/reports.js';
+import type { SlotTable } from './slot-table.js';
+import { SnapshotSwitch } from '../snapshots/snapshot-installer.js';
+import type { StateWriter } from '../apply/state-writer.js';
+import type { Tempo } from '../time/poll-scheduler.js';
+import type { Timeline } from '../telemetry/timeline.js';
+
+/** etcd's threshold for the "slow fdatasync" warning. */
+const SLOW_SYNC_MS = 1_000;
+
+export interface RaftDriveParts {
+  readonly raft: RawNode;
+  readonly slots: SlotTable;
+  readonly reads: ReadQueue;
+  readonly apply: ApplyLoop;
+  readonly writer: StateWriter;
+  readonly hold: LogHold;
+  /** Null if tracing is disabled. */
+  readonly traces: EntryTraces | null;
+  readonly timeline: Timeline;
+  readonly tempo: Tempo;
+}
+
+export interface RaftDriveEvents {
+  softState(state: SoftState): void;
+  /** Called when a log write with entries became durable, with its duration. */
+  written(ms: number): void;
+  /** Called after a snapshot replaced the state. */
+  installed(): void;
+  fatal(message: string): void;
+}
+
+/**
+ * Processes each `Ready`: passes its parts to the log, the peers, the apply loop, the read queue
+ * and the snapshot transfer, and reports their completions to Raft. All inputs of one event-loop
+ * iteration are drained together.
+ *
+ * Invariant: the `messages` of an append are sent only after that append is durable.
+ */
+export class RaftDrive {
+  readonly #ports: ReplicaPorts;
+  readonly #parts: RaftDriveParts;
+  readonly #events: RaftDriveEvents;
+  readonly #outbox: Outbox;
+  readonly #switch: SnapshotSwitch;
+  #asked = false;
+  #draining = false;
+  #stopped = false;
+  #appendsInFlight = 0;
+  /** Appends that contain only messages and wait for an earlier write, in order. */
+  #riders: Append[] = [];
+
+  constructor(ports: ReplicaPorts, parts: RaftDriveParts, events: RaftDriveEvents) {
+    this.#ports = ports;
+    this.#parts = parts;
+    this.#events = events;
+    this.#outbox = new Outbox(parts.slots, ports.transport);
+    this.#switch = new SnapshotSwitch(ports, parts.apply, parts.writer);
+  }
+
+  get installing(): boolean {
+    return this.#switch.running;
+  }
+
+  /** Makes the driver ignore all later completions. */
+  stop(): void {
+    this.#stopped = true;
+    this.#parts.traces?.clear();
+  }
+
+  /** Schedules a drain. */
+  wake(): void {
+    if (this.#asked || this.#stopped) return;
+    this.#asked = true;
+    this.#ports.scheduler.yieldTo(() => {
+      this.#asked = false;
+      this.drain();
+    });
+  }
+
+  drain(): void {
+    if (this.#draining || this.#stopped) return;
+    const { raft, reads, writer } = this.#parts;
+    this.#draining = true;
+    reads.flush(this.#ports.clock.monotonicMs());
+    while (!this.#stopped && raft.hasReady()) this.#handle(raft.ready());
+    this.#draining = false;
+    // A fatal error may have stopped the member during the drain. If so, send nothing.
+    if (this.#stopped) return;
+    this.#outbox.flush();
+    writer.offer();
+  }
+
+  #handle(ready: Ready): void {
+    const { reads, apply, traces, timeline } = this.#parts;
+    const nowMs = this.#ports.clock.monotonicMs();
+    if (ready.softState) this.#events.softState(ready.softState);
+    this.#outbox.add(ready.messages);
+    if (ready.append) this.#append(ready.append);
+    if (ready.readsDropped.length > 0) reads.dropped(ready.readsDropped);
+    for (const state of ready.readStates) reads.confirmed(state.context, state.index, nowMs);
+    for (const { id, lo, hi, bytesMax } of ready.entriesRequests) this.#read(id, lo, hi, bytesMax);
+    const committed = ready.committed[ready.committed.length - 1];
+    if (committed !== undefined) {
+      timeline.committed(committed.index, nowMs);
+      traces?.committed(ready.committed);
+      apply.push(ready.committed);
+    }
+    for (const slot of ready.snapshotsToSend) this.#sendSnapshot(slot);
+    if (ready.snapshotToInstall) this.#install(ready.snapshotToInstall);
+  }
+
+  #append(append: Append): void {
+    const { clock, probe, log } = this.#ports;
+    const { slots, raft, traces, timeline, tempo } = this.#parts;
+    const { entries } = append;
+    const hardState = append.hardState && {
+      ...append.hardState,
+      vote: slots.idOf(append.hardState.vote),
+    };
+    if (hardState === null && entries.length === 0) {
+      // There is nothing to write, so this append is complete as soon as the previous one is.
+      if (this.#appendsInFlight === 0) this.#appended(append);
+      else this.#riders.push(append);
+      return;
+    }
+    const startMs = clock.monotonicMs();
+    const traced = traces === null ? null : traces.appending(entries, raft.isLeader);
+    const group = entries.length === 0 ? -1 : handed(timeline, entries, startMs);
+    this.#appendsInFlight++;
+    log.append({ hardState, entries }, (failure) => {
+      this.#appendsInFlight--;
+      if (failure) {
+        this.#events.fatal(`cannot write the WAL: ${failure.message}`);
+        return;
+      }
+      if (this.#stopped) return;
+      if (traced !== null) traces?.written(traced);
+      if (entries.length > 0) {
+        const nowMs = clock.monotonicMs();
+        const ms = nowMs - startMs;
+        timeline.durable(group, nowMs);
+        tempo.stir(nowMs);
+        // With O_DSYNC, one call both writes and syncs, so both metrics have the same value.
+        probe.observe('etcd_disk_wal_fsync_duration_seconds', ms / 1_000);
+        probe.observe('etcd_disk_wal_write_duration_seconds', ms / 1_000);
+        probe.gauge('etcd_disk_wal_write_bytes_total', log.writtenBytes);
+        if (ms > SLOW_SYNC_MS) reportSlowSync(probe, ms, SLOW_SYNC_MS);
+        this.#events.written(ms);
+      }
+      this.#appended(append);
+      let next = append.sequence + 1;
+      while (this.#riders[0]?.sequence === next) {
+        this.#appended(this.#riders.shift() as Append);
+        next++;
+      }
+      this.drain();
+      if (this.#appendsInFlight === 0) this.#switch.appendsDone();
+    });
+  }
+
+  #appended({ messages, sequence }: Append): void {
+    this.#outbox.add(messages);
+    this.#parts.raft.appendDone(sequence);
+  }
+
+  #read(id: number, lo: Index, hi: Index, bytesMax: number): void {
+    this.#ports.log.read(lo, hi, bytesMax, (failure, entries) => {
+      // A shutdown may close the log during a read.
+      if (this.#stopped) return;
+      if (failure) {
+        this.#events.fatal(`cannot read the WAL: ${failure.message}`);
+        return;
+      }
+      this.#parts.raft.entriesRead(id, entries);
+      this.wake();
+    });
+  }
+
+  #sendSnapshot(slot: number): void {
+    const { raft, slots, hold } = this.#parts;
+    this.#ports.snapshots.send(slots.idOf(slot), (meta: SnapshotMeta | null) => {
+      if (this.#stopped) return;
+      if (meta && raft.sendSnapshot(slot, meta)) hold.delivered(slot, meta.index);
+      raft.reportSnapshot(slot, meta !== null);
+      this.wake();
+    });
+  }
+
+  #install(slotMeta: SlotSnapshotMeta): void {
+    const { raft, slots, apply, traces } = this.#parts;
+    const meta = { ...slotMeta, confState: slots.toIds(slotMeta.confState) };
+    this.#switch.start(meta, this.#appendsInFlight, (outcome) => {
+      if (typeof outcome === 'object') {
+        this.#events.fatal(outcome.failed);
+        return;
+      }
+      if (this.#stopped) return;
+      if (outcome === 'missing') raft.snapshotFailed();
+      else {
+        raft.snapshotInstalled(slotMeta);
+        traces?.clear();
+        apply.resume();
+        this.#events.installed();
+      }
+      this.wake();
+    });
+  }
+}
+
+/** Records an append in the timeline, and returns its group number. */
+function handed(timeline: Timeline, entries: readonly Entry[], nowMs: number): number {
+  const first = entries[0] as Entry;
+  const last = entries[entries.length - 1] as Entry;
+  return timeline.handed(first.index, last.index, nowMs);
+}

@@ -1,0 +1,227 @@
+import { BoundedQueue } from '@conclave/base';
+import type { Index, Probe, TraceSpan } from '@conclave/base';
+import type { ReadRound, Timeline } from '../telemetry/timeline.js';
+import type { Cancel, ReplicaErrorCode } from '../types.js';
+
+/** Maximum pending reads, beyond which they are rejected, and maximum batches in flight. */
+const READS_MAX = 65_536;
+const BATCHES_MAX = 64;
+/** etcd's retry interval for ReadIndex. */
+const RETRY_MS = 500;
+
+interface Read {
+  readonly deadlineMs: number;
+  done: ((error: ReplicaErrorCode | null) => void) | null;
+  /** The span of the current stage, or null if the read is not traced. */
+  span: TraceSpan | null;
+  readonly trace: TraceSpan | null;
+}
+
+interface Batch {
+  context: number;
+  askedMs: number;
+  /** False if Raft did not accept the request, usually because there is no leader. */
+  asked: boolean;
+  readonly reads: Read[];
+}
+
+/** Reads that have a read index and wait for it to be applied. */
+interface Confirmed {
+  readonly index: Index;
+  readonly round: ReadRound;
+  readonly reads: Read[];
+}
+
+export interface ReadPorts {
+  /** Requests a read index. Returns false if the request must be retried later. */
+  ask(context: number): boolean;
+  applied(): Index;
+  nowMs(): number;
+  readonly probe: Probe;
+  readonly timeline: Timeline;
+}
+
+/**
+ * Linearizable reads (thesis 6.4). All reads of one event-loop iteration share one ReadIndex
+ * request. Every request, including a retry, has a new context, so a late response matches nothing.
+ */
+export class ReadQueue {
+  readonly #ports: ReadPorts;
+  #gathering: Read[] = [];
+  readonly #batches = new Map<number, Batch>();
+  readonly #confirmed = new BoundedQueue<Confirmed>(BATCHES_MAX * 1_024);
+  #context = 0;
+  #size = 0;
+
+  constructor(ports: ReadPorts) {
+    this.#ports = ports;
+  }
+
+  get size(): number {
+    return this.#size;
+  }
+
+  /** Queues a read. The caller must schedule a `flush`. */
+  add(
+    deadlineMs: number,
+    done: (error: ReplicaErrorCode | null) => void,
+    trace: TraceSpan | null = null,
+  ): Cancel {
+    if (this.#size >= READS_MAX) {
+      done('too-many-requests');
+      return () => undefined;
+    }
+    this.#size++;
+    const span = trace === null ? null : trace.child('read index');
+    const read: Read = { deadlineMs, done, span, trace };
+    this.#gathering.push(read);
+    return () => {
+      if (read.done) {
+        read.done = null;
+        read.span?.end('cancelled');
+        this.#size--;
+      }
+    };
+  }
+
+  /** Requests one read index for all queued reads. */
+  flush(nowMs: number): void {
+    if (this.#gathering.length === 0 || this.#batches.size >= BATCHES_MAX) return;
+    const batch: Batch = { context: 0, askedMs: nowMs, asked: false, reads: this.#gathering };
+    this.#gathering = [];
+    this.#ask(batch, nowMs);
+  }
+
+  confirmed(context: number, index: Index, nowMs: number): void {
+    const batch = this.#batches.get(context);
+    if (!batch) return;
+    this.#batches.delete(context);
+    const round = { knownMs: nowMs, appliedMs: nowMs };
+    if (this.#ports.applied() >= index) {
+      this.#finish(batch.reads, null, round);
+      return;
+    }
+    for (const read of batch.reads) if (read.span !== null) waitForApply(read);
+    if (!this.#confirmed.push({ index, round, reads: batch.reads })) {
+      this.#finish(batch.reads, 'too-many-requests');
+    }
+  }
+
+  applied(index: Index): void {
+    for (let first = this.#confirmed.peek(); first; first = this.#confirmed.peek()) {
+      if (first.index > index) return;
+      this.#confirmed.shift();
+      first.round.appliedMs = this.#ports.nowMs();
+      this.#finish(first.reads, null, first.round);
+    }
+  }
+
+  /** Fails the batches that were lost in a leader change. */
+  dropped(contexts: readonly number[]): void {
+    for (const context of contexts) {
+      const batch = this.#batches.get(context);
+      if (!batch) continue;
+      this.#batches.delete(context);
+      this.#ports.probe.count('etcd_server_read_indexes_failed_total');
+      this.#finish(batch.reads, 'leader-changed');
+    }
+  }
+
+  /** Retries the batches that were waiting for a leader. */
+  leaderKnown(nowMs: number): void {
+    for (const batch of [...this.#batches.values()]) {
+      if (batch.asked) continue;
+      this.#batches.delete(batch.context);
+      this.#ask(batch, nowMs);
+    }
+  }
+
+  /** Retries slow batches with new contexts, and fails the reads that are past their deadline. */
+  poll(nowMs: number): void {
+    for (const batch of [...this.#batches.values()]) {
+      if (this.#expire(batch.reads, nowMs) > 0) {
+        const text =
+          'timed out waiting for read index response (local node might have slow network)';
+        this.#ports.probe.log('warn', text, { 'sent-request-id': batch.context });
+      }
+      if (batch.reads.every((read) => read.done === null)) {
+        this.#batches.delete(batch.context);
+      } else if (nowMs - batch.askedMs >= RETRY_MS) {
+        this.#batches.delete(batch.context);
+        this.#ports.probe.count('etcd_server_slow_read_indexes_total');
+        this.#ports.probe.log('warn', 'waiting for ReadIndex response took too long, retrying', {
+          'sent-request-id': batch.context,
+          'retry-timeout': `${RETRY_MS}ms`,
+        });
+        this.#ask(batch, nowMs);
+      }
+    }
+    this.#expire(this.#gathering, nowMs);
+    this.flush(nowMs);
+  }
+
+  /** Fails the reads that reach their deadline while waiting for their index to be applied. */
+  pollConfirmed(nowMs: number): void {
+    for (let n = this.#confirmed.length; n > 0; n--) {
+      const entry = this.#confirmed.shift() as Confirmed;
+      this.#expire(entry.reads, nowMs);
+      this.#confirmed.push(entry);
+    }
+  }
+
+  failAll(error: ReplicaErrorCode): void {
+    const gathered = this.#gathering;
+    this.#gathering = [];
+    this.#finish(gathered, error);
+    for (const batch of [...this.#batches.values()]) this.#finish(batch.reads, error);
+    this.#batches.clear();
+    for (let e = this.#confirmed.shift(); e; e = this.#confirmed.shift()) {
+      this.#finish(e.reads, error);
+    }
+  }
+
+  #ask(batch: Batch, nowMs: number): void {
+    this.#ports.timeline.readRounds++;
+    batch.context = ++this.#context;
+    batch.askedMs = nowMs;
+    this.#batches.set(batch.context, batch);
+    batch.asked = this.#ports.ask(batch.context);
+  }
+
+  /** Returns the number of reads that timed out. */
+  #expire(reads: readonly Read[], nowMs: number): number {
+    let count = 0;
+    for (const read of reads) {
+      if (!read.done || read.deadlineMs > nowMs) continue;
+      this.#end(read, 'timeout');
+      count++;
+    }
+    return count;
+  }
+
+  #finish(
+    reads: readonly Read[],
+    error: ReplicaErrorCode | null,
+    round: ReadRound | null = null,
+  ): void {
+    this.#ports.timeline.readRound = round;
+    for (const read of reads) this.#end(read, error);
+    this.#ports.timeline.readRound = null;
+  }
+
+  #end(read: Read, error: ReplicaErrorCode | null): void {
+    const done = read.done;
+    if (!done) return;
+    read.done = null;
+    read.span?.end(error ?? '');
+    this.#size--;
+    done(error);
+  }
+}
+
+/** Moves a traced read from its `read index` span to `apply wait`. */
+function waitForApply(read: Read): void {
+  if (read.done === null) return;
+  read.span?.end();
+  read.span = read.trace === null ? null : read.trace.child('apply wait');
+}
