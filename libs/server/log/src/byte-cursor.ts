@@ -1,8 +1,8 @@
 /**
- * Fixed little-endian fields written to and read from one buffer: heads of segments, marks.
+ * Reads and writes the fixed-size little-endian fields of segment headers and marks.
  *
- * The hot path (records of entries) writes its bytes itself; see group-builder.ts. Reading beyond the
- * end or a number beyond 2^53 - 1 sets `failed` and answers zero, so a decoder checks once at its end.
+ * Entry records are on the hot path and are encoded directly in group-builder.ts. Reading past the
+ * end, or a number above 2^53 - 1, sets `failed` and returns zero, so a decoder checks only once.
  */
 import { NUMBER_MAX, assertLe } from '@conclave/base';
 
@@ -35,7 +35,7 @@ export class ByteWriter {
     this.at += 4;
   }
 
-  /** A safe integer in 64 bits. */
+  /** Writes a safe integer as 64 bits. */
   number(value: number): void {
     assertLe(0, value, 'number is not negative');
     assertLe(value, NUMBER_MAX, 'number is safe');
@@ -53,7 +53,7 @@ export class ByteWriter {
 export class ByteReader {
   readonly #view: DataView;
   at: number;
-  /** Set for good by the first field that was not there or out of range. */
+  /** Set permanently by the first field that is missing or out of range. */
   failed = false;
 
   constructor(bytes: Uint8Array, at = 0) {

@@ -3,7 +3,7 @@ import { EntryType } from '@conclave/wire';
 import { dumpLine, dumpLog } from './dump.js';
 import { LogHarness, OPTIONS, entry } from './testing/log-harness.js';
 
-test('the dump prints index, term, kind and base64 of each entry record in the order written', () => {
+test('prints the index, term, kind and base64 data of each entry in write order', () => {
   const h = new LogHarness();
   h.append([entry(1, 1, ''), entry(2, 1, 'a'), entry(3, 1, 'ab')]);
   h.append([{ ...entry(3, 2, 'abc'), type: EntryType.CONF_CHANGE }, entry(4, 2, '\xff\xfe\xfd~')]);
@@ -21,7 +21,7 @@ test('the dump prints index, term, kind and base64 of each entry record in the o
   expect(h.disk.readSync(h.segments()[0] as string, 0, 16 * 1024)).toEqual(before);
 });
 
-test('base64 of any length is what Node writes', () => {
+test('encodes base64 like Node.js for every length', () => {
   for (let length = 0; length < 64; length++) {
     const data = fromByteString('\x00\xff\x80az'.repeat(20).slice(0, length));
     const line = dumpLine({ index: 1, term: 1, type: EntryType.NORMAL, data });
@@ -29,7 +29,7 @@ test('base64 of any length is what Node writes', () => {
   }
 });
 
-test('a damaged log is dumped up to the damage, which is named', () => {
+test('dumps a corrupt log up to the corruption and reports it', () => {
   const h = new LogHarness();
   h.append([entry(1, 1)]);
   h.append([entry(2, 1)]);

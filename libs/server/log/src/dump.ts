@@ -1,6 +1,4 @@
-/**
- * `conclavectl log dump`: the entries of a log on disk, without changing a byte of it.
- */
+/** Implements `conclavectl log dump`, which reads a log without modifying it. */
 import { type Index, type LogDisk, type Term } from '@conclave/base';
 import { EntryType } from '@conclave/wire';
 import { refusal } from './open.js';
@@ -20,9 +18,9 @@ export type DumpResult =
   | { readonly ok: false; readonly code: LogFault; readonly message: string };
 
 /**
- * Verifies the log and hands out every entry record in the order written, so an index that was
- * overwritten appears again, lower. Entries before trouble have been handed out when it is answered.
- * `data` is valid during the call only.
+ * Verifies the log and calls `entry` for every entry record in write order, so an overwritten index
+ * appears again. If there is an error, the entries before it have already been reported. `data` is
+ * valid only during the call.
  */
 export function dumpLog(
   disk: LogDisk,

@@ -1,24 +1,24 @@
 /**
- * Where each entry of the log stands: segment, offset and length; and the terms, as runs.
+ * The in-memory index of the log: each entry's segment, offset and length (12 bytes per entry), and
+ * the terms as runs. Entry data stays on disk.
  *
- * Data stays on disk. Twelve bytes an entry. Indexes are contiguous over all segments:
- * Invariant: segments[k].firstEntry + segments[k].count === segments[k + 1].firstEntry when both hold
- * entries. Writing an entry at or below the last one gives up what stood behind it.
+ * Invariant: indexes are contiguous across all non-empty segments. Adding an entry at or below the
+ * last index removes the entries from that index on.
  */
 import { type Index, type Term, assert, assertDefined, assertEq, assertLe } from '@conclave/base';
 
-/** One segment file, as the running log knows it. */
+/** The index of one segment file. */
 export class Segment {
   readonly sequence: number;
   readonly name: string;
   /** Live entries are [firstEntry, firstEntry + count); older records in the file were overwritten. */
   firstEntry: Index = 0;
   count = 0;
-  /** Reads under way: the file must stay. */
+  /** The number of reads in flight. The file is not removed while there are any. */
   readers = 0;
   #offsets = new Uint32Array(64);
   #lengths = new Uint32Array(64);
-  /** The chain before the entry's record, so that a single record can be verified. */
+  /** The chained checksum before each record, which allows a single record to be verified. */
   #chains = new Uint32Array(64);
 
   constructor(sequence: number, name: string) {
@@ -40,7 +40,7 @@ export class Segment {
     this.count++;
   }
 
-  /** Gives up the entries at and behind `index`. */
+  /** Removes the entries from `index` on. */
   truncate(index: Index): void {
     if (index < this.endEntry) this.count = Math.max(0, index - this.firstEntry);
   }
@@ -49,7 +49,7 @@ export class Segment {
     return this.#offsets[this.#at(index)] as number;
   }
 
-  /** Of the whole record. */
+  /** The length of the whole record. */
   length(index: Index): number {
     return this.#lengths[this.#at(index)] as number;
   }
@@ -84,13 +84,13 @@ export class Segment {
 
 export class EntryIndex {
   readonly segments: Segment[] = [];
-  /** Runs of one term, ascending in both. */
+  /** Runs of entries with the same term, in ascending order. */
   readonly #runs: { readonly first: Index; readonly term: Term }[] = [];
-  /** Index of the last entry, or of the one before the first. */
+  /** The index of the last entry, or of the one before the first if the log is empty. */
   lastIndex: Index;
   lastTerm: Term;
 
-  /** An index without entries, as a segment's head describes it. */
+  /** Creates an empty index that continues after the given entry. */
   constructor(lastIndex: Index, lastTerm: Term) {
     this.lastIndex = lastIndex;
     this.lastTerm = lastTerm;
@@ -100,7 +100,7 @@ export class EntryIndex {
     return assertDefined(this.segments[this.segments.length - 1], 'log has a segment');
   }
 
-  /** Index of the first entry on disk; lastIndex + 1 when there is none. */
+  /** The index of the first entry on disk, or lastIndex + 1 if there is none. */
   get firstEntry(): Index {
     for (const segment of this.segments) if (segment.count > 0) return segment.firstEntry;
     return this.lastIndex + 1;
@@ -130,13 +130,13 @@ export class EntryIndex {
     return lo === 0 ? null : (this.#runs[lo - 1] as { term: Term }).term;
   }
 
-  /** The term of the entry before `index`, as far as it is known; 0 if not. */
+  /** The term of the entry before `index`, or 0 if it is unknown. */
   termBefore(index: Index): Term {
     if (index - 1 === this.lastIndex) return this.lastTerm;
     return this.term(index - 1) ?? 0;
   }
 
-  /** Notes an entry written to the active segment, overwriting what stands at and behind its index. */
+  /** Records an entry written to the active segment, replacing any entries from its index on. */
   push(index: Index, term: Term, offset: number, length: number, chainBefore: number): void {
     assertLe(index, this.lastIndex + 1, 'no gap in the log');
     if (index <= this.lastIndex) this.#truncate(index);
@@ -147,7 +147,7 @@ export class EntryIndex {
     this.lastTerm = term;
   }
 
-  /** Drops the oldest segment from the index; its file is the caller's business. */
+  /** Removes the oldest segment from the index. The caller deletes its file. */
   dropOldest(): Segment {
     assert(this.segments.length > 1, 'the active segment stays');
     const segment = this.segments.shift() as Segment;

@@ -1,15 +1,13 @@
 /**
- * Reading entries back: which bytes of which segments, and their verification.
- *
- * A span lies in one segment; each record in it is checked against the chain that recovery or the
- * append noted, so a bit that flipped since is found here and never handed out.
+ * Reads entries back from the segments, one contiguous span at a time. Each record is verified
+ * against the checksum from its append or from recovery, so corrupt data is never returned.
  */
 import { ConclaveError, type DiskFailure, type Index, type LogDisk } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
 import type { EntryIndex, Segment } from './entry-index.js';
 import { readEntryHead, readRecord } from './group.js';
 
-/** Overwritten records may lie between live ones; a span goes on over this many bytes of them. */
+/** A span may include up to this many bytes of overwritten records between two live ones. */
 const SLACK_BYTES = 64 * 1024;
 
 export interface Span {
@@ -19,11 +17,14 @@ export interface Span {
   readonly hi: Index;
   readonly offset: number;
   readonly length: number;
-  /** Bytes of the entries' data and fixed fields, which the caller's limit counts. */
+  /** The size of the live records, which counts against the caller's limit. */
   readonly bytes: number;
 }
 
-/** The longest span from `lo` within one segment and `bytesMax`, one entry at least if `first`. */
+/**
+ * Returns the longest span from `lo` in one segment within `bytesMax`. If `first`, it has at least
+ * one entry.
+ */
 export function planSpan(
   index: EntryIndex,
   lo: Index,
@@ -50,10 +51,13 @@ export function planSpan(
   return { segment, lo, hi: at, offset, length: end - offset, bytes };
 }
 
-/** What a record must satisfy, noted when the span was planned: the index may change meanwhile. */
+/**
+ * The expected position and checksum of a record, copied because the index may change during a
+ * read.
+ */
 export interface Expected {
   readonly index: Index;
-  /** From the span's offset. */
+  /** Relative to the span's offset. */
   readonly at: number;
   readonly length: number;
   readonly chainBefore: number;
@@ -72,7 +76,7 @@ export function expectedOf(span: Span): Expected[] {
   return out;
 }
 
-/** Appends the verified entries to `out`; false when the bytes are not what was written. */
+/** Appends the verified entries to `out`. Returns false if the data is corrupt. */
 export function parseEntries(
   bytes: Uint8Array,
   expected: readonly Expected[],
@@ -89,12 +93,11 @@ export function parseEntries(
   return true;
 }
 
-/** What a read does with its answer. */
 export type ReadDone = (failure: DiskFailure | null, entries: readonly Entry[]) => void;
 
 /**
- * Reads `[lo, hi)`, span after span. The caller has checked the range. `released` is called whenever a
- * segment file is no longer read from; `index()` is asked anew for each span.
+ * Reads [lo, hi), a range that the caller has validated. `released` is called after each segment
+ * read. `index()` is called for every span, because a reset replaces the index.
  */
 export class EntryReader {
   readonly #disk: LogDisk;

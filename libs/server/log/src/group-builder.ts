@@ -1,9 +1,10 @@
 /**
- * Lays requests out as one group: small data copied into one reused buffer, large data by reference.
+ * Encodes requests as one group. Small data is copied into a reused buffer, and large data is
+ * referenced.
  *
- * The buffer belongs to the builder and is reused by the next `begin`, which is safe because exactly
- * one group is in flight. Cost: no allocation for entries below COPY_BYTES_MAX once the buffer has
- * grown to the size of the usual group.
+ * The builder owns the buffer and overwrites it in the next `begin`, which is safe because only one
+ * group is in flight. Once the buffer has grown to the usual group size, entries up to
+ * COPY_BYTES_MAX cause no allocation.
  */
 import { assert, assertEq, crc32c } from '@conclave/base';
 import type { Entry, HardState, SnapshotMeta } from '@conclave/wire';
@@ -20,7 +21,7 @@ import {
 } from './group.js';
 import { HARD_STATE_BYTES, cutBytes, writeCut, writeHardState } from './segment-head.js';
 
-/** Data up to this size is copied; longer data goes to the disk from where it is. */
+/** Data up to this size is copied. Larger data is written from its own buffer. */
 const COPY_BYTES_MAX = 16 * 1024;
 
 export function entryRecordBytes(entry: Entry): number {
@@ -38,10 +39,10 @@ export class GroupBuilder {
   #bytes = new Uint8Array(64 * 1024);
   #view = new DataView(this.#bytes.buffer);
   #chunks: Uint8Array[] = [];
-  /** Where the chunk being filled begins, and where the next byte goes, in #bytes. */
+  /** The offsets in `#bytes` of the current chunk and of the next byte. */
   #chunkAt = 0;
   #at = 0;
-  /** Bytes laid out so far, chunks by reference included. */
+  /** The size of the group so far, including referenced chunks. */
   #total = 0;
   #promised = 0;
   #chain = 0;
@@ -50,12 +51,12 @@ export class GroupBuilder {
     this.#salt = salt;
   }
 
-  /** The chain behind what was laid out. */
+  /** The chained checksum after the last record. */
   get chain(): number {
     return this.#chain;
   }
 
-  /** Bytes laid out so far: the offset of the next record from the group's begin. */
+  /** The offset of the next record from the start of the group. */
   get total(): number {
     return this.#total;
   }
@@ -109,7 +110,9 @@ export class GroupBuilder {
     this.#finish(at, this.#at, null);
   }
 
-  /** Pads to the alignment and answers the chunks, unchanged until the next `begin`. */
+  /**
+   * Pads the group to the alignment and returns its chunks, which are valid until the next `begin`.
+   */
   end(): Uint8Array[] {
     assertEq(this.#total, this.#promised, 'group has the size its head says');
     const padding = alignUp(this.#total) - this.#total;
@@ -120,7 +123,7 @@ export class GroupBuilder {
     return this.#chunks;
   }
 
-  /** Begins a record: its head, but for the chain. `inline` bytes of body room are reserved. */
+  /** Writes a record header except for its checksum, and reserves `inline` bytes for the body. */
   #record(bodyBytes: number, kind: number, inline: number): number {
     this.#reserve(RECORD_HEAD_BYTES + ENTRY_FIXED_BYTES + inline);
     const at = this.#at;
@@ -144,7 +147,9 @@ export class GroupBuilder {
     this.#chunkAt = this.#at;
   }
 
-  /** Makes room. Chunks cut before keep the old buffer; the one being filled moves to the new one. */
+  /**
+   * Grows the buffer if necessary. Completed chunks keep the old one, and the current chunk moves.
+   */
   #reserve(bytes: number): void {
     if (this.#at + bytes <= this.#bytes.length) return;
     const filled = this.#bytes.subarray(this.#chunkAt, this.#at);

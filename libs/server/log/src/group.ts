@@ -1,21 +1,22 @@
 /**
- * A group: what one durable write carries.
+ * The format of a group, the unit of one durable write.
  *
- *     group head, 32 bytes, at a multiple of 64:
- *       0 magic u32 | 4 body bytes u32 | 8 group number u64 | 16 previous end u32 | 20 sequence u32
- *       24 chain before u32 | 28 CRC-32C of [0, 28), salted
- *     record: 0 body bytes u32 | 4 chain u32 | 8 kind u8 | 9 body
- *       ENTRY body:      type u8 | term u64 | index u64 | data
- *       HARD_STATE body: term u64 | vote u64 | commit u64
- *       CUT body:        index u64 | term u64 | ConfState
+ *   group header, 32 bytes, at a multiple of 64:
+ *     0 magic u32 | 4 body bytes u32 | 8 group number u64 | 16 previous end u32 | 20 sequence u32
+ *     24 chain before u32 | 28 CRC-32C of [0, 28), salted
+ *   record: 0 body bytes u32 | 4 chain u32 | 8 kind u8 | 9 body
+ *     ENTRY body:      type u8 | term u64 | index u64 | data
+ *     HARD_STATE body: term u64 | vote u64 | commit u64
+ *     CUT body:        index u64 | term u64 | ConfState
  *
- * The chain is one CRC-32C carried on over group heads and records of the whole log; each record stores
- * it as it stands behind that record (over its length, kind and body). So a record is valid only
- * behind exactly the records that came before it.
+ * The chain is one running CRC-32C over all group headers and records of the log. Each record
+ * stores its value after that record's length, kind and body, so a record is valid only after
+ * exactly the records that preceded it.
  *
- * `previous end` names the end of the group before in this segment, which was durable when this one was
- * written; 0 in the first group. A group head checks by itself, without the chain, so that recovery
- * can find a later one behind bad bytes; the salt keeps a client from forging one inside a value.
+ * `previous end` is the end offset of the previous group in this segment, which was durable when
+ * this group was written, or 0 in the first group. A group header can be verified without the
+ * chain, so that recovery can find one after corrupt data. The salt prevents a client from forging
+ * a header inside a value.
  */
 import { type Index, type Term, crc32c } from '@conclave/base';
 import type { EntryType } from '@conclave/wire';
@@ -37,12 +38,12 @@ export interface GroupHead {
   readonly chainBefore: number;
 }
 
-/** The next place where a group may begin. */
+/** Rounds up to the next offset at which a group may start. */
 export function alignUp(offset: number): number {
   return Math.ceil(offset / GROUP_ALIGN) * GROUP_ALIGN;
 }
 
-/** What the checksums of group heads begin with. */
+/** The initial value of group header checksums. */
 export function groupSalt(identity: LogIdentity): number {
   const bytes = new Uint8Array(24);
   const view = new DataView(bytes.buffer);
@@ -52,7 +53,7 @@ export function groupSalt(identity: LogIdentity): number {
   return crc32c(bytes);
 }
 
-/** Writes the head at `at`; answers the chain behind it. */
+/** Writes the header at `at`, and returns the chained checksum after it. */
 export function writeGroupHead(
   bytes: Uint8Array,
   view: DataView,
@@ -70,7 +71,7 @@ export function writeGroupHead(
   return crc32c(bytes, head.chainBefore, at, at + GROUP_HEAD_BYTES);
 }
 
-/** The head at `at` if its own checksum holds, else null. */
+/** Returns the header at `at`, or null if it is invalid. */
 export function readGroupHead(bytes: Uint8Array, at: number, salt: number): GroupHead | null {
   if (at + GROUP_HEAD_BYTES > bytes.length) return null;
   if (readU32(bytes, at) !== GROUP_MAGIC) return null;
@@ -89,20 +90,21 @@ export function writeNumber(view: DataView, at: number, value: number): void {
   view.setUint32(at + 4, Math.floor(value / 0x1_0000_0000), true);
 }
 
-/** Little-endian, as all of the log; without a DataView, of which a start would make one a record. */
+/**
+ * Reads a little-endian u32 without a DataView, which recovery would have to allocate per record.
+ */
 function readU32(bytes: Uint8Array, at: number): number {
   const low = (bytes[at] as number) | ((bytes[at + 1] as number) << 8);
   return (low | ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24)) >>> 0;
 }
 
-/** A number beyond 2^53 - 1 comes out imprecise: the caller compares or range-checks. */
+/** A number above 2^53 - 1 is imprecise, so the caller must compare it or check its range. */
 function readNumber(bytes: Uint8Array, at: number): number {
   return readU32(bytes, at + 4) * 0x1_0000_0000 + readU32(bytes, at);
 }
 
-/** A record as found in `bytes`; its checksum was verified. */
+/** The position of a record whose checksum has been verified. */
 export interface FoundRecord {
-  /** Where it begins. */
   readonly at: number;
   readonly kind: number;
   /** The body is `bytes[bodyAt, end)`. */
@@ -112,7 +114,7 @@ export interface FoundRecord {
   readonly chain: number;
 }
 
-/** The record at `at` if it ends at or before `limit` and continues `chainBefore`, else null. */
+/** Returns the record at `at`, or null if it exceeds `limit` or does not continue `chainBefore`. */
 export function readRecord(
   bytes: Uint8Array,
   at: number,
@@ -135,7 +137,7 @@ export interface EntryHead {
   readonly dataAt: number;
 }
 
-/** The fixed fields of an ENTRY body; null if it is too short or a number is out of range. */
+/** Returns the fixed fields of an ENTRY body, or null if it is too short or a value is invalid. */
 export function readEntryHead(bytes: Uint8Array, bodyAt: number, end: number): EntryHead | null {
   if (bodyAt + ENTRY_FIXED_BYTES > end) return null;
   const term = readNumber(bytes, bodyAt + 1);

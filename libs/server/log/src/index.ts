@@ -1,4 +1,4 @@
-/** The durable Raft log. Start at README.md. */
+/** The durable Raft log. See README.md. */
 export { type DumpResult, type DumpedEntry, dumpLine, dumpLog } from './dump.js';
 export {
   FIRST_SEGMENT,

@@ -29,7 +29,9 @@ const CONF = {
 
 let index = 0;
 
-/** `depth` appends of `bytes` in flight, `count` in all; answers sorted latencies and the time. */
+/**
+ * Runs `count` appends of `bytes` each, with `depth` in flight, and prints latency and throughput.
+ */
 function run(log: DurableLog, depth: number, bytes: number, count: number, done: () => void): void {
   const data = new Uint8Array(bytes).fill(97);
   const latencies: number[] = [];

@@ -1,6 +1,4 @@
-/**
- * Keeps the mark behind the log by at most MARK_MS. One mark is in flight; groups never wait for it.
- */
+/** The minimum interval between writes of the mark. Groups never wait for the mark. */
 import type { DiskFailure, LogDisk } from '@conclave/base';
 import { MARK_NAME, type Mark, encodeMark, markOffset } from './mark.js';
 
@@ -15,7 +13,7 @@ export class MarkWriter {
   #lastMs = 0;
   #busy = false;
 
-  /** `number` is that of the mark found at start. */
+  /** `number` is the number of the mark that was found at startup. */
   constructor(disk: LogDisk, number: number, finished: (failure: DiskFailure | null) => void) {
     this.#disk = disk;
     this.#number = number;
@@ -26,7 +24,7 @@ export class MarkWriter {
     return this.#busy;
   }
 
-  /** True if the mark on disk, or on its way, says the same. */
+  /** Whether the last mark that was written, or is being written, is the same as `mark`. */
   covers(mark: Omit<Mark, 'number'>): boolean {
     return this.#generation === mark.generation && this.#group === mark.group;
   }
@@ -35,7 +33,7 @@ export class MarkWriter {
     return !this.#busy && nowMs - this.#lastMs >= MARK_MS;
   }
 
-  /** `mark` describes what is durable. */
+  /** `mark` must describe durable state. */
   write(mark: Omit<Mark, 'number'>, nowMs: number): void {
     this.#busy = true;
     this.#lastMs = nowMs;

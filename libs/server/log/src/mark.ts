@@ -1,10 +1,10 @@
 /**
- * The file `mark`: how far the log was, said a second time in another place.
+ * The `mark` file records the end of the log in a second location, to detect a truncated log.
  *
- * It trails the log by at most 100 ms and is never waited for. At start a log that ends before its mark
- * was cut short, and is refused. Two slots written in turn: a torn write spoils one of them at most.
+ * It lags the log by about 100 ms, and no write waits for it. Recovery rejects a log that ends
+ * before its mark. The two slots are written alternately, so a torn write damages at most one.
  *
- *     slot: magic "CNCLVMRK" | format u32 | fields | CRC-32C u32, at 0 and at 4096
+ *   slot: magic "CNCLVMRK" | format u32 | fields | CRC-32C u32, at 0 and at 4096
  */
 import { type Index, type Term, crc32c, encodeUtf8, equalBytes } from '@conclave/base';
 import type { HardState } from '@conclave/wire';
@@ -19,10 +19,10 @@ const MAGIC = encodeUtf8('CNCLVMRK');
 const ENCODED_BYTES = 8 + 4 + 8 + 24 + 4 + 4 + 8 + 4 + 4 + 16 + 24 + 4;
 
 export interface Mark extends LogIdentity {
-  /** Counts marks written; the higher valid slot counts. */
+  /** Incremented with every write. The valid slot with the higher number is current. */
   readonly number: number;
   readonly generation: number;
-  /** Segment, group, end and chain of the last group that was durable when the mark was made. */
+  /** The segment, number, end offset and checksum of the last durable group. */
   readonly sequence: number;
   readonly group: number;
   readonly end: number;
@@ -32,7 +32,7 @@ export interface Mark extends LogIdentity {
   readonly hardState: HardState;
 }
 
-/** Where the slot of this mark begins in the file. */
+/** The file offset of this mark's slot. */
 export function markOffset(mark: Mark): number {
   return (mark.number % 2) * SLOT_BYTES;
 }
@@ -63,7 +63,7 @@ export type DecodedMark =
   | { readonly type: 'bad' }
   | { readonly type: 'unknown-format'; readonly format: number };
 
-/** The newest valid slot of the file's bytes. */
+/** Returns the newest valid slot of the file. */
 export function decodeMarks(bytes: Uint8Array): DecodedMark {
   let best: DecodedMark = { type: 'bad' };
   for (let at = 0; at + ENCODED_BYTES <= bytes.length; at += SLOT_BYTES) {

@@ -1,6 +1,4 @@
-/**
- * The birth of a log and its opening.
- */
+/** Creates and opens logs. */
 import { ConclaveError, type LogDisk, assert, assertLe } from '@conclave/base';
 import type { HardState, SnapshotMeta } from '@conclave/wire';
 import { MARK_BYTES, MARK_NAME, encodeMark, markOffset } from './mark.js';
@@ -20,14 +18,14 @@ import type { DurableLog, LogFault, LogOptions, OpenLogResult } from './types.js
 export const SEGMENT_BYTES_DEFAULT = 64 * 1024 * 1024;
 const SEGMENT_BYTES_MIN = 16 * 1024;
 const SEGMENT_BYTES_MAX = 1024 * 1024 * 1024;
-/** The first segment is filled while the member waits to be born, so it is a small one. */
+/** The first segment is small, because bootstrap waits while it is preallocated. */
 const FIRST_SEGMENT_BYTES_MAX = 4 * 1024 * 1024;
 const ENTRY_BYTES_MAX = 512 * 1024 * 1024;
 
-/** The segment that a new log begins with; `member/current` must name it. */
+/** The first segment of a new log. `member/current` must refer to it. */
 export const FIRST_SEGMENT = 1;
 
-/** What is wrong with the options; null if nothing. */
+/** Returns an error message, or null if the options are valid. */
 export function checkLogOptions(options: LogOptions): string | null {
   const { segmentBytes, entryBytesMax } = options;
   if (segmentBytes < SEGMENT_BYTES_MIN || segmentBytes > SEGMENT_BYTES_MAX) {
@@ -41,8 +39,8 @@ export function checkLogOptions(options: LogOptions): string | null {
 }
 
 /**
- * Writes a new, empty log that begins behind `cut`; durable on return. The disk must hold no segments.
- * Trouble with the disk is thrown as the disk throws it.
+ * Durably creates an empty log that starts after `cut`. The disk must contain no segments. Disk
+ * errors are thrown.
  */
 export function createLogSync(
   disk: LogDisk,
@@ -70,7 +68,7 @@ export function createLogSync(
   disk.writeSync(MARK_NAME, markOffset(mark), [encodeMark(mark)]);
 }
 
-/** Verifies the whole retained log, cuts a torn tail, and goes on from there. */
+/** Verifies the whole log, discards a torn tail and opens the log for appending. */
 export function openLog(
   disk: LogDisk,
   options: LogOptions,
@@ -100,7 +98,7 @@ export function openLog(
   }
 }
 
-/** The trouble as a value; anything that is neither refusal nor disk is ours, and goes on. */
+/** Converts a recovery or disk error to a value. Any other error is a bug, and is rethrown. */
 export function refusal(error: unknown): { readonly code: LogFault; readonly message: string } {
   if (error instanceof LogRefused) return { code: error.code, message: error.message };
   if (error instanceof ConclaveError) {

@@ -1,6 +1,6 @@
 /**
- * What a start makes of a damaged log. Every kind of byte in a log is flipped in turn; every crash
- * leaves the acknowledged prefix and at most one group more.
+ * Tests recovery from a damaged log. Random bit flips must be detected or harmless, and a crash
+ * must preserve every acknowledged write.
  */
 import { type DiskFailure, Random } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
@@ -20,7 +20,7 @@ function filled(count = 300): LogHarness {
   return h;
 }
 
-test('a flipped bit anywhere, in lengths too (CVE-2020-15106), is refused below a named end', () => {
+test('detects a flipped bit before a recorded end offset, including in lengths (CVE-2020-15106)', () => {
   const h = filled();
   h.pass(300);
   const names = h.segments();
@@ -36,7 +36,7 @@ test('a flipped bit anywhere, in lengths too (CVE-2020-15106), is refused below 
     h.disk.flip(name, offset, mask);
     const result = h.restart();
     if (result.ok) {
-      // Padding and the zeros behind the last group carry nothing; the torn tail was zeroed.
+      // The bit was in padding or after the last group. Recovery may have zeroed it as a torn tail.
       const same = JSON.stringify(h.all()) === JSON.stringify(before);
       if (!same) throw new Error(`SEED=${SEED}: a flip at ${name}:${offset} changed the log`);
       if (h.disk.readSync(name, offset, 1)[0] !== 0) h.disk.flip(name, offset, mask);
@@ -50,7 +50,7 @@ test('a flipped bit anywhere, in lengths too (CVE-2020-15106), is refused below 
   expect(h.restart().ok).toBe(true);
 });
 
-test('bad bytes in a group are corruption once a later group names their end', () => {
+test('reports an invalid group as corruption if a later group records its end', () => {
   const h = new LogHarness();
   h.append([entry(1, 1)]);
   h.append([entry(2, 1)]);
@@ -63,7 +63,7 @@ test('bad bytes in a group are corruption once a later group names their end', (
   });
 });
 
-test('bad bytes in the last group are a torn tail: cut, zeroed, and gone for good', () => {
+test('discards and zeroes an invalid last group as a torn tail', () => {
   const h = new LogHarness();
   h.append([entry(1, 1)]);
   h.append([entry(2, 1)]);
@@ -75,7 +75,7 @@ test('bad bytes in the last group are a torn tail: cut, zeroed, and gone for goo
   expect(h.restart()).toMatchObject({ ok: true, recovered: { lastIndex: 2, tornBytes: 0 } });
 });
 
-test('the seal of an idle log makes damage to its last group corruption', () => {
+test('reports an invalid last group as corruption once the log is sealed', () => {
   const h = new LogHarness();
   h.append([entry(1, 1)]);
   h.pass(75);
@@ -84,7 +84,7 @@ test('the seal of an idle log makes damage to its last group corruption', () => 
   expect(h.restart()).toMatchObject({ ok: false, code: 'corrupt' });
 });
 
-test('a log shorter than its mark is refused', () => {
+test('rejects a log that is shorter than its mark', () => {
   const h = new LogHarness();
   h.append([entry(1, 1)]);
   h.pass(25);
@@ -96,7 +96,7 @@ test('a log shorter than its mark is refused', () => {
   expect(h.restart()).toMatchObject({ ok: false, code: 'shorter-than-mark' });
 });
 
-test('a truncated segment is refused, the last one and any other', () => {
+test('rejects a truncated segment in any position', () => {
   for (const which of [0, -2]) {
     const h = filled();
     h.pass(500);
@@ -106,7 +106,7 @@ test('a truncated segment is refused, the last one and any other', () => {
   }
 });
 
-test('a deleted segment is refused: the first, one in the middle, the last', () => {
+test('rejects a log whose first, middle or last segment is missing', () => {
   for (const which of [0, 2, -2]) {
     const h = filled();
     h.pass(500);
@@ -117,7 +117,7 @@ test('a deleted segment is refused: the first, one in the middle, the last', () 
   }
 });
 
-test('the mark: one bad slot is survived, both are corruption, none at all is missing', () => {
+test('tolerates one invalid mark slot, but not two or a missing mark file', () => {
   const h = filled(5);
   h.pass(1000);
   h.disk.flip('mark', 30, 1);
@@ -135,7 +135,7 @@ test('the mark: one bad slot is survived, both are corruption, none at all is mi
 });
 
 test.each(['clusterId', 'memberId', 'incarnation'] as const)(
-  'a log of another %s is refused',
+  'rejects a log with another %s',
   (id) => {
     const h = filled(5);
     h.disk.kill();
@@ -144,7 +144,7 @@ test.each(['clusterId', 'memberId', 'incarnation'] as const)(
   },
 );
 
-test('an unknown format is refused by its number', () => {
+test('rejects an unknown format and reports its number', () => {
   const h = filled(5);
   const [name] = h.segments() as [string];
   h.disk.writeSync(name, 8, [new Uint8Array([7])]);
@@ -155,7 +155,7 @@ test('an unknown format is refused by its number', () => {
   });
 });
 
-test('a trouble of the disk is answered as a value', () => {
+test('returns a disk error as a value', () => {
   const h = filled(5);
   h.disk.kill();
   h.turns.clear();
@@ -166,7 +166,7 @@ test('a trouble of the disk is answered as a value', () => {
   expect(h.open(OPTIONS, broken)).toMatchObject({ ok: false, code: 'disk' });
 });
 
-test('a segment head survives encoding with the largest ConfState and nothing of it can flip', () => {
+test('a segment header round-trips with the largest ConfState, and any flipped bit is detected', () => {
   const ids = Array.from({ length: 100 }, (_, i) => BigInt(i + 1) << 50n);
   const confState = {
     voters: ids,
@@ -199,7 +199,7 @@ test('a segment head survives encoding with the largest ConfState and nothing of
   }
 });
 
-/** What the owner of the log was told, and what it has asked for. */
+/** The expected contents of the log after a request. */
 interface Told {
   entries: Map<number, string>;
   lastIndex: number;
@@ -273,7 +273,7 @@ function agrees(h: LogHarness, told: Told): boolean {
   return found.every((line, k) => told.entries.get(h.log.firstIndex + k) === line);
 }
 
-test('a crash keeps what was acknowledged and loses nothing but the group in flight', () => {
+test('a crash preserves all acknowledged writes', () => {
   for (let i = 0; i < 60; i++) {
     try {
       crashRound(SEED + i);

@@ -1,10 +1,9 @@
 /**
- * Opening a log: the whole retained log is read and verified before anything is believed.
+ * Recovery: reads and verifies the whole log before using or modifying any of it.
  *
- * Only two things are cut off: a torn last group, and files that were prepared and never used. All
- * other doubt refuses: bad bytes below a named end, a missing segment, a chain that does not
- * continue, indexes with a gap, falling terms, a log shorter than its mark, another member's log.
- * Nothing on the disk is changed before everything was verified.
+ * Only a torn last group and unused preallocated files are discarded. Everything else is an error:
+ * corrupt data before a recorded end offset, a missing segment, a broken checksum chain, a gap in
+ * the indexes, a decreasing term, a log that is shorter than its mark, or another member's log.
  */
 import type { Index, LogDisk, Term } from '@conclave/base';
 import type { HardState, SnapshotMeta } from '@conclave/wire';
@@ -33,12 +32,12 @@ import {
   walkSegment,
 } from './segment-walk.js';
 
-/** A record as recovery and the dump see it; `data` is valid during the call. */
+/** Receives each entry record during recovery. `data` is valid only during the call. */
 export interface RecoveryTrace {
   entry(term: Term, index: Index, type: number, data: Uint8Array): void;
 }
 
-/** What the running log goes on from. */
+/** The state from which the log continues. */
 export interface Recovered {
   readonly index: EntryIndex;
   readonly hardState: HardState;
@@ -49,7 +48,7 @@ export interface Recovered {
   readonly tornBytes: number;
 }
 
-/** Verifies without changing anything; `finish` then cuts the torn tail and removes leftovers. */
+/** The result of verification. `finish` discards the torn tail and removes leftover files. */
 export interface Verified {
   readonly recovered: Recovered;
   finish(): void;
@@ -85,7 +84,7 @@ export function verifyLog(
       found.push({ sequence, reader, head });
       continue;
     }
-    // Not part of this log: prepared ahead, torn at its first write, or an unfinished new start.
+    // This segment is preallocated, torn in its first write, or left over from an unfinished reset.
     refuseIfLater(disk, identity, sequences, sequence, found);
     if (head === null) tornBytes += unusedSegment(reader, sequence, mark, salt, found);
     leftovers.push(reader.name);
@@ -146,7 +145,7 @@ function refuseOther(found: LogIdentity, wanted: LogIdentity, what: string): voi
   }
 }
 
-/** Null for a head that is empty or bad: the caller decides what that means. */
+/** Returns null if the header is empty or invalid. */
 function readHead(
   reader: SegmentReader,
   identity: LogIdentity,
@@ -169,7 +168,7 @@ function readHead(
   return decoded.head;
 }
 
-/** True for the next segment of the log, false for the unfinished start of a later generation. */
+/** Returns true for the log's next segment, and false for a leftover of an unfinished reset. */
 function belongs(head: SegmentHead, found: readonly Found[], name: string): boolean {
   const last = found[found.length - 1];
   if (last === undefined) return true;
@@ -206,7 +205,7 @@ function refuseIfLater(
   }
 }
 
-/** A segment without a valid head: fine if nothing in it can have been durable. */
+/** Checks that nothing in a segment without a valid header was durable. Returns its torn bytes. */
 function unusedSegment(
   reader: SegmentReader,
   sequence: number,
@@ -221,11 +220,11 @@ function unusedSegment(
       `WAL segment ${reader.name} is corrupt: invalid header, and the mark file refers to it`,
     );
   }
-  // The first group names end 0; a second one proves that the head was durable.
+  // The first group records end offset 0, so only a second one proves that the header was durable.
   return judgeTail(reader, 0, salt).tornBytes;
 }
 
-/** Replays records into an index, checking each against the rules of a Raft log. */
+/** Replays records into an index, and checks each against the invariants of a Raft log. */
 class Walk {
   index = new EntryIndex(0, 0);
   hardState: HardState = { term: 0, vote: 0n, commit: 0 };
@@ -243,7 +242,7 @@ class Walk {
   readonly #salt: number;
   readonly #mark: Mark;
   readonly #trace: RecoveryTrace | null;
-  /** The chain behind the group that the mark names, once it was read. */
+  /** The chained checksum after the group that the mark refers to, once that group was read. */
   #markedChain: number | null = null;
   #name = '';
 
@@ -282,7 +281,7 @@ class Walk {
     return point as WalkPoint;
   }
 
-  /** The log reaches at least as far as its mark, and agrees with it. */
+  /** Checks that the log is at least as long as its mark, and agrees with it. */
   checkMark(point: WalkPoint, generation: number): void {
     const mark = this.#mark;
     const shorter = (what: string): never => {
@@ -319,7 +318,7 @@ class Walk {
     }
   }
 
-  /** No gap to the cut, and nothing committed is missing. */
+  /** Checks that the log continues from its cut and contains all committed entries. */
   checkWhole(): void {
     const { index, cut, hardState } = this;
     const first = index.firstEntry;

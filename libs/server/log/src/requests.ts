@@ -1,6 +1,4 @@
-/**
- * What waits in the log's queue, and the rule of what may be appended next.
- */
+/** The requests in the log's queue, and the invariants that each new request must satisfy. */
 import {
   type DiskDone,
   type DiskFailure,
@@ -20,7 +18,7 @@ export type Publish = (firstSegment: number, done: DiskDone) => void;
 export interface Append {
   readonly type: 'append';
   readonly hardState: HardState | null;
-  /** Shortened when a reset meanwhile put the first of them behind the cut. */
+  /** Shortened if a reset has meanwhile moved the cut past its first entries. */
   entries: readonly Entry[];
   readonly done: Done;
 }
@@ -38,10 +36,10 @@ export interface Reset {
   readonly done: Done;
 }
 
-/** What the write in flight will have changed. */
+/** The group being written, and the state that the log has once it is durable. */
 export interface Flight {
   readonly requests: readonly (Append | Cut)[];
-  /** The segment that begins with this group. */
+  /** The new segment, if this group is its first. */
   readonly segment: Segment | null;
   readonly group: number;
   readonly end: number;
@@ -49,15 +47,17 @@ export interface Flight {
 }
 
 /**
- * The log as it will be when everything queued is durable: what the next request must continue. A start
- * refuses a log that breaks these rules, so they are asserted before anything is written.
+ * The end of the log as it will be once all queued requests are durable. Recovery rejects a log
+ * that violates these invariants, so they are asserted before anything is written.
  */
 export class Tail {
   #index: Index;
   #term: Term;
   #hardState: HardState;
   #cut: Index;
-  /** Resets queued or under way; while there is one, stragglers behind its cut are let pass. */
+  /**
+   * Resets that are queued or in flight. Meanwhile, late appends from before the cut are tolerated.
+   */
   #resets = 0;
   readonly #entryBytesMax: number;
 
@@ -90,7 +90,6 @@ export class Tail {
     this.#term = cut.term;
   }
 
-  /** A reset is done; its stragglers were written or dropped. */
   resetDone(): void {
     this.#resets--;
   }
@@ -119,7 +118,7 @@ export class Tail {
   }
 }
 
-/** Bytes of the request's records. Also drops entries that a reset has put behind the cut. */
+/** Returns the size of the request's records. Also drops its entries up to `cutIndex`. */
 export function bodyBytes(request: Append | Cut, cutIndex: Index): number {
   if (request.type === 'cut') return cutRecordBytes(request.cut);
   let bytes = request.hardState === null ? 0 : HARD_STATE_RECORD_BYTES;
@@ -131,7 +130,7 @@ export function bodyBytes(request: Append | Cut, cutIndex: Index): number {
   return bytes;
 }
 
-/** What was cut is committed, whatever the last stored commit says. */
+/** Raises the commit index to `index`, because all entries up to the cut are committed. */
 export function raised(hardState: HardState, index: Index): HardState {
   if (hardState.commit >= index) return hardState;
   return { term: hardState.term, vote: hardState.vote, commit: index };

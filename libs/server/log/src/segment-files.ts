@@ -1,8 +1,8 @@
 /**
- * The files beside the active segment: the next one is made ahead of use, old ones are removed.
+ * Preallocates the next segment and removes old ones, in the background.
  *
- * Neither is waited for by a group, unless the next segment is needed before it is there. One file is
- * removed at a time, the oldest first, and never while it is read from.
+ * A write waits for this only if it needs the next segment before that is ready. Files are removed
+ * one at a time, oldest first, and never during a read.
  */
 import { type DiskFailure, type LogDisk, assert } from '@conclave/base';
 import { Segment } from './entry-index.js';
@@ -11,7 +11,7 @@ import { segmentName } from './segment-head.js';
 export class SegmentFiles {
   readonly #disk: LogDisk;
   readonly #segmentBytes: number;
-  /** A failure, or null: something was finished that the log may wait for. */
+  /** Called after each background operation, because the log may be waiting for it. */
   readonly #finished: (failure: DiskFailure | null) => void;
   #next: Segment | null = null;
   #creating = false;
@@ -32,7 +32,7 @@ export class SegmentFiles {
     return this.#creating || this.#removing;
   }
 
-  /** The prepared segment, which stays prepared until `take`. */
+  /** The preallocated segment, until `take` is called. */
   get next(): Segment | null {
     return this.#next;
   }
@@ -48,19 +48,19 @@ export class SegmentFiles {
     });
   }
 
-  /** The prepared segment came into use. */
+  /** Records that the preallocated segment is now in use. */
   take(segment: Segment): void {
     assert(this.#next === segment, 'the segment in use is the prepared one');
     this.#next = null;
   }
 
-  /** The segment left the log; its file goes as soon as nobody reads it. */
+  /** Removes the segment's file as soon as it has no readers. */
   retire(segment: Segment): void {
     this.#retired.push(segment);
     this.removeOn();
   }
 
-  /** Goes on removing; called when a reader may have left. */
+  /** Removes the next retired segment, unless it has readers. */
   removeOn(): void {
     const segment = this.#retired[0];
     if (this.#removing || segment === undefined || segment.readers > 0) return;

@@ -1,12 +1,13 @@
 /**
- * The first 4 KiB of a segment: whose log it is, and everything that must not be lost when the segments
- * below it are removed (last HardState, last cut point, chain, where the segment before ended).
+ * The 4 KiB header of a segment. It identifies the member, and repeats the state that must survive
+ * the removal of earlier segments: the hard state, the cut, the chained checksum and the previous
+ * segment's end offset.
  *
- *     0  magic "CNCLVLOG" | 8 format u32 | 12 payload bytes u32 | 16 CRC-32C u32 | 20 payload | zeros
+ *   0  magic "CNCLVLOG" | 8 format u32 | 12 payload bytes u32 | 16 CRC-32C u32 | 20 payload | zeros
  *
- * The checksum covers magic, format, length and payload. The head is written together with the first
- * group of its segment, so a head that was torn off belongs to a group nobody was told about.
- * A segment prepared ahead of use has a head of zeros.
+ * The checksum covers the magic, format, length and payload. The header is written together with
+ * the segment's first group, so a torn header implies that the group was never acknowledged. The
+ * header of a preallocated segment is all zeros.
  */
 import { type Index, type Term, assertLe, crc32c, encodeUtf8, equalBytes } from '@conclave/base';
 import type { ConfState, HardState, SnapshotMeta } from '@conclave/wire';
@@ -16,10 +17,10 @@ export const SEGMENT_HEAD_BYTES = 4096;
 export const LOG_FORMAT = 1;
 const MAGIC = encodeUtf8('CNCLVLOG');
 const PAYLOAD_AT = 20;
-/** Ids in all four lists of a ConfState; far above any cluster, and they must fit the head. */
+/** Maximum IDs in all four lists of a ConfState, which must fit in the header. */
 export const CONF_STATE_IDS_MAX = 400;
 
-/** Whose log it is. Another identity is refused; the incarnation also salts the heads of groups. */
+/** The member that owns a log. Recovery rejects any other. It also salts the group headers. */
 export interface LogIdentity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -27,17 +28,17 @@ export interface LogIdentity {
 }
 
 export interface SegmentHead extends LogIdentity {
-  /** Raised whenever the log is started over; segments of one log have one generation. */
+  /** Incremented by every reset. All segments of a log have the same generation. */
   readonly generation: number;
-  /** The number in the file's name; never used twice. */
+  /** The number in the file name, which is never reused. */
   readonly sequence: number;
-  /** Where the last group of the segment before ends; 0 in the first segment of a generation. */
+  /** The end offset of the previous segment, or 0 in the first segment of a generation. */
   readonly previousEnd: number;
-  /** The chain before the first group. */
+  /** The chained checksum before the first group. */
   readonly chain: number;
-  /** Number of the first group. */
+  /** The number of the first group. */
   readonly nextGroup: number;
-  /** Last entry of the log when the segment was begun. */
+  /** The last entry of the log when this segment was started. */
   readonly lastIndex: Index;
   readonly lastTerm: Term;
   readonly hardState: HardState;
@@ -48,7 +49,7 @@ export function segmentName(sequence: number): string {
   return `${sequence.toString(16).padStart(16, '0')}.log`;
 }
 
-/** The sequence in a segment's name; null for any other name. */
+/** Returns the sequence number in a segment's file name, or null for any other name. */
 export function segmentSequence(name: string): number | null {
   if (!/^[0-9a-f]{16}\.log$/.test(name)) return null;
   const sequence = Number.parseInt(name.slice(0, 16), 16);
@@ -169,7 +170,7 @@ function readIds(from: ByteReader): bigint[] {
   return ids;
 }
 
-/** Bytes that `writeCut` writes. */
+/** The number of bytes that `writeCut` writes. */
 export function cutBytes(cut: SnapshotMeta): number {
   const { voters, learners, votersOutgoing, learnersNext } = cut.confState;
   const ids = voters.length + learners.length + votersOutgoing.length + learnersNext.length;

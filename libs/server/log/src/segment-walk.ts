@@ -1,9 +1,9 @@
 /**
- * Reading one segment from its head to where its valid groups end, and telling a torn tail from
- * corruption.
+ * Reads the valid groups of one segment, and distinguishes a torn tail from corruption.
  *
- * One group is in flight at a time, so whatever a crash tore is one group, at the end, and no later
- * group names its end. Bad bytes with a valid group head behind them were durable once: corruption.
+ * Only one group is in flight at a time, so a crash can tear only the last group, whose end no
+ * later group records. Invalid data that is followed by a valid group header was once durable, and
+ * is therefore corruption.
  */
 import { type LogDisk, crc32c } from '@conclave/base';
 import {
@@ -18,10 +18,13 @@ import {
 import { SEGMENT_HEAD_BYTES } from './segment-head.js';
 import type { LogFault } from './types.js';
 
-/** Small enough to stay in a core's own cache between being read and being looked at. */
+/** Small enough to stay in the CPU cache between the read and the verification. */
 const WINDOW_BYTES = 256 * 1024;
 
-/** Why a log cannot be opened; thrown inside this room only and answered as a value by `openLog`. */
+/**
+ * Why a log cannot be opened. It is thrown only within this package; `openLog` returns it as a
+ * value.
+ */
 export class LogRefused extends Error {
   readonly code: LogFault;
 
@@ -31,7 +34,7 @@ export class LogRefused extends Error {
   }
 }
 
-/** A file read through a window. What `view` answers is valid until the next call. */
+/** Reads a file through a buffer. The result of `view` is valid until the next call. */
 export class SegmentReader {
   readonly name: string;
   readonly size: number;
@@ -50,7 +53,7 @@ export class SegmentReader {
     return this.#disk.areZero?.(bytes) ?? allZero(bytes);
   }
 
-  /** `[offset, offset + length)`; must lie in the file. */
+  /** Returns [offset, offset + length), which must be within the file. */
   view(offset: number, length: number): Uint8Array {
     if (offset < this.#at || offset + length > this.#at + this.#bytes.length) {
       const wanted = Math.min(this.size - offset, Math.max(WINDOW_BYTES, length));
@@ -64,28 +67,28 @@ export class SegmentReader {
   }
 }
 
-/** Where the next group is expected, and what its head must say. */
+/** The position of the next group, and the values that its header must contain. */
 export interface WalkPoint {
-  /** Aligned end of the group before; SEGMENT_HEAD_BYTES in a fresh segment. */
+  /** The aligned end of the previous group, or SEGMENT_HEADER_BYTES in a new segment. */
   readonly end: number;
-  /** What the next group head must name: `end`, or 0 in a fresh segment. */
+  /** The end offset that the next header must record: `end`, or 0 in a new segment. */
   readonly previousEnd: number;
   readonly chain: number;
   readonly nextGroup: number;
-  /** The last group was empty. */
+  /** Whether the last group was empty. */
   readonly sealed: boolean;
 }
 
 export interface WalkVisitor {
-  /** `offset` is the record's place in the file. The bytes are valid during the call. Throws LogRefused. */
+  /** `offset` is the record's file offset. `bytes` is valid only during the call. May throw. */
   record(bytes: Uint8Array, record: FoundRecord, offset: number): void;
-  /** A whole group was read. */
+  /** Called after each complete group. */
   group(group: number, chain: number, end: number): void;
 }
 
 /**
- * Reads groups from the segment's head on. Throws LogRefused when a group's head contradicts what
- * stands before it; stops without judging at the first bytes that are no valid group.
+ * Reads the groups of a segment, up to the first data that is not a valid group. Throws
+ * `LogRecoveryError` if a valid group header is out of sequence.
  */
 export function walkSegment(
   reader: SegmentReader,
@@ -127,7 +130,10 @@ function groupAt(reader: SegmentReader, offset: number, salt: number): GroupHead
   return readGroupHead(reader.view(offset, GROUP_HEAD_BYTES), 0, salt);
 }
 
-/** The point behind the group, or null when its body is not whole. Visits only whole groups. */
+/**
+ * Visits a group and returns the position after it. Returns null, visiting nothing, if it is
+ * incomplete.
+ */
 function walkGroup(
   reader: SegmentReader,
   point: WalkPoint,
@@ -161,21 +167,21 @@ function walkGroup(
 
 /** What stands behind the last valid group: at most one torn group, or the walk is refused. */
 export interface Tail {
-  /** Bytes from the end up to the last one that is not zero. */
   readonly tornBytes: number;
 }
 
 /**
- * Judges `[end, size)`. A valid group head further on was written when everything before the end it
- * names was durable, hence the bad bytes at `end` were durable too: corrupt.
+ * Checks [end, size), and returns the number of torn bytes, up to the last non-zero one. A valid
+ * group header further on proves that the invalid data at `end` was once durable, so it is
+ * corruption.
  */
 export function judgeTail(reader: SegmentReader, end: number, salt: number): Tail {
   let lastNonZero = -1;
-  // The torn group itself may carry a valid head at `end`: it names nothing behind itself.
+  // The torn group itself may have a valid header at `end`, which proves nothing.
   for (let offset = end; offset < reader.size;) {
     const length = Math.min(WINDOW_BYTES, reader.size - offset);
     const bytes = reader.view(offset, length);
-    // Nearly always there is nothing but zeros up to the end of the file.
+    // The rest of the file is almost always zeros.
     const skip = reader.areZero(bytes);
     for (let at = skip ? length : 0; at < length; at += GROUP_ALIGN) {
       const stop = Math.min(at + GROUP_ALIGN, length);
@@ -220,7 +226,7 @@ function allZero(bytes: Uint8Array): boolean {
   return lastNonZeroIn(bytes, i * 4, bytes.length) < 0;
 }
 
-/** Zeros the torn bytes behind `end`, so that they cannot be read again later. */
+/** Zeroes the torn bytes after `end`, so that a later recovery cannot misread them. */
 export function clearTail(disk: LogDisk, name: string, end: number, tornBytes: number): void {
   const block = 64 * 1024;
   for (let at = 0; at < tornBytes; at += block) {

@@ -10,7 +10,7 @@ function range(lo: number, hi: number, term: number, size = 100): Entry[] {
   return out;
 }
 
-test('what was appended is read back after a restart', () => {
+test('reads back appended entries after a restart', () => {
   const h = new LogHarness();
   h.append([entry(1, 1), entry(2, 1)], { term: 1, vote: 0x22n, commit: 1 });
   h.append([entry(3, 2)], { term: 2, vote: 0n, commit: 2 });
@@ -24,7 +24,7 @@ test('what was appended is read back after a restart', () => {
   expect([h.log.term(1), h.log.term(3), h.log.term(4)]).toEqual([1, 2, null]);
 });
 
-test('an append answers in a later turn, after its write and in order', () => {
+test('completes appends asynchronously, after their write and in order', () => {
   const h = new LogHarness();
   const answers: number[] = [];
   h.log.append({ entries: [entry(1, 1)], hardState: null }, () => answers.push(1));
@@ -59,7 +59,7 @@ test('appends made inside callbacks are written together', () => {
   expect(h.log.lastIndex).toBe(3);
 });
 
-test('an entry at or below the last one overwrites what stands behind it, also after a restart', () => {
+test('overwrites the tail with an entry at or below the last index, also after a restart', () => {
   const h = new LogHarness();
   h.append(range(1, 200, 1));
   h.append([entry(50, 2), entry(51, 2)]);
@@ -76,7 +76,7 @@ test('an entry at or below the last one overwrites what stands behind it, also a
   expect(h.log.lastIndex).toBe(52);
 });
 
-test('a log goes on over many segments and removes those below its cut', () => {
+test('spans many segments and removes those before the cut', () => {
   const h = new LogHarness();
   for (let i = 1; i < 1000; i += 10) h.append(range(i, i + 10, 1));
   expect(h.segments().length).toBeGreaterThan(8);
@@ -91,7 +91,7 @@ test('a log goes on over many segments and removes those below its cut', () => {
   expect(h.log.cut).toEqual({ index: 900, term: 1, confState: CONF });
 });
 
-test('the cut can take the whole log, and vote and term outlive every segment that held them', () => {
+test('retains the term and vote when the whole log is cut', () => {
   const h = new LogHarness();
   h.append([], { term: 7, vote: 0x23n, commit: 0 });
   for (let i = 1; i < 1000; i += 10) h.append(range(i, i + 10, 7));
@@ -105,7 +105,7 @@ test('the cut can take the whole log, and vote and term outlive every segment th
   expect(h.all()).toEqual(['1002:7:entry 1002']);
 });
 
-test('an entry larger than a segment is written and found again', () => {
+test('writes and reads an entry that is larger than a segment', () => {
   const h = new LogHarness();
   h.append(range(1, 5, 1));
   h.append([entry(5, 1, 'x'.repeat(100_000)), entry(6, 1)]);
@@ -116,7 +116,7 @@ test('an entry larger than a segment is written and found again', () => {
   expect(h.log.lastIndex).toBe(299);
 });
 
-test('a read answers as many entries as fit, one at least, across segments', () => {
+test('reads as many entries as fit, but at least one, across segments', () => {
   const h = new LogHarness();
   for (let i = 1; i <= 400; i += 10) h.append(range(i, i + 10, 1));
   const read = (lo: number, hi: number, bytesMax: number): number => {
@@ -139,7 +139,7 @@ test('a read answers as many entries as fit, one at least, across segments', () 
   expect(read(400, 402, 1 << 20)).toBe(0);
 });
 
-test('a segment stays until the reads from it are done', () => {
+test('does not remove a segment during a read', () => {
   const h = new LogHarness();
   for (let i = 1; i <= 400; i += 10) h.append(range(i, i + 10, 1));
   let found = 0;
@@ -153,7 +153,7 @@ test('a segment stays until the reads from it are done', () => {
   expect(h.segments().length).toBeLessThan(5);
 });
 
-test('a bit that flipped since is found by the read and never handed out', () => {
+test('fails a read of corrupt data', () => {
   const h = new LogHarness();
   h.append(range(1, 10, 1));
   h.disk.flip(h.segments()[0] as string, 4096 + 32 + 60, 4);
@@ -166,7 +166,7 @@ test('a bit that flipped since is found by the read and never handed out', () =>
   expect(answer).toMatchObject({ code: 'ECORRUPT' });
 });
 
-test('the first failed write is final: no later callback reports success', () => {
+test('fails all later requests after a failed write', () => {
   const h = new LogHarness();
   const answers: (string | null)[] = [];
   const note = (failure: DiskFailure | null): void => {
@@ -188,7 +188,7 @@ test('the first failed write is final: no later callback reports success', () =>
 });
 
 test.each(['create', 'remove', 'write'] as const)(
-  'a failed %s in the background is final',
+  'fails permanently after a failed background %s',
   (what) => {
     const h = new LogHarness();
     for (let i = 1; i <= 400; i += 10) h.append(range(i, i + 10, 1));
@@ -209,7 +209,7 @@ test.each(['create', 'remove', 'write'] as const)(
   },
 );
 
-test('an idle log seals itself once after 50 ms, and its mark follows within 100 ms', () => {
+test('seals an idle log once after 50 ms, and writes its mark within 100 ms', () => {
   const h = new LogHarness();
   h.append([entry(1, 1)]);
   h.pass(25);
@@ -221,7 +221,7 @@ test('an idle log seals itself once after 50 ms, and its mark follows within 100
   expect(h.disk.writes - before).toBe(1);
 });
 
-test('close seals and marks, and a closed log opens without a torn byte', () => {
+test('seals and marks the log on close, so that it reopens without torn bytes', () => {
   const h = new LogHarness();
   h.append([entry(1, 1)]);
   let closed = false;
@@ -237,13 +237,13 @@ test.each([
   ['entries out of order', [entry(2, 1), entry(4, 1)], 'contiguous'],
   ['a falling term', [entry(2, 0)], 'do not fall'],
   ['an overwritten commit', [entry(1, 2)], 'nothing committed'],
-])('%s is a broken invariant', (_what, entries, message) => {
+])('asserts on %s', (_what, entries, message) => {
   const h = new LogHarness();
   h.append([entry(1, 1)], { term: 1, vote: 0n, commit: 1 });
   expect(() => h.log.append({ entries, hardState: null }, () => {})).toThrow(message);
 });
 
-test('rules that a start enforces are asserted over what is queued, before it is written', () => {
+test('asserts the invariants of recovery on queued requests before writing them', () => {
   const h = new LogHarness();
   h.append([entry(1, 1), entry(2, 1), entry(3, 1)], { term: 1, vote: 0n, commit: 1 });
   const append = (entries: Entry[], term: number, commit: number): void =>
@@ -258,7 +258,7 @@ test('rules that a start enforces are asserted over what is queued, before it is
   expect(h.restart()).toMatchObject({ ok: true, recovered: { firstIndex: 3, lastIndex: 4 } });
 });
 
-test('a reset is nothing before it is published and everything after', () => {
+test('a reset takes effect atomically when it is published', () => {
   for (const published of [false, true]) {
     const h = new LogHarness();
     h.append(range(1, 300, 3), { term: 3, vote: 0x22n, commit: 200 });
@@ -289,7 +289,7 @@ test('a reset is nothing before it is published and everything after', () => {
   }
 });
 
-test('appends during a reset wait, and only their entries behind the cut are kept', () => {
+test('appends wait during a reset, and only their entries after the cut are written', () => {
   const h = new LogHarness();
   h.append(range(1, 20, 1), { term: 1, vote: 0n, commit: 5 });
   let publish: (() => void) | null = null;
@@ -312,7 +312,7 @@ test('appends during a reset wait, and only their entries behind the cut are kep
   expect(h.log.hardState).toEqual({ term: 2, vote: 0x23n, commit: 100 });
 });
 
-test('options out of range are named', () => {
+test('reports invalid options', () => {
   const { checkLogOptions } = jest.requireActual<typeof import('./open.js')>('./open.js');
   expect(checkLogOptions({ ...OPTIONS, segmentBytes: 1 })).toContain('WAL segment size');
   expect(checkLogOptions({ ...OPTIONS, segmentBytes: 16 * 1024 + 1 })).toContain('multiple');

@@ -1,14 +1,15 @@
 /**
- * The running log: one group in flight, the requests that arrive meanwhile form the next.
+ * The open log, with group commit: one group is in flight, and the requests that arrive meanwhile
+ * form the next one.
  *
- *     append, cutTo, reset --> queue --> group --> one durable write --> index, HardState, cut --> done
+ *   append, cutTo, reset -> queue -> group -> one durable write -> index, hard state, cut -> done
  *
- * Beside it, and never waited for: the next segment is filled with zeros ahead of use, segments below the
- * cut are removed, the mark follows every 100 ms, an idle log seals itself after 50 ms. Everything that is
- * readable here (`lastIndex`, `term`, `hardState`, `cut`) is durable.
+ * In the background, the next segment is preallocated, segments before the cut are removed, the
+ * mark is written every 100 ms, and an idle log is sealed with an empty group after 50 ms.
  *
- * Invariants: groups are written in order and never two at a time; after the first failure nothing is
- * written and no callback reports success.
+ * Invariants: the readable state (`lastIndex`, `term`, `hardState`, `cut`) is durable. Groups are
+ * written in order, one at a time. After the first failure, nothing is written and no callback
+ * reports success.
  */
 import {
   BoundedQueue,
@@ -49,7 +50,7 @@ import {
 import type { AppendRequest, DurableLog, LogOptions } from './types.js';
 
 const QUEUE_MAX = 65_536;
-/** A group takes requests up to this size; a single larger request is a group of its own. */
+/** A group takes requests up to this size. A larger request forms a group of its own. */
 const GROUP_BYTES_MAX = 4 * 1024 * 1024;
 const IDLE_SEAL_MS = 50;
 
@@ -67,7 +68,7 @@ export class SegmentedLog implements DurableLog {
   #cut: SnapshotMeta;
   #generation: number;
 
-  /** Where the next group goes in the active segment, and what its head says. */
+  /** The offset of the next group in the active segment, and the values for its header. */
   #end: number;
   #previousEnd: number;
   #chain: number;
@@ -77,7 +78,7 @@ export class SegmentedLog implements DurableLog {
 
   #flight: Flight | null = null;
   #resetting = false;
-  /** Of the entries in flight: place and chain, in order. */
+  /** The offset and preceding checksum of each entry in flight, in order. */
   readonly #offsets: number[] = [];
   readonly #chains: number[] = [];
   readonly #tail: Tail;
@@ -218,7 +219,7 @@ export class SegmentedLog implements DurableLog {
     if (!this.#inCallbacks) this.#pump();
   }
 
-  /** Starts the next write if none is under way. */
+  /** Starts the next write if none is in flight. */
   #pump(): void {
     if (this.#flight !== null || this.#resetting || this.#inCallbacks) return;
     const first = this.#queue.peek();
@@ -251,7 +252,7 @@ export class SegmentedLog implements DurableLog {
     this.#write(requests, bytes, roll);
   }
 
-  /** An empty segment takes any group: a larger one makes the file grow. */
+  /** Whether a group fits in the active segment. An empty segment takes any group, and grows. */
   #fits(bodyBytes: number): boolean {
     if (this.#previousEnd === 0) return true;
     return alignUp(this.#end + GROUP_HEAD_BYTES + bodyBytes) <= this.#size;
@@ -286,7 +287,7 @@ export class SegmentedLog implements DurableLog {
     this.#disk.write(target.name, roll ? 0 : at, chunks, written);
   }
 
-  /** Entries before the HardState, whose commit may name them. */
+  /** Encodes the records. Entries precede the hard state, whose commit index may refer to them. */
   #layOut(requests: readonly (Append | Cut)[], at: number): void {
     this.#offsets.length = 0;
     this.#chains.length = 0;
@@ -356,13 +357,13 @@ export class SegmentedLog implements DurableLog {
     this.#sealed = flight.requests.length === 0;
     this.#lastWriteMs = this.#nowMs ?? 0;
     this.#settle(flight.requests);
-    // The disk goes on before the callbacks run; what they append forms one more group.
+    // Start the next write before running the callbacks. Their appends form the group after it.
     this.#pump();
     this.#callBack(flight.requests);
     this.#removeBelowCut();
   }
 
-  /** Makes what is durable now visible. */
+  /** Applies durable requests to the index, the hard state and the cut. */
   #settle(requests: readonly (Append | Cut)[]): void {
     let k = 0;
     for (const request of requests) {
@@ -384,7 +385,7 @@ export class SegmentedLog implements DurableLog {
     assertLe(this.#hardState.commit, this.#index.lastIndex, 'commit is within the log');
   }
 
-  /** Tells those whose requests are durable; what they ask for in turn is written together. */
+  /** Runs the callbacks of durable requests. The requests that they make are written together. */
   #callBack(requests: readonly { readonly done: Done }[]): void {
     this.#inCallbacks = true;
     for (const request of requests) request.done(null);
@@ -397,7 +398,7 @@ export class SegmentedLog implements DurableLog {
     this.#files.prepare(this.#index.active.sequence + 1);
   }
 
-  /** Gives up whole segments below the cut; the active one stays. */
+  /** Removes the segments that are entirely before the cut, except for the active one. */
   #removeBelowCut(): void {
     this.#files.removeOn();
     for (;;) {
@@ -464,7 +465,7 @@ export class SegmentedLog implements DurableLog {
     for (const retired of old) this.#files.retire(retired);
   }
 
-  /** The first failure ends the log: everyone who waits is told, nothing is written any more. */
+  /** Fails all queued requests. The first failure is permanent. */
   #fail(failure: DiskFailure): void {
     if (this.#failure === null) this.#failure = failure;
     for (;;) {

@@ -1,29 +1,27 @@
-/**
- * The contract of the room: what the owner of a log gives, gets and may count on.
- */
+/** The public types of this package. */
 import type { DiskDone, DiskFailure, Index, Term } from '@conclave/base';
 import type { ConfState, Entry, HardState, SnapshotMeta } from '@conclave/wire';
 
 export interface LogOptions {
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  /** Random at the member's birth; a log of another incarnation is refused. */
+  /** Chosen randomly at bootstrap. Recovery rejects the log of another incarnation. */
   readonly incarnation: bigint;
-  /** Size of a segment, 64 MiB by default. */
+  /** The size of a segment, 64 MiB by default. */
   readonly segmentBytes: number;
-  /** Largest single entry's data. */
+  /** The maximum size of one entry's data. */
   readonly entryBytesMax: number;
 }
 
-/** What the log knows after recovery; everything here was verified. */
+/** The verified state of the log after recovery. */
 export interface RecoveredLog {
   readonly hardState: HardState;
-  /** Everything up to and including `cut.index` is gone from the log. Index 0 at birth. */
+  /** The last entry that was removed from the front of the log. Its index is 0 in a new cluster. */
   readonly cut: SnapshotMeta;
   readonly firstIndex: Index;
   readonly lastIndex: Index;
   readonly lastTerm: Term;
-  /** Bytes cut off as a torn tail: never acknowledged. */
+  /** The size of the discarded torn tail, which was never acknowledged. */
   readonly tornBytes: number;
 }
 
@@ -41,56 +39,65 @@ export type OpenLogResult<L> =
 
 export interface AppendRequest {
   readonly hardState: HardState | null;
-  /** The first may be at or below lastIndex: what stands behind it is overwritten. */
+  /** If the first index is at or below `lastIndex`, the log is overwritten from there. */
   readonly entries: readonly Entry[];
 }
 
 /**
- * The durable log. Callbacks run in a later turn, in order. After the first failure no callback ever
- * reports success again; the owner stops the process.
+ * The durable Raft log. Callbacks run asynchronously and in order. After the first failure, no
+ * callback reports success, and the owner must stop the process.
  */
 export interface DurableLog {
   /** cut.index + 1. */
   readonly firstIndex: Index;
-  /** Last durable entry; cut.index when there is none behind the cut. */
+  /** The last durable entry, or `cut.index` if the log is empty. */
   readonly lastIndex: Index;
   readonly hardState: HardState;
   readonly cut: SnapshotMeta;
-  /** Written in groups since the log was opened, heads and padding included. */
+  /** The bytes written in groups since the log was opened, including headers and padding. */
   readonly writtenBytes: number;
-  /** Of a durable entry or of the cut itself; null for any other index. */
+  /** Returns the term of a durable entry or of the cut, and null for any other index. */
   term(index: Index): Term | null;
-  /** Queues a durable write; requests that arrive while one is in flight form the next group. */
+  /** Queues a durable write. Requests that arrive while one is in flight form the next group. */
   append(request: AppendRequest, done: (failure: DiskFailure | null) => void): void;
-  /** Durable entries of [lo, hi), as many as fit bytesMax but one at least; none if `lo` was cut or
-   *  `hi - 1` is not durable. Their data shares one buffer. Each is verified against its checksum. */
+  /**
+   * Reads and verifies durable entries in [lo, hi), up to `bytesMax` but at least one. Returns none
+   * if `lo` was cut or `hi - 1` is not durable. The entries' data may share a buffer.
+   */
   read(
     lo: Index,
     hi: Index,
     bytesMax: number,
     done: (failure: DiskFailure | null, entries: readonly Entry[]) => void,
   ): void;
-  /** As `read`; a failure is thrown as a ConclaveError. Only before the member serves. */
+  /** Like `read`, but throws a ConclaveError on failure. Use it only during startup. */
   readSync(lo: Index, hi: Index, bytesMax: number): readonly Entry[];
-  /** Gives up everything up to and including `index`; whole segments below go. The state up to
-   *  `index` must be durable in the engine already. */
+  /**
+   * Removes the entries up to and including `index`, and deletes the segments before it. The state
+   * up to `index` must already be durable in the engine.
+   */
   cutTo(index: Index, confState: ConfState, done: (failure: DiskFailure | null) => void): void;
   /**
-   * Starts the log over behind an installed snapshot: the first segment of a new log, which begins with
-   * `cut` and the last HardState (its commit raised to the cut), is made durable; then `publish` names it
-   * in `member/current`; then it is the log, and the old segments go. A crash before `publish` is
-   * done leaves the old log, after it the new one. Appends meanwhile wait and go to the new log, of
-   * their entries those behind the cut. `done` comes before the old segments are gone.
+   * Restarts the log after an installed snapshot. It durably writes the first segment of a new
+   * generation, with `cut` and the last hard state, calls `publish` to record that segment in
+   * `member/current`, and then switches to it. A crash before `publish` completes leaves the old
+   * log, and a later one leaves the new log.
+   *
+   * Appends wait meanwhile, and their entries after the cut go to the new log. `done` may be called
+   * before the old segments are deleted.
    */
   reset(
     cut: SnapshotMeta,
     publish: (firstSegment: number, done: DiskDone) => void,
     done: (failure: DiskFailure | null) => void,
   ): void;
-  /** Idle seal (50 ms) and mark (100 ms); call at least every 25 ms with the monotonic time. */
+  /**
+   * Drives the idle seal (50 ms) and the mark (100 ms). Call it with the monotonic time on every
+   * poll.
+   */
   tick(nowMs: number): void;
   /** True when nothing is queued or in flight. */
   readonly idle: boolean;
-  /** Finishes what is queued, seals, writes the mark and closes the disk. No calls afterwards. */
+  /** Completes queued requests, seals the log, writes the mark and closes the disk. */
   close(done: (failure: DiskFailure | null) => void): void;
 }

@@ -1,6 +1,4 @@
-/**
- * A log on a disk in memory, with its later turns and a clock the test moves.
- */
+/** A log on an in-memory disk, with a task queue and a clock that the test controls. */
 import {
   type DiskFailure,
   type LogDisk,
@@ -65,7 +63,7 @@ export class LogHarness {
     return openLog(disk, options, this.firstSegment);
   }
 
-  /** Appends and waits; throws if it fails. */
+  /** Appends and waits for completion. Throws on failure. */
   append(entries: readonly Entry[], hardState: HardState | null = null): void {
     let answer: DiskFailure | null | undefined;
     this.log.append({ entries, hardState }, (failure) => (answer = failure));
@@ -80,7 +78,7 @@ export class LogHarness {
     if (answer !== null) throw new Error(`cut answered ${answer?.code}`);
   }
 
-  /** Moves the clock and lets everything finish. */
+  /** Advances the clock and runs all pending tasks. */
   pass(ms: number): void {
     for (const end = this.nowMs + ms; this.nowMs < end;) {
       this.nowMs = Math.min(end, this.nowMs + 25);
@@ -89,7 +87,7 @@ export class LogHarness {
     }
   }
 
-  /** The process is killed and started again. */
+  /** Simulates killing and restarting the process. */
   restart(): OpenLogResult<DurableLog> {
     this.disk.kill();
     this.turns.clear();
