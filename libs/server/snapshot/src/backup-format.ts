@@ -1,14 +1,15 @@
 /**
- * The backup file, format 2: a snapshot of etcd, its database file with the SHA-256 of it behind.
+ * The backup file, format 2: an etcd snapshot, which is a bbolt database followed by its SHA-256.
  *
- *     meta pages            where the root is, and how many pages there are
- *     bucket `conclave`     `head`: who made it, where the state stood; JSON. The first page of rows
- *     rows                  leaves of all buckets: what the state has many of
- *     the rest              small buckets, `sum` of bucket `conclave`, the branches of all
- *     zeros                 free pages: how long the rows are nobody knows when the first byte leaves
- *     root                  the last page
+ *   meta pages          the root page and the number of pages
+ *   bucket `conclave`   `head`: the backup's origin and position, as JSON; the first leaf
+ *   rows                the leaves of the large buckets
+ *   trailer             small buckets, `sum` of bucket `conclave`, and all branch pages
+ *   zeros               free pages, because the size is declared before any row is read
+ *   root                the last page
  *
- * An etcd passes over bucket `conclave`. There, behind an `r`, stand the rows that only a Conclave can take up.
+ * etcd ignores the `conclave` bucket. Rows that only Conclave uses are stored there with the prefix
+ * `r`.
  */
 import {
   type ByteString,
@@ -38,20 +39,22 @@ import {
 const BACKUP_FORMAT = 2;
 export const CONCLAVE_BUCKET = 'conclave';
 
-/** The page behind the two meta pages. */
+/** The first page after the two meta pages. */
 export const HEAD_PAGE = 2;
-/** A head is read in one go. */
+/** The header is read in one operation. */
 export const BACKUP_HEAD_BYTES_MAX = 1024 * 1024;
-/** A leaf ends with the last row that fits; one row may be larger. So no more than a page is lost on each. */
+/**
+ * The target size of a leaf, which only a single large row exceeds. Each leaf wastes under a page.
+ */
 export const LEAF_BYTES = 256 * 1024;
 
-/** Allowed for a leaf in the branches above: its key is 17 bytes long, or a name. */
+/** The space reserved per leaf in the branch pages. Its key is 17 bytes, or a name. */
 const BRANCH_BYTES = 256;
 
 const HEAD_KEY = 'head';
 const SUM_KEY = 'sum';
 const OWN_PREFIX = 'r';
-/** Of the rows of ours in bucket `conclave`: between the other two. */
+/** The key form of Conclave's rows in the `conclave` bucket. They sort between `head` and `sum`. */
 export const OWN_FORM: KeyForm = { prefix: encodeUtf8(OWN_PREFIX), skip: 0 };
 
 export interface BackupMember {
@@ -62,41 +65,41 @@ export interface BackupMember {
 }
 
 export interface BackupHead {
-  /** 16 hex digits, drawn for each backup. */
+  /** 16 random hex digits. */
   readonly id: string;
-  /** Hex, as everywhere an operator reads ids. */
+  /** In hex, like all IDs that operators see. */
   readonly clusterId: string;
   readonly memberId: string;
-  /** The last entry applied. */
+  /** The last applied entry. */
   readonly index: Index;
   readonly term: Term;
   readonly revision: Revision;
-  /** -1: never compacted. */
+  /** -1 if the store was never compacted. */
   readonly compactRevision: Revision;
-  /** Format number of the rows, and the replicated feature number they are under. */
+  /** The format number of the rows, and the cluster's feature number. */
   readonly stateFormat: number;
   readonly feature: number;
-  /** Of the program that made it. */
+  /** The version of the program that made the backup. */
   readonly version: string;
   readonly createdMs: number;
   readonly members: readonly BackupMember[];
 }
 
 export interface BackupSum {
-  /** Stored versions of keys, tombstones included: what etcd calls total keys. */
+  /** The stored key versions, including tombstones. etcd calls this "total keys". */
   readonly versions: number;
-  /** HashKV at the head's revision and compacted revision; null: was not known. */
+  /** HashKV at the header's revision and compacted revision, or null if it was not computed. */
   readonly hash: number | null;
 }
 
-/** What bucket `conclave` of a file says. */
+/** A decoded row of the `conclave` bucket. */
 export type OwnRow =
   | { readonly kind: 'head'; readonly head: BackupHead }
   | { readonly kind: 'sum'; readonly sum: BackupSum }
-  /** A row of the state, as it was. */
+  /** An unmodified row of the state. */
   | { readonly kind: 'row'; readonly row: EngineRow };
 
-/** A row of bucket `conclave`; a text: what is wrong with it. */
+/** Decodes a row of the `conclave` bucket, or returns an error message. */
 export function decodeOwnRow({ key, value }: BoltRow): OwnRow | string {
   const name = toByteString(key);
   if (name.startsWith(OWN_PREFIX) && key.length > 1) {
@@ -117,12 +120,15 @@ export function decodeOwnRow({ key, value }: BoltRow): OwnRow | string {
   return { kind: 'sum', sum: { versions, hash: isNumber(hash, 0) ? hash : null } };
 }
 
-/** The page at `HEAD_PAGE`, with those that belong to it. */
+/** Encodes the leaf at `HEADER_PAGE`, including its overflow pages. */
 export function encodeBackupHead(head: BackupHead): Uint8Array {
   return encodeLeaf(HEAD_PAGE, [jsonRow(HEAD_KEY, { format: BACKUP_FORMAT, ...head })]);
 }
 
-/** Out of the first bytes of a file that may still be growing; null: there is none yet, or it is damaged. */
+/**
+ * Decodes the header from the start of a possibly incomplete file. Null if it is missing or
+ * invalid.
+ */
 export function decodeBackupHead(bytes: Uint8Array): BackupHead | null {
   const rows = leafRows(bytes.subarray(HEAD_PAGE * PAGE_BYTES));
   const [first] = rows.ok ? rows.value : [];
@@ -130,7 +136,7 @@ export function decodeBackupHead(bytes: Uint8Array): BackupHead | null {
   return row !== null && typeof row === 'object' && row.kind === 'head' ? row.head : null;
 }
 
-/** All fields of the older format's head are those of this one. */
+/** Validates the fields of a header, which are the same in formats 1 and 2. */
 export function headOf(fields: Record<string, unknown>): BackupHead | null {
   const hex = (name: string): boolean => /^[0-9a-f]{1,16}$/.test(String(fields[name]));
   if (!hex('id') || !hex('clusterId') || !hex('memberId')) return null;
@@ -143,7 +149,7 @@ export function headOf(fields: Record<string, unknown>): BackupHead | null {
   return fields as unknown as BackupHead;
 }
 
-/** Null: no object of JSON. */
+/** Returns null unless the bytes are a JSON object. */
 export function parseFields(bytes: Uint8Array): Record<string, unknown> | null {
   try {
     const fields = JSON.parse(decodeUtf8(bytes)) as unknown;
@@ -153,10 +159,10 @@ export function parseFields(bytes: Uint8Array): Record<string, unknown> | null {
   }
 }
 
-/** Small buckets, whole: rows by name, in order. */
+/** The complete rows of the small buckets, by bucket name and in key order. */
 export type BackupTables = ReadonlyMap<ByteString, readonly BoltRow[]>;
 
-/** Of the whole file, given what it holds at most: how long the rows are nobody has counted. */
+/** Returns an upper bound on the file's pages, given upper bounds on the rows and their bytes. */
 export function backupPages(
   headPages: number,
   tables: BackupTables,
@@ -164,20 +170,23 @@ export function backupPages(
   bytes: number,
   sections: number,
 ): number {
-  // The root, and `sum` in a leaf and a branch of its own.
+  // Two meta pages, the header, the root, and a leaf and a branch for `sum`.
   let pages = 2 + headPages + 3;
   for (const table of tables.values()) {
     const length = table.reduce((sum, row) => sum + rowBytes(row), PAGE_HEAD_BYTES);
     pages += Math.ceil(length / PAGE_BYTES);
   }
   const stored = bytes + rows * (rowBytes(EMPTY_ROW) + OWN_PREFIX.length);
-  // Two leaves in a row hold more than LEAF_BYTES, unless a section ends between them.
+  // Two consecutive leaves of one section always hold more than LEAF_BYTES.
   const leaves = Math.min(rows, sections + Math.ceil((2 * stored) / LEAF_BYTES));
   const branches = Math.ceil((leaves * BRANCH_BYTES) / PAGE_BYTES);
   return pages + Math.ceil(stored / PAGE_BYTES) + leaves + branches;
 }
 
-/** What comes from `page` on, behind the rows, and the root, the last of `pages`; null: there is no room. */
+/**
+ * Encodes the trailer that starts at `page`, and the root, the last of `pages`. Null if they do not
+ * fit.
+ */
 export function encodeBackupRest(
   page: number,
   pages: number,
@@ -211,7 +220,7 @@ export function encodeBackupRest(
   return { rest: concatBytes(parts), root: encodeRoot(pages - 1, buckets) };
 }
 
-/** The head is the first leaf of its bucket. */
+/** The header is the first leaf of its bucket. */
 export function headPlace(): PagePlace {
   return { key: encodeUtf8(HEAD_KEY), page: HEAD_PAGE };
 }

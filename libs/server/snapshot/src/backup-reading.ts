@@ -6,20 +6,20 @@ import type { Pace } from './types.js';
 
 const GIVEN_UP = 'the backup was aborted';
 
-/** The bytes of a backup that is prepared, from `offset` on, in pieces. */
+/** Reads the bytes of a prepared backup in chunks, starting at `offset`. */
 export class BackupReading {
   readonly #backup: Backup;
   readonly #pieceBytes: number;
   readonly #pace: Pace;
   #offset: number;
   #source: LeafSource | null = null;
-  /** What is left of the leaf that is being read. */
+  /** The unread part of the current leaf. */
   #leaf: Uint8Array = EMPTY_BYTES;
   #waiting: ((failure: string | null, bytes: Uint8Array | null) => void) | null = null;
-  /** `pace` did not let us go on yet. */
+  /** Whether the throttle has yet to resume this reader. */
   #pausing = false;
   #over = false;
-  /** Ticks since the last piece was asked for. */
+  /** Ticks since the last call to `read`. */
   idleTicks = 0;
 
   constructor(backup: Backup, offset: number, pieceBytes: number, pace: Pace) {
@@ -51,7 +51,9 @@ export class BackupReading {
     return this.#over;
   }
 
-  /** The next piece, which nobody changes any more; null bytes: that was all. One at a time. */
+  /**
+   * Returns the next chunk, which is immutable, or null at the end. Only one read may be pending.
+   */
   read(done: (failure: string | null, bytes: Uint8Array | null) => void): void {
     assert(this.#waiting === null, 'one piece at a time');
     this.idleTicks = 0;
@@ -61,7 +63,7 @@ export class BackupReading {
     this.#pump();
   }
 
-  /** Gives up, or is done: call it once in any case. A piece being read is not handed over. */
+  /** Must be called exactly once. A pending read does not complete. */
   close(): void {
     assert(!this.#over, 'a reading is closed once');
     this.#over = true;
@@ -70,7 +72,7 @@ export class BackupReading {
     else this.#source.close(() => this.#backup.leave());
   }
 
-  /** Closes it from this side: whoever waits for a piece is told, and shall not wait for ever. */
+  /** Closes the reader and fails a pending read. */
   giveUp(): void {
     const waiting = this.#waiting;
     this.close();
@@ -93,7 +95,7 @@ export class BackupReading {
       const fault = leaf === 'end' ? this.#backup.finish() : this.#backup.note(leaf);
       if (fault !== null) return this.#fail(fault);
       if (leaf === 'end') continue;
-      // The first one may begin before the offset, or end there.
+      // The first leaf may start before the offset, or end at it.
       const begun = this.#offset - leaf.page * PAGE_BYTES;
       this.#leaf = leaf.data.subarray(Math.min(begun, leaf.data.length));
       this.#pause(leaf.data.length);

@@ -22,7 +22,7 @@ import {
   decodeOwnRow,
 } from './index.js';
 
-/** A state in memory and what makes backups of it. The SHA-256 is a stand-in that sees every byte. */
+/** The header of the test backups. */
 const HEAD: BackupHead = {
   id: '1',
   clusterId: '7',
@@ -38,7 +38,7 @@ const HEAD: BackupHead = {
   members: [{ id: 'a', name: 'n1', peerURLs: ['http://127.0.0.1:1'], isLearner: false }],
 };
 
-/** Rows `M` are ours, rows `v` versions. */
+/** Rows that start with `M` are Conclave's own, and rows that start with `v` are key versions. */
 const SECTIONS = [
   { bucket: 'conclave', lo: encodeUtf8('M'), hi: encodeUtf8('N'), form: OWN_FORM },
   {
@@ -59,9 +59,9 @@ class BackedUpState {
   readonly engine = new MemoryEngine(this.turns);
   made = 0;
   takes = true;
-  /** Of what the engine says of its rows: below 1 it lies. */
+  /** Scales the engine's size estimate. Below 1, the estimate is too low. */
   told = 1;
-  /** How often the hash was begun, given rows, and ended. */
+  /** Counts the calls to the hash. */
   readonly hashed = { begun: 0, rows: 0, ended: 0 };
   hashes = false;
   pace: Pace = NO_PACE;
@@ -135,7 +135,7 @@ class BackedUpState {
     return answer ?? { refusal: null, reading: null };
   }
 
-  /** One piece; null: that was all. */
+  /** Reads one chunk, or returns null at the end. */
   piece(reading: BackupReading): Uint8Array | null {
     let got: Uint8Array | null | undefined;
     reading.read((failure, bytes) => {
@@ -157,7 +157,7 @@ class BackedUpState {
 interface Content {
   readonly head: BackupHead | null;
   readonly sum: BackupSum | null;
-  /** Of the state, as it has them. */
+  /** The rows with their engine keys. */
   readonly rows: readonly EngineRow[];
 }
 
@@ -194,7 +194,7 @@ function contentOf(bytes: Uint8Array): Content {
   };
 }
 
-test('a backup is the rows of one moment, as long as it said, with the sum of exactly those bytes', () => {
+test('a backup has the rows of one point in time, the declared size and a matching checksum', () => {
   const state = new BackedUpState();
   state.fill(3_000);
   const rows = state.engine.dump();
@@ -210,12 +210,12 @@ test('a backup is the rows of one moment, as long as it said, with the sum of ex
   expect(contentOf(file).rows).toEqual(rows);
 });
 
-test('a state without rows makes a backup too', () => {
+test('an empty state can be backed up', () => {
   const state = new BackedUpState();
   expect(contentOf(state.rest(state.open()))).toMatchObject({ sum: { versions: 0 }, rows: [] });
 });
 
-test('the head of a backup is told by its first bytes', () => {
+test('the header can be decoded from the start of the file', () => {
   const state = new BackedUpState();
   const file = state.rest(state.open());
   expect(decodeBackupHead(file.subarray(0, 10_000))).toMatchObject({ id: '1', revision: 9 });
@@ -223,7 +223,7 @@ test('the head of a backup is told by its first bytes', () => {
   expect(decodeBackupHead(new Uint8Array(20_000))).toBeNull();
 });
 
-test('an engine that holds more than it says ends the backup with a reason', () => {
+test("a backup fails if the engine's size estimate was too low", () => {
   const state = new BackedUpState();
   state.told = 0.5;
   state.fill(20_000);
@@ -239,7 +239,7 @@ test('an engine that holds more than it says ends the backup with a reason', () 
   expect(told).toBe('the state exceeded its estimated size; try again');
 });
 
-test('a broken reading goes on at any offset with the very same bytes', () => {
+test('an interrupted download resumes at any offset with identical bytes', () => {
   const state = new BackedUpState();
   state.fill(9_000);
   let reading = state.open();
@@ -249,7 +249,7 @@ test('a broken reading goes on at any offset with the very same bytes', () => {
     pieces.push(piece);
     got += piece.length;
     if (!state.random.chance(0.1)) continue;
-    // Others read it as well, and may be the first to come further.
+    // Another reader may get ahead of this one.
     const other = state.open({ id: '1', offset: state.random.below(got + 1) });
     for (let i = state.random.below(20); i > 0 && state.piece(other) !== null; i--);
     state.backups.close(reading, true);
@@ -271,7 +271,7 @@ test('a broken reading goes on at any offset with the very same bytes', () => {
   expect(state.engine.openSnapshots).toBe(1);
 });
 
-test('how much is left is right from the first piece on', () => {
+test('the remaining size is correct from the first chunk on', () => {
   const state = new BackedUpState();
   state.fill(3_000);
   const reading = state.open();
@@ -284,7 +284,7 @@ test('how much is left is right from the first piece on', () => {
   expect(new Set(left)).toEqual(new Set([got]));
 });
 
-test('every row is hashed once, however often the file is read', () => {
+test('each row is hashed once, however often the file is read', () => {
   const state = new BackedUpState();
   state.hashes = true;
   state.fill(300);
@@ -298,7 +298,7 @@ test('every row is hashed once, however often the file is read', () => {
   expect(state.hashed).toEqual({ begun: 1, rows: 300, ended: 1 });
 });
 
-test('a hash holds nothing back for longer than allowed, nor behind a reading given up', () => {
+test('hashing is abandoned after its time limit or when the backup is dropped', () => {
   const state = new BackedUpState();
   state.hashes = true;
   state.fill(300);
@@ -316,7 +316,7 @@ test('a hash holds nothing back for longer than allowed, nor behind a reading gi
   expect(state.hashed).toMatchObject({ begun: 2, ended: 2 });
 });
 
-test('what was not read yet cannot be gone on with', () => {
+test('a download cannot resume beyond what was read', () => {
   const state = new BackedUpState();
   state.fill(300);
   const reading = state.open();
@@ -325,7 +325,7 @@ test('what was not read yet cannot be gone on with', () => {
   expect(state.ask({ id: '1', offset: got + 1 }).refusal?.code).toBe('gone');
 });
 
-test('rows are read no faster than the pace allows, and giving up does not wait for it', () => {
+test('reading is throttled, and aborting does not wait for the throttle', () => {
   const state = new BackedUpState();
   state.fill(20_000);
   const held: (() => void)[] = [];
@@ -366,7 +366,7 @@ test('rows are read no faster than the pace allows, and giving up does not wait 
   expect(bytes).toBe(before);
 });
 
-test('a place in a backup that is not kept, or behind its end, is refused', () => {
+test('resuming fails for an unknown or expired backup, or beyond its end', () => {
   const state = new BackedUpState();
   state.fill(10);
   const reading = state.open();
@@ -380,7 +380,7 @@ test('a place in a backup that is not kept, or behind its end, is refused', () =
   expect(state.engine.openSnapshots).toBe(0);
 });
 
-test('more than the bound at once are refused; an idle one makes room', () => {
+test('backups beyond the limit are rejected unless an idle one can be evicted', () => {
   const state = new BackedUpState();
   state.fill(10);
   const first = state.open();
@@ -394,7 +394,7 @@ test('more than the bound at once are refused; an idle one makes room', () => {
   expect([state.backups.size, state.engine.openSnapshots]).toEqual([2, 2]);
 });
 
-test('a reader that stops reading loses its backup in the end', () => {
+test('a stalled reader is aborted, and its backup expires', () => {
   const state = new BackedUpState();
   state.fill(50);
   const reading = state.open();
@@ -406,7 +406,7 @@ test('a reader that stops reading loses its backup in the end', () => {
   expect(state.engine.openSnapshots).toBe(0);
 });
 
-test('giving all up ends readings and openings, and waits for what is being read', () => {
+test('release aborts readers and pending backups, and waits for scans', () => {
   const state = new BackedUpState();
   state.hashes = true;
   state.fill(500);
@@ -427,7 +427,7 @@ test('giving all up ends readings and openings, and waits for what is being read
   expect(released).toBe(2);
 });
 
-test('who waits for a piece when all is given up is told', () => {
+test('release fails a pending read', () => {
   const state = new BackedUpState();
   state.fill(500);
   const reading = state.open();
@@ -442,7 +442,7 @@ test('who waits for a piece when all is given up is told', () => {
   expect(state.engine.openSnapshots).toBe(0);
 });
 
-test('giving all up waits for a moment that is being taken', () => {
+test('release waits for a capture in progress', () => {
   const state = new BackedUpState();
   state.fill(10);
   const refusals: (string | null)[] = [];
@@ -455,7 +455,7 @@ test('giving all up waits for a moment that is being taken', () => {
   expect([held, refusals]).toEqual([0, ['failed']]);
 });
 
-test('one backup is read a bounded number of times at once', () => {
+test('the readers of one backup are limited', () => {
   const state = new BackedUpState();
   state.fill(10);
   const readings = [state.open()];
@@ -465,7 +465,7 @@ test('one backup is read a bounded number of times at once', () => {
   state.open({ id: '1', offset: 0 });
 });
 
-test('an opening that is cancelled, before or after its moment, holds nothing', () => {
+test('a backup that is cancelled before or after its capture holds nothing', () => {
   const state = new BackedUpState();
   state.hashes = true;
   state.fill(100);

@@ -1,14 +1,14 @@
 /**
- * One backup: a snapshot of the engine seen as the bytes of a backup file.
+ * One backup: a snapshot of the engine, presented as the bytes of a backup file.
  *
- * How long the file is stands in its first page, so it is decided before a row was read, by what the
- * engine says it holds; what the rows leave of it are free pages. Every reading makes rows into leaves
- * once more, always the same ones; whoever comes first to a leaf also notes it for the branches and gives
- * its versions to HashKV, and whoever reads furthest sums up SHA-256. So a client whose connection broke
- * goes on at any offset that was read, as long as the backup is kept.
+ * The file's size is in its first page, so it is fixed from the engine's estimate before any row is
+ * read, and unused space becomes free pages. Every reader encodes the same leaves from the rows.
+ * The first reader to reach a leaf records it for the branch pages and adds its rows to HashKV, and
+ * the furthest reader updates the SHA-256. A client can therefore resume at any offset that was
+ * already read, as long as the backup is retained.
  *
- * Invariants: leaves are noted in order, without a gap; bytes are summed up once; the engine snapshot is
- * released once, with no scan in flight.
+ * Invariants: leaves are recorded in order and without gaps. Each byte is hashed once. The engine
+ * snapshot is released once, with no scan in flight.
  */
 import {
   type ByteString,
@@ -33,51 +33,51 @@ import {
 } from './backup-format.js';
 import type { BackupSection, Leaf, LeafMark } from './leaf-source.js';
 
-/** HashKV from rows that are read anyway; `mvcc` has it. */
+/** Computes HashKV from the rows that the backup reads anyway. Implemented by `mvcc`. */
 export interface RowHash {
   begin(ready: () => void): void;
   add(rows: readonly EngineRow[]): void;
-  /** Null: the state it looks at was replaced. */
+  /** Returns null if the state was replaced meanwhile. */
   end(): number | null;
 }
 
-/** Implemented by the app: pure rooms have no SHA-256 of their own. */
+/** Implemented by the app, because pure packages cannot use node:crypto. */
 export interface Sha256 {
   update(bytes: Uint8Array): void;
   digest(): Uint8Array;
 }
 
-/** A moment of the state that a backup is made of. */
+/** The point-in-time state from which a backup is made. */
 export interface BackupPoint {
   readonly snapshot: EngineSnapshot;
   readonly head: BackupHead;
-  /** Null: no hash is known of this moment. */
+  /** Null if no hash can be computed for this state. */
   readonly hash: RowHash | null;
   readonly tables: BackupTables;
-  /** At least one; those of a bucket in the order of its keys. */
+  /** At least one. The sections of a bucket are in key order. */
   readonly sections: readonly BackupSection[];
-  /** The snapshot has no more rows, nor bytes of keys and values, than this. */
+  /** Upper bounds on the snapshot's rows, and on the bytes of their keys and values. */
   readonly held: { readonly rows: number; readonly bytes: number };
 }
 
 const TOO_LARGE = 'the state exceeded its estimated size; try again';
 
-/** Free pages are given out of this. */
+/** The contents of free pages. */
 const ZEROS = new Uint8Array(64 * 1024);
 
 export class Backup {
   readonly id: string;
-  /** Of the file without its SHA-256. */
+  /** The size of the file without its SHA-256. */
   readonly bytes: number;
   readonly #point: BackupPoint;
   readonly #sha: Sha256;
   readonly #head: Uint8Array;
   readonly #leaves: LeafMark[] = [];
   #nextPage: number;
-  /** Null: not begun, ended, or given up. */
+  /** Null before hashing starts, and after it ends or is abandoned. */
   #hash: RowHash | null = null;
   #versions = 0;
-  /** What is behind the leaves, once all are known; zeros between the two. */
+  /** The pages after the leaves, once all leaves are known. Zeros separate `rest` from `root`. */
   #end: { readonly rest: Uint8Array; readonly root: Uint8Array } | null = null;
   #summed = 0;
   #digest: Uint8Array = EMPTY_BYTES;
@@ -110,12 +110,12 @@ export class Backup {
     return this.#point.sections;
   }
 
-  /** How far the furthest reading came: all before it can be read again. */
+  /** The furthest offset that was read. A reader can resume at or before it. */
   get bytesRead(): number {
     return this.#summed;
   }
 
-  /** Once all was read. */
+  /** Empty until the whole file has been read. */
   get sha256(): Uint8Array {
     return this.#digest;
   }
@@ -124,7 +124,9 @@ export class Backup {
     return this.#closed;
   }
 
-  /** Once, before all else. `ready` is not called if it was closed meanwhile, or the state was replaced. */
+  /**
+   * Call this once, first. `ready` is not called if the backup is closed or the state is replaced.
+   */
   prepare(ready: () => void): void {
     const { hash } = this.#point;
     if (hash === null) return ready();
@@ -135,13 +137,13 @@ export class Backup {
     });
   }
 
-  /** Does without HashKV: it holds compaction back while rows are read. */
+  /** Abandons HashKV, which blocks compaction while the rows are being read. */
   giveUpHash(): void {
     this.#hash?.end();
     this.#hash = null;
   }
 
-  /** Lets go of the engine; `released` once nothing reads from it any more. */
+  /** Releases the engine snapshot once no reader uses it, and then calls `released`. */
   close(released: () => void = () => undefined): void {
     assert(!this.#closed, 'a backup is closed once');
     this.#closed = true;
@@ -150,7 +152,7 @@ export class Backup {
     this.#settle();
   }
 
-  /** A reading holds the engine snapshot from `enter` to `leave`. */
+  /** A reader holds the engine snapshot from `enter` to `leave`. */
   enter(): void {
     assert(!this.#closed, 'a closed backup is not read');
     this.#reading++;
@@ -161,7 +163,7 @@ export class Backup {
     this.#settle();
   }
 
-  /** Piece of the file at `offset` that is no leaf; null: leaves are there, as far as is known. */
+  /** Returns the chunk at `offset` if it is outside the leaves, and null otherwise. */
   fixed(offset: number, bytesMax: number): Uint8Array | null {
     if (offset < this.#head.length) return this.#head.subarray(offset, offset + bytesMax);
     const restAt = this.#nextPage * PAGE_BYTES;
@@ -174,7 +176,7 @@ export class Backup {
     return root.subarray(offset - rootAt, offset - rootAt + bytesMax);
   }
 
-  /** Where to begin for the leaf that `offset` is in, or for the first that is not known. */
+  /** Returns the last recorded leaf that starts at or before `offset`, or the start of the rows. */
   markAt(offset: number): LeafMark {
     const page = Math.floor(offset / PAGE_BYTES);
     const lo = (this.#point.sections[0] as BackupSection).lo;
@@ -192,7 +194,7 @@ export class Backup {
     return found;
   }
 
-  /** A leaf made by any reading; null, or why the backup cannot go on. */
+  /** Records a leaf that a reader encoded. Returns an error message, or null. */
   note({ section, key, page, data, rows }: Leaf): string | null {
     const end = page + data.length / PAGE_BYTES;
     if (page < this.#nextPage) {
@@ -209,7 +211,9 @@ export class Backup {
     return null;
   }
 
-  /** A reading came to the end of the leaves. Answers null, or why the backup cannot go on. */
+  /**
+   * Encodes the trailer after a reader has passed the last leaf. Returns an error message, or null.
+   */
   finish(): string | null {
     if (this.#end !== null) return null;
     const hash = this.#hash?.end() ?? null;
@@ -220,7 +224,7 @@ export class Backup {
     return this.#end === null ? TOO_LARGE : null;
   }
 
-  /** `bytes` at `offset` leave. */
+  /** Adds the bytes at `offset` to the SHA-256, unless they were already hashed. */
   sum(offset: number, bytes: Uint8Array): void {
     assertLe(offset, this.#summed, 'no reading is ahead of what is summed up');
     const end = offset + bytes.length;

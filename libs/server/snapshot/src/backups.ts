@@ -1,9 +1,9 @@
 /**
- * The backups of this member: made when someone asks, kept for a while so that a broken reading can go on,
- * bounded in number, since each holds back space in the engine.
+ * Manages this member's backups. Each is created on request and retained for a while, so that an
+ * interrupted download can resume. Their number is bounded, because each pins space in the engine.
  *
- * A reading that nobody reads from is given up after `stallTicksMax`; a backup without readings after
- * `keptTicks`. `release` gives all of them up, before the engine is closed.
+ * An idle reader is aborted after `stallTicksMax`, and a backup without readers is dropped after
+ * `retentionTicks`. `release` drops all backups before the engine is closed.
  */
 import { assert, assertLe } from '@conclave/base';
 import { Backup, type BackupPoint, type Sha256 } from './backup.js';
@@ -11,32 +11,33 @@ import { BackupReading } from './backup-reading.js';
 import { NO_PACE, type Pace } from './types.js';
 
 export interface BackupsOptions {
-  /** Backups at a time, those that are kept for a broken reading included. */
+  /** Maximum concurrent backups, including those retained for resumption. */
   readonly backupsMax: number;
   readonly keptTicks: number;
   readonly stallTicksMax: number;
-  /** How long HashKV of one may hold compaction back; a backup read more slowly has none. */
+  /** How long HashKV may block compaction. A slower backup has no hash. */
   readonly hashTicksMax: number;
-  /** Of one message: etcd sends 32 KiB. */
+  /** The size of one message. etcd uses 32 KiB. */
   readonly pieceBytes: number;
 }
 
 export interface BackupsPorts {
   /**
-   * A moment of the state that holds all that was written by now; later, or a text that says why not.
-   * `begin` is called right before the engine is touched; what it answers is called once nothing is held
-   * any more, or after `done`. Null: nobody wants the moment now; nothing is to be done, nor called.
+   * Captures a state that includes all writes so far, and asynchronously passes it or an error to
+   * `done`. It calls `begin` just before using the engine, and calls the returned function after
+   * `done` or once it holds nothing. If `begin` returns null, the request was cancelled, and it
+   * calls nothing.
    */
   take(
     begin: () => (() => void) | null,
     done: (failure: string | null, point: BackupPoint | null) => void,
   ): void;
   sha256(): Sha256;
-  /** Of all readings; without one: as fast as they read. */
+  /** Shared by all readers. Unthrottled by default. */
   readonly pace?: Pace;
 }
 
-/** Where a reading that broke stopped. */
+/** Where an interrupted download stopped. */
 export interface BackupPlace {
   readonly id: string;
   readonly offset: number;
@@ -44,13 +45,13 @@ export interface BackupPlace {
 
 export type BackupRefusal =
   | { readonly code: 'too-many'; readonly text: string }
-  /** Not kept any more, or made by another member: begin anew. */
+  /** The backup has expired or was made by another member. The client must start over. */
   | { readonly code: 'gone'; readonly text: string }
   | { readonly code: 'failed'; readonly text: string };
 
 export type OpenDone = (refusal: BackupRefusal | null, reading: BackupReading | null) => void;
 
-/** Of one backup: the reader, and connections that broke and were not noticed yet. */
+/** Maximum readers per backup, which allows for broken connections that are not yet detected. */
 const READINGS_MAX = 8;
 
 interface Kept {
@@ -71,7 +72,10 @@ export class Backups {
   readonly #ports: BackupsPorts;
   readonly #kept = new Map<string, Kept>();
   readonly #openings = new Set<Opening>();
-  /** Moments being taken, and backups given up that are still being read; who waits for their end. */
+  /**
+   * Captures in progress and closed backups that still have readers, and callbacks that wait for
+   * both.
+   */
   #releasing = 0;
   #whenReleased: (() => void)[] = [];
 
@@ -82,12 +86,12 @@ export class Backups {
     this.#ports = ports;
   }
 
-  /** Held now, in whatever state. */
+  /** The number of backups, including those being opened. */
   get size(): number {
     return this.#kept.size + this.#openings.size;
   }
 
-  /** A new backup from its first byte, or a kept one from `place`. The returned function cancels. */
+  /** Opens a new backup, or resumes a retained one at `position`. The returned function cancels. */
   open(place: BackupPlace | null, done: OpenDone): () => void {
     if (place !== null) {
       done(...this.#again(place));
@@ -107,7 +111,7 @@ export class Backups {
     return () => this.#cancel(opening);
   }
 
-  /** The reader is done, or gone; `useful`: it may come back for the rest. */
+  /** Closes a reader. If `useful`, the backup is retained so that the client can resume. */
   close(reading: Pick<BackupReading, 'read'>, useful: boolean): void {
     assert(reading instanceof BackupReading, 'a reading of this room');
     if (reading.over) return;
@@ -134,7 +138,7 @@ export class Backups {
     }
   }
 
-  /** Gives all up; `released` once nothing of the engine is held. */
+  /** Aborts all backups, and calls `released` once the engine is no longer in use. */
   release(released: () => void): void {
     this.#whenReleased.push(released);
     for (const opening of [...this.#openings]) {
@@ -174,7 +178,7 @@ export class Backups {
     return reading;
   }
 
-  /** From here to the end that is answered, the engine must stay. */
+  /** The engine must stay open until the returned function is called. */
   #begin(opening: Opening): (() => void) | null {
     if (opening.cancelled) return null;
     this.#releasing++;
@@ -210,7 +214,9 @@ export class Backups {
     if (opening.backup !== null) this.#let(opening.backup);
   }
 
-  /** The longest idle one goes if there is no room. */
+  /**
+   * Evicts the backup that has been idle longest if the limit is reached. False if none is idle.
+   */
   #makeRoom(): boolean {
     if (this.size < this.#options.backupsMax) return true;
     let idle: Kept | null = null;

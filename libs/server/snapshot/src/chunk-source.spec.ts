@@ -13,14 +13,14 @@ const CHUNK_BYTES = 1_000;
 
 type Scanned = Parameters<EngineReader['scan']>[3];
 
-/** Rows in memory; counts scans, and answers each in a turn of its own. */
+/** In-memory rows with asynchronous, counted scans. */
 class Rows {
   readonly turns = new TaskQueue();
   readonly rows: EngineRow[] = [];
   scans = 0;
   inFlight = 0;
   inFlightMax = 0;
-  /** The scan that fails; 0: none. */
+  /** The number of the scan that fails, or 0. */
   failing = 0;
 
   constructor(count: number) {
@@ -55,7 +55,7 @@ interface Read {
   readonly failure: string | null;
 }
 
-/** Takes chunks whenever there are any, until the end or a failure. */
+/** Reads chunks until the end or a failure. */
 function readAll(rows: Rows, eachChunk: () => void = () => undefined): Read {
   const chunks: Uint8Array[] = [];
   let failure: string | null = null;
@@ -84,7 +84,7 @@ function parse(bytes: Uint8Array): readonly EngineRow[] {
   return parsed.rows;
 }
 
-test.each([0, 1, 15, 16, 17, 63, 64, 700])('%i rows come out as they are', (count) => {
+test.each([0, 1, 15, 16, 17, 63, 64, 700])('round-trips %i rows', (count) => {
   const rows = new Rows(count);
   const { chunks, failure } = readAll(rows);
   expect(failure).toBeNull();
@@ -93,7 +93,7 @@ test.each([0, 1, 15, 16, 17, 63, 64, 700])('%i rows come out as they are', (coun
   expect(chunks.every((chunk) => chunk.length <= CHUNK_BYTES)).toBe(true);
 });
 
-test('while rows are made into chunks the next are read, and never two scans at a time', () => {
+test('reads ahead, with one scan at a time', () => {
   const rows = new Rows(700);
   let readAhead = 0;
   readAll(rows, () => (readAhead += rows.inFlight));
@@ -101,14 +101,14 @@ test('while rows are made into chunks the next are read, and never two scans at 
   expect(rows.inFlightMax).toBe(1);
 });
 
-test('a read ahead that fails is told, and nothing is read after it', () => {
+test('reports a failed read-ahead and stops reading', () => {
   const rows = new Rows(700);
   rows.failing = 3;
   expect(readAll(rows).failure).toBe('EIO');
   expect(rows.scans).toBe(3);
 });
 
-test('close waits for a read ahead that is under way', () => {
+test('close waits for a read-ahead in flight', () => {
   const rows = new Rows(700);
   let idle = false;
   const marks = new ChunkMarks();
@@ -128,7 +128,7 @@ test('close waits for a read ahead that is under way', () => {
   expect([idle, rows.inFlight, rows.scans]).toEqual([true, 0, 2]);
 });
 
-test('the key behind a row is the next there can be', () => {
+test('keyAfter returns the smallest greater key', () => {
   const key = encodeUtf8('ab');
   expect(keyBehind({ key, value: key })).toEqual(new Uint8Array([97, 98, 0]));
 });

@@ -11,35 +11,37 @@ import { RowScan } from './row-scan.js';
 import { STREAM_START, type StreamPosition, sizeOfRow, writeRow } from './row-stream.js';
 
 /**
- * Cuts the rows of an engine snapshot into chunks, on demand and always at the same places: whole rows as
- * long as they fit; a row larger than a chunk begins a chunk of its own and goes over as many as it
- * needs. So chunk n is the same bytes whenever it is made, and a stream can be taken up at any chunk.
+ * Splits the rows of an engine snapshot into chunks, on demand and deterministically. A chunk holds
+ * as many whole rows as fit, and a larger row starts a new chunk and spans several. Chunk n is
+ * therefore always the same, so a stream can resume at any chunk.
  *
- * Invariant: `#position` is the stream before the chunk under construction; `number` is its number.
+ * Invariant: `#position` is the stream position before the chunk being built.
  */
 export interface Chunk {
   readonly number: number;
   readonly data: Uint8Array;
   /** CRC-32C of `data`. */
   readonly crc: number;
-  /** Those that end here. */
+  /** The rows that end in this chunk. */
   readonly rows: readonly EngineRow[];
 }
 
-/** Where a chunk begins: enough to make it again. */
+/** The start of a chunk, from which it can be rebuilt. */
 export interface ChunkMark {
   readonly number: number;
-  /** Key of its first row. */
+  /** The key of its first row. */
   readonly key: Uint8Array;
   readonly position: StreamPosition;
 }
 
-/** etcd's stores hold some gigabytes: far more marks than this never help. */
+/** Enough for stores of several gigabytes. */
 const MARKS_MAX = 1_024;
 
 const FIRST_KEY = new Uint8Array([0]);
 
-/** Begins of chunks, so that a stream need not be made again from its start: every `#stride`-th. */
+/**
+ * Records the start of every `#stride`-th chunk, so that a resumed stream need not start from zero.
+ */
 export class ChunkMarks {
   readonly #marks: ChunkMark[] = [{ number: 0, key: FIRST_KEY, position: STREAM_START }];
   #stride = 1;
@@ -54,7 +56,7 @@ export class ChunkMarks {
     this.#marks.splice(0, this.#marks.length, ...kept);
   }
 
-  /** The last one at or before chunk `number`. */
+  /** Returns the last mark at or before chunk `number`. */
   before(number: number): ChunkMark {
     let found = this.#marks[0] as ChunkMark;
     for (const mark of this.#marks) if (mark.number <= number) found = mark;
@@ -72,11 +74,11 @@ export class ChunkSource {
   #filled = 0;
   #chunkRows: EngineRow[] = [];
   #chunkKey: Uint8Array | null = null;
-  /** The row larger than a chunk that is being sent, and how far it is. */
+  /** The oversized row that is being sent, and the offset within it. */
   #large: { readonly row: EngineRow; readonly bytes: Uint8Array } | null = null;
   #largeAt = 0;
 
-  /** `onRows` is called when rows came after `next` answered `wait`. */
+  /** `onRows` is called when rows arrive after `next` returned `wait`. */
   constructor(
     snapshot: EngineSnapshot,
     marks: ChunkMarks,
@@ -92,17 +94,17 @@ export class ChunkSource {
     this.#position = from.position;
   }
 
-  /** The number of the next chunk; at the end: how many there are. */
+  /** The number of the next chunk. At the end, this is the number of chunks. */
   get number(): number {
     return this.#number;
   }
 
-  /** Of all that `next` has given. */
+  /** The stream position after the chunks that `next` has returned. */
   get position(): StreamPosition {
     return this.#position;
   }
 
-  /** No more chunks. `idle` is called once no scan is in flight: then the snapshot may be released. */
+  /** Stops reading. `idle` is called once no scan is in flight and the snapshot may be released. */
   close(idle: () => void): void {
     this.#scan.close(idle);
   }
@@ -143,7 +145,7 @@ export class ChunkSource {
     return this.#advance(data, rows);
   }
 
-  /** The first piece of a row larger than a chunk. */
+  /** Returns the first chunk of an oversized row. */
   #begin(row: EngineRow, size: number): Chunk {
     const large = new Uint8Array(size);
     writeRow(row, large, 0);

@@ -1,17 +1,17 @@
 /**
- * The backup file, format 1: still restored, not made any more.
+ * The backup file, format 1, which can be restored but is no longer written.
  *
- *     magic (16)  "conclave-backup\n"
- *     format (4), length of the head (4)
- *     head        JSON: who made it, where the state stood
- *     crc (4)     CRC-32C of all before
- *     rows        the row stream that members send each other: see row-stream.ts
- *     zeros       until only the end is missing to a multiple of 512
- *     end (512)   "conclave-backup-end\n", rows, bytes and CRC-32C of the stream, versions, hash, crc
- *     sha (32)    SHA-256 of all before; on the wire it is etcd's own last message
+ *   magic (16)  "conclave-backup\n"
+ *   format (4), length of the header (4)
+ *   header      the backup's origin and position, as JSON
+ *   crc (4)     CRC-32C of everything before
+ *   rows        the row stream of snapshot transfers: see row-stream.ts
+ *   zeros       padding to a multiple of 512
+ *   end (512)   "conclave-backup-end\n", rows, bytes and CRC-32C of the stream, versions, hash, crc
+ *   sha (32)    SHA-256 of everything before, sent as the last message as in etcd
  *
- * Numbers are big-endian. Everything but the last 32 bytes is a multiple of 512 long, which etcd's
- * clients insist on. The end has a fixed size, so a reader finds it first and knows where rows stop.
+ * Numbers are big-endian. The size without the SHA-256 is a multiple of 512, which etcd's clients
+ * require. The trailer has a fixed size, so a reader can find it first to learn where the rows end.
  */
 import { NUMBER_MAX, crc32c, encodeUtf8 } from '@conclave/base';
 import { type BackupHead, BACKUP_HEAD_BYTES_MAX, headOf, parseFields } from './backup-format.js';
@@ -31,9 +31,7 @@ export interface BackupEnd {
   readonly rows: number;
   readonly rowBytes: number;
   readonly rowCrc: number;
-  /** Stored versions of keys, tombstones included: what etcd calls total keys. */
   readonly versions: number;
-  /** HashKV at the head's revision and compacted revision; null: was not known. */
   readonly hash: number | null;
 }
 
@@ -41,13 +39,13 @@ export type Decoded<T> =
   | { readonly ok: true; readonly value: T; readonly end: number }
   | { readonly ok: false; readonly text: string };
 
-/** How long the file is without the SHA-256. */
+/** The size of the file without the SHA-256. */
 export function backupBytes(headBytes: number, rowBytes: number): number {
   const before = headBytes + rowBytes;
   return Math.ceil(before / BACKUP_BLOCK_BYTES) * BACKUP_BLOCK_BYTES + BACKUP_BLOCK_BYTES;
 }
 
-/** From the first bytes of a file; `end` is where the rows begin. */
+/** Decodes the start of a file. `end` is the offset of the rows. */
 export function decodeFirstHead(bytes: Uint8Array): Decoded<BackupHead> {
   if (!startsWith(bytes, MAGIC)) return refuse('not a Conclave backup');
   if (bytes.length < PREFIX_BYTES) return refuse('the header is truncated');
@@ -66,7 +64,7 @@ export function decodeFirstHead(bytes: Uint8Array): Decoded<BackupHead> {
   return head === null ? refuse('invalid backup header') : { ok: true, value: head, end };
 }
 
-/** From the last block before the SHA-256. */
+/** Decodes the last block before the SHA-256. */
 export function decodeFirstEnd(bytes: Uint8Array): Decoded<BackupEnd> {
   const cut = 'the file is truncated or its trailer is corrupt';
   if (bytes.length !== BACKUP_BLOCK_BYTES || !startsWith(bytes, END_MAGIC)) return refuse(cut);
@@ -86,7 +84,7 @@ export function decodeFirstEnd(bytes: Uint8Array): Decoded<BackupEnd> {
   return { ok: true, value: { rows, rowBytes, rowCrc, versions, hash }, end: bytes.length };
 }
 
-/** Reads the rows of a file, piece by piece, and says at the end whether they are what they should be. */
+/** Parses the rows of a file incrementally, and verifies them against the trailer. */
 export class BackupRows {
   readonly #end: BackupEnd;
   readonly #parser: RowParser;
@@ -96,12 +94,12 @@ export class BackupRows {
     this.#parser = new RowParser(STREAM_START, rowBytesMax);
   }
 
-  /** The rows that `data` completes, as views. */
+  /** Returns the rows that `data` completes, as views. */
   push(data: Uint8Array): ParsedRows {
     return this.#parser.push(data);
   }
 
-  /** After the last piece: null, or what is wrong. */
+  /** Call this after the last chunk. Returns an error message, or null. */
   finish(): string | null {
     const { rows, bytes, crc } = this.#parser.position;
     const { rows: rowsMax, rowBytes, rowCrc } = this.#end;

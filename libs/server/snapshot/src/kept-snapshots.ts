@@ -3,13 +3,12 @@ import { ChunkMarks } from './chunk-source.js';
 import type { ReadHead, SnapshotHead } from './types.js';
 
 /**
- * Engine snapshots that are being sent, or were and may be asked for again: a broken stream goes on where
- * it broke only if the very same snapshot is still there.
+ * The engine snapshots that are being sent or may be resumed. An interrupted transfer can resume
+ * only from the same snapshot. Each pins space in the engine, so their number and idle time are
+ * bounded.
  *
- * Bounded in number and, while nobody sends from one, in ticks; each holds back space in the engine.
- *
- * Invariants: a snapshot is released once, when it leaves; one in use never leaves; one of an engine
- * that was given up (`clear`) is not offered again.
+ * Invariants: a snapshot is released exactly once, and never while in use. After `clear`, the old
+ * engine's snapshots are not offered again.
  */
 export class KeptSnapshot {
   readonly id: bigint;
@@ -17,7 +16,7 @@ export class KeptSnapshot {
   readonly head: SnapshotHead;
   readonly source: Source;
   readonly marks = new ChunkMarks();
-  /** Members it was offered to. */
+  /** The members that it was offered to. */
   readonly targets = new Set<bigint>();
   users = 0;
   idleTicks = 0;
@@ -30,10 +29,10 @@ export class KeptSnapshot {
   }
 }
 
-/** One engine, as long as snapshots are taken of it, and what is held of it. */
+/** Counts the snapshots of one engine. */
 interface Source {
   held: number;
-  /** Set once it is given up. */
+  /** Set by `clear`. */
   onEmpty: (() => void) | null;
 }
 
@@ -47,7 +46,7 @@ export class KeptSnapshots {
   readonly #readHead: ReadHead;
   readonly #random: Random;
   readonly #kept = new Set<KeptSnapshot>();
-  /** Snapshots taken whose head is being read. */
+  /** Snapshots whose header is being read. */
   #opening = 0;
   #source: Source = { held: 0, onEmpty: null };
 
@@ -62,7 +61,7 @@ export class KeptSnapshots {
     return this.#kept.size + this.#opening;
   }
 
-  /** The lowest index a snapshot stands at; 0 while one is not known yet; null: there is none. */
+  /** The lowest index of any snapshot, 0 while one is still unknown, or null if there is none. */
   get indexMin(): Index | null {
     if (this.#opening > 0) return 0;
     let lowest: Index | null = null;
@@ -73,7 +72,7 @@ export class KeptSnapshots {
     return lowest;
   }
 
-  /** What was offered to `target` before and still helps it; counts as used. */
+  /** Acquires a snapshot that was already offered to `target` and is still recent enough. */
   again(target: bigint, indexMin: Index): KeptSnapshot | null {
     for (const kept of this.#kept) {
       if (kept.source !== this.#source) continue;
@@ -85,7 +84,7 @@ export class KeptSnapshots {
     return null;
   }
 
-  /** A new one of `take()`; `done` gets it counted as used, or why there is none. */
+  /** Takes and acquires a new snapshot. `done` receives it, or an error message. */
   open(
     take: () => EngineSnapshot,
     done: (kept: KeptSnapshot | null, failure: string) => void,
@@ -113,7 +112,7 @@ export class KeptSnapshots {
     });
   }
 
-  /** The user is done with it; `useful`: it may be asked for again. */
+  /** Releases a snapshot. If `useful`, it is retained so that the transfer can resume. */
   release(kept: KeptSnapshot, useful: boolean): void {
     assert(kept.users > 0, 'a kept snapshot in use is released');
     kept.users--;
@@ -128,8 +127,8 @@ export class KeptSnapshots {
   }
 
   /**
-   * Gives the engine up: lets go of what nobody uses; `empty` is called once nothing of this engine is
-   * held. What is opened from now on is of another one, and is not waited for.
+   * Drops the current engine's idle snapshots, and calls `empty` once all its snapshots are
+   * released. Snapshots that are opened afterwards belong to the next engine.
    */
   clear(empty: () => void): void {
     const ended = this.#source;
@@ -139,7 +138,9 @@ export class KeptSnapshots {
     else ended.onEmpty = empty;
   }
 
-  /** The longest idle one goes if there is no room. */
+  /**
+   * Evicts the snapshot that has been idle longest if the limit is reached. False if none is idle.
+   */
   #makeRoom(): boolean {
     if (this.size < this.#options.keptMax) return true;
     let idle: KeptSnapshot | null = null;

@@ -3,19 +3,19 @@ import { type KeyForm, PAGE_BYTES, encodeLeaf, rowBytes } from '@conclave/bbolt'
 import { LEAF_BYTES } from './backup-format.js';
 import { RowScan } from './row-scan.js';
 
-/** Rows of the engine that are, in their order, rows of a bucket. */
+/** A range of engine rows that maps, in order, to the rows of a bucket. */
 export interface BackupSection {
   readonly bucket: ByteString;
   readonly lo: Uint8Array;
   readonly hi: Uint8Array | null;
-  /** What becomes of their keys. */
+  /** How engine keys map to bucket keys. */
   readonly form: KeyForm;
 }
 
-/** Where a leaf begins: enough to make it again. */
+/** The start of a leaf, from which it can be rebuilt. */
 export interface LeafMark {
   readonly section: number;
-  /** The engine's, of its first row, or the first there can be. */
+  /** The engine key of its first row, or a lower bound on it. */
   readonly key: Uint8Array;
   readonly page: number;
 }
@@ -27,8 +27,8 @@ export interface Leaf extends LeafMark {
 }
 
 /**
- * Makes the leaves of a backup out of the rows of an engine snapshot, section after section, on demand
- * and always the same ones: a leaf ends where the next row would make it larger than LEAF_BYTES.
+ * Encodes the rows of an engine snapshot as the leaves of a backup, section by section, on demand
+ * and deterministically. A leaf ends where the next row would exceed LEAF_BYTES.
  */
 export class LeafSource {
   readonly #snapshot: EngineSnapshot;
@@ -40,7 +40,7 @@ export class LeafSource {
   #rows: EngineRow[] = [];
   #bytes = 0;
 
-  /** `onRows` is called when rows came after `next` answered `wait`. */
+  /** `onRows` is called when rows arrive after `next` returned `wait`. */
   constructor(
     snapshot: EngineSnapshot,
     sections: readonly BackupSection[],
@@ -55,7 +55,7 @@ export class LeafSource {
     this.#scan = this.#open(from.key);
   }
 
-  /** No more leaves. `idle` is called once no scan is in flight: then the snapshot may be released. */
+  /** Stops reading. `idle` is called once no scan is in flight and the snapshot may be released. */
   close(idle: () => void): void {
     this.#scan.close(idle);
   }
@@ -67,7 +67,7 @@ export class LeafSource {
       if (row === 'end') {
         if (this.#rows.length > 0) return this.#emit();
         if (this.#section === this.#sections.length - 1) return 'end';
-        // Nothing of the section before is in flight: it came to its end.
+        // The previous section's scan has ended, so nothing is in flight.
         this.#section++;
         this.#scan = this.#open((this.#sections[this.#section] as BackupSection).lo);
         continue;

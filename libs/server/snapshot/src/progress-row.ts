@@ -11,11 +11,11 @@ import type { StreamPosition } from './row-stream.js';
 import { SNAPSHOT_FORMAT } from './types.js';
 
 /**
- * How far a snapshot was received, as a row of the state being filled: it is in the same batch as the rows it
- * counts, so after a crash it tells exactly what is there. It goes with the last step, so a state with
- * this row is never mistaken for a whole one.
+ * The key of the row that records the progress of an incoming snapshot. That row is written in the
+ * same batch as the rows that it counts, so it is exact after a crash. It is deleted in the last
+ * step, so a state that has it is incomplete.
  *
- * The first byte, zero, is no room's namespace.
+ * No package uses the key prefix 0.
  */
 export const PROGRESS_KEY: Uint8Array = encodeUtf8('\0snapshot-progress');
 
@@ -26,7 +26,7 @@ export interface Progress {
   readonly clusterId: bigint;
   readonly feature: number;
   readonly meta: SnapshotMeta;
-  /** The chunk to go on with; all before it are in the state. */
+  /** The next chunk to receive. All earlier chunks are in the state. */
   readonly next: number;
   readonly position: StreamPosition;
 }
@@ -48,7 +48,7 @@ export function progressOp(progress: Progress): EngineOp {
   return { type: 'put', key: PROGRESS_KEY, value: w.finish() };
 }
 
-/** Null: there is none, or none that this program understands; then the state is of no use. */
+/** Passes null if the row is missing or cannot be decoded, in which case the state is unusable. */
 export function readProgress(
   reader: EngineReader,
   done: (progress: Progress | null) => void,

@@ -19,21 +19,21 @@ export interface Expected {
   readonly feature: number;
 }
 
-/** Aimed at in one step: about a millisecond. */
+/** The target size of one step, which takes about a millisecond. */
 const STEP_BYTES = 128 * 1024;
 
 /**
- * Reads a received state back from its engine, in small steps, and compares it with what the sender said it
- * is: number of rows, bytes and checksum of the whole stream, and the head as its own rows tell it.
+ * Reads a received state back from its engine in small steps, and compares it with what the sender
+ * declared: the row count, size and checksum of the stream, and the header.
  *
- * What was flushed can be read while more comes, since rows come in the order of their keys. So the work is
- * spread over the time that the state takes to arrive.
+ * Rows arrive in key order, so flushed rows can be verified while more arrive. This spreads the
+ * work over the transfer.
  *
- * Invariants: one step at a time; the sums are those of all rows before `#from`.
+ * Invariants: one step runs at a time. The totals cover exactly the rows before `#from`.
  */
 export class ReadBack {
   readonly #engine: Engine;
-  /** Of flushed rows; null: all of them were read. */
+  /** A snapshot of the flushed rows, or null if all of them were read. */
   #snapshot: EngineSnapshot | null = null;
   #from: Uint8Array = new Uint8Array(0);
   #limit = SCAN_ROWS_FIRST;
@@ -45,23 +45,23 @@ export class ReadBack {
     this.#engine = engine;
   }
 
-  /** Of the rows that were read. */
+  /** The size of the rows read so far. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** There may be flushed rows that were not read. */
+  /** Whether there may be flushed rows that were not read yet. */
   get isBehind(): boolean {
     return this.#snapshot !== null;
   }
 
-  /** All that the engine holds now was flushed. */
+  /** Call this when everything in the engine has been flushed. */
   flushed(): void {
     this.close();
     this.#snapshot = this.#engine.snapshot();
   }
 
-  /** The next rows, while it is behind. */
+  /** Reads the next rows. Requires `isBehind`. */
   step(done: (failure: DiskFailure | null) => void): void {
     const limit = this.#limit;
     const snapshot = assertDefined(this.#snapshot, 'there is something to read back');
@@ -77,7 +77,7 @@ export class ReadBack {
     });
   }
 
-  /** `done` gets null, or what is wrong with the state: to be asked once nothing is left to read. */
+  /** Passes an error message or null to `done`. Call this once all rows were read. */
   compare(expected: Expected, readHead: ReadHead, done: (fault: string | null) => void): void {
     const { rows, bytes, crc } = expected;
     if (this.#rows !== rows || this.#bytes !== bytes || this.#crc !== crc) {
@@ -89,7 +89,7 @@ export class ReadBack {
     });
   }
 
-  /** Lets go of the engine; not while a step is under way. */
+  /** Releases the engine snapshot. No step may be in flight. */
   close(): void {
     this.#snapshot?.release();
     this.#snapshot = null;

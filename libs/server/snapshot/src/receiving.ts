@@ -6,39 +6,40 @@ import { RowParser } from './row-stream.js';
 import type { ReadHead, ReceivedState } from './types.js';
 
 /**
- * One snapshot being filled into an engine of its own; outlives the connections it comes over.
+ * One incoming snapshot, which is written to its own engine and outlives individual connections.
  *
- *     filling --end, all there--> finishing (flush, read back, take the progress row out, flush) --> whole
+ *   filling --end--> finishing (flush, read back, delete the progress row, flush) --> complete
  *
- * Chunks are taken in order, each written as one batch together with the progress row, one batch in flight. A
- * chunk that ends inside a row leaves the progress row as it was: there the stream cannot be taken up.
- * Between chunks, what was flushed is read back, so that little of it is left at the end.
+ * Each chunk is written as one batch together with the progress row, in order, with one batch in
+ * flight. A chunk that ends inside a row does not update the progress row, because the stream
+ * cannot resume there. Flushed rows are read back between chunks, so that few remain at the end.
  *
- * Invariants: the engine holds exactly the rows of the chunks before `#kept.next`, and perhaps whole rows
- * of the ones behind, which would be written again the same; `#expected` is the next chunk to arrive.
+ * Invariants: the engine holds the rows of all chunks before `#progress.next`, and possibly
+ * complete rows of later ones, which a resumed stream rewrites identically. `#expected` is the next
+ * chunk to arrive.
  */
 export interface ReceivingOptions {
   readonly rowBytesMax: number;
-  /** Chunks accepted ahead of the write. */
+  /** The number of chunks that may be queued for writing. */
   readonly creditChunks: number;
-  /** A flush is asked for every so many bytes: what a crash costs at most. */
+  /** The engine is flushed after this many bytes, which bounds the progress that a crash loses. */
   readonly flushBytes: number;
   readonly readHead: ReadHead;
 }
 
 export interface ReceivingEvents {
-  /** Something was written: an answer is due. */
+  /** Called after a chunk was written and should be acknowledged. */
   acked(): void;
-  /** What `kept` tells survives a crash. */
+  /** Called after the current progress became durable. */
   flushed(): void;
   whole(): void;
-  /** This snapshot cannot become a state: discard it. */
+  /** Called if the snapshot is unusable and must be discarded. */
   failed(text: string): void;
 }
 
 /**
- * Read back for each byte that is written: more than one, since after a restart all is to be read once
- * more. So all is done at the speed at which the sender sends, and little is left at the end.
+ * The bytes read back per byte written. It exceeds 1 because a restart begins the verification
+ * again, which must then catch up with the transfer.
  */
 const READ_BACK_FACTOR = 1.25;
 
@@ -49,18 +50,18 @@ export class Receiving {
   readonly #options: ReceivingOptions;
   readonly #events: ReceivingEvents;
   readonly #queue: BoundedQueue<SnapshotChunkFrame>;
-  /** As in the engine's progress row. */
+  /** The contents of the engine's progress row. */
   #kept: Progress;
   #parser: RowParser;
   #stage: Stage = 'filling';
-  /** A batch, flush or scan is in flight. */
+  /** Whether a batch, flush or scan is in flight. */
   #busy = false;
   #expected: number;
   #consumed: number;
   #end: SnapshotEndFrame | null = null;
   #unflushedBytes = 0;
   readonly #readBack: ReadBack;
-  /** The next chunk waits until so many bytes were read back, if there are as many. */
+  /** The next chunk waits until this many bytes were read back, or no flushed rows remain. */
   #readBackTo = 0;
   /** Called once nothing is in flight or queued. */
   #waiting: (() => void)[] = [];
@@ -90,7 +91,7 @@ export class Receiving {
     return this.#kept.meta;
   }
 
-  /** As of the last batch: chunks from `next` on are not in the state yet. */
+  /** The progress as of the last batch. */
   get kept(): Progress {
     return this.#kept;
   }
@@ -99,7 +100,7 @@ export class Receiving {
     return this.#stage;
   }
 
-  /** Chunks before it are written, or held if they end inside a row. */
+  /** Earlier chunks are written, or buffered if they end inside a row. */
   get next(): number {
     return this.#consumed;
   }
@@ -108,7 +109,7 @@ export class Receiving {
     return this.#stage === 'filling' ? this.#options.creditChunks : 0;
   }
 
-  /** A new connection: once nothing is in flight, back to where the stream can be taken up. */
+  /** For a new connection: waits until idle, and rewinds to the last resumable position. */
   rewind(done: () => void): void {
     this.#whenIdle(() => {
       if (this.#stage === 'filling') {
@@ -122,8 +123,8 @@ export class Receiving {
   }
 
   /**
-   * Answers what is wrong with the chunk: then it was not taken, and the connection is of no use. Its
-   * checksum was compared where the frame was decoded.
+   * Queues a chunk, or returns an error message, after which the connection must be closed. The
+   * frame decoder has already verified the checksum.
    */
   chunk(frame: SnapshotChunkFrame): string | null {
     if (this.#stage !== 'filling' || this.#end !== null)
@@ -147,7 +148,7 @@ export class Receiving {
     return null;
   }
 
-  /** Takes nothing more; `done` once nothing is in flight. */
+  /** Stops accepting chunks, and calls `done` once nothing is in flight. */
   retire(done: () => void): void {
     this.#stage = 'over';
     this.#queue.clear();
@@ -159,7 +160,7 @@ export class Receiving {
     this.#work();
   }
 
-  /** Does the next thing, if none is in flight. */
+  /** Starts the next operation if none is in flight. */
   #work(): void {
     if (this.#busy) return;
     if (this.#stage === 'filling') {
@@ -248,7 +249,7 @@ export class Receiving {
     });
   }
 
-  /** From here on the state is one like any other. */
+  /** Deletes the progress row, which marks the state as complete. */
   #seal(): void {
     const { engine } = this.state;
     this.#run(
@@ -265,7 +266,9 @@ export class Receiving {
     );
   }
 
-  /** One operation of the engine; `then` only if it succeeded and nobody retired us meanwhile. */
+  /**
+   * Runs one engine operation, and calls `then` if it succeeded and this snapshot was not retired.
+   */
   #run(start: (done: (failure: DiskFailure | null) => void) => void, then: () => void): void {
     assert(!this.#busy, 'one operation in flight');
     this.#busy = true;

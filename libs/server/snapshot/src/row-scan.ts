@@ -3,27 +3,27 @@ import { assert } from '@conclave/base';
 import { SCAN_ROWS_FIRST, keyBehind, nextScanRows } from './row-stream.js';
 
 /**
- * The rows of [lo, hi) of an engine snapshot, one after the other. They are read in slices of about
- * `sliceBytes`, one in flight: while the rows of one are used, the next are read.
+ * Iterates over the rows [lo, hi) of an engine snapshot. It reads slices of about `sliceBytes`, one
+ * slice ahead of the consumer.
  */
 export class RowScan {
   readonly #snapshot: EngineSnapshot;
   readonly #hi: Uint8Array | null;
   readonly #sliceBytes: number;
-  /** Called when rows came after `peek` answered `wait`. */
+  /** Called when rows arrive after `peek` returned `wait`. */
   readonly #onRows: (failure: DiskFailure | null) => void;
   #rows: readonly EngineRow[] = [];
   #at = 0;
   #from: Uint8Array;
   #sliceRows = SCAN_ROWS_FIRST;
   #scanning = false;
-  /** `peek` answered `wait`, and the rows have not come since. */
+  /** Whether `peek` returned `wait` and no rows have arrived since. */
   #waiting = false;
-  /** The slice behind `#rows`, once it was read. */
+  /** The slice after `#rows`, once it has been read. */
   #ahead: readonly EngineRow[] | null = null;
-  /** No rows behind those that were read. */
+  /** Whether all rows have been read. */
   #exhausted = false;
-  /** Set by `close`: what to call once no scan is in flight. */
+  /** Set by `close`. Called once no scan is in flight. */
   #onIdle: (() => void) | null = null;
 
   constructor(
@@ -40,7 +40,7 @@ export class RowScan {
     this.#onRows = onRows;
   }
 
-  /** The next row, which stays the next until `skip`. */
+  /** Returns the next row without consuming it. */
   peek(): EngineRow | 'wait' | 'end' {
     for (;;) {
       const row = this.#rows[this.#at];
@@ -60,7 +60,7 @@ export class RowScan {
     this.#at++;
   }
 
-  /** No more rows. `idle` is called once no scan is in flight: then the snapshot may be released. */
+  /** Stops reading. `idle` is called once no scan is in flight and the snapshot may be released. */
   close(idle: () => void): void {
     assert(this.#onIdle === null, 'a scan is closed once');
     this.#onIdle = idle;

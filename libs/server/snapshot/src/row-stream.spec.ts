@@ -12,7 +12,7 @@ function row(key: string, length: number): EngineRow {
   return { key: Uint8Array.from(Buffer.from(key)), value: new Uint8Array(length).fill(7) };
 }
 
-test('rows come out as they went in, wherever the stream is cut', () => {
+test('round-trips rows wherever the stream is split', () => {
   const random = new Random(Number(process.env['SEED'] ?? 20_260_831));
   for (let round = 0; round < 200; round++) {
     const rows = Array.from({ length: random.below(8) }, (_, i) =>
@@ -47,12 +47,12 @@ test.each([
   ['invalid length', Uint8Array.of(0x81, 0x00)],
   ['exceeds the maximum size', encode([row('a', 2_000)])],
   ['exceeds the maximum size', Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0x0f)],
-])('%s is refused', (text, bytes) => {
+])('reports the error: %s', (text, bytes) => {
   const parsed = new RowParser(STREAM_START, 1_000).push(bytes);
   expect(parsed).toEqual({ ok: false, text: `snapshot row: ${text}` });
 });
 
-test('any bytes are rows or are refused, and never throw', () => {
+test('never throws on arbitrary input', () => {
   const random = new Random(Number(process.env['SEED'] ?? 20_260_832));
   const good = encode([row('a', 30), row('b', 300), row('c', 0)]);
   for (let round = 0; round < 5_000; round++) {

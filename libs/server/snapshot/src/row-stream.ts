@@ -9,12 +9,12 @@ import {
 import { putNumber, sizeOfNumber } from '@conclave/wire';
 
 /**
- * The rows of a state as one stream of bytes: for each row, in ascending order of keys, the length of
- * the key, the key, the length of the value, the value (lengths as varints). Chunks are pieces of this
- * stream, so its checksum says nothing about where it was cut.
+ * The rows of a state as a byte stream. Each row, in key order, is encoded as the key length, the
+ * key, the value length and the value, with varint lengths. The stream's checksum does not depend
+ * on how it is split into chunks.
  *
- * Invariant of `StreamPosition`: `rows` rows of `bytes` bytes were complete, the last one with key
- * `lastKey`, and `crc` is the CRC-32C of those bytes.
+ * A `StreamPosition` follows `rows` complete rows of `bytes` bytes, whose CRC-32C is `crc` and
+ * whose last key is `lastKey`.
  */
 export interface StreamPosition {
   readonly rows: number;
@@ -38,7 +38,7 @@ export function sizeOfRow({ key, value }: EngineRow): number {
   return sizeOfNumber(key.length) + key.length + sizeOfNumber(value.length) + value.length;
 }
 
-/** Writes a row into `out` at `at`; answers the end offset. */
+/** Writes a row into `out` at `at`, and returns the end offset. */
 export function writeRow({ key, value }: EngineRow, out: Uint8Array, at: number): number {
   let end = putNumber(key.length, out, at);
   out.set(key, end);
@@ -50,12 +50,14 @@ export function writeRow({ key, value }: EngineRow, out: Uint8Array, at: number)
 export const SCAN_ROWS_FIRST = 16;
 
 /**
- * Bounds the memory of the one scan that aims at small rows and meets large ones: 256 rows of 100 KiB are
- * 26 MB. The engine reads a snapshot in order without beginning anew, so larger pieces gain no more.
+ * Bounds the memory of a scan that expects small rows but finds large ones: 256 rows of 100 KiB are
+ * 26 MB. The engine reuses its iterator for sequential scans, so larger scans are no faster.
  */
 const SCAN_ROWS_MAX = 256;
 
-/** How many rows to ask for after a scan of `limit` that gave `rows`, to get about `bytes`. */
+/**
+ * Returns the next scan's row limit for about `bytes`, given the last scan's `limit` and `rows`.
+ */
 export function nextScanRows(rows: readonly EngineRow[], limit: number, bytes: number): number {
   let got = 0;
   for (const row of rows) got += sizeOfRow(row);
@@ -63,7 +65,7 @@ export function nextScanRows(rows: readonly EngineRow[], limit: number, bytes: n
   return Math.max(1, Math.min(fitting, 4 * limit, SCAN_ROWS_MAX));
 }
 
-/** The next key there can be behind the last of `rows`. */
+/** Returns the smallest key that is greater than the row's key. */
 export function keyBehind({ key }: EngineRow): Uint8Array {
   const next = new Uint8Array(key.length + 1);
   next.set(key);
@@ -75,36 +77,38 @@ export type ParsedRows =
   | { readonly ok: false; readonly text: string };
 
 /**
- * Reads rows out of chunks. A row that goes beyond its chunk is held until the rest comes.
+ * Parses rows from chunks, and buffers a row that continues in the next chunk.
  *
- * Invariant: `#held` is the beginning of one row that is not complete, or empty.
+ * Invariant: `#partial` is empty or the start of one incomplete row.
  */
 export class RowParser {
   readonly #rowBytesMax: number;
   #position: StreamPosition;
   #held: Uint8Array = EMPTY_BYTES;
-  /** Where `#row` and `#length` stopped reading. */
+  /** The read position of `#row` and `#length`. */
   #at = 0;
 
-  /** A row that takes more than `rowBytesMax` in the stream is refused. */
+  /** Rows whose encoded size exceeds `rowBytesMax` are rejected. */
   constructor(from: StreamPosition, rowBytesMax: number) {
     this.#position = from;
     this.#rowBytesMax = rowBytesMax;
   }
 
-  /** After the last complete row. */
+  /** The position after the last complete row. */
   get position(): StreamPosition {
     return this.#position;
   }
 
-  /** No row is cut here: the stream can be taken up again from `position`. */
+  /**
+   * Whether the input so far ends at a row boundary, so that the stream can resume from `position`.
+   */
   get whole(): boolean {
     return this.#held.length === 0;
   }
 
   /**
-   * The rows that `data` completes, as views; `crc` is its CRC-32C, if that is known. After a refusal the
-   * parser is of no more use.
+   * Returns the rows that `data` completes, as views. `crc` is the CRC-32C of `data`, if known. The
+   * parser cannot be used after an error.
    */
   push(data: Uint8Array, crc: number | null = null): ParsedRows {
     const bytes = this.whole ? data : concatBytes([this.#held, data]);
@@ -123,7 +127,7 @@ export class RowParser {
       rows.push(row);
       end = this.#at;
     }
-    // Copies: a view would keep the whole chunk.
+    // Copy, because a view would retain the whole chunk.
     this.#held = end === bytes.length ? EMPTY_BYTES : bytes.slice(end);
     if (lastKey !== null && rows.length > 0) {
       this.#position = {
@@ -139,7 +143,7 @@ export class RowParser {
     return { ok: true, rows };
   }
 
-  /** The row at `#at`, which moves behind it; null: it needs more bytes; a text: it is no row. */
+  /** Consumes the row at `#at`. Returns null if it is incomplete, or an error message. */
   #row(bytes: Uint8Array): EngineRow | null | string {
     const start = this.#at;
     const keyLength = this.#length(bytes);
@@ -159,7 +163,7 @@ export class RowParser {
     return { key: bytes.subarray(key, key + keyLength), value: bytes.subarray(value, this.#at) };
   }
 
-  /** A varint at `#at`, which moves behind it; null: it needs more bytes; -1: none of ours. */
+  /** Consumes the varint at `#at`. Returns null if it is incomplete, or -1 if it is invalid. */
   #length(bytes: Uint8Array): number | null {
     let length = 0;
     let factor = 1;

@@ -5,18 +5,19 @@ import type { KeptSnapshot } from './kept-snapshots.js';
 import { type OutgoingEvents, type OutgoingStream, type Pace, SNAPSHOT_FORMAT } from './types.js';
 
 /**
- * One attempt to send a kept snapshot over one connection.
+ * One attempt to send a snapshot over one connection.
  *
- *     offered --ack(next, credit)--> streaming --all sent--> ended --ack(received)--> over
+ *   offered --ack(next, credit)--> streaming --all sent--> ended --ack(received)--> over
  *
- * Back-pressure three times: chunks are sent only below `ack.next + ack.credit`, only while the
- * connection takes them, and not before `pace` says so. The receiver says where to begin; what it says later never goes back.
+ * There are three kinds of backpressure: the receiver's credit (`ack.next + ack.credit`), the
+ * connection's buffer and the throttle. The receiver chooses the first chunk, and its later
+ * acknowledgements must not go backwards.
  */
 export type SendingOutcome =
   | { readonly type: 'delivered'; readonly meta: SnapshotMeta }
-  /** The receiver does not want it: this snapshot is of no use to it. */
+  /** The receiver rejected this snapshot, so it must not be retried. */
   | { readonly type: 'refused'; readonly text: string }
-  /** The connection failed or fell silent: another one can take the stream up again. */
+  /** The connection failed or timed out. Another connection can resume the stream. */
   | { readonly type: 'broken'; readonly text: string };
 
 export interface SendingOptions {
@@ -35,11 +36,13 @@ export class Sending implements OutgoingEvents {
   #state: State = 'connecting';
   #stream: OutgoingStream | null = null;
   #source: ChunkSource | null = null;
-  /** The first chunk the receiver has not got, and the first it has no credit for. */
+  /**
+   * The first chunk that the receiver lacks, and the first one for which it has given no credit.
+   */
   #next = 0;
   #limit = 0;
   #blocked = false;
-  /** `pace` did not let us go on yet. */
+  /** Whether the throttle has yet to resume this attempt. */
   #pausing = false;
   #silentTicks = 0;
 
@@ -105,7 +108,7 @@ export class Sending implements OutgoingEvents {
     this.#break(reason);
   }
 
-  /** It may have had everything before this connection. */
+  /** The receiver may already have had the whole snapshot before this connection. */
   #received(): void {
     const { index, term, confState } = this.kept.head;
     this.#over({ type: 'delivered', meta: { index, term, confState } });
@@ -181,7 +184,7 @@ export class Sending implements OutgoingEvents {
 
   #send(frame: Parameters<OutgoingStream['send']>[0]): void {
     if (this.#stream === null) return;
-    // Blocked before the call, so that a `drained` from inside it is not lost.
+    // Set the flag first, so that a synchronous `drained` is not lost.
     this.#blocked = true;
     if (this.#stream.send(frame)) this.#blocked = false;
   }
@@ -196,7 +199,7 @@ export class Sending implements OutgoingEvents {
     const stream = this.#stream;
     this.#stream = null;
     stream?.close(outcome.type === 'delivered' ? 'delivered' : outcome.text);
-    // Whoever hears of the end may release the snapshot.
+    // The callback may release the snapshot, so wait for any scan in flight.
     if (this.#source === null) this.#done(outcome);
     else this.#source.close(() => this.#done(outcome));
   }

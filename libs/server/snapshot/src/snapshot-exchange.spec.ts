@@ -4,7 +4,7 @@ import type { SnapshotMeta } from '@conclave/wire';
 import { type OutgoingEvents, type OutgoingStream, SnapshotExchange } from './index.js';
 import { meta, readHead } from './testing/head.js';
 
-/** One member that sends and one that receives, over data directories in memory. */
+/** A sending and a receiving member with in-memory data directories. */
 class MemberPair {
   readonly turns = new TaskQueue();
   readonly random = new Random(Number(process.env['SEED'] ?? 5));
@@ -13,7 +13,7 @@ class MemberPair {
   applied = 0;
   readonly sender = this.#exchange(this.from);
   receiver = this.#exchange(this.to);
-  /** Of the frames sent: the connection breaks before this one. */
+  /** The connection breaks before the frame with this number. */
   cutAt = Number.POSITIVE_INFINITY;
   #sent = 0;
 
@@ -104,7 +104,7 @@ class MemberPair {
     this.turns.run();
   }
 
-  /** Sends until it ends, however. */
+  /** Sends a snapshot, and returns when the transfer ends. */
   send(): SnapshotMeta | null {
     let result: SnapshotMeta | null = null;
     this.sender.send(2n, (meta) => (result = meta));
@@ -112,7 +112,7 @@ class MemberPair {
     return result;
   }
 
-  /** The receiving process dies and starts again. */
+  /** Crashes and restarts the receiver. */
   restart(): void {
     this.to.crash(this.random);
     this.to.openState(this.to.current.stateNumber, () => {});
@@ -128,7 +128,7 @@ class MemberPair {
   }
 }
 
-test('states get numbers one above the other, and what is not taken is closed and removed', () => {
+test('numbers states consecutively, and removes those that are not taken', () => {
   const pair = new MemberPair();
   for (const index of [10, 20, 30]) {
     pair.fill(index);
@@ -140,7 +140,7 @@ test('states get numbers one above the other, and what is not taken is closed an
   expect(pair.to.isOpen(4)).toBe(true);
 });
 
-test('a half received state is gone on with after a restart, in the same directory', () => {
+test('resumes a partial state in the same directory after a restart', () => {
   const pair = new MemberPair();
   pair.fill(10);
   pair.cutAt = 9;
@@ -153,7 +153,7 @@ test('a half received state is gone on with after a restart, in the same directo
   expect([pair.receiver.take(meta(10))?.stateNumber, pair.to.numbers]).toEqual([2, [1, 2]]);
 });
 
-test('a half received state that this member is past is removed, and its number not used again', () => {
+test('removes an obsolete partial state and does not reuse its number', () => {
   const pair = new MemberPair();
   pair.fill(10);
   pair.cutAt = 9;
@@ -164,13 +164,13 @@ test('a half received state that this member is past is removed, and its number 
   expect(pair.to.numbers).toEqual([1]);
   pair.cutAt = Number.POSITIVE_INFINITY;
   pair.fill(20);
-  // The kept one is refused and forgotten; the next is of now.
+  // The retained snapshot is rejected and dropped, so the next attempt takes a new one.
   expect(pair.send()).toBeNull();
   expect(pair.send()).toEqual(meta(20));
   expect(pair.to.numbers).toEqual([1, 3]);
 });
 
-test('a half received state that does not open is removed, and the start goes on', () => {
+test('removes a partial state that cannot be opened, and still starts', () => {
   const pair = new MemberPair();
   pair.fill(10);
   pair.cutAt = 9;
@@ -183,7 +183,7 @@ test('a half received state that does not open is removed, and the start goes on
   expect(pair.to.numbers).toEqual([1]);
 });
 
-test('another snapshot than the one half received starts over in a state of its own', () => {
+test('receives a different snapshot into a new state', () => {
   const pair = new MemberPair();
   pair.fill(10);
   pair.cutAt = 9;
@@ -197,7 +197,7 @@ test('another snapshot than the one half received starts over in a state of its 
   expect(pair.to.numbers).toEqual([1, 3]);
 });
 
-test('the end of the process leaves what was being received, closed, and waits for its reads', () => {
+test('closes and retains a partial state at shutdown, and waits for reads', () => {
   const pair = new MemberPair();
   pair.fill(10);
   pair.sender.send(2n, () => {});

@@ -14,15 +14,15 @@ import {
 import { type IncomingEvents, type IncomingStream, NO_PACE, type ReceivedState } from './types.js';
 
 /**
- * Snapshots of one member in both directions, over its data directory: the sender, the receiver, and the
- * `state-<n>` directories that are received into.
+ * A member's snapshot transfers in both directions: the sender, the receiver, and the `state-<n>`
+ * directories for incoming snapshots.
  *
- * A half received state outlives the process: found at the start (`DataDirectory.halfReceived`), it is
- * offered to the receiver, and removed if it is of no use. A stop leaves it; everything else that is
- * not taken is closed and removed.
+ * A partially received state survives a shutdown or crash. At startup, it is passed to the
+ * receiver, or removed if it is unusable. Any other state that is not installed is closed and
+ * removed.
  *
- * Invariant: a state's number is above that of every state there is or was in this process, so a
- * number never means two states, however slowly old ones are removed.
+ * Invariant: state numbers only increase within a process, so a number never refers to two states,
+ * however slowly old ones are removed.
  */
 export interface SnapshotExchangeOptions {
   readonly sender: SnapshotSenderOptions;
@@ -34,10 +34,10 @@ export interface SnapshotExchangePorts extends Pick<
   'readHead' | 'open' | 'pace' | 'random' | 'probe'
 > {
   readonly directory: DataDirectory;
-  /** In use by the member now; another one after an install. */
+  /** The member's current engine. Installing a snapshot replaces it. */
   engine(): Engine;
   appliedIndex(): Index;
-  /** A snapshot below this index no longer meets the log. */
+  /** The log cannot continue a snapshot below this index. */
   cutIndex(): Index;
 }
 
@@ -46,9 +46,9 @@ export class SnapshotExchange {
   readonly #sender: SnapshotSender;
   readonly #receiver: SnapshotReceiver;
   #stateNumber: number;
-  /** Set by `close`: states are left where they are. */
+  /** Set by `close`. From then on, states are closed but not removed. */
   #closing = false;
-  /** States being closed; who waits for none. */
+  /** The number of states being closed, and the callback that waits for them. */
   #disposing = 0;
   #whenDisposed: (() => void) | null = null;
 
@@ -78,8 +78,9 @@ export class SnapshotExchange {
   }
 
   /**
-   * Once, before any connection is accepted: goes on with what the last process left half received, or
-   * removes it. `done` in any case; a state that does not even open is no reason not to start.
+   * Resumes or removes a partially received state from the last run. Call this once, before
+   * accepting connections. `done` is always called, because an unreadable state must not prevent
+   * startup.
    */
   resume(done: () => void): void {
     const { directory, probe } = this.#ports;
@@ -105,7 +106,7 @@ export class SnapshotExchange {
     this.#sender.send(to, done);
   }
 
-  /** See `SnapshotSender.heldIndex`. */
+  /** See `SnapshotSender.retainedIndex`. */
   get heldIndex(): Index | null {
     return this.#sender.heldIndex;
   }
@@ -125,7 +126,7 @@ export class SnapshotExchange {
     this.#sender.close(released);
   }
 
-  /** A member will offer its state on a new connection. */
+  /** Accepts a connection on which a member will offer a snapshot. */
   accept(from: bigint, stream: IncomingStream): IncomingEvents {
     return this.#receiver.accept(from, stream);
   }
@@ -136,13 +137,13 @@ export class SnapshotExchange {
   }
 
   /**
-   * The process stops: ends both directions. `done` once nothing of the member's engine is held and
-   * what was being received is closed; it stays where it is, for the next start to go on with.
+   * Ends all transfers for a shutdown. Calls `done` once the member's engine is released and any
+   * incoming state is closed. That state stays on disk for the next start.
    */
   close(done: () => void): void {
     assert(!this.#closing, 'snapshots are closed once');
     this.#closing = true;
-    // The receiver may still be in the middle of a batch: its state comes to `#discard` later.
+    // The receiver may have a batch in flight, in which case it calls `#discard` later.
     this.#disposing++;
     this.#receiver.close(() => this.#disposed());
     this.#sender.close(() => {

@@ -14,23 +14,24 @@ import {
 import { sameMeta } from './read-back.js';
 
 /**
- * Receives snapshots of other members, one at a time, each into an empty state of its own.
+ * Receives snapshots from other members, one at a time, each into its own empty state.
  *
- * A stream that breaks can be taken up by another connection with the same snapshot, also after a restart
- * (`resume`). A newer snapshot takes the place of an older one; an older one is refused while the newer is
- * coming. A whole one waits for `take`.
+ * An interrupted transfer can resume on another connection, even after a restart (`resume`). A
+ * newer snapshot replaces an older one, and an older one is rejected while a newer one is arriving.
+ * A complete snapshot waits for `take`.
  *
- * Invariants: at most one of `#receiving` and `#whole`; `#stream` belongs to `#receiving`; every
- * state handed in by `fresh` or `resume` leaves by `take` or `discard`, with nothing in flight.
+ * Invariants: at most one of `#incoming` and `#complete` is set, and `#stream` belongs to
+ * `#incoming`. Every state from `fresh` or `resume` ends in `take` or `discard`, with nothing in
+ * flight.
  */
 export interface SnapshotReceiverOptions {
   readonly clusterId: bigint;
-  /** The highest feature number this program knows. */
+  /** The highest feature number that this build supports. */
   readonly feature: number;
   readonly rowBytesMax: number;
   readonly creditChunks: number;
   readonly flushBytes: number;
-  /** How long a broken or a whole snapshot waits before it is discarded. */
+  /** How long an interrupted or complete snapshot is retained before it is discarded. */
   readonly keptTicks: number;
 }
 
@@ -39,7 +40,7 @@ export interface SnapshotReceiverPorts {
   /** Closes the engine and removes its directory. */
   discard(state: ReceivedState): void;
   readonly readHead: ReadHead;
-  /** Why a snapshot that stands there is not wanted; null: it is. */
+  /** Returns why a snapshot with this metadata is not needed, or null if it is. */
   judge(meta: SnapshotMeta): string | null;
   readonly probe: Probe;
 }
@@ -53,9 +54,9 @@ export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions;
   readonly #ports: SnapshotReceiverPorts;
   #receiving: Receiving | null = null;
-  /** The connection that fills `#receiving`. */
+  /** The connection that `#incoming` is arriving on. */
   #stream: IncomingStream | null = null;
-  /** An offer that waits for an empty state. */
+  /** An offer that waits for an empty state to be created. */
   #offer: Offer | null = null;
   #preparing = false;
   #whole: { readonly meta: SnapshotMeta; readonly state: ReceivedState } | null = null;
@@ -68,7 +69,7 @@ export class SnapshotReceiver {
     this.#ports = ports;
   }
 
-  /** A state that a stopped process left half filled. False: of no use, and not taken over. */
+  /** Adopts a partial state from an earlier run. If it is unusable, the caller still owns it. */
   resume(state: ReceivedState, done: (taken: boolean) => void): void {
     readProgress(state.engine, (progress) => {
       const usable =
@@ -85,7 +86,9 @@ export class SnapshotReceiver {
     });
   }
 
-  /** The verified state that stands exactly there, out of our hands; null: there is none. */
+  /**
+   * Transfers ownership of the verified state that matches `meta`. Returns null if there is none.
+   */
   take(meta: SnapshotMeta): ReceivedState | null {
     const whole = this.#whole;
     if (whole === null || !sameMeta(whole.meta, meta)) return null;
@@ -93,7 +96,7 @@ export class SnapshotReceiver {
     return whole.state;
   }
 
-  /** A connection on which a member will offer a snapshot. */
+  /** Accepts a connection on which a member will offer a snapshot. */
   accept(from: bigint, stream: IncomingStream): IncomingEvents {
     let begun = false;
     return {
@@ -116,7 +119,7 @@ export class SnapshotReceiver {
     const receiving = this.#receiving;
     if (receiving !== null && this.#stream !== null) {
       this.#idleTicks = 0;
-      // Reading back takes its time: the sender must not take us for dead.
+      // Verification can be slow, so keep the sender from timing out.
       if (receiving.stage === 'finishing') this.#ack(this.#stream, receiving, 'receiving');
       return;
     }
@@ -127,7 +130,7 @@ export class SnapshotReceiver {
     this.#abandon();
   }
 
-  /** Ends everything; states go to `discard`. `done` once nothing of them is in use here. */
+  /** Ends the transfer and discards all states. Calls `done` once none is in use. */
   close(done: () => void = () => {}): void {
     const stream = this.#stream;
     this.#offer = null;
@@ -171,7 +174,7 @@ export class SnapshotReceiver {
     return null;
   }
 
-  /** Only what somebody is sending now counts. */
+  /** An interrupted transfer does not count. */
   #isBusyWithNewer(meta: SnapshotMeta): boolean {
     if (this.#offer !== null && meta.index <= this.#offer.frame.meta.index) return true;
     return (
@@ -181,7 +184,7 @@ export class SnapshotReceiver {
     );
   }
 
-  /** The snapshot under way goes on over another connection. */
+  /** Resumes the current snapshot on another connection. */
   #takeUp(receiving: Receiving, stream: IncomingStream): void {
     const older = this.#stream;
     this.#stream = stream;
@@ -194,7 +197,7 @@ export class SnapshotReceiver {
     });
   }
 
-  /** Makes room, then an empty state for the offer that waits by then. */
+  /** Discards the previous states, and then creates an empty one for the latest offer. */
   #prepare(): void {
     if (this.#preparing) return;
     this.#preparing = true;
@@ -241,7 +244,7 @@ export class SnapshotReceiver {
     return receiving;
   }
 
-  /** What would not be sent again if this process died now. */
+  /** Logs a message with the progress from which the transfer would resume. */
   #log(message: string, receiving: Receiving): void {
     const { meta, next, position } = receiving.kept;
     const fields = { index: meta.index, chunks: next, rows: position.rows, bytes: position.bytes };
@@ -265,7 +268,7 @@ export class SnapshotReceiver {
     if (stream !== null) this.#answer(stream, receiving.id, 'refused', 0, 0, text);
   }
 
-  /** Lets go of what is being received and of what is whole. */
+  /** Discards the incoming and the complete state. */
   #abandon(done: () => void = () => {}): void {
     const { discard } = this.#ports;
     const whole = this.#whole;
@@ -303,7 +306,7 @@ export class SnapshotReceiver {
     if (this.#offer?.stream === stream) this.#offer = null;
   }
 
-  /** The connection is of no use; what came over it is kept. */
+  /** Closes the connection, but retains the data that it delivered. */
   #drop(stream: IncomingStream, reason: string): void {
     this.#ports.probe.log('warn', 'closed snapshot stream', { error: reason });
     this.#closed(stream);

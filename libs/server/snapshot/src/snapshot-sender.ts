@@ -18,37 +18,38 @@ import {
 } from './types.js';
 
 /**
- * Sends this member's state to others: takes a snapshot of the engine, streams it, and takes a broken
- * stream up again from the same snapshot on the next connection.
+ * Sends this member's state to other members. It takes a snapshot of the engine, streams it, and
+ * resumes an interrupted stream from the same snapshot on a new connection.
  *
- * One sending a target. It ends as delivered once the receiver has the whole state verified.
+ * There is at most one transfer per member. It succeeds once the receiver has verified the whole
+ * state.
  */
 export interface SnapshotSenderOptions {
   readonly clusterId: bigint;
   /** At most 1 MiB. */
   readonly chunkBytes: number;
-  /** Snapshots held at a time, in use or not. */
+  /** Maximum engine snapshots, whether in use or idle. */
   readonly keptMax: number;
-  /** How long one that nobody uses is kept. */
+  /** How long an idle snapshot is retained. */
   readonly keptTicks: number;
-  /** A stream without an answer for so long is given up. */
+  /** An attempt fails if there is no acknowledgement for this long. */
   readonly silenceTicksMax: number;
-  /** Connections tried for one sending, the first included. */
+  /** Maximum connections per transfer, including the first. */
   readonly attemptsMax: number;
-  /** Between two of them. */
+  /** The delay between two attempts. */
   readonly retryTicks: number;
 }
 
 export interface SnapshotSenderPorts {
   snapshot(): EngineSnapshot;
   readonly readHead: ReadHead;
-  /** A snapshot below this index no longer meets the log. */
+  /** The log cannot continue a snapshot below this index. */
   indexMin(): Index;
-  /** Opens a connection; `events` are called later, never from inside. */
+  /** Opens a connection. `events` must not be called synchronously. */
   open(to: bigint, events: OutgoingEvents): OutgoingStream;
-  /** Of all sendings; without one: as fast as it goes. */
+  /** Shared by all transfers. Unthrottled by default. */
   readonly pace?: Pace;
-  /** For snapshot ids. */
+  /** Generates snapshot IDs. */
   readonly random: Random;
   readonly probe: Probe;
 }
@@ -57,7 +58,7 @@ interface Delivery {
   readonly to: bigint;
   readonly done: (meta: SnapshotMeta | null) => void;
   attempts: number;
-  /** Null: waiting for the next attempt, or for a head to be read. */
+  /** Null between attempts, and while the snapshot's header is being read. */
   sending: Sending | null;
   waitTicks: number;
   cancelled: boolean;
@@ -78,22 +79,22 @@ export class SnapshotSender {
     this.#kept = new KeptSnapshots(options, ports.readHead, ports.random);
   }
 
-  /** Snapshots of the engine held now. */
+  /** The number of engine snapshots that are held. */
   get held(): number {
     return this.#kept.size;
   }
 
   /**
-   * Entries behind this index will be needed by members that are getting a snapshot, or may go on with one:
-   * cut, they would send them into the next snapshot, and so on for ever. 0: all of them; null: none.
+   * The log must retain the entries after this index. Otherwise a member that installs one of these
+   * snapshots would immediately need another. 0 means all entries, and null means none.
    */
   get heldIndex(): Index | null {
     return this.#kept.indexMin;
   }
 
   /**
-   * `done(meta)` once the member has the state; null if it did not come to that, at once if one is on
-   * its way to that member already.
+   * Calls `done(meta)` once the member has the state, or `done(null)` on failure. Fails immediately
+   * if a transfer to that member is already in progress.
    */
   send(to: bigint, done: (meta: SnapshotMeta | null) => void): void {
     if (this.#deliveries.has(to)) {
@@ -114,9 +115,9 @@ export class SnapshotSender {
   }
 
   /**
-   * Ends every sending, with null: the process stops, or another engine takes the place of this one.
-   * `released` is called once nothing of this engine is held, so that it may be closed. What is sent
-   * afterwards is of the other engine, and not waited for.
+   * Fails all transfers, for a shutdown or because the engine is being replaced. Calls `released`
+   * once this engine may be closed. Later transfers use the next engine, and do not delay
+   * `released`.
    */
   close(released: () => void = () => {}): void {
     for (const delivery of [...this.#deliveries.values()]) {

@@ -26,12 +26,12 @@ import {
 import { meta, readHead } from './testing/head.js';
 
 type DataFrame = SnapshotBeginFrame | SnapshotChunkFrame | SnapshotEndFrame;
-/** What becomes of a frame: itself, another, several, none, or the end of the connection. */
+/** Returns the frames to deliver in place of `frame`, or 'cut' to break the connection. */
 type Hook = (frame: DataFrame, sent: number) => readonly DataFrame[] | 'cut';
 
 /**
- * Both ends over a loopback that encodes every frame, with a hook that may change, drop or cut; engines in
- * memory that lose on a crash what was not flushed.
+ * A sender and a receiver over a loopback that encodes every frame and can inject faults. Their
+ * in-memory engines lose unflushed data in a crash.
  */
 class Loopback {
   readonly turns = new TaskQueue();
@@ -41,7 +41,7 @@ class Loopback {
   readonly sender: SnapshotSender;
   hook: Hook = (frame) => [frame];
   ackHook: (frame: SnapshotAckFrame) => boolean = () => true;
-  /** Ends the last connection; what was on its way is lost. */
+  /** Breaks the last connection and drops its frames in flight. */
   cut: () => void = () => {};
   sent = 0;
   connections = 0;
@@ -153,7 +153,7 @@ class Loopback {
       else if (frame.type === 'snapshot-chunk') incoming.chunk(frame);
       else if (frame.type === 'snapshot-end') incoming.end(frame);
     };
-    // As `link` does: what the decoder refuses ends the connection.
+    // As in `peer-links`, a decoding error closes the connection.
     const arrive = (bytes: Uint8Array): void => {
       try {
         deliver(one(bytes));
@@ -175,7 +175,7 @@ class Loopback {
             turns.yieldTo(() => open && arrive(bytes));
           }
         }
-        // Now and then the connection is behind.
+        // Apply backpressure at random.
         if (!this.random.chance(0.3)) return true;
         turns.yieldTo(() => events.drained());
         return false;
@@ -184,7 +184,7 @@ class Loopback {
     };
   }
 
-  /** Runs turns and ticks until the sending ends or `ticks` have passed. */
+  /** Runs tasks and ticks until the transfer ends or `ticks` have passed. */
   send(ticks = 200): SnapshotMeta | null | undefined {
     let result: SnapshotMeta | null | undefined;
     this.sender.send(2n, (m) => (result = m));
@@ -199,7 +199,7 @@ class Loopback {
     this.turns.run();
   }
 
-  /** The received state has all rows of `source` and no other; hands it over. */
+  /** Takes the received state, and expects it to equal `source`. */
   expectReceived(index: number): void {
     const state = this.receiver.take(meta(index));
     expect(state).not.toBeNull();
@@ -216,8 +216,8 @@ function dump(engine: MemoryEngine): string[] {
   return engine.dump().map((r) => `${Buffer.from(r.key)}=${Buffer.from(r.value).toString('hex')}`);
 }
 
-describe('a whole stream', () => {
-  test('brings every row, verified, and leaves nothing behind', () => {
+describe('an uninterrupted transfer', () => {
+  test('delivers every row and releases all resources', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     expect(loopback.send()).toEqual(meta(10));
@@ -228,7 +228,7 @@ describe('a whole stream', () => {
     expect(loopback.discarded).toEqual([]);
   });
 
-  test('is of one moment: what is written meanwhile is not in it', () => {
+  test('excludes writes made during the transfer', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     const before = dump(loopback.source);
@@ -243,7 +243,7 @@ describe('a whole stream', () => {
     expect(dump(state?.engine as MemoryEngine)).toEqual(before);
   });
 
-  test('survives a crash right after it was reported: it is flushed, without the progress row', () => {
+  test('is durable, without the progress row, once it is reported', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     loopback.send();
@@ -260,7 +260,7 @@ describe('a whole stream', () => {
     loopback.expectReceived(10);
   });
 
-  test('goes no further than the credit allows', () => {
+  test("does not exceed the receiver's credit", () => {
     const loopback = new Loopback({}, { creditChunks: 2 });
     loopback.fill(10);
     loopback.ackHook = (frame) => frame.next === 0;
@@ -268,7 +268,7 @@ describe('a whole stream', () => {
     expect(loopback.chunks).toEqual([0, 1]);
   });
 
-  test('the sender is not taken for dead while the receiver reads a large state back', () => {
+  test('does not time out while the receiver verifies a large state', () => {
     const loopback = new Loopback({ silenceTicksMax: 3 });
     loopback.fill(10, 3_000);
     let done: SnapshotMeta | null | undefined;
@@ -286,8 +286,8 @@ describe('a whole stream', () => {
   });
 });
 
-describe('paced', () => {
-  test('no chunk is made before the pace lets it, and whoever closes does not wait for it', () => {
+describe('throttling', () => {
+  test('delays each chunk, but does not delay close', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     const held: (() => void)[] = [];
@@ -314,13 +314,13 @@ describe('paced', () => {
   });
 });
 
-describe('refused', () => {
+describe('the receiver rejects', () => {
   test.each([
     ['the snapshot belongs to a different cluster', { clusterId: 8n }],
     ['unsupported snapshot format 9; this member supports 1', { format: 9 }],
     ['the snapshot requires feature number 6, but this member supports up to 5', { feature: 6 }],
     ['this member is past it', { meta: meta(2) }],
-  ])('%s: no chunk is sent, no state made', (text, fields) => {
+  ])('an offer without creating a state: %s', (text, fields) => {
     const loopback = new Loopback();
     loopback.applied = 5;
     loopback.fill(10);
@@ -332,7 +332,7 @@ describe('refused', () => {
     ]);
   });
 
-  test('a state whose own rows say another head than announced', () => {
+  test('a state whose header differs from the announced one', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     loopback.hook = (frame) => [
@@ -346,7 +346,7 @@ describe('refused', () => {
   test.each([
     ['an early row, before it was flushed', 'v00000', 2],
     ['the last row, at the end', 'v00039', null],
-  ])('an engine that changes %s: found when it is read back', (_what, key, chunk) => {
+  ])('a state in which the engine corrupted %s', (_what, key, chunk) => {
     const loopback = new Loopback();
     loopback.fill(10);
     let changed = false;
@@ -369,7 +369,7 @@ describe('refused', () => {
   });
 });
 
-describe('bad streams: the connection is dropped, what was good is kept, the next one goes on', () => {
+describe('a transfer with invalid frames', () => {
   const once = (change: (frame: SnapshotChunkFrame) => readonly DataFrame[]): Hook => {
     let done = false;
     return (frame) => {
@@ -390,7 +390,7 @@ describe('bad streams: the connection is dropped, what was good is kept, the nex
     ['a chunk out of its turn', (f) => [{ ...f, number: 5 }]],
     ['a chunk of received a frame for a different snapshot', (f) => [{ ...f, snapshotId: 99n }]],
     ['a shortened chunk', (f) => [{ ...f, data: f.data.subarray(1) }]],
-  ])('%s', (_name, change) => {
+  ])('resumes on a new connection after %s', (_name, change) => {
     const loopback = new Loopback();
     loopback.fill(10);
     loopback.hook = once(change);
@@ -410,7 +410,7 @@ describe('bad streams: the connection is dropped, what was good is kept, the nex
         return { ...f, data, crc: crc32c(data) };
       },
     ],
-  ])('%s under a good checksum ruin the snapshot: refused as a whole', (_name, change) => {
+  ])('is rejected if a chunk has a valid checksum but %s', (_name, change) => {
     const loopback = new Loopback();
     loopback.fill(10);
     loopback.hook = once((frame) => [change(frame)]);
@@ -419,7 +419,7 @@ describe('bad streams: the connection is dropped, what was good is kept, the nex
     expect(loopback.discarded).toEqual([2]);
   });
 
-  test('an end that announces other sums', () => {
+  test('is rejected if the end frame has different totals', () => {
     for (const fields of [{ rows: 3 }, { bytes: 3 }, { crc: 3 }]) {
       const loopback = new Loopback();
       loopback.fill(10);
@@ -432,8 +432,8 @@ describe('bad streams: the connection is dropped, what was good is kept, the nex
   });
 });
 
-describe('taken up again', () => {
-  test('at every point where the connection may break, without sending all again', () => {
+describe('an interrupted transfer', () => {
+  test('resumes from any point without starting over', () => {
     const whole = new Loopback();
     whole.fill(10);
     whole.write({ type: 'put', key: encodeUtf8('v00011'), value: new Uint8Array(1_000) });
@@ -456,7 +456,7 @@ describe('taken up again', () => {
     }
   });
 
-  test('far into a stream of thousands of chunks, from a mark nearby', () => {
+  test('resumes from a nearby mark in a stream of thousands of chunks', () => {
     const loopback = new Loopback({ chunkBytes: 22 });
     loopback.fill(10, 5_000, 3);
     let cut = false;
@@ -470,7 +470,7 @@ describe('taken up again', () => {
     loopback.expectReceived(10);
   });
 
-  test('again and again, every third frame', () => {
+  test('completes even if every third frame breaks the connection', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     loopback.hook = (frame, sent) => (sent % 3 === 2 ? 'cut' : [frame]);
@@ -479,7 +479,7 @@ describe('taken up again', () => {
     loopback.expectReceived(10);
   });
 
-  test('after silence: acks that get lost', () => {
+  test('resumes after lost acknowledgements cause a timeout', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     loopback.ackHook = (frame) => frame.next < 4 || loopback.connections > 1;
@@ -488,7 +488,7 @@ describe('taken up again', () => {
     loopback.expectReceived(10);
   });
 
-  test('by a receiver that crashed at any step: the progress row says what is there', () => {
+  test('resumes from the progress row after the receiver crashes at any step', () => {
     for (let point = 1; point < 400; point += 1) {
       const loopback = new Loopback({}, { flushBytes: 400 });
       loopback.fill(10, 80);
@@ -517,7 +517,7 @@ describe('taken up again', () => {
     }
   });
 
-  test('not from a snapshot that the log does not reach any more: a new one is taken', () => {
+  test('starts over with a new snapshot if the log was cut beyond the old one', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     let cut = false;
@@ -553,7 +553,7 @@ describe('two snapshots', () => {
     return { acks, closed, events, begin };
   }
 
-  test('one right behind the other: the newer takes the place of the older', () => {
+  test('the newer of two consecutive offers replaces the older', () => {
     const loopback = new Loopback();
     const older = stream(loopback, 10);
     const newer = stream(loopback, 11);
@@ -564,7 +564,7 @@ describe('two snapshots', () => {
     expect(newer.acks.map((a) => [a.state, a.next])).toEqual([['receiving', 0]]);
   });
 
-  test('the newer one while the older is being written: the old state is discarded when idle', () => {
+  test('a newer offer discards the state being written once it is idle', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     let result: SnapshotMeta | null | undefined;
@@ -578,7 +578,7 @@ describe('two snapshots', () => {
     expect(newer.acks.map((a) => a.state)).toEqual(['receiving']);
   });
 
-  test('the older one while the newer is coming is refused', () => {
+  test('an older offer is rejected while a newer snapshot is arriving', () => {
     const loopback = new Loopback();
     const newer = stream(loopback, 11);
     newer.events.begin(newer.begin);
@@ -595,7 +595,7 @@ describe('two snapshots', () => {
     expect(other.acks.map((a) => a.state)).toEqual(['receiving']);
   });
 
-  test('a whole one that waits is handed on as received, or gives way to a newer one', () => {
+  test('a complete snapshot is acknowledged again, or replaced by a newer one', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     loopback.send();
@@ -614,7 +614,7 @@ describe('two snapshots', () => {
 });
 
 describe('bounds', () => {
-  test('a second sending to the same member is refused at once', () => {
+  test('a second transfer to the same member fails immediately', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     loopback.sender.send(2n, () => {});
@@ -623,7 +623,7 @@ describe('bounds', () => {
     expect(results).toEqual([null]);
   });
 
-  test('no more engine snapshots than allowed, and idle ones go after their time', () => {
+  test('engine snapshots are limited, and idle ones expire', () => {
     const loopback = new Loopback({ keptMax: 1, keptTicks: 4, attemptsMax: 1 });
     loopback.fill(10);
     loopback.hook = (frame) => (frame.type === 'snapshot-chunk' ? 'cut' : [frame]);
@@ -638,7 +638,7 @@ describe('bounds', () => {
     expect([loopback.source.openSnapshots, loopback.sender.held]).toEqual([0, 0]);
   });
 
-  test('after so many attempts it is given up', () => {
+  test('a transfer fails after the maximum number of attempts', () => {
     const loopback = new Loopback({ attemptsMax: 3 });
     loopback.fill(10);
     loopback.hook = () => 'cut';
@@ -646,7 +646,7 @@ describe('bounds', () => {
     expect(loopback.connections).toBe(3);
   });
 
-  test('a half received or untaken state is discarded after its time', () => {
+  test('a partial or untaken state expires', () => {
     const half = new Loopback({ attemptsMax: 1 }, { keptTicks: 5 });
     half.fill(10);
     half.hook = (frame, sent) => (sent === 6 ? 'cut' : [frame]);
@@ -678,10 +678,10 @@ describe('bounds', () => {
     expect(loopback.discarded).toEqual([2]);
   });
 
-  test('an engine is given up without waiting for snapshots of the one that took its place', () => {
+  test('releasing an engine does not wait for snapshots of its replacement', () => {
     const loopback = new Loopback();
     loopback.fill(10);
-    // Its head is being read.
+    // The snapshot's header is still being read.
     loopback.sender.send(2n, () => {});
     let released = false;
     loopback.sender.close(() => (released = true));
@@ -695,7 +695,7 @@ describe('bounds', () => {
     expect([result, loopback.source.openSnapshots]).toEqual([meta(10), 0]);
   });
 
-  test('a snapshot kept of an engine that was given up is not offered again', () => {
+  test('a retained snapshot of a released engine is not offered again', () => {
     const loopback = new Loopback({ attemptsMax: 1 });
     loopback.fill(10);
     loopback.hook = (frame, sent) => (sent === 4 ? 'cut' : [frame]);
@@ -708,7 +708,7 @@ describe('bounds', () => {
     expect(loopback.send()).toEqual(meta(12));
   });
 
-  test('entries behind a snapshot count as needed while it is sent', () => {
+  test('the entries after a snapshot are retained while it is sent', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     expect(loopback.sender.heldIndex).toBeNull();
@@ -725,7 +725,7 @@ describe('bounds', () => {
     expect([...seen]).toEqual([0, 10]);
   });
 
-  test('entries behind a snapshot that may be taken up again count as needed as long as it is kept', () => {
+  test('the entries after a resumable snapshot are retained until it expires', () => {
     const loopback = new Loopback({ attemptsMax: 1, keptTicks: 5 });
     loopback.fill(10);
     loopback.hook = (frame, sent) => (sent === 4 ? 'cut' : [frame]);
@@ -737,7 +737,7 @@ describe('bounds', () => {
 });
 
 describe('disk failures', () => {
-  test('of the receiving engine refuse the snapshot and discard the state', () => {
+  test('in the receiving engine reject the snapshot and discard the state', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     loopback.hook = (frame) => {
@@ -751,7 +751,7 @@ describe('disk failures', () => {
     expect(loopback.discarded).toEqual([2]);
   });
 
-  test('of the sending engine end the attempt', () => {
+  test('in the sending engine end the attempt', () => {
     const loopback = new Loopback({ attemptsMax: 1 });
     loopback.fill(10, 500);
     loopback.hook = (frame) => {

@@ -7,26 +7,28 @@ import type {
   SnapshotMeta,
 } from '@conclave/wire';
 
-/** What both ends of a snapshot stream need of their surroundings. */
+/** The interfaces that both ends of a snapshot transfer depend on. */
 
-/** Of the rows in the chunks and of the progress row. Another number is refused by name. */
+/** The format of the chunks and of the progress row. A receiver rejects any other. */
 export const SNAPSHOT_FORMAT = 1;
 
-/** Where a state stands, as its own rows say it. */
+/** The metadata that a state's own rows record. */
 export interface SnapshotHead extends SnapshotMeta {
-  /** The replicated feature number. */
+  /** The cluster's feature number. */
   readonly feature: number;
 }
 
-/** Reads the head out of the rows of a state; `failure` says why it cannot be. */
+/** Reads the header from a state's rows, or passes an error message. */
 export type ReadHead = (
   reader: EngineReader,
   done: (failure: string | null, head: SnapshotHead | null) => void,
 ) => void;
 
-/** The sending end of one connection. Implemented by `link`. */
+/** The sending end of one connection. Implemented by `peer-links`. */
 export interface OutgoingStream {
-  /** False: wait for `drained`; the frame is on its way all the same. Data is encoded or copied at once. */
+  /**
+   * Sends a frame, copying its data. If it returns false, wait for `drained` before sending more.
+   */
   send(frame: SnapshotBeginFrame | SnapshotChunkFrame | SnapshotEndFrame): boolean;
   close(reason: string): void;
 }
@@ -35,11 +37,11 @@ export interface OutgoingEvents {
   opened(): void;
   ack(frame: SnapshotAckFrame): void;
   drained(): void;
-  /** Once, and last; also when no connection came to be. */
+  /** The last event. Called exactly once, even if the connection was never established. */
   closed(reason: string): void;
 }
 
-/** The receiving end of one connection. Implemented by `link`. */
+/** The receiving end of one connection. Implemented by `peer-links`. */
 export interface IncomingStream {
   ack(frame: SnapshotAckFrame): void;
   close(reason: string): void;
@@ -47,22 +49,21 @@ export interface IncomingStream {
 
 export interface IncomingEvents {
   begin(frame: SnapshotBeginFrame): void;
-  /** The room keeps no view of `data` after the chunk is written. */
+  /** `data` is not referenced after the chunk has been written. */
   chunk(frame: SnapshotChunkFrame): void;
   end(frame: SnapshotEndFrame): void;
   closed(reason: string): void;
 }
 
 /**
- * Called behind each piece of a state that was made to be sent. `goOn` is called when the next may be made: at once
- * (also from inside), or later, so that whoever asks this member for something else comes first.
+ * Called after each chunk of a snapshot or backup. It calls `resume`, possibly synchronously, when
+ * the next chunk may be produced. Delaying it gives client requests priority.
  */
 export type Pace = (bytes: number, goOn: () => void) => void;
 
-/** As fast as it goes. */
 export const NO_PACE: Pace = (_bytes, goOn) => goOn();
 
-/** An engine over an empty directory of its own, or what became of it. */
+/** An engine in its own directory, for a snapshot that is being or has been received. */
 export interface ReceivedState {
   readonly stateNumber: number;
   readonly engine: Engine;

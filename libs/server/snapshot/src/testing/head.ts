@@ -1,4 +1,4 @@
-/** States of these tests: the head of one is a row `Mhead` with its index and feature number in decimal. */
+/** The header of a test state is the row `Mhead`, with its index and feature number in decimal. */
 import { type EngineReader, decodeUtf8, encodeUtf8 } from '@conclave/base';
 import type { SnapshotMeta } from '@conclave/wire';
 import type { SnapshotHead } from '../index.js';
