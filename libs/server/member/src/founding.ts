@@ -2,7 +2,7 @@
  * Who a member will be, and what its log begins with: founded with others by the same flags, added to a
  * cluster that runs, or restored from a backup.
  */
-import { foundingLog } from '@conclave/replica';
+import { bootstrapLog } from '@conclave/replica';
 import type { MemberRecord } from '@conclave/statemachine';
 import type { Entry, HardState, SnapshotMeta } from '@conclave/wire';
 import type { KnownPeer } from './known-peers.js';
@@ -19,7 +19,7 @@ const NOTHING = { index: 0, term: 0, confState: confStateOf([]) };
 
 /** The same on all who found the cluster. */
 export function foundedWith(founders: readonly KnownPeer[]): Beginning {
-  return { cut: NOTHING, ...foundingLog(founders) };
+  return { cut: NOTHING, ...bootstrapLog(founders) };
 }
 
 /** The log comes from the leader. */

@@ -10,9 +10,9 @@ test('what was kept last is there after a restart, however fast it came', () => 
   const tasks = new TaskQueue();
   const store = new MemoryBlobStore(tasks);
   const file = keptHeld(store, fail);
-  file.keep(0xabcn, { term: 2, index: 10 });
-  file.keep(0xabcn, { term: 3, index: 2_000_000_000_000 });
-  file.keep(2n ** 64n - 1n, { term: 1, index: 0 });
+  file.save(0xabcn, { term: 2, index: 10 });
+  file.save(0xabcn, { term: 3, index: 2_000_000_000_000 });
+  file.save(2n ** 64n - 1n, { term: 1, index: 0 });
   tasks.run();
   expect([...keptHeld(store, fail).known]).toEqual([...file.known]);
   expect(file.known.get(0xabcn)).toEqual({ term: 3, index: 2_000_000_000_000 });

@@ -1,8 +1,8 @@
 import type { BlobStore } from '@conclave/base';
-import type { HeldStore } from '@conclave/replica';
+import type { WatermarkStore } from '@conclave/replica';
 import { KeptTable, type TableFormat } from './kept-table.js';
 
-type Held = Parameters<HeldStore['keep']>[1];
+type Held = Parameters<WatermarkStore['save']>[1];
 
 /** File `member/peers/held`: term and index. */
 const FORMAT: TableFormat<Held> = {
@@ -17,7 +17,7 @@ const FORMAT: TableFormat<Held> = {
  * What the other members held when they were last heard of, so that one whose disk went back in time can be
  * told, even if all were restarted since.
  */
-export function keptHeld(store: BlobStore, failed: (message: string) => void): HeldStore {
+export function keptHeld(store: BlobStore, failed: (message: string) => void): WatermarkStore {
   const table = new KeptTable(FORMAT, store, failed);
-  return { known: table.rows, keep: (id, held) => table.set(id, held) };
+  return { known: table.rows, save: (id, held) => table.set(id, held) };
 }

@@ -258,11 +258,11 @@ export class Member {
         engine,
         machine,
         watches: this.watches,
-        trail: this.#trail,
+        auditLog: this.#trail,
         directory: home,
         transport: this.#peers,
         snapshots: this.#snapshots,
-        held: keptHeld(ports.aboutPeers, fatal),
+        watermarks: keptHeld(ports.aboutPeers, fatal),
         fatal,
         removed: () => ports.removed(LAST_WORDS_MS),
       },
@@ -276,7 +276,11 @@ export class Member {
     const nowMs = clock.monotonicMs();
     const compaction =
       autoCompaction && new AutoCompaction(autoCompaction, { replica, probe }, nowMs);
-    const check = new CorruptionCheck(corruption, { replica, probe, ask: askHashes }, nowMs);
+    const check = new CorruptionCheck(
+      corruption,
+      { replica, probe, requestHashes: askHashes },
+      nowMs,
+    );
     const clusterLog = new ClusterLog(probe, replica.machine, replica);
     const prober = new PeerProber({
       probe,

@@ -11,13 +11,13 @@ export {
   type StateHash,
   differing,
 } from './maintenance/corruption-check.js';
-export { foundingLog, soleVoterEntry } from './membership/bootstrap.js';
+export { bootstrapLog, soleVoterEntry } from './membership/bootstrap.js';
 export { proposal as memberProposal } from './proposals/member-proposal.js';
 export { lockNameOf } from './audit/lock-capacities.js';
-export { type HeldStore, REPLACE_ADVICE } from './raft/watermarks.js';
+export { type WatermarkStore, REPLACE_ADVICE } from './raft/watermarks.js';
 export { PROPOSAL_GROUP_MAX } from './proposals/proposer.js';
 export { Replica } from './replica.js';
-export { type Moment, Trail } from './audit/audit-log.js';
+export { type RevisionTime, Trail } from './audit/audit-log.js';
 export type { Change } from './audit/audit-segment.js';
 export type { PeerTransport, ReceivedState, ReplicaOptions, SnapshotTransfer } from './options.js';
 export { type ReadRound, Timeline } from './telemetry/timeline.js';

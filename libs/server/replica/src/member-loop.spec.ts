@@ -17,10 +17,10 @@ const FIELD_LEASE_GRANT = 8;
 const seed = Number(process.env['SEED'] ?? 31);
 
 function propose(member: MiniMember, field: number, body: Uint8Array): ProposalResult[] {
-  const answers: ProposalResult[] = [];
+  const results: ProposalResult[] = [];
   const bare = { session: 0n, sequence: 0, lowestUnanswered: 0 };
-  member.running.propose({ field, body, ...bare }, 7_000, (result) => answers.push(result));
-  return answers;
+  member.running.propose({ field, body, ...bare }, 7_000, (result) => results.push(result));
+  return results;
 }
 
 function put(member: MiniMember, key: string, value: string): ProposalResult[] {
@@ -33,9 +33,9 @@ function leaderOf(cluster: MiniCluster): MiniMember {
   return cluster.leader as MiniMember;
 }
 
-function written(cluster: MiniCluster, answers: readonly ProposalResult[]): void {
-  cluster.until('the response', () => answers.length > 0);
-  expect(answers[0]).toMatchObject({ ok: true, result: { ok: true } });
+function written(cluster: MiniCluster, results: readonly ProposalResult[]): void {
+  cluster.until('the response', () => results.length > 0);
+  expect(results[0]).toMatchObject({ ok: true, result: { ok: true } });
 }
 
 test('a member sends no responses or messages after a log write fails', () => {
@@ -78,8 +78,8 @@ test('a single member that replays a long log is elected in the next term', () =
   const cluster = new MiniCluster({ members: 1, seed });
   const member = leaderOf(cluster);
   for (let i = 0; i < 40; i++) {
-    const answers = Array.from({ length: 50 }, (_, k) => put(member, `k${i}-${k}`, 'x'));
-    for (const answer of answers) written(cluster, answer);
+    const results = Array.from({ length: 50 }, (_, k) => put(member, `k${i}-${k}`, 'x'));
+    for (const result of results) written(cluster, result);
   }
   const { term } = member.running;
   cluster.crash(member);
@@ -96,8 +96,8 @@ test('a compaction that was interrupted by a crash completes after the restart',
   // The compaction is scheduled but makes no progress before the crash.
   store.compactionStep = () => false;
   const request = CompactionRequest.create({ revision });
-  const answers = propose(member, FIELD_COMPACTION, CompactionRequest.encode(request));
-  written(cluster, answers);
+  const results = propose(member, FIELD_COMPACTION, CompactionRequest.encode(request));
+  written(cluster, results);
   cluster.advance(200);
   cluster.crash(member);
   cluster.start(member);

@@ -12,7 +12,7 @@ import type { DurableLog } from '@conclave/log';
 import type { MemberRecord, StateMachine } from '@conclave/statemachine';
 import type { WatchHub } from '@conclave/watch';
 import type { RaftMessage, SnapshotMeta } from '@conclave/wire';
-import type { HeldStore } from './raft/watermarks.js';
+import type { WatermarkStore } from './raft/watermarks.js';
 import type { Trail } from './audit/audit-log.js';
 
 export interface ReplicaOptions {
@@ -108,9 +108,9 @@ export interface ReplicaPorts {
   readonly transport: PeerTransport;
   readonly snapshots: SnapshotTransfer;
   /** If absent, the peers' watermarks are not persisted. */
-  readonly held?: HeldStore;
+  readonly watermarks?: WatermarkStore;
   /** If absent, no audit log is recorded. */
-  readonly trail?: Trail;
+  readonly auditLog?: Trail;
   /** Called on a disk failure or a broken invariant. The process must exit. */
   readonly fatal: (message: string) => void;
   /** Called when this member is removed from the cluster. */

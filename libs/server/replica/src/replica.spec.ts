@@ -8,15 +8,15 @@ const FIELD_PUT = 4;
 const seed = Number(process.env['SEED'] ?? 11);
 
 function put(member: MiniMember, key: string, value: string, session = 0n, sequence = 0) {
-  const answers: ProposalResult[] = [];
+  const results: ProposalResult[] = [];
   const request = PutRequest.create({ key: encodeUtf8(key), value: encodeUtf8(value) });
   const body = PutRequest.encode(request);
   member.running.propose(
     { field: FIELD_PUT, body, session, sequence, lowestUnanswered: sequence },
     7_000,
-    (result) => answers.push(result),
+    (result) => results.push(result),
   );
-  return answers;
+  return results;
 }
 
 function get(cluster: MiniCluster, member: MiniMember, key: string): string | null | undefined {
@@ -37,9 +37,9 @@ function leaderOf(cluster: MiniCluster): MiniMember {
 }
 
 function write(cluster: MiniCluster, key: string, value: string): void {
-  const answers = put(leaderOf(cluster), key, value);
-  cluster.until(`${key} is written`, () => answers.length > 0);
-  expect(answers[0]).toMatchObject({ ok: true, result: { ok: true } });
+  const results = put(leaderOf(cluster), key, value);
+  cluster.until(`${key} is written`, () => results.length > 0);
+  expect(results[0]).toMatchObject({ ok: true, result: { ok: true } });
 }
 
 describe('one member', () => {
@@ -48,9 +48,9 @@ describe('one member', () => {
     const leader = leaderOf(cluster);
     expect(leader.running.term).toBe(2);
     expect(leader.running.machine.store.revision).toBe(1);
-    const answers = put(leader, 'a', '1');
-    cluster.until('the response', () => answers.length > 0);
-    expect(answers[0]).toMatchObject({ ok: true, result: { ok: true, revision: 2 } });
+    const results = put(leader, 'a', '1');
+    cluster.until('the response', () => results.length > 0);
+    expect(results[0]).toMatchObject({ ok: true, result: { ok: true, revision: 2 } });
     expect(get(cluster, leader, 'a')).toBe('1');
   });
 
@@ -96,10 +96,10 @@ describe('three members', () => {
     const cluster = new MiniCluster({ members: 3, seed });
     write(cluster, 'a', '1');
     for (const member of cluster.members) {
-      let answer: unknown;
-      member.running.linearizableRead(7_000, (error) => (answer = error));
-      cluster.until('the read index', () => answer !== undefined);
-      expect(answer).toBeNull();
+      let result: unknown;
+      member.running.linearizableRead(7_000, (error) => (result = error));
+      cluster.until('the read index', () => result !== undefined);
+      expect(result).toBeNull();
       expect(get(cluster, member, 'a')).toBe('1');
     }
   });
@@ -109,9 +109,9 @@ describe('three members', () => {
     const leader = leaderOf(cluster);
     const follower = cluster.members.find((m) => m !== leader) as MiniMember;
     cluster.until('it knows the leader', () => follower.running.leaderId === leader.id);
-    const answers = put(follower, 'a', '1');
-    cluster.until('the response', () => answers.length > 0);
-    expect(answers[0]).toMatchObject({ ok: true, result: { ok: true } });
+    const results = put(follower, 'a', '1');
+    cluster.until('the response', () => results.length > 0);
+    expect(results[0]).toMatchObject({ ok: true, result: { ok: true } });
   });
 
   test('no write is lost when the leader crashes', () => {
@@ -135,10 +135,10 @@ describe('three members', () => {
     for (const m of cluster.members) {
       cluster.network.cut.add(`${leader.id}>${m.id}`).add(`${m.id}>${leader.id}`);
     }
-    const answers = put(leader, 'a', '1');
+    const results = put(leader, 'a', '1');
     cluster.advance(8_000);
-    expect(answers).toHaveLength(1);
-    expect(answers[0]).toMatchObject({ ok: false });
+    expect(results).toHaveLength(1);
+    expect(results[0]).toMatchObject({ ok: false });
     expect(leader.running.isLeader).toBe(false);
     cluster.network.cut.clear();
     write(cluster, 'b', '2');
@@ -151,13 +151,13 @@ describe('three members', () => {
     cluster.until('it knows the leader', () => follower.running.leaderId === leader.id);
     // The forwarded proposal never arrives.
     cluster.network.cut.add(`${follower.id}>${leader.id}`);
-    const answers = put(follower, 'a', '1', 9n, 1);
+    const results = put(follower, 'a', '1', 9n, 1);
     cluster.advance(100);
     cluster.crash(leader);
     cluster.network.cut.clear();
-    cluster.until('the response', () => answers.length > 0);
+    cluster.until('the response', () => results.length > 0);
     // The session was never opened, so this error shows that the entry was applied.
-    expect(answers[0]).toMatchObject({ ok: true, result: { ok: false, code: 'session-unknown' } });
+    expect(results[0]).toMatchObject({ ok: true, result: { ok: false, code: 'session-unknown' } });
   });
 
   test('leadership is transferred on request', () => {

@@ -14,24 +14,24 @@ import type { ConfChange, RaftMessage } from '@conclave/wire';
 import { AppliedWaiters } from './apply/applied-waiters.js';
 import { ApplyEffects } from './apply/apply-effects.js';
 import { ApplyLoop } from './apply/apply-loop.js';
-import { Configuration } from './membership/configuration.js';
+import { MembershipSync } from './membership/configuration.js';
 import { EntryTraces } from './telemetry/entry-traces.js';
 import { LeaderRole } from './leadership/leader-role.js';
 import { Leadership } from './leadership/leadership.js';
-import { logHold } from './snapshots/log-retention.js';
+import { createLogRetention } from './snapshots/log-retention.js';
 import { requestTimeoutMs } from './proposals/member-proposal.js';
 import type { ReplicaOptions, ReplicaPorts } from './options.js';
-import { keepHeld } from './raft/watermarks.js';
+import { saveWatermarks } from './raft/watermarks.js';
 import { PhysicalCompaction } from './maintenance/physical-compaction.js';
 import { Proposer } from './proposals/proposer.js';
-import { Publisher } from './membership/publisher.js';
-import { RaftDrive } from './raft/raft-driver.js';
+import { MemberPublisher } from './membership/publisher.js';
+import { RaftDriver } from './raft/raft-driver.js';
 import { ReadQueue } from './reads/read-queue.js';
 import { campaignIfAlone, newRaft } from './raft/recovery.js';
 import { reportGauges, reportLateHeartbeat } from './telemetry/reports.js';
 import { SlotTable } from './raft/slot-table.js';
 import { StateWriter } from './apply/state-writer.js';
-import { Tempo } from './time/poll-scheduler.js';
+import { PollScheduler } from './time/poll-scheduler.js';
 import { Timeline } from './telemetry/timeline.js';
 import { timeoutReason } from './proposals/timeout-reason.js';
 import { Timers } from './time/timers.js';
@@ -66,7 +66,7 @@ export class Replica implements ReplicaView {
   readonly electionMs: number;
   readonly slots = new SlotTable();
   readonly timeline = new Timeline();
-  readonly #tempo: Tempo;
+  readonly #pollScheduler: PollScheduler;
   readonly clock: Clock;
   readonly #options: ReplicaOptions;
   readonly #ports: ReplicaPorts;
@@ -76,13 +76,13 @@ export class Replica implements ReplicaView {
   readonly #apply: ApplyLoop;
   readonly #writer: StateWriter;
   readonly #timers = new Timers();
-  readonly #drive: RaftDrive;
+  readonly #driver: RaftDriver;
   readonly #leadership: Leadership;
-  readonly #publisher: Publisher;
+  readonly #publisher: MemberPublisher;
   readonly #waiters = new AppliedWaiters(this.#timers);
   readonly #role: LeaderRole;
 
-  readonly #configuration: Configuration;
+  readonly #configuration: MembershipSync;
   #stopped = false;
   #failed = false;
   #expireMs = 0;
@@ -98,7 +98,7 @@ export class Replica implements ReplicaView {
     this.clock = ports.clock;
     this.#leadership = new Leadership(options.memberId, ports.probe);
     this.#raft = newRaft(options, ports, this.slots, (message) => this.#fatal(message));
-    this.#tempo = new Tempo(options.tickMs, this.#raft, this.timeline, this.nowMs);
+    this.#pollScheduler = new PollScheduler(options.tickMs, this.#raft, this.timeline, this.nowMs);
     const shared = {
       raft: this.#raft,
       slots: this.slots,
@@ -106,9 +106,9 @@ export class Replica implements ReplicaView {
       probe: ports.probe,
       nowMs: () => this.nowMs,
       stopped: () => this.#stopped,
-      wake: () => this.#drive.wake(),
+      wake: () => this.#driver.wake(),
     };
-    this.#configuration = new Configuration({ ...ports, ...shared, memberId: options.memberId });
+    this.#configuration = new MembershipSync({ ...ports, ...shared, memberId: options.memberId });
     this.#proposer = new Proposer(
       {
         ...shared,
@@ -121,21 +121,21 @@ export class Replica implements ReplicaView {
     );
     this.#reads = new ReadQueue({
       ...shared,
-      ask: (context) => this.#raft.readIndex(context),
+      requestIndex: (context) => this.#raft.readIndex(context),
       applied: () => this.machine.appliedIndex,
     });
     const traces = ports.tracer ? new EntryTraces(ports.tracer) : null;
-    const hold = logHold(options, ports, this.#raft, this.slots);
+    const retention = createLogRetention(options, ports, this.#raft, this.slots);
     const fatal = (message: string): void => this.#fatal(message);
     this.#writer = new StateWriter(options, { ...ports, fatal }, this.machine.appliedIndex, {
-      cutLimit: (wanted) => hold.limit(wanted),
+      cutLimit: (wanted) => retention.limit(wanted),
       cut: () => this.#raft.logCut(this.#ports.log.cut.index, this.#ports.log.cut.term),
       // Applying may have paused because the engine was too far behind.
       batchDone: () => this.#apply.run(),
     });
     const compaction = new PhysicalCompaction({
       ...ports,
-      isOver: () => this.#stopped || this.#drive.installing,
+      isAborted: () => this.#stopped || this.#driver.installing,
       writer: this.#writer,
     });
     this.#role = new LeaderRole(options, ports, {
@@ -154,38 +154,39 @@ export class Replica implements ReplicaView {
       waiters: this.#waiters,
       compaction,
       primacy: this.#role.primacy,
-      auditLog: ports.trail,
+      auditLog: ports.auditLog,
     });
     this.#apply = new ApplyLoop(options, { ...ports, traces }, effects);
-    this.#drive = new RaftDrive(
+    this.#driver = new RaftDriver(
       ports,
       {
         ...shared,
         reads: this.#reads,
         apply: this.#apply,
         writer: this.#writer,
-        hold,
+        retention,
         traces,
-        tempo: this.#tempo,
+        pollScheduler: this.#pollScheduler,
       },
       {
         softState: (state) => this.#role.update(state),
-        written: (ms) => this.#role.transfer.slowDisk.wrote(ms),
+        written: (ms) => this.#role.transfer.slowDisk.recordWrite(ms),
         installed: () => effects.snapshotInstalled(),
         fatal,
       },
     );
-    this.#publisher = new Publisher(options, {
+    this.#publisher = new MemberPublisher(options, {
       probe: ports.probe,
       feature: this.machine.featureSupported,
-      propose: (p, done) => this.#proposer.proposeOwn(p, requestTimeoutMs(this.electionMs), done),
-      published: () => this.#leadership.announce(),
+      propose: (p, done) =>
+        this.#proposer.proposeInternal(p, requestTimeoutMs(this.electionMs), done),
+      published: () => this.#leadership.notifyListeners(),
       refused: fatal,
     });
     this.#configuration.loaded();
     campaignIfAlone(this.#raft, this.machine.confState, this.memberId);
     compaction.resume();
-    this.#drive.wake();
+    this.#driver.wake();
   }
 
   get term(): Term {
@@ -250,11 +251,11 @@ export class Replica implements ReplicaView {
   /** Handles messages from a peer that has passed the handshake. `from` is its member ID. */
   receive(from: bigint, messages: readonly RaftMessage[]): void {
     if (this.#stopped || this.machine.isRemoved(from)) return;
-    this.#tempo.heard(messages, this.nowMs);
+    this.#pollScheduler.beforeMessages(messages, this.nowMs);
     for (const message of messages) {
       this.#raft.step(message, this.slots.snapshotOf(message));
     }
-    this.#drive.wake();
+    this.#driver.wake();
   }
 
   /** Reports that a peer became unreachable or reachable. */
@@ -263,15 +264,15 @@ export class Replica implements ReplicaView {
     const slot = this.slots.slotOf(id);
     if (isReachable) this.#raft.reportReachable(slot);
     else this.#raft.reportUnreachable(slot);
-    this.#tempo.stir(this.nowMs);
-    if (!isReachable) keepHeld(this.#ports.held, this.#raft, this.slots, [id]);
-    this.#drive.wake();
+    this.#pollScheduler.markActive(this.nowMs);
+    if (!isReachable) saveWatermarks(this.#ports.watermarks, this.#raft, this.slots, [id]);
+    this.#driver.wake();
   }
 
   /** Returns when `poll` is next due. `wake` is called if it becomes due earlier. */
-  nextPollMs(stirred: () => void): number {
+  nextPollMs(wake: () => void): number {
     const waiting = this.#proposer.size + this.#reads.size + this.#timers.length;
-    return this.#tempo.nextMs(this.nowMs, waiting > 0, stirred);
+    return this.#pollScheduler.nextMs(this.nowMs, waiting > 0, wake);
   }
 
   /**
@@ -280,9 +281,9 @@ export class Replica implements ReplicaView {
   poll(): void {
     if (this.#stopped) return;
     const nowMs = this.nowMs;
-    this.timeline.turn(nowMs);
+    this.timeline.polled(nowMs);
     this.#ports.log.tick(nowMs);
-    const lateMs = this.#tempo.pass(nowMs);
+    const lateMs = this.#pollScheduler.advance(nowMs);
     if (this.isLeader) reportLateHeartbeat(this.#ports.probe, this, this.#options.tickMs, lateMs);
     this.#leadership.setDiskStalled(this.isDiskStalled);
     this.#role.enforceLeaseDeadlines(nowMs, lateMs > 0);
@@ -301,7 +302,7 @@ export class Replica implements ReplicaView {
       reportGauges(this.#ports.probe, this, this.#proposer.size);
     }
     this.#role.poll(nowMs);
-    this.#drive.drain();
+    this.#driver.drain();
   }
 
   propose(p: Proposal, timeoutMs: number, done: (result: ProposalResult) => void): Cancel {
@@ -330,9 +331,9 @@ export class Replica implements ReplicaView {
       done('stopped');
       return NOTHING;
     }
-    this.#tempo.stir(this.nowMs);
+    this.#pollScheduler.markActive(this.nowMs);
     const cancel = this.#reads.add(this.nowMs + timeoutMs, done, trace ?? null);
-    this.#drive.wake();
+    this.#driver.wake();
     return cancel;
   }
 
@@ -373,7 +374,7 @@ export class Replica implements ReplicaView {
   }
 
   after(delayMs: number, task: () => void): Cancel {
-    this.#tempo.stir(this.nowMs);
+    this.#pollScheduler.markActive(this.nowMs);
     return this.#timers.at(this.nowMs + delayMs, task);
   }
 
@@ -388,7 +389,7 @@ export class Replica implements ReplicaView {
     const to = this.#role.transfer.bestTransferee();
     if (to === 0n) return done();
     this.#role.transfer.transferTo(to, timeoutMs, () => done());
-    this.#drive.drain();
+    this.#driver.drain();
   }
 
   /** Fails pending requests, flushes the state and closes the log. */
@@ -396,7 +397,7 @@ export class Replica implements ReplicaView {
     if (this.#failed) return done();
     assert(!this.#stopped, 'stop: once');
     this.#stopped = true;
-    this.#drive.stop();
+    this.#driver.stop();
     this.#proposer.failAll('stopped');
     this.#reads.failAll('stopped');
     this.#apply.pause();
@@ -407,7 +408,7 @@ export class Replica implements ReplicaView {
     if (this.#failed) return;
     this.#failed = true;
     this.#stopped = true;
-    this.#drive.stop();
+    this.#driver.stop();
     this.#ports.fatal(message);
   }
 }

@@ -8,18 +8,18 @@ const seed = Number(process.env['SEED'] ?? 61);
 const NS_PER_MS = 1_000_000n;
 
 /** Proposes a v2 request, and returns the event's JSON or an error code. */
-function ask(cluster: MiniCluster, fields: Partial<V2Request>): string {
+function request(cluster: MiniCluster, fields: Partial<V2Request>): string {
   cluster.until('a leader', () => cluster.leader !== undefined);
   const body = V2Request.encode(V2Request.create(fields));
   const proposal = { field: RequestField.V2, body, session: 0n, sequence: 0, lowestUnanswered: 0 };
-  let answer = '';
+  let response = '';
   cluster.leader?.running.propose(proposal, 7_000, (result) => {
-    if (!result.ok) answer = result.code;
-    else if (!result.result.ok) answer = result.result.code;
-    else answer = decodeUtf8(V2Response.decode(result.result.body as Uint8Array).event);
+    if (!result.ok) response = result.code;
+    else if (!result.result.ok) response = result.result.code;
+    else response = decodeUtf8(V2Response.decode(result.result.body as Uint8Array).event);
   });
-  cluster.until('the response', () => answer !== '');
-  return answer;
+  cluster.until('the response', () => response !== '');
+  return response;
 }
 
 function has(member: MiniMember, path: string): boolean {
@@ -41,7 +41,7 @@ test('the v2 store becomes available only after the last member is upgraded', ()
   cluster.until('the number of the older build', () =>
     cluster.members.every((m) => m.replica?.machine.feature === Feature.IMPORT),
   );
-  expect(ask(cluster, { method: 'PUT', path: '/a' })).toBe('unknown-request');
+  expect(request(cluster, { method: 'PUT', path: '/a' })).toBe('unknown-request');
   const [older] = cluster.members as [MiniMember];
   cluster.crash(older);
   features[0] = Feature.V2;
@@ -50,7 +50,7 @@ test('the v2 store becomes available only after the last member is upgraded', ()
     cluster.members.every((m) => m.replica?.machine.feature === Feature.V2),
   );
   // The same index as in a three-member etcd cluster.
-  expect(ask(cluster, { method: 'PUT', path: '/a' })).toContain('"modifiedIndex":8');
+  expect(request(cluster, { method: 'PUT', path: '/a' })).toContain('"modifiedIndex":8');
   cluster.until('all have it', () => cluster.members.every((m) => has(m, '/a')));
   cluster.advance(500);
   expect(hashes(cluster).size).toBe(1);
@@ -62,12 +62,12 @@ test('any leader expires v2 keys, and nothing is written while none is due', () 
   cluster.until('the v2 keys', () =>
     cluster.members.every((m) => m.replica?.machine.feature === Feature.V2),
   );
-  for (const path of ['/d/short', '/d/long']) ask(cluster, { method: 'PUT', path });
+  for (const path of ['/d/short', '/d/long']) request(cluster, { method: 'PUT', path });
   const wallMs = cluster.leader?.running.clock.wallMs() as number;
   const inMs = (ms: number): bigint => BigInt(Math.floor(wallMs + ms)) * NS_PER_MS;
   const update = { method: 'PUT', prevExist: true };
-  ask(cluster, { ...update, path: '/d/short', expiration: inMs(20_000) });
-  ask(cluster, { ...update, path: '/d', expiration: inMs(60_000) });
+  request(cluster, { ...update, path: '/d/short', expiration: inMs(20_000) });
+  request(cluster, { ...update, path: '/d', expiration: inMs(60_000) });
   cluster.advance(5_000);
   const committed = cluster.leader?.running.commitIndex;
   cluster.advance(10_000);

@@ -6,7 +6,7 @@ const MS_PER_S = 1_000;
 const OPERATIONS_MAX = 64;
 
 /** The series of one operation, created on first use. */
-interface Operation {
+interface OperationSeries {
   succeeded: ProbeSeries | null;
   failed: ProbeSeries | null;
 }
@@ -14,10 +14,10 @@ interface Operation {
 /** Records `etcd_server_apply_duration_seconds` by operation and success, and caches the series. */
 export class ApplyDurations {
   readonly #probe: Probe;
-  readonly #operations = new Map<string, Operation>();
+  readonly #operations = new Map<string, OperationSeries>();
   /** The previous entry's operation, which the next entry usually repeats. */
   #lastName = '';
-  #last: Operation = { succeeded: null, failed: null };
+  #last: OperationSeries = { succeeded: null, failed: null };
 
   constructor(probe: Probe) {
     this.#probe = probe;
@@ -26,27 +26,27 @@ export class ApplyDurations {
   /** Records that an entry took `ms` to apply. Skips empty entries and configuration changes. */
   observe({ operation, result }: Applied, ms: number): void {
     if (operation === '') return;
-    if (operation !== this.#lastName) this.#turnTo(operation);
-    const one = this.#last;
+    if (operation !== this.#lastName) this.#select(operation);
+    const cached = this.#last;
     const series = result.ok
-      ? (one.succeeded ??= this.#series(operation, 'true'))
-      : (one.failed ??= this.#series(operation, 'false'));
+      ? (cached.succeeded ??= this.#series(operation, 'true'))
+      : (cached.failed ??= this.#series(operation, 'false'));
     series.observe(ms / MS_PER_S);
   }
 
-  #turnTo(name: string): void {
-    let one = this.#operations.get(name);
-    if (one === undefined) {
+  #select(name: string): void {
+    let cached = this.#operations.get(name);
+    if (cached === undefined) {
       assertLt(
         this.#operations.size,
         OPERATIONS_MAX,
         'ApplyDurations: the number of operations is bounded',
       );
-      one = { succeeded: null, failed: null };
-      this.#operations.set(name, one);
+      cached = { succeeded: null, failed: null };
+      this.#operations.set(name, cached);
     }
     this.#lastName = name;
-    this.#last = one;
+    this.#last = cached;
   }
 
   #series(op: string, success: string): ProbeSeries {

@@ -5,7 +5,7 @@ import { publishEntry } from '@conclave/watch';
 import { type Entry, EntryType } from '@conclave/wire';
 import { AppliedWaiters } from './applied-waiters.js';
 import type { ApplyEvents } from './apply-loop.js';
-import { Configuration } from '../membership/configuration.js';
+import { MembershipSync } from '../membership/configuration.js';
 import { LeasePrimacy } from '../leases/lease-primacy.js';
 import { PhysicalCompaction } from '../maintenance/physical-compaction.js';
 import { Proposer } from '../proposals/proposer.js';
@@ -17,7 +17,7 @@ import type { ReplicaView } from '../types.js';
 export interface ApplyEffectsParts {
   readonly replica: ReplicaView;
   readonly raft: RawNode;
-  readonly configuration: Configuration;
+  readonly configuration: MembershipSync;
   readonly proposer: Proposer;
   readonly reads: ReadQueue;
   readonly waiters: AppliedWaiters;
@@ -55,7 +55,7 @@ export class ApplyEffects implements ApplyEvents {
   sliceDone(index: Index): void {
     const { replica, raft, configuration, reads, waiters } = this.#parts;
     raft.appliedTo(index);
-    configuration.follow();
+    configuration.syncTransport();
     reads.applied(index);
     waiters.applied(index);
     if (replica.leaderId === 0n) campaignIfAlone(raft, replica.machine.confState, replica.memberId);

@@ -8,7 +8,7 @@ import type { ReplicaOptions, ReplicaPorts } from '../options.js';
 /** An apply loop over a fake state machine in which each entry takes `costMs`. */
 function setUp(costMs: number) {
   const tasks = new TaskQueue();
-  const world = {
+  const state = {
     nowMs: 0,
     applied: 0,
     overlayBytes: 0,
@@ -18,22 +18,22 @@ function setUp(costMs: number) {
   };
   const machine = {
     get appliedIndex() {
-      return world.applied;
+      return state.applied;
     },
     get overlayBytes() {
-      return world.overlayBytes;
+      return state.overlayBytes;
     },
     auth: { version: 0 },
     prefetch: () => true,
     apply: (entry: Entry) => {
-      world.applied = entry.index;
-      world.nowMs += costMs;
+      state.applied = entry.index;
+      state.nowMs += costMs;
       return { operation: 'Put', result: { ok: entry.index % 2 === 1 } };
     },
   };
-  const observe = (...what: unknown[]): void => void world.observed.push(what);
-  const probe = { ...NO_PROBE, count: () => void world.slow++, observe };
-  const clock = { monotonicMs: () => world.nowMs, wallMs: () => 0 };
+  const observe = (...what: unknown[]): void => void state.observed.push(what);
+  const probe = { ...NO_PROBE, count: () => void state.slow++, observe };
+  const clock = { monotonicMs: () => state.nowMs, wallMs: () => 0 };
   const ports = { machine, scheduler: tasks, clock, probe } as unknown as ReplicaPorts;
   const options = { overlayBytesMax: 1_000 } as unknown as ReplicaOptions;
   const loop = new ApplyLoop(
@@ -41,10 +41,10 @@ function setUp(costMs: number) {
     { ...ports, traces: null },
     {
       applied: () => undefined,
-      sliceDone: (index) => world.slices.push(index),
+      sliceDone: (index) => state.slices.push(index),
     },
   );
-  return { tasks, world, loop };
+  return { tasks, world: state, loop };
 }
 
 function entries(n: number): Entry[] {
@@ -58,45 +58,45 @@ function entries(n: number): Entry[] {
 }
 
 test('records the duration of each entry by operation and success', () => {
-  const { world, loop } = setUp(4);
+  const { world: state, loop } = setUp(4);
   loop.push(entries(2));
   const name = 'etcd_server_apply_duration_seconds';
-  expect(world.observed).toEqual([
+  expect(state.observed).toEqual([
     [name, 0.004, { version: 'v3', op: 'Put', success: 'true' }],
     [name, 0.004, { version: 'v3', op: 'Put', success: 'false' }],
   ]);
 });
 
 test('yields to the event loop after 10 ms', () => {
-  const { tasks, world, loop } = setUp(4);
+  const { tasks, world: state, loop } = setUp(4);
   loop.push(entries(7));
-  expect(world.slices).toEqual([3]);
+  expect(state.slices).toEqual([3]);
   tasks.run();
-  expect(world.slices).toEqual([3, 6, 7]);
-  expect(world.slow).toBe(0);
+  expect(state.slices).toEqual([3, 6, 7]);
+  expect(state.slow).toBe(0);
 });
 
 test('yields to the event loop after 256 entries', () => {
-  const { tasks, world, loop } = setUp(0);
+  const { tasks, world: state, loop } = setUp(0);
   loop.push(entries(600));
-  expect(world.slices).toEqual([256]);
+  expect(state.slices).toEqual([256]);
   tasks.run();
-  expect(world.slices).toEqual([256, 512, 600]);
+  expect(state.slices).toEqual([256, 512, 600]);
 });
 
 test('counts an entry that exceeds the warning threshold', () => {
-  const { world, loop } = setUp(150);
+  const { world: state, loop } = setUp(150);
   loop.push(entries(1));
-  expect(world.slow).toBe(1);
+  expect(state.slow).toBe(1);
 });
 
 test('pauses while the engine is too far behind, and resumes on run', () => {
-  const { tasks, world, loop } = setUp(0);
-  world.overlayBytes = 1_000;
+  const { tasks, world: state, loop } = setUp(0);
+  state.overlayBytes = 1_000;
   loop.push(entries(3));
   tasks.run();
-  expect(world.applied).toBe(0);
-  world.overlayBytes = 0;
+  expect(state.applied).toBe(0);
+  state.overlayBytes = 0;
   loop.run();
-  expect(world.applied).toBe(3);
+  expect(state.applied).toBe(3);
 });

@@ -87,7 +87,7 @@ export class ApplyLoop {
       this.#head = 0;
     }
     if (count > 0) this.#events.sliceDone(machine.appliedIndex);
-    if (sliceOver && this.backlog > 0 && this.#state === 'idle') this.#later();
+    if (sliceOver && this.backlog > 0 && this.#state === 'idle') this.#scheduleSlice();
   }
 
   /** Discards the queued entries and stops, for a snapshot installation or a shutdown. */
@@ -101,20 +101,20 @@ export class ApplyLoop {
   resume(): void {
     assert(this.#state === 'paused', 'ApplyLoop: was paused');
     this.#state = 'idle';
-    this.#followRights();
+    this.#checkWatchPermissions();
     this.run();
   }
 
   #prefetched(entry: Entry): boolean {
     const generation = this.#generation;
-    let inTime = true;
+    let isSynchronous = true;
     const ready = this.#ports.machine.prefetch(entry, () => {
-      if (inTime) return;
+      if (isSynchronous) return;
       if (generation !== this.#generation) return;
       this.#state = 'idle';
       this.run();
     });
-    inTime = false;
+    isSynchronous = false;
     if (!ready) this.#state = 'reading';
     return ready;
   }
@@ -125,17 +125,17 @@ export class ApplyLoop {
     assertEq(entry.index, machine.appliedIndex + 1, 'apply: the next entry');
     const applied = machine.apply(entry, nowMs);
     this.#head++;
-    this.#followRights();
+    this.#checkWatchPermissions();
     traces?.applied(entry);
     this.#events.applied(entry, applied);
     const afterMs = clock.monotonicMs();
     this.#durations.observe(applied, afterMs - nowMs);
-    if (afterMs - nowMs >= this.#warningMs) this.#slow(entry, applied, afterMs - nowMs);
+    if (afterMs - nowMs >= this.#warningMs) this.#reportSlow(entry, applied, afterMs - nowMs);
     return afterMs;
   }
 
   /** Cancels watchers that lost their permission before they can receive any later event. */
-  #followRights(): void {
+  #checkWatchPermissions(): void {
     const { version } = this.#ports.machine.auth;
     if (version === this.#authVersion) return;
     this.#authVersion = version;
@@ -145,7 +145,7 @@ export class ApplyLoop {
   /**
    * Reports a slow entry. Each takes at least `warningMs`, which limits the rate of these lines.
    */
-  #slow(entry: Entry, { operation, result }: Applied, tookMs: number): void {
+  #reportSlow(entry: Entry, { operation, result }: Applied, tookMs: number): void {
     const { probe } = this.#ports;
     probe.count('etcd_server_slow_apply_total');
     probe.log('warn', 'apply request took too long', {
@@ -159,7 +159,7 @@ export class ApplyLoop {
     });
   }
 
-  #later(): void {
+  #scheduleSlice(): void {
     this.#state = 'scheduled';
     this.#ports.scheduler.yieldTo(() => {
       if (this.#state === 'scheduled') this.run();

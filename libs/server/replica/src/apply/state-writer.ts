@@ -40,7 +40,7 @@ export class StateWriter {
   #bytesSinceFlush = 0;
   #changedMs: number | null = null;
   /** When `poll` last tried to start a batch. */
-  #kickedMs = Number.NEGATIVE_INFINITY;
+  #batchPolledMs = Number.NEGATIVE_INFINITY;
   #written: Index;
   #flushed: Index;
   readonly #idle: (() => void)[] = [];
@@ -77,12 +77,12 @@ export class StateWriter {
   }
 
   /** Starts a batch if enough applied bytes are pending. */
-  offer(): void {
-    if (this.machine.overlayBytes >= BATCH_BYTES) this.kick();
+  maybeWriteBatch(): void {
+    if (this.machine.overlayBytes >= BATCH_BYTES) this.writeBatch();
   }
 
   /** Starts a batch if none is in flight and there is something to write. */
-  kick(): void {
+  writeBatch(): void {
     if (this.#writing || this.#stopped) return;
     const { ops, appliedIndex } = this.machine.takeBatch();
     if (ops.length === 0) return;
@@ -106,18 +106,18 @@ export class StateWriter {
       const seconds = (this.#ports.clock.monotonicMs() - startMs) / 1_000;
       this.#ports.probe.observe('etcd_disk_backend_commit_duration_seconds', seconds);
       this.machine.batchDone();
-      this.offer();
+      this.maybeWriteBatch();
       this.#events.batchDone();
       if (this.#bytesSinceFlush >= this.#options.flushBytes) this.flush();
-      this.#settle();
+      this.#notifyIdle();
     });
   }
 
   /** Starts a batch or a flush if its interval has passed. */
   poll(nowMs: number): void {
-    if (nowMs - this.#kickedMs >= BATCH_MS) {
-      this.#kickedMs = nowMs;
-      this.kick();
+    if (nowMs - this.#batchPolledMs >= BATCH_MS) {
+      this.#batchPolledMs = nowMs;
+      this.writeBatch();
     }
     if (this.#changedMs !== null && nowMs - this.#changedMs >= this.#options.flushIntervalMs) {
       this.flush();
@@ -128,7 +128,7 @@ export class StateWriter {
   /** Makes everything written durable, then cuts the log if it has grown enough. */
   flush(): void {
     if (this.#flushing || this.#stopped) return;
-    const noted = this.#written;
+    const writtenIndex = this.#written;
     this.#flushing = true;
     this.#bytesSinceFlush = 0;
     this.#changedMs = null;
@@ -138,9 +138,9 @@ export class StateWriter {
         return;
       }
       this.#flushing = false;
-      if (noted > this.#flushed) this.#flushed = noted;
+      if (writtenIndex > this.#flushed) this.#flushed = writtenIndex;
       this.#cut();
-      this.#settle();
+      this.#notifyIdle();
     });
   }
 
@@ -148,7 +148,7 @@ export class StateWriter {
   drain(done: () => void): void {
     // Wait for the batch in flight, then for one with the changes applied meanwhile.
     this.#whenIdle(() => {
-      this.kick();
+      this.writeBatch();
       this.#whenIdle(() => {
         if (this.#flushed < this.#written) this.flush();
         this.#whenIdle(done);
@@ -186,7 +186,7 @@ export class StateWriter {
       this.#cutting = false;
       this.#ports.probe.log('info', 'compacted Raft logs', { 'compact-index': target });
       this.#events.cut();
-      this.#settle();
+      this.#notifyIdle();
     });
   }
 
@@ -195,7 +195,7 @@ export class StateWriter {
     else done();
   }
 
-  #settle(): void {
+  #notifyIdle(): void {
     while (!this.busy && this.#idle.length > 0) (this.#idle.shift() as () => void)();
   }
 

@@ -1,16 +1,16 @@
 import { type DiskDone, type Probe, type RollingFile, concatBytes } from '@conclave/base';
-import { TRAIL_HEAD } from './audit-format.js';
+import { AUDIT_FILE_HEADER } from './audit-format.js';
 
 /**
  * Serializes the writes to the audit log's file. After a failure it logs a warning and stops
  * writing, because data after a torn block could not be read.
  */
-export class TrailFile {
+export class AuditFile {
   readonly #file: RollingFile;
   readonly #probe: Probe;
   #queue: (Uint8Array | 'roll')[] = [];
   #isWriting = false;
-  #hasHead = false;
+  #hasHeader = false;
   #failed = false;
   #waiting: (() => void)[] = [];
 
@@ -27,10 +27,10 @@ export class TrailFile {
   read(): { readonly older: Uint8Array; readonly newer: Uint8Array } | null {
     try {
       const saved = this.#file.readSync();
-      this.#hasHead = saved.newer.length > 0;
+      this.#hasHeader = saved.newer.length > 0;
       return saved;
     } catch (error) {
-      this.#giveUp((error as Error).message);
+      this.#fail((error as Error).message);
       return null;
     }
   }
@@ -59,14 +59,14 @@ export class TrailFile {
     const next = this.#queue.shift();
     if (next === undefined) return this.#idle();
     const done: DiskDone = (failure) => {
-      if (failure !== null) this.#giveUp(failure.message);
+      if (failure !== null) this.#fail(failure.message);
       this.#next();
     };
-    const hadHead = this.#hasHead;
-    this.#hasHead = next !== 'roll';
+    const hadHeader = this.#hasHeader;
+    this.#hasHeader = next !== 'roll';
     this.#isWriting = true;
     if (next === 'roll') this.#file.roll(done);
-    else this.#file.append(hadHead ? next : concatBytes([TRAIL_HEAD, next]), done);
+    else this.#file.append(hadHeader ? next : concatBytes([AUDIT_FILE_HEADER, next]), done);
   }
 
   #idle(): void {
@@ -76,7 +76,7 @@ export class TrailFile {
     for (const done of waiting) done();
   }
 
-  #giveUp(error: string): void {
+  #fail(error: string): void {
     this.#failed = true;
     this.#queue = [];
     const text = 'cannot write the audit log; it is kept in memory only until the member restarts';

@@ -13,14 +13,14 @@
 import type { Clock, Index, Probe, Revision, RollingFile } from '@conclave/base';
 import type { Applied } from '@conclave/statemachine';
 import { LockCapacities } from './lock-capacities.js';
-import { TrailFile } from './audit-file.js';
-import { type Saved, decodePart, encodeNews } from './audit-format.js';
-import { type Change, TrailPart } from './audit-segment.js';
+import { AuditFile } from './audit-file.js';
+import { type SavedCounts, decodeSegment, encodeUnsaved } from './audit-format.js';
+import { type Change, AuditSegment } from './audit-segment.js';
 import type { Origin } from '../types.js';
 
 const SAVE_MS = 1_000;
 
-export interface TrailPorts {
+export interface AuditLogPorts {
   readonly clock: Clock;
   /** Null to keep the audit log only in memory. */
   readonly file: RollingFile | null;
@@ -29,7 +29,7 @@ export interface TrailPorts {
   readonly lastIndex: Index;
 }
 
-export interface Moment {
+export interface RevisionTime {
   readonly revision: Revision;
   /** Unix time in seconds. */
   readonly time: number;
@@ -39,21 +39,21 @@ export class Trail {
   readonly lockCapacities = new LockCapacities();
   readonly #clock: Clock;
   readonly #lastIndex: Index;
-  readonly #file: TrailFile | null;
-  #older = new TrailPart();
-  #newer = new TrailPart();
-  #saved: Saved = { authors: 0, count: 0 };
+  readonly #file: AuditFile | null;
+  #older = new AuditSegment();
+  #newer = new AuditSegment();
+  #saved: SavedCounts = { authors: 0, count: 0 };
   /** Unix time in seconds. */
   #now: number;
   #saveMs = 0;
 
-  constructor({ clock, file, probe, lastIndex }: TrailPorts) {
+  constructor({ clock, file, probe, lastIndex }: AuditLogPorts) {
     this.#clock = clock;
     this.#lastIndex = lastIndex;
     this.#now = Math.floor(clock.wallMs() / 1_000);
-    this.#file = file === null ? null : new TrailFile(file, probe);
+    this.#file = file === null ? null : new AuditFile(file, probe);
     const saved = this.#file?.read() ?? null;
-    if (saved !== null) this.#goOn(saved);
+    if (saved !== null) this.#restore(saved);
   }
 
   /** Updates the current time, and saves new records once per second. */
@@ -83,24 +83,24 @@ export class Trail {
 
   /** Returns null if the revision is not recorded. */
   at(revision: Revision): Change | null {
-    for (const part of [this.#newer, this.#older]) {
-      const position = part.positionOf(revision);
-      if (position >= 0) return part.changeAt(position);
+    for (const segment of [this.#newer, this.#older]) {
+      const position = segment.positionOf(revision);
+      if (position >= 0) return segment.recordAt(position);
     }
     return null;
   }
 
   /** The Unix time of the oldest recorded revision, or 0 if there is none. */
   get since(): number {
-    const part = this.#older.count > 0 ? this.#older : this.#newer;
-    return part.count > 0 ? part.timeAt(0) : 0;
+    const segment = this.#older.count > 0 ? this.#older : this.#newer;
+    return segment.count > 0 ? segment.timeAt(0) : 0;
   }
 
   /**
    * Samples at most `limit` recorded revisions in [min, max], evenly spaced and including the first
    * and the last.
    */
-  moments(min: Revision, max: Revision, limit: number): readonly Moment[] {
+  moments(min: Revision, max: Revision, limit: number): readonly RevisionTime[] {
     const [older, newer] = [this.#older, this.#newer];
     const [olderFrom, newerFrom] = [older.firstFrom(min), newer.firstFrom(min)];
     const olderCount = Math.max(0, older.firstFrom(max + 1) - olderFrom);
@@ -108,8 +108,8 @@ export class Trail {
     const rows = Math.min(count, limit);
     return Array.from({ length: rows }, (_, i) => {
       const at = rows === 1 ? count - 1 : Math.floor((i * (count - 1)) / (rows - 1));
-      if (at < olderCount) return momentAt(older, olderFrom + at);
-      return momentAt(newer, newerFrom + at - olderCount);
+      if (at < olderCount) return revisionTimeAt(older, olderFrom + at);
+      return revisionTimeAt(newer, newerFrom + at - olderCount);
     });
   }
 
@@ -126,16 +126,16 @@ export class Trail {
 
   /** The time of the last record, used as an estimate for revisions that were lost in a crash. */
   get #lastTime(): number {
-    const part = this.#newer.count > 0 ? this.#newer : this.#older;
-    return part.count > 0 ? part.timeAt(part.count - 1) : 0;
+    const segment = this.#newer.count > 0 ? this.#newer : this.#older;
+    return segment.count > 0 ? segment.timeAt(segment.count - 1) : 0;
   }
 
-  #goOn({ older, newer }: { readonly older: Uint8Array; readonly newer: Uint8Array }): void {
-    const { part, isWhole } = decodePart(newer);
-    const before = decodePart(older).part;
-    if (part.count === 0 || before.last < part.first) this.#older = before;
-    this.#newer = part;
-    this.#saved = { authors: part.authors.length, count: part.count };
+  #restore({ older, newer }: { readonly older: Uint8Array; readonly newer: Uint8Array }): void {
+    const { segment, isIntact: isWhole } = decodeSegment(newer);
+    const before = decodeSegment(older).segment;
+    if (segment.count === 0 || before.last < segment.first) this.#older = before;
+    this.#newer = segment;
+    this.#saved = { authors: segment.authors.length, count: segment.count };
     if (!isWhole && newer.length > 0) this.#roll();
   }
 
@@ -149,16 +149,16 @@ export class Trail {
     this.#save();
     this.#file?.roll();
     this.#older = this.#newer;
-    this.#newer = new TrailPart();
+    this.#newer = new AuditSegment();
     this.#saved = { authors: 0, count: 0 };
   }
 
   #save(): void {
-    const news = this.#file === null ? null : encodeNews(this.#newer, this.#saved);
-    if (news !== null) this.#file?.append(news);
+    const encoded = this.#file === null ? null : encodeUnsaved(this.#newer, this.#saved);
+    if (encoded !== null) this.#file?.append(encoded);
   }
 }
 
-function momentAt(part: TrailPart, position: number): Moment {
-  return { revision: part.revisionAt(position), time: part.timeAt(position) };
+function revisionTimeAt(segment: AuditSegment, position: number): RevisionTime {
+  return { revision: segment.revisionAt(position), time: segment.timeAt(position) };
 }

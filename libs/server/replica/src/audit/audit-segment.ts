@@ -11,14 +11,14 @@
 import { type Revision, assert, assertLt } from '@conclave/base';
 
 /** The audit log consists of two segments of this size. */
-export const PART_REVISIONS = 524_288;
-export const PIECE_REVISIONS = 16_384;
+export const SEGMENT_REVISIONS = 524_288;
+export const CHUNK_REVISIONS = 16_384;
 /** An author's index is stored in 16 bits. */
 export const AUTHORS_MAX = 65_535;
 const NAME_CHARACTERS = 256;
-const SEEN_MAX = 4_096;
+const AUTHOR_CACHE_MAX = 4_096;
 
-export interface TrailAuthor {
+export interface AuditAuthor {
   /** Empty if authentication was disabled or the cluster made the change itself. */
   readonly user: string;
   /**
@@ -31,48 +31,48 @@ export interface TrailAuthor {
 }
 
 /** The audit record of one revision. */
-export interface Change extends TrailAuthor {
+export interface Change extends AuditAuthor {
   readonly revision: Revision;
   /** Unix time in seconds. */
   readonly time: number;
 }
 
 /** The last author of a connection, cached by connection name. */
-interface Seen {
+interface CachedAuthor {
   user: string;
   gateway: string;
   operation: string;
   author: number;
 }
 
-export interface Piece {
+export interface AuditChunk {
   /** Unix time in seconds. */
   readonly times: Uint32Array;
   readonly authors: Uint16Array;
 }
 
-interface Stretch {
+interface RevisionRun {
   readonly position: number;
   readonly revision: Revision;
 }
 
-export class TrailPart {
-  readonly authors: TrailAuthor[] = [];
-  readonly stretches: Stretch[] = [];
+export class AuditSegment {
+  readonly authors: AuditAuthor[] = [];
+  readonly runs: RevisionRun[] = [];
   /** All but the last are full. */
-  readonly pieces: Piece[] = [];
+  readonly chunks: AuditChunk[] = [];
   count = 0;
   readonly #ids = new Map<string, number>();
-  #seen = new Map<string, Seen>();
+  #authorCache = new Map<string, CachedAuthor>();
   /** 0 if the segment is empty. */
   #last: Revision = 0;
 
   get isFull(): boolean {
-    return this.count === PART_REVISIONS || this.authors.length === AUTHORS_MAX;
+    return this.count === SEGMENT_REVISIONS || this.authors.length === AUTHORS_MAX;
   }
 
   get first(): Revision {
-    return this.stretches[0]?.revision ?? 0;
+    return this.runs[0]?.revision ?? 0;
   }
 
   get last(): Revision {
@@ -90,38 +90,38 @@ export class TrailPart {
     gateway: string,
     operation: string,
   ): void {
-    let seen = this.#seen.get(client);
+    let cached = this.#authorCache.get(client);
     if (
-      seen === undefined ||
-      seen.user !== user ||
-      seen.operation !== operation ||
-      seen.gateway !== gateway
+      cached === undefined ||
+      cached.user !== user ||
+      cached.operation !== operation ||
+      cached.gateway !== gateway
     ) {
-      seen = this.#see(user, client, gateway, operation);
+      cached = this.#cacheAuthor(user, client, gateway, operation);
     }
-    this.addBy(revision, time, seen.author);
+    this.addBy(revision, time, cached.author);
   }
 
   /** Adds a revision whose author is already in `authors`. */
   addBy(revision: Revision, time: number, author: number): void {
     assertLt(this.#last, revision, 'AuditSegment: revisions increase');
     const position = this.count++;
-    const at = position % PIECE_REVISIONS;
+    const at = position % CHUNK_REVISIONS;
     if (at === 0) {
-      const times = new Uint32Array(PIECE_REVISIONS);
-      this.pieces.push({ times, authors: new Uint16Array(PIECE_REVISIONS) });
+      const times = new Uint32Array(CHUNK_REVISIONS);
+      this.chunks.push({ times, authors: new Uint16Array(CHUNK_REVISIONS) });
     }
-    const piece = this.pieces[this.pieces.length - 1] as Piece;
-    piece.times[at] = time;
-    piece.authors[at] = author;
-    if (revision !== this.#last + 1 || position === 0) this.stretches.push({ position, revision });
+    const chunk = this.chunks[this.chunks.length - 1] as AuditChunk;
+    chunk.times[at] = time;
+    chunk.authors[at] = author;
+    if (revision !== this.#last + 1 || position === 0) this.runs.push({ position, revision });
     this.#last = revision;
   }
 
   /** Returns the author's index in `authors`. */
-  addAuthor(author: TrailAuthor): number {
+  addAuthor(author: AuditAuthor): number {
     assert(this.authors.length < AUTHORS_MAX, 'AuditSegment: not full');
-    this.#ids.set(idOf(author), this.authors.length);
+    this.#ids.set(authorKey(author), this.authors.length);
     return this.authors.push(author) - 1;
   }
 
@@ -133,46 +133,46 @@ export class TrailPart {
 
   /** Returns the position of the first revision at or after `revision`, or `count`. */
   firstFrom(revision: Revision): number {
-    const at = lastBelow(this.stretches, (stretch) => stretch.revision <= revision);
+    const at = lastBelow(this.runs, (run) => run.revision <= revision);
     if (at < 0) return 0;
-    const stretch = this.stretches[at] as Stretch;
-    const end = this.stretches[at + 1]?.position ?? this.count;
-    return Math.min(end, stretch.position + revision - stretch.revision);
+    const run = this.runs[at] as RevisionRun;
+    const end = this.runs[at + 1]?.position ?? this.count;
+    return Math.min(end, run.position + revision - run.revision);
   }
 
   revisionAt(position: number): Revision {
-    const at = lastBelow(this.stretches, (stretch) => stretch.position <= position);
-    const stretch = this.stretches[at] as Stretch;
-    return stretch.revision + position - stretch.position;
+    const at = lastBelow(this.runs, (run) => run.position <= position);
+    const run = this.runs[at] as RevisionRun;
+    return run.revision + position - run.position;
   }
 
   timeAt(position: number): number {
-    const piece = this.pieces[Math.floor(position / PIECE_REVISIONS)] as Piece;
-    return piece.times[position % PIECE_REVISIONS] as number;
+    const chunk = this.chunks[Math.floor(position / CHUNK_REVISIONS)] as AuditChunk;
+    return chunk.times[position % CHUNK_REVISIONS] as number;
   }
 
-  changeAt(position: number): Change {
-    const piece = this.pieces[Math.floor(position / PIECE_REVISIONS)] as Piece;
-    const author = this.authors[piece.authors[position % PIECE_REVISIONS] as number] as TrailAuthor;
+  recordAt(position: number): Change {
+    const chunk = this.chunks[Math.floor(position / CHUNK_REVISIONS)] as AuditChunk;
+    const author = this.authors[chunk.authors[position % CHUNK_REVISIONS] as number] as AuditAuthor;
     return { ...author, revision: this.revisionAt(position), time: this.timeAt(position) };
   }
 
-  #see(user: string, client: string, gateway: string, operation: string): Seen {
+  #cacheAuthor(user: string, client: string, gateway: string, operation: string): CachedAuthor {
     const author = {
       user: user.slice(0, NAME_CHARACTERS),
-      client: placeOf(client, gateway).slice(0, NAME_CHARACTERS),
+      client: formatClient(client, gateway).slice(0, NAME_CHARACTERS),
       operation,
     };
-    const known = this.#ids.get(idOf(author));
-    const seen = { user, gateway, operation, author: known ?? this.addAuthor(author) };
+    const known = this.#ids.get(authorKey(author));
+    const cached = { user, gateway, operation, author: known ?? this.addAuthor(author) };
     // Bound the cache, which otherwise accumulates closed connections.
-    if (this.#seen.size >= SEEN_MAX) this.#seen = new Map();
-    this.#seen.set(client, seen);
-    return seen;
+    if (this.#authorCache.size >= AUTHOR_CACHE_MAX) this.#authorCache = new Map();
+    this.#authorCache.set(client, cached);
+    return cached;
   }
 }
 
-function idOf({ user, client, operation }: TrailAuthor): string {
+function authorKey({ user, client, operation }: AuditAuthor): string {
   return `${operation} ${user.length} ${user} ${client}`;
 }
 
@@ -180,7 +180,7 @@ function idOf({ user, client, operation }: TrailAuthor): string {
  * Formats a client's address without its ephemeral port: `10.0.0.7:4711` through `gateway g1
  * 10.0.0.5:4712` becomes `10.0.0.7 gateway g1`. Older gateways do not report the client's address.
  */
-function placeOf(client: string, gateway: string): string {
+function formatClient(client: string, gateway: string): string {
   if (client.startsWith('gateway ')) return client.slice(0, client.lastIndexOf(' '));
   if (gateway === '') return hostOf(client);
   return `${hostOf(client)} ${gateway.slice(0, gateway.lastIndexOf(' '))}`;

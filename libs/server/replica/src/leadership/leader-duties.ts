@@ -13,7 +13,7 @@ const LEAVING_RETRY_MS = 1_000;
 
 const NS_PER_MS = 1_000_000n;
 
-export interface DutyPorts {
+export interface LeaderDutiesPorts {
   readonly replica: Pick<ReplicaView, 'machine' | 'isConnected' | 'clock'>;
   readonly propose: (proposal: Proposal, done: (result: ProposalResult) => void) => void;
   /** Proposes the removal of a demoted member, and calls `done` when the proposal completes. */
@@ -26,16 +26,16 @@ export interface DutyPorts {
  * leave. All of it is proposed through the log.
  */
 export class LeaderDuties {
-  readonly #ports: DutyPorts;
+  readonly #ports: LeaderDutiesPorts;
   readonly #clusterVersion: string;
   readonly #leases: LeaseExpiry;
   #dueMs = 0;
-  #featureAskedMs = Number.NEGATIVE_INFINITY;
-  #versionAskedMs = Number.NEGATIVE_INFINITY;
-  #leavingAskedMs = Number.NEGATIVE_INFINITY;
+  #featureProposedMs = Number.NEGATIVE_INFINITY;
+  #versionProposedMs = Number.NEGATIVE_INFINITY;
+  #removalProposedMs = Number.NEGATIVE_INFINITY;
   #v2InFlight = false;
 
-  constructor(ports: DutyPorts, options: { clusterVersion: string; leaseRetryMs: number }) {
+  constructor(ports: LeaderDutiesPorts, options: { clusterVersion: string; leaseRetryMs: number }) {
     this.#ports = ports;
     this.#clusterVersion = options.clusterVersion;
     this.#leases = new LeaseExpiry(
@@ -64,7 +64,7 @@ export class LeaderDuties {
   /** Call this when the member stops leading. */
   stop(): void {
     this.#leases.stop();
-    this.#leavingAskedMs = Number.NEGATIVE_INFINITY;
+    this.#removalProposedMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Proposes etcd's SYNC, but only when a key is due, so that an idle cluster writes nothing. */
@@ -89,13 +89,13 @@ export class LeaderDuties {
    */
   #raiseFeature(nowMs: number): void {
     const { machine } = this.#ports.replica;
-    if (nowMs - this.#featureAskedMs < FEATURE_RETRY_MS) return;
+    if (nowMs - this.#featureProposedMs < FEATURE_RETRY_MS) return;
     if (machine.leaving.length > 0) return;
     let all = machine.featureSupported;
     for (const { feature } of machine.members) if (feature < all) all = feature;
     if (all <= machine.feature) return;
     if (!machine.members.every(({ id }) => this.#ports.replica.isConnected(id))) return;
-    this.#featureAskedMs = nowMs;
+    this.#featureProposedMs = nowMs;
     const body = FeatureSet.encode({ feature: all });
     this.#ports.propose(proposal(RequestField.FEATURE_SET, body), () => undefined);
   }
@@ -106,10 +106,10 @@ export class LeaderDuties {
     const [leaving] = machine.leaving;
     if (leaving === undefined) return;
     if (machine.confState.votersOutgoing.length > 0) return;
-    if (nowMs - this.#leavingAskedMs < LEAVING_RETRY_MS) return;
-    this.#leavingAskedMs = nowMs;
+    if (nowMs - this.#removalProposedMs < LEAVING_RETRY_MS) return;
+    this.#removalProposedMs = nowMs;
     this.#ports.removeLeaving(leaving.id, () => {
-      this.#leavingAskedMs = Number.NEGATIVE_INFINITY;
+      this.#removalProposedMs = Number.NEGATIVE_INFINITY;
     });
   }
 
@@ -122,8 +122,8 @@ export class LeaderDuties {
     const isNew = clusterVersion === '';
     if (!isNew && feature < Feature.ETCD_3_7) return;
     if (!isNew && !isLater(this.#clusterVersion, clusterVersion)) return;
-    if (nowMs - this.#versionAskedMs < VERSION_RETRY_MS) return;
-    this.#versionAskedMs = nowMs;
+    if (nowMs - this.#versionProposedMs < VERSION_RETRY_MS) return;
+    this.#versionProposedMs = nowMs;
     const body = ClusterVersionSetRequest.encode(
       ClusterVersionSetRequest.create({ ver: this.#clusterVersion }),
     );

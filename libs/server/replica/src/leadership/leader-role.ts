@@ -1,12 +1,12 @@
 import type { RawNode, SoftState } from '@conclave/raft';
-import { removal } from '../membership/configuration.js';
+import { removalChange } from '../membership/configuration.js';
 import { LeaderDuties } from './leader-duties.js';
 import { Leadership } from './leadership.js';
 import { LeaseGrace } from '../leases/lease-grace.js';
 import { LeasePrimacy } from '../leases/lease-primacy.js';
 import { requestTimeoutMs } from '../proposals/member-proposal.js';
 import type { ReplicaOptions, ReplicaPorts } from '../options.js';
-import { keepHeld } from '../raft/watermarks.js';
+import { saveWatermarks } from '../raft/watermarks.js';
 import { Proposer } from '../proposals/proposer.js';
 import { ReadQueue } from '../reads/read-queue.js';
 import { SlotTable } from '../raft/slot-table.js';
@@ -52,10 +52,10 @@ export class LeaderRole {
     this.#duties = new LeaderDuties(
       {
         replica,
-        propose: (p, done) => proposer.proposeOwn(p, timeoutMs, done),
+        propose: (p, done) => proposer.proposeInternal(p, timeoutMs, done),
         removeLeaving: (id, done) => {
           const requestId = proposer.nextRequestId();
-          proposer.proposeConfChange(removal(id, requestId), requestId, timeoutMs, done);
+          proposer.proposeConfChange(removalChange(id, requestId), requestId, timeoutMs, done);
         },
       },
       { clusterVersion: options.clusterVersion, leaseRetryMs: timeoutMs },
@@ -80,9 +80,9 @@ export class LeaderRole {
     if (!changed) return;
     if (!isLeader) {
       const ids = replica.machine.members.map((member) => member.id);
-      keepHeld(this.#ports.held, raft, slots, ids);
+      saveWatermarks(this.#ports.watermarks, raft, slots, ids);
     }
-    leadership.announce();
+    leadership.notifyListeners();
     if (leaderId !== 0n) {
       proposer.proposeWaiting();
       reads.leaderKnown(nowMs);

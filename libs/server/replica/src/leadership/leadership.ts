@@ -36,7 +36,7 @@ export class Leadership {
     if (isStalled)
       this.#probe.log('warn', 'the disk has stalled; this member cannot store writes', {});
     else this.#probe.log('info', 'the disk has resumed', {});
-    this.announce();
+    this.notifyListeners();
   }
 
   /** When the current leader, or the last one if there is none, became known. */
@@ -51,7 +51,7 @@ export class Leadership {
     this.#leaderId = leaderId;
     this.#isLeader = isLeader;
     if (!changed) return false;
-    this.#tell(before, leaderId, term);
+    this.#logChange(before, leaderId, term);
     if (leaderId === 0n) return true;
     this.#sinceMs = nowMs;
     this.#probe.count('etcd_server_leader_changes_seen_total');
@@ -59,7 +59,7 @@ export class Leadership {
   }
 
   /** Logs etcd's exact messages, because alert rules match on them. */
-  #tell(before: bigint, leaderId: bigint, term: number): void {
+  #logChange(before: bigint, leaderId: bigint, term: number): void {
     const self = hexId(this.#memberId);
     const [from, to] = [hexId(before), hexId(leaderId)];
     const what =
@@ -80,7 +80,7 @@ export class Leadership {
     };
   }
 
-  announce(): void {
+  notifyListeners(): void {
     for (const listener of [...this.#listeners]) listener();
   }
 }

@@ -1,9 +1,14 @@
-import { SlowDisk } from './slow-disk.js';
+import { SlowDiskDetector } from './slow-disk.js';
 
 /** Returns the seconds until the detector triggers, or null if it does not within `seconds`. */
-function told(disk: SlowDisk, fromMs: number, seconds: number, writeMs: readonly number[]) {
+function secondsToTrigger(
+  disk: SlowDiskDetector,
+  fromMs: number,
+  seconds: number,
+  writeMs: readonly number[],
+) {
   for (let s = 0; s < seconds; s++) {
-    for (const ms of writeMs) disk.wrote(ms);
+    for (const ms of writeMs) disk.recordWrite(ms);
     if (disk.poll(fromMs + s * 1_000)) return s;
   }
   return null;
@@ -12,30 +17,30 @@ function told(disk: SlowDisk, fromMs: number, seconds: number, writeMs: readonly
 const OPTIONS = { limitMs: 100, windows: 10 };
 
 test('triggers after ten consecutive seconds of slow writes, but not nine', () => {
-  expect(told(new SlowDisk(OPTIONS), 0, 20, [200, 150])).toBe(9);
-  const disk = new SlowDisk(OPTIONS);
-  expect(told(disk, 0, 9, [200])).toBeNull();
-  expect(told(disk, 9_000, 1, [5])).toBeNull();
-  expect(told(disk, 10_000, 9, [200])).toBeNull();
+  expect(secondsToTrigger(new SlowDiskDetector(OPTIONS), 0, 20, [200, 150])).toBe(9);
+  const disk = new SlowDiskDetector(OPTIONS);
+  expect(secondsToTrigger(disk, 0, 9, [200])).toBeNull();
+  expect(secondsToTrigger(disk, 9_000, 1, [5])).toBeNull();
+  expect(secondsToTrigger(disk, 10_000, 9, [200])).toBeNull();
 });
 
 test('triggers on 2% slow writes, but not 1%', () => {
   const fast = new Array<number>(99).fill(1);
-  expect(told(new SlowDisk(OPTIONS), 0, 30, [...fast, 500])).toBeNull();
-  expect(told(new SlowDisk(OPTIONS), 0, 30, [...fast, 500, 500])).toBe(9);
+  expect(secondsToTrigger(new SlowDiskDetector(OPTIONS), 0, 30, [...fast, 500])).toBeNull();
+  expect(secondsToTrigger(new SlowDiskDetector(OPTIONS), 0, 30, [...fast, 500, 500])).toBe(9);
 });
 
 test('does not trigger on an idle disk', () => {
-  expect(told(new SlowDisk(OPTIONS), 0, 60, [])).toBeNull();
+  expect(secondsToTrigger(new SlowDiskDetector(OPTIONS), 0, 60, [])).toBeNull();
 });
 
 test('backs off exponentially while the disk stays slow', () => {
-  const disk = new SlowDisk(OPTIONS);
-  expect(told(disk, 0, 20, [200])).toBe(9);
-  expect(told(disk, 10_000, 500, [200])).toBe(59);
-  expect(told(disk, 70_000, 500, [200])).toBe(119);
+  const disk = new SlowDiskDetector(OPTIONS);
+  expect(secondsToTrigger(disk, 0, 20, [200])).toBe(9);
+  expect(secondsToTrigger(disk, 10_000, 500, [200])).toBe(59);
+  expect(secondsToTrigger(disk, 70_000, 500, [200])).toBe(119);
   // A healthy period resets the backoff to one minute.
-  expect(told(disk, 190_000, 300, [1])).toBeNull();
-  expect(told(disk, 490_000, 500, [200])).toBe(9);
-  expect(told(disk, 500_000, 500, [200])).toBe(59);
+  expect(secondsToTrigger(disk, 190_000, 300, [1])).toBeNull();
+  expect(secondsToTrigger(disk, 490_000, 500, [200])).toBe(9);
+  expect(secondsToTrigger(disk, 500_000, 500, [200])).toBe(59);
 });

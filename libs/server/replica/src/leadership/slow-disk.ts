@@ -19,7 +19,7 @@ export interface SlowDiskOptions {
  * If all disks are slow, leadership must not circulate. After each transfer, the detector therefore
  * backs off for one minute, doubling up to an hour. `windows` healthy seconds reset the backoff.
  */
-export class SlowDisk {
+export class SlowDiskDetector {
   readonly #options: SlowDiskOptions;
   #windowEndMs = Number.NEGATIVE_INFINITY;
   #writes = 0;
@@ -35,7 +35,7 @@ export class SlowDisk {
   }
 
   /** Records the duration of a log write. */
-  wrote(ms: number): void {
+  recordWrite(ms: number): void {
     this.#writes++;
     if (ms > this.#options.limitMs) this.#slowWrites++;
   }

@@ -3,13 +3,13 @@ import type { PeerProgress, RawNode } from '@conclave/raft';
 import type { Leadership } from './leadership.js';
 import type { ReplicaOptions } from '../options.js';
 import type { SlotTable } from '../raft/slot-table.js';
-import { SlowDisk } from './slow-disk.js';
+import { SlowDiskDetector } from './slow-disk.js';
 import type { Cancel, ReplicaDone } from '../types.js';
 
 /** A leader transfers leadership if its disk is slow for this many consecutive seconds. */
 const SLOW_DISK_SECONDS = 10;
 
-export interface TransferPorts {
+export interface LeadershipTransferPorts {
   readonly raft: RawNode;
   readonly slots: SlotTable;
   readonly leadership: Leadership;
@@ -21,14 +21,14 @@ export interface TransferPorts {
 
 /** Transfers leadership on request, before a shutdown, or because the leader's disk is slow. */
 export class LeadershipTransfer {
-  readonly slowDisk: SlowDisk;
+  readonly slowDisk: SlowDiskDetector;
   readonly #options: ReplicaOptions;
-  readonly #ports: TransferPorts;
+  readonly #ports: LeadershipTransferPorts;
 
-  constructor(options: ReplicaOptions, ports: TransferPorts) {
+  constructor(options: ReplicaOptions, ports: LeadershipTransferPorts) {
     this.#options = options;
     this.#ports = ports;
-    this.slowDisk = new SlowDisk({ limitMs: options.tickMs, windows: SLOW_DISK_SECONDS });
+    this.slowDisk = new SlowDiskDetector({ limitMs: options.tickMs, windows: SLOW_DISK_SECONDS });
   }
 
   /**
@@ -38,9 +38,9 @@ export class LeadershipTransfer {
   transferTo(to: bigint, timeoutMs: number, done: ReplicaDone): void {
     const { raft, slots, leadership } = this.#ports;
     if (leadership.isLeader && to === this.#options.memberId) return done(null);
-    const answer = raft.transferLeader(slots.slotOf(to));
-    if (answer === 'not-leader') return done('not-leader');
-    if (answer === 'unknown' || answer === 'learner') return done('bad-transferee');
+    const result = raft.transferLeader(slots.slotOf(to));
+    if (result === 'not-leader') return done('not-leader');
+    if (result === 'unknown' || result === 'learner') return done('bad-transferee');
     let cancelTimer: Cancel = () => undefined;
     const stopListening = leadership.onChange(() => {
       if (leadership.leaderId !== to) return;

@@ -13,7 +13,7 @@ export class LeasePrimacy {
   readonly #leases: Leases;
   readonly #extendMs: number;
   readonly #checkpointMs: number;
-  #countedTerm: Term = 0;
+  #refreshedTerm: Term = 0;
 
   /**
    * `extendMs` is added to deadlines to allow for the election. A `checkpointMs` of 0 disables
@@ -31,8 +31,8 @@ export class LeasePrimacy {
 
   /** Call this after applying an entry of the term that this member leads. */
   appliedOwn(term: Term, clock: Clock): void {
-    if (term === this.#countedTerm) return;
-    this.#countedTerm = term;
+    if (term === this.#refreshedTerm) return;
+    this.#refreshedTerm = term;
     this.lead(clock.monotonicMs());
   }
 

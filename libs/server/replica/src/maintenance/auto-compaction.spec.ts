@@ -9,13 +9,13 @@ const HOUR = 60 * MINUTE;
 
 /** A fake member whose revision grows by one per second. `requests` has [time, revision] pairs. */
 class GrowingMember {
-  readonly asked: [number, number][] = [];
+  readonly requests: [number, number][] = [];
   readonly lines: string[] = [];
   nowMs = 0;
   isLeader = true;
   revision = 1;
   grows = true;
-  answer: ProposalResult = {
+  result: ProposalResult = {
     ok: true,
     term: 2,
     result: { ok: true, revision: 1, body: new Uint8Array(0) },
@@ -34,8 +34,8 @@ class GrowingMember {
       },
       propose: (p: Proposal, _timeoutMs: number, done: (result: ProposalResult) => void) => {
         expect(p.field).toBe(RequestField.COMPACTION);
-        this.asked.push([this.nowMs, CompactionRequest.decode(p.body).revision]);
-        done(this.answer);
+        this.requests.push([this.nowMs, CompactionRequest.decode(p.body).revision]);
+        done(this.result);
         return () => undefined;
       },
     };
@@ -43,7 +43,7 @@ class GrowingMember {
     this.compaction = new AutoCompaction(policy, { replica, probe }, 0);
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     for (const end = this.nowMs + ms; this.nowMs < end;) {
       this.nowMs += 1_000;
       if (this.grows) this.revision++;
@@ -55,8 +55,8 @@ class GrowingMember {
 describe('periodic', () => {
   test('compacts every period to the revision from one period ago', () => {
     const member = new GrowingMember({ mode: 'periodic', periodMs: 10 * MINUTE });
-    member.pass(31 * MINUTE);
-    expect(member.asked).toEqual([
+    member.advance(31 * MINUTE);
+    expect(member.requests).toEqual([
       [10 * MINUTE, 1],
       [20 * MINUTE, 601],
       [30 * MINUTE, 1_201],
@@ -69,8 +69,8 @@ describe('periodic', () => {
 
   test('with a period above one hour, compacts after the period and then hourly', () => {
     const member = new GrowingMember({ mode: 'periodic', periodMs: 3 * HOUR });
-    member.pass(5 * HOUR + MINUTE);
-    expect(member.asked).toEqual([
+    member.advance(5 * HOUR + MINUTE);
+    expect(member.requests).toEqual([
       [3 * HOUR, 1],
       [4 * HOUR, 3_601],
       [5 * HOUR, 7_201],
@@ -80,25 +80,25 @@ describe('periodic', () => {
   test('compacts only on the leader, but samples on followers too', () => {
     const member = new GrowingMember({ mode: 'periodic', periodMs: 10 * MINUTE });
     member.isLeader = false;
-    member.pass(25 * MINUTE);
-    expect(member.asked).toEqual([]);
+    member.advance(25 * MINUTE);
+    expect(member.requests).toEqual([]);
     member.isLeader = true;
-    member.pass(MINUTE);
-    expect(member.asked).toEqual([[26 * MINUTE, 961]]);
+    member.advance(MINUTE);
+    expect(member.requests).toEqual([[26 * MINUTE, 961]]);
   });
 
   test('retries a failure at the next sample, and skips an unchanged revision', () => {
     const member = new GrowingMember({ mode: 'periodic', periodMs: 10 * MINUTE });
-    member.answer = { ok: false, code: 'timeout' };
-    member.pass(11 * MINUTE);
-    expect(member.asked.map(([at]) => at)).toEqual([10 * MINUTE, 11 * MINUTE]);
+    member.result = { ok: false, code: 'timeout' };
+    member.advance(11 * MINUTE);
+    expect(member.requests.map(([at]) => at)).toEqual([10 * MINUTE, 11 * MINUTE]);
     expect(member.lines).toContain('failed auto periodic compaction');
     // A revision that is already compacted counts as success.
     const result = { ok: false, code: 'compacted', revision: 1 } as const;
-    member.answer = { ok: true, term: 2, result };
+    member.result = { ok: true, term: 2, result };
     member.grows = false;
-    member.pass(HOUR);
-    const revisions = member.asked.map(([, revision]) => revision);
+    member.advance(HOUR);
+    const revisions = member.requests.map(([, revision]) => revision);
     expect(revisions.slice(2)).toEqual([121, 661]);
   });
 });
@@ -106,13 +106,13 @@ describe('periodic', () => {
 describe('revision', () => {
   test('compacts every five minutes to the current revision minus the retention', () => {
     const member = new GrowingMember({ mode: 'revision', keep: 400 });
-    member.pass(15 * MINUTE);
-    expect(member.asked).toEqual([
+    member.advance(15 * MINUTE);
+    expect(member.requests).toEqual([
       [10 * MINUTE, 201],
       [15 * MINUTE, 501],
     ]);
     member.grows = false;
-    member.pass(HOUR);
-    expect(member.asked.length).toBe(2);
+    member.advance(HOUR);
+    expect(member.requests.length).toBe(2);
   });
 });

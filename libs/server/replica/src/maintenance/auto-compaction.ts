@@ -44,7 +44,7 @@ export class AutoCompaction {
    * The minimum time since the last success. Before the first compaction, this is the full period.
    */
   #waitMs: number;
-  #underWay = false;
+  #inFlight = false;
 
   constructor(policy: AutoCompactionPolicy, ports: AutoCompactionPorts, nowMs: number) {
     this.#policy = policy;
@@ -73,7 +73,7 @@ export class AutoCompaction {
     this.#nextMs = nowMs + this.#stepMs;
     const target = this.#target();
     if (this.#policy.mode === 'periodic') this.#sample();
-    if (target <= 0 || target === this.#last || this.#underWay) return;
+    if (target <= 0 || target === this.#last || this.#inFlight) return;
     if (!this.#ports.replica.isLeader || nowMs - this.#lastSuccessMs < this.#waitMs) return;
     this.#compact(target, nowMs);
   }
@@ -92,12 +92,12 @@ export class AutoCompaction {
     const { replica, probe } = this.#ports;
     const { mode } = this.#policy;
     const fields = { caller: `compactor/${mode}`, revision };
-    this.#underWay = true;
+    this.#inFlight = true;
     probe.log('info', `starting auto ${mode} compaction`, fields);
     const body = CompactionRequest.encode({ revision, physical: false });
     replica.propose(proposal(RequestField.COMPACTION, body), TIMEOUT_MS, (result) => {
-      this.#underWay = false;
-      const error = faultOf(result);
+      this.#inFlight = false;
+      const error = compactionError(result);
       if (error !== null) {
         probe.log('warn', `failed auto ${mode} compaction`, { ...fields, error });
         return;
@@ -111,7 +111,7 @@ export class AutoCompaction {
 }
 
 /** Returns the error code, or null if the revision is compacted, even by an earlier request. */
-function faultOf(result: ProposalResult): string | null {
+function compactionError(result: ProposalResult): string | null {
   if (!result.ok) return result.code;
   return result.result.ok || result.result.code === 'compacted' ? null : result.result.code;
 }

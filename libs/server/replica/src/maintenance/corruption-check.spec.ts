@@ -72,17 +72,17 @@ test.each<[string, number, [bigint, number][], bigint[]]>([
     [0n],
   ],
   ['only one member reports', 3, [[1n, 7]], []],
-])('%s', (_name, members, told, wrong) => {
-  expect(differing(new Map(told), members)).toEqual(wrong);
+])('%s', (_name, members, hashes, wrong) => {
+  expect(differing(new Map(hashes), members)).toEqual(wrong);
 });
 
 /** Three members with a corruption check on the leader. `off` is added to a member's hash. */
-class Checked {
+class CheckedCluster {
   readonly cluster = new MiniCluster({ members: 3, seed });
   readonly off = new Map<bigint, number>();
   /** Members that do not respond. */
   readonly silent = new Set<bigint>();
-  asked = 0;
+  requestCount = 0;
   readonly #check: CorruptionCheck;
 
   constructor(options: { stateEveryMs: number; compactionsEveryMs: number }) {
@@ -90,7 +90,11 @@ class Checked {
     const replica = this.leader.running;
     this.#check = new CorruptionCheck(
       options,
-      { replica, probe: this.leader.probe, ask: (revision, done) => this.#ask(revision, done) },
+      {
+        replica,
+        probe: this.leader.probe,
+        requestHashes: (revision, done) => this.#requestHashes(revision, done),
+      },
       this.cluster.nowMs,
     );
   }
@@ -103,8 +107,8 @@ class Checked {
     return this.cluster.members.filter((member) => member !== this.leader);
   }
 
-  #ask(revision: number, done: (hashes: readonly MemberHash[]) => void): void {
-    this.asked++;
+  #requestHashes(revision: number, done: (hashes: readonly MemberHash[]) => void): void {
+    this.requestCount++;
     const hashes: MemberHash[] = [];
     for (const { id, running } of this.others) {
       running.machine.store.hashKv(revision, (result) => {
@@ -117,10 +121,10 @@ class Checked {
   }
 
   write(field: number, body: Uint8Array): void {
-    const answers: ProposalResult[] = [];
+    const results: ProposalResult[] = [];
     const proposal = { field, body, session: 0n, sequence: 0, lowestUnanswered: 0 };
-    this.leader.running.propose(proposal, 7_000, (result) => answers.push(result));
-    this.cluster.until('the response', () => answers.length > 0);
+    this.leader.running.propose(proposal, 7_000, (result) => results.push(result));
+    this.cluster.until('the response', () => results.length > 0);
   }
 
   compact(): void {
@@ -132,7 +136,7 @@ class Checked {
     this.write(RequestField.PUT, PutRequest.encode(PutRequest.create({ key: encodeUtf8(key) })));
   }
 
-  pass(ms: number): void {
+  advance(ms: number): void {
     for (const end = this.cluster.nowMs + ms; this.cluster.nowMs < end;) {
       this.#check.poll(this.cluster.nowMs);
       this.cluster.advance(20);
@@ -146,35 +150,35 @@ class Checked {
 }
 
 test('compares states periodically and raises an alarm for the member that differs', () => {
-  const checked = new Checked({ stateEveryMs: 1_000, compactionsEveryMs: 0 });
+  const checked = new CheckedCluster({ stateEveryMs: 1_000, compactionsEveryMs: 0 });
   checked.put('a');
-  checked.pass(3_500);
-  expect(checked.asked).toBe(3);
+  checked.advance(3_500);
+  expect(checked.requestCount).toBe(3);
   expect(checked.corrupt).toEqual([]);
   const [wrong] = checked.others as [MiniMember];
   checked.off.set(wrong.id, 1);
-  checked.pass(3_500);
+  checked.advance(3_500);
   expect(checked.corrupt).toEqual([wrong.id]);
 });
 
 test('checks a compaction until all members have reported its hash', () => {
-  const checked = new Checked({ stateEveryMs: 0, compactionsEveryMs: 1_000 });
+  const checked = new CheckedCluster({ stateEveryMs: 0, compactionsEveryMs: 1_000 });
   const [silent, wrong] = checked.others as [MiniMember, MiniMember];
-  checked.pass(2_500);
-  expect(checked.asked).toBe(0);
+  checked.advance(2_500);
+  expect(checked.requestCount).toBe(0);
   checked.put('a');
   checked.compact();
   checked.silent.add(silent.id);
-  checked.pass(2_500);
-  expect(checked.asked).toBeGreaterThan(1);
+  checked.advance(2_500);
+  expect(checked.requestCount).toBeGreaterThan(1);
   checked.silent.clear();
-  checked.asked = 0;
-  checked.pass(5_000);
-  expect(checked.asked).toBe(1);
+  checked.requestCount = 0;
+  checked.advance(5_000);
+  expect(checked.requestCount).toBe(1);
   expect(checked.corrupt).toEqual([]);
   checked.off.set(wrong.id, 1);
   checked.put('a');
   checked.compact();
-  checked.pass(2_500);
+  checked.advance(2_500);
   expect(checked.corrupt).toEqual([wrong.id]);
 });

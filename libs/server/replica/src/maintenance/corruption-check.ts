@@ -31,7 +31,7 @@ export interface CorruptionCheckPorts {
   >;
   readonly probe: Probe;
   /** Requests the hash from all other members. Calls `done` once, within a bounded time. */
-  ask(revision: Revision, done: (hashes: readonly MemberHash[]) => void): void;
+  requestHashes(revision: Revision, done: (hashes: readonly MemberHash[]) => void): void;
 }
 
 const TIMEOUT_MS = 10_000;
@@ -49,9 +49,9 @@ export class CorruptionCheck {
   readonly #ports: CorruptionCheckPorts;
   #stateMs: number;
   #compactionsMs: number;
-  #underWay = false;
+  #inProgress = false;
   /** The latest compaction revision that was checked on all members. */
-  #agreed: Revision = 0;
+  #checkedRevision: Revision = 0;
 
   constructor(options: CorruptionCheckOptions, ports: CorruptionCheckPorts, nowMs: number) {
     this.#options = options;
@@ -63,10 +63,10 @@ export class CorruptionCheck {
   /** Call this frequently. At most one check runs at a time. */
   poll(nowMs: number): void {
     const { stateEveryMs, compactionsEveryMs } = this.#options;
-    if (this.#underWay || !this.#ports.replica.isLeader) return;
+    if (this.#inProgress || !this.#ports.replica.isLeader) return;
     if (stateEveryMs > 0 && nowMs - this.#stateMs >= stateEveryMs) {
       this.#stateMs = nowMs;
-      this.#underWay = true;
+      this.#inProgress = true;
       this.#compareState();
     } else if (compactionsEveryMs > 0 && nowMs - this.#compactionsMs >= compactionsEveryMs) {
       this.#compactionsMs = nowMs;
@@ -75,25 +75,31 @@ export class CorruptionCheck {
   }
 
   #compareState(): void {
-    const { replica, probe, ask } = this.#ports;
+    const { replica, probe, requestHashes } = this.#ports;
     const { store } = replica.machine;
     const failed = (error: string): void => {
-      this.#underWay = false;
+      this.#inProgress = false;
       probe.log('warn', 'failed to check hash KV', { error });
     };
     store.hashKv(0, (own) => {
       if (!own.ok) return failed(own.code);
-      ask(own.hashRevision, (hashes) => {
+      requestHashes(own.hashRevision, (hashes) => {
         // After a linearizable read, this member has applied everything that the responders had.
         replica.linearizableRead(TIMEOUT_MS, (error) => {
           if (error !== null) return failed(error);
-          this.#underWay = false;
-          const ahead = hashes.filter(({ answer }) => answer && answer.revision > store.revision);
-          for (const { memberId, answer } of ahead) {
-            this.#raise(memberId, "revision from follower must be less than or equal to leader's", {
-              'leader-revision': store.revision,
-              'follower-revision': answer?.revision ?? 0,
-            });
+          this.#inProgress = false;
+          const ahead = hashes.filter(
+            ({ answer: state }) => state && state.revision > store.revision,
+          );
+          for (const { memberId, answer: state } of ahead) {
+            this.#raiseAlarm(
+              memberId,
+              "revision from follower must be less than or equal to leader's",
+              {
+                'leader-revision': store.revision,
+                'follower-revision': state?.revision ?? 0,
+              },
+            );
           }
           const checked = this.#compare(own.hashRevision, own, hashes);
           probe.log('info', 'finished peer corruption check', {
@@ -107,19 +113,19 @@ export class CorruptionCheck {
 
   /** Checks compactions from newest to oldest, until all members have a comparable hash for one. */
   #compareCompactions(): void {
-    const { replica, probe, ask } = this.#ports;
+    const { replica, probe, requestHashes } = this.#ports;
     const unchecked = replica.machine.store.compactionHashes
-      .filter((hash) => hash.revision > this.#agreed)
+      .filter((hash) => hash.revision > this.#checkedRevision)
       .sort((a, b) => a.revision - b.revision);
     const next = (): void => {
       const own = unchecked.pop();
-      this.#underWay = own !== undefined;
+      this.#inProgress = own !== undefined;
       if (own === undefined) return;
       const { revision } = own;
-      ask(revision, (hashes) => {
+      requestHashes(revision, (hashes) => {
         if (this.#compare(revision, own, hashes) < hashes.length) return next();
-        this.#underWay = false;
-        this.#agreed = revision;
+        this.#inProgress = false;
+        this.#checkedRevision = revision;
         probe.log('info', 'successfully checked hash on whole cluster', {
           'number-of-peers-checked': hashes.length,
           revision,
@@ -138,20 +144,25 @@ export class CorruptionCheck {
   ): number {
     const { memberId } = this.#ports.replica;
     const comparable = hashes.filter((h) => h.answer?.compactRevision === own.compactRevision);
-    const told = new Map([[memberId, own.hash]]);
-    for (const { memberId: id, answer } of comparable) if (answer) told.set(id, answer.hash);
-    for (const id of differing(told, hashes.length + 1)) {
-      this.#raise(id, 'Detected compaction hash mismatch', {
+    const hashById = new Map([[memberId, own.hash]]);
+    for (const { memberId: id, answer: state } of comparable)
+      if (state) hashById.set(id, state.hash);
+    for (const id of differing(hashById, hashes.length + 1)) {
+      this.#raiseAlarm(id, 'Detected compaction hash mismatch', {
         revision,
         'compact-revision': own.compactRevision,
         'leader-hash': own.hash,
-        'peer-hash': told.get(id) ?? 0,
+        'peer-hash': hashById.get(id) ?? 0,
       });
     }
     return comparable.length;
   }
 
-  #raise(id: bigint, message: string, fields: Readonly<Record<string, string | number>>): void {
+  #raiseAlarm(
+    id: bigint,
+    message: string,
+    fields: Readonly<Record<string, string | number>>,
+  ): void {
     const { replica, probe } = this.#ports;
     const alarms = replica.machine.alarms.filter(({ alarm }) => alarm === AlarmType.CORRUPT);
     if (alarms.some((alarm) => alarm.memberId === id)) return;
@@ -173,13 +184,16 @@ export class CorruptionCheck {
  * Returns the members whose hash differs from that of a majority of all `members`. If hashes differ
  * and no majority agrees, returns ID 0, which stands for the whole cluster.
  */
-export function differing(told: ReadonlyMap<bigint, number>, members: number): readonly bigint[] {
+export function differing(
+  hashById: ReadonlyMap<bigint, number>,
+  members: number,
+): readonly bigint[] {
   const counts = new Map<number, number>();
-  for (const hash of told.values()) counts.set(hash, (counts.get(hash) ?? 0) + 1);
+  for (const hash of hashById.values()) counts.set(hash, (counts.get(hash) ?? 0) + 1);
   if (counts.size <= 1) return [];
-  for (const [right, count] of counts) {
+  for (const [majorityHash, count] of counts) {
     if (count <= members / 2) continue;
-    return [...told].filter(([, hash]) => hash !== right).map(([id]) => id);
+    return [...hashById].filter(([, hash]) => hash !== majorityHash).map(([id]) => id);
   }
   return [0n];
 }

@@ -8,7 +8,7 @@ export interface PhysicalCompactionPorts {
   readonly scheduler: Scheduler;
   readonly probe: Probe;
   /** Whether the member has stopped or is installing a snapshot. */
-  isOver(): boolean;
+  isAborted(): boolean;
   /** Writes the deletions to the engine and then reclaims their space. */
   readonly writer: StateWriter;
 }
@@ -48,7 +48,7 @@ export class PhysicalCompaction {
 
   #step(): void {
     const { machine, scheduler, probe, clock } = this.#ports;
-    if (this.#ports.isOver()) {
+    if (this.#ports.isAborted()) {
       this.#running = false;
       this.#steps = 0;
       return;
@@ -56,7 +56,7 @@ export class PhysicalCompaction {
     const stepMs = clock.monotonicMs();
     const more = machine.store.compactionStep();
     const pauseMs = clock.monotonicMs() - stepMs;
-    this.#ports.writer.kick();
+    this.#ports.writer.writeBatch();
     if (this.#steps > 0) {
       probe.observe('etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds', pauseMs);
     }

@@ -5,7 +5,7 @@ import type { MiniMember } from '../testing/mini-cluster.js';
 import type { ProposalResult } from '../types.js';
 
 const seed = Number(process.env['SEED'] ?? 31);
-const GAVE_BACK = 'reclaimed disk space after compaction';
+const RECLAIMED = 'reclaimed disk space after compaction';
 const VALUE_BYTES = 10_000;
 
 class Store {
@@ -21,11 +21,11 @@ class Store {
   }
 
   write(field: number, body: Uint8Array): void {
-    const answers: ProposalResult[] = [];
+    const results: ProposalResult[] = [];
     const proposal = { field, body, session: 0n, sequence: 0, lowestUnanswered: 0 };
-    this.leader.running.propose(proposal, 7_000, (result) => answers.push(result));
-    this.cluster.until('the response', () => answers.length > 0);
-    expect(answers[0]).toMatchObject({ ok: true, result: { ok: true } });
+    this.leader.running.propose(proposal, 7_000, (result) => results.push(result));
+    this.cluster.until('the response', () => results.length > 0);
+    expect(results[0]).toMatchObject({ ok: true, result: { ok: true } });
   }
 
   put(key: string): void {
@@ -47,7 +47,7 @@ class Store {
 
   /** How many times each member has reclaimed space. */
   get times(): number[] {
-    return this.cluster.members.map((m) => m.lines.filter((line) => line === GAVE_BACK).length);
+    return this.cluster.members.map((m) => m.lines.filter((line) => line === RECLAIMED).length);
   }
 }
 
@@ -79,9 +79,9 @@ test('reclaiming after a small compaction is rate limited unless it is requested
   expect(store.times).toEqual([2]);
   store.put('k3');
   store.compact();
-  let given = false;
-  store.leader.running.freeSpace(() => (given = true));
-  store.cluster.until('space is reclaimed', () => given, 500);
+  let reclaimed = false;
+  store.leader.running.freeSpace(() => (reclaimed = true));
+  store.cluster.until('space is reclaimed', () => reclaimed, 500);
   expect(store.times).toEqual([3]);
 });
 

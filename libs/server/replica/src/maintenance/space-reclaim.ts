@@ -34,7 +34,7 @@ export class SpaceReclaim {
   #running = false;
   /** `store.droppedVersions` when the last reclaim started. */
   #dropped = 0;
-  #restUntilMs = Number.NEGATIVE_INFINITY;
+  #throttledUntilMs = Number.NEGATIVE_INFINITY;
   #waiting: (() => void)[] = [];
 
   constructor(engine: Engine, quotaBytes: number, ports: SpaceReclaimPorts) {
@@ -74,7 +74,7 @@ export class SpaceReclaim {
   }
 
   poll(nowMs: number): void {
-    if (this.#running || !this.#isDue || !this.#pays(nowMs)) return;
+    if (this.#running || !this.#isDue || !this.#shouldReclaim(nowMs)) return;
     this.#running = true;
     this.#isDue = false;
     this.#dropped = this.#ports.machine.store.droppedVersions;
@@ -86,13 +86,13 @@ export class SpaceReclaim {
         this.#ports.failed(`cannot reclaim disk space: ${failure.message}`);
         return;
       }
-      this.#told(nowMs, before, engine.sizeBytes().total);
+      this.#finish(nowMs, before, engine.sizeBytes().total);
     });
   }
 
-  #told(startMs: number, before: number, after: number): void {
+  #finish(startMs: number, before: number, after: number): void {
     const nowMs = this.#ports.clock.monotonicMs();
-    this.#restUntilMs = nowMs + (after / REWRITE_BYTES_PER_SECOND) * 1_000;
+    this.#throttledUntilMs = nowMs + (after / REWRITE_BYTES_PER_SECOND) * 1_000;
     this.#ports.probe.log('info', 'reclaimed disk space after compaction', {
       'size-before': before,
       'size-after': after,
@@ -102,11 +102,12 @@ export class SpaceReclaim {
     for (const done of this.#waiting.splice(0)) done();
   }
 
-  #pays(nowMs: number): boolean {
+  #shouldReclaim(nowMs: number): boolean {
     if (this.#waiting.length > 0) return true;
     const { store } = this.#ports.machine;
     const dropped = store.droppedVersions - this.#dropped;
-    if (dropped > 0 && (nowMs >= this.#restUntilMs || 2 * dropped >= store.keyCount)) return true;
+    if (dropped > 0 && (nowMs >= this.#throttledUntilMs || 2 * dropped >= store.keyCount))
+      return true;
     const near = NEAR_QUOTA * this.#quotaBytes;
     return Number.isFinite(near) && this.#engine.sizeBytes().inUse >= near;
   }

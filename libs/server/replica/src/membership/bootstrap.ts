@@ -10,7 +10,7 @@ import type { Index, Term } from '@conclave/base';
 import type { Entry, HardState } from '@conclave/wire';
 
 /** A member of the initial cluster. */
-export interface FoundingMember {
+export interface InitialMember {
   readonly id: bigint;
   readonly peerURLs: readonly string[];
 }
@@ -19,7 +19,7 @@ export interface FoundingMember {
  * The initial log of a new cluster, which is identical on every member: one committed configuration
  * entry per member, in term 1, sorted by ID. The first leader therefore has term 2.
  */
-export function foundingLog(members: readonly FoundingMember[]): {
+export function bootstrapLog(members: readonly InitialMember[]): {
   readonly hardState: HardState;
   readonly entries: readonly Entry[];
 } {
@@ -47,7 +47,7 @@ export function soleVoterEntry(id: bigint, term: Term, index: Index): Entry {
   return { term, index, type: EntryType.CONF_CHANGE, data };
 }
 
-function memberRecord(member: FoundingMember): MembershipMember {
+function memberRecord(member: InitialMember): MembershipMember {
   return MembershipMember.create({
     ID: member.id,
     raftAttributes: { peerUrls: [...member.peerURLs], isLearner: false },

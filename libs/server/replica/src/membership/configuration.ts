@@ -10,7 +10,7 @@ import {
 import type { PeerTransport } from '../options.js';
 import type { SlotTable } from '../raft/slot-table.js';
 
-export interface ConfigurationPorts {
+export interface MembershipSyncPorts {
   readonly memberId: bigint;
   readonly raft: RawNode;
   readonly machine: StateMachine;
@@ -26,14 +26,14 @@ export interface ConfigurationPorts {
  * Propagates membership changes from the state machine to Raft and to the transport, and stores
  * Raft's resulting configuration in the state machine.
  */
-export class Configuration {
-  readonly #ports: ConfigurationPorts;
+export class MembershipSync {
+  readonly #ports: MembershipSyncPorts;
   #isLearner = false;
   /** The member list that the transport last received. */
   #linked: readonly MemberRecord[] = [];
   #isLinking = false;
 
-  constructor(ports: ConfigurationPorts) {
+  constructor(ports: MembershipSyncPorts) {
     this.#ports = ports;
   }
 
@@ -62,21 +62,21 @@ export class Configuration {
       return;
     }
     const slotChange = slots.toSlotChange(change);
-    const refusal = raft.checkConfChange(slotChange);
-    if (refusal === 'not-joint') {
+    const error = raft.checkConfChange(slotChange);
+    if (error === 'not-joint') {
       // A previous leader also proposed leaving the joint configuration. This is harmless.
       raft.rejectConfChange();
       machine.confStateChanged(machine.confState);
       return;
     }
-    assert(refusal === null, 'a committed change is valid');
+    assert(error === null, 'a committed change is valid');
     machine.confStateChanged(slots.toIds(raft.applyConfChange(slotChange)));
     this.#linkSoon();
     this.#changed();
   }
 
   /** Call this after applying entries, any of which may have changed a member's name or URLs. */
-  follow(): void {
+  syncTransport(): void {
     if (this.#ports.machine.members !== this.#linked) this.#linkSoon();
   }
 
@@ -107,7 +107,7 @@ export class Configuration {
 }
 
 /** The change that removes a demoted member. */
-export function removal(id: bigint, requestID: bigint): ConfChange {
+export function removalChange(id: bigint, requestID: bigint): ConfChange {
   return {
     transition: ConfChangeTransition.AUTO,
     changes: [{ type: ConfChangeType.REMOVE, id }],

@@ -16,7 +16,7 @@ function leaderOf(cluster: MiniCluster): MiniMember {
 
 /** Proposes the same change as `MemberRemove`. */
 function leave(at: MiniMember, id: bigint): ProposalResult[] {
-  const answers: ProposalResult[] = [];
+  const results: ProposalResult[] = [];
   const requestID = at.running.nextRequestId();
   at.running.proposeConfChange(
     {
@@ -26,9 +26,9 @@ function leave(at: MiniMember, id: bigint): ProposalResult[] {
     },
     requestID,
     60_000,
-    (result) => answers.push(result),
+    (result) => results.push(result),
   );
-  return answers;
+  return results;
 }
 
 function isGone(at: MiniMember | undefined, id: bigint): boolean {
@@ -50,28 +50,31 @@ test.each([
   [5, 'a follower'],
   [2, 'the leader'],
   [3, 'the leader'],
-])('with %i members, %s is demoted, leaves the member list and is then removed', (members, who) => {
-  const cluster = new MiniCluster({ members, seed });
-  const leader = published(cluster);
-  const others = cluster.members.filter((m) => m !== leader);
-  const victim = who === 'the leader' ? leader : (others[0] as MiniMember);
-  const stays = cluster.members.filter((m) => m !== victim);
-  const answers = leave(others[0] as MiniMember, victim.id);
-  cluster.until('the change is applied', () => answers.length > 0);
-  expect(answers[0]).toMatchObject({ ok: true, result: { ok: true } });
-  const ids = (others[0] as MiniMember).running.machine.members.map((m) => m.id);
-  expect(ids).not.toContain(victim.id);
-  cluster.until('it is removed', () => stays.every((m) => isGone(m, victim.id)));
-  for (const { running } of stays) {
-    expect(running.machine.confState).toEqual({
-      voters: stays.map((m) => m.id),
-      learners: [],
-      votersOutgoing: [],
-      learnersNext: [],
-      autoLeave: false,
-    });
-  }
-});
+])(
+  'with %i members, %s is demoted, leaves the member list and is then removed',
+  (members, target) => {
+    const cluster = new MiniCluster({ members, seed });
+    const leader = published(cluster);
+    const others = cluster.members.filter((m) => m !== leader);
+    const victim = target === 'the leader' ? leader : (others[0] as MiniMember);
+    const stays = cluster.members.filter((m) => m !== victim);
+    const results = leave(others[0] as MiniMember, victim.id);
+    cluster.until('the change is applied', () => results.length > 0);
+    expect(results[0]).toMatchObject({ ok: true, result: { ok: true } });
+    const ids = (others[0] as MiniMember).running.machine.members.map((m) => m.id);
+    expect(ids).not.toContain(victim.id);
+    cluster.until('it is removed', () => stays.every((m) => isGone(m, victim.id)));
+    for (const { running } of stays) {
+      expect(running.machine.confState).toEqual({
+        voters: stays.map((m) => m.id),
+        learners: [],
+        votersOutgoing: [],
+        learnersNext: [],
+        autoLeave: false,
+      });
+    }
+  },
+);
 
 test('a new leader completes a removal that was interrupted at any point', () => {
   for (let pause = 0; pause < 12; pause++) {

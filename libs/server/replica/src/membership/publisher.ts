@@ -6,7 +6,7 @@ import type { Proposal, ProposalResult } from '../types.js';
 
 const RETRY_MS = 1_000;
 
-export interface PublisherPorts {
+export interface MemberPublisherPorts {
   readonly probe: Probe;
   /** The highest feature number that this build supports. */
   readonly feature: number;
@@ -21,13 +21,13 @@ export interface PublisherPorts {
  * applied, the member is ready to serve: it has a leader and a quorum, and has applied everything
  * that was committed before.
  */
-export class Publisher {
+export class MemberPublisher {
   readonly #options: ReplicaOptions;
-  readonly #ports: PublisherPorts;
-  #askedMs = Number.NEGATIVE_INFINITY;
+  readonly #ports: MemberPublisherPorts;
+  #proposedMs = Number.NEGATIVE_INFINITY;
   #done = false;
 
-  constructor(options: ReplicaOptions, ports: PublisherPorts) {
+  constructor(options: ReplicaOptions, ports: MemberPublisherPorts) {
     this.#options = options;
     this.#ports = ports;
   }
@@ -38,8 +38,8 @@ export class Publisher {
 
   /** Called while a leader is known and this member is in the configuration. */
   poll(nowMs: number): void {
-    if (this.#done || nowMs - this.#askedMs < RETRY_MS) return;
-    this.#askedMs = nowMs;
+    if (this.#done || nowMs - this.#proposedMs < RETRY_MS) return;
+    this.#proposedMs = nowMs;
     const { memberId, clusterId, name, clientURLs, incarnation } = this.#options;
     const body = ClusterMemberAttrSetRequest.encode(
       ClusterMemberAttrSetRequest.create({

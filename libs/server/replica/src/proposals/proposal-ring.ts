@@ -8,7 +8,7 @@ import type { Index } from '@conclave/base';
 
 const SLOTS_FIRST = 1_024;
 
-export class LedProposals<T extends { readonly index: Index }> {
+export class ProposalRing<T extends { readonly index: Index }> {
   size = 0;
   readonly #slotsMax: number;
   #slots: (T | null)[] = new Array<null>(SLOTS_FIRST).fill(null);
@@ -47,7 +47,7 @@ export class LedProposals<T extends { readonly index: Index }> {
 
   /** Returns the proposals in no particular order. */
   all(): T[] {
-    return this.size === 0 ? [] : this.#slots.filter((one) => one !== null);
+    return this.size === 0 ? [] : this.#slots.filter((proposal) => proposal !== null);
   }
 
   #slotOf(index: Index): number {
@@ -55,8 +55,8 @@ export class LedProposals<T extends { readonly index: Index }> {
   }
 
   #grow(): void {
-    const held = this.all();
+    const proposals = this.all();
     this.#slots = new Array<null>(this.#slots.length * 2).fill(null);
-    for (const one of held) this.#slots[this.#slotOf(one.index)] = one;
+    for (const proposal of proposals) this.#slots[this.#slotOf(proposal.index)] = proposal;
   }
 }

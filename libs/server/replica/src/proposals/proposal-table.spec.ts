@@ -12,7 +12,7 @@ function entry(index: number, term: number): Entry {
 
 function pending(
   id: bigint,
-  answers: ProposalResult[],
+  results: ProposalResult[],
   more: Partial<PendingProposal> = {},
 ): PendingProposal {
   return {
@@ -26,7 +26,7 @@ function pending(
     index: 0,
     origin: NO_ORIGIN,
     span: null,
-    done: (result) => answers.push(result),
+    done: (result) => results.push(result),
     at: 0,
     ...more,
   };
@@ -35,22 +35,22 @@ function pending(
 describe('ProposalTable', () => {
   test('completes a proposal only once', () => {
     const table = new ProposalTable();
-    const answers: ProposalResult[] = [];
-    table.add(pending(1n, answers));
+    const results: ProposalResult[] = [];
+    table.add(pending(1n, results));
     table.applied(entry(7, 3), 1n, OK, 3);
     table.applied(entry(7, 3), 1n, OK, 3);
     table.expire(1_000, () => 'timeout');
-    expect(answers).toEqual([{ ok: true, result: OK, term: 3 }]);
+    expect(results).toEqual([{ ok: true, result: OK, term: 3 }]);
   });
 
   test('fails a proposal at its deadline with the given code', () => {
     const table = new ProposalTable();
-    const answers: ProposalResult[] = [];
-    table.add(pending(1n, answers));
+    const results: ProposalResult[] = [];
+    table.add(pending(1n, results));
     table.expire(99, () => 'timeout');
-    expect(answers).toEqual([]);
+    expect(results).toEqual([]);
     table.expire(100, () => 'timeout-connection-lost');
-    expect(answers).toEqual([{ ok: false, code: 'timeout-connection-lost' }]);
+    expect(results).toEqual([{ ok: false, code: 'timeout-connection-lost' }]);
   });
 
   test('proposes again only what Raft has not accepted or what is repeatable', () => {
@@ -66,13 +66,13 @@ describe('ProposalTable', () => {
 
   test('matches a local entry by both index and term', () => {
     const table = new ProposalTable();
-    const answers: ProposalResult[] = [];
-    table.add(pending(1n, answers, { proposedTerm: 2, index: 7 }));
+    const results: ProposalResult[] = [];
+    table.add(pending(1n, results, { proposedTerm: 2, index: 7 }));
     table.applied(entry(7, 3), 5n, OK, 3);
     table.applied(entry(8, 2), 5n, OK, 3);
-    expect(answers).toEqual([]);
+    expect(results).toEqual([]);
     table.applied(entry(7, 2), 1n, OK, 3);
-    expect(answers).toEqual([{ ok: true, result: OK, term: 3 }]);
+    expect(results).toEqual([{ ok: true, result: OK, term: 3 }]);
     expect(table.size).toBe(0);
   });
 
@@ -92,43 +92,43 @@ describe('ProposalTable', () => {
 
   test('finds a repeated proposal only at its new index', () => {
     const table = new ProposalTable();
-    const answers: ProposalResult[] = [];
-    const again = pending(1n, answers, { proposedTerm: 2, index: 7, repeatable: true });
+    const results: ProposalResult[] = [];
+    const again = pending(1n, results, { proposedTerm: 2, index: 7, repeatable: true });
     table.add(again);
     table.proposed(again, 3, 9);
     table.applied(entry(7, 2), 1n, OK, 3);
-    expect(answers).toEqual([]);
+    expect(results).toEqual([]);
     table.proposed(again, 4, 0);
     table.applied(entry(9, 3), 6n, OK, 4);
-    expect(answers).toEqual([]);
+    expect(results).toEqual([]);
     table.applied(entry(12, 4), 1n, OK, 4);
-    expect(answers.length).toBe(1);
+    expect(results.length).toBe(1);
     table.proposed(again, 5, 13);
     expect(table.size).toBe(0);
   });
 
   test('finds many proposals with widely spaced indexes', () => {
     const table = new ProposalTable();
-    const answers: ProposalResult[] = [];
+    const results: ProposalResult[] = [];
     const near = Array.from({ length: 3_000 }, (_, i) => 7 + i);
     const far = [2 ** 17, 2 ** 18, 2 ** 33].map((distance) => 7 + distance);
     const indexes = [...near, ...far];
     for (const index of indexes) {
-      table.add(pending(BigInt(index), answers, { proposedTerm: 2, index }));
+      table.add(pending(BigInt(index), results, { proposedTerm: 2, index }));
     }
     expect(table.size).toBe(indexes.length);
     for (const index of indexes) table.applied(entry(index, 2), BigInt(index), OK, 2);
-    expect([answers.length, table.size]).toEqual([indexes.length, 0]);
+    expect([results.length, table.size]).toEqual([indexes.length, 0]);
   });
 
   test('does not complete a cancelled proposal', () => {
     const table = new ProposalTable();
-    const answers: ProposalResult[] = [];
-    const cancelled = pending(1n, answers);
+    const results: ProposalResult[] = [];
+    const cancelled = pending(1n, results);
     table.add(cancelled);
     table.cancel(cancelled);
     table.applied(entry(7, 3), 1n, OK, 3);
-    expect(answers).toEqual([]);
+    expect(results).toEqual([]);
     expect(table.size).toBe(0);
   });
 
@@ -136,17 +136,17 @@ describe('ProposalTable', () => {
     const table = new ProposalTable();
     expect(table.isFull(PROPOSAL_BYTES_MAX + 1)).toBe(false);
     const data = new Uint8Array(PROPOSAL_BYTES_MAX - 10);
-    const answers: ProposalResult[] = [];
-    const large = pending(1n, answers, { data });
+    const results: ProposalResult[] = [];
+    const large = pending(1n, results, { data });
     table.add(large);
-    table.add(pending(2n, answers, { data: new Uint8Array(10) }));
+    table.add(pending(2n, results, { data: new Uint8Array(10) }));
     expect(table.isFull(1)).toBe(true);
     table.cancel(large);
     table.cancel(large);
     expect(table.isFull(PROPOSAL_BYTES_MAX - 10)).toBe(false);
     expect(table.isFull(PROPOSAL_BYTES_MAX - 9)).toBe(true);
     table.failAll('stopped');
-    table.add(pending(3n, answers));
+    table.add(pending(3n, results));
     expect(table.isFull(PROPOSAL_BYTES_MAX)).toBe(false);
   });
 });

@@ -1,7 +1,7 @@
 import { assert, assertEq, assertLt, type Index, type Term, type TraceSpan } from '@conclave/base';
 import type { ApplyResult } from '@conclave/statemachine';
 import type { Entry, EntryType } from '@conclave/wire';
-import { LedProposals } from './proposal-ring.js';
+import { ProposalRing } from './proposal-ring.js';
 import { type GroupDone, NO_ORIGIN, type Origin, type ReplicaErrorCode } from '../types.js';
 
 /** Maximum pending proposals. Further ones are rejected before they reach Raft. */
@@ -43,12 +43,12 @@ export interface PendingProposal {
  * is in `#byIndex` if its index is not 0, and in `#byRequestId` otherwise.
  */
 export class ProposalTable {
-  readonly #led = new LedProposals<PendingProposal>(2 * PROPOSALS_MAX);
-  readonly #others = new Map<bigint, PendingProposal>();
+  readonly #byIndex = new ProposalRing<PendingProposal>(2 * PROPOSALS_MAX);
+  readonly #byRequestId = new Map<bigint, PendingProposal>();
   #bytes = 0;
 
   get size(): number {
-    return this.#led.size + this.#others.size;
+    return this.#byIndex.size + this.#byRequestId.size;
   }
 
   /** Whether `count` more proposals with a total of `bytes` would exceed a limit. */
@@ -70,10 +70,10 @@ export class ProposalTable {
 
   /** Records that a pending proposal was submitted to Raft again. */
   proposed(proposal: PendingProposal, term: Term, index: Index): void {
-    const held = this.#take(proposal);
+    const isPending = this.#take(proposal);
     proposal.proposedTerm = term;
     proposal.index = index;
-    if (held) this.#put(proposal);
+    if (isPending) this.#put(proposal);
   }
 
   /**
@@ -81,13 +81,13 @@ export class ProposalTable {
    * `requestId` is 0n if the entry has none. `term` is the current term, for the response.
    */
   applied(entry: Entry, requestId: bigint, result: ApplyResult, term: Term): Origin {
-    const led = this.#led.get(entry.index);
+    const local = this.#byIndex.get(entry.index);
     let proposal: PendingProposal | undefined;
-    if (led !== null && led.proposedTerm === entry.term) {
-      assertEq(led.data.length, entry.data.length, 'ProposalTable: a local entry is unchanged');
-      proposal = led;
-    } else if (this.#others.size > 0 && requestId !== 0n) {
-      proposal = this.#others.get(requestId);
+    if (local !== null && local.proposedTerm === entry.term) {
+      assertEq(local.data.length, entry.data.length, 'ProposalTable: a local entry is unchanged');
+      proposal = local;
+    } else if (this.#byRequestId.size > 0 && requestId !== 0n) {
+      proposal = this.#byRequestId.get(requestId);
     }
     if (proposal === undefined) return NO_ORIGIN;
     this.#remove(proposal);
@@ -104,11 +104,14 @@ export class ProposalTable {
 
   #put(proposal: PendingProposal): void {
     if (proposal.index === 0) {
-      assert(!this.#others.has(proposal.requestId), 'ProposalTable: a request id is used once');
-      this.#others.set(proposal.requestId, proposal);
+      assert(
+        !this.#byRequestId.has(proposal.requestId),
+        'ProposalTable: a request id is used once',
+      );
+      this.#byRequestId.set(proposal.requestId, proposal);
       return;
     }
-    const displaced = this.#led.set(proposal);
+    const displaced = this.#byIndex.set(proposal);
     if (displaced === null) return;
     // A proposal with the same index is from an earlier term, and its entry was overwritten.
     if (displaced.index === proposal.index)
@@ -124,8 +127,8 @@ export class ProposalTable {
   /** Returns false if the proposal is not in the table. */
   #take(proposal: PendingProposal): boolean {
     const { index, requestId } = proposal;
-    if (index === 0) return this.#others.delete(requestId);
-    return this.#led.delete(proposal);
+    if (index === 0) return this.#byRequestId.delete(requestId);
+    return this.#byIndex.delete(proposal);
   }
 
   /** Like `#take`, and also releases its bytes. */
@@ -137,7 +140,7 @@ export class ProposalTable {
 
   /** Returns a copy, because callbacks may modify the table. */
   #all(): PendingProposal[] {
-    return [...this.#led.all(), ...this.#others.values()];
+    return [...this.#byIndex.all(), ...this.#byRequestId.values()];
   }
 
   failAll(code: ReplicaErrorCode): void {
@@ -146,10 +149,10 @@ export class ProposalTable {
 
   /** Fails the proposals that are past their deadline, with the code that `codeOf` returns. */
   expire(nowMs: number, codeOf: (proposal: PendingProposal) => ReplicaErrorCode): void {
-    for (const proposal of this.#led.all()) {
+    for (const proposal of this.#byIndex.all()) {
       if (proposal.deadlineMs <= nowMs) this.fail(proposal, codeOf(proposal));
     }
-    for (const proposal of this.#others.values()) {
+    for (const proposal of this.#byRequestId.values()) {
       if (proposal.deadlineMs <= nowMs) this.fail(proposal, codeOf(proposal));
     }
   }

@@ -15,7 +15,7 @@ function setUp() {
    */
   const raft = { term: 2, commit: 0, answer, taken: 0, calls: 0, most: 1_000 };
   const log: ProposedEntry[] = [];
-  const world = { nowMs: 0, stopped: false, failed: 0, raft };
+  const state = { nowMs: 0, stopped: false, failed: 0, raft };
   const proposer = new Proposer(
     {
       raft: {
@@ -34,18 +34,18 @@ function setUp() {
         },
       } as unknown as RawNode,
       slots: new SlotTable(),
-      probe: { ...NO_PROBE, count: () => void world.failed++ },
-      nowMs: () => world.nowMs,
+      probe: { ...NO_PROBE, count: () => void state.failed++ },
+      nowMs: () => state.nowMs,
       appliedIndex: () => 0,
       leaderKnown: () => true,
-      stopped: () => world.stopped,
+      stopped: () => state.stopped,
       wake: () => undefined,
       timeoutCode: () => 'timeout',
     },
     RUN,
     1_000,
   );
-  const answers: ProposalResult[] = [];
+  const results: ProposalResult[] = [];
   const proposal = (session: bigint, bytes = 10) => ({
     field: RequestField.PUT,
     body: new Uint8Array(bytes),
@@ -54,12 +54,12 @@ function setUp() {
     lowestUnanswered: 1,
   });
   const put = (session = 0n, bytes = 10): void =>
-    void proposer.propose(proposal(session, bytes), 1_000, (result) => answers.push(result));
-  const putOwn = (): void =>
-    void proposer.proposeOwn(proposal(0n), 1_000, (result) => answers.push(result));
+    void proposer.propose(proposal(session, bytes), 1_000, (result) => results.push(result));
+  const putInternal = (): void =>
+    void proposer.proposeInternal(proposal(0n), 1_000, (result) => results.push(result));
   const revoke = (): void => {
-    const asked = { ...proposal(0n), field: RequestField.LEASE_REVOKE };
-    proposer.propose(asked, 1_000, (result) => answers.push(result));
+    const request = { ...proposal(0n), field: RequestField.LEASE_REVOKE };
+    proposer.propose(request, 1_000, (result) => results.push(result));
   };
   /** Proposes one request of each size as a group. `results` has their results, by position. */
   const group = (sizes: readonly number[]) => {
@@ -76,84 +76,94 @@ function setUp() {
     const result = { ok: true, revision: index, body: new Uint8Array(0) } as const;
     proposer.applied(entry, { requestId: 77n, result } as unknown as Applied, raft.term);
   };
-  return { raft, world, proposer, answers, put, putOwn, revoke, group, applied };
+  return {
+    raft,
+    world: state,
+    proposer,
+    answers: results,
+    put,
+    putOwn: putInternal,
+    revoke,
+    group,
+    applied,
+  };
 }
 
-const refused = (code: string) => ({ ok: false, code });
+const rejected = (code: string) => ({ ok: false, code });
 
 test('rejects a new proposal if too many bytes are uncommitted', () => {
-  const { raft, answers, put, world } = setUp();
+  const { raft, answers: results, put, world: state } = setUp();
   raft.answer = { ok: false, code: 'uncommitted-limit' };
   put();
-  expect(answers).toEqual([refused('too-many-requests')]);
-  expect(world.failed).toBe(1);
+  expect(results).toEqual([rejected('too-many-requests')]);
+  expect(state.failed).toBe(1);
 });
 
 test('does not reject a proposal that a previous leader accepted and may have committed', () => {
-  const { raft, answers, put, proposer, world } = setUp();
+  const { raft, answers: results, put, proposer, world: state } = setUp();
   put(9n);
   expect(raft.taken).toBe(1);
   raft.term = 3;
   raft.answer = { ok: false, code: 'uncommitted-limit' };
   proposer.proposeWaiting();
-  expect(answers).toEqual([]);
+  expect(results).toEqual([]);
   raft.answer = { ok: true, index: 2 };
   proposer.proposeWaiting();
   expect(raft.taken).toBe(2);
-  world.nowMs = 1_000;
+  state.nowMs = 1_000;
   proposer.expire(1_000);
-  expect(answers).toEqual([refused('timeout')]);
+  expect(results).toEqual([rejected('timeout')]);
 });
 
 test('under load, rejects writes first, then revocations, and never internal proposals', () => {
-  const { raft, answers, put, putOwn, revoke } = setUp();
+  const { raft, answers: results, put, putOwn: putInternal, revoke } = setUp();
   raft.commit = APPLY_BACKLOG_MAX + 1;
   put();
-  expect(answers).toEqual([refused('too-many-requests')]);
+  expect(results).toEqual([rejected('too-many-requests')]);
   revoke();
   raft.commit = REVOKE_BACKLOG_MAX;
   revoke();
-  expect([answers.length, raft.taken]).toEqual([1, 2]);
+  expect([results.length, raft.taken]).toEqual([1, 2]);
   raft.commit++;
   revoke();
-  expect(answers[1]).toEqual(refused('too-many-requests'));
-  putOwn();
-  expect([answers.length, raft.taken]).toEqual([2, 3]);
+  expect(results[1]).toEqual(rejected('too-many-requests'));
+  putInternal();
+  expect([results.length, raft.taken]).toEqual([2, 3]);
 });
 
 test('rejects and counts an oversized request without proposing it', () => {
-  const { raft, answers, put, world } = setUp();
+  const { raft, answers: results, put, world: state } = setUp();
   put(0n, 1_000);
-  expect(answers).toEqual([refused('request-too-large')]);
-  expect([raft.taken, world.failed]).toEqual([0, 1]);
+  expect(results).toEqual([rejected('request-too-large')]);
+  expect([raft.taken, state.failed]).toEqual([0, 1]);
 });
 
 test('fails with deadline if Raft never accepted the proposal', () => {
-  const { raft, answers, put, proposer } = setUp();
+  const { raft, answers: results, put, proposer } = setUp();
   raft.answer = { ok: false, code: 'no-leader' };
   put();
   proposer.expire(999);
-  expect(answers).toEqual([]);
+  expect(results).toEqual([]);
   proposer.expire(1_000);
-  expect(answers).toEqual([refused('deadline')]);
+  expect(results).toEqual([rejected('deadline')]);
 });
 
 test('submits a group in one call, and rejects, completes and cancels its proposals individually', () => {
   const { raft, group, applied, proposer } = setUp();
-  const { told, cancel } = group([10, 1_000, 10, 10]);
+  const { told: results, cancel } = group([10, 1_000, 10, 10]);
   expect([raft.calls, raft.taken]).toEqual([1, 3]);
-  expect(told).toEqual([null, refused('request-too-large'), null, null]);
+  expect(results).toEqual([null, rejected('request-too-large'), null, null]);
   cancel(2);
   for (const index of [1, 2, 3]) applied(index);
-  expect(told.map((result) => result?.ok)).toEqual([true, false, undefined, true]);
+  expect(results.map((result) => result?.ok)).toEqual([true, false, undefined, true]);
   expect(proposer.size).toBe(0);
 });
 
 test('submits proposals one by one if their group is too large', () => {
   const { raft, group, applied } = setUp();
   raft.most = 1;
-  const { told } = group([10, 10]);
+  const { told: results } = group([10, 10]);
   expect([raft.calls, raft.taken]).toEqual([2, 2]);
   applied(2);
-  expect(told.map((result) => result?.ok)).toEqual([undefined, true]);
+  expect(results.map((result) => result?.ok)).toEqual([undefined, true]);
 });

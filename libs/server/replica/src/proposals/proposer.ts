@@ -19,7 +19,7 @@ import {
   RequestField,
 } from '@conclave/wire';
 import { type PendingProposal, ProposalTable } from './proposal-table.js';
-import { RequestIds, type RunOfMember } from './request-ids.js';
+import { RequestIds, type RequestIdSeed } from './request-ids.js';
 import type { SlotTable } from '../raft/slot-table.js';
 import {
   type Cancel,
@@ -64,7 +64,7 @@ export class Proposer {
   readonly #table = new ProposalTable();
   readonly #ids: RequestIds;
 
-  constructor(ports: ProposerPorts, run: RunOfMember, requestBytesMax: number) {
+  constructor(ports: ProposerPorts, run: RequestIdSeed, requestBytesMax: number) {
     this.#ports = ports;
     this.#requestBytesMax = requestBytesMax;
     this.#ids = new RequestIds(run);
@@ -80,21 +80,21 @@ export class Proposer {
 
   propose(p: Proposal, timeoutMs: number, done: Done): Cancel {
     const isRevoke = p.field === RequestField.LEASE_REVOKE;
-    return this.#alone(p, timeoutMs, isRevoke ? REVOKE_BACKLOG_MAX : APPLY_BACKLOG_MAX, done);
+    return this.#proposeOne(p, timeoutMs, isRevoke ? REVOKE_BACKLOG_MAX : APPLY_BACKLOG_MAX, done);
   }
 
   /**
    * Proposes an internal request. It bypasses the backlog limit, so that leases expire under load.
    */
-  proposeOwn(p: Proposal, timeoutMs: number, done: Done): Cancel {
-    return this.#alone(p, timeoutMs, Number.POSITIVE_INFINITY, done);
+  proposeInternal(p: Proposal, timeoutMs: number, done: Done): Cancel {
+    return this.#proposeOne(p, timeoutMs, Number.POSITIVE_INFINITY, done);
   }
 
   proposeGroup(group: readonly Proposal[], timeoutMs: number, done: GroupDone): GroupCancel {
     return this.#propose(group, timeoutMs, APPLY_BACKLOG_MAX, done);
   }
 
-  #alone(p: Proposal, timeoutMs: number, backlogMax: number, done: Done): Cancel {
+  #proposeOne(p: Proposal, timeoutMs: number, backlogMax: number, done: Done): Cancel {
     const cancel = this.#propose([p], timeoutMs, backlogMax, done);
     return () => cancel(0);
   }
@@ -108,20 +108,20 @@ export class Proposer {
   ): GroupCancel {
     assertLe(group.length, PROPOSAL_GROUP_MAX, 'Proposer: the group size is bounded');
     const startMs = this.#ports.nowMs();
-    const taken: PendingProposal[] = [];
+    const accepted: PendingProposal[] = [];
     let bytes = 0;
     for (let at = 0; at < group.length; at++) {
       const p = group[at] as Proposal;
       const requestId = this.#ids.next();
       const span = p.trace ? p.trace.child('propose') : null;
       const data = this.#encode(p, requestId, span);
-      const refusal = this.#refusal(data, backlogMax, bytes, taken.length);
-      if (refusal !== null) {
-        this.#refuse(refusal, span, done, at);
+      const error = this.#admissionError(data, backlogMax, bytes, accepted.length);
+      if (error !== null) {
+        this.#reject(error, span, done, at);
         continue;
       }
       bytes += data.length;
-      taken.push({
+      accepted.push({
         requestId,
         type: EntryType.NORMAL,
         data,
@@ -136,9 +136,9 @@ export class Proposer {
         at,
       });
     }
-    this.#accept(taken);
+    this.#accept(accepted);
     return (at) => {
-      const one = taken.find((pending) => pending.at === at);
+      const one = accepted.find((pending) => pending.at === at);
       if (one !== undefined) this.#table.cancel(one);
     };
   }
@@ -163,9 +163,9 @@ export class Proposer {
 
   proposeConfChange(change: ConfChange, requestId: bigint, timeoutMs: number, done: Done): Cancel {
     const data = encodeConfChange(change);
-    const refusal = this.#refusal(data, APPLY_BACKLOG_MAX);
-    if (refusal !== null) {
-      this.#refuse(refusal, null, done, 0);
+    const error = this.#admissionError(data, APPLY_BACKLOG_MAX);
+    if (error !== null) {
+      this.#reject(error, null, done, 0);
       return NOTHING;
     }
     const startMs = this.#ports.nowMs();
@@ -198,7 +198,7 @@ export class Proposer {
 
   expire(nowMs: number): void {
     this.#table.expire(nowMs, (pending) => {
-      this.#failed();
+      this.#countFailure();
       return pending.proposedTerm === 0 ? 'deadline' : this.#ports.timeoutCode(pending);
     });
   }
@@ -208,13 +208,13 @@ export class Proposer {
    */
   proposeWaiting(): void {
     if (!this.#ports.leaderKnown()) return;
-    this.#table.forEachToPropose(this.#ports.raft.term, (pending) => this.#again(pending));
+    this.#table.forEachToPropose(this.#ports.raft.term, (pending) => this.#resubmit(pending));
   }
 
   /** Submits the group. If it is too large as a whole, submits its proposals one by one. */
   #accept(group: readonly PendingProposal[]): void {
     if (group.length === 0) return;
-    const first = this.#hand(group);
+    const first = this.#submit(group);
     if (first === null && group.length > 1) {
       for (const one of group) this.#accept([one]);
       return;
@@ -222,7 +222,7 @@ export class Proposer {
     for (let i = 0; i < group.length; i++) {
       const one = group[i] as PendingProposal;
       if (first === null) {
-        this.#refuse('too-many-requests', one.span, one.done, one.at);
+        this.#reject('too-many-requests', one.span, one.done, one.at);
         continue;
       }
       if (first >= 0) one.proposedTerm = this.#ports.raft.term;
@@ -235,7 +235,12 @@ export class Proposer {
   /**
    * `bytes` and `count` cover the earlier proposals of the group, which are not in the table yet.
    */
-  #refusal(data: Uint8Array, backlogMax: number, bytes = 0, count = 0): ReplicaErrorCode | null {
+  #admissionError(
+    data: Uint8Array,
+    backlogMax: number,
+    bytes = 0,
+    count = 0,
+  ): ReplicaErrorCode | null {
     const { raft, appliedIndex, stopped } = this.#ports;
     if (stopped()) return 'stopped';
     if (raft.commit - appliedIndex() > backlogMax) return 'too-many-requests';
@@ -244,23 +249,23 @@ export class Proposer {
     return null;
   }
 
-  #refuse(code: ReplicaErrorCode, span: TraceSpan | null, done: GroupDone, at: number): void {
-    this.#failed();
+  #reject(code: ReplicaErrorCode, span: TraceSpan | null, done: GroupDone, at: number): void {
+    this.#countFailure();
     span?.end(code);
     done({ ok: false, code }, at);
   }
 
-  #failed(): void {
+  #countFailure(): void {
     this.#ports.probe.count('etcd_server_proposals_failed_total');
   }
 
-  #again(pending: PendingProposal): void {
-    const index = this.#hand([pending]);
+  #resubmit(pending: PendingProposal): void {
+    const index = this.#submit([pending]);
     if (index === null) {
       // "Too many requests" promises that nothing was done, so it is wrong if a leader has accepted
       // it.
       if (pending.proposedTerm !== 0) return;
-      this.#failed();
+      this.#countFailure();
       this.#table.fail(pending, 'too-many-requests');
     } else if (index >= 0) {
       this.#table.proposed(pending, this.#ports.raft.term, index);
@@ -273,7 +278,7 @@ export class Proposer {
    * entry, 0 if they were forwarded, -1 if they must be retried later, or null if too many bytes
    * are uncommitted.
    */
-  #hand(group: readonly PendingProposal[]): Index | null {
+  #submit(group: readonly PendingProposal[]): Index | null {
     const { raft, slots } = this.#ports;
     const { type, data } = group[0] as PendingProposal;
     const result =

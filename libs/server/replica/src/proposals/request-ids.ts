@@ -3,7 +3,7 @@ import { Random, assert } from '@conclave/base';
 const LOW_MAX = 0x1_0000_0000_0000;
 
 /** The values that distinguish one run of a member from all other runs and members. */
-export interface RunOfMember {
+export interface RequestIdSeed {
   readonly memberId: bigint;
   readonly incarnation: bigint;
   /** A random value that is chosen at every start. */
@@ -21,7 +21,7 @@ export class RequestIds {
   readonly #prefix: bigint;
   #low: number;
 
-  constructor({ memberId, incarnation, seed, wallMs }: RunOfMember) {
+  constructor({ memberId, incarnation, seed, wallMs }: RequestIdSeed) {
     assert(Number.isSafeInteger(seed), 'RequestIds: the seed is an integer');
     this.#prefix = (memberId & 0xffffn) << 48n;
     const time = BigInt(Math.floor(wallMs));

@@ -3,34 +3,34 @@ import type { Append, RawNode, Ready, SlotSnapshotMeta, SoftState } from '@concl
 import type { Entry, SnapshotMeta } from '@conclave/wire';
 import type { ApplyLoop } from '../apply/apply-loop.js';
 import type { EntryTraces } from '../telemetry/entry-traces.js';
-import type { LogHold } from '../snapshots/log-retention.js';
+import type { LogRetention } from '../snapshots/log-retention.js';
 import type { ReplicaPorts } from '../options.js';
 import { Outbox } from './outbox.js';
 import type { ReadQueue } from '../reads/read-queue.js';
 import { reportSlowSync } from '../telemetry/reports.js';
 import type { SlotTable } from './slot-table.js';
-import { SnapshotSwitch } from '../snapshots/snapshot-installer.js';
+import { SnapshotInstaller } from '../snapshots/snapshot-installer.js';
 import type { StateWriter } from '../apply/state-writer.js';
-import type { Tempo } from '../time/poll-scheduler.js';
+import type { PollScheduler } from '../time/poll-scheduler.js';
 import type { Timeline } from '../telemetry/timeline.js';
 
 /** etcd's threshold for the "slow fdatasync" warning. */
 const SLOW_SYNC_MS = 1_000;
 
-export interface RaftDriveParts {
+export interface RaftDriverParts {
   readonly raft: RawNode;
   readonly slots: SlotTable;
   readonly reads: ReadQueue;
   readonly apply: ApplyLoop;
   readonly writer: StateWriter;
-  readonly hold: LogHold;
+  readonly retention: LogRetention;
   /** Null if tracing is disabled. */
   readonly traces: EntryTraces | null;
   readonly timeline: Timeline;
-  readonly tempo: Tempo;
+  readonly pollScheduler: PollScheduler;
 }
 
-export interface RaftDriveEvents {
+export interface RaftDriverEvents {
   softState(state: SoftState): void;
   /** Called when a log write with entries became durable, with its duration. */
   written(ms: number): void;
@@ -46,29 +46,29 @@ export interface RaftDriveEvents {
  *
  * Invariant: the `messages` of an append are sent only after that append is durable.
  */
-export class RaftDrive {
+export class RaftDriver {
   readonly #ports: ReplicaPorts;
-  readonly #parts: RaftDriveParts;
-  readonly #events: RaftDriveEvents;
+  readonly #parts: RaftDriverParts;
+  readonly #events: RaftDriverEvents;
   readonly #outbox: Outbox;
-  readonly #switch: SnapshotSwitch;
-  #asked = false;
+  readonly #installer: SnapshotInstaller;
+  #drainScheduled = false;
   #draining = false;
   #stopped = false;
   #appendsInFlight = 0;
   /** Appends that contain only messages and wait for an earlier write, in order. */
-  #riders: Append[] = [];
+  #messageOnlyAppends: Append[] = [];
 
-  constructor(ports: ReplicaPorts, parts: RaftDriveParts, events: RaftDriveEvents) {
+  constructor(ports: ReplicaPorts, parts: RaftDriverParts, events: RaftDriverEvents) {
     this.#ports = ports;
     this.#parts = parts;
     this.#events = events;
     this.#outbox = new Outbox(parts.slots, ports.transport);
-    this.#switch = new SnapshotSwitch(ports, parts.apply, parts.writer);
+    this.#installer = new SnapshotInstaller(ports, parts.apply, parts.writer);
   }
 
   get installing(): boolean {
-    return this.#switch.running;
+    return this.#installer.running;
   }
 
   /** Makes the driver ignore all later completions. */
@@ -79,10 +79,10 @@ export class RaftDrive {
 
   /** Schedules a drain. */
   wake(): void {
-    if (this.#asked || this.#stopped) return;
-    this.#asked = true;
+    if (this.#drainScheduled || this.#stopped) return;
+    this.#drainScheduled = true;
     this.#ports.scheduler.yieldTo(() => {
-      this.#asked = false;
+      this.#drainScheduled = false;
       this.drain();
     });
   }
@@ -97,7 +97,7 @@ export class RaftDrive {
     // A fatal error may have stopped the member during the drain. If so, send nothing.
     if (this.#stopped) return;
     this.#outbox.flush();
-    writer.offer();
+    writer.maybeWriteBatch();
   }
 
   #handle(ready: Ready): void {
@@ -121,7 +121,7 @@ export class RaftDrive {
 
   #append(append: Append): void {
     const { clock, probe, log } = this.#ports;
-    const { slots, raft, traces, timeline, tempo } = this.#parts;
+    const { slots, raft, traces, timeline, pollScheduler } = this.#parts;
     const { entries } = append;
     const hardState = append.hardState && {
       ...append.hardState,
@@ -130,12 +130,12 @@ export class RaftDrive {
     if (hardState === null && entries.length === 0) {
       // There is nothing to write, so this append is complete as soon as the previous one is.
       if (this.#appendsInFlight === 0) this.#appended(append);
-      else this.#riders.push(append);
+      else this.#messageOnlyAppends.push(append);
       return;
     }
     const startMs = clock.monotonicMs();
     const traced = traces === null ? null : traces.appending(entries, raft.isLeader);
-    const group = entries.length === 0 ? -1 : handed(timeline, entries, startMs);
+    const group = entries.length === 0 ? -1 : recordAppend(timeline, entries, startMs);
     this.#appendsInFlight++;
     log.append({ hardState, entries }, (failure) => {
       this.#appendsInFlight--;
@@ -149,7 +149,7 @@ export class RaftDrive {
         const nowMs = clock.monotonicMs();
         const ms = nowMs - startMs;
         timeline.durable(group, nowMs);
-        tempo.stir(nowMs);
+        pollScheduler.markActive(nowMs);
         // With O_DSYNC, one call both writes and syncs, so both metrics have the same value.
         probe.observe('etcd_disk_wal_fsync_duration_seconds', ms / 1_000);
         probe.observe('etcd_disk_wal_write_duration_seconds', ms / 1_000);
@@ -159,12 +159,12 @@ export class RaftDrive {
       }
       this.#appended(append);
       let next = append.sequence + 1;
-      while (this.#riders[0]?.sequence === next) {
-        this.#appended(this.#riders.shift() as Append);
+      while (this.#messageOnlyAppends[0]?.sequence === next) {
+        this.#appended(this.#messageOnlyAppends.shift() as Append);
         next++;
       }
       this.drain();
-      if (this.#appendsInFlight === 0) this.#switch.appendsDone();
+      if (this.#appendsInFlight === 0) this.#installer.appendsDone();
     });
   }
 
@@ -187,10 +187,10 @@ export class RaftDrive {
   }
 
   #sendSnapshot(slot: number): void {
-    const { raft, slots, hold } = this.#parts;
+    const { raft, slots, retention } = this.#parts;
     this.#ports.snapshots.send(slots.idOf(slot), (meta: SnapshotMeta | null) => {
       if (this.#stopped) return;
-      if (meta && raft.sendSnapshot(slot, meta)) hold.delivered(slot, meta.index);
+      if (meta && raft.sendSnapshot(slot, meta)) retention.delivered(slot, meta.index);
       raft.reportSnapshot(slot, meta !== null);
       this.wake();
     });
@@ -199,7 +199,7 @@ export class RaftDrive {
   #install(slotMeta: SlotSnapshotMeta): void {
     const { raft, slots, apply, traces } = this.#parts;
     const meta = { ...slotMeta, confState: slots.toIds(slotMeta.confState) };
-    this.#switch.start(meta, this.#appendsInFlight, (outcome) => {
+    this.#installer.start(meta, this.#appendsInFlight, (outcome) => {
       if (typeof outcome === 'object') {
         this.#events.fatal(outcome.failed);
         return;
@@ -218,7 +218,7 @@ export class RaftDrive {
 }
 
 /** Records an append in the timeline, and returns its group number. */
-function handed(timeline: Timeline, entries: readonly Entry[], nowMs: number): number {
+function recordAppend(timeline: Timeline, entries: readonly Entry[], nowMs: number): number {
   const first = entries[0] as Entry;
   const last = entries[entries.length - 1] as Entry;
   return timeline.handed(first.index, last.index, nowMs);

@@ -1,7 +1,7 @@
 import { hexId } from '@conclave/base';
 import type { Probe } from '@conclave/base';
 import type { RaftEvent, RaftProbe } from '@conclave/raft';
-import { wentBackText } from './watermarks.js';
+import { rollbackMessage } from './watermarks.js';
 import type { SlotTable } from './slot-table.js';
 
 /**
@@ -19,7 +19,7 @@ export function raftEvents(
   return {
     event: (event) => {
       if (event.kind !== 'went-back') return report(event, self, slots, probe);
-      fatal(wentBackText(slots.idOf(event.from), event.held, event.last));
+      fatal(rollbackMessage(slots.idOf(event.from), event.held, event.last));
     },
   };
 }

@@ -4,7 +4,7 @@ import { type RaftConfig, type RaftInitialState, RawNode } from '@conclave/raft'
 import type { Machine } from '@conclave/statemachine';
 import type { ConfState, Entry } from '@conclave/wire';
 import type { ReplicaOptions, ReplicaPorts } from '../options.js';
-import { heldBySlot } from './watermarks.js';
+import { loadWatermarks } from './watermarks.js';
 import { raftEvents } from './raft-events.js';
 import type { SlotTable } from './slot-table.js';
 
@@ -22,7 +22,7 @@ export function newRaft(
   const initial = {
     ...initialRaftState(ports.log, ports.machine, slots),
     restarted: options.restarted === true,
-    held: heldBySlot(ports.held, slots),
+    held: loadWatermarks(ports.watermarks, slots),
   };
   const events = raftEvents(options.memberId, slots, ports.probe, fatal);
   return new RawNode(raftConfig(options, slots), initial, events);

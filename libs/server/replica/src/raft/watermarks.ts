@@ -7,33 +7,34 @@ import type { SlotTable } from './slot-table.js';
  * They are written when a peer disconnects or the leader changes. Client writes never wait for
  * this, and a lost update only makes the check less sensitive.
  */
-export interface HeldStore {
+export interface WatermarkStore {
   /** The last saved watermarks, by member ID. */
   readonly known: ReadonlyMap<bigint, PeerWatermark>;
-  keep(id: bigint, held: PeerWatermark): void;
+  save(id: bigint, held: PeerWatermark): void;
 }
 
 /** Returns the saved watermarks by slot. */
-export function heldBySlot(
-  store: HeldStore | undefined,
+export function loadWatermarks(
+  store: WatermarkStore | undefined,
   slots: SlotTable,
 ): Map<Slot, PeerWatermark> {
   return new Map([...(store?.known ?? [])].map(([id, held]) => [slots.slotOf(id), held]));
 }
 
 /** Saves the watermarks of `ids` that have changed. */
-export function keepHeld(
-  store: HeldStore | undefined,
+export function saveWatermarks(
+  store: WatermarkStore | undefined,
   raft: RawNode,
   slots: SlotTable,
   ids: readonly bigint[],
 ): void {
   if (store === undefined) return;
   for (const id of ids) {
-    const held = raft.peerWatermark(slots.slotOf(id));
-    if (held === undefined) continue;
-    const kept = store.known.get(id);
-    if (kept?.term !== held.term || kept.index !== held.index) store.keep(id, held);
+    const watermark = raft.peerWatermark(slots.slotOf(id));
+    if (watermark === undefined) continue;
+    const saved = store.known.get(id);
+    if (saved?.term !== watermark.term || saved.index !== watermark.index)
+      store.save(id, watermark);
   }
 }
 
@@ -43,7 +44,7 @@ export const REPLACE_ADVICE =
   'Run `conclavectl member remove` and `conclavectl member add`, then start it with ' +
   '--initial-cluster-state existing and an empty data directory';
 
-export function wentBackText(from: bigint, held: number, last: number): string {
+export function rollbackMessage(from: bigint, held: number, last: number): string {
   return (
     `the data directory of this member was rolled back: its log ends at index ${last}, but it had ` +
     `acknowledged index ${held} to member ${hexId(from)}; ${REPLACE_ADVICE}`

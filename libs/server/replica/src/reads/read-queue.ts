@@ -9,7 +9,7 @@ const BATCHES_MAX = 64;
 /** etcd's retry interval for ReadIndex. */
 const RETRY_MS = 500;
 
-interface Read {
+interface PendingRead {
   readonly deadlineMs: number;
   done: ((error: ReplicaErrorCode | null) => void) | null;
   /** The span of the current stage, or null if the read is not traced. */
@@ -17,24 +17,24 @@ interface Read {
   readonly trace: TraceSpan | null;
 }
 
-interface Batch {
+interface ReadBatch {
   context: number;
-  askedMs: number;
+  requestedMs: number;
   /** False if Raft did not accept the request, usually because there is no leader. */
-  asked: boolean;
-  readonly reads: Read[];
+  requested: boolean;
+  readonly reads: PendingRead[];
 }
 
 /** Reads that have a read index and wait for it to be applied. */
-interface Confirmed {
+interface ConfirmedBatch {
   readonly index: Index;
   readonly round: ReadRound;
-  readonly reads: Read[];
+  readonly reads: PendingRead[];
 }
 
 export interface ReadPorts {
   /** Requests a read index. Returns false if the request must be retried later. */
-  ask(context: number): boolean;
+  requestIndex(context: number): boolean;
   applied(): Index;
   nowMs(): number;
   readonly probe: Probe;
@@ -47,9 +47,9 @@ export interface ReadPorts {
  */
 export class ReadQueue {
   readonly #ports: ReadPorts;
-  #gathering: Read[] = [];
-  readonly #batches = new Map<number, Batch>();
-  readonly #confirmed = new BoundedQueue<Confirmed>(BATCHES_MAX * 1_024);
+  #queued: PendingRead[] = [];
+  readonly #batches = new Map<number, ReadBatch>();
+  readonly #confirmed = new BoundedQueue<ConfirmedBatch>(BATCHES_MAX * 1_024);
   #context = 0;
   #size = 0;
 
@@ -73,8 +73,8 @@ export class ReadQueue {
     }
     this.#size++;
     const span = trace === null ? null : trace.child('read index');
-    const read: Read = { deadlineMs, done, span, trace };
-    this.#gathering.push(read);
+    const read: PendingRead = { deadlineMs, done, span, trace };
+    this.#queued.push(read);
     return () => {
       if (read.done) {
         read.done = null;
@@ -86,10 +86,15 @@ export class ReadQueue {
 
   /** Requests one read index for all queued reads. */
   flush(nowMs: number): void {
-    if (this.#gathering.length === 0 || this.#batches.size >= BATCHES_MAX) return;
-    const batch: Batch = { context: 0, askedMs: nowMs, asked: false, reads: this.#gathering };
-    this.#gathering = [];
-    this.#ask(batch, nowMs);
+    if (this.#queued.length === 0 || this.#batches.size >= BATCHES_MAX) return;
+    const batch: ReadBatch = {
+      context: 0,
+      requestedMs: nowMs,
+      requested: false,
+      reads: this.#queued,
+    };
+    this.#queued = [];
+    this.#request(batch, nowMs);
   }
 
   confirmed(context: number, index: Index, nowMs: number): void {
@@ -130,9 +135,9 @@ export class ReadQueue {
   /** Retries the batches that were waiting for a leader. */
   leaderKnown(nowMs: number): void {
     for (const batch of [...this.#batches.values()]) {
-      if (batch.asked) continue;
+      if (batch.requested) continue;
       this.#batches.delete(batch.context);
-      this.#ask(batch, nowMs);
+      this.#request(batch, nowMs);
     }
   }
 
@@ -146,32 +151,32 @@ export class ReadQueue {
       }
       if (batch.reads.every((read) => read.done === null)) {
         this.#batches.delete(batch.context);
-      } else if (nowMs - batch.askedMs >= RETRY_MS) {
+      } else if (nowMs - batch.requestedMs >= RETRY_MS) {
         this.#batches.delete(batch.context);
         this.#ports.probe.count('etcd_server_slow_read_indexes_total');
         this.#ports.probe.log('warn', 'waiting for ReadIndex response took too long, retrying', {
           'sent-request-id': batch.context,
           'retry-timeout': `${RETRY_MS}ms`,
         });
-        this.#ask(batch, nowMs);
+        this.#request(batch, nowMs);
       }
     }
-    this.#expire(this.#gathering, nowMs);
+    this.#expire(this.#queued, nowMs);
     this.flush(nowMs);
   }
 
   /** Fails the reads that reach their deadline while waiting for their index to be applied. */
   pollConfirmed(nowMs: number): void {
     for (let n = this.#confirmed.length; n > 0; n--) {
-      const entry = this.#confirmed.shift() as Confirmed;
+      const entry = this.#confirmed.shift() as ConfirmedBatch;
       this.#expire(entry.reads, nowMs);
       this.#confirmed.push(entry);
     }
   }
 
   failAll(error: ReplicaErrorCode): void {
-    const gathered = this.#gathering;
-    this.#gathering = [];
+    const gathered = this.#queued;
+    this.#queued = [];
     this.#finish(gathered, error);
     for (const batch of [...this.#batches.values()]) this.#finish(batch.reads, error);
     this.#batches.clear();
@@ -180,16 +185,16 @@ export class ReadQueue {
     }
   }
 
-  #ask(batch: Batch, nowMs: number): void {
+  #request(batch: ReadBatch, nowMs: number): void {
     this.#ports.timeline.readRounds++;
     batch.context = ++this.#context;
-    batch.askedMs = nowMs;
+    batch.requestedMs = nowMs;
     this.#batches.set(batch.context, batch);
-    batch.asked = this.#ports.ask(batch.context);
+    batch.requested = this.#ports.requestIndex(batch.context);
   }
 
   /** Returns the number of reads that timed out. */
-  #expire(reads: readonly Read[], nowMs: number): number {
+  #expire(reads: readonly PendingRead[], nowMs: number): number {
     let count = 0;
     for (const read of reads) {
       if (!read.done || read.deadlineMs > nowMs) continue;
@@ -200,7 +205,7 @@ export class ReadQueue {
   }
 
   #finish(
-    reads: readonly Read[],
+    reads: readonly PendingRead[],
     error: ReplicaErrorCode | null,
     round: ReadRound | null = null,
   ): void {
@@ -209,7 +214,7 @@ export class ReadQueue {
     this.#ports.timeline.readRound = null;
   }
 
-  #end(read: Read, error: ReplicaErrorCode | null): void {
+  #end(read: PendingRead, error: ReplicaErrorCode | null): void {
     const done = read.done;
     if (!done) return;
     read.done = null;
@@ -220,7 +225,7 @@ export class ReadQueue {
 }
 
 /** Moves a traced read from its `read index` span to `apply wait`. */
-function waitForApply(read: Read): void {
+function waitForApply(read: PendingRead): void {
   if (read.done === null) return;
   read.span?.end();
   read.span = read.trace === null ? null : read.trace.child('apply wait');

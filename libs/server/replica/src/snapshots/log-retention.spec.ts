@@ -1,25 +1,25 @@
 import type { PeerProgress } from '@conclave/raft';
-import { LogHold } from './log-retention.js';
+import { LogRetention } from './log-retention.js';
 
 const SELF = 1;
 
 function setup() {
-  const world = {
+  const state = {
     nowMs: 0,
     peers: [] as PeerProgress[],
     connected: new Set<number>(),
     cut: 100,
     snapshot: null as number | null,
   };
-  const hold = new LogHold({
-    clock: { monotonicMs: () => world.nowMs, wallMs: () => 0 },
-    progress: () => world.peers,
+  const retention = new LogRetention({
+    clock: { monotonicMs: () => state.nowMs, wallMs: () => 0 },
+    progress: () => state.peers,
     slot: SELF,
-    isConnected: (slot) => world.connected.has(slot),
-    cutIndex: () => world.cut,
-    snapshotIndex: () => world.snapshot,
+    isConnected: (slot) => state.connected.has(slot),
+    cutIndex: () => state.cut,
+    snapshotIndex: () => state.snapshot,
   });
-  return { world, hold };
+  return { world: state, hold: retention };
 }
 
 function peer(slot: number, match: number, recentActive = true): PeerProgress {
@@ -27,64 +27,64 @@ function peer(slot: number, match: number, recentActive = true): PeerProgress {
 }
 
 test('allows the full cut if no member lags', () => {
-  const { world, hold } = setup();
-  expect(hold.limit(500)).toBe(500);
-  world.peers = [peer(SELF, 3), peer(2, 900), peer(3, 500)];
-  expect(hold.limit(500)).toBe(500);
+  const { world: state, hold: retention } = setup();
+  expect(retention.limit(500)).toBe(500);
+  state.peers = [peer(SELF, 3), peer(2, 900), peer(3, 500)];
+  expect(retention.limit(500)).toBe(500);
 });
 
 test('retains entries for the slowest follower', () => {
-  const { world, hold } = setup();
-  world.peers = [peer(SELF, 900), peer(2, 450), peer(3, 300)];
-  expect(hold.limit(500)).toBe(300);
+  const { world: state, hold: retention } = setup();
+  state.peers = [peer(SELF, 900), peer(2, 450), peer(3, 300)];
+  expect(retention.limit(500)).toBe(300);
 });
 
 test('retains nothing for a member that is disconnected or already behind the cut', () => {
-  const { world, hold } = setup();
-  world.peers = [peer(SELF, 900), peer(2, 300, false), peer(3, 99)];
-  expect(hold.limit(500)).toBe(500);
-  world.connected.add(2);
-  expect(hold.limit(500)).toBe(300);
+  const { world: state, hold: retention } = setup();
+  state.peers = [peer(SELF, 900), peer(2, 300, false), peer(3, 99)];
+  expect(retention.limit(500)).toBe(500);
+  state.connected.add(2);
+  expect(retention.limit(500)).toBe(300);
 });
 
 test('retains entries after a snapshot in flight, and all entries until its index is known', () => {
-  const { world, hold } = setup();
-  world.snapshot = 250;
-  expect(hold.limit(500)).toBe(250);
-  world.snapshot = 0;
-  expect(hold.limit(500)).toBe(0);
+  const { world: state, hold: retention } = setup();
+  state.snapshot = 250;
+  expect(retention.limit(500)).toBe(250);
+  state.snapshot = 0;
+  expect(retention.limit(500)).toBe(0);
 });
 
 test('retains entries for 30 s after delivering a snapshot', () => {
-  const { world, hold } = setup();
-  hold.delivered(2, 280);
-  world.peers = [peer(SELF, 900), peer(2, 40)];
-  expect(hold.limit(500)).toBe(280);
-  world.nowMs = 29_999;
-  expect(hold.limit(500)).toBe(280);
-  world.nowMs = 30_000;
-  expect(hold.limit(500)).toBe(500);
+  const { world: state, hold: retention } = setup();
+  retention.delivered(2, 280);
+  state.peers = [peer(SELF, 900), peer(2, 40)];
+  expect(retention.limit(500)).toBe(280);
+  state.nowMs = 29_999;
+  expect(retention.limit(500)).toBe(280);
+  state.nowMs = 30_000;
+  expect(retention.limit(500)).toBe(500);
 });
 
 test('uses the match index once the snapshot is acknowledged', () => {
-  const { world, hold } = setup();
-  hold.delivered(2, 280);
-  world.peers = [peer(SELF, 900), peer(2, 310)];
-  expect(hold.limit(500)).toBe(310);
-  world.peers = [peer(SELF, 900), peer(2, 800)];
-  expect(hold.limit(500)).toBe(500);
+  const { world: state, hold: retention } = setup();
+  retention.delivered(2, 280);
+  state.peers = [peer(SELF, 900), peer(2, 310)];
+  expect(retention.limit(500)).toBe(310);
+  state.peers = [peer(SELF, 900), peer(2, 800)];
+  expect(retention.limit(500)).toBe(500);
 });
 
 test('forgets delivered snapshots after losing leadership', () => {
-  const { world, hold } = setup();
-  hold.delivered(2, 280);
-  expect(hold.limit(500)).toBe(500);
-  world.peers = [peer(SELF, 900), peer(2, 40)];
-  expect(hold.limit(500)).toBe(500);
+  const { world: state, hold: retention } = setup();
+  retention.delivered(2, 280);
+  expect(retention.limit(500)).toBe(500);
+  state.peers = [peer(SELF, 900), peer(2, 40)];
+  expect(retention.limit(500)).toBe(500);
 });
 
 test('retains at most one million entries', () => {
-  const { world, hold } = setup();
-  world.peers = [peer(SELF, 3_000_000), peer(2, 150)];
-  expect(hold.limit(2_000_000)).toBe(1_000_000);
+  const { world: state, hold: retention } = setup();
+  state.peers = [peer(SELF, 3_000_000), peer(2, 150)];
+  expect(retention.limit(2_000_000)).toBe(1_000_000);
 });

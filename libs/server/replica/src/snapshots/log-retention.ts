@@ -8,13 +8,13 @@ import type { SlotTable } from '../raft/slot-table.js';
  * The most entries that a lagging member can retain. Beyond this it needs a snapshot, which keeps
  * the disk from filling.
  */
-const HELD_ENTRIES_MAX = 1_000_000;
+const RETAINED_ENTRIES_MAX = 1_000_000;
 /**
  * As in etcd: the time that a member has to install a snapshot and request the following entries.
  */
 const FOLLOW_UP_MS = 30_000;
 
-export interface LogHoldPorts {
+export interface LogRetentionPorts {
   readonly clock: Clock;
   /** The progress of all members. Empty unless this member is the leader. */
   progress(): readonly PeerProgress[];
@@ -32,12 +32,12 @@ export interface LogHoldPorts {
  * another. Entries are retained for active followers and for members that are receiving or have
  * just received a snapshot, but not for disconnected members.
  */
-export class LogHold {
-  readonly #ports: LogHoldPorts;
+export class LogRetention {
+  readonly #ports: LogRetentionPorts;
   /** By slot: snapshots that were delivered but not yet acknowledged. */
   readonly #delivered = new Map<number, { readonly index: Index; readonly untilMs: number }>();
 
-  constructor(ports: LogHoldPorts) {
+  constructor(ports: LogRetentionPorts) {
     this.#ports = ports;
   }
 
@@ -54,15 +54,16 @@ export class LogHold {
     const peers = this.#ports.progress();
     if (peers.length === 0) this.#delivered.clear();
     for (const peer of peers) {
-      if (peer.slot !== self) limit = Math.min(limit, this.#needOf(peer, nowMs) ?? wanted);
+      if (peer.slot !== self)
+        limit = Math.min(limit, this.#retainedIndexFor(peer, nowMs) ?? wanted);
     }
-    limit = Math.max(limit, wanted - HELD_ENTRIES_MAX);
+    limit = Math.max(limit, wanted - RETAINED_ENTRIES_MAX);
     assertLe(limit, wanted, 'retention never raises the cut index');
     return limit;
   }
 
   /** The index after which `peer` needs entries, or null if none are retained for it. */
-  #needOf(peer: PeerProgress, nowMs: number): Index | null {
+  #retainedIndexFor(peer: PeerProgress, nowMs: number): Index | null {
     const { slot, match, recentActive } = peer;
     const delivered = this.#delivered.get(slot);
     if (delivered !== undefined) {
@@ -76,13 +77,13 @@ export class LogHold {
 }
 
 /** Creates the retention policy of a replica. */
-export function logHold(
+export function createLogRetention(
   { memberId }: ReplicaOptions,
   { clock, log, snapshots, transport }: ReplicaPorts,
   raft: RawNode,
   slots: SlotTable,
-): LogHold {
-  return new LogHold({
+): LogRetention {
+  return new LogRetention({
     clock,
     progress: () => raft.status().progress,
     slot: slots.slotOf(memberId),

@@ -12,7 +12,7 @@ const FIELD_GRANT = 8;
 const seed = Number(process.env['SEED'] ?? 21);
 const WRITES = 24;
 
-interface Behind {
+interface LaggingScenario {
   readonly cluster: MiniCluster;
   readonly follower: MiniMember;
   readonly old: number;
@@ -35,7 +35,7 @@ function put(cluster: MiniCluster, key: string, value: string): void {
 }
 
 /** Three members, one of which has just restarted after the log was cut beyond its last entry. */
-function behind(salt = 0): Behind {
+function createLaggingScenario(salt = 0): LaggingScenario {
   const options = { members: 3, catchUpEntries: 3, snapshotCount: 5, flushIntervalMs: 60 };
   const cluster = new MiniCluster({ ...options, seed });
   cluster.until('a leader', () => cluster.leader !== undefined);
@@ -49,7 +49,7 @@ function behind(salt = 0): Behind {
   // LeaseGrantRequest { TTL: 600, ID: 5 }.
   propose(cluster, FIELD_GRANT, Uint8Array.of(0x08, 0xd8, 0x04, 0x10, 0x05));
   for (let i = 0; i < WRITES; i++) put(cluster, `k${i}`, `${i}`.repeat(20));
-  for (let i = 0; i < salt; i++) cluster.chance.uint64();
+  for (let i = 0; i < salt; i++) cluster.random.uint64();
   cluster.advance(100);
   const old = follower.current.stateNumber;
   cluster.start(follower);
@@ -57,7 +57,7 @@ function behind(salt = 0): Behind {
 }
 
 /** Expects that the cluster accepts writes and that all members have the same state. */
-function expectWell({ cluster, follower }: Behind): void {
+function expectConsistent({ cluster, follower }: LaggingScenario): void {
   put(cluster, 'after', '1');
   const leader = cluster.leader as MiniMember;
   cluster.until(
@@ -77,10 +77,12 @@ function expectWell({ cluster, follower }: Behind): void {
 }
 
 test('an installation deletes the old state, releases all snapshots and yields an equal state', () => {
-  const world = behind();
-  world.cluster.until('it is installed', () => world.follower.lines.includes('applied snapshot'));
-  expect(world.follower.current.stateNumber).toBe(world.old + 1);
-  expectWell(world);
+  const scenario = createLaggingScenario();
+  scenario.cluster.until('it is installed', () =>
+    scenario.follower.lines.includes('applied snapshot'),
+  );
+  expect(scenario.follower.current.stateNumber).toBe(scenario.old + 1);
+  expectConsistent(scenario);
 });
 
 test('a member catches up after a crash at any point of an installation', () => {
@@ -89,8 +91,8 @@ test('a member catches up after a crash at any point of an installation', () => 
   // Each point runs twice, because the effect of a crash on operations in flight is random.
   for (let at = 0; ; at++) {
     const point = at >> 1;
-    const world = behind(at);
-    const { cluster, follower, old } = world;
+    const scenario = createLaggingScenario(at);
+    const { cluster, follower, old } = scenario;
     let count = 0;
     let term = 0;
     cluster.afterTask = () => {
@@ -115,7 +117,7 @@ test('a member catches up after a crash at any point of an installation', () => 
     cluster.advance(300);
     cluster.start(follower);
     expect(follower.running.term).toBeGreaterThanOrEqual(term);
-    expectWell(world);
+    expectConsistent(scenario);
   }
   expect([...outcomes.keys()].sort()).toEqual([
     'new state, applied snapshot',
@@ -127,7 +129,7 @@ test('a member catches up after a crash at any point of an installation', () => 
 });
 
 test('a transfer resumes from the flushed data after a crash', () => {
-  const { cluster, follower } = behind();
+  const { cluster, follower } = createLaggingScenario();
   let flushes = 0;
   cluster.afterTask = () => {
     flushes = follower.lines.filter((l) => l === 'flushed partial snapshot').length;
@@ -147,7 +149,7 @@ test('a transfer resumes from the flushed data after a crash', () => {
 });
 
 test('a shutdown during a transfer closes and retains the partial state', () => {
-  const { cluster, follower } = behind();
+  const { cluster, follower } = createLaggingScenario();
   let closed = false;
   let stopped = false;
   cluster.afterTask = () => {
@@ -165,7 +167,7 @@ test('a shutdown during a transfer closes and retains the partial state', () => 
 });
 
 test('a member that installs a snapshot releases the snapshots that it was sending', () => {
-  const { cluster, follower } = behind();
+  const { cluster, follower } = createLaggingScenario();
   // Simulate a former leader that is still sending its old state.
   const engine = follower.engine;
   let sent: unknown;
@@ -177,8 +179,8 @@ test('a member that installs a snapshot releases the snapshots that it was sendi
 });
 
 test('the log is not cut beyond a snapshot in flight, so one slow transfer suffices under load', () => {
-  const world = behind();
-  const { cluster, follower } = world;
+  const scenario = createLaggingScenario();
+  const { cluster, follower } = scenario;
   cluster.network.slowFrames = [];
   const cut = (): number => cluster.leader?.log.cut.index ?? 0;
   const before = cut();
@@ -191,7 +193,7 @@ test('the log is not cut beyond a snapshot in flight, so one slow transfer suffi
   for (let i = 0; i < 30; i++) put(cluster, `more${i}`, 'x');
   expect(follower.lines.filter((l) => l === 'applied snapshot')).toHaveLength(1);
   cluster.network.slowFrames = null;
-  expectWell(world);
+  expectConsistent(scenario);
   for (let i = 0; i < 30; i++) put(cluster, `again${i}`, 'x');
   cluster.advance(500);
   expect(cut()).toBeGreaterThan(before);

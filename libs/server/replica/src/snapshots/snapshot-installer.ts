@@ -6,14 +6,14 @@ import type { ReceivedState, ReplicaPorts } from '../options.js';
 import type { StateWriter } from '../apply/state-writer.js';
 
 /** `failed` is fatal. After `missing`, the member continues with its old state. */
-export type SwitchOutcome = 'installed' | 'missing' | { readonly failed: string };
+export type InstallOutcome = 'installed' | 'missing' | { readonly failed: string };
 
 /**
  * Replaces the state with a received snapshot. It waits for the writes in flight, resets the log,
  * switches `member/current` (the atomic commit point) and loads the new state. No entries are
  * applied or appended meanwhile.
  */
-export class SnapshotSwitch {
+export class SnapshotInstaller {
   readonly #ports: ReplicaPorts;
   readonly #log: DurableLog;
   readonly #apply: ApplyLoop;
@@ -32,7 +32,11 @@ export class SnapshotSwitch {
     return this.#running;
   }
 
-  start(meta: SnapshotMeta, appendsInFlight: number, done: (outcome: SwitchOutcome) => void): void {
+  start(
+    meta: SnapshotMeta,
+    appendsInFlight: number,
+    done: (outcome: InstallOutcome) => void,
+  ): void {
     const received = this.#ports.snapshots.take(meta);
     if (!received) {
       done('missing');
@@ -43,7 +47,7 @@ export class SnapshotSwitch {
     this.#ports.probe.log('info', 'applying snapshot', { 'incoming-leader-snapshot-index': index });
     this.#ports.probe.gauge('etcd_server_snapshot_apply_in_progress_total', 1);
     this.#apply.pause();
-    const finish = (outcome: SwitchOutcome): void => {
+    const finish = (outcome: InstallOutcome): void => {
       this.#running = false;
       this.#ports.probe.gauge('etcd_server_snapshot_apply_in_progress_total', 0);
       done(outcome);
@@ -63,7 +67,7 @@ export class SnapshotSwitch {
   #install(
     meta: SnapshotMeta,
     received: ReceivedState,
-    finish: (outcome: SwitchOutcome) => void,
+    finish: (outcome: InstallOutcome) => void,
   ): void {
     const { directory, machine } = this.#ports;
     const oldNumber = directory.current.stateNumber;
@@ -78,9 +82,9 @@ export class SnapshotSwitch {
           return;
         }
         machine.attach(engine);
-        machine.load((fault) => {
-          if (fault !== null) {
-            finish({ failed: `cannot load a received snapshot: ${fault}` });
+        machine.load((error) => {
+          if (error !== null) {
+            finish({ failed: `cannot load a received snapshot: ${error}` });
             return;
           }
           this.#writer.resume(engine, machine.appliedIndex);

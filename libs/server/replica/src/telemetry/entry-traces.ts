@@ -29,7 +29,7 @@ interface EntryTrace {
  */
 export class EntryTraces {
   readonly #tracer: Tracer;
-  readonly #held = new Map<Index, EntryTrace>();
+  readonly #traces = new Map<Index, EntryTrace>();
   /** The range of tracked indexes, which allows untraced entries to skip the map. */
   #lowest: Index = Number.POSITIVE_INFINITY;
   #highest: Index = 0;
@@ -39,7 +39,7 @@ export class EntryTraces {
   }
 
   get size(): number {
-    return this.#held.size;
+    return this.#traces.size;
   }
 
   /**
@@ -52,20 +52,20 @@ export class EntryTraces {
     if (first !== undefined && first.index <= this.#highest) this.#dropFrom(first.index);
     for (const entry of entries) {
       const context = traceOfEntry(entry.data);
-      if (context === null || this.#held.size >= ENTRIES_MAX) continue;
-      const one = this.#begin(entry, context, isLeader);
-      if (one === null) continue;
+      if (context === null || this.#traces.size >= ENTRIES_MAX) continue;
+      const trace = this.#begin(entry, context, isLeader);
+      if (trace === null) continue;
       traced ??= [];
-      traced.push(one);
+      traced.push(trace);
     }
     return traced;
   }
 
   /** Ends the write spans of the traces that `appending` returned. */
   written(traced: readonly EntryTrace[]): void {
-    for (const one of traced) {
-      one.write?.end();
-      one.write = null;
+    for (const trace of traced) {
+      trace.write?.end();
+      trace.write = null;
     }
   }
 
@@ -74,24 +74,25 @@ export class EntryTraces {
     const last = entries[entries.length - 1];
     if (last === undefined || last.index < this.#lowest) return;
     const lowest = (entries[0] as Entry).index;
-    for (const one of this.#held.values()) {
-      if (one.index > last.index) return;
-      if (one.index < lowest) continue;
-      one.replicate?.end();
-      one.replicate = null;
-      one.apply = this.#span(one.context, 'apply', one.index);
+    for (const trace of this.#traces.values()) {
+      if (trace.index > last.index) return;
+      if (trace.index < lowest) continue;
+      trace.replicate?.end();
+      trace.replicate = null;
+      trace.apply = this.#span(trace.context, 'apply', trace.index);
     }
   }
 
   applied({ index }: Entry): void {
     if (index < this.#lowest) return;
-    const one = this.#held.get(index);
-    if (one !== undefined) this.#drop(one, '');
+    const trace = this.#traces.get(index);
+    if (trace !== undefined) this.#drop(trace, '');
   }
 
   /** Ends all spans, after a snapshot installation or at shutdown. */
   clear(): void {
-    for (const one of this.#held.values()) this.#drop(one, 'interrupted by a snapshot or shutdown');
+    for (const trace of this.#traces.values())
+      this.#drop(trace, 'interrupted by a snapshot or shutdown');
   }
 
   #begin(entry: Entry, context: Uint8Array, isLeader: boolean): EntryTrace | null {
@@ -101,12 +102,12 @@ export class EntryTraces {
     if (write === null) return null;
     write.set('conclave.entry.bytes', entry.data.length);
     const replicate = isLeader ? this.#span(context, 'replicate', index) : null;
-    const one: EntryTrace = { index, context, write, replicate, apply: null };
+    const trace: EntryTrace = { index, context, write, replicate, apply: null };
     assertLt(this.#highest, index, 'EntryTraces: indexes increase');
-    this.#held.set(index, one);
+    this.#traces.set(index, trace);
     this.#highest = index;
     this.#lowest = Math.min(this.#lowest, index);
-    return one;
+    return trace;
   }
 
   #span(context: Uint8Array, name: string, index: Index): TraceSpan | null {
@@ -116,23 +117,24 @@ export class EntryTraces {
   }
 
   #dropFrom(first: Index): void {
-    for (const one of this.#held.values()) if (one.index >= first) this.#drop(one, 'overwritten');
+    for (const trace of this.#traces.values())
+      if (trace.index >= first) this.#drop(trace, 'overwritten');
     this.#highest = 0;
-    for (const index of this.#held.keys()) this.#highest = index;
+    for (const index of this.#traces.keys()) this.#highest = index;
   }
 
-  #drop(one: EntryTrace, failure: string): void {
-    this.#held.delete(one.index);
-    if (one.index === this.#lowest) {
-      const next = this.#held.keys().next();
+  #drop(trace: EntryTrace, failure: string): void {
+    this.#traces.delete(trace.index);
+    if (trace.index === this.#lowest) {
+      const next = this.#traces.keys().next();
       this.#lowest = next.done === true ? Number.POSITIVE_INFINITY : next.value;
     }
     // If the entry was committed before the local write completed, `written` ends that span.
     if (failure !== '') {
-      one.write?.end(failure);
-      one.write = null;
+      trace.write?.end(failure);
+      trace.write = null;
     }
-    one.replicate?.end(failure);
-    one.apply?.end(failure);
+    trace.replicate?.end(failure);
+    trace.apply?.end(failure);
   }
 }

@@ -54,7 +54,7 @@ describe('Timeline', () => {
 
   test('sums the event-loop stalls in an interval, including one that just ended', () => {
     const timeline = new Timeline();
-    for (const ms of [10, 20, 320, 330, 345]) timeline.turn(ms);
+    for (const ms of [10, 20, 320, 330, 345]) timeline.polled(ms);
     expect(timeline.stalledMs(0, 350)).toBe(300);
     expect(timeline.stalledMs(120, 350)).toBe(200);
     expect(timeline.stalledMs(330, 350)).toBe(0);
@@ -71,7 +71,7 @@ describe('Timeline', () => {
     ['during it', 845, 495],
   ])('returns the preceding stall for a request that arrives %s', (_when, ms, stalled) => {
     const timeline = new Timeline();
-    for (const turn of [10, 20, 320, 330, 350]) timeline.turn(turn);
+    for (const turn of [10, 20, 320, 330, 350]) timeline.polled(turn);
     expect(timeline.stalledBeforeMs(ms)).toBe(stalled);
   });
 });

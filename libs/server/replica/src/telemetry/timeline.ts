@@ -13,10 +13,10 @@ const STALLS_MAX = 256;
 /** Polls are 10 to 25 ms apart. A longer gap than this counts as a stall. */
 const STALL_MS = 60;
 /** Input that waited during a stall is handled within this time after it. */
-const TAKEN_UP_MS = 10;
+const CATCH_UP_MS = 10;
 
 /** The timestamps of an entry, in monotonic milliseconds. 0 means not yet. */
-export interface EntryMoments {
+export interface EntryTimestamps {
   /** When it was submitted to the local log. */
   readonly handedMs: number;
   readonly durableMs: number;
@@ -37,12 +37,12 @@ export class Timeline {
   readRound: ReadRound | null = null;
   /** The number of ReadIndex requests. Until it changes, new reads can join the same request. */
   readRounds = 0;
-  readonly #groups = new Steps(GROUPS_MAX);
+  readonly #groups = new IndexTimeRing(GROUPS_MAX);
   readonly #durable = new Float64Array(GROUPS_MAX);
-  readonly #commits = new Steps(GROUPS_MAX);
+  readonly #commits = new IndexTimeRing(GROUPS_MAX);
   /** For stalls, the ring's index is the end time and its time is the start time. */
-  readonly #stalls = new Steps(STALLS_MAX);
-  #turnMs = 0;
+  readonly #stalls = new IndexTimeRing(STALLS_MAX);
+  #polledMs = 0;
 
   /** Records an append of entries [first, last], and returns the group number for `durable`. */
   handed(first: Index, last: Index, nowMs: number): number {
@@ -61,32 +61,33 @@ export class Timeline {
   }
 
   /** Records a poll. Call this every 10 to 25 ms. */
-  turn(nowMs: number): void {
-    if (this.#turnMs > 0 && nowMs - this.#turnMs > STALL_MS) this.#stalls.push(nowMs, this.#turnMs);
-    this.#turnMs = nowMs;
+  polled(nowMs: number): void {
+    if (this.#polledMs > 0 && nowMs - this.#polledMs > STALL_MS)
+      this.#stalls.push(nowMs, this.#polledMs);
+    this.#polledMs = nowMs;
   }
 
   /** Records a planned sleep, which is not a stall. */
-  rest(untilMs: number): void {
-    this.#turnMs = untilMs;
+  sleeping(untilMs: number): void {
+    this.#polledMs = untilMs;
   }
 
   /** Returns null if the entry is too old or has not been appended. */
-  entry(index: Index): EntryMoments | null {
+  entry(index: Index): EntryTimestamps | null {
     const group = this.#groups.find(index);
-    return group === null ? null : this.#moments(group, index);
+    return group === null ? null : this.#timestamps(group, index);
   }
 
   /** Returns the timestamps of the first group that was appended at or after `ms`, or null. */
-  entrySince(ms: number): EntryMoments | null {
+  entrySince(ms: number): EntryTimestamps | null {
     const group = this.#groups.firstSince(ms);
-    return group === null ? null : this.#moments(group, this.#groups.indexOf(group));
+    return group === null ? null : this.#timestamps(group, this.#groups.indexOf(group));
   }
 
   /** Returns how long the event loop was stalled between `fromMs` and now. */
   stalledMs(fromMs: number, nowMs: number): number {
-    if (this.#turnMs === 0) return 0;
-    let sum = nowMs - this.#turnMs > STALL_MS ? nowMs - Math.max(fromMs, this.#turnMs) : 0;
+    if (this.#polledMs === 0) return 0;
+    let sum = nowMs - this.#polledMs > STALL_MS ? nowMs - Math.max(fromMs, this.#polledMs) : 0;
     const stalls = this.#stalls;
     for (let n = stalls.end - 1; stalls.has(n) && stalls.indexOf(n) > fromMs; n--) {
       sum += stalls.indexOf(n) - Math.max(fromMs, stalls.msOf(n));
@@ -100,17 +101,17 @@ export class Timeline {
    */
   stalledBeforeMs(ms: number): number {
     const stalls = this.#stalls;
-    let beganMs = this.#turnMs;
+    let beganMs = this.#polledMs;
     let endMs = Number.POSITIVE_INFINITY;
     for (let n = stalls.end - 1; beganMs > ms - STALL_MS && stalls.has(n); n--) {
       [beganMs, endMs] = [stalls.msOf(n), stalls.indexOf(n)];
     }
     // Input is read just before or just after the poll that ends a stall.
-    const stalled = ms - endMs < TAKEN_UP_MS ? Math.min(ms, endMs) - beganMs : 0;
+    const stalled = ms - endMs < CATCH_UP_MS ? Math.min(ms, endMs) - beganMs : 0;
     return beganMs > 0 && stalled > STALL_MS ? stalled : 0;
   }
 
-  #moments(group: number, index: Index): EntryMoments {
+  #timestamps(group: number, index: Index): EntryTimestamps {
     const commit = this.#commits.find(index);
     return {
       handedMs: this.#groups.msOf(group),
@@ -121,7 +122,7 @@ export class Timeline {
 }
 
 /** A ring buffer of (index, time) pairs, in which neither value decreases. */
-class Steps {
+class IndexTimeRing {
   readonly #max: number;
   readonly #indexes: Float64Array;
   readonly #times: Float64Array;

@@ -40,7 +40,7 @@ export class MiniMember {
   readonly lines: string[] = [];
   readonly probe: Probe = { ...NO_PROBE, log: (_level, message) => void this.lines.push(message) };
   /** Incremented by every start and crash, so that the tasks of an earlier run are dropped. */
-  life = 0;
+  run = 0;
 
   constructor(id: bigint, home: MemoryHome) {
     this.id = id;
@@ -96,7 +96,7 @@ export class MiniCluster {
   readonly network = new LocalNetwork(this.tasks);
   readonly members: readonly MiniMember[];
   /** Determines the effects of crashes. */
-  readonly chance: Random;
+  readonly random: Random;
   readonly #options: MiniOptions;
   nowMs = 1_000;
   /** Called after every task, so that a test can crash a member at any point. */
@@ -104,8 +104,8 @@ export class MiniCluster {
 
   constructor(options: MiniOptions) {
     this.#options = options;
-    this.chance = new Random(options.seed);
-    const ports = { log: this.tasks, state: this.tasks, random: this.chance };
+    this.random = new Random(options.seed);
+    const ports = { log: this.tasks, state: this.tasks, random: this.random };
     this.members = Array.from(
       { length: options.members },
       (_, i) => new MiniMember(BigInt(i + 1), new MemoryHome(ports)),
@@ -115,26 +115,27 @@ export class MiniCluster {
 
   start(member: MiniMember): void {
     const { id, home, probe } = member;
-    const life = ++member.life;
+    const run = ++member.run;
     const scheduler = {
       yieldTo: (task: () => void): void =>
         this.tasks.yieldTo(() => {
-          if (member.life === life) task();
+          if (member.run === run) task();
         }),
     };
     const fatal = (message: string): void => void (member.fatal = message);
-    const founders = this.members.map((m) => ({
+    const initialMembers = this.members.map((m) => ({
       id: m.id,
       name: `m${m.id}`,
       peerURLs: [`http://127.0.0.1:${2_000n + m.id}`],
     }));
     const identity = { clusterId: CLUSTER, memberId: id, incarnation: id };
-    const birth = home.identity === null ? { identity, beginning: foundedWith(founders) } : null;
+    const bootstrap =
+      home.identity === null ? { identity, beginning: foundedWith(initialMembers) } : null;
     const featureSupported = this.#featureOf(id);
     let opened: OpenedMember | null = null;
     openMember(
       home,
-      birth,
+      bootstrap,
       { logSegmentBytes: 64 * 1024, store: {}, featureSupported },
       { probe, scheduler, fatal },
       (failure, parts) => {
@@ -144,9 +145,9 @@ export class MiniCluster {
     );
     this.tasks.run();
     const clock = { monotonicMs: () => this.nowMs, wallMs: () => this.nowMs };
-    const random = this.chance.fork();
+    const random = this.random.fork();
     const { aboutPeers } = home;
-    const given = { clock, scheduler, probe, random, aboutPeers, known: founders, fatal };
+    const given = { clock, scheduler, probe, random, aboutPeers, known: initialMembers, fatal };
     member.process = new Member(
       assertDefined<OpenedMember>(opened, 'it is open'),
       this.#memberOptions(id),
@@ -187,7 +188,7 @@ export class MiniCluster {
   crash(member: MiniMember): void {
     member.process = null;
     member.snapshots = null;
-    member.life++;
+    member.run++;
     this.network.leave(member.id);
     member.home.crash(true);
   }

@@ -1,11 +1,11 @@
 import { MessageType, type RaftMessage } from '@conclave/wire';
-import { Tempo } from './poll-scheduler.js';
+import { PollScheduler } from './poll-scheduler.js';
 import { Timeline } from '../telemetry/timeline.js';
 
 const TICK_MS = 100;
 
 /** A scheduler with a fake Raft node that has fixed `idleTicks` and counts its ticks. */
-class Stage {
+class Fixture {
   readonly raft = {
     isLeader: false,
     idleTicks: 1,
@@ -14,29 +14,29 @@ class Stage {
       this.ticks += ticks;
     },
   };
-  readonly tempo: Tempo;
+  readonly scheduler: PollScheduler;
   woken = 0;
 
   constructor(isLeader: boolean, idleTicks: number, beginMs = 0) {
     this.raft.isLeader = isLeader;
     this.raft.idleTicks = idleTicks;
-    this.tempo = new Tempo(TICK_MS, this.raft, new Timeline(), beginMs);
+    this.scheduler = new PollScheduler(TICK_MS, this.raft, new Timeline(), beginMs);
   }
 
   next(nowMs: number, isWaiting = false): number {
-    return this.tempo.nextMs(nowMs, isWaiting, () => void this.woken++);
+    return this.scheduler.nextMs(nowMs, isWaiting, () => void this.woken++);
   }
 
   /** Returns the number of ticks delivered at `nowMs`. */
-  pass(nowMs: number): number {
+  advance(nowMs: number): number {
     const before = this.raft.ticks;
-    this.tempo.pass(nowMs);
+    this.scheduler.advance(nowMs);
     return this.raft.ticks - before;
   }
 
-  hear(nowMs: number, ...types: MessageType[]): number {
+  receive(nowMs: number, ...types: MessageType[]): number {
     const before = this.raft.ticks;
-    this.tempo.heard(
+    this.scheduler.beforeMessages(
       types.map((type) => ({ type }) as RaftMessage),
       nowMs,
     );
@@ -45,86 +45,86 @@ class Stage {
 }
 
 /** A member that became idle at 1,000 ms, the time of its last tick. */
-function resting(isLeader: boolean, idleTicks: number): Stage {
-  const stage = new Stage(isLeader, idleTicks);
-  for (let nowMs = TICK_MS; nowMs <= 1_000; nowMs += TICK_MS) stage.pass(nowMs);
-  return stage;
+function idle(isLeader: boolean, idleTicks: number): Fixture {
+  const fixture = new Fixture(isLeader, idleTicks);
+  for (let nowMs = TICK_MS; nowMs <= 1_000; nowMs += TICK_MS) fixture.advance(nowMs);
+  return fixture;
 }
 
 test('polls every 10 ms for one second after activity, then as rarely as Raft allows', () => {
-  const stage = resting(true, 2.5);
-  expect(stage.next(990)).toBe(1_000);
-  expect(stage.next(1_000)).toBe(1_250);
+  const fixture = idle(true, 2.5);
+  expect(fixture.next(990)).toBe(1_000);
+  expect(fixture.next(1_000)).toBe(1_250);
 });
 
 test('polls on every tick while requests are pending', () => {
-  const stage = resting(true, 2.5);
-  expect(stage.next(1_030, true)).toBe(1_100);
-  expect(stage.pass(1_250)).toBe(1);
+  const fixture = idle(true, 2.5);
+  expect(fixture.next(1_030, true)).toBe(1_100);
+  expect(fixture.advance(1_250)).toBe(1);
 });
 
 test('delivers the ticks of a sleep together', () => {
-  const stage = resting(true, 2.5);
-  expect(stage.pass(stage.next(1_000))).toBe(2);
-  expect(stage.pass(stage.next(1_250))).toBe(3);
+  const fixture = idle(true, 2.5);
+  expect(fixture.advance(fixture.next(1_000))).toBe(2);
+  expect(fixture.advance(fixture.next(1_250))).toBe(3);
 });
 
 test('wakes an idle member once on activity', () => {
-  const stage = resting(true, 2.5);
-  stage.next(1_000);
-  stage.tempo.stir(1_001);
-  stage.tempo.stir(1_002);
-  expect(stage.woken).toBe(1);
-  expect(stage.next(1_002)).toBe(1_012);
+  const fixture = idle(true, 2.5);
+  fixture.next(1_000);
+  fixture.scheduler.markActive(1_001);
+  fixture.scheduler.markActive(1_002);
+  expect(fixture.woken).toBe(1);
+  expect(fixture.next(1_002)).toBe(1_012);
 });
 
 test('does not report an interrupted sleep as a stall', () => {
-  const stage = resting(true, 2.5);
-  stage.next(1_000);
-  stage.tempo.stir(1_240);
-  expect(stage.tempo.pass(stage.next(1_240))).toBe(0);
+  const fixture = idle(true, 2.5);
+  fixture.next(1_000);
+  fixture.scheduler.markActive(1_240);
+  expect(fixture.scheduler.advance(fixture.next(1_240))).toBe(0);
 });
 
 test('wakes an idle follower on any message except a heartbeat', () => {
-  const stage = resting(false, 7);
-  stage.next(1_000);
-  stage.hear(1_100, MessageType.HEARTBEAT);
-  expect(stage.woken).toBe(0);
-  stage.hear(1_100, MessageType.HEARTBEAT, MessageType.PRE_VOTE);
-  expect(stage.woken).toBe(1);
+  const fixture = idle(false, 7);
+  fixture.next(1_000);
+  fixture.receive(1_100, MessageType.HEARTBEAT);
+  expect(fixture.woken).toBe(0);
+  fixture.receive(1_100, MessageType.HEARTBEAT, MessageType.PRE_VOTE);
+  expect(fixture.woken).toBe(1);
 });
 
 test("delivers a sleeping follower's ticks before a message", () => {
-  const stage = resting(false, 7);
-  stage.next(1_000);
-  expect(stage.hear(1_250, MessageType.HEARTBEAT)).toBe(2);
-  expect(stage.hear(1_500, MessageType.HEARTBEAT)).toBe(3);
-  expect(stage.pass(1_700)).toBe(2);
+  const fixture = idle(false, 7);
+  fixture.next(1_000);
+  expect(fixture.receive(1_250, MessageType.HEARTBEAT)).toBe(2);
+  expect(fixture.receive(1_500, MessageType.HEARTBEAT)).toBe(3);
+  expect(fixture.advance(1_700)).toBe(2);
 });
 
 test('delivers no tick before a message to a follower that polls on every tick', () => {
-  const stage = resting(false, 1);
-  stage.next(1_000);
-  expect(stage.hear(1_130, MessageType.HEARTBEAT)).toBe(0);
-  expect(stage.pass(1_130)).toBe(1);
+  const fixture = idle(false, 1);
+  fixture.next(1_000);
+  expect(fixture.receive(1_130, MessageType.HEARTBEAT)).toBe(0);
+  expect(fixture.advance(1_130)).toBe(1);
 });
 
 test('delivers no ticks to a leader on responses', () => {
-  const stage = resting(true, 2.5);
-  stage.next(1_000);
-  expect(stage.hear(1_120, MessageType.HEARTBEAT_RESPONSE)).toBe(0);
-  expect(stage.woken).toBe(0);
+  const fixture = idle(true, 2.5);
+  fixture.next(1_000);
+  expect(fixture.receive(1_120, MessageType.HEARTBEAT_RESPONSE)).toBe(0);
+  expect(fixture.woken).toBe(0);
 });
 
 test('reports a stall and delivers at most the planned ticks', () => {
-  const stage = resting(true, 2.5);
-  expect(stage.tempo.pass(5_000)).toBe(3_800);
-  expect(stage.raft.ticks).toBe(11);
-  expect(stage.pass(5_050)).toBe(0);
-  expect(stage.tempo.pass(5_100)).toBe(0);
-  expect(stage.raft.ticks).toBe(12);
-  stage.next(5_100);
-  expect(stage.pass(20_000)).toBe(3);
+  const fixture = idle(true, 2.5);
+  expect(fixture.scheduler.advance(5_000)).toBe(3_800);
+  expect(fixture.raft.ticks).toBe(11);
+  expect(fixture.advance(5_050)).toBe(0);
+  expect(fixture.scheduler.advance(5_100)).toBe(0);
+  expect(fixture.raft.ticks).toBe(12);
+  fixture.next(5_100);
+  expect(fixture.advance(20_000)).toBe(3);
 });
 
 test.each([1, 2.5, 7])(
@@ -132,12 +132,12 @@ test.each([1, 2.5, 7])(
   (idleTicks) => {
     // Fractional times exercise floating-point rounding.
     for (let beginMs = 0.1; beginMs < 50; beginMs += 0.1) {
-      const stage = new Stage(true, idleTicks, beginMs);
+      const fixture = new Fixture(true, idleTicks, beginMs);
       let nowMs = beginMs + 1_000.3;
-      stage.pass(nowMs);
+      fixture.advance(nowMs);
       for (let n = 0; n < 10; n++) {
-        nowMs = stage.next(nowMs);
-        expect(stage.pass(nowMs)).toBeGreaterThan(0);
+        nowMs = fixture.next(nowMs);
+        expect(fixture.advance(nowMs)).toBeGreaterThan(0);
       }
     }
   },

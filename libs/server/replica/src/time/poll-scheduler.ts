@@ -7,19 +7,19 @@ import type { RawNode } from '@conclave/raft';
 import { MessageType, type RaftMessage } from '@conclave/wire';
 import type { Timeline } from '../telemetry/timeline.js';
 
-const BEAT_MS = 10;
+const POLL_MS = 10;
 const QUIET_MS = 1_000;
 
-export class Tempo {
+export class PollScheduler {
   readonly #tickMs: number;
   readonly #raft: Pick<RawNode, 'isLeader' | 'idleTicks' | 'tick'>;
   readonly #timeline: Timeline;
   #lastTickMs: number;
-  #stirredMs: number;
-  #atRest = false;
+  #activeMs: number;
+  #isIdle = false;
   /** The ticks that remain of the current planned sleep. */
   #idleTicks = 0;
-  #stirred: () => void = () => undefined;
+  #wake: () => void = () => undefined;
 
   constructor(
     tickMs: number,
@@ -31,14 +31,14 @@ export class Tempo {
     this.#raft = raft;
     this.#timeline = timeline;
     this.#lastTickMs = nowMs;
-    this.#stirredMs = nowMs;
+    this.#activeMs = nowMs;
   }
 
   /**
    * Delivers the ticks that are due, but at most one or as many as the planned sleep, so that a
    * local stall is not mistaken for unresponsive peers. Returns the length of such a stall, or 0.
    */
-  pass(nowMs: number): number {
+  advance(nowMs: number): number {
     const ticksMax = Math.max(1, this.#idleTicks);
     let ticks = 0;
     // Use the same expression as `nextMs`. With different rounding, a due tick might never be
@@ -54,41 +54,41 @@ export class Tempo {
   }
 
   /** Records activity, and wakes the member if it is idle. */
-  stir(nowMs: number): void {
-    this.#stirredMs = nowMs;
-    if (!this.#atRest) return;
-    this.#atRest = false;
-    this.#stirred();
+  markActive(nowMs: number): void {
+    this.#activeMs = nowMs;
+    if (!this.#isIdle) return;
+    this.#isIdle = false;
+    this.#wake();
   }
 
   /**
    * Call this before passing messages to Raft. A sleeping follower first receives the ticks that
    * preceded them. A leader does not, or responses would shift the timing of its heartbeats.
    */
-  heard(messages: readonly RaftMessage[], nowMs: number): void {
-    if (this.#idleTicks > 1 && !this.#raft.isLeader) this.pass(nowMs);
-    if (!messages.every(isSignOfLife)) this.stir(nowMs);
+  beforeMessages(messages: readonly RaftMessage[], nowMs: number): void {
+    if (this.#idleTicks > 1 && !this.#raft.isLeader) this.advance(nowMs);
+    if (!messages.every(isHeartbeat)) this.markActive(nowMs);
   }
 
   /**
    * Returns the time of the next poll. `isWaiting`: requests or timers are pending. `wake` is
    * called if an idle member becomes active before then.
    */
-  nextMs(nowMs: number, isWaiting: boolean, stirred: () => void): number {
-    this.#stirred = stirred;
-    this.#atRest = nowMs - this.#stirredMs >= QUIET_MS;
-    const idleTicks = this.#atRest && !isWaiting ? this.#raft.idleTicks : 1;
+  nextMs(nowMs: number, isWaiting: boolean, wake: () => void): number {
+    this.#wake = wake;
+    this.#isIdle = nowMs - this.#activeMs >= QUIET_MS;
+    const idleTicks = this.#isIdle && !isWaiting ? this.#raft.idleTicks : 1;
     // Ticks that elapsed before a sleep was interrupted are still due, and are not a stall.
     const slept = Math.min(this.#idleTicks, Math.floor((nowMs - this.#lastTickMs) / this.#tickMs));
     this.#idleTicks = Math.max(Math.ceil(idleTicks), slept);
-    if (!this.#atRest) return nowMs + BEAT_MS;
+    if (!this.#isIdle) return nowMs + POLL_MS;
     const tickMs = Math.max(nowMs, this.#lastTickMs + this.#tickMs);
     const dueMs = idleTicks > 1 ? Math.max(tickMs, nowMs + idleTicks * this.#tickMs) : tickMs;
-    this.#timeline.rest(dueMs);
+    this.#timeline.sleeping(dueMs);
     return dueMs;
   }
 }
 
-function isSignOfLife({ type }: RaftMessage): boolean {
+function isHeartbeat({ type }: RaftMessage): boolean {
   return type === MessageType.HEARTBEAT || type === MessageType.HEARTBEAT_RESPONSE;
 }

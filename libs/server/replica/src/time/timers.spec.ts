@@ -54,16 +54,16 @@ test('cancelled timers do not accumulate', () => {
 test('a waiter for an index that is not applied fails and is released at its deadline', () => {
   const timers = new Timers();
   const waiters = new AppliedWaiters(timers);
-  const answers: boolean[] = [];
-  for (let i = 0; i < 10; i++) waiters.add(5, 100 + i, (ok) => answers.push(ok));
-  const cancel = waiters.add(5, 100, (ok) => answers.push(ok));
+  const results: boolean[] = [];
+  for (let i = 0; i < 10; i++) waiters.add(5, 100 + i, (ok) => results.push(ok));
+  const cancel = waiters.add(5, 100, (ok) => results.push(ok));
   cancel();
   expect(waiters.length).toBe(10);
   timers.poll(104);
-  expect([waiters.length, answers]).toEqual([5, [false, false, false, false, false]]);
+  expect([waiters.length, results]).toEqual([5, [false, false, false, false, false]]);
   waiters.applied(4);
   waiters.applied(5);
-  expect([waiters.length, answers.slice(5)]).toEqual([0, [true, true, true, true, true]]);
+  expect([waiters.length, results.slice(5)]).toEqual([0, [true, true, true, true, true]]);
 });
 
 describe('RequestIds', () => {
