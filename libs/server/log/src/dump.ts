@@ -1,7 +1,7 @@
 /** Implements `conclavectl log dump`, which reads a log without modifying it. */
-import { type Index, type LogDisk, type Term } from '@conclave/base';
+import type { Index, LogDisk, Term } from '@conclave/base';
 import { EntryType } from '@conclave/wire';
-import { refusal } from './open.js';
+import { refusal } from './errors.js';
 import { verifyLog } from './recovery.js';
 import type { LogIdentity } from './segment-head.js';
 import type { LogFault } from './types.js';

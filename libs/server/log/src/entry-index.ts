@@ -5,7 +5,7 @@
  * Invariant: indexes are contiguous across all non-empty segments. Adding an entry at or below the
  * last index removes the entries from that index on.
  */
-import { type Index, type Term, assert, assertDefined, assertEq, assertLe } from '@conclave/base';
+import { assert, assertDefined, assertEq, assertLe, type Index, type Term } from '@conclave/base';
 
 /** The index of one segment file. */
 export class Segment {
@@ -65,20 +65,9 @@ export class Segment {
   }
 
   #grow(): void {
-    const size = this.#offsets.length * 2;
-    for (const name of ['offsets', 'lengths', 'chains'] as const) {
-      const grown = new Uint32Array(size);
-      if (name === 'offsets') {
-        grown.set(this.#offsets);
-        this.#offsets = grown;
-      } else if (name === 'lengths') {
-        grown.set(this.#lengths);
-        this.#lengths = grown;
-      } else {
-        grown.set(this.#chains);
-        this.#chains = grown;
-      }
-    }
+    this.#offsets = doubled(this.#offsets);
+    this.#lengths = doubled(this.#lengths);
+    this.#chains = doubled(this.#chains);
   }
 }
 
@@ -149,7 +138,7 @@ export class EntryIndex {
 
   /** Removes the oldest segment from the index. The caller deletes its file. */
   dropOldest(): Segment {
-    assert(this.segments.length > 1, 'the active segment stays');
+    assert(this.segments.length > 1, 'the active segment is never dropped');
     const segment = this.segments.shift() as Segment;
     const first = this.firstEntry;
     while (this.#runs.length > 1 && (this.#runs[1] as { first: Index }).first <= first) {
@@ -165,4 +154,10 @@ export class EntryIndex {
       this.#runs.pop();
     }
   }
+}
+
+function doubled(array: Uint32Array): Uint32Array<ArrayBuffer> {
+  const grown = new Uint32Array(array.length * 2);
+  grown.set(array);
+  return grown;
 }

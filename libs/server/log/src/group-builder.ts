@@ -114,7 +114,7 @@ export class GroupBuilder {
    * Pads the group to the alignment and returns its chunks, which are valid until the next `begin`.
    */
   end(): Uint8Array[] {
-    assertEq(this.#total, this.#promised, 'group has the size its head says');
+    assertEq(this.#total, this.#promised, 'the group has the size in its header');
     const padding = alignUp(this.#total) - this.#total;
     this.#reserve(padding);
     this.#bytes.fill(0, this.#at, this.#at + padding);

@@ -1,19 +1,19 @@
 /** Creates and opens logs. */
-import { ConclaveError, type LogDisk, assert, assertLe } from '@conclave/base';
+import { assert, assertLe, type LogDisk } from '@conclave/base';
 import type { HardState, SnapshotMeta } from '@conclave/wire';
-import { MARK_BYTES, MARK_NAME, encodeMark, markOffset } from './mark.js';
+import { refusal } from './errors.js';
+import { GROUP_ALIGN } from './group.js';
+import { encodeMark, MARK_BYTES, MARK_NAME, markOffset } from './mark.js';
 import { verifyLog } from './recovery.js';
 import { raised } from './requests.js';
 import {
-  SEGMENT_HEAD_BYTES,
   encodeSegmentHead,
+  SEGMENT_HEAD_BYTES,
   segmentName,
   segmentSequence,
 } from './segment-head.js';
-import { LogRefused } from './segment-walk.js';
 import { SegmentedLog } from './segmented-log.js';
-import { GROUP_ALIGN } from './group.js';
-import type { DurableLog, LogFault, LogOptions, OpenLogResult } from './types.js';
+import type { DurableLog, LogOptions, OpenLogResult } from './types.js';
 
 export const SEGMENT_BYTES_DEFAULT = 64 * 1024 * 1024;
 const SEGMENT_BYTES_MIN = 16 * 1024;
@@ -81,28 +81,14 @@ export function openLog(
     verified.finish();
     const { recovered } = verified;
     const log = new SegmentedLog(disk, options, recovered);
+    const { firstIndex, lastIndex } = log;
+    const lastTerm = log.term(lastIndex) ?? 0;
     return {
       ok: true,
       log,
-      recovered: {
-        hardState: log.hardState,
-        cut: log.cut,
-        firstIndex: log.firstIndex,
-        lastIndex: log.lastIndex,
-        lastTerm: log.term(log.lastIndex) ?? 0,
-        tornBytes: recovered.tornBytes,
-      },
+      recovered: { firstIndex, lastIndex, lastTerm, tornBytes: recovered.tornBytes },
     };
   } catch (error) {
     return { ok: false, ...refusal(error) };
   }
-}
-
-/** Converts a recovery or disk error to a value. Any other error is a bug, and is rethrown. */
-export function refusal(error: unknown): { readonly code: LogFault; readonly message: string } {
-  if (error instanceof LogRefused) return { code: error.code, message: error.message };
-  if (error instanceof ConclaveError) {
-    return { code: 'disk', message: `${error.code}: ${error.message}` };
-  }
-  throw error;
 }

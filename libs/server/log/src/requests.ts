@@ -1,16 +1,16 @@
 /** The requests in the log's queue, and the invariants that each new request must satisfy. */
 import {
+  assert,
+  assertEq,
+  assertLe,
   type DiskDone,
   type DiskFailure,
   type Index,
   type Term,
-  assert,
-  assertEq,
-  assertLe,
 } from '@conclave/base';
 import type { Entry, HardState, SnapshotMeta } from '@conclave/wire';
 import type { Segment } from './entry-index.js';
-import { HARD_STATE_RECORD_BYTES, cutRecordBytes, entryRecordBytes } from './group-builder.js';
+import { cutRecordBytes, entryRecordBytes, HARD_STATE_RECORD_BYTES } from './group-builder.js';
 
 export type Done = (failure: DiskFailure | null) => void;
 export type Publish = (firstSegment: number, done: DiskDone) => void;
@@ -44,6 +44,10 @@ export interface Flight {
   readonly group: number;
   readonly end: number;
   readonly chain: number;
+  /** The write to perform. */
+  readonly file: string;
+  readonly offset: number;
+  readonly chunks: Uint8Array[];
 }
 
 /**
@@ -72,13 +76,13 @@ export class Tail {
   append(entries: readonly Entry[], hardState: HardState | null): void {
     if (entries.length > 0) this.#entries(entries);
     if (hardState === null) return;
-    assertLe(this.#hardState.term, hardState.term, 'the term of the log does not fall');
+    assertLe(this.#hardState.term, hardState.term, 'the term of the log never decreases');
     if (this.#resets === 0) assertLe(hardState.commit, this.#index, 'commit is within the log');
     this.#hardState = raised(hardState, Math.max(this.#cut, this.#hardState.commit));
   }
 
   cut(index: Index): void {
-    assert(index > this.#cut, 'the cut goes forward');
+    assert(index > this.#cut, 'the cut increases');
     this.#cut = index;
     this.#hardState = raised(this.#hardState, index);
   }
@@ -100,7 +104,7 @@ export class Tail {
     for (let i = 0; i < entries.length; i++) {
       const entry = entries[i] as Entry;
       assertEq(entry.index, first.index + i, 'appended entries are contiguous');
-      assertLe(term, entry.term, 'terms of appended entries do not fall');
+      assertLe(term, entry.term, 'terms of appended entries never decrease');
       assertLe(entry.data.length, this.#entryBytesMax, 'entry is within its bound');
       term = entry.term;
     }
@@ -108,10 +112,10 @@ export class Tail {
     if (this.#resets > 0 && last <= this.#index) return;
     assertLe(first.index, this.#index + 1, 'append leaves no gap');
     if (this.#resets === 0) {
-      assert(first.index > this.#cut, 'append is behind the cut');
+      assert(first.index > this.#cut, 'append follows the cut');
       const fresh = first.index > this.#index;
       assert(fresh || first.index > this.#hardState.commit, 'nothing committed is overwritten');
-      if (fresh) assertLe(this.#term, first.term, 'terms of the log do not fall');
+      if (fresh) assertLe(this.#term, first.term, 'terms of the log never decrease');
     }
     this.#index = last;
     this.#term = term;

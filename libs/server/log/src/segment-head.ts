@@ -9,7 +9,7 @@
  * the segment's first group, so a torn header implies that the group was never acknowledged. The
  * header of a preallocated segment is all zeros.
  */
-import { type Index, type Term, assertLe, crc32c, encodeUtf8, equalBytes } from '@conclave/base';
+import { assertLe, crc32c, encodeUtf8, equalBytes, type Index, type Term } from '@conclave/base';
 import type { ConfState, HardState, SnapshotMeta } from '@conclave/wire';
 import { ByteReader, ByteWriter } from './byte-cursor.js';
 
@@ -148,14 +148,13 @@ export function readCut(from: ByteReader): SnapshotMeta {
   const index = from.number();
   const term = from.number();
   const autoLeave = from.u8() === 1;
-  const lists = [readIds(from), readIds(from), readIds(from), readIds(from)];
-  const [voters, learners, votersOutgoing, learnersNext] = lists as [
-    bigint[],
-    bigint[],
-    bigint[],
-    bigint[],
-  ];
-  const confState: ConfState = { voters, learners, votersOutgoing, learnersNext, autoLeave };
+  const confState: ConfState = {
+    voters: readIds(from),
+    learners: readIds(from),
+    votersOutgoing: readIds(from),
+    learnersNext: readIds(from),
+    autoLeave,
+  };
   return { index, term, confState };
 }
 

@@ -5,34 +5,21 @@
  * later group records. Invalid data that is followed by a valid group header was once durable, and
  * is therefore corruption.
  */
-import { type LogDisk, crc32c } from '@conclave/base';
+import { crc32c, type LogDisk } from '@conclave/base';
+import { corrupt, LogRefused } from './errors.js';
 import {
+  alignUp,
   type FoundRecord,
   GROUP_ALIGN,
   GROUP_HEAD_BYTES,
   type GroupHead,
-  alignUp,
   readGroupHead,
   readRecord,
 } from './group.js';
 import { SEGMENT_HEAD_BYTES } from './segment-head.js';
-import type { LogFault } from './types.js';
 
 /** Small enough to stay in the CPU cache between the read and the verification. */
 const WINDOW_BYTES = 256 * 1024;
-
-/**
- * Why a log cannot be opened. It is thrown only within this package; `openLog` returns it as a
- * value.
- */
-export class LogRefused extends Error {
-  readonly code: LogFault;
-
-  constructor(code: LogFault, message: string) {
-    super(message);
-    this.code = code;
-  }
-}
 
 /** Reads a file through a buffer. The result of `view` is valid until the next call. */
 export class SegmentReader {
@@ -114,8 +101,7 @@ export function walkSegment(
       head.previousEnd === point.previousEnd &&
       head.chainBefore === point.chain;
     if (!fits) {
-      throw new LogRefused(
-        'corrupt',
+      throw corrupt(
         `WAL segment ${reader.name} is corrupt: the record group at offset ${point.end} is out of sequence`,
       );
     }
@@ -165,17 +151,12 @@ function walkGroup(
   };
 }
 
-/** What stands behind the last valid group: at most one torn group, or the walk is refused. */
-export interface Tail {
-  readonly tornBytes: number;
-}
-
 /**
  * Checks [end, size), and returns the number of torn bytes, up to the last non-zero one. A valid
  * group header further on proves that the invalid data at `end` was once durable, so it is
  * corruption.
  */
-export function judgeTail(reader: SegmentReader, end: number, salt: number): Tail {
+export function judgeTail(reader: SegmentReader, end: number, salt: number): number {
   let lastNonZero = -1;
   // The torn group itself may have a valid header at `end`, which proves nothing.
   for (let offset = end; offset < reader.size;) {
@@ -191,15 +172,14 @@ export function judgeTail(reader: SegmentReader, end: number, salt: number): Tai
       if (offset + at === end) continue;
       const head = readGroupHead(bytes, at, salt);
       if (head === null || head.previousEnd <= end) continue;
-      throw new LogRefused(
-        'corrupt',
+      throw corrupt(
         `WAL segment ${reader.name} is corrupt: invalid data at offset ${end}, before the end offset ` +
           `${head.previousEnd} recorded in group ${head.group}`,
       );
     }
     offset += length;
   }
-  return { tornBytes: lastNonZero < 0 ? 0 : lastNonZero + 1 - end };
+  return lastNonZero < 0 ? 0 : lastNonZero + 1 - end;
 }
 
 function lastNonZeroIn(bytes: Uint8Array, lo: number, hi: number): number {

@@ -235,7 +235,7 @@ test('seals and marks the log on close, so that it reopens without torn bytes', 
 test.each([
   ['a gap', [entry(3, 1)], 'append leaves no gap'],
   ['entries out of order', [entry(2, 1), entry(4, 1)], 'contiguous'],
-  ['a falling term', [entry(2, 0)], 'do not fall'],
+  ['a decreasing term', [entry(2, 0)], 'never decrease'],
   ['an overwritten commit', [entry(1, 2)], 'nothing committed'],
 ])('asserts on %s', (_what, entries, message) => {
   const h = new LogHarness();
@@ -249,11 +249,11 @@ test('asserts the invariants of recovery on queued requests before writing them'
   const append = (entries: Entry[], term: number, commit: number): void =>
     h.log.append({ entries, hardState: { term, vote: 0n, commit } }, () => {});
   append([entry(4, 2)], 2, 2);
-  expect(() => append([], 1, 2)).toThrow('the term of the log does not fall');
+  expect(() => append([], 1, 2)).toThrow('the term of the log never decreases');
   expect(() => append([], 2, 5)).toThrow('commit is within the log');
   expect(() => append([entry(2, 3)], 3, 2)).toThrow('nothing committed');
   h.log.cutTo(2, CONF, () => {});
-  expect(() => h.log.cutTo(2, CONF, () => {})).toThrow('the cut goes forward');
+  expect(() => h.log.cutTo(2, CONF, () => {})).toThrow('the cut increases');
   h.turns.run();
   expect(h.restart()).toMatchObject({ ok: true, recovered: { firstIndex: 3, lastIndex: 4 } });
 });

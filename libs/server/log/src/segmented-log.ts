@@ -12,41 +12,33 @@
  * reports success.
  */
 import {
+  assert,
+  assertDefined,
+  assertLe,
   BoundedQueue,
   type DiskFailure,
   type Index,
   type LogDisk,
   type Term,
-  assert,
-  assertDefined,
-  assertLe,
 } from '@conclave/base';
 import type { ConfState, Entry, HardState, SnapshotMeta } from '@conclave/wire';
-import { EntryIndex, type Segment } from './entry-index.js';
+import type { Segment } from './entry-index.js';
 import { EntryReader, type ReadDone } from './entry-reader.js';
-import { GROUP_HEAD_BYTES, alignUp, groupSalt } from './group.js';
-import { GroupBuilder, entryRecordBytes } from './group-builder.js';
-import type { Mark } from './mark.js';
 import { MarkWriter } from './mark-writer.js';
 import type { Recovered } from './recovery.js';
 import {
   type Append,
+  bodyBytes,
   type Cut,
   type Done,
   type Flight,
   type Publish,
   type Reset,
   Tail,
-  bodyBytes,
-  raised,
 } from './requests.js';
 import { SegmentFiles } from './segment-files.js';
-import {
-  type LogIdentity,
-  SEGMENT_HEAD_BYTES,
-  type SegmentHead,
-  encodeSegmentHead,
-} from './segment-head.js';
+import { encodeSegmentHead, type SegmentHead } from './segment-head.js';
+import { SegmentWriter } from './segment-writer.js';
 import type { AppendRequest, DurableLog, LogOptions } from './types.js';
 
 const QUEUE_MAX = 65_536;
@@ -56,31 +48,14 @@ const IDLE_SEAL_MS = 50;
 
 export class SegmentedLog implements DurableLog {
   readonly #disk: LogDisk;
-  readonly #options: LogOptions;
-  readonly #identity: LogIdentity;
-  readonly #builder: GroupBuilder;
+  readonly #writer: SegmentWriter;
   readonly #files: SegmentFiles;
   readonly #marks: MarkWriter;
   readonly #reader: EntryReader;
   readonly #queue = new BoundedQueue<Append | Cut | Reset>(QUEUE_MAX);
-  #index: EntryIndex;
-  #hardState: HardState;
-  #cut: SnapshotMeta;
-  #generation: number;
-
-  /** The offset of the next group in the active segment, and the values for its header. */
-  #end: number;
-  #previousEnd: number;
-  #chain: number;
-  #nextGroup: number;
-  #size: number;
-  #sealed: boolean;
 
   #flight: Flight | null = null;
   #resetting = false;
-  /** The offset and preceding checksum of each entry in flight, in order. */
-  readonly #offsets: number[] = [];
-  readonly #chains: number[] = [];
   readonly #tail: Tail;
 
   #nowMs: number | null = null;
@@ -88,29 +63,16 @@ export class SegmentedLog implements DurableLog {
   #inCallbacks = false;
   readonly #later: (() => void)[] = [];
   #failure: DiskFailure | null = null;
-  writtenBytes = 0;
+
   #closing: Done | null = null;
   #closed = false;
 
   /** Use `openLog`. */
   constructor(disk: LogDisk, options: LogOptions, recovered: Recovered) {
-    const { point } = recovered;
     this.#disk = disk;
-    this.#options = options;
-    const { clusterId, memberId, incarnation } = options;
-    this.#identity = { clusterId, memberId, incarnation };
-    this.#builder = new GroupBuilder(groupSalt(options));
-    this.#index = recovered.index;
-    this.#hardState = recovered.hardState;
-    this.#cut = recovered.cut;
-    this.#generation = recovered.generation;
-    this.#end = point.end;
-    this.#previousEnd = point.previousEnd;
-    this.#chain = point.chain;
-    this.#nextGroup = point.nextGroup;
-    this.#sealed = point.sealed;
-    this.#size = disk.size(this.#index.active.name);
-    const { lastIndex, lastTerm } = this.#index;
+
+    this.#writer = new SegmentWriter(disk, options, recovered);
+    const { lastIndex, lastTerm } = this.#writer.index;
     const { hardState, cut } = recovered;
     this.#tail = new Tail(lastIndex, lastTerm, hardState, cut.index, options.entryBytesMax);
     const finished = (failure: DiskFailure | null): void => {
@@ -121,7 +83,7 @@ export class SegmentedLog implements DurableLog {
     this.#marks = new MarkWriter(disk, recovered.markNumber, finished);
     this.#reader = new EntryReader(
       disk,
-      () => this.#index,
+      () => this.#writer.index,
       () => this.#removeBelowCut(),
     );
     this.#prepareNext();
@@ -129,28 +91,32 @@ export class SegmentedLog implements DurableLog {
   }
 
   get firstIndex(): Index {
-    return this.#cut.index + 1;
+    return this.#writer.cut.index + 1;
   }
 
   get lastIndex(): Index {
-    return this.#index.lastIndex;
+    return this.#writer.index.lastIndex;
   }
 
   get hardState(): HardState {
-    return this.#hardState;
+    return this.#writer.hardState;
   }
 
   get cut(): SnapshotMeta {
-    return this.#cut;
+    return this.#writer.cut;
   }
 
-  get idle(): boolean {
+  get writtenBytes(): number {
+    return this.#writer.writtenBytes;
+  }
+
+  get #idle(): boolean {
     return this.#queue.length === 0 && this.#flight === null && !this.#resetting;
   }
 
   term(index: Index): Term | null {
-    if (index === this.#cut.index) return this.#cut.term;
-    return index < this.#cut.index ? null : this.#index.term(index);
+    if (index === this.#writer.cut.index) return this.#writer.cut.term;
+    return index < this.#writer.cut.index ? null : this.#writer.index.term(index);
   }
 
   append(request: AppendRequest, done: Done): void {
@@ -160,8 +126,11 @@ export class SegmentedLog implements DurableLog {
   }
 
   cutTo(index: Index, confState: ConfState, done: Done): void {
-    assertLe(index, this.#index.lastIndex, 'cut is within the durable log');
-    const term = assertDefined(this.#index.term(index), 'the entry at the cut is in the log');
+    assertLe(index, this.#writer.index.lastIndex, 'cut is within the durable log');
+    const term = assertDefined(
+      this.#writer.index.term(index),
+      'the entry at the cut is in the log',
+    );
     this.#tail.cut(index);
     this.#enqueue({ type: 'cut', cut: { index, term, confState }, done });
   }
@@ -172,7 +141,7 @@ export class SegmentedLog implements DurableLog {
   }
 
   read(lo: Index, hi: Index, bytesMax: number, done: ReadDone): void {
-    assert(lo < hi, 'a read asks for one entry at least');
+    assert(lo < hi, 'a read covers at least one entry');
     assert(!this.#closed, 'log is open');
     if (this.#failure !== null || !this.#holds(lo, hi)) {
       this.#later.push(() => done(this.#failure, []));
@@ -193,9 +162,10 @@ export class SegmentedLog implements DurableLog {
     this.#nowMs = nowMs;
     this.#runLater();
     if (this.#failure !== null || this.#closed) return;
-    if (!this.#sealed && this.idle && nowMs - this.#lastWriteMs >= IDLE_SEAL_MS) this.#seal();
-    if (this.#marks.due(nowMs) && !this.#marks.covers(this.#mark())) {
-      this.#marks.write(this.#mark(), nowMs);
+    if (!this.#writer.sealed && this.#idle && nowMs - this.#lastWriteMs >= IDLE_SEAL_MS)
+      this.#seal();
+    if (this.#marks.due(nowMs) && !this.#marks.covers(this.#writer.mark())) {
+      this.#marks.write(this.#writer.mark(), nowMs);
     }
   }
 
@@ -206,7 +176,7 @@ export class SegmentedLog implements DurableLog {
   }
 
   #holds(lo: Index, hi: Index): boolean {
-    return lo > this.#cut.index && hi <= this.#index.lastIndex + 1;
+    return lo > this.#writer.cut.index && hi <= this.#writer.index.lastIndex + 1;
   }
 
   #enqueue(request: Append | Cut | Reset): void {
@@ -230,20 +200,20 @@ export class SegmentedLog implements DurableLog {
   }
 
   #writeNext(first: Append | Cut): void {
-    let bytes = bodyBytes(first, this.#cut.index);
-    const roll = !this.#fits(bytes);
+    let bytes = bodyBytes(first, this.#writer.cut.index);
+    const roll = !this.#writer.fits(bytes);
     if (roll && this.#files.next === null) {
       this.#prepareNext();
       return;
     }
-    const room = roll ? this.#options.segmentBytes - SEGMENT_HEAD_BYTES : this.#size - this.#end;
-    const limit = Math.min(GROUP_BYTES_MAX, room - GROUP_HEAD_BYTES);
+
+    const limit = Math.min(GROUP_BYTES_MAX, this.#writer.bodyBytesMax(roll));
     const requests: (Append | Cut)[] = [first];
     this.#queue.shift();
     for (;;) {
       const next = this.#queue.peek();
       if (next === undefined || next.type === 'reset') break;
-      const more = bodyBytes(next, this.#cut.index);
+      const more = bodyBytes(next, this.#writer.cut.index);
       if (bytes + more > limit) break;
       bytes += more;
       this.#queue.shift();
@@ -252,14 +222,8 @@ export class SegmentedLog implements DurableLog {
     this.#write(requests, bytes, roll);
   }
 
-  /** Whether a group fits in the active segment. An empty segment takes any group, and grows. */
-  #fits(bodyBytes: number): boolean {
-    if (this.#previousEnd === 0) return true;
-    return alignUp(this.#end + GROUP_HEAD_BYTES + bodyBytes) <= this.#size;
-  }
-
   #seal(): void {
-    const roll = !this.#fits(0);
+    const roll = !this.#writer.fits(0);
     if (roll && this.#files.next === null) this.#prepareNext();
     else this.#write([], 0, roll);
   }
@@ -267,71 +231,11 @@ export class SegmentedLog implements DurableLog {
   #write(requests: readonly (Append | Cut)[], bodyBytes: number, roll: boolean): void {
     assert(this.#flight === null && this.#failure === null, 'one group in flight');
     const segment = roll ? assertDefined(this.#files.next, 'the next segment is ready') : null;
-    const target = segment ?? this.#index.active;
-    const at = roll ? SEGMENT_HEAD_BYTES : this.#end;
-    this.#builder.begin({
-      bodyBytes,
-      group: this.#nextGroup,
-      previousEnd: roll ? 0 : this.#previousEnd,
-      sequence: target.sequence,
-      chainBefore: this.#chain,
-    });
-    this.#layOut(requests, at);
-    const chunks = this.#builder.end();
-    if (roll) chunks.unshift(encodeSegmentHead(this.#head(target.sequence)));
-    const end = alignUp(at + GROUP_HEAD_BYTES + bodyBytes);
-    const chain = this.#builder.chain;
-    this.writtenBytes += end - (roll ? 0 : at);
-    this.#flight = { requests, segment, group: this.#nextGroup, end, chain };
-    const written = (failure: DiskFailure | null): void => this.#written(failure);
-    this.#disk.write(target.name, roll ? 0 : at, chunks, written);
-  }
-
-  /** Encodes the records. Entries precede the hard state, whose commit index may refer to them. */
-  #layOut(requests: readonly (Append | Cut)[], at: number): void {
-    this.#offsets.length = 0;
-    this.#chains.length = 0;
-    for (const request of requests) {
-      if (request.type === 'cut') {
-        this.#builder.cut(request.cut);
-        continue;
-      }
-      for (const entry of request.entries) {
-        this.#offsets.push(at + this.#builder.total);
-        this.#chains.push(this.#builder.chain);
-        this.#builder.entry(entry);
-      }
-      if (request.hardState !== null) this.#builder.hardState(request.hardState);
-    }
-  }
-
-  #head(sequence: number): SegmentHead {
-    return {
-      ...this.#identity,
-      generation: this.#generation,
-      sequence,
-      previousEnd: this.#end,
-      chain: this.#chain,
-      nextGroup: this.#nextGroup,
-      lastIndex: this.#index.lastIndex,
-      lastTerm: this.#index.lastTerm,
-      hardState: this.#hardState,
-      cut: this.#cut,
-    };
-  }
-
-  #mark(): Omit<Mark, 'number'> {
-    return {
-      ...this.#identity,
-      generation: this.#generation,
-      sequence: this.#index.active.sequence,
-      group: this.#nextGroup - 1,
-      end: this.#end,
-      chain: this.#chain,
-      lastIndex: this.#index.lastIndex,
-      lastTerm: this.#index.lastTerm,
-      hardState: this.#hardState,
-    };
+    const flight = this.#writer.encode(requests, bodyBytes, segment);
+    this.#flight = flight;
+    this.#disk.write(flight.file, flight.offset, flight.chunks, (failure) =>
+      this.#written(failure),
+    );
   }
 
   #written(failure: DiskFailure | null): void {
@@ -343,46 +247,16 @@ export class SegmentedLog implements DurableLog {
       this.#fail(first);
       return;
     }
+    this.#writer.commit(flight);
     if (flight.segment !== null) {
       this.#files.take(flight.segment);
-      this.#index.segments.push(flight.segment);
-      this.#size = this.#options.segmentBytes;
       this.#prepareNext();
     }
-    this.#end = flight.end;
-    this.#previousEnd = flight.end;
-    this.#size = Math.max(this.#size, flight.end);
-    this.#chain = flight.chain;
-    this.#nextGroup = flight.group + 1;
-    this.#sealed = flight.requests.length === 0;
     this.#lastWriteMs = this.#nowMs ?? 0;
-    this.#settle(flight.requests);
     // Start the next write before running the callbacks. Their appends form the group after it.
     this.#pump();
     this.#callBack(flight.requests);
     this.#removeBelowCut();
-  }
-
-  /** Applies durable requests to the index, the hard state and the cut. */
-  #settle(requests: readonly (Append | Cut)[]): void {
-    let k = 0;
-    for (const request of requests) {
-      if (request.type === 'cut') {
-        this.#cut = request.cut;
-        this.#hardState = raised(this.#hardState, request.cut.index);
-        continue;
-      }
-      for (const entry of request.entries) {
-        const at = this.#offsets[k] as number;
-        const chain = this.#chains[k] as number;
-        this.#index.push(entry.index, entry.term, at, entryRecordBytes(entry), chain);
-        k++;
-      }
-      if (request.hardState !== null) {
-        this.#hardState = raised(request.hardState, this.#cut.index);
-      }
-    }
-    assertLe(this.#hardState.commit, this.#index.lastIndex, 'commit is within the log');
   }
 
   /** Runs the callbacks of durable requests. The requests that they make are written together. */
@@ -395,17 +269,17 @@ export class SegmentedLog implements DurableLog {
   }
 
   #prepareNext(): void {
-    this.#files.prepare(this.#index.active.sequence + 1);
+    this.#files.prepare(this.#writer.index.active.sequence + 1);
   }
 
   /** Removes the segments that are entirely before the cut, except for the active one. */
   #removeBelowCut(): void {
     this.#files.removeOn();
     for (;;) {
-      const oldest = this.#index.segments[0] as Segment;
-      if (this.#failure !== null || this.#index.segments.length < 2) return;
-      if (oldest.count > 0 && oldest.endEntry > this.#cut.index + 1) return;
-      this.#files.retire(this.#index.dropOldest());
+      const oldest = this.#writer.index.segments[0] as Segment;
+      if (this.#failure !== null || this.#writer.index.segments.length < 2) return;
+      if (oldest.count > 0 && oldest.endEntry > this.#writer.cut.index + 1) return;
+      this.#files.retire(this.#writer.index.dropOldest());
     }
   }
 
@@ -417,18 +291,7 @@ export class SegmentedLog implements DurableLog {
     }
     this.#queue.shift();
     this.#resetting = true;
-    const { cut } = request;
-    assertLe(cut.term, this.#hardState.term, 'the term of a snapshot is known');
-    const head: SegmentHead = {
-      ...this.#head(segment.sequence),
-      generation: this.#generation + 1,
-      previousEnd: 0,
-      chain: 0,
-      lastIndex: cut.index,
-      lastTerm: cut.term,
-      hardState: raised(this.#hardState, cut.index),
-      cut,
-    };
+    const head = this.#writer.resetHead(segment.sequence, request.cut);
     const failed = (failure: DiskFailure | null): boolean => {
       if (failure === null && this.#failure === null) return false;
       this.#resetting = false;
@@ -447,18 +310,9 @@ export class SegmentedLog implements DurableLog {
   }
 
   #startedOver(segment: Segment, head: SegmentHead): void {
-    const old = this.#index.segments;
+    const old = this.#writer.index.segments;
     this.#files.take(segment);
-    this.#index = new EntryIndex(head.lastIndex, head.lastTerm);
-    this.#index.segments.push(segment);
-    this.#cut = head.cut;
-    this.#hardState = head.hardState;
-    this.#generation = head.generation;
-    this.#end = SEGMENT_HEAD_BYTES;
-    this.#previousEnd = 0;
-    this.#chain = 0;
-    this.#size = this.#options.segmentBytes;
-    this.#sealed = true;
+    this.#writer.reset(segment, head);
     this.#resetting = false;
     this.#tail.resetDone();
     this.#prepareNext();
@@ -480,12 +334,12 @@ export class SegmentedLog implements DurableLog {
     if (this.#closed) return;
     if (this.#files.busy || this.#marks.busy) return;
     if (this.#failure === null) {
-      if (!this.#sealed) {
+      if (!this.#writer.sealed) {
         this.#seal();
         return;
       }
-      if (!this.#marks.covers(this.#mark())) {
-        this.#marks.write(this.#mark(), this.#nowMs ?? 0);
+      if (!this.#marks.covers(this.#writer.mark())) {
+        this.#marks.write(this.#writer.mark(), this.#nowMs ?? 0);
         return;
       }
     }

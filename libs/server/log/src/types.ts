@@ -15,9 +15,6 @@ export interface LogOptions {
 
 /** The verified state of the log after recovery. */
 export interface RecoveredLog {
-  readonly hardState: HardState;
-  /** The last entry that was removed from the front of the log. Its index is 0 in a new cluster. */
-  readonly cut: SnapshotMeta;
   readonly firstIndex: Index;
   readonly lastIndex: Index;
   readonly lastTerm: Term;
@@ -53,6 +50,7 @@ export interface DurableLog {
   /** The last durable entry, or `cut.index` if the log is empty. */
   readonly lastIndex: Index;
   readonly hardState: HardState;
+  /** The last entry that was removed from the front of the log. Its index is 0 in a new cluster. */
   readonly cut: SnapshotMeta;
   /** The bytes written in groups since the log was opened, including headers and padding. */
   readonly writtenBytes: number;
@@ -96,8 +94,6 @@ export interface DurableLog {
    * poll.
    */
   tick(nowMs: number): void;
-  /** True when nothing is queued or in flight. */
-  readonly idle: boolean;
   /** Completes queued requests, seals the log, writes the mark and closes the disk. */
   close(done: (failure: DiskFailure | null) => void): void;
 }

@@ -1,0 +1,214 @@
+/**
+ * The durable end of the log, and the encoding of the group that follows it. `SegmentedLog` decides when
+ * to write and performs the I/O. The public fields change only after a write has become durable.
+ */
+import { assertLe, type LogDisk } from '@conclave/base';
+import type { HardState, SnapshotMeta } from '@conclave/wire';
+import { EntryIndex, type Segment } from './entry-index.js';
+import { entryRecordBytes, GroupBuilder } from './group-builder.js';
+import { alignUp, GROUP_HEAD_BYTES, groupSalt } from './group.js';
+import type { Mark } from './mark.js';
+import type { Recovered } from './recovery.js';
+import { type Append, bodyBytes, type Cut, type Flight, raised } from './requests.js';
+import {
+  encodeSegmentHead,
+  type LogIdentity,
+  SEGMENT_HEAD_BYTES,
+  type SegmentHead,
+} from './segment-head.js';
+import type { LogOptions } from './types.js';
+
+export class SegmentWriter {
+  readonly #segmentBytes: number;
+  readonly #identity: LogIdentity;
+  readonly #builder: GroupBuilder;
+  index: EntryIndex;
+  hardState: HardState;
+  cut: SnapshotMeta;
+  #generation: number;
+  /** The offset of the next group in the active segment, and the values for its header. */
+  #end: number;
+  #previousEnd: number;
+  #chain: number;
+  #nextGroup: number;
+  #size: number;
+  /** Whether the last group is empty, so that it records the end of all data. */
+  sealed: boolean;
+  /** The offset and preceding checksum of each entry in flight, in order. */
+  readonly #offsets: number[] = [];
+  readonly #chains: number[] = [];
+  writtenBytes = 0;
+
+  constructor(disk: LogDisk, options: LogOptions, recovered: Recovered) {
+    const { point } = recovered;
+    this.#segmentBytes = options.segmentBytes;
+    const { clusterId, memberId, incarnation } = options;
+    this.#identity = { clusterId, memberId, incarnation };
+    this.#builder = new GroupBuilder(groupSalt(options));
+    this.index = recovered.index;
+    this.hardState = recovered.hardState;
+    this.cut = recovered.cut;
+    this.#generation = recovered.generation;
+    this.#end = point.end;
+    this.#previousEnd = point.previousEnd;
+    this.#chain = point.chain;
+    this.#nextGroup = point.nextGroup;
+    this.sealed = point.sealed;
+    this.#size = disk.size(this.index.active.name);
+  }
+
+  /** Whether a group fits in the active segment. An empty segment takes any group, and grows. */
+  fits(bodyBytes: number): boolean {
+    if (this.#previousEnd === 0) return true;
+    return alignUp(this.#end + GROUP_HEAD_BYTES + bodyBytes) <= this.#size;
+  }
+
+  /** The space for records in the active segment, or in a new one if `roll`. */
+  bodyBytesMax(roll: boolean): number {
+    const free = roll ? this.#segmentBytes - SEGMENT_HEAD_BYTES : this.#size - this.#end;
+    return free - GROUP_HEAD_BYTES;
+  }
+
+  /** Encodes the next group, for the active segment or as the first group of `segment`. */
+  encode(requests: readonly (Append | Cut)[], bodyBytes: number, segment: Segment | null): Flight {
+    const roll = segment !== null;
+    const target = segment ?? this.index.active;
+    const at = roll ? SEGMENT_HEAD_BYTES : this.#end;
+    this.#builder.begin({
+      bodyBytes,
+      group: this.#nextGroup,
+      previousEnd: roll ? 0 : this.#previousEnd,
+      sequence: target.sequence,
+      chainBefore: this.#chain,
+    });
+    this.#layOut(requests, at);
+    const chunks = this.#builder.end();
+    if (roll) chunks.unshift(encodeSegmentHead(this.#head(target.sequence)));
+    const end = alignUp(at + GROUP_HEAD_BYTES + bodyBytes);
+    const chain = this.#builder.chain;
+    this.writtenBytes += end - (roll ? 0 : at);
+    return {
+      requests,
+      segment,
+      group: this.#nextGroup,
+      end,
+      chain,
+      file: target.name,
+      offset: roll ? 0 : at,
+      chunks,
+    };
+  }
+
+  /** Advances past a group that has become durable. */
+  commit(flight: Flight): void {
+    if (flight.segment !== null) {
+      this.index.segments.push(flight.segment);
+      this.#size = this.#segmentBytes;
+    }
+    this.#end = flight.end;
+    this.#previousEnd = flight.end;
+    this.#size = Math.max(this.#size, flight.end);
+    this.#chain = flight.chain;
+    this.#nextGroup = flight.group + 1;
+    this.sealed = flight.requests.length === 0;
+    this.#settle(flight.requests);
+  }
+
+  /** Returns the header of a new generation's first segment, in which the log starts after `cut`. */
+  resetHead(sequence: number, cut: SnapshotMeta): SegmentHead {
+    assertLe(cut.term, this.hardState.term, 'the term of a snapshot is known');
+    return {
+      ...this.#head(sequence),
+      generation: this.#generation + 1,
+      previousEnd: 0,
+      chain: 0,
+      lastIndex: cut.index,
+      lastTerm: cut.term,
+      hardState: raised(this.hardState, cut.index),
+      cut,
+    };
+  }
+
+  /** Switches to a new generation, whose first segment is durable and published. */
+  reset(segment: Segment, head: SegmentHead): void {
+    this.index = new EntryIndex(head.lastIndex, head.lastTerm);
+    this.index.segments.push(segment);
+    this.cut = head.cut;
+    this.hardState = head.hardState;
+    this.#generation = head.generation;
+    this.#end = SEGMENT_HEAD_BYTES;
+    this.#previousEnd = 0;
+    this.#chain = 0;
+    this.#size = this.#segmentBytes;
+    this.sealed = true;
+  }
+
+  mark(): Omit<Mark, 'number'> {
+    return {
+      ...this.#identity,
+      generation: this.#generation,
+      sequence: this.index.active.sequence,
+      group: this.#nextGroup - 1,
+      end: this.#end,
+      chain: this.#chain,
+      lastIndex: this.index.lastIndex,
+      lastTerm: this.index.lastTerm,
+      hardState: this.hardState,
+    };
+  }
+
+  /** Encodes the records. Entries precede the hard state, whose commit index may refer to them. */
+  #layOut(requests: readonly (Append | Cut)[], at: number): void {
+    this.#offsets.length = 0;
+    this.#chains.length = 0;
+    for (const request of requests) {
+      if (request.type === 'cut') {
+        this.#builder.cut(request.cut);
+        continue;
+      }
+      for (const entry of request.entries) {
+        this.#offsets.push(at + this.#builder.total);
+        this.#chains.push(this.#builder.chain);
+        this.#builder.entry(entry);
+      }
+      if (request.hardState !== null) this.#builder.hardState(request.hardState);
+    }
+  }
+
+  #head(sequence: number): SegmentHead {
+    return {
+      ...this.#identity,
+      generation: this.#generation,
+      sequence,
+      previousEnd: this.#end,
+      chain: this.#chain,
+      nextGroup: this.#nextGroup,
+      lastIndex: this.index.lastIndex,
+      lastTerm: this.index.lastTerm,
+      hardState: this.hardState,
+      cut: this.cut,
+    };
+  }
+
+  /** Applies durable requests to the index, the hard state and the cut. */
+  #settle(requests: readonly (Append | Cut)[]): void {
+    let k = 0;
+    for (const request of requests) {
+      if (request.type === 'cut') {
+        this.cut = request.cut;
+        this.hardState = raised(this.hardState, request.cut.index);
+        continue;
+      }
+      for (const entry of request.entries) {
+        const at = this.#offsets[k] as number;
+        const chain = this.#chains[k] as number;
+        this.index.push(entry.index, entry.term, at, entryRecordBytes(entry), chain);
+        k++;
+      }
+      if (request.hardState !== null) {
+        this.hardState = raised(request.hardState, this.cut.index);
+      }
+    }
+    assertLe(this.hardState.commit, this.index.lastIndex, 'commit is within the log');
+  }
+}
