@@ -23,7 +23,7 @@ export class BackupReading {
   idleTicks = 0;
 
   constructor(backup: Backup, offset: number, pieceBytes: number, pace: Pace) {
-    assert(offset >= 0 && offset <= backup.bytesRead, 'an offset within what is known');
+    assert(offset >= 0 && offset <= backup.bytesRead, 'the offset has already been read');
     this.#pace = pace;
     this.#backup = backup;
     this.#offset = offset;
@@ -55,7 +55,7 @@ export class BackupReading {
    * Returns the next chunk, which is immutable, or null at the end. Only one read may be pending.
    */
   read(done: (failure: string | null, bytes: Uint8Array | null) => void): void {
-    assert(this.#waiting === null, 'one piece at a time');
+    assert(this.#waiting === null, 'one read at a time');
     this.idleTicks = 0;
     if (this.#over || this.#backup.closed) return done(GIVEN_UP, null);
     if (this.#offset === this.#backup.bytes) return done(null, null);
@@ -65,7 +65,7 @@ export class BackupReading {
 
   /** Must be called exactly once. A pending read does not complete. */
   close(): void {
-    assert(!this.#over, 'a reading is closed once');
+    assert(!this.#over, 'a reader is closed once');
     this.#over = true;
     this.#waiting = null;
     if (this.#source === null) this.#backup.leave();

@@ -471,7 +471,7 @@ test('a backup that is cancelled before or after its capture holds nothing', () 
   state.fill(100);
   for (const turns of [0, 1]) {
     const cancel = state.backups.open(null, () => {
-      throw new Error('not asked any more');
+      throw new Error('the request was cancelled');
     });
     for (let i = 0; i < turns; i++) state.turns.runOne();
     cancel();

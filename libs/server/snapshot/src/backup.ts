@@ -198,10 +198,10 @@ export class Backup {
   note({ section, key, page, data, rows }: Leaf): string | null {
     const end = page + data.length / PAGE_BYTES;
     if (page < this.#nextPage) {
-      assertLe(end, this.#nextPage, 'leaves are cut at the same places');
+      assertLe(end, this.#nextPage, 'leaf boundaries are deterministic');
       return null;
     }
-    assertEq(page, this.#nextPage, 'no reading is ahead of what is noted');
+    assertEq(page, this.#nextPage, 'leaves are recorded without gaps');
     if (end * PAGE_BYTES >= this.bytes) return TOO_LARGE;
     this.#leaves.push({ section, key: key.slice(), page });
     this.#nextPage = end;
@@ -226,7 +226,7 @@ export class Backup {
 
   /** Adds the bytes at `offset` to the SHA-256, unless they were already hashed. */
   sum(offset: number, bytes: Uint8Array): void {
-    assertLe(offset, this.#summed, 'no reading is ahead of what is summed up');
+    assertLe(offset, this.#summed, 'bytes are hashed without gaps');
     const end = offset + bytes.length;
     if (end <= this.#summed) return;
     this.#sha.update(bytes.subarray(this.#summed - offset));

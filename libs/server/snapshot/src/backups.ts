@@ -6,8 +6,8 @@
  * `retentionTicks`. `release` drops all backups before the engine is closed.
  */
 import { assert, assertLe } from '@conclave/base';
-import { Backup, type BackupPoint, type Sha256 } from './backup.js';
 import { BackupReading } from './backup-reading.js';
+import { Backup, type BackupPoint, type Sha256 } from './backup.js';
 import { NO_PACE, type Pace } from './types.js';
 
 export interface BackupsOptions {
@@ -113,7 +113,7 @@ export class Backups {
 
   /** Closes a reader. If `useful`, the backup is retained so that the client can resume. */
   close(reading: Pick<BackupReading, 'read'>, useful: boolean): void {
-    assert(reading instanceof BackupReading, 'a reading of this room');
+    assert(reading instanceof BackupReading, 'the reader was opened here');
     if (reading.over) return;
     reading.close();
     const kept = this.#kept.get(reading.backup.id);

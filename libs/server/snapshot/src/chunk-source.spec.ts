@@ -43,7 +43,7 @@ class Rows {
     this.inFlightMax = Math.max(this.inFlightMax, ++this.inFlight);
     this.turns.yieldTo(() => {
       this.inFlight--;
-      if (fails) return done({ code: 'EIO', message: 'torn out' }, []);
+      if (fails) return done({ code: 'EIO', message: 'i/o error' }, []);
       const from = this.rows.findIndex(({ key }) => Buffer.compare(key, lo) >= 0);
       done(null, from < 0 ? [] : this.rows.slice(from, from + limit));
     });

@@ -13,9 +13,15 @@
  * Numbers are big-endian. The size without the SHA-256 is a multiple of 512, which etcd's clients
  * require. The trailer has a fixed size, so a reader can find it first to learn where the rows end.
  */
-import { NUMBER_MAX, crc32c, encodeUtf8 } from '@conclave/base';
-import { type BackupHead, BACKUP_HEAD_BYTES_MAX, headOf, parseFields } from './backup-format.js';
-import { RowParser, STREAM_START, type ParsedRows } from './row-stream.js';
+import { crc32c, encodeUtf8, NUMBER_MAX } from '@conclave/base';
+import {
+  BACKUP_HEAD_BYTES_MAX,
+  type BackupHead,
+  type BackupSum,
+  headOf,
+  parseFields,
+} from './backup-format.js';
+import { type ParsedRows, RowParser, STREAM_START } from './row-stream.js';
 
 const FORMAT = 1;
 export const BACKUP_BLOCK_BYTES = 512;
@@ -27,12 +33,10 @@ const PREFIX_BYTES = MAGIC.length + 8;
 const CRC_BYTES = 4;
 const HAS_HASH = 1;
 
-export interface BackupEnd {
+export interface BackupEnd extends BackupSum {
   readonly rows: number;
   readonly rowBytes: number;
   readonly rowCrc: number;
-  readonly versions: number;
-  readonly hash: number | null;
 }
 
 export type Decoded<T> =

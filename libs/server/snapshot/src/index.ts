@@ -2,7 +2,6 @@ export type { BackupPoint, RowHash, Sha256 } from './backup.js';
 export {
   BACKUP_HEAD_BYTES_MAX,
   type BackupHead,
-  type BackupMember,
   type BackupSum,
   CONCLAVE_BUCKET,
   OWN_FORM,
@@ -21,39 +20,13 @@ export {
   decodeFirstHead,
 } from './first-backup-format.js';
 export type { BackupSection } from './leaf-source.js';
+export { Backups, type BackupsOptions } from './backups.js';
+export { SnapshotExchange, type SnapshotExchangeOptions } from './snapshot-exchange.js';
 export {
-  type BackupPlace,
-  type BackupRefusal,
-  Backups,
-  type BackupsOptions,
-  type BackupsPorts,
-} from './backups.js';
-export { PROGRESS_KEY } from './progress-row.js';
-export {
-  SnapshotExchange,
-  type SnapshotExchangeOptions,
-  type SnapshotExchangePorts,
-} from './snapshot-exchange.js';
-export {
-  SnapshotReceiver,
-  type SnapshotReceiverOptions,
-  type SnapshotReceiverPorts,
-} from './snapshot-receiver.js';
-export {
-  SnapshotSender,
-  type SnapshotSenderOptions,
-  type SnapshotSenderPorts,
-} from './snapshot-sender.js';
-export {
-  type FreshState,
   type IncomingEvents,
   type IncomingStream,
-  NO_PACE,
   type OutgoingEvents,
   type OutgoingStream,
   type Pace,
-  type ReadHead,
   type ReceivedState,
-  SNAPSHOT_FORMAT,
-  type SnapshotHead,
 } from './types.js';

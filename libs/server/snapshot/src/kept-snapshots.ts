@@ -114,7 +114,7 @@ export class KeptSnapshots {
 
   /** Releases a snapshot. If `useful`, it is retained so that the transfer can resume. */
   release(kept: KeptSnapshot, useful: boolean): void {
-    assert(kept.users > 0, 'a kept snapshot in use is released');
+    assert(kept.users > 0, 'only a snapshot in use is released');
     kept.users--;
     kept.idleTicks = 0;
     if (kept.users === 0 && (!useful || kept.source !== this.#source)) this.#drop(kept);
@@ -153,7 +153,7 @@ export class KeptSnapshots {
   }
 
   #drop(kept: KeptSnapshot): void {
-    assert(this.#kept.delete(kept), 'a kept snapshot leaves once');
+    assert(this.#kept.delete(kept), 'a snapshot is dropped once');
     kept.snapshot.release();
     letGo(kept.source);
   }
@@ -167,7 +167,7 @@ export class KeptSnapshots {
 }
 
 function letGo(source: Source): void {
-  assert(source.held > 0, 'what is let go was held');
+  assert(source.held > 0, 'the snapshot count is positive');
   source.held--;
   if (source.held > 0 || source.onEmpty === null) return;
   const empty = source.onEmpty;

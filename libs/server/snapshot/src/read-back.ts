@@ -1,14 +1,14 @@
 import {
+  assertDefined,
+  crc32c,
   type DiskFailure,
   type Engine,
   type EngineRow,
   type EngineSnapshot,
-  assertDefined,
-  crc32c,
 } from '@conclave/base';
 import type { SnapshotMeta } from '@conclave/wire';
 import { PROGRESS_KEY } from './progress-row.js';
-import { SCAN_ROWS_FIRST, keyBehind, nextScanRows, sizeOfRow, writeRow } from './row-stream.js';
+import { keyBehind, nextScanRows, SCAN_ROWS_FIRST, sizeOfRow, writeRow } from './row-stream.js';
 import type { ReadHead } from './types.js';
 
 export interface Expected {
@@ -64,7 +64,7 @@ export class ReadBack {
   /** Reads the next rows. Requires `isBehind`. */
   step(done: (failure: DiskFailure | null) => void): void {
     const limit = this.#limit;
-    const snapshot = assertDefined(this.#snapshot, 'there is something to read back');
+    const snapshot = assertDefined(this.#snapshot, 'there are flushed rows to verify');
     snapshot.scan(this.#from, null, limit, (failure, rows) => {
       if (failure === null) {
         this.#count(rows.filter((row) => row.key[0] !== PROGRESS_KEY[0]));
@@ -85,7 +85,8 @@ export class ReadBack {
     }
     readHead(this.#engine, (fault, head) => {
       if (fault !== null || head === null) return done(fault ?? 'the snapshot has no metadata');
-      done(sameHead(head, expected) ? null : 'the snapshot does not match its announced metadata');
+      const matches = head.feature === expected.feature && sameMeta(head, expected.meta);
+      done(matches ? null : 'the snapshot does not match its announced metadata');
     });
   }
 
@@ -105,13 +106,6 @@ export class ReadBack {
     this.#bytes += size;
     this.#crc = crc32c(encoded, this.#crc);
   }
-}
-
-function sameHead(
-  head: SnapshotMeta & { readonly feature: number },
-  expected: Pick<Expected, 'meta' | 'feature'>,
-): boolean {
-  return head.feature === expected.feature && sameMeta(head, expected.meta);
 }
 
 export function sameMeta(a: SnapshotMeta, b: SnapshotMeta): boolean {

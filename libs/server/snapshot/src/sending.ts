@@ -127,7 +127,7 @@ export class Sending implements OutgoingEvents {
   }
 
   #goOn(frame: SnapshotAckFrame): void {
-    const sent = assertDefined(this.#source, 'a stream under way has a source').number;
+    const sent = assertDefined(this.#source, 'a started stream has a source').number;
     if (frame.next < this.#next || frame.next > sent) {
       this.#break(
         `invalid acknowledgement: the receiver moved from chunk ${this.#next} to ${frame.next}, with ${sent} sent`,

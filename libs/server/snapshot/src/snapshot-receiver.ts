@@ -1,7 +1,8 @@
-import { type Probe, assertLe, hexId } from '@conclave/base';
+import { assertLe, hexId, type Probe } from '@conclave/base';
 import type { SnapshotAckState, SnapshotBeginFrame, SnapshotMeta } from '@conclave/wire';
 import { type Progress, readProgress } from './progress-row.js';
-import { Receiving, type ReceivingOptions } from './receiving.js';
+import { sameMeta } from './read-back.js';
+import { Receiving } from './receiving.js';
 import { STREAM_START } from './row-stream.js';
 import {
   type FreshState,
@@ -11,7 +12,6 @@ import {
   type ReceivedState,
   SNAPSHOT_FORMAT,
 } from './types.js';
-import { sameMeta } from './read-back.js';
 
 /**
  * Receives snapshots from other members, one at a time, each into its own empty state.
@@ -230,9 +230,7 @@ export class SnapshotReceiver {
 
   #start(from: Progress, state: ReceivedState): Receiving {
     this.#idleTicks = 0;
-    const { rowBytesMax, creditChunks, flushBytes } = this.#options;
-    const { readHead } = this.#ports;
-    const options: ReceivingOptions = { rowBytesMax, creditChunks, flushBytes, readHead };
+    const options = { ...this.#options, readHead: this.#ports.readHead };
     const receiving: Receiving = new Receiving(options, from, state, {
       acked: () => {
         if (this.#stream !== null) this.#ack(this.#stream, receiving, 'receiving');

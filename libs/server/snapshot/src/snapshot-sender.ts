@@ -1,10 +1,10 @@
 import {
+  assertLe,
   type EngineSnapshot,
+  hexId,
   type Index,
   type Probe,
   type Random,
-  assertLe,
-  hexId,
 } from '@conclave/base';
 import { SNAPSHOT_CHUNK_BYTES_MAX, type SnapshotMeta } from '@conclave/wire';
 import { KeptSnapshots } from './kept-snapshots.js';
@@ -146,12 +146,7 @@ export class SnapshotSender {
   #start(delivery: Delivery, kept: Sending['kept']): void {
     kept.targets.add(delivery.to);
     const sending = new Sending(
-      {
-        clusterId: this.#options.clusterId,
-        chunkBytes: this.#options.chunkBytes,
-        silenceTicksMax: this.#options.silenceTicksMax,
-        pace: this.#ports.pace ?? NO_PACE,
-      },
+      { ...this.#options, pace: this.#ports.pace ?? NO_PACE },
       kept,
       (outcome) => {
         delivery.sending = null;

@@ -386,9 +386,9 @@ describe('a transfer with invalid frames', () => {
   test.each<[string, (frame: SnapshotChunkFrame) => readonly DataFrame[]]>([
     ['a corrupted chunk', (f) => [{ ...f, data: flip(f.data) }]],
     ['a missing chunk', () => []],
-    ['a chunk twice', (f) => [f, f]],
-    ['a chunk out of its turn', (f) => [{ ...f, number: 5 }]],
-    ['a chunk of received a frame for a different snapshot', (f) => [{ ...f, snapshotId: 99n }]],
+    ['a duplicate chunk', (f) => [f, f]],
+    ['a chunk out of order', (f) => [{ ...f, number: 5 }]],
+    ['a chunk of a different snapshot', (f) => [{ ...f, snapshotId: 99n }]],
     ['a shortened chunk', (f) => [{ ...f, data: f.data.subarray(1) }]],
   ])('resumes on a new connection after %s', (_name, change) => {
     const loopback = new Loopback();
@@ -402,9 +402,9 @@ describe('a transfer with invalid frames', () => {
   });
 
   test.each<[string, (f: SnapshotChunkFrame) => SnapshotChunkFrame]>([
-    ['other rows', (f) => ({ ...f, data: flip(f.data), crc: crc32c(flip(f.data)) })],
+    ['different rows', (f) => ({ ...f, data: flip(f.data), crc: crc32c(flip(f.data)) })],
     [
-      'the snapshot contains an invalid row',
+      'an invalid row',
       (f) => {
         const data = Uint8Array.of(PROGRESS_KEY.length, ...PROGRESS_KEY, 0);
         return { ...f, data, crc: crc32c(data) };

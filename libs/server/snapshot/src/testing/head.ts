@@ -21,7 +21,7 @@ export function readHead(
 ): void {
   reader.get([encodeUtf8('Mhead')], (failure, values) => {
     const value = values[0];
-    if (failure !== null || value == null) return done('no head', null);
+    if (failure !== null || value == null) return done('no header', null);
     const [index, feature] = decodeUtf8(value).split(' ').map(Number);
     done(null, { ...meta(index as number), feature: feature as number });
   });
