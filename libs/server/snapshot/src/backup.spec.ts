@@ -1,26 +1,24 @@
 import {
-  type EngineOp,
-  type EngineRow,
-  Random,
   concatBytes,
   encodeUtf8,
+  type EngineOp,
+  type EngineRow,
   equalBytes,
+  Random,
 } from '@conclave/base';
-import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import { BoltFile } from '@conclave/bbolt';
+import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import {
   type BackupHead,
-  type BackupReading,
-  type BackupRefusal,
   type BackupSum,
-  Backups,
-  NO_PACE,
-  OWN_FORM,
-  type Pace,
-  type RowHash,
   decodeBackupHead,
   decodeOwnRow,
-} from './index.js';
+  OWN_FORM,
+} from './backup-format.js';
+import type { BackupReading } from './backup-reading.js';
+import type { RowHash } from './backup.js';
+import { type BackupRefusal, Backups } from './backups.js';
+import { NO_PACE, type Pace } from './types.js';
 
 /** The header of the test backups. */
 const HEAD: BackupHead = {

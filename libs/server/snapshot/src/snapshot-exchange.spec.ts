@@ -1,8 +1,9 @@
-import { type EngineOp, NO_PROBE, Random, encodeUtf8 } from '@conclave/base';
+import { encodeUtf8, type EngineOp, NO_PROBE, Random } from '@conclave/base';
 import { MemoryDataDirectory, type MemoryEngine, TaskQueue } from '@conclave/testkit';
 import type { SnapshotMeta } from '@conclave/wire';
-import { type OutgoingEvents, type OutgoingStream, SnapshotExchange } from './index.js';
+import { SnapshotExchange } from './snapshot-exchange.js';
 import { meta, readHead } from './testing/head.js';
+import type { OutgoingEvents, OutgoingStream } from './types.js';
 
 /** A sending and a receiving member with in-memory data directories. */
 class MemberPair {

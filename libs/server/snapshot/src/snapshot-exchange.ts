@@ -1,5 +1,10 @@
-import type { DataDirectory, DiskFailure, Engine, Index } from '@conclave/base';
-import { assert } from '@conclave/base';
+import {
+  assert,
+  type DataDirectory,
+  type DiskFailure,
+  type Engine,
+  type Index,
+} from '@conclave/base';
 import type { SnapshotMeta } from '@conclave/wire';
 import {
   SnapshotReceiver,
@@ -109,11 +114,6 @@ export class SnapshotExchange {
   /** See `SnapshotSender.retainedIndex`. */
   get heldIndex(): Index | null {
     return this.#sender.heldIndex;
-  }
-
-  /** Snapshots of engines held now. */
-  get held(): number {
-    return this.#sender.held;
   }
 
   /** See `SnapshotReceiver.take`. */

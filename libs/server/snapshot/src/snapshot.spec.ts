@@ -1,29 +1,27 @@
-import { type EngineOp, NO_PROBE, Random, crc32c, encodeUtf8 } from '@conclave/base';
+import { crc32c, encodeUtf8, type EngineOp, NO_PROBE, Random } from '@conclave/base';
 import { MemoryEngine, TaskQueue } from '@conclave/testkit';
 import {
   DecodeError,
+  decodeLinkFrames,
+  encodeLinkFrames,
   type LinkFrame,
   type SnapshotAckFrame,
   type SnapshotBeginFrame,
   type SnapshotChunkFrame,
   type SnapshotEndFrame,
   type SnapshotMeta,
-  decodeLinkFrames,
-  encodeLinkFrames,
 } from '@conclave/wire';
+import { PROGRESS_KEY } from './progress-row.js';
+import { SnapshotReceiver, type SnapshotReceiverOptions } from './snapshot-receiver.js';
+import { SnapshotSender, type SnapshotSenderOptions } from './snapshot-sender.js';
+import { meta, readHead } from './testing/head.js';
 import {
   NO_PACE,
   type OutgoingEvents,
   type OutgoingStream,
-  PROGRESS_KEY,
   type Pace,
   type ReceivedState,
-  SnapshotReceiver,
-  type SnapshotReceiverOptions,
-  SnapshotSender,
-  type SnapshotSenderOptions,
-} from './index.js';
-import { meta, readHead } from './testing/head.js';
+} from './types.js';
 
 type DataFrame = SnapshotBeginFrame | SnapshotChunkFrame | SnapshotEndFrame;
 /** Returns the frames to deliver in place of `frame`, or 'cut' to break the connection. */

@@ -1,7 +1,7 @@
 /** The header of a test state is the row `Mhead`, with its index and feature number in decimal. */
-import { type EngineReader, decodeUtf8, encodeUtf8 } from '@conclave/base';
+import { decodeUtf8, encodeUtf8, type EngineReader } from '@conclave/base';
 import type { SnapshotMeta } from '@conclave/wire';
-import type { SnapshotHead } from '../index.js';
+import type { SnapshotHead } from '../types.js';
 
 const CONF = {
   voters: [1n, 2n],
