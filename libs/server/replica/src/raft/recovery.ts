@@ -19,10 +19,10 @@ export function newRaft(
   slots: SlotTable,
   fatal: (message: string) => void,
 ): RawNode {
-  const initial = {
+  const initial: RaftInitialState = {
     ...initialRaftState(ports.log, ports.machine, slots),
     restarted: options.restarted === true,
-    held: loadWatermarks(ports.watermarks, slots),
+    watermarks: loadWatermarks(ports.watermarks, slots),
   };
   const events = raftEvents(options.memberId, slots, ports.probe, fatal);
   return new RawNode(raftConfig(options, slots), initial, events);
