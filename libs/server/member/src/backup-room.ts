@@ -29,7 +29,7 @@ import {
 } from '@conclave/statemachine';
 
 const KIB = 1024;
-/** A compaction may come between the asking and the moment; that often in a row it does not. */
+/** Capturing a state is retried if it coincides with a compaction, which rarely happens twice. */
 const ATTEMPTS_MAX = 5;
 
 const SECTIONS: readonly BackupSection[] = [
@@ -46,21 +46,22 @@ export interface BackupRoomPorts {
   readonly memberId: bigint;
   readonly machine: StateMachine;
   readonly clock: Clock;
-  /** Reported in the head of a backup. */
+  /** The version recorded in a backup's header. */
   readonly version: string;
-  /** Of this member, as of now. */
+  /** The member's current engine. */
   engine(): Engine;
   readonly pace: Pace;
   sha256(): Sha256;
-  /** 64 bits in hex that no other backup has. */
+  /** Returns a unique 64-bit ID in hex. */
   newId(): string;
 }
 
 /**
- * Backups of this member's state, wired to its machine and engine.
+ * Creates the backup service for this member's state machine and engine.
  *
- * The moment is taken inside the store's `whenWritten`: what was acknowledged before someone asked is in
- * the engine, and no batch is between the snapshot and the revision that is noted with it.
+ * The state is captured inside the store's `whenWritten`. At that point, every write that was
+ * acknowledged before the request is in the engine, and the engine snapshot matches the recorded
+ * revision exactly.
  */
 export function backupRoom(ports: BackupRoomPorts): Backups {
   return new Backups(
@@ -106,7 +107,7 @@ function take(
       snapshot.release();
     };
     readCompactions(snapshot, (failure, compactRevision) => {
-      // A compaction is decided and not yet in the engine.
+      // A compaction may be applied but not yet written to the engine.
       const moved = compactRevision !== fold.floor;
       if (failure === null && moved && attempt < ATTEMPTS_MAX) {
         giveUp();
@@ -127,7 +128,7 @@ function take(
 
 type PointDone = (failure: string | null, point: Omit<BackupPoint, 'hash'> | null) => void;
 
-/** All of the moment but its hash, from the rows of the snapshot. */
+/** Reads everything for a `BackupPoint` except its hash. */
 function readPoint(
   engine: Engine,
   snapshot: EngineSnapshot,
@@ -175,7 +176,7 @@ function headOf(
   };
 }
 
-/** No hash rather than one of a state that was replaced under way. */
+/** Wraps the store's hash so that it returns null if the state was replaced meanwhile. */
 function rowHash(fold: HashFold): RowHash & { replace(): void } {
   let replaced = false;
   return {

@@ -32,7 +32,7 @@ const member = (id: bigint, fields: Partial<MemberRecord> = {}): MemberRecord =>
 
 const SELF = { 'cluster-id': 'c', 'local-member-id': '1' };
 
-test('each change of members, alarms and version is a line of etcd’s, told once', () => {
+test("logs each change of members, alarms and version once, with etcd's messages", () => {
   const { probe, take } = lines();
   const machine = {
     members: [member(1n)] as readonly MemberRecord[],
@@ -86,7 +86,7 @@ test('each change of members, alarms and version is a line of etcd’s, told onc
   expect(told()).toEqual([]);
 });
 
-test('a member that cannot be reached is told of after 5 s, then every 30 s until it is back', () => {
+test('logs an unreachable member after 5 s, and then every 30 s until it reconnects', () => {
   const { probe, take } = lines();
   const connected = new Set([2n]);
   const prober = new PeerProber({

@@ -1,14 +1,14 @@
 /**
- * What changes in the cluster, told in the log with etcd's words: who is a member, which version it speaks,
- * which alarms are raised. Alert rules look for these lines.
+ * Logs changes of members, alarms and the cluster version with etcd's messages, which alert rules
+ * match on.
  *
- * It compares what the state machine holds with what it held at the last beat, so nothing of this is in
- * the way of apply. What a member starts with is no change.
+ * It compares the state machine with its state at the previous poll, which keeps this work off the
+ * apply path. The state at startup is not logged.
  */
 import { type Probe, hexId } from '@conclave/base';
 import type { Alarm, MemberRecord, StateMachine } from '@conclave/statemachine';
 
-/** Of AlarmType numbers. */
+/** By AlarmType number. */
 export const ALARM_NAMES: Readonly<Record<number, 'NOSPACE' | 'CORRUPT'>> = {
   1: 'NOSPACE',
   2: 'CORRUPT',
@@ -38,7 +38,7 @@ export class ClusterLog {
     this.#version = machine.clusterVersion;
   }
 
-  /** At every beat; costs three comparisons while nothing changes. */
+  /** Call this on every poll. It costs three comparisons if nothing changed. */
   beat(): void {
     const { members, alarms, clusterVersion } = this.#machine;
     if (members !== this.#members) this.#membersChanged(members);
@@ -65,7 +65,7 @@ export class ClusterLog {
     }
   }
 
-  /** etcd's names of the fields: `added-peer-peer-urls`, but `removed-remote-peer-urls`. */
+  /** etcd's field names are irregular: `added-peer-peer-urls`, but `removed-remote-peer-urls`. */
   #info(message: string, prefix: string, member: MemberRecord, urls: string): void {
     this.#probe.log('info', message, {
       ...this.#self,
@@ -104,7 +104,7 @@ function holds(alarms: readonly Alarm[], { alarm, memberId }: Alarm): boolean {
   return alarms.some((one) => one.alarm === alarm && one.memberId === memberId);
 }
 
-/** `3.6` of `3.6.0`. */
+/** Shortens `3.6.0` to `3.6`. */
 function shown(version: string): string {
   return version.split('.').slice(0, 2).join('.');
 }

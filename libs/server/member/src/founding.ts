@@ -1,6 +1,6 @@
 /**
- * Who a member will be, and what its log begins with: founded with others by the same flags, added to a
- * cluster that runs, or restored from a backup.
+ * The initial log of a member that bootstraps a new cluster, joins an existing one, or is restored
+ * from a backup.
  */
 import { bootstrapLog } from '@conclave/replica';
 import type { MemberRecord } from '@conclave/statemachine';
@@ -9,7 +9,7 @@ import type { KnownPeer } from './known-peers.js';
 import type { Identity } from './open-member.js';
 
 export interface Beginning {
-  /** What is before the first entry, and who decides there. */
+  /** The position and configuration before the first entry. */
   readonly cut: SnapshotMeta;
   readonly hardState: HardState;
   readonly entries: readonly Entry[];
@@ -17,19 +17,19 @@ export interface Beginning {
 
 const NOTHING = { index: 0, term: 0, confState: confStateOf([]) };
 
-/** The same on all who found the cluster. */
+/** The initial log of a new cluster, which is identical on all its members. */
 export function foundedWith(founders: readonly KnownPeer[]): Beginning {
   return { cut: NOTHING, ...bootstrapLog(founders) };
 }
 
-/** The log comes from the leader. */
+/** A joining member starts empty and receives its log from the leader. */
 export const JOINING: Beginning = {
   cut: NOTHING,
   hardState: { term: 0, vote: 0n, commit: 0 },
   entries: [],
 };
 
-/** As if each member had been added by one entry, which is how a cluster begins. */
+/** A restored log starts where a new cluster's would, after one entry per member. */
 export function restoredWith(members: readonly bigint[]): Beginning {
   const [index, term] = [members.length, 1];
   const cut = { index, term, confState: confStateOf(members) };
@@ -41,18 +41,18 @@ function confStateOf(members: readonly bigint[]): SnapshotMeta['confState'] {
   return { voters, learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
 }
 
-/** The flags by which a member is started: they found a cluster, and stay as that goes on. */
+/** The bootstrap flags. Operators usually keep passing them after the first start. */
 export interface FoundingFlags {
   readonly name: string;
   readonly advertisePeerURLs: readonly string[];
-  /** By name, this member among them. */
+  /** Includes this member. */
   readonly initialCluster: readonly {
     readonly name: string;
     readonly peerURLs: readonly string[];
   }[];
 }
 
-/** The id of a founder, by its URLs. */
+/** Derives an initial member's ID from its peer URLs. */
 export type IdOf = (peerURLs: readonly string[]) => bigint;
 
 export function foundersOf(
@@ -63,10 +63,12 @@ export function foundersOf(
 }
 
 /**
- * The flags that found a cluster say nothing to a member that was here before, and may have changed
- * since. But a directory that is, by those flags, that of another member named in them, was swapped;
- * unless the member itself has moved to where they say. Answers whose directory was expected; null: all
- * is well.
+ * Detects a swapped data directory. Returns the member ID that the flags imply, or null if there is
+ * no mismatch.
+ *
+ * The bootstrap flags are ignored after the first start and may be stale. They indicate a swap only
+ * if the directory belongs to another member that they list, and that member has not moved to the
+ * advertised URLs.
  */
 export function swappedFor(
   identity: Identity,

@@ -32,22 +32,22 @@ function judge(fields: Partial<Hello>, clusterFeature: number, path = '/raft'): 
 }
 
 describe('the feature number in a hello', () => {
-  test('a member whose build is below the number of the cluster is refused, with what helps', () => {
+  test("rejects a member below the cluster's feature number, with advice", () => {
     expect(judge({ feature: 2 }, 3)).toBe(
       'feature-too-low: member 14 supports feature numbers up to 2, but the cluster uses 3; ' +
         'upgrade it to a release that supports 3',
     );
   });
 
-  test('one at the number or above it is welcome, whatever our own build supports', () => {
+  test("accepts a member at or above it, regardless of this build's own number", () => {
     expect([judge({ feature: 3 }, 3), judge({ feature: 9 }, 3)]).toEqual([null, null]);
   });
 
-  test('a gateway applies nothing: its number does not matter', () => {
+  test('is ignored for a gateway, which applies no entries', () => {
     expect(judge({ role: 'gateway', from: 0n, feature: 0 }, 3, '/link')).toBeNull();
   });
 
-  test('who it is comes first: a wiped directory is told before an old build', () => {
+  test('is checked after the incarnation', () => {
     expect(judge({ incarnation: 201n, feature: 0 }, 3)).toMatch(/^other-incarnation: /);
   });
 });

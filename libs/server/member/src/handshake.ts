@@ -1,18 +1,18 @@
-/** Who may connect: the rules by which members take each other's first words. */
+/** Validates the handshake of a link. */
 import { hexId } from '@conclave/base';
 import type { Hello, HelloAnswer, LinkIdentity, RefusalReason } from '@conclave/wire';
 
-/** What a member knows of another one. */
+/** What this member has recorded about another one. */
 export interface KnownMember {
   readonly state: 'member' | 'removed' | 'unknown';
-  /** Null: not met yet. */
+  /** Null if the member has never connected. */
   readonly incarnation: bigint | null;
 }
 
 /**
- * The rules by which a member takes a connection; null when all is well. A gateway may not know the
- * cluster yet (id 0) and has no incarnation; a member must be known by both, and its build must support
- * the cluster's feature number (`clusterFeature`), or it would apply entries by other rules than we do.
+ * Returns why an incoming connection must be rejected, or null. A gateway has no incarnation, and
+ * may send cluster ID 0. A member must have a known ID and a matching incarnation. It must also
+ * support `clusterFeature`, or it would apply entries differently.
  */
 export function judgeHello(
   hello: Hello,
@@ -64,7 +64,7 @@ function mismatch(what: string, theirs: bigint, ours: bigint): string {
   return `${what} ID mismatch: the request is for ${theirs.toString(16)}, but this is ${ours.toString(16)}`;
 }
 
-/** Is the one who answered the member we meant? A reason why not, or null. */
+/** Returns why the responding peer is not the member that was dialed, or null if it is. */
 export function judgeAnswer(
   answer: HelloAnswer,
   memberId: bigint,

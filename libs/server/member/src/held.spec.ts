@@ -6,7 +6,7 @@ const fail = (message: string): void => {
   throw new Error(message);
 };
 
-test('what was kept last is there after a restart, however fast it came', () => {
+test('the latest watermarks survive a restart, even after rapid updates', () => {
   const tasks = new TaskQueue();
   const store = new MemoryBlobStore(tasks);
   const file = keptHeld(store, fail);
@@ -18,7 +18,7 @@ test('what was kept last is there after a restart, however fast it came', () => 
   expect(file.known.get(0xabcn)).toEqual({ term: 3, index: 2_000_000_000_000 });
 });
 
-test('a file that makes no sense is named', () => {
+test('a corrupt file is reported with its name', () => {
   const store = new MemoryBlobStore(new TaskQueue());
   store.replaceSync('held', encodeUtf8('conclave-held 1\nabc 1\n'));
   expect(() => keptHeld(store, fail)).toThrow('member/peers/held: corrupt line "abc 1"');

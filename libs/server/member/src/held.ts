@@ -4,7 +4,7 @@ import { KeptTable, type TableFormat } from './kept-table.js';
 
 type Held = Parameters<WatermarkStore['save']>[1];
 
-/** File `member/peers/held`: term and index. */
+/** The file `member/peers/held`, with a term and an index per member. */
 const FORMAT: TableFormat<Held> = {
   file: 'held',
   head: 'conclave-held 1',
@@ -14,8 +14,8 @@ const FORMAT: TableFormat<Held> = {
 };
 
 /**
- * What the other members held when they were last heard of, so that one whose disk went back in time can be
- * told, even if all were restarted since.
+ * Persists the peers' watermarks, so that a rolled-back disk is detected even after all members
+ * have restarted.
  */
 export function keptHeld(store: BlobStore, failed: (message: string) => void): WatermarkStore {
   const table = new KeptTable(FORMAT, store, failed);

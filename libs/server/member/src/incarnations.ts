@@ -1,7 +1,7 @@
 import type { BlobStore } from '@conclave/base';
 import { KeptTable, type TableFormat } from './kept-table.js';
 
-/** File `member/peers/known`: an incarnation in hex. */
+/** The file `member/peers/known`, with an incarnation in hex per member. */
 const FORMAT: TableFormat<bigint> = {
   file: 'known',
   head: 'conclave-peers 1',
@@ -9,17 +9,18 @@ const FORMAT: TableFormat<bigint> = {
   read: ([text]) => BigInt(`0x${text}`),
   write: (incarnation) => incarnation.toString(16),
 };
-/** Far more than a cluster has; removed members stay listed. */
+/** Far more than a cluster has, because removed members stay listed. */
 const PEERS_MAX = 1_000;
 
 /**
- * Which incarnation (64 random bits of a data directory) each peer had when we first met it, kept
- * durably before we answer it; so that a member whose directory was wiped is not taken for itself.
+ * Records each peer's incarnation (a random 64-bit ID of its data directory) at its first
+ * connection, durably and before the peer is admitted. This detects a member whose directory was
+ * wiped.
  */
 export class Incarnations {
   readonly #table: KeptTable<bigint>;
 
-  /** Throws an Error that names the file if it cannot be read. */
+  /** Throws an error that names the file if it cannot be read. */
   constructor(store: BlobStore, failed: (message: string) => void) {
     this.#table = new KeptTable(FORMAT, store, failed);
   }
@@ -28,7 +29,9 @@ export class Incarnations {
     return this.#table.rows.get(id) ?? null;
   }
 
-  /** Runs `done` once `id` is known durably; an incarnation that is known already is not replaced. */
+  /**
+   * Records an incarnation unless `id` already has one, and calls `done` once the table is durable.
+   */
   learn(id: bigint, incarnation: bigint, done: () => void): void {
     const { rows } = this.#table;
     if (!rows.has(id) && rows.size >= PEERS_MAX) return done();

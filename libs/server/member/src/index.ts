@@ -1,4 +1,4 @@
-/** A whole member, pure: birth, opening, wiring, who may connect. Start at README.md. */
+/** Bootstrap, assembly and peer admission for one member. See README.md. */
 export { ALARM_NAMES, ClusterLog } from './cluster-log.js';
 export {
   type Beginning,

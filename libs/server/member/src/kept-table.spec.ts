@@ -5,7 +5,7 @@ const fail = (message: string): void => {
   throw new Error(message);
 };
 
-test('nobody is told that something is kept before it is, however many come at once', () => {
+test('callbacks run only after their row is durable, also with concurrent updates', () => {
   const tasks = new TaskQueue();
   const store = new MemoryBlobStore(tasks);
   const table = new Incarnations(store, fail);

@@ -1,32 +1,32 @@
 import { type BlobStore, decodeUtf8, encodeUtf8 } from '@conclave/base';
 
 /**
- * How a table lies in its file: the line `head`, then for each member a line with its id in hex, a
- * space, and what is known of it.
+ * The file format of a table: a header line, then one line per member with its ID in hex, a space
+ * and its value.
  */
 export interface TableFormat<V> {
   readonly file: string;
   readonly head: string;
-  /** Of what stands behind the id; its groups go to `read`. */
+  /** Matches the text after the ID. The match is passed to `read`. */
   readonly value: RegExp;
   read(match: RegExpExecArray): V;
   write(value: V): string;
 }
 
-/** Something about each other member, kept in one small file below `member/peers`. */
+/** One value per peer, persisted in a small file in `member/peers`. */
 export class KeptTable<V> {
   readonly rows = new Map<bigint, V>();
   readonly #format: TableFormat<V>;
   readonly #store: BlobStore;
   readonly #failed: (message: string) => void;
   #isWriting = false;
-  /** Rows were set since the last writing began. */
+  /** Whether rows were set since the last write started. */
   #isNews = false;
-  /** Who waits for the writing under way, and for the one behind it. */
+  /** Callbacks that wait for the write in flight, and for the one after it. */
   #waiting: (() => void)[] = [];
   #waitingNext: (() => void)[] = [];
 
-  /** Throws an Error that names the file if it cannot be read. */
+  /** Throws an error that names the file if it cannot be read. */
   constructor(format: TableFormat<V>, store: BlobStore, failed: (message: string) => void) {
     this.#format = format;
     this.#store = store;
@@ -50,7 +50,7 @@ export class KeptTable<V> {
     if (!this.#isWriting) this.#write();
   }
 
-  /** Runs `done` once all that was set is durable: at once, if it is. */
+  /** Calls `done` once all rows are durable, which may be immediately. */
   whenKept(done: () => void): void {
     if (!this.#isWriting) done();
     else if (this.#isNews) this.#waitingNext.push(done);

@@ -6,7 +6,7 @@ function ids(book: KnownPeers): bigint[] {
   return book.all.map((p) => p.id).sort();
 }
 
-test('a member that joins keeps knowing a leader that its log has not reached', () => {
+test('a joining member retains a leader that its log has not reached', () => {
   const book = new KnownPeers(3n, () => false);
   book.othersSay([peer(1n), peer(2n), peer(3n)]);
   book.logSays([peer(1n)]);
@@ -15,7 +15,7 @@ test('a member that joins keeps knowing a leader that its log has not reached', 
   expect(ids(book)).toEqual([1n, 2n]);
 });
 
-test('the word of the log about a member stands above that of others', () => {
+test('the log takes precedence over reports', () => {
   const book = new KnownPeers(3n, () => false);
   book.othersSay([{ ...peer(1n), name: 'old' }]);
   book.logSays([peer(1n)]);
@@ -23,7 +23,7 @@ test('the word of the log about a member stands above that of others', () => {
   expect(book.get(1n)?.name).toBe('m1');
 });
 
-test('a member that the log removes is not known again, whoever names it', () => {
+test('a removed member does not become known again through a report', () => {
   const removed = new Set<bigint>();
   const book = new KnownPeers(3n, (id) => removed.has(id));
   book.othersSay([peer(1n), peer(2n), peer(4n)]);
@@ -35,7 +35,7 @@ test('a member that the log removes is not known again, whoever names it', () =>
   expect(ids(book)).toEqual([1n]);
 });
 
-test('what others may name is bounded, and never ourselves or nobody', () => {
+test('reports are bounded, and exclude this member and ID 0', () => {
   const book = new KnownPeers(3n, () => false);
   book.othersSay([peer(0n), peer(3n)]);
   expect(ids(book)).toEqual([]);

@@ -1,22 +1,21 @@
 /**
- * Who this member may talk to, from two sources. *The log* says who is a member as of what was applied
- * here. *Others* may say more: a member that joins or was away replays a log that is older than the
- * cluster, and the one that leads now may come up in it late, or in a snapshot from that very leader.
- * Whoever took only the log's word would refuse the leader, and never learn (thesis 4.1: a server
- * accepts entries from a leader that is not in its configuration).
+ * The peers that this member may connect to, from two sources: its applied log, and reports from
+ * flags or other members. The log of a new or lagging member may not yet contain the current
+ * leader. A member that relied only on its log would reject that leader and never catch up (thesis
+ * 4.1: a server accepts entries from a leader that is not in its configuration).
  *
- * Invariants: the log's word about a member stands above the others'; an id that the log says is removed is
- * never known again; we are not among our peers.
+ * Invariants: the log takes precedence over reports. An ID that the log has removed never becomes
+ * known again. This member is not its own peer.
  */
 
-/** A member as first told, by flags or by another member, before the log knows it. */
+/** A member as reported by flags or by another member, possibly before it is in the log. */
 export interface KnownPeer {
   readonly id: bigint;
   readonly name: string;
   readonly peerURLs: readonly string[];
 }
 
-/** Far more than a cluster has: a bound for what others may say. */
+/** Bounds the reported members. Far more than a cluster has. */
 const TOLD_MAX = 100;
 
 export class KnownPeers {
@@ -30,7 +29,7 @@ export class KnownPeers {
     this.#isRemoved = isRemoved;
   }
 
-  /** A new array. */
+  /** Returns a new array. */
   get all(): readonly KnownPeer[] {
     return [...this.#logged.values(), ...this.#told.values()];
   }
@@ -39,7 +38,7 @@ export class KnownPeers {
     return this.#logged.get(id) ?? this.#told.get(id);
   }
 
-  /** The members by the log, after each change of them; empty while it does not know any. */
+  /** Sets the members from the log. The list is empty until the log has added any. */
   logSays(members: readonly KnownPeer[]): void {
     this.#logged = new Map();
     for (const member of members) {
@@ -50,7 +49,7 @@ export class KnownPeers {
     }
   }
 
-  /** The members by another one's word. True: that was news. */
+  /** Adds reported members, and returns whether any of them is new. */
   othersSay(members: readonly KnownPeer[]): boolean {
     let news = false;
     for (const member of members) {

@@ -1,4 +1,4 @@
-/** What a member is told at its start, and what follows from it for its rooms. */
+/** A member's settings, and the options for each package that are derived from them. */
 import { type ApiOptions, QUOTA_BYTES_DEFAULT } from '@conclave/api';
 import type {
   AutoCompactionPolicy,
@@ -11,10 +11,10 @@ import type { SnapshotPaceOptions } from './snapshot-pace.js';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
-/** What gRPC allows above the largest request, as etcd. */
+/** As in etcd: the allowance for gRPC overhead above the maximum request size. */
 const GRPC_OVERHEAD_BYTES = 512 * KIB;
 
-/** An operator's settings, by the names of their flags. */
+/** The operator's settings, named after their flags. */
 export interface MemberSettings {
   readonly name: string;
   readonly advertisePeerURLs: readonly string[];
@@ -24,7 +24,7 @@ export interface MemberSettings {
   readonly preVote: boolean;
   readonly snapshotCount: number;
   readonly catchUpEntries: number;
-  /** 0: no limit. */
+  /** 0 means no limit. */
   readonly quotaBytes: number;
   readonly maxTxnOps: number;
   readonly maxRequestBytes: number;
@@ -53,7 +53,7 @@ export interface MemberOptions {
     readonly sender: Omit<ExchangeOptions['sender'], 'clusterId'>;
     readonly receiver: Omit<ExchangeOptions['receiver'], 'clusterId' | 'feature'>;
   };
-  /** What of a state leaves while clients write. */
+  /** The throttles for snapshots and backups while clients are writing. */
   readonly pace: { readonly members: SnapshotPaceOptions; readonly backups: SnapshotPaceOptions };
   readonly autoCompaction: AutoCompactionPolicy | null;
   readonly corruption: CorruptionCheckOptions;
@@ -61,7 +61,7 @@ export interface MemberOptions {
 
 const PACE = { bytesPerSecondMax: 8 * MIB, secondsMax: 90, writesPerSecond: 50 };
 
-/** `version`: of etcd, as reported. */
+/** `version` is the etcd version that the member reports. */
 export function memberOptions(settings: MemberSettings, version: string): MemberOptions {
   const { heartbeatMs, electionMs, quotaBytes, maxRequestBytes, warningApplyMs } = settings;
   const clusterVersion = clusterVersionOf(version);
@@ -102,7 +102,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
     },
     snapshots: {
       sender: {
-        // About a millisecond and a half each: nothing else waits longer.
+        // A chunk blocks the event loop for about 1.5 ms.
         chunkBytes: 128 * KIB,
         keptMax: 2,
         keptTicks: 300,
@@ -120,7 +120,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
     pace: {
       // 1,000,000 keys of 256 bytes take 40 to 90 seconds.
       members: { ...PACE, bytesPerSecondMin: 3 * MIB, bytesPerWrite: 2 * KIB },
-      // Somebody waits for it.
+      // A client is waiting for a backup, so it always gets the maximum rate.
       backups: { ...PACE, bytesPerSecondMin: PACE.bytesPerSecondMax, bytesPerWrite: 0 },
     },
     autoCompaction: settings.autoCompaction,
@@ -131,7 +131,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
   };
 }
 
-/** Settings of a member that was started without flags; for tests and benches. */
+/** The settings of a member without flags, for tests and benchmarks. */
 export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   name: 'default',
   advertisePeerURLs: ['http://localhost:2380'],
@@ -154,7 +154,7 @@ export const SETTINGS_DEFAULT: MemberSettings = Object.freeze({
   compactHashCheckMs: 0,
 });
 
-/** `3.7.0` of `3.7.1`. */
+/** Converts `3.7.1` to `3.7.0`. */
 function clusterVersionOf(version: string): string {
   const [major, minor] = version.split('.');
   return `${major}.${minor}.0`;

@@ -1,6 +1,6 @@
 /**
- * One whole member, put together: what it keeps, whom it deals with, what it answers. Whoever runs it
- * gives it time (`beat`), a network, and ends it when it says so.
+ * Assembles one member from its storage, peers and API. The host provides the ports, polls the
+ * member, and exits the process when `fatal` or `removed` is called.
  */
 import { Api, type AuthPorts, type BackupFiles, type ProcessView } from '@conclave/api';
 import {
@@ -45,39 +45,39 @@ export interface MemberPorts extends Pick<PeersPorts, 'network' | 'askMembers' |
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly probe: Probe;
-  /** Absent: traces are off. */
+  /** Absent if tracing is disabled. */
   readonly tracer?: Tracer | null;
   readonly random: Random;
-  /** `ms` 0: in a later turn. */
+  /** Runs `task` after `ms`. With 0, it runs in a later event-loop iteration. */
   later(task: () => void, ms: number): void;
-  /** Small files about the other members. */
+  /** Small files with data about the peers. */
   readonly aboutPeers: BlobStore;
-  /** Where it is kept who changed what; absent: for as long as the process runs, in memory. */
+  /** The audit log's file. If absent, the audit log is kept only in memory. */
   readonly trailFile?: RollingFile;
-  /** Who there is before the log says it. */
+  /** The peers that are known before the log lists them. */
   readonly known: readonly KnownPeer[];
   sha256(): Sha256;
-  /** 64 bits in hex that no other backup has. */
+  /** Returns a unique 64-bit ID in hex. */
   newBackupId(): string;
-  /** The id of a member that joins now. */
+  /** Returns the ID for a member that is being added. */
   newMemberId(peerURLs: readonly string[]): bigint;
-  /** Without it nobody can log in with a password. */
+  /** If absent, password authentication is unavailable. */
   readonly auth?: AuthPorts;
-  /** Without it nobody learns how the process is. */
+  /** If absent, no process statistics are reported. */
   readonly process?: ProcessView;
   readonly backupFiles?: BackupFiles | undefined;
-  /** Asks all other members for the hash of their state, and answers once, within bounded time. */
+  /** Requests the state hash from all other members. Calls `done` once, within a bounded time. */
   askHashes(revision: Revision, done: (hashes: readonly MemberHash[]) => void): void;
-  /** The member cannot go on: end the process. */
+  /** Called on an unrecoverable failure. The process must exit. */
   fatal(message: string): void;
-  /** It was removed from the cluster: end the process for good, once `lastWordsMs` have passed. */
+  /** Called when the member is removed from the cluster. Exit permanently after `delayMs`. */
   removed(lastWordsMs: number): void;
 }
 
-/** One that applied its own removal: for its last acknowledgements to leave. */
+/** Lets a member that applied its own removal send its last acknowledgements. */
 const LAST_WORDS_MS = 1_000;
 
-/** What a test build may come between. Each is called once, before the parts are used. */
+/** Hooks for test builds. Each is called once, before its arguments are used. */
 export interface MemberSeams {
   links(transport: PeerTransport, snapshots: SnapshotTransfer, isLeader: () => boolean): void;
   watches(watches: WatchHub): void;
@@ -96,7 +96,7 @@ export class Member {
   readonly #snapshots: SnapshotTraffic;
   readonly #trail: Trail;
   readonly #timed: readonly ((nowMs: number) => void)[];
-  /** Parts know each other in a circle: these two stand once the member does. */
+  /** The parts refer to each other, so these two are set only once they have been constructed. */
   #running: Replica | null = null;
   #answering: CallHandler = NOT_READY;
 
@@ -155,23 +155,23 @@ export class Member {
     this.#timed = this.#whatTakesTime();
   }
 
-  /** Goes on with a snapshot that was half received. Peers are served only after `done`. */
+  /** Resumes a partially received snapshot. Serve peers only after `done`. */
   resume(done: () => void): void {
     this.#snapshots.resume(done);
   }
 
-  /** When `beat` is due next; `stirred` is called if it should come sooner after all. */
+  /** Returns when `poll` is next due. `wake` is called if it becomes due earlier. */
   nextBeatMs(stirred: () => void): number {
     return this.replica.nextPollMs(stirred);
   }
 
-  /** Time passes: to be called when `nextBeatMs` says, or every 10 ms. */
+  /** Runs the periodic work. Call this at the time that `nextPollMs` returned, or every 10 ms. */
   beat(): void {
     const nowMs = this.#ports.clock.monotonicMs();
     for (const task of this.#timed) task(nowMs);
   }
 
-  /** Ends what others are sent; `done` once nothing of the state's engine is held. */
+  /** Aborts snapshot transfers and backups, and calls `done` once they have released the engine. */
   close(done: () => void): void {
     this.#peers.close();
     this.#snapshots.close(() => this.#trail.close(done));
@@ -181,7 +181,7 @@ export class Member {
     if (this.replica.published) this.api.poll();
   }
 
-  /** Another one after a snapshot was installed. */
+  /** The current engine. Installing a snapshot replaces it. */
   get #engine(): Engine {
     return this.#running?.engine ?? this.opened.engine;
   }
@@ -301,7 +301,7 @@ export class Member {
   }
 }
 
-/** Answers before the member stands, and after its end. */
+/** Rejects calls before the member has started and after it has stopped. */
 export const NOT_READY: CallHandler = {
   open: (call) => rejectCall(call, Status.UNAVAILABLE, EtcdError.STOPPED),
 };

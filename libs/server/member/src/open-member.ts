@@ -1,6 +1,6 @@
 /**
- * A member's data, made or opened: what it begins with, and what must fit together before it may take
- * part. Who it will be is decided before (see `founding.ts`).
+ * Creates or opens a member's data, and verifies that its log and state match. `initial-log.ts`
+ * determines what a new member starts with.
  */
 import {
   ConclaveError,
@@ -20,27 +20,27 @@ import { StateMachine } from '@conclave/statemachine';
 import type { Entry, HardState } from '@conclave/wire';
 import type { Beginning } from './founding.js';
 
-/** Larger than any request that can be configured sensibly; a bound for what a file may claim. */
+/** Bounds the size that a log file may declare. Larger than any reasonable request limit. */
 const ENTRY_BYTES_MAX = 64 * 1024 * 1024;
 
-/** Who a data directory belongs to. */
+/** The owner of a data directory. */
 export interface Identity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  /** 64 random bits of this very directory. */
+  /** A random 64-bit ID of this directory. */
   readonly incarnation: bigint;
 }
 
 /** The data directory of one member. */
 export interface MemberHome extends DataDirectory {
-  /** How it is called in what is said of it. */
+  /** The path to show in messages. */
   readonly path: string;
-  /** Null before birth. */
+  /** Null before the first bootstrap has completed. */
   readonly identity: Identity | null;
   readonly logDisk: LogDisk;
-  /** Empties what an unfinished birth left. */
+  /** Removes what an incomplete bootstrap left behind. */
   beginBirthSync(): void;
-  /** From here on the member exists. */
+  /** Commits the bootstrap. From then on, the member exists. */
   finishBirthSync(identity: Identity, current: Current): void;
   openState(
     stateNumber: number,
@@ -52,11 +52,11 @@ export interface MemberHome extends DataDirectory {
 export interface OpenOptions {
   readonly logSegmentBytes: number;
   readonly store: ConstructorParameters<typeof StateMachine>[0]['store'];
-  /** The highest feature number this build can apply under. */
+  /** The highest feature number that this build supports. */
   readonly featureSupported: number;
-  /** How long a simple token lives without use; default: etcd's. */
+  /** How long an unused simple token stays valid. Defaults to etcd's value. */
   readonly tokenTtlMs?: number;
-  /** The last survivor goes on alone. */
+  /** Makes this member the only voter, for disaster recovery. */
   readonly forceNewCluster?: boolean;
 }
 
@@ -64,7 +64,7 @@ export interface OpenPorts {
   readonly probe: Probe;
   readonly scheduler: Scheduler;
   readonly fatal: (message: string) => void;
-  /** Tests only: a state machine that is observed. */
+  /** For tests: creates an instrumented state machine. */
   readonly newMachine?: (...parts: ConstructorParameters<typeof StateMachine>) => StateMachine;
 }
 
@@ -74,13 +74,13 @@ export interface OpenedMember extends Identity {
   readonly engine: Engine;
   readonly log: DurableLog;
   readonly machine: StateMachine;
-  /** True: this start made the data directory. */
+  /** Whether this start created the data directory. */
   readonly born: boolean;
 }
 
 export type Opened = (failure: Error | null, member: OpenedMember | null) => void;
 
-/** `birth`: who it will be and what it begins with; null: it was here before. */
+/** `bootstrap` has the identity and initial log for a first start, and is null for a restart. */
 export function openMember(
   home: MemberHome,
   birth: { readonly identity: Identity; readonly beginning: Beginning } | null,
@@ -100,8 +100,8 @@ export function openMember(
 type PartsDone = (failure: Error | null, log: DurableLog | null, engine: Engine | null) => void;
 
 /**
- * First boot. A crash at any point leaves a birth that begins again. `fill` may write into the state,
- * which is empty, and has it durable when it says so.
+ * Creates a member's data. After a crash at any point, the next start begins again. `fill` may
+ * write to the empty state, and must make it durable before it calls back.
  */
 export function bear(
   home: MemberHome,
@@ -142,7 +142,7 @@ function reopen(
 ): void {
   const { identity, current } = home;
   if (identity === null) throw new Error('a member is opened after its birth');
-  // The state opens in threads of its own while the log is read here.
+  // The engine opens on its own threads while the log is read on this one.
   let log: DurableLog | null = null;
   let refusal: Error | null = null;
   let opening: [Error | null, Engine | null] | null = null;
@@ -150,7 +150,7 @@ function reopen(
     if (opening === null || (log === null && refusal === null)) return;
     const [failure, engine] = opening;
     if (refusal === null) done(failure, log, engine);
-    // What was opened in vain; how it ends matters to nobody any more.
+    // Close the unused engine, and ignore the result.
     else if (engine === null) done(refusal, null, null);
     else engine.close(() => done(refusal, null, null));
   };
@@ -180,9 +180,9 @@ function reopen(
 }
 
 /**
- * One last entry makes this member the whole configuration. Everything in its log counts as committed with
- * it: what was acknowledged is in there, and nobody else is left to ask. The term is a new one, so that
- * no entry of another member can be taken for ours.
+ * Appends an entry that makes this member the only voter, and commits the whole log with it,
+ * because no other member can confirm which entries were acknowledged. The entry has a new term, so
+ * that it cannot be confused with another member's entry.
  */
 function goOnAlone(
   log: DurableLog,

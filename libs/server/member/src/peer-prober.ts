@@ -1,4 +1,4 @@
-/** Members that cannot be reached, told in the log for as long as that lasts, with etcd's words. */
+/** Logs etcd's warning for as long as a member is unreachable. */
 import { type Probe, hexId } from '@conclave/base';
 import type { MemberRecord } from '@conclave/statemachine';
 
@@ -10,14 +10,14 @@ export interface PeerProberPorts {
 }
 
 const CHECK_MS = 1_000;
-/** One that is only restarted is back by then. */
+/** The delay before the first warning, which is long enough for a restart. */
 const FIRST_MS = 5_000;
-/** And from then on so often: alert rules count lines of the last minutes. */
+/** The warning is repeated because alert rules count the lines of the last few minutes. */
 const AGAIN_MS = 30_000;
 
 export class PeerProber {
   readonly #ports: PeerProberPorts;
-  /** When each member that is away is told of next. */
+  /** When the next warning is due, for each unreachable member. */
   readonly #dueMs = new Map<bigint, number>();
   #checkMs = 0;
 
@@ -25,7 +25,7 @@ export class PeerProber {
     this.#ports = ports;
   }
 
-  /** At every beat; looks once a second. */
+  /** Call this on every poll. It checks once per second. */
   beat(nowMs: number): void {
     if (nowMs < this.#checkMs) return;
     this.#checkMs = nowMs + CHECK_MS;

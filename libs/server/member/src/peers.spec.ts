@@ -1,4 +1,4 @@
-// Who is let in by a member, and who is asked about a stranger.
+// Tests peer admission and the lookup of unknown members.
 import { NO_PROBE } from '@conclave/base';
 import type { Replica } from '@conclave/replica';
 import { MemoryBlobStore, TaskQueue } from '@conclave/testkit';
@@ -18,7 +18,7 @@ const peer = (id: bigint): KnownPeer => ({
   peerURLs: [`http://127.0.0.1:${id}`],
 });
 
-/** What this side of a replica shows to `Peers`. */
+/** The replica state that `Peers` reads. */
 interface Shown {
   readonly members?: readonly { readonly id: bigint; readonly incarnation: bigint }[];
   readonly leaving?: readonly { readonly id: bigint; readonly incarnation: bigint }[];
@@ -26,13 +26,13 @@ interface Shown {
   readonly feature?: number;
 }
 
-/** Member 1 of cluster 7, which knows members 2 and 3 by what it was told. */
+/** Member 1 of cluster 7, to which members 2 and 3 were reported. */
 class Doorkeeper {
   readonly asked: (readonly string[])[] = [];
   readonly peers: Peers;
-  /** What those asked tell; null: nobody answers. */
+  /** The member list that peers return, or null if none responds. */
   told: RemoteCluster | null = null;
-  /** How this member ended, and in how many ms. */
+  /** The calls to `removed` and `fatal`. */
   readonly ends: string[] = [];
   readonly #tasks = new TaskQueue();
 
@@ -68,7 +68,7 @@ class Doorkeeper {
     );
   }
 
-  /** What member 4 is answered, unless `hello` says another: 'welcome' or why not. */
+  /** Performs a handshake, by default as member 4. Returns 'welcome' or the rejection code. */
   greet(hello: Partial<Hello> = {}, path = '/raft'): string {
     let answer = 'nothing';
     this.peers.admit({ ...STRANGER, ...hello }, path, (reason) => {
@@ -102,7 +102,7 @@ function replicaOf({ members = [], leaving = [], removed = [], feature = 0 }: Sh
   return shown as unknown as Replica;
 }
 
-test('a stranger is let in once those who are asked say that it is a member', () => {
+test('admits an unknown member once peers report it', () => {
   const door = new Doorkeeper();
   door.told = { clusterId: CLUSTER, members: [peer(1n), peer(2n), peer(4n)] };
   expect(door.greet()).toBe('unknown-member');
@@ -112,7 +112,7 @@ test('a stranger is let in once those who are asked say that it is a member', ()
   expect(door.greet()).toBe('welcome');
 });
 
-test('one that nobody names stays out, and so does everybody by the word of another cluster', () => {
+test('rejects a member that is unreported, or is reported only by another cluster', () => {
   const door = new Doorkeeper();
   door.told = { clusterId: CLUSTER, members: [peer(2n), peer(3n)] };
   expect([door.greet(), door.greet()]).toEqual(['unknown-member', 'unknown-member']);
@@ -125,7 +125,7 @@ test('one that nobody names stays out, and so does everybody by the word of anot
   ]);
 });
 
-test('a stranger of another cluster, or one that asks for another, makes us ask nobody', () => {
+test('does not fetch the member list for a handshake with the wrong cluster, member or role', () => {
   const door = new Doorkeeper();
   expect(door.greet({ clusterId: 8n })).toBe('other-cluster');
   expect(door.greet({ to: 5n })).toBe('other-member');
@@ -133,7 +133,7 @@ test('a stranger of another cluster, or one that asks for another, makes us ask 
   expect(door.asked).toEqual([]);
 });
 
-test('one that the log removed is refused, whoever names it', () => {
+test('rejects a removed member even if peers report it', () => {
   const door = new Doorkeeper({ removed: [4n] });
   door.told = { clusterId: CLUSTER, members: [peer(4n)] };
   expect(door.greet()).toBe('removed');
@@ -141,26 +141,26 @@ test('one that the log removed is refused, whoever names it', () => {
   expect([door.greet(), door.asked.length]).toEqual(['removed', 0]);
 });
 
-test('one that is on its way out is a peer still, by the incarnation the log knows', () => {
+test('admits a leaving member with the incarnation in the log', () => {
   const door = new Doorkeeper({ leaving: [{ id: 3n, incarnation: 33n }] });
   expect(door.greet({ from: 3n, incarnation: 33n })).toBe('welcome');
   expect(door.greet({ from: 3n, incarnation: 34n })).toBe('other-incarnation');
 });
 
-test('the first incarnation met is the one until the log says another', () => {
+test('requires the first incarnation that it saw if the log has none', () => {
   const door = new Doorkeeper();
   expect(door.greet({ from: 2n, incarnation: 22n })).toBe('welcome');
   expect(door.greet({ from: 2n, incarnation: 23n })).toBe('other-incarnation');
   expect(door.greet({ from: 2n, incarnation: 22n }, '/raft/snapshot')).toBe('welcome');
 });
 
-test('a build that does not support what the cluster uses is refused, a member or not', () => {
+test("rejects a build that does not support the cluster's feature number", () => {
   const door = new Doorkeeper({ feature: 2 });
   expect(door.greet({ from: 2n, incarnation: 22n, feature: 1 })).toBe('feature-too-low');
   expect(door.greet({ from: 2n, incarnation: 22n, feature: 2 })).toBe('welcome');
 });
 
-test('many strangers at once make one question', () => {
+test('fetches the member list once for many unknown members', () => {
   const door = new Doorkeeper();
   const many = Array.from({ length: 20 }, (_, i) =>
     door.greet({ from: BigInt(100 + i), peerURLs: ['', 'unix://x', `http://s:${i}`] }),
@@ -168,7 +168,7 @@ test('many strangers at once make one question', () => {
   expect([new Set(many), door.asked.length]).toEqual([new Set(['unknown-member']), 1]);
 });
 
-test('one that a peer calls removed ends at once, or those removed could be a cluster together', () => {
+test('exits immediately when a peer reports that this member was removed', () => {
   const { peers, ends } = new Doorkeeper();
   peers.refused(2n, 'removed', 'member 1 was removed from the cluster');
   peers.refused(3n, 'removed', 'member 1 was removed from the cluster');

@@ -1,7 +1,7 @@
 /**
- * Who this member deals with, and who may deal with it. The network carries; here it is decided who is a
- * peer, where it is reached, whose hello is welcome, and what a refusal of ours means. The `PeerTransport`
- * of the replica.
+ * The replica's `PeerTransport`. It decides which members are peers, at which URLs they are dialed,
+ * which handshakes are accepted, and how to react when a peer rejects this member. `PeerNetwork`
+ * provides the connections.
  */
 import { type CallHandler, type Channel, type Clock, type Probe, hexId } from '@conclave/base';
 import { type PeerTransport, REPLACE_ADVICE, type Replica } from '@conclave/replica';
@@ -25,34 +25,34 @@ import { type KnownMember, judgeAnswer, judgeHello } from './handshake.js';
 import type { Incarnations } from './incarnations.js';
 import { type KnownPeer, KnownPeers } from './known-peers.js';
 
-/** Others are asked who is in the cluster once in so long at most. */
+/** The minimum interval between requests for a peer's member list. */
 const ASK_MS = 1_000;
 
-/** What is between members: connections that come and go. */
+/** The connections between members. */
 export interface PeerNetwork {
-  /** Keeps a member connected; again when its URLs changed. */
+  /** Keeps a member connected. Called again when its URLs change. */
   setPeer(id: bigint, name: string, urls: readonly string[]): void;
   removePeer(id: bigint): void;
-  /** Borrowed for the call. Messages may be lost, never altered. */
+  /** `messages` is valid only during the call. Messages may be lost, but are never altered. */
   send(to: bigint, messages: readonly RaftMessage[]): void;
-  /** Calls to a member. */
+  /** The channel for calls to a member. */
   channel(id: bigint): Channel | null;
   openSnapshot(to: bigint, urls: readonly string[], events: OutgoingEvents): OutgoingStream;
-  /** What `members` answers has changed: those linked are told. */
+  /** Notifies the linked processes that the result of `members` has changed. */
   changed(): void;
 }
 
-/** What the network asks of a member, and tells it. */
+/** The callbacks from the network to the member. */
 export interface PeerSide {
-  /** Calls of gateways and other members. */
+  /** Handles calls from gateways and other members. */
   readonly handler: CallHandler;
   identity(): LinkIdentity;
-  /** The raft slot of a member; 0 when it has none (any more): its frames are dropped. */
+  /** A member's Raft slot, or 0 if it is unknown, in which case its frames are dropped. */
   slotOf(id: bigint): number;
   judgeAnswer(answer: HelloAnswer, id: bigint): string | null;
-  /** Is this hello welcome? `done` with null to accept; not before what must be kept of it is durable. */
+  /** Validates a handshake. Passes null to accept it, once the peer's incarnation is durable. */
   admit(hello: Hello, path: string, done: (reason: RefusalReason | null) => void): void;
-  /** For gateways: who leads, and who there is. */
+  /** The leader and the member list, for gateways. */
   members(): MembersFrame;
   messages(from: bigint, messages: readonly RaftMessage[]): void;
   unreachable(to: bigint): void;
@@ -61,7 +61,7 @@ export interface PeerSide {
   acceptSnapshot(from: bigint, stream: IncomingStream): IncomingEvents;
 }
 
-/** Who is in a cluster, as one of its members says. */
+/** The member list as another member reports it. */
 export interface RemoteCluster {
   readonly clusterId: bigint;
   readonly members: readonly KnownPeer[];
@@ -71,25 +71,27 @@ export interface PeersPorts {
   readonly clock: Clock;
   readonly probe: Probe;
   readonly incarnations: Incarnations;
-  /** Members by name as flags tell them: for one whose name the log does not say yet. */
+  /** The members from the flags, which supply the names that the log does not have yet. */
   readonly told: readonly Omit<KnownPeer, 'id'>[];
-  /** Peer URLs by the flags: asked when a stranger of our cluster turns up. */
+  /**
+   * Peer URLs from the flags, which are queried when an unknown member of this cluster connects.
+   */
   readonly seeds: readonly string[];
   readonly identity: LinkIdentity;
-  /** Null until the replica stands. */
+  /** Null until the replica has been constructed. */
   replica(): Replica | null;
   readonly handler: CallHandler;
   readonly acceptSnapshot: PeerSide['acceptSnapshot'];
-  /** Called once, from the constructor; `side` is to be called only later. */
+  /** Called once, from the constructor. It must not call `side` synchronously. */
   network(side: PeerSide): PeerNetwork;
-  /** Asks those at these URLs, in this order, who is in the cluster; `failure`: why nobody tells. */
+  /** Requests the member list from these URLs, in order. `failure` is set if none responds. */
   askMembers(
     urls: readonly string[],
     done: (failure: string | null, cluster: RemoteCluster | null) => void,
   ): void;
-  /** The cluster has removed us; others shall still hear of us for `lastWordsMs`. */
+  /** Called when this member has been removed. It should keep running for `delayMs`. */
   removed(lastWordsMs: number): void;
-  /** The cluster does not take us for whom we are, or uses what this build does not support. */
+  /** Called if the cluster rejects this member's incarnation or feature number. */
   fatal(message: string): void;
 }
 
@@ -99,9 +101,9 @@ export class Peers implements PeerTransport, PeerSide {
   readonly #ports: PeersPorts;
   readonly #network: PeerNetwork;
   readonly #book: KnownPeers;
-  /** By member id: where it says that it is reached. */
+  /** The URLs that each member advertised in its handshake. */
   readonly #ownWord = new Map<bigint, readonly string[]>();
-  /** Those with links. */
+  /** The members that were passed to `setPeer`. */
   readonly #linked = new Set<bigint>();
   #askedMs = Number.NEGATIVE_INFINITY;
   #asking = false;
@@ -145,17 +147,17 @@ export class Peers implements PeerTransport, PeerSide {
     return this.#network.channel(id);
   }
 
-  /** A stream on which our state is offered to a member. */
+  /** Opens a stream for sending a snapshot to a member. */
   openSnapshot(to: bigint, events: OutgoingEvents): OutgoingStream {
     return this.#network.openSnapshot(to, this.#urlsOf(to), events);
   }
 
-  /** Leader or term changed. */
+  /** Call this when the leader or term changes. */
   changed(): void {
     this.#network.changed();
   }
 
-  /** Nobody is asked any more. */
+  /** Stops requesting member lists. */
   close(): void {
     this.#closed = true;
   }
@@ -193,12 +195,13 @@ export class Peers implements PeerTransport, PeerSide {
       return this.#ports.fatal(`a peer rejected this member: ${text}`);
     }
     if (code === 'other-cluster') return this.#toldOtherCluster(to, text);
-    // All peers say so, and again with each attempt; the first one is enough.
+    // Every peer repeats the rejection on every attempt, so only the first is handled.
     if (this.#wasRefused || (code !== 'removed' && code !== 'other-incarnation')) return;
     this.#wasRefused = true;
     const fields = { 'remote-peer-id': hexId(to), code, error: text };
     this.#ports.probe.log('warn', 'peer rejected this member', fields);
-    // At once: those who were removed as well would still take us, and together be a cluster of their own.
+    // Exit immediately. Other removed members would still accept this one, and could form a cluster
+    // with it.
     if (code === 'removed') this.#ports.removed(0);
     else this.#ports.fatal(`${text}: ${REPLACE_ADVICE}`);
   }
@@ -212,8 +215,8 @@ export class Peers implements PeerTransport, PeerSide {
 
   members(): MembersFrame {
     const replica = this.#ports.replica();
-    // One that replays its log passes through all that ever was: until it has published itself, it does
-    // not say who there is (an empty list says nothing).
+    // While a member replays its log, its member list is historical. Until it has published itself,
+    // it sends an empty list, which gateways ignore.
     const known = replica?.published === true ? replica.machine.members : [];
     const members = known.map((m) => ({
       id: m.id,
@@ -239,8 +242,9 @@ export class Peers implements PeerTransport, PeerSide {
   }
 
   /**
-   * A member that moved while we were away reaches us and we do not reach it: our log still names its old
-   * URLs, and to get the entry with the new ones it needs our answers. So its own word counts as well.
+   * Also dials the URLs that a member advertises. If it moved while this member was down, the local
+   * log has only its old URLs, and the entry with the new ones cannot arrive until this member can
+   * respond.
    */
   #saysWhereItIs(id: bigint, urls: readonly string[]): void {
     if (!this.#book.get(id) || urls.join() === this.#ownWord.get(id)?.join()) return;
@@ -248,7 +252,7 @@ export class Peers implements PeerTransport, PeerSide {
     this.#link();
   }
 
-  /** Links to all who are known, and to nobody else. */
+  /** Connects to exactly the known peers. */
   #link(): void {
     for (const id of this.#linked) {
       if (this.#book.get(id)) continue;
@@ -268,8 +272,9 @@ export class Peers implements PeerTransport, PeerSide {
   }
 
   /**
-   * Somebody of our cluster is a stranger here: a member that was added while we were away. Those we know
-   * can tell, or, when all of those are gone, the stranger itself; it dials again.
+   * Fetches the member list after an unknown member of this cluster has connected, which may have
+   * been added while this one was down. Known peers are queried, and so is the unknown member in
+   * case they are all gone. That member will dial again.
    */
   #askWhoIsThere(stranger: readonly string[]): void {
     const nowMs = this.#ports.clock.monotonicMs();
@@ -279,7 +284,7 @@ export class Peers implements PeerTransport, PeerSide {
     const urls = [...known, ...this.#ports.seeds, ...stranger];
     if (urls.length === 0) return;
     this.#asking = true;
-    // The first to answer may be behind as well: begin with another one each time.
+    // The first peer to respond may also be behind, so start with a different one each time.
     const from = this.#asks++ % urls.length;
     this.#ports.askMembers([...urls.slice(from), ...urls.slice(0, from)], (failure, remote) => {
       this.#asking = false;
@@ -305,7 +310,10 @@ export class Peers implements PeerTransport, PeerSide {
     return told.find((m) => m.peerURLs.some((url) => peerURLs.includes(url)))?.name ?? '';
   }
 
-  /** Most often a member that was to join, and was started as if it founded a cluster. */
+  /**
+   * Usually this member was meant to join a cluster, but was started with --initial-cluster-state
+   * new.
+   */
   #toldOtherCluster(to: bigint, text: string): void {
     if (this.#wasRefused || this.#ports.replica()?.published === true) return;
     this.#wasRefused = true;

@@ -1,6 +1,6 @@
 import { Pulse } from './pulse.js';
 
-/** A member that wants a beat at `dueMs`, and a clock that is turned by hand. */
+/** A member whose next poll is due at `dueMs`, with a manual clock. */
 class Stage {
   nowMs = 0;
   dueMs = 100;
@@ -35,7 +35,7 @@ class Stage {
     return this.#timers.length;
   }
 
-  /** Timers run late if `byMs` is long. */
+  /** Advances the clock in one step, so timers may fire late. */
   pass(byMs: number): void {
     this.nowMs += byMs;
     const due = this.#timers.filter((timer) => timer.atMs <= this.nowMs);
@@ -44,7 +44,7 @@ class Stage {
   }
 }
 
-test('a beat comes when the member wants it, and tells how late it is', () => {
+test('polls when the member is due, and reports the delay', () => {
   const stage = new Stage();
   stage.pulse.start();
   stage.pass(99);
@@ -55,7 +55,7 @@ test('a beat comes when the member wants it, and tells how late it is', () => {
   expect(stage.late).toEqual([0, 30]);
 });
 
-test('a member that is stirred is beaten sooner, and has one timer all the same', () => {
+test('reschedules its single timer when the member wakes up', () => {
   const stage = new Stage();
   stage.pulse.start();
   stage.pass(20);
@@ -67,7 +67,7 @@ test('a member that is stirred is beaten sooner, and has one timer all the same'
   expect(stage.waiting).toBe(1);
 });
 
-test('a member that was stopped is not beaten, nor woken', () => {
+test('does not poll or reschedule after stop', () => {
   const stage = new Stage();
   stage.pulse.start();
   stage.pulse.stop();

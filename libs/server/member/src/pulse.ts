@@ -1,9 +1,11 @@
-/** Gives a member its time: a beat when the member says that one is due, and sooner when it is stirred. */
+/** Polls a member when its next poll is due, and reschedules when the member wakes up. */
 import type { Clock } from '@conclave/base';
 
 export interface PulsePorts {
   readonly clock: Clock;
-  /** Runs `task` after `ms`, behind what has arrived from others by then; answers what calls it off. */
+  /**
+   * Runs `task` after `ms`, once pending input has been read. Returns a function that cancels it.
+   */
   after(ms: number, task: () => void): () => void;
 }
 
@@ -19,7 +21,7 @@ export class Pulse {
   #callOff: () => void = () => undefined;
   #stopped = false;
 
-  /** `late` is told of each beat, before it, how long it is overdue. */
+  /** `late` is called before each poll with its delay. */
   constructor(
     member: PulseMember,
     ports: PulsePorts,
@@ -44,7 +46,7 @@ export class Pulse {
     if (this.#stopped) return;
     const { clock } = this.#ports;
     const dueMs = this.#member.nextBeatMs(() => this.#wait());
-    // Whole milliseconds, and never before the time: a beat too early would be one more.
+    // Round up, because an early poll would only have to be repeated.
     const waitMs = Math.ceil(Math.max(0, dueMs - clock.monotonicMs()));
     this.#callOff = this.#ports.after(waitMs, () => {
       const nowMs = clock.monotonicMs();

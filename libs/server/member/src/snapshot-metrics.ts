@@ -1,11 +1,10 @@
-/** etcd's metrics of snapshots between members, observed where they pass. */
+/** Records etcd's metrics for snapshot transfers. */
 import { type Clock, type Probe, hexId } from '@conclave/base';
 import type { IncomingEvents, IncomingStream } from '@conclave/snapshot';
 import type { SnapshotMeta } from '@conclave/wire';
 
 const MS_PER_S = 1_000;
 
-/** What comes of a received snapshot, as it is counted. */
 const RECEIVED = 'etcd_network_snapshot_receive_success';
 const NOT_RECEIVED = 'etcd_network_snapshot_receive_failures';
 
@@ -20,7 +19,7 @@ export class SnapshotMetrics {
     this.#clock = clock;
   }
 
-  /** `done` of a sending, counted when it is called. */
+  /** Wraps the callback of an outgoing transfer to record its result. */
   sending(
     to: bigint,
     done: (meta: SnapshotMeta | null) => void,
@@ -41,7 +40,7 @@ export class SnapshotMetrics {
     };
   }
 
-  /** A stream that a member offers a snapshot on; `accept` gets it and answers who receives. */
+  /** Wraps an incoming stream and its handler, which `accept` creates, to record the result. */
   receiving(
     from: bigint,
     stream: IncomingStream,
@@ -59,7 +58,7 @@ export class SnapshotMetrics {
       if (outcome === NOT_RECEIVED) return;
       const seconds = (this.#clock.monotonicMs() - startMs) / MS_PER_S;
       this.#probe.observe('etcd_network_snapshot_receive_total_duration_seconds', seconds, labels);
-      // Each row goes to the engine as it comes: the saving is the receiving.
+      // Rows are written to the engine as they arrive, so saving takes as long as receiving.
       this.#probe.observe('etcd_snap_db_save_total_duration_seconds', seconds);
     };
     const events = accept({

@@ -8,7 +8,7 @@ const RATES = {
   writesPerSecond: 50,
 };
 
-/** A member with a clock of its own, and one piece of 100 bytes at a time. */
+/** Sends 100-byte chunks one at a time, with a manual clock. */
 class PacedSender {
   nowMs = 1_000;
   index = 0;
@@ -25,13 +25,13 @@ class PacedSender {
     },
   });
 
-  /** How long `pieces` take with so many writes a second. */
+  /** Returns how long it takes to send `chunks` at `writes` per second. */
   send(pieces: number, writes: number): number {
     const startMs = this.nowMs;
     for (let i = 0; i < pieces; i++) {
       const beforeMs = this.nowMs;
       this.pace.pause(100, () => undefined);
-      // Making a piece takes its time too.
+      // Producing a chunk takes 1 ms.
       this.nowMs += 1;
       this.index += ((this.nowMs - beforeMs) * writes) / 1_000;
     }
@@ -39,16 +39,16 @@ class PacedSender {
   }
 }
 
-test('while clients write, pieces leave at the rate that is set', () => {
+test('sends at the configured rate while clients write', () => {
   const sender = new PacedSender();
   sender.send(20, 1_000);
   const ms = sender.send(50, 1_000);
-  // The time that making them takes is part of it.
+  // The time spent producing chunks counts towards the delay.
   expect(ms).toBeGreaterThanOrEqual(4_900);
   expect(ms).toBeLessThan(5_050);
 });
 
-test('nobody writes: one piece a turn, without waiting', () => {
+test('does not delay chunks without writes', () => {
   const sender = new PacedSender();
   sender.send(20, 0);
   sender.waits.length = 0;
@@ -56,7 +56,7 @@ test('nobody writes: one piece a turn, without waiting', () => {
   expect(new Set(sender.waits)).toEqual(new Set([0]));
 });
 
-test('after a quiet night the first pieces leave slowly, whoever writes now', () => {
+test('throttles the first chunks after a long idle period', () => {
   const sender = new PacedSender();
   sender.send(20, 0);
   sender.nowMs += 3_600_000;
@@ -65,21 +65,21 @@ test('after a quiet night the first pieces leave slowly, whoever writes now', ()
   expect(Math.min(...sender.waits)).toBeGreaterThan(0);
 });
 
-test('they leave in proportion to the writes, up to the highest rate', () => {
+test('scales the rate with the writes, up to the maximum', () => {
   const sender = new PacedSender();
   sender.send(20, 2_000);
   expect(sender.send(50, 2_000)).toBeCloseTo(2_500, -2);
   expect(sender.send(200, 100_000)).toBeGreaterThan(4_900);
 });
 
-test('a state too large for the rate goes as fast as it must', () => {
+test('exceeds the rate to finish a large state in time', () => {
   const sender = new PacedSender();
   sender.state = 50_000;
   sender.send(20, 1_000);
   expect(sender.send(50, 1_000)).toBeLessThan(1_100);
 });
 
-test('two at a time share the rate', () => {
+test('shares the rate between concurrent transfers', () => {
   const waits: number[] = [];
   const pace = new SnapshotPace(RATES, {
     monotonicMs: () => 1_000,
@@ -91,7 +91,7 @@ test('two at a time share the rate', () => {
   expect(waits).toEqual([50, 150, 250, 350]);
 });
 
-test('writing that begins or ends is noticed within a second', () => {
+test('detects within a second that writes have started or stopped', () => {
   const sender = new PacedSender();
   sender.send(20, 1_000);
   sender.send(20, 0);

@@ -1,41 +1,39 @@
 /**
- * How fast this member makes its state for others: one pace for all snapshots to members, one for
- * all backups.
+ * Throttles outgoing state. One instance is shared by all snapshots, and another by all backups.
  *
- * While entries are applied at a rate that says clients write, pieces leave slowly: what a piece costs
- * here, on the wire and where it arrives competes with writes, and members often share a machine.
- * They leave in proportion to the writes, within bounds, since whoever gets the state has to make up
- * for all that was written meanwhile. A large state goes faster, so that none takes longer than
- * `secondsMax` for its bytes. When nobody writes, one piece a turn.
+ * While clients are writing, chunks are sent slowly, because they compete with the writes for CPU,
+ * network and disk. The rate is proportional to the write rate, within bounds, because the receiver
+ * must also catch up on those writes. A large state is sent fast enough to finish within
+ * `secondsMax`. Without writes, one chunk is sent per event-loop iteration.
  *
- * Invariant: `#paidMs` is when the pieces so far would be through at the rates allowed.
+ * Invariant: `#paidMs` is the time at which the chunks so far would finish at the allowed rates.
  */
 export interface SnapshotPaceOptions {
   readonly bytesPerSecondMin: number;
   readonly bytesPerSecondMax: number;
-  /** Between the two, for each entry applied. */
+  /** The bytes allowed per applied entry, within the two bounds. */
   readonly bytesPerWrite: number;
   readonly secondsMax: number;
-  /** Entries applied per second above which clients count as writing. */
+  /** Throttling starts at this many applied entries per second. */
   readonly writesPerSecond: number;
 }
 
 export interface SnapshotPacePorts {
   monotonicMs(): number;
   appliedIndex(): number;
-  /** Of the state that is sent, about. */
+  /** The approximate size of the state. */
   stateBytes(): number;
-  /** `ms` 0: in a later turn. */
+  /** Runs `task` after `ms`. With 0, it runs in a later event-loop iteration. */
   later(task: () => void, ms: number): void;
 }
 
-/** What making a piece took, or a timer came late, is made up for, but no more than that. */
+/** The most time that is made up after a slow chunk or a late timer. */
 const BEHIND_MS_MAX = 50;
 
-/** Rates are measured over at least so long. */
+/** The minimum window for measuring the write rate. */
 const WINDOW_MS = 500;
 
-/** What was applied in a longer time tells little of this moment. */
+/** A longer window says little about the current write rate. */
 const WINDOW_MS_MAX = 2_000;
 
 export class SnapshotPace {
@@ -44,7 +42,10 @@ export class SnapshotPace {
   #paidMs = 0;
   #markMs: number;
   #markIndex: number;
-  /** Entries applied per second. Before the first window is over nobody knows; then slow is safe. */
+  /**
+   * Applied entries per second. Until the first window ends, it is assumed that clients are
+   * writing.
+   */
   #writes: number;
 
   constructor(options: SnapshotPaceOptions, ports: SnapshotPacePorts) {
@@ -55,7 +56,7 @@ export class SnapshotPace {
     this.#markIndex = ports.appliedIndex();
   }
 
-  /** `Pace` of the snapshot room. */
+  /** Implements `Throttle`. */
   readonly pause = (bytes: number, goOn: () => void): void => {
     const nowMs = this.#ports.monotonicMs();
     this.#count(nowMs);

@@ -12,7 +12,7 @@ import type { SnapshotMeta } from '@conclave/wire';
 import { SnapshotMetrics } from './snapshot-metrics.js';
 
 const TICK_MS = 100;
-/** After a longer gap: a stall of ours is no silence of the others. */
+/** Limits the ticks after a local stall, so that it does not make transfers time out. */
 const TICKS_MAX = 10;
 
 export interface SnapshotTrafficPorts extends Omit<
@@ -23,7 +23,7 @@ export interface SnapshotTrafficPorts extends Omit<
   readonly backups: Backups;
 }
 
-/** Snapshots in both directions and backups, counted, and told how time passes. */
+/** Combines snapshot transfers and backups, records their metrics and delivers their ticks. */
 export class SnapshotTraffic implements SnapshotTransfer {
   readonly #backups: Backups;
   readonly #exchange: SnapshotExchange;
@@ -40,7 +40,7 @@ export class SnapshotTraffic implements SnapshotTransfer {
     this.#exchange = new SnapshotExchange(options, { ...ports, readHead: readSnapshotHead });
   }
 
-  /** Before peers are served: goes on with what the last process left half received. */
+  /** Resumes a partially received snapshot. Call this before serving peers. */
   resume(done: () => void): void {
     this.#exchange.resume(done);
   }
@@ -61,12 +61,12 @@ export class SnapshotTraffic implements SnapshotTransfer {
     this.#exchange.release(() => this.#backups.release(released));
   }
 
-  /** A member offers its state on a new connection. */
+  /** Accepts a connection on which a member will offer a snapshot. */
   accept(from: bigint, stream: IncomingStream): IncomingEvents {
     return this.#metrics.receiving(from, stream, (own) => this.#exchange.accept(from, own));
   }
 
-  /** A member at rest is beaten more rarely than there are ticks. */
+  /** An idle member is polled less often than once per tick, so several ticks may be due. */
   tick(nowMs: number): void {
     const ticks = Math.min(Math.floor((nowMs - this.#tickMs) / TICK_MS), TICKS_MAX);
     if (ticks > 0) this.#tickMs = nowMs;
@@ -76,7 +76,7 @@ export class SnapshotTraffic implements SnapshotTransfer {
     }
   }
 
-  /** Ends both directions; `done` once nothing of the engine is held. */
+  /** Aborts all transfers and backups, and calls `done` once they have released the engine. */
   close(done: () => void): void {
     this.#exchange.close(() => this.#backups.release(done));
   }
