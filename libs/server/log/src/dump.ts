@@ -1,9 +1,9 @@
 /** Implements `conclavectl log dump`, which reads a log without modifying it. */
 import type { Index, LogDisk, Term } from '@conclave/base';
 import { EntryType } from '@conclave/wire';
-import { refusal } from './errors.js';
-import { verifyLog } from './recovery.js';
-import type { LogIdentity } from './segment-head.js';
+import { refusal } from './recovery/errors.js';
+import { verifyLog } from './recovery/recovery.js';
+import type { LogIdentity } from './format/segment-header.js';
 import type { LogFault } from './types.js';
 
 export interface DumpedEntry {

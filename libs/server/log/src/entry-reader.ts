@@ -5,7 +5,7 @@
 import { ConclaveError, type DiskFailure, type Index, type LogDisk } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
 import type { EntryIndex, Segment } from './entry-index.js';
-import { readEntryHead, readRecord } from './group.js';
+import { readEntryHead, readRecord } from './format/group.js';
 
 /** A span may include up to this many bytes of overwritten records between two live ones. */
 const SLACK_BYTES = 64 * 1024;

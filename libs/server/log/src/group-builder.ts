@@ -8,7 +8,7 @@
  */
 import { assert, assertEq, crc32c } from '@conclave/base';
 import type { Entry, HardState, SnapshotMeta } from '@conclave/wire';
-import { ByteWriter } from './byte-cursor.js';
+import { ByteWriter } from './format/byte-cursor.js';
 import {
   ENTRY_FIXED_BYTES,
   GROUP_HEAD_BYTES,
@@ -18,8 +18,8 @@ import {
   alignUp,
   writeGroupHead,
   writeNumber,
-} from './group.js';
-import { HARD_STATE_BYTES, cutBytes, writeCut, writeHardState } from './segment-head.js';
+} from './format/group.js';
+import { HARD_STATE_BYTES, cutBytes, writeCut, writeHardState } from './format/segment-header.js';
 
 /** Data up to this size is copied. Larger data is written from its own buffer. */
 const COPY_BYTES_MAX = 16 * 1024;

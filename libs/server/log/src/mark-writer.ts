@@ -1,6 +1,6 @@
 /** The minimum interval between writes of the mark. Groups never wait for the mark. */
 import type { DiskFailure, LogDisk } from '@conclave/base';
-import { MARK_NAME, type Mark, encodeMark, markOffset } from './mark.js';
+import { MARK_NAME, type Mark, encodeMark, markOffset } from './format/mark.js';
 
 export const MARK_MS = 100;
 

@@ -1,17 +1,17 @@
 /** Creates and opens logs. */
 import { assert, assertLe, type LogDisk } from '@conclave/base';
 import type { HardState, SnapshotMeta } from '@conclave/wire';
-import { refusal } from './errors.js';
-import { GROUP_ALIGN } from './group.js';
-import { encodeMark, MARK_BYTES, MARK_NAME, markOffset } from './mark.js';
-import { verifyLog } from './recovery.js';
+import { refusal } from './recovery/errors.js';
+import { GROUP_ALIGN } from './format/group.js';
+import { encodeMark, MARK_BYTES, MARK_NAME, markOffset } from './format/mark.js';
+import { verifyLog } from './recovery/recovery.js';
 import { raised } from './requests.js';
 import {
   encodeSegmentHead,
   SEGMENT_HEAD_BYTES,
   segmentName,
   segmentSequence,
-} from './segment-head.js';
+} from './format/segment-header.js';
 import { SegmentedLog } from './segmented-log.js';
 import type { DurableLog, LogOptions, OpenLogResult } from './types.js';
 

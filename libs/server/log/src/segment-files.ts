@@ -6,7 +6,7 @@
  */
 import { type DiskFailure, type LogDisk, assert } from '@conclave/base';
 import { Segment } from './entry-index.js';
-import { segmentName } from './segment-head.js';
+import { segmentName } from './format/segment-header.js';
 
 export class SegmentFiles {
   readonly #disk: LogDisk;

@@ -6,16 +6,16 @@ import { assertLe, type LogDisk } from '@conclave/base';
 import type { HardState, SnapshotMeta } from '@conclave/wire';
 import { EntryIndex, type Segment } from './entry-index.js';
 import { entryRecordBytes, GroupBuilder } from './group-builder.js';
-import { alignUp, GROUP_HEAD_BYTES, groupSalt } from './group.js';
-import type { Mark } from './mark.js';
-import type { Recovered } from './recovery.js';
+import { alignUp, GROUP_HEAD_BYTES, groupSalt } from './format/group.js';
+import type { Mark } from './format/mark.js';
+import type { Recovered } from './recovery/recovery.js';
 import { type Append, bodyBytes, type Cut, type Flight, raised } from './requests.js';
 import {
   encodeSegmentHead,
   type LogIdentity,
   SEGMENT_HEAD_BYTES,
   type SegmentHead,
-} from './segment-head.js';
+} from './format/segment-header.js';
 import type { LogOptions } from './types.js';
 
 export class SegmentWriter {

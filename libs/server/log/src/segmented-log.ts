@@ -25,7 +25,7 @@ import type { ConfState, Entry, HardState, SnapshotMeta } from '@conclave/wire';
 import type { Segment } from './entry-index.js';
 import { EntryReader, type ReadDone } from './entry-reader.js';
 import { MarkWriter } from './mark-writer.js';
-import type { Recovered } from './recovery.js';
+import type { Recovered } from './recovery/recovery.js';
 import {
   type Append,
   bodyBytes,
@@ -37,7 +37,7 @@ import {
   Tail,
 } from './requests.js';
 import { SegmentFiles } from './segment-files.js';
-import { encodeSegmentHead, type SegmentHead } from './segment-head.js';
+import { encodeSegmentHead, type SegmentHead } from './format/segment-header.js';
 import { SegmentWriter } from './segment-writer.js';
 import type { AppendRequest, DurableLog, LogOptions } from './types.js';
 

@@ -15,8 +15,8 @@ import {
   type GroupHead,
   readGroupHead,
   readRecord,
-} from './group.js';
-import { SEGMENT_HEAD_BYTES } from './segment-head.js';
+} from '../format/group.js';
+import { SEGMENT_HEAD_BYTES } from '../format/segment-header.js';
 
 /** Small enough to stay in the CPU cache between the read and the verification. */
 const WINDOW_BYTES = 256 * 1024;

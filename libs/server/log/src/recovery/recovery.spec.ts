@@ -5,8 +5,8 @@
 import { type DiskFailure, Random } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import type { Entry } from '@conclave/wire';
-import { decodeSegmentHead, encodeSegmentHead } from './segment-head.js';
-import { BIRTH, LogHarness, NO_STATE, OPTIONS, entry, text } from './testing/log-harness.js';
+import { decodeSegmentHead, encodeSegmentHead } from '../format/segment-header.js';
+import { BIRTH, LogHarness, NO_STATE, OPTIONS, entry, text } from '../testing/log-harness.js';
 
 const SEED = seedOf(process.env);
 

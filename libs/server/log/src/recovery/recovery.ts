@@ -7,10 +7,10 @@
  */
 import type { LogDisk } from '@conclave/base';
 import type { HardState, SnapshotMeta } from '@conclave/wire';
-import { EntryIndex } from './entry-index.js';
+import { EntryIndex } from '../entry-index.js';
 import { corrupt, LogRefused } from './errors.js';
-import { groupSalt } from './group.js';
-import { decodeMarks, type Mark, MARK_BYTES, MARK_NAME } from './mark.js';
+import { groupSalt } from '../format/group.js';
+import { decodeMarks, type Mark, MARK_BYTES, MARK_NAME } from '../format/mark.js';
 import { type Found, type RecoveryTrace, Walk } from './replay.js';
 import {
   decodeSegmentHead,
@@ -20,8 +20,8 @@ import {
   type SegmentHead,
   segmentName,
   segmentSequence,
-} from './segment-head.js';
-import { clearTail, judgeTail, SegmentReader, type WalkPoint } from './segment-walk.js';
+} from '../format/segment-header.js';
+import { clearTail, judgeTail, SegmentReader, type WalkPoint } from './segment-scan.js';
 
 /** The state from which the log continues. */
 export interface Recovered {

@@ -20,7 +20,7 @@
  */
 import { type Index, type Term, crc32c } from '@conclave/base';
 import type { EntryType } from '@conclave/wire';
-import type { LogIdentity } from './segment-head.js';
+import type { LogIdentity } from './segment-header.js';
 
 export const GROUP_ALIGN = 64;
 export const GROUP_HEAD_BYTES = 32;

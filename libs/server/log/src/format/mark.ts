@@ -9,7 +9,7 @@
 import { type Index, type Term, crc32c, encodeUtf8, equalBytes } from '@conclave/base';
 import type { HardState } from '@conclave/wire';
 import { ByteReader, ByteWriter } from './byte-cursor.js';
-import { type LogIdentity, readHardState, writeHardState } from './segment-head.js';
+import { type LogIdentity, readHardState, writeHardState } from './segment-header.js';
 
 export const MARK_NAME = 'mark';
 const MARK_FORMAT = 1;

@@ -1,5 +1,5 @@
 import { ConclaveError } from '@conclave/base';
-import type { LogFault } from './types.js';
+import type { LogFault } from '../types.js';
 
 /**
  * Why a log cannot be opened. It is thrown only within this package; `openLog` returns it as a

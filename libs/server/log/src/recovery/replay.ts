@@ -1,13 +1,13 @@
 import type { Index, Term } from '@conclave/base';
 import type { HardState, SnapshotMeta } from '@conclave/wire';
-import { ByteReader } from './byte-cursor.js';
-import { EntryIndex, Segment } from './entry-index.js';
+import { ByteReader } from '../format/byte-cursor.js';
+import { EntryIndex, Segment } from '../entry-index.js';
 import { corrupt, LogRefused } from './errors.js';
-import { type FoundRecord, readEntryHead, RecordKind } from './group.js';
-import type { Mark } from './mark.js';
-import { raised } from './requests.js';
-import { readCut, readHardState, type SegmentHead } from './segment-head.js';
-import { SegmentReader, type WalkPoint, walkSegment } from './segment-walk.js';
+import { type FoundRecord, readEntryHead, RecordKind } from '../format/group.js';
+import type { Mark } from '../format/mark.js';
+import { raised } from '../requests.js';
+import { readCut, readHardState, type SegmentHead } from '../format/segment-header.js';
+import { SegmentReader, type WalkPoint, walkSegment } from './segment-scan.js';
 
 /** Receives each entry record during recovery. `data` is valid only during the call. */
 export interface RecoveryTrace {
