@@ -1,4 +1,4 @@
-export type { BackupPoint, RowHash, Sha256 } from './backup.js';
+export type { BackupPoint, RowHash, Sha256 } from './backup/backup.js';
 export {
   BACKUP_HEAD_BYTES_MAX,
   type BackupHead,
@@ -8,8 +8,8 @@ export {
   type OwnRow,
   decodeBackupHead,
   decodeOwnRow,
-} from './backup-format.js';
-export type { BackupReading } from './backup-reading.js';
+} from './backup/backup-format.js';
+export type { BackupReading } from './backup/backup-reader.js';
 export {
   BACKUP_BLOCK_BYTES,
   BACKUP_SHA_BYTES,
@@ -18,10 +18,10 @@ export {
   backupBytes,
   decodeFirstEnd,
   decodeFirstHead,
-} from './first-backup-format.js';
-export type { BackupSection } from './leaf-source.js';
-export { Backups, type BackupsOptions } from './backups.js';
-export { SnapshotExchange, type SnapshotExchangeOptions } from './snapshot-exchange.js';
+} from './backup/backup-format-v1.js';
+export type { BackupSection } from './backup/leaf-source.js';
+export { Backups, type BackupsOptions } from './backup/backups.js';
+export { SnapshotExchange, type SnapshotExchangeOptions } from './transfer/snapshot-exchange.js';
 export {
   type IncomingEvents,
   type IncomingStream,

@@ -2,7 +2,7 @@ import { type DiskFailure, EMPTY_BYTES, assert } from '@conclave/base';
 import { PAGE_BYTES } from '@conclave/bbolt';
 import type { Backup } from './backup.js';
 import { LeafSource } from './leaf-source.js';
-import type { Pace } from './types.js';
+import type { Pace } from '../types.js';
 
 const GIVEN_UP = 'the backup was aborted';
 

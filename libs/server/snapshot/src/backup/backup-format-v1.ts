@@ -21,7 +21,7 @@ import {
   headOf,
   parseFields,
 } from './backup-format.js';
-import { type ParsedRows, RowParser, STREAM_START } from './row-stream.js';
+import { type ParsedRows, RowParser, STREAM_START } from '../rows/row-stream.js';
 
 const FORMAT = 1;
 export const BACKUP_BLOCK_BYTES = 512;

@@ -6,9 +6,9 @@
  * `retentionTicks`. `release` drops all backups before the engine is closed.
  */
 import { assert, assertLe } from '@conclave/base';
-import { BackupReading } from './backup-reading.js';
+import { BackupReading } from './backup-reader.js';
 import { Backup, type BackupPoint, type Sha256 } from './backup.js';
-import { NO_PACE, type Pace } from './types.js';
+import { NO_PACE, type Pace } from '../types.js';
 
 export interface BackupsOptions {
   /** Maximum concurrent backups, including those retained for resumption. */

@@ -16,7 +16,7 @@ import {
   type SnapshotSenderOptions,
   type SnapshotSenderPorts,
 } from './snapshot-sender.js';
-import { type IncomingEvents, type IncomingStream, NO_PACE, type ReceivedState } from './types.js';
+import { type IncomingEvents, type IncomingStream, NO_PACE, type ReceivedState } from '../types.js';
 
 /**
  * A member's snapshot transfers in both directions: the sender, the receiver, and the `state-<n>`

@@ -7,8 +7,8 @@ import {
   crc32c,
   joinCrc32c,
 } from '@conclave/base';
-import { RowScan } from './row-scan.js';
-import { STREAM_START, type StreamPosition, sizeOfRow, writeRow } from './row-stream.js';
+import { RowScan } from '../rows/row-scan.js';
+import { STREAM_START, type StreamPosition, sizeOfRow, writeRow } from '../rows/row-stream.js';
 
 /**
  * Splits the rows of an engine snapshot into chunks, on demand and deterministically. A chunk holds

@@ -1,8 +1,8 @@
 import { type DiskFailure, assertDefined } from '@conclave/base';
 import type { SnapshotAckFrame, SnapshotMeta } from '@conclave/wire';
 import { ChunkSource } from './chunk-source.js';
-import type { KeptSnapshot } from './kept-snapshots.js';
-import { type OutgoingEvents, type OutgoingStream, type Pace, SNAPSHOT_FORMAT } from './types.js';
+import type { KeptSnapshot } from './retained-snapshots.js';
+import { type OutgoingEvents, type OutgoingStream, type Pace, SNAPSHOT_FORMAT } from '../types.js';
 
 /**
  * One attempt to send a snapshot over one connection.

@@ -7,8 +7,8 @@ import {
   putSnapshotMeta,
   readSnapshotMeta,
 } from '@conclave/wire';
-import type { StreamPosition } from './row-stream.js';
-import { SNAPSHOT_FORMAT } from './types.js';
+import type { StreamPosition } from '../rows/row-stream.js';
+import { SNAPSHOT_FORMAT } from '../types.js';
 
 /**
  * The key of the row that records the progress of an incoming snapshot. That row is written in the

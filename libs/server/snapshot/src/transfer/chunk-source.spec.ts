@@ -7,7 +7,7 @@ import {
 } from '@conclave/base';
 import { TaskQueue } from '@conclave/testkit';
 import { ChunkMarks, ChunkSource } from './chunk-source.js';
-import { RowParser, STREAM_START, keyBehind } from './row-stream.js';
+import { RowParser, STREAM_START, keyBehind } from '../rows/row-stream.js';
 
 const CHUNK_BYTES = 1_000;
 

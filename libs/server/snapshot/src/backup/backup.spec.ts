@@ -15,10 +15,10 @@ import {
   decodeOwnRow,
   OWN_FORM,
 } from './backup-format.js';
-import type { BackupReading } from './backup-reading.js';
+import type { BackupReading } from './backup-reader.js';
 import type { RowHash } from './backup.js';
 import { type BackupRefusal, Backups } from './backups.js';
-import { NO_PACE, type Pace } from './types.js';
+import { NO_PACE, type Pace } from '../types.js';
 
 /** The header of the test backups. */
 const HEAD: BackupHead = {

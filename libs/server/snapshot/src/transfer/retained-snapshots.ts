@@ -1,6 +1,6 @@
 import { type EngineSnapshot, type Index, type Random, assert, assertLe } from '@conclave/base';
 import { ChunkMarks } from './chunk-source.js';
-import type { ReadHead, SnapshotHead } from './types.js';
+import type { ReadHead, SnapshotHead } from '../types.js';
 
 /**
  * The engine snapshots that are being sent or may be resumed. An interrupted transfer can resume

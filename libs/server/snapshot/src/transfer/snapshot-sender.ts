@@ -7,15 +7,15 @@ import {
   type Random,
 } from '@conclave/base';
 import { SNAPSHOT_CHUNK_BYTES_MAX, type SnapshotMeta } from '@conclave/wire';
-import { KeptSnapshots } from './kept-snapshots.js';
-import { Sending, type SendingOutcome } from './sending.js';
+import { KeptSnapshots } from './retained-snapshots.js';
+import { Sending, type SendingOutcome } from './send-attempt.js';
 import {
   NO_PACE,
   type OutgoingEvents,
   type OutgoingStream,
   type Pace,
   type ReadHead,
-} from './types.js';
+} from '../types.js';
 
 /**
  * Sends this member's state to other members. It takes a snapshot of the engine, streams it, and

@@ -2,8 +2,8 @@ import { BoundedQueue, type DiskFailure, type EngineOp, assert } from '@conclave
 import type { SnapshotChunkFrame, SnapshotEndFrame, SnapshotMeta } from '@conclave/wire';
 import { PROGRESS_KEY, type Progress, progressOp } from './progress-row.js';
 import { type Expected, ReadBack } from './read-back.js';
-import { RowParser } from './row-stream.js';
-import type { ReadHead, ReceivedState } from './types.js';
+import { RowParser } from '../rows/row-stream.js';
+import type { ReadHead, ReceivedState } from '../types.js';
 
 /**
  * One incoming snapshot, which is written to its own engine and outlives individual connections.

@@ -2,8 +2,8 @@ import { assertLe, hexId, type Probe } from '@conclave/base';
 import type { SnapshotAckState, SnapshotBeginFrame, SnapshotMeta } from '@conclave/wire';
 import { type Progress, readProgress } from './progress-row.js';
 import { sameMeta } from './read-back.js';
-import { Receiving } from './receiving.js';
-import { STREAM_START } from './row-stream.js';
+import { Receiving } from './incoming-snapshot.js';
+import { STREAM_START } from '../rows/row-stream.js';
 import {
   type FreshState,
   type IncomingEvents,
@@ -11,7 +11,7 @@ import {
   type ReadHead,
   type ReceivedState,
   SNAPSHOT_FORMAT,
-} from './types.js';
+} from '../types.js';
 
 /**
  * Receives snapshots from other members, one at a time, each into its own empty state.

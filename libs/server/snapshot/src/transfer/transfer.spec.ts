@@ -14,14 +14,14 @@ import {
 import { PROGRESS_KEY } from './progress-row.js';
 import { SnapshotReceiver, type SnapshotReceiverOptions } from './snapshot-receiver.js';
 import { SnapshotSender, type SnapshotSenderOptions } from './snapshot-sender.js';
-import { meta, readHead } from './testing/head.js';
+import { meta, readHead } from '../testing/header.js';
 import {
   NO_PACE,
   type OutgoingEvents,
   type OutgoingStream,
   type Pace,
   type ReceivedState,
-} from './types.js';
+} from '../types.js';
 
 type DataFrame = SnapshotBeginFrame | SnapshotChunkFrame | SnapshotEndFrame;
 /** Returns the frames to deliver in place of `frame`, or 'cut' to break the connection. */

@@ -1,7 +1,7 @@
 import type { ByteString, DiskFailure, EngineRow, EngineSnapshot } from '@conclave/base';
 import { type KeyForm, PAGE_BYTES, encodeLeaf, rowBytes } from '@conclave/bbolt';
 import { LEAF_BYTES } from './backup-format.js';
-import { RowScan } from './row-scan.js';
+import { RowScan } from '../rows/row-scan.js';
 
 /** A range of engine rows that maps, in order, to the rows of a bucket. */
 export interface BackupSection {

@@ -2,8 +2,8 @@ import { encodeUtf8, type EngineOp, NO_PROBE, Random } from '@conclave/base';
 import { MemoryDataDirectory, type MemoryEngine, TaskQueue } from '@conclave/testkit';
 import type { SnapshotMeta } from '@conclave/wire';
 import { SnapshotExchange } from './snapshot-exchange.js';
-import { meta, readHead } from './testing/head.js';
-import type { OutgoingEvents, OutgoingStream } from './types.js';
+import { meta, readHead } from '../testing/header.js';
+import type { OutgoingEvents, OutgoingStream } from '../types.js';
 
 /** A sending and a receiving member with in-memory data directories. */
 class MemberPair {

@@ -8,8 +8,14 @@ import {
 } from '@conclave/base';
 import type { SnapshotMeta } from '@conclave/wire';
 import { PROGRESS_KEY } from './progress-row.js';
-import { keyBehind, nextScanRows, SCAN_ROWS_FIRST, sizeOfRow, writeRow } from './row-stream.js';
-import type { ReadHead } from './types.js';
+import {
+  keyBehind,
+  nextScanRows,
+  SCAN_ROWS_FIRST,
+  sizeOfRow,
+  writeRow,
+} from '../rows/row-stream.js';
+import type { ReadHead } from '../types.js';
 
 export interface Expected {
   readonly rows: number;
