@@ -1,10 +1,10 @@
 /** Implements `conclavectl log dump`, which reads a log without modifying it. */
 import type { Index, LogDisk, Term } from '@conclave/base';
 import { EntryType } from '@conclave/wire';
-import { refusal } from './recovery/errors.js';
+import { toLogError } from './recovery/errors.js';
 import { verifyLog } from './recovery/recovery.js';
 import type { LogIdentity } from './format/segment-header.js';
-import type { LogFault } from './types.js';
+import type { LogErrorCode } from './types.js';
 
 export interface DumpedEntry {
   readonly index: Index;
@@ -15,7 +15,7 @@ export interface DumpedEntry {
 
 export type DumpResult =
   | { readonly ok: true; readonly tornBytes: number }
-  | { readonly ok: false; readonly code: LogFault; readonly message: string };
+  | { readonly ok: false; readonly code: LogErrorCode; readonly message: string };
 
 /**
  * Verifies the log and calls `entry` for every entry record in write order, so an overwritten index
@@ -34,7 +34,7 @@ export function dumpLog(
     });
     return { ok: true, tornBytes: recovered.tornBytes };
   } catch (error) {
-    return { ok: false, ...refusal(error) };
+    return { ok: false, ...toLogError(error) };
   }
 }
 

@@ -5,12 +5,12 @@
 import { ConclaveError, type DiskFailure, type Index, type LogDisk } from '@conclave/base';
 import type { Entry } from '@conclave/wire';
 import type { EntryIndex, Segment } from './entry-index.js';
-import { readEntryHead, readRecord } from './format/group.js';
+import { readEntryHeader, readRecord } from './format/group.js';
 
 /** A span may include up to this many bytes of overwritten records between two live ones. */
 const SLACK_BYTES = 64 * 1024;
 
-export interface Span {
+export interface EntrySpan {
   readonly segment: Segment;
   /** Entries [lo, hi). */
   readonly lo: Index;
@@ -31,7 +31,7 @@ export function planSpan(
   hi: Index,
   bytesMax: number,
   first: boolean,
-): Span | null {
+): EntrySpan | null {
   const segment = index.find(lo);
   if (segment === null) return null;
   const offset = segment.offset(lo);
@@ -55,7 +55,7 @@ export function planSpan(
  * The expected position and checksum of a record, copied because the index may change during a
  * read.
  */
-export interface Expected {
+export interface ExpectedRecord {
   readonly index: Index;
   /** Relative to the span's offset. */
   readonly at: number;
@@ -63,8 +63,8 @@ export interface Expected {
   readonly chainBefore: number;
 }
 
-export function expectedOf(span: Span): Expected[] {
-  const out: Expected[] = [];
+export function expectedRecords(span: EntrySpan): ExpectedRecord[] {
+  const out: ExpectedRecord[] = [];
   for (let index = span.lo; index < span.hi; index++) {
     out.push({
       index,
@@ -79,13 +79,13 @@ export function expectedOf(span: Span): Expected[] {
 /** Appends the verified entries to `out`. Returns false if the data is corrupt. */
 export function parseEntries(
   bytes: Uint8Array,
-  expected: readonly Expected[],
+  expected: readonly ExpectedRecord[],
   out: Entry[],
 ): boolean {
   for (const { index, at, length, chainBefore } of expected) {
     const record = readRecord(bytes, at, Math.min(at + length, bytes.length), chainBefore);
     if (record === null || record.end !== at + length) return false;
-    const head = readEntryHead(bytes, record.bodyAt, record.end);
+    const head = readEntryHeader(bytes, record.bodyAt, record.end);
     if (head === null || head.index !== index) return false;
     const data = bytes.subarray(head.dataAt, record.end);
     out.push({ term: head.term, index, type: head.type, data });
@@ -121,8 +121,8 @@ export class EntryReader {
       const span = planSpan(this.#index(), at, hi, left, out.length === 0);
       if (span === null) break;
       const bytes = this.#disk.readSync(span.segment.name, span.offset, span.length);
-      if (!parseEntries(bytes, expectedOf(span), out)) {
-        const failure = damaged(span);
+      if (!parseEntries(bytes, expectedRecords(span), out)) {
+        const failure = corruptSpan(span);
         throw new ConclaveError(failure.code, failure.message);
       }
       left -= span.bytes;
@@ -138,12 +138,12 @@ export class EntryReader {
       return;
     }
     const { segment } = span;
-    const expected = expectedOf(span);
+    const expected = expectedRecords(span);
     segment.readers++;
     this.#disk.read(segment.name, span.offset, span.length, (failure, bytes) => {
       segment.readers--;
       this.#released();
-      if (failure === null && !parseEntries(bytes, expected, out)) failure = damaged(span);
+      if (failure === null && !parseEntries(bytes, expected, out)) failure = corruptSpan(span);
       if (failure !== null) done(failure, []);
       else if (span.hi < hi && left > span.bytes) {
         this.#next(span.hi, hi, left - span.bytes, out, done);
@@ -152,7 +152,7 @@ export class EntryReader {
   }
 }
 
-function damaged(span: Span): DiskFailure {
+function corruptSpan(span: EntrySpan): DiskFailure {
   return {
     code: 'ECORRUPT',
     message:

@@ -8,15 +8,15 @@
  */
 import { assert, assertEq, crc32c } from '@conclave/base';
 import type { Entry, HardState, SnapshotMeta } from '@conclave/wire';
-import { ByteWriter } from './format/byte-cursor.js';
+import { FieldWriter } from './format/byte-cursor.js';
 import {
   ENTRY_FIXED_BYTES,
-  GROUP_HEAD_BYTES,
-  type GroupHead,
-  RECORD_HEAD_BYTES,
+  GROUP_HEADER_BYTES,
+  type GroupHeader,
+  RECORD_HEADER_BYTES,
   RecordKind,
   alignUp,
-  writeGroupHead,
+  writeGroupHeader,
   writeNumber,
 } from './format/group.js';
 import { HARD_STATE_BYTES, cutBytes, writeCut, writeHardState } from './format/segment-header.js';
@@ -25,14 +25,14 @@ import { HARD_STATE_BYTES, cutBytes, writeCut, writeHardState } from './format/s
 const COPY_BYTES_MAX = 16 * 1024;
 
 export function entryRecordBytes(entry: Entry): number {
-  return RECORD_HEAD_BYTES + ENTRY_FIXED_BYTES + entry.data.length;
+  return RECORD_HEADER_BYTES + ENTRY_FIXED_BYTES + entry.data.length;
 }
 
 export function cutRecordBytes(cut: SnapshotMeta): number {
-  return RECORD_HEAD_BYTES + cutBytes(cut);
+  return RECORD_HEADER_BYTES + cutBytes(cut);
 }
 
-export const HARD_STATE_RECORD_BYTES = RECORD_HEAD_BYTES + HARD_STATE_BYTES;
+export const HARD_STATE_RECORD_BYTES = RECORD_HEADER_BYTES + HARD_STATE_BYTES;
 
 export class GroupBuilder {
   readonly #salt: number;
@@ -44,7 +44,7 @@ export class GroupBuilder {
   #at = 0;
   /** The size of the group so far, including referenced chunks. */
   #total = 0;
-  #promised = 0;
+  #declaredBytes = 0;
   #chain = 0;
 
   constructor(salt: number) {
@@ -61,22 +61,22 @@ export class GroupBuilder {
     return this.#total;
   }
 
-  begin(head: GroupHead): void {
+  begin(head: GroupHeader): void {
     this.#chunks = [];
     this.#at = 0;
     this.#chunkAt = 0;
-    this.#reserve(Math.min(GROUP_HEAD_BYTES + head.bodyBytes, 64 * 1024));
-    this.#chain = writeGroupHead(this.#bytes, this.#view, 0, head, this.#salt);
-    this.#at = GROUP_HEAD_BYTES;
-    this.#total = GROUP_HEAD_BYTES;
-    this.#promised = GROUP_HEAD_BYTES + head.bodyBytes;
+    this.#reserve(Math.min(GROUP_HEADER_BYTES + head.bodyBytes, 64 * 1024));
+    this.#chain = writeGroupHeader(this.#bytes, this.#view, 0, head, this.#salt);
+    this.#at = GROUP_HEADER_BYTES;
+    this.#total = GROUP_HEADER_BYTES;
+    this.#declaredBytes = GROUP_HEADER_BYTES + head.bodyBytes;
   }
 
   entry(entry: Entry): void {
     const length = entry.data.length;
     const copy = length <= COPY_BYTES_MAX;
     const at = this.#record(ENTRY_FIXED_BYTES + length, RecordKind.ENTRY, copy ? length : 0);
-    const body = at + RECORD_HEAD_BYTES;
+    const body = at + RECORD_HEADER_BYTES;
     this.#bytes[body] = entry.type;
     writeNumber(this.#view, body + 1, entry.term);
     writeNumber(this.#view, body + 9, entry.index);
@@ -94,7 +94,7 @@ export class GroupBuilder {
 
   hardState(hardState: HardState): void {
     const at = this.#record(HARD_STATE_BYTES, RecordKind.HARD_STATE, HARD_STATE_BYTES);
-    const out = new ByteWriter(this.#bytes, at + RECORD_HEAD_BYTES);
+    const out = new FieldWriter(this.#bytes, at + RECORD_HEADER_BYTES);
     writeHardState(out, hardState);
     this.#at = out.at;
     this.#finish(at, this.#at, null);
@@ -103,10 +103,10 @@ export class GroupBuilder {
   cut(cut: SnapshotMeta): void {
     const bytes = cutBytes(cut);
     const at = this.#record(bytes, RecordKind.CUT, bytes);
-    const out = new ByteWriter(this.#bytes, at + RECORD_HEAD_BYTES);
+    const out = new FieldWriter(this.#bytes, at + RECORD_HEADER_BYTES);
     writeCut(out, cut);
     this.#at = out.at;
-    assertEq(this.#at, at + RECORD_HEAD_BYTES + bytes, 'cut record has its size');
+    assertEq(this.#at, at + RECORD_HEADER_BYTES + bytes, 'cut record has its size');
     this.#finish(at, this.#at, null);
   }
 
@@ -114,7 +114,7 @@ export class GroupBuilder {
    * Pads the group to the alignment and returns its chunks, which are valid until the next `begin`.
    */
   end(): Uint8Array[] {
-    assertEq(this.#total, this.#promised, 'the group has the size in its header');
+    assertEq(this.#total, this.#declaredBytes, 'the group has the size in its header');
     const padding = alignUp(this.#total) - this.#total;
     this.#reserve(padding);
     this.#bytes.fill(0, this.#at, this.#at + padding);
@@ -125,12 +125,12 @@ export class GroupBuilder {
 
   /** Writes a record header except for its checksum, and reserves `inline` bytes for the body. */
   #record(bodyBytes: number, kind: number, inline: number): number {
-    this.#reserve(RECORD_HEAD_BYTES + ENTRY_FIXED_BYTES + inline);
+    this.#reserve(RECORD_HEADER_BYTES + ENTRY_FIXED_BYTES + inline);
     const at = this.#at;
     this.#view.setUint32(at, bodyBytes, true);
     this.#bytes[at + 8] = kind;
-    this.#total += RECORD_HEAD_BYTES + bodyBytes;
-    assert(this.#total <= this.#promised, 'record fits its group');
+    this.#total += RECORD_HEADER_BYTES + bodyBytes;
+    assert(this.#total <= this.#declaredBytes, 'record fits its group');
     return at;
   }
 

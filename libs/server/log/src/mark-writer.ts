@@ -1,6 +1,6 @@
 /** The minimum interval between writes of the mark. Groups never wait for the mark. */
 import type { DiskFailure, LogDisk } from '@conclave/base';
-import { MARK_NAME, type Mark, encodeMark, markOffset } from './format/mark.js';
+import { MARK_NAME, type LogMark, encodeMark, markOffset } from './format/mark.js';
 
 export const MARK_MS = 100;
 
@@ -25,7 +25,7 @@ export class MarkWriter {
   }
 
   /** Whether the last mark that was written, or is being written, is the same as `mark`. */
-  covers(mark: Omit<Mark, 'number'>): boolean {
+  covers(mark: Omit<LogMark, 'number'>): boolean {
     return this.#generation === mark.generation && this.#group === mark.group;
   }
 
@@ -34,12 +34,12 @@ export class MarkWriter {
   }
 
   /** `mark` must describe durable state. */
-  write(mark: Omit<Mark, 'number'>, nowMs: number): void {
+  write(mark: Omit<LogMark, 'number'>, nowMs: number): void {
     this.#busy = true;
     this.#lastMs = nowMs;
     this.#group = mark.group;
     this.#generation = mark.generation;
-    const numbered: Mark = { ...mark, number: ++this.#number };
+    const numbered: LogMark = { ...mark, number: ++this.#number };
     this.#disk.write(MARK_NAME, markOffset(numbered), [encodeMark(numbered)], (failure) => {
       this.#busy = false;
       this.#finished(failure);

@@ -1,14 +1,14 @@
 /** Creates and opens logs. */
 import { assert, assertLe, type LogDisk } from '@conclave/base';
 import type { HardState, SnapshotMeta } from '@conclave/wire';
-import { refusal } from './recovery/errors.js';
+import { toLogError } from './recovery/errors.js';
 import { GROUP_ALIGN } from './format/group.js';
 import { encodeMark, MARK_BYTES, MARK_NAME, markOffset } from './format/mark.js';
 import { verifyLog } from './recovery/recovery.js';
-import { raised } from './requests.js';
+import { withCommitAtLeast } from './requests.js';
 import {
-  encodeSegmentHead,
-  SEGMENT_HEAD_BYTES,
+  encodeSegmentHeader,
+  SEGMENT_HEADER_BYTES,
   segmentName,
   segmentSequence,
 } from './format/segment-header.js';
@@ -31,8 +31,8 @@ export function checkLogOptions(options: LogOptions): string | null {
   if (segmentBytes < SEGMENT_BYTES_MIN || segmentBytes > SEGMENT_BYTES_MAX) {
     return `WAL segment size must be between ${SEGMENT_BYTES_MIN} and ${SEGMENT_BYTES_MAX}`;
   }
-  if (segmentBytes % SEGMENT_HEAD_BYTES !== 0) {
-    return `WAL segment size must be a multiple of ${SEGMENT_HEAD_BYTES}`;
+  if (segmentBytes % SEGMENT_HEADER_BYTES !== 0) {
+    return `WAL segment size must be a multiple of ${SEGMENT_HEADER_BYTES}`;
   }
   if (entryBytesMax > ENTRY_BYTES_MAX) return `entries must be at most ${ENTRY_BYTES_MAX} bytes`;
   return null;
@@ -56,15 +56,22 @@ export function createLogSync(
   assertLe(cut.term, hardState.term, 'the term of the cut is known');
   const { clusterId, memberId, incarnation } = options;
   const identity = { clusterId, memberId, incarnation };
-  const state = raised(hardState, cut.index);
-  const place = { generation: 1, sequence: FIRST_SEGMENT, chain: 0 };
+  const state = withCommitAtLeast(hardState, cut.index);
+  const position = { generation: 1, sequence: FIRST_SEGMENT, chain: 0 };
   const last = { lastIndex: cut.index, lastTerm: cut.term, hardState: state };
   const name = segmentName(FIRST_SEGMENT);
   disk.createSync(name, Math.min(options.segmentBytes, FIRST_SEGMENT_BYTES_MAX));
-  const head = { ...identity, ...place, ...last, previousEnd: 0, nextGroup: 1, cut };
-  disk.writeSync(name, 0, [encodeSegmentHead(head)]);
+  const head = { ...identity, ...position, ...last, previousEnd: 0, nextGroup: 1, cut };
+  disk.writeSync(name, 0, [encodeSegmentHeader(head)]);
   disk.createSync(MARK_NAME, MARK_BYTES);
-  const mark = { ...identity, ...place, ...last, number: 1, group: 0, end: SEGMENT_HEAD_BYTES };
+  const mark = {
+    ...identity,
+    ...position,
+    ...last,
+    number: 1,
+    group: 0,
+    end: SEGMENT_HEADER_BYTES,
+  };
   disk.writeSync(MARK_NAME, markOffset(mark), [encodeMark(mark)]);
 }
 
@@ -89,6 +96,6 @@ export function openLog(
       recovered: { firstIndex, lastIndex, lastTerm, tornBytes: recovered.tornBytes },
     };
   } catch (error) {
-    return { ok: false, ...refusal(error) };
+    return { ok: false, ...toLogError(error) };
   }
 }

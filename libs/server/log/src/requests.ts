@@ -12,33 +12,33 @@ import type { Entry, HardState, SnapshotMeta } from '@conclave/wire';
 import type { Segment } from './entry-index.js';
 import { cutRecordBytes, entryRecordBytes, HARD_STATE_RECORD_BYTES } from './group-builder.js';
 
-export type Done = (failure: DiskFailure | null) => void;
-export type Publish = (firstSegment: number, done: DiskDone) => void;
+export type RequestDone = (failure: DiskFailure | null) => void;
+export type PublishSegment = (firstSegment: number, done: DiskDone) => void;
 
-export interface Append {
+export interface QueuedAppend {
   readonly type: 'append';
   readonly hardState: HardState | null;
   /** Shortened if a reset has meanwhile moved the cut past its first entries. */
   entries: readonly Entry[];
-  readonly done: Done;
+  readonly done: RequestDone;
 }
 
-export interface Cut {
+export interface QueuedCut {
   readonly type: 'cut';
   readonly cut: SnapshotMeta;
-  readonly done: Done;
+  readonly done: RequestDone;
 }
 
-export interface Reset {
+export interface QueuedReset {
   readonly type: 'reset';
   readonly cut: SnapshotMeta;
-  readonly publish: Publish;
-  readonly done: Done;
+  readonly publish: PublishSegment;
+  readonly done: RequestDone;
 }
 
 /** The group being written, and the state that the log has once it is durable. */
-export interface Flight {
-  readonly requests: readonly (Append | Cut)[];
+export interface GroupInFlight {
+  readonly requests: readonly (QueuedAppend | QueuedCut)[];
   /** The new segment, if this group is its first. */
   readonly segment: Segment | null;
   readonly group: number;
@@ -54,7 +54,7 @@ export interface Flight {
  * The end of the log as it will be once all queued requests are durable. Recovery rejects a log
  * that violates these invariants, so they are asserted before anything is written.
  */
-export class Tail {
+export class QueuedTail {
   #index: Index;
   #term: Term;
   #hardState: HardState;
@@ -78,13 +78,13 @@ export class Tail {
     if (hardState === null) return;
     assertLe(this.#hardState.term, hardState.term, 'the term of the log never decreases');
     if (this.#resets === 0) assertLe(hardState.commit, this.#index, 'commit is within the log');
-    this.#hardState = raised(hardState, Math.max(this.#cut, this.#hardState.commit));
+    this.#hardState = withCommitAtLeast(hardState, Math.max(this.#cut, this.#hardState.commit));
   }
 
   cut(index: Index): void {
     assert(index > this.#cut, 'the cut increases');
     this.#cut = index;
-    this.#hardState = raised(this.#hardState, index);
+    this.#hardState = withCommitAtLeast(this.#hardState, index);
   }
 
   reset(cut: SnapshotMeta): void {
@@ -123,7 +123,7 @@ export class Tail {
 }
 
 /** Returns the size of the request's records. Also drops its entries up to `cutIndex`. */
-export function bodyBytes(request: Append | Cut, cutIndex: Index): number {
+export function bodyBytes(request: QueuedAppend | QueuedCut, cutIndex: Index): number {
   if (request.type === 'cut') return cutRecordBytes(request.cut);
   let bytes = request.hardState === null ? 0 : HARD_STATE_RECORD_BYTES;
   const first = request.entries[0];
@@ -135,7 +135,7 @@ export function bodyBytes(request: Append | Cut, cutIndex: Index): number {
 }
 
 /** Raises the commit index to `index`, because all entries up to the cut are committed. */
-export function raised(hardState: HardState, index: Index): HardState {
+export function withCommitAtLeast(hardState: HardState, index: Index): HardState {
   if (hardState.commit >= index) return hardState;
   return { term: hardState.term, vote: hardState.vote, commit: index };
 }

@@ -57,18 +57,18 @@ export class SegmentFiles {
   /** Removes the segment's file as soon as it has no readers. */
   retire(segment: Segment): void {
     this.#retired.push(segment);
-    this.removeOn();
+    this.removeNext();
   }
 
   /** Removes the next retired segment, unless it has readers. */
-  removeOn(): void {
+  removeNext(): void {
     const segment = this.#retired[0];
     if (this.#removing || segment === undefined || segment.readers > 0) return;
     this.#retired.shift();
     this.#removing = true;
     this.#disk.remove(segment.name, (failure) => {
       this.#removing = false;
-      if (failure === null) this.removeOn();
+      if (failure === null) this.removeNext();
       this.#finished(failure);
     });
   }

@@ -6,15 +6,21 @@ import { assertLe, type LogDisk } from '@conclave/base';
 import type { HardState, SnapshotMeta } from '@conclave/wire';
 import { EntryIndex, type Segment } from './entry-index.js';
 import { entryRecordBytes, GroupBuilder } from './group-builder.js';
-import { alignUp, GROUP_HEAD_BYTES, groupSalt } from './format/group.js';
-import type { Mark } from './format/mark.js';
-import type { Recovered } from './recovery/recovery.js';
-import { type Append, bodyBytes, type Cut, type Flight, raised } from './requests.js';
+import { alignUp, GROUP_HEADER_BYTES, groupSalt } from './format/group.js';
+import type { LogMark } from './format/mark.js';
+import type { RecoveredState } from './recovery/recovery.js';
 import {
-  encodeSegmentHead,
+  type QueuedAppend,
+  bodyBytes,
+  type QueuedCut,
+  type GroupInFlight,
+  withCommitAtLeast,
+} from './requests.js';
+import {
+  encodeSegmentHeader,
   type LogIdentity,
-  SEGMENT_HEAD_BYTES,
-  type SegmentHead,
+  SEGMENT_HEADER_BYTES,
+  type SegmentHeader,
 } from './format/segment-header.js';
 import type { LogOptions } from './types.js';
 
@@ -39,7 +45,7 @@ export class SegmentWriter {
   readonly #chains: number[] = [];
   writtenBytes = 0;
 
-  constructor(disk: LogDisk, options: LogOptions, recovered: Recovered) {
+  constructor(disk: LogDisk, options: LogOptions, recovered: RecoveredState) {
     const { point } = recovered;
     this.#segmentBytes = options.segmentBytes;
     const { clusterId, memberId, incarnation } = options;
@@ -60,20 +66,24 @@ export class SegmentWriter {
   /** Whether a group fits in the active segment. An empty segment takes any group, and grows. */
   fits(bodyBytes: number): boolean {
     if (this.#previousEnd === 0) return true;
-    return alignUp(this.#end + GROUP_HEAD_BYTES + bodyBytes) <= this.#size;
+    return alignUp(this.#end + GROUP_HEADER_BYTES + bodyBytes) <= this.#size;
   }
 
   /** The space for records in the active segment, or in a new one if `roll`. */
   bodyBytesMax(roll: boolean): number {
-    const free = roll ? this.#segmentBytes - SEGMENT_HEAD_BYTES : this.#size - this.#end;
-    return free - GROUP_HEAD_BYTES;
+    const free = roll ? this.#segmentBytes - SEGMENT_HEADER_BYTES : this.#size - this.#end;
+    return free - GROUP_HEADER_BYTES;
   }
 
   /** Encodes the next group, for the active segment or as the first group of `segment`. */
-  encode(requests: readonly (Append | Cut)[], bodyBytes: number, segment: Segment | null): Flight {
+  encode(
+    requests: readonly (QueuedAppend | QueuedCut)[],
+    bodyBytes: number,
+    segment: Segment | null,
+  ): GroupInFlight {
     const roll = segment !== null;
     const target = segment ?? this.index.active;
-    const at = roll ? SEGMENT_HEAD_BYTES : this.#end;
+    const at = roll ? SEGMENT_HEADER_BYTES : this.#end;
     this.#builder.begin({
       bodyBytes,
       group: this.#nextGroup,
@@ -81,10 +91,10 @@ export class SegmentWriter {
       sequence: target.sequence,
       chainBefore: this.#chain,
     });
-    this.#layOut(requests, at);
+    this.#encodeRecords(requests, at);
     const chunks = this.#builder.end();
-    if (roll) chunks.unshift(encodeSegmentHead(this.#head(target.sequence)));
-    const end = alignUp(at + GROUP_HEAD_BYTES + bodyBytes);
+    if (roll) chunks.unshift(encodeSegmentHeader(this.#header(target.sequence)));
+    const end = alignUp(at + GROUP_HEADER_BYTES + bodyBytes);
     const chain = this.#builder.chain;
     this.writtenBytes += end - (roll ? 0 : at);
     return {
@@ -100,7 +110,7 @@ export class SegmentWriter {
   }
 
   /** Advances past a group that has become durable. */
-  commit(flight: Flight): void {
+  commit(flight: GroupInFlight): void {
     if (flight.segment !== null) {
       this.index.segments.push(flight.segment);
       this.#size = this.#segmentBytes;
@@ -111,39 +121,39 @@ export class SegmentWriter {
     this.#chain = flight.chain;
     this.#nextGroup = flight.group + 1;
     this.sealed = flight.requests.length === 0;
-    this.#settle(flight.requests);
+    this.#applyRequests(flight.requests);
   }
 
   /** Returns the header of a new generation's first segment, in which the log starts after `cut`. */
-  resetHead(sequence: number, cut: SnapshotMeta): SegmentHead {
+  resetHeader(sequence: number, cut: SnapshotMeta): SegmentHeader {
     assertLe(cut.term, this.hardState.term, 'the term of a snapshot is known');
     return {
-      ...this.#head(sequence),
+      ...this.#header(sequence),
       generation: this.#generation + 1,
       previousEnd: 0,
       chain: 0,
       lastIndex: cut.index,
       lastTerm: cut.term,
-      hardState: raised(this.hardState, cut.index),
+      hardState: withCommitAtLeast(this.hardState, cut.index),
       cut,
     };
   }
 
   /** Switches to a new generation, whose first segment is durable and published. */
-  reset(segment: Segment, head: SegmentHead): void {
+  reset(segment: Segment, head: SegmentHeader): void {
     this.index = new EntryIndex(head.lastIndex, head.lastTerm);
     this.index.segments.push(segment);
     this.cut = head.cut;
     this.hardState = head.hardState;
     this.#generation = head.generation;
-    this.#end = SEGMENT_HEAD_BYTES;
+    this.#end = SEGMENT_HEADER_BYTES;
     this.#previousEnd = 0;
     this.#chain = 0;
     this.#size = this.#segmentBytes;
     this.sealed = true;
   }
 
-  mark(): Omit<Mark, 'number'> {
+  mark(): Omit<LogMark, 'number'> {
     return {
       ...this.#identity,
       generation: this.#generation,
@@ -158,7 +168,7 @@ export class SegmentWriter {
   }
 
   /** Encodes the records. Entries precede the hard state, whose commit index may refer to them. */
-  #layOut(requests: readonly (Append | Cut)[], at: number): void {
+  #encodeRecords(requests: readonly (QueuedAppend | QueuedCut)[], at: number): void {
     this.#offsets.length = 0;
     this.#chains.length = 0;
     for (const request of requests) {
@@ -175,7 +185,7 @@ export class SegmentWriter {
     }
   }
 
-  #head(sequence: number): SegmentHead {
+  #header(sequence: number): SegmentHeader {
     return {
       ...this.#identity,
       generation: this.#generation,
@@ -191,12 +201,12 @@ export class SegmentWriter {
   }
 
   /** Applies durable requests to the index, the hard state and the cut. */
-  #settle(requests: readonly (Append | Cut)[]): void {
+  #applyRequests(requests: readonly (QueuedAppend | QueuedCut)[]): void {
     let k = 0;
     for (const request of requests) {
       if (request.type === 'cut') {
         this.cut = request.cut;
-        this.hardState = raised(this.hardState, request.cut.index);
+        this.hardState = withCommitAtLeast(this.hardState, request.cut.index);
         continue;
       }
       for (const entry of request.entries) {
@@ -206,7 +216,7 @@ export class SegmentWriter {
         k++;
       }
       if (request.hardState !== null) {
-        this.hardState = raised(request.hardState, this.cut.index);
+        this.hardState = withCommitAtLeast(request.hardState, this.cut.index);
       }
     }
     assertLe(this.hardState.commit, this.index.lastIndex, 'commit is within the log');

@@ -26,35 +26,35 @@ test('reads back appended entries after a restart', () => {
 
 test('completes appends asynchronously, after their write and in order', () => {
   const h = new LogHarness();
-  const answers: number[] = [];
-  h.log.append({ entries: [entry(1, 1)], hardState: null }, () => answers.push(1));
-  h.log.append({ entries: [entry(2, 1)], hardState: null }, () => answers.push(2));
-  expect(answers).toEqual([]);
+  const results: number[] = [];
+  h.log.append({ entries: [entry(1, 1)], hardState: null }, () => results.push(1));
+  h.log.append({ entries: [entry(2, 1)], hardState: null }, () => results.push(2));
+  expect(results).toEqual([]);
   expect(h.log.lastIndex).toBe(0);
-  h.turns.run();
-  expect(answers).toEqual([1, 2]);
+  h.tasks.run();
+  expect(results).toEqual([1, 2]);
   expect(h.log.lastIndex).toBe(2);
 });
 
 test('requests that arrive while a write is in flight form one group', () => {
   const h = new LogHarness();
-  h.pass(500);
+  h.advance(500);
   const before = h.disk.writes;
   for (let i = 1; i <= 50; i++) h.log.append({ entries: [entry(i, 1)], hardState: null }, () => {});
-  h.turns.run();
+  h.tasks.run();
   expect(h.disk.writes - before).toBe(2);
   expect(h.log.lastIndex).toBe(50);
 });
 
 test('appends made inside callbacks are written together', () => {
   const h = new LogHarness();
-  h.pass(500);
+  h.advance(500);
   h.log.append({ entries: [entry(1, 1)], hardState: null }, () => {
     h.log.append({ entries: [entry(2, 1)], hardState: null }, () => {});
     h.log.append({ entries: [entry(3, 1)], hardState: null }, () => {});
   });
   const before = h.disk.writes;
-  h.turns.run();
+  h.tasks.run();
   expect(h.disk.writes - before).toBe(2);
   expect(h.log.lastIndex).toBe(3);
 });
@@ -81,7 +81,7 @@ test('spans many segments and removes those before the cut', () => {
   for (let i = 1; i < 1000; i += 10) h.append(range(i, i + 10, 1));
   expect(h.segments().length).toBeGreaterThan(8);
   h.cutTo(900);
-  h.pass(200);
+  h.advance(200);
   expect(h.segments().length).toBeLessThan(5);
   expect([h.log.firstIndex, h.log.term(900), h.log.term(899)]).toEqual([901, 1, null]);
   const before = h.all();
@@ -125,7 +125,7 @@ test('reads as many entries as fit, but at least one, across segments', () => {
       expect(failure).toBeNull();
       found = entries;
     });
-    h.turns.run();
+    h.tasks.run();
     h.log.tick(h.nowMs);
     found.forEach((e, k) =>
       expect(text(e)).toBe(text(entry(lo + k, 1, `${lo + k}`.padEnd(100, '.')))),
@@ -148,7 +148,7 @@ test('does not remove a segment during a read', () => {
     found = entries.length;
   });
   h.log.cutTo(390, CONF, () => {});
-  h.turns.run();
+  h.tasks.run();
   expect(found).toBe(19);
   expect(h.segments().length).toBeLessThan(5);
 });
@@ -157,33 +157,33 @@ test('fails a read of corrupt data', () => {
   const h = new LogHarness();
   h.append(range(1, 10, 1));
   h.disk.flip(h.segments()[0] as string, 4096 + 32 + 60, 4);
-  let answer: DiskFailure | null = null;
+  let result: DiskFailure | null = null;
   h.log.read(1, 10, 1 << 20, (failure, entries) => {
-    answer = failure;
+    result = failure;
     expect(entries).toEqual([]);
   });
-  h.turns.run();
-  expect(answer).toMatchObject({ code: 'ECORRUPT' });
+  h.tasks.run();
+  expect(result).toMatchObject({ code: 'ECORRUPT' });
 });
 
 test('fails all later requests after a failed write', () => {
   const h = new LogHarness();
-  const answers: (string | null)[] = [];
-  const note = (failure: DiskFailure | null): void => {
-    answers.push(failure?.code ?? null);
+  const results: (string | null)[] = [];
+  const record = (failure: DiskFailure | null): void => {
+    results.push(failure?.code ?? null);
   };
   h.append([entry(1, 1)]);
   h.disk.inject = (operation) => (operation === 'write' ? EIO : null);
-  h.log.append({ entries: [entry(2, 1)], hardState: null }, note);
-  h.log.append({ entries: [entry(3, 1)], hardState: null }, note);
+  h.log.append({ entries: [entry(2, 1)], hardState: null }, record);
+  h.log.append({ entries: [entry(3, 1)], hardState: null }, record);
   h.disk.inject = null;
-  h.turns.run();
-  h.log.append({ entries: [entry(4, 1)], hardState: null }, note);
-  h.log.cutTo(1, CONF, note);
-  h.turns.run();
+  h.tasks.run();
+  h.log.append({ entries: [entry(4, 1)], hardState: null }, record);
+  h.log.cutTo(1, CONF, record);
+  h.tasks.run();
   h.log.tick(1000);
-  h.turns.run();
-  expect(answers).toEqual(['EIO', 'EIO', 'EIO', 'EIO']);
+  h.tasks.run();
+  expect(results).toEqual(['EIO', 'EIO', 'EIO', 'EIO']);
   expect(h.log.lastIndex).toBe(1);
 });
 
@@ -199,25 +199,25 @@ test.each(['create', 'remove', 'write'] as const)(
         h.log.append({ entries: range(i, i + 50, 1), hardState: null }, () => {});
       }
     if (what === 'remove') h.log.cutTo(390, CONF, () => {});
-    h.turns.run();
-    h.pass(200);
-    let answer: DiskFailure | null = null;
-    h.log.append({ entries: [], hardState: { term: 9, vote: 0n, commit: 0 } }, (f) => (answer = f));
-    h.turns.run();
+    h.tasks.run();
+    h.advance(200);
+    let result: DiskFailure | null = null;
+    h.log.append({ entries: [], hardState: { term: 9, vote: 0n, commit: 0 } }, (f) => (result = f));
+    h.tasks.run();
     h.log.tick(5000);
-    expect(answer).toEqual(EIO);
+    expect(result).toEqual(EIO);
   },
 );
 
 test('seals an idle log once after 50 ms, and writes its mark within 100 ms', () => {
   const h = new LogHarness();
   h.append([entry(1, 1)]);
-  h.pass(25);
+  h.advance(25);
   let before = h.disk.writes;
-  h.pass(50);
+  h.advance(50);
   expect(h.disk.writes - before).toBe(1);
   before = h.disk.writes;
-  h.pass(10_000);
+  h.advance(10_000);
   expect(h.disk.writes - before).toBe(1);
 });
 
@@ -227,7 +227,7 @@ test('seals and marks the log on close, so that it reopens without torn bytes', 
   let closed = false;
   h.log.append({ entries: [entry(2, 1)], hardState: null }, () => {});
   h.log.close((failure) => (closed = failure === null));
-  h.turns.run();
+  h.tasks.run();
   expect(closed).toBe(true);
   expect(h.restart()).toMatchObject({ ok: true, recovered: { lastIndex: 2, tornBytes: 0 } });
 });
@@ -254,7 +254,7 @@ test('asserts the invariants of recovery on queued requests before writing them'
   expect(() => append([entry(2, 3)], 3, 2)).toThrow('nothing committed');
   h.log.cutTo(2, CONF, () => {});
   expect(() => h.log.cutTo(2, CONF, () => {})).toThrow('the cut increases');
-  h.turns.run();
+  h.tasks.run();
   expect(h.restart()).toMatchObject({ ok: true, recovered: { firstIndex: 3, lastIndex: 4 } });
 });
 
@@ -272,7 +272,7 @@ test('a reset takes effect atomically when it is published', () => {
       },
       () => {},
     );
-    h.turns.run();
+    h.tasks.run();
     const result = h.restart();
     if (!result.ok) throw new Error(result.message);
     expect(h.log.hardState.vote).toBe(0x22n);
@@ -293,21 +293,21 @@ test('appends wait during a reset, and only their entries after the cut are writ
   const h = new LogHarness();
   h.append(range(1, 20, 1), { term: 1, vote: 0n, commit: 5 });
   let publish: (() => void) | null = null;
-  let answers = 0;
+  let results = 0;
   const cut = { index: 100, term: 1, confState: CONF };
   h.log.reset(
     cut,
     (_first, done) => (publish = () => done(null)),
-    () => answers++,
+    () => results++,
   );
-  h.turns.run();
+  h.tasks.run();
   const hardState = { term: 2, vote: 0x23n, commit: 5 };
-  h.log.append({ entries: range(99, 105, 2), hardState }, () => answers++);
-  h.turns.run();
-  expect(answers).toBe(0);
+  h.log.append({ entries: range(99, 105, 2), hardState }, () => results++);
+  h.tasks.run();
+  expect(results).toBe(0);
   (publish as unknown as () => void)();
-  h.turns.run();
-  expect(answers).toBe(2);
+  h.tasks.run();
+  expect(results).toBe(2);
   expect([h.log.firstIndex, h.log.lastIndex]).toEqual([101, 104]);
   expect(h.log.hardState).toEqual({ term: 2, vote: 0x23n, commit: 100 });
 });

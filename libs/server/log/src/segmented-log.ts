@@ -25,19 +25,19 @@ import type { ConfState, Entry, HardState, SnapshotMeta } from '@conclave/wire';
 import type { Segment } from './entry-index.js';
 import { EntryReader, type ReadDone } from './entry-reader.js';
 import { MarkWriter } from './mark-writer.js';
-import type { Recovered } from './recovery/recovery.js';
+import type { RecoveredState } from './recovery/recovery.js';
 import {
-  type Append,
+  type QueuedAppend,
   bodyBytes,
-  type Cut,
-  type Done,
-  type Flight,
-  type Publish,
-  type Reset,
-  Tail,
+  type QueuedCut,
+  type RequestDone,
+  type GroupInFlight,
+  type PublishSegment,
+  type QueuedReset,
+  QueuedTail,
 } from './requests.js';
 import { SegmentFiles } from './segment-files.js';
-import { encodeSegmentHead, type SegmentHead } from './format/segment-header.js';
+import { encodeSegmentHeader, type SegmentHeader } from './format/segment-header.js';
 import { SegmentWriter } from './segment-writer.js';
 import type { AppendRequest, DurableLog, LogOptions } from './types.js';
 
@@ -52,11 +52,11 @@ export class SegmentedLog implements DurableLog {
   readonly #files: SegmentFiles;
   readonly #marks: MarkWriter;
   readonly #reader: EntryReader;
-  readonly #queue = new BoundedQueue<Append | Cut | Reset>(QUEUE_MAX);
+  readonly #queue = new BoundedQueue<QueuedAppend | QueuedCut | QueuedReset>(QUEUE_MAX);
 
-  #flight: Flight | null = null;
+  #flight: GroupInFlight | null = null;
   #resetting = false;
-  readonly #tail: Tail;
+  readonly #tail: QueuedTail;
 
   #nowMs: number | null = null;
   #lastWriteMs = 0;
@@ -64,17 +64,17 @@ export class SegmentedLog implements DurableLog {
   readonly #later: (() => void)[] = [];
   #failure: DiskFailure | null = null;
 
-  #closing: Done | null = null;
+  #closing: RequestDone | null = null;
   #closed = false;
 
   /** Use `openLog`. */
-  constructor(disk: LogDisk, options: LogOptions, recovered: Recovered) {
+  constructor(disk: LogDisk, options: LogOptions, recovered: RecoveredState) {
     this.#disk = disk;
 
     this.#writer = new SegmentWriter(disk, options, recovered);
     const { lastIndex, lastTerm } = this.#writer.index;
     const { hardState, cut } = recovered;
-    this.#tail = new Tail(lastIndex, lastTerm, hardState, cut.index, options.entryBytesMax);
+    this.#tail = new QueuedTail(lastIndex, lastTerm, hardState, cut.index, options.entryBytesMax);
     const finished = (failure: DiskFailure | null): void => {
       if (failure !== null) this.#fail(failure);
       else this.#pump();
@@ -119,13 +119,13 @@ export class SegmentedLog implements DurableLog {
     return index < this.#writer.cut.index ? null : this.#writer.index.term(index);
   }
 
-  append(request: AppendRequest, done: Done): void {
+  append(request: AppendRequest, done: RequestDone): void {
     const { hardState, entries } = request;
     this.#tail.append(entries, hardState);
     this.#enqueue({ type: 'append', hardState, entries, done });
   }
 
-  cutTo(index: Index, confState: ConfState, done: Done): void {
+  cutTo(index: Index, confState: ConfState, done: RequestDone): void {
     assertLe(index, this.#writer.index.lastIndex, 'cut is within the durable log');
     const term = assertDefined(
       this.#writer.index.term(index),
@@ -135,7 +135,7 @@ export class SegmentedLog implements DurableLog {
     this.#enqueue({ type: 'cut', cut: { index, term, confState }, done });
   }
 
-  reset(cut: SnapshotMeta, publish: Publish, done: Done): void {
+  reset(cut: SnapshotMeta, publish: PublishSegment, done: RequestDone): void {
     this.#tail.reset(cut);
     this.#enqueue({ type: 'reset', cut, publish, done });
   }
@@ -143,7 +143,7 @@ export class SegmentedLog implements DurableLog {
   read(lo: Index, hi: Index, bytesMax: number, done: ReadDone): void {
     assert(lo < hi, 'a read covers at least one entry');
     assert(!this.#closed, 'log is open');
-    if (this.#failure !== null || !this.#holds(lo, hi)) {
+    if (this.#failure !== null || !this.#contains(lo, hi)) {
       this.#later.push(() => done(this.#failure, []));
       return;
     }
@@ -154,7 +154,7 @@ export class SegmentedLog implements DurableLog {
   }
 
   readSync(lo: Index, hi: Index, bytesMax: number): readonly Entry[] {
-    return this.#holds(lo, hi) ? this.#reader.readSync(lo, hi, bytesMax) : [];
+    return this.#contains(lo, hi) ? this.#reader.readSync(lo, hi, bytesMax) : [];
   }
 
   tick(nowMs: number): void {
@@ -169,17 +169,17 @@ export class SegmentedLog implements DurableLog {
     }
   }
 
-  close(done: Done): void {
+  close(done: RequestDone): void {
     assert(this.#closing === null && !this.#closed, 'log is closed once');
     this.#closing = done;
     this.#pump();
   }
 
-  #holds(lo: Index, hi: Index): boolean {
+  #contains(lo: Index, hi: Index): boolean {
     return lo > this.#writer.cut.index && hi <= this.#writer.index.lastIndex + 1;
   }
 
-  #enqueue(request: Append | Cut | Reset): void {
+  #enqueue(request: QueuedAppend | QueuedCut | QueuedReset): void {
     assert(this.#closing === null && !this.#closed, 'log is open');
     if (this.#failure !== null) {
       this.#later.push(() => request.done(this.#failure));
@@ -199,7 +199,7 @@ export class SegmentedLog implements DurableLog {
     else this.#writeNext(first);
   }
 
-  #writeNext(first: Append | Cut): void {
+  #writeNext(first: QueuedAppend | QueuedCut): void {
     let bytes = bodyBytes(first, this.#writer.cut.index);
     const roll = !this.#writer.fits(bytes);
     if (roll && this.#files.next === null) {
@@ -208,7 +208,7 @@ export class SegmentedLog implements DurableLog {
     }
 
     const limit = Math.min(GROUP_BYTES_MAX, this.#writer.bodyBytesMax(roll));
-    const requests: (Append | Cut)[] = [first];
+    const requests: (QueuedAppend | QueuedCut)[] = [first];
     this.#queue.shift();
     for (;;) {
       const next = this.#queue.peek();
@@ -228,7 +228,7 @@ export class SegmentedLog implements DurableLog {
     else this.#write([], 0, roll);
   }
 
-  #write(requests: readonly (Append | Cut)[], bodyBytes: number, roll: boolean): void {
+  #write(requests: readonly (QueuedAppend | QueuedCut)[], bodyBytes: number, roll: boolean): void {
     assert(this.#flight === null && this.#failure === null, 'one group in flight');
     const segment = roll ? assertDefined(this.#files.next, 'the next segment is ready') : null;
     const flight = this.#writer.encode(requests, bodyBytes, segment);
@@ -255,12 +255,12 @@ export class SegmentedLog implements DurableLog {
     this.#lastWriteMs = this.#nowMs ?? 0;
     // Start the next write before running the callbacks. Their appends form the group after it.
     this.#pump();
-    this.#callBack(flight.requests);
+    this.#runCallbacks(flight.requests);
     this.#removeBelowCut();
   }
 
   /** Runs the callbacks of durable requests. The requests that they make are written together. */
-  #callBack(requests: readonly { readonly done: Done }[]): void {
+  #runCallbacks(requests: readonly { readonly done: RequestDone }[]): void {
     this.#inCallbacks = true;
     for (const request of requests) request.done(null);
     this.#inCallbacks = false;
@@ -274,7 +274,7 @@ export class SegmentedLog implements DurableLog {
 
   /** Removes the segments that are entirely before the cut, except for the active one. */
   #removeBelowCut(): void {
-    this.#files.removeOn();
+    this.#files.removeNext();
     for (;;) {
       const oldest = this.#writer.index.segments[0] as Segment;
       if (this.#failure !== null || this.#writer.index.segments.length < 2) return;
@@ -283,7 +283,7 @@ export class SegmentedLog implements DurableLog {
     }
   }
 
-  #startReset(request: Reset): void {
+  #startReset(request: QueuedReset): void {
     const segment = this.#files.next;
     if (segment === null) {
       this.#prepareNext();
@@ -291,7 +291,7 @@ export class SegmentedLog implements DurableLog {
     }
     this.#queue.shift();
     this.#resetting = true;
-    const head = this.#writer.resetHead(segment.sequence, request.cut);
+    const head = this.#writer.resetHeader(segment.sequence, request.cut);
     const failed = (failure: DiskFailure | null): boolean => {
       if (failure === null && this.#failure === null) return false;
       this.#resetting = false;
@@ -299,17 +299,17 @@ export class SegmentedLog implements DurableLog {
       request.done(this.#failure);
       return true;
     };
-    this.#disk.write(segment.name, 0, [encodeSegmentHead(head)], (failure) => {
+    this.#disk.write(segment.name, 0, [encodeSegmentHeader(head)], (failure) => {
       if (failed(failure)) return;
       request.publish(segment.sequence, (unpublished) => {
         if (failed(unpublished)) return;
-        this.#startedOver(segment, head);
-        this.#callBack([request]);
+        this.#finishReset(segment, head);
+        this.#runCallbacks([request]);
       });
     });
   }
 
-  #startedOver(segment: Segment, head: SegmentHead): void {
+  #finishReset(segment: Segment, head: SegmentHeader): void {
     const old = this.#writer.index.segments;
     this.#files.take(segment);
     this.#writer.reset(segment, head);
@@ -330,7 +330,7 @@ export class SegmentedLog implements DurableLog {
     this.#pump();
   }
 
-  #finishClose(done: Done): void {
+  #finishClose(done: RequestDone): void {
     if (this.#closed) return;
     if (this.#files.busy || this.#marks.busy) return;
     if (this.#failure === null) {

@@ -22,7 +22,7 @@ export interface RecoveredLog {
   readonly tornBytes: number;
 }
 
-export type LogFault =
+export type LogErrorCode =
   | 'corrupt'
   | 'shorter-than-mark'
   | 'unknown-format'
@@ -32,7 +32,7 @@ export type LogFault =
 
 export type OpenLogResult<L> =
   | { readonly ok: true; readonly log: L; readonly recovered: RecoveredLog }
-  | { readonly ok: false; readonly code: LogFault; readonly message: string };
+  | { readonly ok: false; readonly code: LogErrorCode; readonly message: string };
 
 export interface AppendRequest {
   readonly hardState: HardState | null;

@@ -8,7 +8,7 @@ import { NUMBER_MAX, assertLe } from '@conclave/base';
 
 const TWO_32 = 0x1_0000_0000;
 
-export class ByteWriter {
+export class FieldWriter {
   readonly bytes: Uint8Array;
   readonly #view: DataView;
   at: number;
@@ -50,7 +50,7 @@ export class ByteWriter {
   }
 }
 
-export class ByteReader {
+export class FieldReader {
   readonly #view: DataView;
   at: number;
   /** Set permanently by the first field that is missing or out of range. */

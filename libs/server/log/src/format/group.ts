@@ -23,14 +23,14 @@ import type { EntryType } from '@conclave/wire';
 import type { LogIdentity } from './segment-header.js';
 
 export const GROUP_ALIGN = 64;
-export const GROUP_HEAD_BYTES = 32;
+export const GROUP_HEADER_BYTES = 32;
 export const GROUP_MAGIC = 0x50524743;
-export const RECORD_HEAD_BYTES = 9;
+export const RECORD_HEADER_BYTES = 9;
 export const ENTRY_FIXED_BYTES = 17;
 
 export const RecordKind = { ENTRY: 1, HARD_STATE: 2, CUT: 3 } as const;
 
-export interface GroupHead {
+export interface GroupHeader {
   readonly bodyBytes: number;
   readonly group: number;
   readonly previousEnd: number;
@@ -54,11 +54,11 @@ export function groupSalt(identity: LogIdentity): number {
 }
 
 /** Writes the header at `at`, and returns the chained checksum after it. */
-export function writeGroupHead(
+export function writeGroupHeader(
   bytes: Uint8Array,
   view: DataView,
   at: number,
-  head: GroupHead,
+  head: GroupHeader,
   salt: number,
 ): number {
   view.setUint32(at, GROUP_MAGIC, true);
@@ -68,12 +68,12 @@ export function writeGroupHead(
   view.setUint32(at + 20, head.sequence, true);
   view.setUint32(at + 24, head.chainBefore, true);
   view.setUint32(at + 28, crc32c(bytes, salt, at, at + 28), true);
-  return crc32c(bytes, head.chainBefore, at, at + GROUP_HEAD_BYTES);
+  return crc32c(bytes, head.chainBefore, at, at + GROUP_HEADER_BYTES);
 }
 
 /** Returns the header at `at`, or null if it is invalid. */
-export function readGroupHead(bytes: Uint8Array, at: number, salt: number): GroupHead | null {
-  if (at + GROUP_HEAD_BYTES > bytes.length) return null;
+export function readGroupHeader(bytes: Uint8Array, at: number, salt: number): GroupHeader | null {
+  if (at + GROUP_HEADER_BYTES > bytes.length) return null;
   if (readU32(bytes, at) !== GROUP_MAGIC) return null;
   if (readU32(bytes, at + 28) !== crc32c(bytes, salt, at, at + 28)) return null;
   return {
@@ -104,7 +104,7 @@ function readNumber(bytes: Uint8Array, at: number): number {
 }
 
 /** The position of a record whose checksum has been verified. */
-export interface FoundRecord {
+export interface VerifiedRecord {
   readonly at: number;
   readonly kind: number;
   /** The body is `bytes[bodyAt, end)`. */
@@ -120,17 +120,17 @@ export function readRecord(
   at: number,
   limit: number,
   chainBefore: number,
-): FoundRecord | null {
-  if (at + RECORD_HEAD_BYTES > limit) return null;
-  const end = at + RECORD_HEAD_BYTES + readU32(bytes, at);
+): VerifiedRecord | null {
+  if (at + RECORD_HEADER_BYTES > limit) return null;
+  const end = at + RECORD_HEADER_BYTES + readU32(bytes, at);
   if (end > limit) return null;
   const chain = crc32c(bytes, crc32c(bytes, chainBefore, at, at + 4), at + 8, end);
   if (readU32(bytes, at + 4) !== chain) return null;
-  const bodyAt = at + RECORD_HEAD_BYTES;
+  const bodyAt = at + RECORD_HEADER_BYTES;
   return { at, kind: bytes[at + 8] as number, bodyAt, end, chainBefore, chain };
 }
 
-export interface EntryHead {
+export interface EntryHeader {
   readonly type: EntryType;
   readonly term: Term;
   readonly index: Index;
@@ -138,7 +138,11 @@ export interface EntryHead {
 }
 
 /** Returns the fixed fields of an ENTRY body, or null if it is too short or a value is invalid. */
-export function readEntryHead(bytes: Uint8Array, bodyAt: number, end: number): EntryHead | null {
+export function readEntryHeader(
+  bytes: Uint8Array,
+  bodyAt: number,
+  end: number,
+): EntryHeader | null {
   if (bodyAt + ENTRY_FIXED_BYTES > end) return null;
   const term = readNumber(bytes, bodyAt + 1);
   const index = readNumber(bytes, bodyAt + 9);

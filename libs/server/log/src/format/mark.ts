@@ -8,7 +8,7 @@
  */
 import { type Index, type Term, crc32c, encodeUtf8, equalBytes } from '@conclave/base';
 import type { HardState } from '@conclave/wire';
-import { ByteReader, ByteWriter } from './byte-cursor.js';
+import { FieldReader, FieldWriter } from './byte-cursor.js';
 import { type LogIdentity, readHardState, writeHardState } from './segment-header.js';
 
 export const MARK_NAME = 'mark';
@@ -18,7 +18,7 @@ export const MARK_BYTES = 2 * SLOT_BYTES;
 const MAGIC = encodeUtf8('CNCLVMRK');
 const ENCODED_BYTES = 8 + 4 + 8 + 24 + 4 + 4 + 8 + 4 + 4 + 16 + 24 + 4;
 
-export interface Mark extends LogIdentity {
+export interface LogMark extends LogIdentity {
   /** Incremented with every write. The valid slot with the higher number is current. */
   readonly number: number;
   readonly generation: number;
@@ -33,14 +33,14 @@ export interface Mark extends LogIdentity {
 }
 
 /** The file offset of this mark's slot. */
-export function markOffset(mark: Mark): number {
+export function markOffset(mark: LogMark): number {
   return (mark.number % 2) * SLOT_BYTES;
 }
 
-export function encodeMark(mark: Mark): Uint8Array {
+export function encodeMark(mark: LogMark): Uint8Array {
   const bytes = new Uint8Array(ENCODED_BYTES);
   bytes.set(MAGIC, 0);
-  const out = new ByteWriter(bytes, 8);
+  const out = new FieldWriter(bytes, 8);
   out.u32(MARK_FORMAT);
   out.number(mark.number);
   out.id(mark.clusterId);
@@ -59,7 +59,7 @@ export function encodeMark(mark: Mark): Uint8Array {
 }
 
 export type DecodedMark =
-  | { readonly type: 'mark'; readonly mark: Mark }
+  | { readonly type: 'mark'; readonly mark: LogMark }
   | { readonly type: 'bad' }
   | { readonly type: 'unknown-format'; readonly format: number };
 
@@ -77,12 +77,12 @@ export function decodeMarks(bytes: Uint8Array): DecodedMark {
 
 function decodeSlot(bytes: Uint8Array): DecodedMark {
   if (!equalBytes(bytes.subarray(0, 8), MAGIC)) return { type: 'bad' };
-  const from = new ByteReader(bytes, 8);
+  const from = new FieldReader(bytes, 8);
   const format = from.u32();
-  const checksum = new ByteReader(bytes, ENCODED_BYTES - 4).u32();
+  const checksum = new FieldReader(bytes, ENCODED_BYTES - 4).u32();
   if (crc32c(bytes, 0, 0, ENCODED_BYTES - 4) !== checksum) return { type: 'bad' };
   if (format !== MARK_FORMAT) return { type: 'unknown-format', format };
-  const mark: Mark = {
+  const mark: LogMark = {
     number: from.number(),
     clusterId: from.id(),
     memberId: from.id(),

@@ -11,9 +11,9 @@
  */
 import { assertLe, crc32c, encodeUtf8, equalBytes, type Index, type Term } from '@conclave/base';
 import type { ConfState, HardState, SnapshotMeta } from '@conclave/wire';
-import { ByteReader, ByteWriter } from './byte-cursor.js';
+import { FieldReader, FieldWriter } from './byte-cursor.js';
 
-export const SEGMENT_HEAD_BYTES = 4096;
+export const SEGMENT_HEADER_BYTES = 4096;
 export const LOG_FORMAT = 1;
 const MAGIC = encodeUtf8('CNCLVLOG');
 const PAYLOAD_AT = 20;
@@ -27,7 +27,7 @@ export interface LogIdentity {
   readonly incarnation: bigint;
 }
 
-export interface SegmentHead extends LogIdentity {
+export interface SegmentHeader extends LogIdentity {
   /** Incremented by every reset. All segments of a log have the same generation. */
   readonly generation: number;
   /** The number in the file name, which is never reused. */
@@ -56,9 +56,9 @@ export function segmentSequence(name: string): number | null {
   return sequence >= 1 && sequence <= 0xffff_ffff ? sequence : null;
 }
 
-export function encodeSegmentHead(head: SegmentHead): Uint8Array {
-  const bytes = new Uint8Array(SEGMENT_HEAD_BYTES);
-  const out = new ByteWriter(bytes, PAYLOAD_AT);
+export function encodeSegmentHeader(head: SegmentHeader): Uint8Array {
+  const bytes = new Uint8Array(SEGMENT_HEADER_BYTES);
+  const out = new FieldWriter(bytes, PAYLOAD_AT);
   out.id(head.clusterId);
   out.id(head.memberId);
   out.id(head.incarnation);
@@ -73,38 +73,38 @@ export function encodeSegmentHead(head: SegmentHead): Uint8Array {
   writeCut(out, head.cut);
   const end = out.at;
   bytes.set(MAGIC, 0);
-  const lead = new ByteWriter(bytes, 8);
-  lead.u32(LOG_FORMAT);
-  lead.u32(end - PAYLOAD_AT);
-  lead.u32(crc32c(bytes, crc32c(bytes, 0, 0, 16), PAYLOAD_AT, end));
+  const prefix = new FieldWriter(bytes, 8);
+  prefix.u32(LOG_FORMAT);
+  prefix.u32(end - PAYLOAD_AT);
+  prefix.u32(crc32c(bytes, crc32c(bytes, 0, 0, 16), PAYLOAD_AT, end));
   return bytes;
 }
 
-export type DecodedHead =
-  | { readonly type: 'head'; readonly head: SegmentHead }
+export type DecodedSegmentHeader =
+  | { readonly type: 'head'; readonly head: SegmentHeader }
   | { readonly type: 'empty' }
   | { readonly type: 'bad' }
   | { readonly type: 'unknown-format'; readonly format: number };
 
 /** `bytes` are the first SEGMENT_HEAD_BYTES of the file, or fewer if it is shorter. */
-export function decodeSegmentHead(bytes: Uint8Array): DecodedHead {
+export function decodeSegmentHeader(bytes: Uint8Array): DecodedSegmentHeader {
   if (bytes.every((b) => b === 0)) return { type: 'empty' };
-  if (bytes.length < SEGMENT_HEAD_BYTES) return { type: 'bad' };
+  if (bytes.length < SEGMENT_HEADER_BYTES) return { type: 'bad' };
   if (!equalBytes(bytes.subarray(0, 8), MAGIC)) return { type: 'bad' };
-  const lead = new ByteReader(bytes, 8);
-  const format = lead.u32();
+  const prefix = new FieldReader(bytes, 8);
+  const format = prefix.u32();
   // A write torn inside the format number leaves zeros there.
   if (format === 0) return { type: 'bad' };
-  const length = lead.u32();
-  const checksum = lead.u32();
+  const length = prefix.u32();
+  const checksum = prefix.u32();
   const end = PAYLOAD_AT + length;
-  const whole =
-    end <= SEGMENT_HEAD_BYTES &&
+  const isIntact =
+    end <= SEGMENT_HEADER_BYTES &&
     crc32c(bytes, crc32c(bytes, 0, 0, 16), PAYLOAD_AT, end) === checksum;
   if (format !== LOG_FORMAT) return { type: 'unknown-format', format };
-  if (!whole) return { type: 'bad' };
-  const from = new ByteReader(bytes.subarray(0, end), PAYLOAD_AT);
-  const head: SegmentHead = {
+  if (!isIntact) return { type: 'bad' };
+  const from = new FieldReader(bytes.subarray(0, end), PAYLOAD_AT);
+  const head: SegmentHeader = {
     clusterId: from.id(),
     memberId: from.id(),
     incarnation: from.id(),
@@ -121,17 +121,17 @@ export function decodeSegmentHead(bytes: Uint8Array): DecodedHead {
   return from.failed || from.left !== 0 ? { type: 'bad' } : { type: 'head', head };
 }
 
-export function writeHardState(out: ByteWriter, hardState: HardState): void {
+export function writeHardState(out: FieldWriter, hardState: HardState): void {
   out.number(hardState.term);
   out.id(hardState.vote);
   out.number(hardState.commit);
 }
 
-export function readHardState(from: ByteReader): HardState {
+export function readHardState(from: FieldReader): HardState {
   return { term: from.number(), vote: from.id(), commit: from.number() };
 }
 
-export function writeCut(out: ByteWriter, cut: SnapshotMeta): void {
+export function writeCut(out: FieldWriter, cut: SnapshotMeta): void {
   const { voters, learners, votersOutgoing, learnersNext, autoLeave } = cut.confState;
   const ids = voters.length + learners.length + votersOutgoing.length + learnersNext.length;
   assertLe(ids, CONF_STATE_IDS_MAX, 'ids of a ConfState');
@@ -144,7 +144,7 @@ export function writeCut(out: ByteWriter, cut: SnapshotMeta): void {
   }
 }
 
-export function readCut(from: ByteReader): SnapshotMeta {
+export function readCut(from: FieldReader): SnapshotMeta {
   const index = from.number();
   const term = from.number();
   const autoLeave = from.u8() === 1;
@@ -158,7 +158,7 @@ export function readCut(from: ByteReader): SnapshotMeta {
   return { index, term, confState };
 }
 
-function readIds(from: ByteReader): bigint[] {
+function readIds(from: FieldReader): bigint[] {
   const length = from.u16();
   if (length > CONF_STATE_IDS_MAX) {
     from.failed = true;

@@ -5,8 +5,8 @@
 import { type DiskFailure, Random } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import type { Entry } from '@conclave/wire';
-import { decodeSegmentHead, encodeSegmentHead } from '../format/segment-header.js';
-import { BIRTH, LogHarness, NO_STATE, OPTIONS, entry, text } from '../testing/log-harness.js';
+import { decodeSegmentHeader, encodeSegmentHeader } from '../format/segment-header.js';
+import { INITIAL_CUT, LogHarness, NO_STATE, OPTIONS, entry, text } from '../testing/log-harness.js';
 
 const SEED = seedOf(process.env);
 
@@ -22,13 +22,13 @@ function filled(count = 300): LogHarness {
 
 test('detects a flipped bit before a recorded end offset, including in lengths (CVE-2020-15106)', () => {
   const h = filled();
-  h.pass(300);
+  h.advance(300);
   const names = h.segments();
   const random = new Random(SEED);
   const before = h.all();
   const used = names.slice(0, -1);
   expect(used.length).toBeGreaterThan(3);
-  let refused = 0;
+  let rejected = 0;
   for (let round = 0; round < 300; round++) {
     const name = random.pick(used);
     const offset = random.below(h.disk.size(name));
@@ -42,11 +42,11 @@ test('detects a flipped bit before a recorded end offset, including in lengths (
       if (h.disk.readSync(name, offset, 1)[0] !== 0) h.disk.flip(name, offset, mask);
     } else {
       expect(['corrupt', 'unknown-format', 'shorter-than-mark']).toContain(result.code);
-      refused++;
+      rejected++;
       h.disk.flip(name, offset, mask);
     }
   }
-  expect(refused).toBeGreaterThan(150);
+  expect(rejected).toBeGreaterThan(150);
   expect(h.restart().ok).toBe(true);
 });
 
@@ -78,7 +78,7 @@ test('discards and zeroes an invalid last group as a torn tail', () => {
 test('reports an invalid last group as corruption once the log is sealed', () => {
   const h = new LogHarness();
   h.append([entry(1, 1)]);
-  h.pass(75);
+  h.advance(75);
   const [name] = h.segments() as [string];
   h.disk.flip(name, 4096 + 50, 1);
   expect(h.restart()).toMatchObject({ ok: false, code: 'corrupt' });
@@ -87,11 +87,11 @@ test('reports an invalid last group as corruption once the log is sealed', () =>
 test('rejects a log that is shorter than its mark', () => {
   const h = new LogHarness();
   h.append([entry(1, 1)]);
-  h.pass(25);
+  h.advance(25);
   const [name] = h.segments() as [string];
   const group = h.disk.readSync(name, 4096, 64);
   h.append([entry(2, 1)], { term: 1, vote: 0n, commit: 1 });
-  h.pass(500);
+  h.advance(500);
   h.disk.writeSync(name, 4096, [group, new Uint8Array(8192)]);
   expect(h.restart()).toMatchObject({ ok: false, code: 'shorter-than-mark' });
 });
@@ -99,7 +99,7 @@ test('rejects a log that is shorter than its mark', () => {
 test('rejects a truncated segment in any position', () => {
   for (const which of [0, -2]) {
     const h = filled();
-    h.pass(500);
+    h.advance(500);
     const name = h.segments().at(which) as string;
     h.disk.truncateSync(name, 5000);
     expect(h.restart()).toMatchObject({ ok: false });
@@ -109,7 +109,7 @@ test('rejects a truncated segment in any position', () => {
 test('rejects a log whose first, middle or last segment is missing', () => {
   for (const which of [0, 2, -2]) {
     const h = filled();
-    h.pass(500);
+    h.advance(500);
     h.disk.removeSync(h.segments().at(which) as string);
     const result = h.restart();
     expect(result).toMatchObject({ ok: false });
@@ -119,7 +119,7 @@ test('rejects a log whose first, middle or last segment is missing', () => {
 
 test('tolerates one invalid mark slot, but not two or a missing mark file', () => {
   const h = filled(5);
-  h.pass(1000);
+  h.advance(1000);
   h.disk.flip('mark', 30, 1);
   expect(h.restart().ok).toBe(true);
   h.disk.flip('mark', 4096 + 30, 1);
@@ -139,7 +139,7 @@ test.each(['clusterId', 'memberId', 'incarnation'] as const)(
   (id) => {
     const h = filled(5);
     h.disk.kill();
-    h.turns.clear();
+    h.tasks.clear();
     expect(h.open({ ...OPTIONS, [id]: 0x99n })).toMatchObject({ ok: false, code: 'other-member' });
   },
 );
@@ -158,7 +158,7 @@ test('rejects an unknown format and reports its number', () => {
 test('returns a disk error as a value', () => {
   const h = filled(5);
   h.disk.kill();
-  h.turns.clear();
+  h.tasks.clear();
   const broken = Object.create(h.disk) as typeof h.disk;
   broken.list = () => h.disk.list();
   broken.size = (name) => h.disk.size(name);
@@ -189,18 +189,18 @@ test('a segment header round-trips with the largest ConfState, and any flipped b
     hardState: { term: 9, vote: 10n, commit: 11 },
     cut: { index: 12, term: 13, confState },
   };
-  const bytes = encodeSegmentHead(head);
-  expect(decodeSegmentHead(bytes)).toEqual({ type: 'head', head });
-  const small = encodeSegmentHead({ ...head, cut: BIRTH });
+  const bytes = encodeSegmentHeader(head);
+  expect(decodeSegmentHeader(bytes)).toEqual({ type: 'head', head });
+  const small = encodeSegmentHeader({ ...head, cut: INITIAL_CUT });
   for (let bit = 0; bit < 8 * 149; bit++) {
     small[bit >> 3] = (small[bit >> 3] as number) ^ (1 << (bit & 7));
-    expect(decodeSegmentHead(small).type).not.toBe('head');
+    expect(decodeSegmentHeader(small).type).not.toBe('head');
     small[bit >> 3] = (small[bit >> 3] as number) ^ (1 << (bit & 7));
   }
 });
 
 /** The expected contents of the log after a request. */
-interface Told {
+interface ExpectedLog {
   entries: Map<number, string>;
   lastIndex: number;
   hardState: { term: number; vote: bigint; commit: number };
@@ -210,19 +210,19 @@ function crashRound(seed: number): void {
   const random = new Random(seed);
   const h = new LogHarness(random.uint32());
   let term = 1;
-  let acknowledged: Told = { entries: new Map(), lastIndex: 0, hardState: NO_STATE };
-  let asked: Told[] = [];
-  let cutAsked = 0;
+  let acknowledged: ExpectedLog = { entries: new Map(), lastIndex: 0, hardState: NO_STATE };
+  let pending: ExpectedLog[] = [];
+  let cutRequested = 0;
   for (let step = 0; step < 60; step++) {
-    const last = asked.at(-1) ?? acknowledged;
-    if (random.chance(0.1)) h.pass(random.below(200));
+    const last = pending.at(-1) ?? acknowledged;
+    if (random.chance(0.1)) h.advance(random.below(200));
     const overwrite = random.chance(0.15) && last.lastIndex > last.hardState.commit;
     if (overwrite) term++;
     const first = overwrite
       ? last.hardState.commit + 1 + random.below(last.lastIndex - last.hardState.commit)
       : last.lastIndex + 1;
     const entries: Entry[] = [];
-    const next: Told = { ...last, entries: new Map(last.entries) };
+    const next: ExpectedLog = { ...last, entries: new Map(last.entries) };
     for (const index of next.entries.keys()) if (index >= first) next.entries.delete(index);
     const count = 1 + random.below(4);
     for (let index = first; index < first + count; index++) {
@@ -238,39 +238,39 @@ function crashRound(seed: number): void {
       commit: Math.max(last.hardState.commit, first - 1 - random.below(2)),
     };
     if (next.hardState.term === last.hardState.term) next.hardState.vote = last.hardState.vote;
-    asked.push(next);
+    pending.push(next);
     h.log.append({ entries, hardState: next.hardState }, (failure: DiskFailure | null) => {
       expect(failure).toBeNull();
       acknowledged = next;
-      asked = asked.slice(asked.indexOf(next) + 1);
+      pending = pending.slice(pending.indexOf(next) + 1);
     });
-    for (let turns = random.below(6); turns > 0; turns--) h.turns.runOne();
+    for (let turns = random.below(6); turns > 0; turns--) h.tasks.runOne();
     const commit = h.log.hardState.commit;
-    if (random.chance(0.05) && commit > cutAsked) {
-      cutAsked = commit;
-      h.log.cutTo(commit, BIRTH.confState, () => {});
+    if (random.chance(0.05) && commit > cutRequested) {
+      cutRequested = commit;
+      h.log.cutTo(commit, INITIAL_CUT.confState, () => {});
     }
     if (!random.chance(0.12)) continue;
     if (random.chance(0.5)) h.disk.losePower();
     const result = h.restart();
     if (!result.ok) throw new Error(`${result.code}: ${result.message}`);
-    const survived = [acknowledged, ...asked].find((told) => agrees(h, told));
+    const survived = [acknowledged, ...pending].find((expected) => agrees(h, expected));
     if (survived === undefined) {
       throw new Error(`log ends at ${h.log.lastIndex}, acknowledged ${acknowledged.lastIndex}`);
     }
     acknowledged = survived;
-    cutAsked = h.log.cut.index;
-    asked = [];
+    cutRequested = h.log.cut.index;
+    pending = [];
     term = Math.max(term, h.log.hardState.term);
   }
 }
 
-function agrees(h: LogHarness, told: Told): boolean {
-  if (h.log.lastIndex !== told.lastIndex) return false;
+function agrees(h: LogHarness, expected: ExpectedLog): boolean {
+  if (h.log.lastIndex !== expected.lastIndex) return false;
   const { term, vote } = h.log.hardState;
-  if (term !== told.hardState.term || vote !== told.hardState.vote) return false;
+  if (term !== expected.hardState.term || vote !== expected.hardState.vote) return false;
   const found = h.all();
-  return found.every((line, k) => told.entries.get(h.log.firstIndex + k) === line);
+  return found.every((line, k) => expected.entries.get(h.log.firstIndex + k) === line);
 }
 
 test('a crash preserves all acknowledged writes', () => {

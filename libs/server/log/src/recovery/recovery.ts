@@ -8,35 +8,35 @@
 import type { LogDisk } from '@conclave/base';
 import type { HardState, SnapshotMeta } from '@conclave/wire';
 import { EntryIndex } from '../entry-index.js';
-import { corrupt, LogRefused } from './errors.js';
+import { corrupt, LogRecoveryError } from './errors.js';
 import { groupSalt } from '../format/group.js';
-import { decodeMarks, type Mark, MARK_BYTES, MARK_NAME } from '../format/mark.js';
-import { type Found, type RecoveryTrace, Walk } from './replay.js';
+import { decodeMarks, type LogMark, MARK_BYTES, MARK_NAME } from '../format/mark.js';
+import { type LogSegment, type RecoveryTrace, LogReplay } from './replay.js';
 import {
-  decodeSegmentHead,
+  decodeSegmentHeader,
   LOG_FORMAT,
   type LogIdentity,
-  SEGMENT_HEAD_BYTES,
-  type SegmentHead,
+  SEGMENT_HEADER_BYTES,
+  type SegmentHeader,
   segmentName,
   segmentSequence,
 } from '../format/segment-header.js';
-import { clearTail, judgeTail, SegmentReader, type WalkPoint } from './segment-scan.js';
+import { clearTail, checkTail, SegmentReader, type ScanPosition } from './segment-scan.js';
 
 /** The state from which the log continues. */
-export interface Recovered {
+export interface RecoveredState {
   readonly index: EntryIndex;
   readonly hardState: HardState;
   readonly cut: SnapshotMeta;
   readonly generation: number;
-  readonly point: WalkPoint;
+  readonly point: ScanPosition;
   readonly markNumber: number;
   readonly tornBytes: number;
 }
 
 /** The result of verification. `finish` discards the torn tail and removes leftover files. */
-export interface Verified {
-  readonly recovered: Recovered;
+export interface VerifiedLog {
+  readonly recovered: RecoveredState;
   finish(): void;
 }
 
@@ -45,7 +45,7 @@ export function verifyLog(
   identity: LogIdentity,
   firstSegment: number,
   trace: RecoveryTrace | null,
-): Verified {
+): VerifiedLog {
   const names = disk.list();
   const mark = readMark(disk, names, identity);
   const salt = groupSalt(identity);
@@ -54,32 +54,32 @@ export function verifyLog(
     .filter((sequence): sequence is number => sequence !== null)
     .sort((a, b) => a - b);
   const leftovers = sequences.filter((sequence) => sequence < firstSegment).map(segmentName);
-  const found: Found[] = [];
+  const found: LogSegment[] = [];
   let tornBytes = 0;
   for (const sequence of sequences) {
     if (sequence < firstSegment) continue;
     const reader = new SegmentReader(disk, segmentName(sequence));
-    const head = readHead(reader, identity, sequence);
+    const head = readHeader(reader, identity, sequence);
     if (head !== null && belongs(head, found, reader.name)) {
       found.push({ sequence, reader, head });
       continue;
     }
     // This segment is preallocated, torn in its first write, or left over from an unfinished reset.
-    refuseIfLater(disk, identity, sequences, sequence, found);
-    if (head === null) tornBytes += unusedSegment(reader, sequence, mark, salt, found);
+    checkNoLaterSegment(disk, identity, sequences, sequence, found);
+    if (head === null) tornBytes += checkUnusedSegment(reader, sequence, mark, salt, found);
     leftovers.push(reader.name);
   }
-  const walk = new Walk(salt, mark, trace);
-  const point = walk.run(found);
-  const last = found[found.length - 1] as Found;
-  const tailBytes = judgeTail(last.reader, point.end, salt);
+  const replay = new LogReplay(salt, mark, trace);
+  const point = replay.run(found);
+  const last = found[found.length - 1] as LogSegment;
+  const tailBytes = checkTail(last.reader, point.end, salt);
   tornBytes += tailBytes;
-  walk.checkMark(point, last.head.generation);
-  walk.checkWhole();
-  const recovered: Recovered = {
-    index: walk.index,
-    hardState: walk.hardState,
-    cut: walk.cut,
+  replay.checkMark(point, last.head.generation);
+  replay.checkComplete();
+  const recovered: RecoveredState = {
+    index: replay.index,
+    hardState: replay.hardState,
+    cut: replay.cut,
     generation: last.head.generation,
     point,
     markNumber: mark.number,
@@ -93,31 +93,31 @@ export function verifyLog(
   return { recovered, finish };
 }
 
-function readMark(disk: LogDisk, names: readonly string[], identity: LogIdentity): Mark {
+function readMark(disk: LogDisk, names: readonly string[], identity: LogIdentity): LogMark {
   if (!names.includes(MARK_NAME)) {
     const what = names.some((name) => segmentSequence(name) !== null) ? 'WAL mark file' : 'WAL';
-    throw new LogRefused('missing', `the ${what} of this member is missing`);
+    throw new LogRecoveryError('missing', `the ${what} of this member is missing`);
   }
   const length = Math.min(MARK_BYTES, disk.size(MARK_NAME));
   const decoded = decodeMarks(disk.readSync(MARK_NAME, 0, length));
   switch (decoded.type) {
     case 'unknown-format':
-      throw new LogRefused(
+      throw new LogRecoveryError(
         'unknown-format',
         `WAL mark file has unsupported format ${decoded.format}`,
       );
     case 'bad':
       throw corrupt('WAL mark file is corrupt: both copies are invalid');
     case 'mark':
-      refuseOther(decoded.mark, identity, 'WAL mark file');
+      checkIdentity(decoded.mark, identity, 'WAL mark file');
       return decoded.mark;
   }
 }
 
-function refuseOther(found: LogIdentity, wanted: LogIdentity, what: string): void {
+function checkIdentity(found: LogIdentity, wanted: LogIdentity, what: string): void {
   for (const field of ['clusterId', 'memberId', 'incarnation'] as const) {
     if (found[field] === wanted[field]) continue;
-    throw new LogRefused(
+    throw new LogRecoveryError(
       'other-member',
       `${what} belongs to another member: ${field} ${found[field].toString(16)}, not ` +
         wanted[field].toString(16),
@@ -126,22 +126,22 @@ function refuseOther(found: LogIdentity, wanted: LogIdentity, what: string): voi
 }
 
 /** Returns null if the header is empty or invalid. */
-function readHead(
+function readHeader(
   reader: SegmentReader,
   identity: LogIdentity,
   sequence: number,
-): SegmentHead | null {
-  const bytes = reader.view(0, Math.min(SEGMENT_HEAD_BYTES, reader.size));
-  const decoded = decodeSegmentHead(bytes);
+): SegmentHeader | null {
+  const bytes = reader.view(0, Math.min(SEGMENT_HEADER_BYTES, reader.size));
+  const decoded = decodeSegmentHeader(bytes);
   if (decoded.type === 'unknown-format') {
-    throw new LogRefused(
+    throw new LogRecoveryError(
       'unknown-format',
       `WAL segment ${reader.name} has unsupported format ${decoded.format}; this build supports ` +
         LOG_FORMAT,
     );
   }
   if (decoded.type !== 'head') return null;
-  refuseOther(decoded.head, identity, `WAL segment ${reader.name}`);
+  checkIdentity(decoded.head, identity, `WAL segment ${reader.name}`);
   if (decoded.head.sequence !== sequence) {
     throw corrupt(`WAL segment ${reader.name} is a copy of another segment`);
   }
@@ -149,7 +149,7 @@ function readHead(
 }
 
 /** Returns true for the log's next segment, and false for a leftover of an unfinished reset. */
-function belongs(head: SegmentHead, found: readonly Found[], name: string): boolean {
+function belongs(head: SegmentHeader, found: readonly LogSegment[], name: string): boolean {
   const last = found[found.length - 1];
   if (last === undefined) return true;
   if (head.generation > last.head.generation) return false;
@@ -163,12 +163,12 @@ function belongs(head: SegmentHead, found: readonly Found[], name: string): bool
   return true;
 }
 
-function refuseIfLater(
+function checkNoLaterSegment(
   disk: LogDisk,
   identity: LogIdentity,
   sequences: readonly number[],
   sequence: number,
-  found: readonly Found[],
+  found: readonly LogSegment[],
 ): void {
   const name = segmentName(sequence);
   if (found.length === 0) {
@@ -176,7 +176,7 @@ function refuseIfLater(
   }
   for (const later of sequences) {
     if (later <= sequence) continue;
-    if (readHead(new SegmentReader(disk, segmentName(later)), identity, later) === null) continue;
+    if (readHeader(new SegmentReader(disk, segmentName(later)), identity, later) === null) continue;
     throw corrupt(
       `WAL segment ${name} is corrupt: invalid header, and segment ${segmentName(later)} ` +
         'follows',
@@ -185,19 +185,19 @@ function refuseIfLater(
 }
 
 /** Checks that nothing in a segment without a valid header was durable. Returns its torn bytes. */
-function unusedSegment(
+function checkUnusedSegment(
   reader: SegmentReader,
   sequence: number,
-  mark: Mark,
+  mark: LogMark,
   salt: number,
-  found: readonly Found[],
+  found: readonly LogSegment[],
 ): number {
-  const generation = (found[0] as Found).head.generation;
+  const generation = (found[0] as LogSegment).head.generation;
   if (mark.generation === generation && mark.sequence >= sequence) {
     throw corrupt(
       `WAL segment ${reader.name} is corrupt: invalid header, and the mark file refers to it`,
     );
   }
   // The first group records end offset 0, so only a second one proves that the header was durable.
-  return judgeTail(reader, 0, salt);
+  return checkTail(reader, 0, salt);
 }

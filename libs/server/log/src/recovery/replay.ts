@@ -1,13 +1,13 @@
 import type { Index, Term } from '@conclave/base';
 import type { HardState, SnapshotMeta } from '@conclave/wire';
-import { ByteReader } from '../format/byte-cursor.js';
+import { FieldReader } from '../format/byte-cursor.js';
 import { EntryIndex, Segment } from '../entry-index.js';
-import { corrupt, LogRefused } from './errors.js';
-import { type FoundRecord, readEntryHead, RecordKind } from '../format/group.js';
-import type { Mark } from '../format/mark.js';
-import { raised } from '../requests.js';
-import { readCut, readHardState, type SegmentHead } from '../format/segment-header.js';
-import { SegmentReader, type WalkPoint, walkSegment } from './segment-scan.js';
+import { corrupt, LogRecoveryError } from './errors.js';
+import { type VerifiedRecord, readEntryHeader, RecordKind } from '../format/group.js';
+import type { LogMark } from '../format/mark.js';
+import { withCommitAtLeast } from '../requests.js';
+import { readCut, readHardState, type SegmentHeader } from '../format/segment-header.js';
+import { SegmentReader, type ScanPosition, scanSegment } from './segment-scan.js';
 
 /** Receives each entry record during recovery. `data` is valid only during the call. */
 export interface RecoveryTrace {
@@ -15,14 +15,14 @@ export interface RecoveryTrace {
 }
 
 /** A segment with a valid header that belongs to the log. */
-export interface Found {
+export interface LogSegment {
   readonly sequence: number;
   readonly reader: SegmentReader;
-  readonly head: SegmentHead;
+  readonly head: SegmentHeader;
 }
 
 /** Replays records into an index, and checks each against the invariants of a Raft log. */
-export class Walk {
+export class LogReplay {
   index = new EntryIndex(0, 0);
   hardState: HardState = { term: 0, vote: 0n, commit: 0 };
   cut: SnapshotMeta = {
@@ -37,34 +37,34 @@ export class Walk {
     },
   };
   readonly #salt: number;
-  readonly #mark: Mark;
+  readonly #mark: LogMark;
   readonly #trace: RecoveryTrace | null;
   /** The chained checksum after the group that the mark refers to, once that group was read. */
   #markedChain: number | null = null;
   #name = '';
 
-  constructor(salt: number, mark: Mark, trace: RecoveryTrace | null) {
+  constructor(salt: number, mark: LogMark, trace: RecoveryTrace | null) {
     this.#salt = salt;
     this.#mark = mark;
     this.#trace = trace;
   }
 
-  run(found: readonly Found[]): WalkPoint {
+  run(found: readonly LogSegment[]): ScanPosition {
     const mark = this.#mark;
     const first = found[0];
-    if (first === undefined) throw new LogRefused('missing', 'the WAL has no segments');
+    if (first === undefined) throw new LogRecoveryError('missing', 'the WAL has no segments');
     if (mark.generation > first.head.generation) {
       throw corrupt('the WAL belongs to an earlier generation than its mark file');
     }
     this.index = new EntryIndex(first.head.lastIndex, first.head.lastTerm);
     this.hardState = first.head.hardState;
     this.cut = first.head.cut;
-    let point: WalkPoint | null = null;
+    let point: ScanPosition | null = null;
     for (const { sequence, reader, head } of found) {
-      if (point !== null) this.#checkHead(head, point, reader.name);
+      if (point !== null) this.#checkHeader(head, point, reader.name);
       this.index.segments.push(new Segment(sequence, reader.name));
       this.#name = reader.name;
-      point = walkSegment(reader, sequence, head.chain, head.nextGroup, this.#salt, {
+      point = scanSegment(reader, sequence, head.chain, head.nextGroup, this.#salt, {
         record: (bytes, record, offset) => this.#record(bytes, record, offset),
         group: (group, chain) => {
           if (head.generation === mark.generation && group === mark.group) {
@@ -73,14 +73,14 @@ export class Walk {
         },
       });
     }
-    return point as WalkPoint;
+    return point as ScanPosition;
   }
 
   /** Checks that the log is at least as long as its mark, and agrees with it. */
-  checkMark(point: WalkPoint, generation: number): void {
+  checkMark(point: ScanPosition, generation: number): void {
     const mark = this.#mark;
     const shorter = (what: string): never => {
-      throw new LogRefused('shorter-than-mark', `the WAL is truncated: ${what}`);
+      throw new LogRecoveryError('shorter-than-mark', `the WAL is truncated: ${what}`);
     };
     if (this.hardState.term < mark.hardState.term) {
       shorter(
@@ -110,7 +110,7 @@ export class Walk {
   }
 
   /** Checks that the log continues from its cut and contains all committed entries. */
-  checkWhole(): void {
+  checkComplete(): void {
     const { index, cut, hardState } = this;
     const first = index.firstEntry;
     if (index.lastIndex < cut.index) {
@@ -130,7 +130,7 @@ export class Walk {
     }
   }
 
-  #checkHead(head: SegmentHead, point: WalkPoint, name: string): void {
+  #checkHeader(head: SegmentHeader, point: ScanPosition, name: string): void {
     const before = this.#name;
     if (head.previousEnd !== point.end || head.chain !== point.chain) {
       throw corrupt(
@@ -152,40 +152,40 @@ export class Walk {
     }
   }
 
-  #record(bytes: Uint8Array, record: FoundRecord, offset: number): void {
+  #record(bytes: Uint8Array, record: VerifiedRecord, offset: number): void {
     switch (record.kind) {
       case RecordKind.ENTRY:
         this.#entry(bytes, record, offset);
         return;
       case RecordKind.HARD_STATE: {
-        const from = new ByteReader(bytes.subarray(0, record.end), record.bodyAt);
+        const from = new FieldReader(bytes.subarray(0, record.end), record.bodyAt);
         const hardState = readHardState(from);
         if (from.failed || from.left !== 0) this.#bad(offset, 'cannot decode a hard state record');
         if (hardState.term < this.hardState.term) this.#bad(offset, 'the term decreases');
-        this.hardState = raised(hardState, this.cut.index);
+        this.hardState = withCommitAtLeast(hardState, this.cut.index);
         return;
       }
       case RecordKind.CUT: {
-        const from = new ByteReader(bytes.subarray(0, record.end), record.bodyAt);
+        const from = new FieldReader(bytes.subarray(0, record.end), record.bodyAt);
         const cut = readCut(from);
         if (from.failed || from.left !== 0) this.#bad(offset, 'cannot decode a compaction record');
         if (cut.index < this.cut.index) this.#bad(offset, 'the compaction index decreases');
         if (cut.index > this.index.lastIndex)
           this.#bad(offset, 'the compaction index is past the last entry');
         this.cut = cut;
-        this.hardState = raised(this.hardState, cut.index);
+        this.hardState = withCommitAtLeast(this.hardState, cut.index);
         return;
       }
       default:
-        throw new LogRefused(
+        throw new LogRecoveryError(
           'unknown-format',
           `WAL segment ${this.#name}: unknown record type ${record.kind} at offset ${offset}`,
         );
     }
   }
 
-  #entry(bytes: Uint8Array, record: FoundRecord, offset: number): void {
-    const entry = readEntryHead(bytes, record.bodyAt, record.end);
+  #entry(bytes: Uint8Array, record: VerifiedRecord, offset: number): void {
+    const entry = readEntryHeader(bytes, record.bodyAt, record.end);
     if (entry === null) return this.#bad(offset, 'cannot decode an entry');
     const { index, term } = entry;
     if (index > this.index.lastIndex + 1) this.#bad(offset, `entry ${index} leaves a gap`);

@@ -6,17 +6,17 @@
  * is therefore corruption.
  */
 import { crc32c, type LogDisk } from '@conclave/base';
-import { corrupt, LogRefused } from './errors.js';
+import { corrupt, LogRecoveryError } from './errors.js';
 import {
   alignUp,
-  type FoundRecord,
+  type VerifiedRecord,
   GROUP_ALIGN,
-  GROUP_HEAD_BYTES,
-  type GroupHead,
-  readGroupHead,
+  GROUP_HEADER_BYTES,
+  type GroupHeader,
+  readGroupHeader,
   readRecord,
 } from '../format/group.js';
-import { SEGMENT_HEAD_BYTES } from '../format/segment-header.js';
+import { SEGMENT_HEADER_BYTES } from '../format/segment-header.js';
 
 /** Small enough to stay in the CPU cache between the read and the verification. */
 const WINDOW_BYTES = 256 * 1024;
@@ -47,7 +47,7 @@ export class SegmentReader {
       this.#bytes = this.#disk.readSync(this.name, offset, wanted, this.#window);
       this.#at = offset;
       if (this.#bytes.length < length) {
-        throw new LogRefused('disk', `WAL segment ${this.name}: short read`);
+        throw new LogRecoveryError('disk', `WAL segment ${this.name}: short read`);
       }
     }
     return this.#bytes.subarray(offset - this.#at, offset - this.#at + length);
@@ -55,7 +55,7 @@ export class SegmentReader {
 }
 
 /** The position of the next group, and the values that its header must contain. */
-export interface WalkPoint {
+export interface ScanPosition {
   /** The aligned end of the previous group, or SEGMENT_HEADER_BYTES in a new segment. */
   readonly end: number;
   /** The end offset that the next header must record: `end`, or 0 in a new segment. */
@@ -66,9 +66,9 @@ export interface WalkPoint {
   readonly sealed: boolean;
 }
 
-export interface WalkVisitor {
+export interface ScanVisitor {
   /** `offset` is the record's file offset. `bytes` is valid only during the call. May throw. */
-  record(bytes: Uint8Array, record: FoundRecord, offset: number): void;
+  record(bytes: Uint8Array, record: VerifiedRecord, offset: number): void;
   /** Called after each complete group. */
   group(group: number, chain: number, end: number): void;
 }
@@ -77,16 +77,16 @@ export interface WalkVisitor {
  * Reads the groups of a segment, up to the first data that is not a valid group. Throws
  * `LogRecoveryError` if a valid group header is out of sequence.
  */
-export function walkSegment(
+export function scanSegment(
   reader: SegmentReader,
   sequence: number,
   chain: number,
   nextGroup: number,
   salt: number,
-  visitor: WalkVisitor,
-): WalkPoint {
-  let point: WalkPoint = {
-    end: SEGMENT_HEAD_BYTES,
+  visitor: ScanVisitor,
+): ScanPosition {
+  let point: ScanPosition = {
+    end: SEGMENT_HEADER_BYTES,
     previousEnd: 0,
     chain,
     nextGroup,
@@ -105,33 +105,33 @@ export function walkSegment(
         `WAL segment ${reader.name} is corrupt: the record group at offset ${point.end} is out of sequence`,
       );
     }
-    const behind = walkGroup(reader, point, head, visitor);
-    if (behind === null) return point;
-    point = behind;
+    const after = scanGroup(reader, point, head, visitor);
+    if (after === null) return point;
+    point = after;
   }
 }
 
-function groupAt(reader: SegmentReader, offset: number, salt: number): GroupHead | null {
-  if (offset + GROUP_HEAD_BYTES > reader.size) return null;
-  return readGroupHead(reader.view(offset, GROUP_HEAD_BYTES), 0, salt);
+function groupAt(reader: SegmentReader, offset: number, salt: number): GroupHeader | null {
+  if (offset + GROUP_HEADER_BYTES > reader.size) return null;
+  return readGroupHeader(reader.view(offset, GROUP_HEADER_BYTES), 0, salt);
 }
 
 /**
  * Visits a group and returns the position after it. Returns null, visiting nothing, if it is
  * incomplete.
  */
-function walkGroup(
+function scanGroup(
   reader: SegmentReader,
-  point: WalkPoint,
-  head: GroupHead,
-  visitor: WalkVisitor,
-): WalkPoint | null {
-  const total = GROUP_HEAD_BYTES + head.bodyBytes;
+  point: ScanPosition,
+  head: GroupHeader,
+  visitor: ScanVisitor,
+): ScanPosition | null {
+  const total = GROUP_HEADER_BYTES + head.bodyBytes;
   if (point.end + total > reader.size) return null;
   const bytes = reader.view(point.end, total);
-  const records: FoundRecord[] = [];
-  let at = GROUP_HEAD_BYTES;
-  let chain = crc32c(bytes, point.chain, 0, GROUP_HEAD_BYTES);
+  const records: VerifiedRecord[] = [];
+  let at = GROUP_HEADER_BYTES;
+  let chain = crc32c(bytes, point.chain, 0, GROUP_HEADER_BYTES);
   while (at < total) {
     const record = readRecord(bytes, at, total, chain);
     if (record === null) return null;
@@ -156,7 +156,7 @@ function walkGroup(
  * group header further on proves that the invalid data at `end` was once durable, so it is
  * corruption.
  */
-export function judgeTail(reader: SegmentReader, end: number, salt: number): number {
+export function checkTail(reader: SegmentReader, end: number, salt: number): number {
   let lastNonZero = -1;
   // The torn group itself may have a valid header at `end`, which proves nothing.
   for (let offset = end; offset < reader.size;) {
@@ -170,7 +170,7 @@ export function judgeTail(reader: SegmentReader, end: number, salt: number): num
       if (last < 0) continue;
       lastNonZero = offset + last;
       if (offset + at === end) continue;
-      const head = readGroupHead(bytes, at, salt);
+      const head = readGroupHeader(bytes, at, salt);
       if (head === null || head.previousEnd <= end) continue;
       throw corrupt(
         `WAL segment ${reader.name} is corrupt: invalid data at offset ${end}, before the end offset ` +

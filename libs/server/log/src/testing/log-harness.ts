@@ -28,7 +28,7 @@ export const CONF: ConfState = {
 };
 
 export const NO_STATE: HardState = { term: 0, vote: 0n, commit: 0 };
-export const BIRTH = { index: 0, term: 0, confState: CONF };
+export const INITIAL_CUT = { index: 0, term: 0, confState: CONF };
 
 export function entry(index: number, term: number, text = `entry ${index}`): Entry {
   return { index, term, type: EntryType.NORMAL, data: fromByteString(text) };
@@ -44,7 +44,7 @@ export function opened(result: OpenLogResult<DurableLog>): DurableLog {
 }
 
 export class LogHarness {
-  readonly turns = new TaskQueue();
+  readonly tasks = new TaskQueue();
   readonly disk: MemoryLogDisk;
   readonly options: LogOptions;
   log: DurableLog;
@@ -53,10 +53,10 @@ export class LogHarness {
 
   constructor(seed = 1, options: LogOptions = OPTIONS) {
     this.options = options;
-    this.disk = new MemoryLogDisk(this.turns, new Random(seed));
-    createLogSync(this.disk, options, NO_STATE, BIRTH);
+    this.disk = new MemoryLogDisk(this.tasks, new Random(seed));
+    createLogSync(this.disk, options, NO_STATE, INITIAL_CUT);
     this.log = opened(this.open());
-    this.turns.run();
+    this.tasks.run();
   }
 
   open(options = this.options, disk: LogDisk = this.disk): OpenLogResult<DurableLog> {
@@ -65,35 +65,35 @@ export class LogHarness {
 
   /** Appends and waits for completion. Throws on failure. */
   append(entries: readonly Entry[], hardState: HardState | null = null): void {
-    let answer: DiskFailure | null | undefined;
-    this.log.append({ entries, hardState }, (failure) => (answer = failure));
-    this.turns.run();
-    if (answer !== null) throw new Error(`append answered ${answer?.code}`);
+    let result: DiskFailure | null | undefined;
+    this.log.append({ entries, hardState }, (failure) => (result = failure));
+    this.tasks.run();
+    if (result !== null) throw new Error(`append answered ${result?.code}`);
   }
 
   cutTo(index: number): void {
-    let answer: DiskFailure | null | undefined;
-    this.log.cutTo(index, CONF, (failure) => (answer = failure));
-    this.turns.run();
-    if (answer !== null) throw new Error(`cut answered ${answer?.code}`);
+    let result: DiskFailure | null | undefined;
+    this.log.cutTo(index, CONF, (failure) => (result = failure));
+    this.tasks.run();
+    if (result !== null) throw new Error(`cut answered ${result?.code}`);
   }
 
   /** Advances the clock and runs all pending tasks. */
-  pass(ms: number): void {
+  advance(ms: number): void {
     for (const end = this.nowMs + ms; this.nowMs < end;) {
       this.nowMs = Math.min(end, this.nowMs + 25);
       this.log.tick(this.nowMs);
-      this.turns.run();
+      this.tasks.run();
     }
   }
 
   /** Simulates killing and restarting the process. */
   restart(): OpenLogResult<DurableLog> {
     this.disk.kill();
-    this.turns.clear();
+    this.tasks.clear();
     const result = this.open();
     if (result.ok) this.log = result.log;
-    this.turns.run();
+    this.tasks.run();
     return result;
   }
 
