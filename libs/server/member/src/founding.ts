@@ -6,7 +6,14 @@ import { bootstrapLog } from '@conclave/replica';
 import type { MemberRecord } from '@conclave/statemachine';
 import type { Entry, HardState, SnapshotMeta } from '@conclave/wire';
 import type { KnownPeer } from './known-peers.js';
-import type { Identity } from './open-member.js';
+
+/** The owner of a data directory. */
+export interface Identity {
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  /** A random 64-bit ID of this directory. */
+  readonly incarnation: bigint;
+}
 
 export interface Beginning {
   /** The position and configuration before the first entry. */

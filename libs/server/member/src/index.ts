@@ -1,9 +1,9 @@
 /** Bootstrap, assembly and peer admission for one member. See README.md. */
-export { ALARM_NAMES, ClusterLog } from './cluster-log.js';
+export { ALARM_NAMES } from './cluster-log.js';
 export {
   type Beginning,
   type FoundingFlags,
-  type IdOf,
+  type Identity,
   JOINING,
   foundedWith,
   foundersOf,
@@ -20,13 +20,11 @@ export {
   memberOptions,
 } from './member-options.js';
 export {
-  type Identity,
   type MemberHome,
-  type OpenOptions,
   type OpenPorts,
   type OpenedMember,
   bear,
   openMember,
 } from './open-member.js';
-export { Pulse, type PulseMember, type PulsePorts } from './pulse.js';
+export { Pulse, type PulseMember } from './pulse.js';
 export type { PeerNetwork, PeerSide, RemoteCluster } from './peers.js';

@@ -8,28 +8,20 @@ import {
   type DataDirectory,
   type DiskFailure,
   type Engine,
+  hexId,
   type LogDisk,
   type Probe,
   type Scheduler,
-  hexId,
 } from '@conclave/base';
-import { type DurableLog, FIRST_SEGMENT, createLogSync, openLog } from '@conclave/log';
+import { createLogSync, type DurableLog, FIRST_SEGMENT, openLog } from '@conclave/log';
 import { KV_OPTIONS } from '@conclave/mvcc';
 import { soleVoterEntry } from '@conclave/replica';
 import { StateMachine } from '@conclave/statemachine';
 import type { Entry, HardState } from '@conclave/wire';
-import type { Beginning } from './founding.js';
+import type { Beginning, Identity } from './founding.js';
 
 /** Bounds the size that a log file may declare. Larger than any reasonable request limit. */
 const ENTRY_BYTES_MAX = 64 * 1024 * 1024;
-
-/** The owner of a data directory. */
-export interface Identity {
-  readonly clusterId: bigint;
-  readonly memberId: bigint;
-  /** A random 64-bit ID of this directory. */
-  readonly incarnation: bigint;
-}
 
 /** The data directory of one member. */
 export interface MemberHome extends DataDirectory {
@@ -141,7 +133,7 @@ function reopen(
   done: PartsDone,
 ): void {
   const { identity, current } = home;
-  if (identity === null) throw new Error('a member is opened after its birth');
+  if (identity === null) throw new Error('cannot reopen a member that was never bootstrapped');
   // The engine opens on its own threads while the log is read on this one.
   let log: DurableLog | null = null;
   let refusal: Error | null = null;
@@ -230,7 +222,7 @@ function loadState(
       return done(new ConclaveError('corrupt', text), null);
     }
     const { identity } = home;
-    if (identity === null) throw new Error('a member that was born has an identity');
+    if (identity === null) throw new Error('the member has no identity after bootstrap');
     done(null, { ...identity, ...parts, home, machine });
   });
 }
