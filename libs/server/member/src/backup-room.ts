@@ -13,8 +13,8 @@ import {
   type BackupSection,
   Backups,
   CONCLAVE_BUCKET,
-  OWN_FORM,
-  type Pace,
+  CONCLAVE_KEY_FORM,
+  type Throttle,
   type RowHash,
   type Sha256,
 } from '@conclave/snapshot';
@@ -33,7 +33,11 @@ const KIB = 1024;
 const ATTEMPTS_MAX = 5;
 
 const SECTIONS: readonly BackupSection[] = [
-  ...OWN_ROWS.map((range) => ({ ...ends(range), bucket: CONCLAVE_BUCKET, form: OWN_FORM })),
+  ...OWN_ROWS.map((range) => ({
+    ...ends(range),
+    bucket: CONCLAVE_BUCKET,
+    form: CONCLAVE_KEY_FORM,
+  })),
   ...ETCD_ROWS.map((range) => ({
     ...ends(range),
     bucket: range.bucket,
@@ -50,7 +54,7 @@ export interface BackupRoomPorts {
   readonly version: string;
   /** The member's current engine. */
   engine(): Engine;
-  readonly pace: Pace;
+  readonly pace: Throttle;
   sha256(): Sha256;
   /** Returns a unique 64-bit ID in hex. */
   newId(): string;
@@ -67,15 +71,15 @@ export function backupRoom(ports: BackupRoomPorts): Backups {
   return new Backups(
     {
       backupsMax: 4,
-      keptTicks: 600,
+      retentionTicks: 600,
       stallTicksMax: 3_000,
       hashTicksMax: 6_000,
-      pieceBytes: 32 * KIB,
+      chunkBytes: 32 * KIB,
     },
     {
       take: (begin, done) => take(ports, 1, begin, done),
       sha256: () => ports.sha256(),
-      pace: ports.pace,
+      throttle: ports.pace,
     },
   );
 }
@@ -143,7 +147,7 @@ function readPoint(
         if (trouble !== null) return done(`${trouble.code}: ${trouble.message}`, null);
         const { index, term, feature } = place;
         const whole = { ...head, index, term, feature };
-        done(null, { snapshot, head: whole, tables, sections: SECTIONS, held });
+        done(null, { snapshot, head: whole, tables, sections: SECTIONS, sizeBound: held });
       });
     });
   });

@@ -104,7 +104,7 @@ export function memberOptions(settings: MemberSettings, version: string): Member
       sender: {
         // A chunk blocks the event loop for about 1.5 ms.
         chunkBytes: 128 * KIB,
-        keptMax: 2,
+        retainedMax: 2,
         keptTicks: 300,
         silenceTicksMax: 300,
         attemptsMax: 3,

@@ -26,7 +26,7 @@ import {
   type SnapshotTransfer,
   Trail,
 } from '@conclave/replica';
-import type { Backups, Pace, Sha256 } from '@conclave/snapshot';
+import type { Backups, Throttle, Sha256 } from '@conclave/snapshot';
 import { type WatchHub, WatchRoom } from '@conclave/watch';
 import { EtcdError } from '@conclave/wire';
 import { backupRoom } from './backup-room.js';
@@ -186,7 +186,7 @@ export class Member {
     return this.#running?.engine ?? this.opened.engine;
   }
 
-  #newPace(options: SnapshotPaceOptions): Pace {
+  #newPace(options: SnapshotPaceOptions): Throttle {
     const { clock, later } = this.#ports;
     const pace = new SnapshotPace(options, {
       monotonicMs: () => clock.monotonicMs(),
@@ -197,7 +197,7 @@ export class Member {
     return pace.pause;
   }
 
-  #newSnapshots(pace: Pace): SnapshotTraffic {
+  #newSnapshots(pace: Throttle): SnapshotTraffic {
     const { clusterId, machine, log, home } = this.opened;
     const { clock, probe, random } = this.#ports;
     const { sender, receiver } = this.#options.snapshots;
@@ -212,7 +212,7 @@ export class Member {
         appliedIndex: () => machine.appliedIndex,
         cutIndex: () => log.cut.index,
         open: (to, events) => this.#peers.openSnapshot(to, events),
-        pace,
+        throttle: pace,
         random: random.fork(),
         probe,
       },

@@ -47,19 +47,21 @@ class Doorkeeper {
         seeds: ['http://seed:1'],
         identity: { clusterId: CLUSTER, memberId: 1n, incarnation: 11n, feature: 2, name: 'm1' },
         replica: () => replica,
-        handler: { open: () => fail('nobody calls') },
-        acceptSnapshot: () => fail('nobody offers a snapshot'),
+        handler: { open: () => fail('unexpected call') },
+        acceptSnapshot: () => fail('unexpected incoming snapshot'),
         network: () => ({
           setPeer() {},
           removePeer() {},
           send() {},
           channel: () => null,
-          openSnapshot: () => fail('nobody is sent a snapshot'),
+          openSnapshot: () => fail('unexpected outgoing snapshot'),
           changed() {},
         }),
         askMembers: (urls, done) => {
           this.asked.push(urls);
-          this.#tasks.yieldTo(() => done(this.told === null ? 'nobody answers' : null, this.told));
+          this.#tasks.yieldTo(() =>
+            done(this.told === null ? 'no peer responded' : null, this.told),
+          );
         },
         removed: (lastWordsMs) => this.ends.push(`removed, ${lastWordsMs}`),
         fatal: (message) => this.ends.push(message),

@@ -53,8 +53,8 @@ export class SnapshotTraffic implements SnapshotTransfer {
     return this.#exchange.take(meta);
   }
 
-  get heldIndex(): Index | null {
-    return this.#exchange.heldIndex;
+  get retainedIndex(): Index | null {
+    return this.#exchange.retainedIndex;
   }
 
   release(released: () => void): void {

@@ -80,7 +80,7 @@ export interface SnapshotTransfer {
    * The log must retain the entries after this index for snapshots that are being sent or may be
    * resumed. 0 means all entries, and null means none.
    */
-  readonly heldIndex: Index | null;
+  readonly retainedIndex: Index | null;
   /**
    * Aborts all outgoing transfers before the engine is closed, and calls `released` once that
    * engine is no longer in use. It does not wait for later snapshots of another engine.

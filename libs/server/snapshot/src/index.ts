@@ -4,7 +4,7 @@ export {
   type BackupHead,
   type BackupSum,
   CONCLAVE_BUCKET,
-  OWN_FORM,
+  CONCLAVE_KEY_FORM,
   type OwnRow,
   decodeBackupHead,
   decodeOwnRow,
@@ -27,6 +27,6 @@ export {
   type IncomingStream,
   type OutgoingEvents,
   type OutgoingStream,
-  type Pace,
+  type Throttle,
   type ReceivedState,
 } from './types.js';

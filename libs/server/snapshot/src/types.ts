@@ -13,15 +13,15 @@ import type {
 export const SNAPSHOT_FORMAT = 1;
 
 /** The metadata that a state's own rows record. */
-export interface SnapshotHead extends SnapshotMeta {
+export interface SnapshotHeader extends SnapshotMeta {
   /** The cluster's feature number. */
   readonly feature: number;
 }
 
 /** Reads the header from a state's rows, or passes an error message. */
-export type ReadHead = (
+export type ReadSnapshotHeader = (
   reader: EngineReader,
-  done: (failure: string | null, head: SnapshotHead | null) => void,
+  done: (failure: string | null, head: SnapshotHeader | null) => void,
 ) => void;
 
 /** The sending end of one connection. Implemented by `peer-links`. */
@@ -59,9 +59,9 @@ export interface IncomingEvents {
  * Called after each chunk of a snapshot or backup. It calls `resume`, possibly synchronously, when
  * the next chunk may be produced. Delaying it gives client requests priority.
  */
-export type Pace = (bytes: number, goOn: () => void) => void;
+export type Throttle = (bytes: number, goOn: () => void) => void;
 
-export const NO_PACE: Pace = (_bytes, goOn) => goOn();
+export const NO_THROTTLE: Throttle = (_bytes, goOn) => goOn();
 
 /** An engine in its own directory, for a snapshot that is being or has been received. */
 export interface ReceivedState {
@@ -69,6 +69,6 @@ export interface ReceivedState {
   readonly engine: Engine;
 }
 
-export type FreshState = (
+export type CreateEmptyState = (
   done: (failure: DiskFailure | null, state: ReceivedState | null) => void,
 ) => void;

@@ -89,6 +89,6 @@ export function createLogRetention(
     slot: slots.slotOf(memberId),
     isConnected: (slot) => transport.connectedSinceMs(slots.idOf(slot)) !== null,
     cutIndex: () => log.cut.index,
-    snapshotIndex: () => snapshots.heldIndex,
+    snapshotIndex: () => snapshots.retainedIndex,
   });
 }

@@ -174,7 +174,7 @@ test('a member that installs a snapshot releases the snapshots that it was sendi
   follower.snapshots?.send(99n, (meta) => (sent = meta));
   cluster.until('it is installed', () => follower.lines.includes('applied snapshot'));
   cluster.advance(200);
-  expect([sent, engine.openSnapshots, follower.snapshots?.heldIndex]).toEqual([null, 0, null]);
+  expect([sent, engine.openSnapshots, follower.snapshots?.retainedIndex]).toEqual([null, 0, null]);
   expect(follower.directory.numbers).toEqual([follower.current.stateNumber]);
 });
 

@@ -18,7 +18,7 @@ import {
   BACKUP_HEAD_BYTES_MAX,
   type BackupHead,
   type BackupSum,
-  headOf,
+  validateHeader,
   parseFields,
 } from './backup-format.js';
 import { type ParsedRows, RowParser, STREAM_START } from '../rows/row-stream.js';
@@ -51,35 +51,35 @@ export function backupBytes(headBytes: number, rowBytes: number): number {
 
 /** Decodes the start of a file. `end` is the offset of the rows. */
 export function decodeFirstHead(bytes: Uint8Array): Decoded<BackupHead> {
-  if (!startsWith(bytes, MAGIC)) return refuse('not a Conclave backup');
-  if (bytes.length < PREFIX_BYTES) return refuse('the header is truncated');
+  if (!startsWith(bytes, MAGIC)) return invalid('not a Conclave backup');
+  if (bytes.length < PREFIX_BYTES) return invalid('the header is truncated');
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const format = view.getUint32(MAGIC.length);
   if (format !== FORMAT) {
-    return refuse(`unsupported backup format ${format}; this build supports ${FORMAT}`);
+    return invalid(`unsupported backup format ${format}; this build supports ${FORMAT}`);
   }
   const end = PREFIX_BYTES + view.getUint32(MAGIC.length + 4) + CRC_BYTES;
-  if (end > BACKUP_HEAD_BYTES_MAX) return refuse('the header exceeds the maximum size');
-  if (bytes.length < end) return refuse('the header is truncated');
+  if (end > BACKUP_HEAD_BYTES_MAX) return invalid('the header exceeds the maximum size');
+  if (bytes.length < end) return invalid('the header is truncated');
   const crc = view.getUint32(end - CRC_BYTES);
-  if (crc !== crc32c(bytes, 0, 0, end - CRC_BYTES)) return refuse('the header is corrupt');
+  if (crc !== crc32c(bytes, 0, 0, end - CRC_BYTES)) return invalid('the header is corrupt');
   const fields = parseFields(bytes.subarray(PREFIX_BYTES, end - CRC_BYTES));
-  const head = fields === null ? null : headOf(fields);
-  return head === null ? refuse('invalid backup header') : { ok: true, value: head, end };
+  const head = fields === null ? null : validateHeader(fields);
+  return head === null ? invalid('invalid backup header') : { ok: true, value: head, end };
 }
 
 /** Decodes the last block before the SHA-256. */
 export function decodeFirstEnd(bytes: Uint8Array): Decoded<BackupEnd> {
   const cut = 'the file is truncated or its trailer is corrupt';
-  if (bytes.length !== BACKUP_BLOCK_BYTES || !startsWith(bytes, END_MAGIC)) return refuse(cut);
+  if (bytes.length !== BACKUP_BLOCK_BYTES || !startsWith(bytes, END_MAGIC)) return invalid(cut);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const crc = view.getUint32(bytes.length - CRC_BYTES);
-  if (crc !== crc32c(bytes, 0, 0, bytes.length - CRC_BYTES)) return refuse(cut);
+  if (crc !== crc32c(bytes, 0, 0, bytes.length - CRC_BYTES)) return invalid(cut);
   const numbers: number[] = [];
   let at = END_MAGIC.length;
   for (; numbers.length < 3; at += 8) {
     const n = view.getBigUint64(at);
-    if (n > BigInt(NUMBER_MAX)) return refuse(cut);
+    if (n > BigInt(NUMBER_MAX)) return invalid(cut);
     numbers.push(Number(n));
   }
   const [rows, rowBytes, versions] = numbers as [number, number, number];
@@ -107,7 +107,8 @@ export class BackupRows {
   finish(): string | null {
     const { rows, bytes, crc } = this.#parser.position;
     const { rows: rowsMax, rowBytes, rowCrc } = this.#end;
-    const same = rows === rowsMax && bytes === rowBytes && crc === rowCrc && this.#parser.whole;
+    const same =
+      rows === rowsMax && bytes === rowBytes && crc === rowCrc && this.#parser.atRowBoundary;
     return same ? null : 'the rows do not match the recorded checksum';
   }
 }
@@ -116,6 +117,6 @@ function startsWith(bytes: Uint8Array, magic: Uint8Array): boolean {
   return bytes.length >= magic.length && magic.every((byte, i) => bytes[i] === byte);
 }
 
-function refuse(text: string): { readonly ok: false; readonly text: string } {
+function invalid(text: string): { readonly ok: false; readonly text: string } {
   return { ok: false, text };
 }

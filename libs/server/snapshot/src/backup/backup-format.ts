@@ -40,7 +40,7 @@ const BACKUP_FORMAT = 2;
 export const CONCLAVE_BUCKET = 'conclave';
 
 /** The first page after the two meta pages. */
-export const HEAD_PAGE = 2;
+export const HEADER_PAGE = 2;
 /** The header is read in one operation. */
 export const BACKUP_HEAD_BYTES_MAX = 1024 * 1024;
 /**
@@ -53,9 +53,9 @@ const BRANCH_BYTES = 256;
 
 const HEAD_KEY = 'head';
 const SUM_KEY = 'sum';
-const OWN_PREFIX = 'r';
+const ROW_PREFIX = 'r';
 /** The key form of Conclave's rows in the `conclave` bucket. They sort between `head` and `sum`. */
-export const OWN_FORM: KeyForm = { prefix: encodeUtf8(OWN_PREFIX), skip: 0 };
+export const CONCLAVE_KEY_FORM: KeyForm = { prefix: encodeUtf8(ROW_PREFIX), skip: 0 };
 
 export interface BackupMember {
   readonly id: string;
@@ -102,7 +102,7 @@ export type OwnRow =
 /** Decodes a row of the `conclave` bucket, or returns an error message. */
 export function decodeOwnRow({ key, value }: BoltRow): OwnRow | string {
   const name = toByteString(key);
-  if (name.startsWith(OWN_PREFIX) && key.length > 1) {
+  if (name.startsWith(ROW_PREFIX) && key.length > 1) {
     return { kind: 'row', row: { key: key.subarray(1), value } };
   }
   const fields = parseFields(value);
@@ -111,7 +111,7 @@ export function decodeOwnRow({ key, value }: BoltRow): OwnRow | string {
     if (typeof format === 'number' && format !== BACKUP_FORMAT) {
       return `unsupported backup format ${format}; this build supports up to ${BACKUP_FORMAT}`;
     }
-    const head = fields === null ? null : headOf(fields);
+    const head = fields === null ? null : validateHeader(fields);
     return head === null ? 'invalid backup header' : { kind: 'head', head };
   }
   if (name !== SUM_KEY || !isNumber(fields?.['versions'], 0))
@@ -121,8 +121,8 @@ export function decodeOwnRow({ key, value }: BoltRow): OwnRow | string {
 }
 
 /** Encodes the leaf at `HEADER_PAGE`, including its overflow pages. */
-export function encodeBackupHead(head: BackupHead): Uint8Array {
-  return encodeLeaf(HEAD_PAGE, [jsonRow(HEAD_KEY, { format: BACKUP_FORMAT, ...head })]);
+export function encodeBackupHeader(head: BackupHead): Uint8Array {
+  return encodeLeaf(HEADER_PAGE, [jsonRow(HEAD_KEY, { format: BACKUP_FORMAT, ...head })]);
 }
 
 /**
@@ -130,14 +130,14 @@ export function encodeBackupHead(head: BackupHead): Uint8Array {
  * invalid.
  */
 export function decodeBackupHead(bytes: Uint8Array): BackupHead | null {
-  const rows = leafRows(bytes.subarray(HEAD_PAGE * PAGE_BYTES));
+  const rows = leafRows(bytes.subarray(HEADER_PAGE * PAGE_BYTES));
   const [first] = rows.ok ? rows.value : [];
   const row = first === undefined ? null : decodeOwnRow(first);
   return row !== null && typeof row === 'object' && row.kind === 'head' ? row.head : null;
 }
 
 /** Validates the fields of a header, which are the same in formats 1 and 2. */
-export function headOf(fields: Record<string, unknown>): BackupHead | null {
+export function validateHeader(fields: Record<string, unknown>): BackupHead | null {
   const hex = (name: string): boolean => /^[0-9a-f]{1,16}$/.test(String(fields[name]));
   if (!hex('id') || !hex('clusterId') || !hex('memberId')) return null;
   for (const name of ['index', 'term', 'revision', 'stateFormat', 'feature', 'createdMs']) {
@@ -176,7 +176,7 @@ export function backupPages(
     const length = table.reduce((sum, row) => sum + rowBytes(row), PAGE_HEAD_BYTES);
     pages += Math.ceil(length / PAGE_BYTES);
   }
-  const stored = bytes + rows * (rowBytes(EMPTY_ROW) + OWN_PREFIX.length);
+  const stored = bytes + rows * (rowBytes(EMPTY_ROW) + ROW_PREFIX.length);
   // Two consecutive leaves of one section always hold more than LEAF_BYTES.
   const leaves = Math.min(rows, sections + Math.ceil((2 * stored) / LEAF_BYTES));
   const branches = Math.ceil((leaves * BRANCH_BYTES) / PAGE_BYTES);
@@ -187,7 +187,7 @@ export function backupPages(
  * Encodes the trailer that starts at `page`, and the root, the last of `pages`. Null if they do not
  * fit.
  */
-export function encodeBackupRest(
+export function encodeBackupTrailer(
   page: number,
   pages: number,
   leaves: ReadonlyMap<ByteString, readonly PagePlace[]>,
@@ -202,9 +202,9 @@ export function encodeBackupRest(
     next += part.length / PAGE_BYTES;
   };
   const leaf = (rows: readonly BoltRow[]): PagePlace => {
-    const place = { key: (rows[0] as BoltRow).key, page: next };
+    const reference = { key: (rows[0] as BoltRow).key, page: next };
     put(encodeLeaf(next, rows));
-    return place;
+    return reference;
   };
   for (const [name, rows] of tables) buckets.set(name, rows.length === 0 ? null : leaf(rows).page);
   for (const [name, known] of leaves) {
@@ -221,8 +221,8 @@ export function encodeBackupRest(
 }
 
 /** The header is the first leaf of its bucket. */
-export function headPlace(): PagePlace {
-  return { key: encodeUtf8(HEAD_KEY), page: HEAD_PAGE };
+export function headerLeaf(): PagePlace {
+  return { key: encodeUtf8(HEAD_KEY), page: HEADER_PAGE };
 }
 
 const EMPTY_ROW: BoltRow = { key: EMPTY_BYTES, value: EMPTY_BYTES };

@@ -2,15 +2,15 @@ import { type DiskFailure, EMPTY_BYTES, assert } from '@conclave/base';
 import { PAGE_BYTES } from '@conclave/bbolt';
 import type { Backup } from './backup.js';
 import { LeafSource } from './leaf-source.js';
-import type { Pace } from '../types.js';
+import type { Throttle } from '../types.js';
 
-const GIVEN_UP = 'the backup was aborted';
+const ABORTED = 'the backup was aborted';
 
 /** Reads the bytes of a prepared backup in chunks, starting at `offset`. */
 export class BackupReading {
   readonly #backup: Backup;
-  readonly #pieceBytes: number;
-  readonly #pace: Pace;
+  readonly #chunkBytes: number;
+  readonly #throttle: Throttle;
   #offset: number;
   #source: LeafSource | null = null;
   /** The unread part of the current leaf. */
@@ -22,12 +22,12 @@ export class BackupReading {
   /** Ticks since the last call to `read`. */
   idleTicks = 0;
 
-  constructor(backup: Backup, offset: number, pieceBytes: number, pace: Pace) {
+  constructor(backup: Backup, offset: number, chunkBytes: number, throttle: Throttle) {
     assert(offset >= 0 && offset <= backup.bytesRead, 'the offset has already been read');
-    this.#pace = pace;
+    this.#throttle = throttle;
     this.#backup = backup;
     this.#offset = offset;
-    this.#pieceBytes = pieceBytes;
+    this.#chunkBytes = chunkBytes;
     backup.enter();
   }
 
@@ -57,7 +57,7 @@ export class BackupReading {
   read(done: (failure: string | null, bytes: Uint8Array | null) => void): void {
     assert(this.#waiting === null, 'one read at a time');
     this.idleTicks = 0;
-    if (this.#over || this.#backup.closed) return done(GIVEN_UP, null);
+    if (this.#over || this.#backup.closed) return done(ABORTED, null);
     if (this.#offset === this.#backup.bytes) return done(null, null);
     this.#waiting = done;
     this.#pump();
@@ -73,27 +73,27 @@ export class BackupReading {
   }
 
   /** Closes the reader and fails a pending read. */
-  giveUp(): void {
+  abort(): void {
     const waiting = this.#waiting;
     this.close();
-    waiting?.(GIVEN_UP, null);
+    waiting?.(ABORTED, null);
   }
 
   #pump(): void {
     while (this.#waiting !== null) {
       if (this.#leaf.length > 0) {
-        const piece = this.#leaf.subarray(0, this.#pieceBytes);
-        this.#leaf = this.#leaf.subarray(piece.length);
-        return this.#give(piece);
+        const chunk = this.#leaf.subarray(0, this.#chunkBytes);
+        this.#leaf = this.#leaf.subarray(chunk.length);
+        return this.#deliver(chunk);
       }
-      const fixed = this.#backup.fixed(this.#offset, this.#pieceBytes);
-      if (fixed !== null) return this.#give(fixed);
+      const fixed = this.#backup.fixed(this.#offset, this.#chunkBytes);
+      if (fixed !== null) return this.#deliver(fixed);
       if (this.#pausing) return;
       this.#source ??= this.#open();
       const leaf = this.#source.next();
       if (leaf === 'wait') return;
-      const fault = leaf === 'end' ? this.#backup.finish() : this.#backup.note(leaf);
-      if (fault !== null) return this.#fail(fault);
+      const error = leaf === 'end' ? this.#backup.finish() : this.#backup.recordLeaf(leaf);
+      if (error !== null) return this.#fail(error);
       if (leaf === 'end') continue;
       // The first leaf may start before the offset, or end at it.
       const begun = this.#offset - leaf.page * PAGE_BYTES;
@@ -102,9 +102,9 @@ export class BackupReading {
     }
   }
 
-  #give(bytes: Uint8Array): void {
+  #deliver(bytes: Uint8Array): void {
     const done = this.#waiting as (failure: string | null, bytes: Uint8Array | null) => void;
-    this.#backup.sum(this.#offset, bytes);
+    this.#backup.hashBytes(this.#offset, bytes);
     this.#offset += bytes.length;
     this.#waiting = null;
     done(null, bytes);
@@ -117,22 +117,22 @@ export class BackupReading {
   }
 
   #pause(bytes: number): void {
-    let inside = true;
+    let isSynchronous = true;
     this.#pausing = true;
-    this.#pace(bytes, () => {
+    this.#throttle(bytes, () => {
       this.#pausing = false;
-      if (!inside && !this.#over) this.#pump();
+      if (!isSynchronous && !this.#over) this.#pump();
     });
-    inside = false;
+    isSynchronous = false;
   }
 
   #open(): LeafSource {
     const { snapshot, sections } = this.#backup;
     const from = this.#backup.markAt(this.#offset);
-    return new LeafSource(snapshot, sections, from, (failure) => this.#rowsCame(failure));
+    return new LeafSource(snapshot, sections, from, (failure) => this.#onRows(failure));
   }
 
-  #rowsCame(failure: DiskFailure | null): void {
+  #onRows(failure: DiskFailure | null): void {
     if (this.#over) return;
     if (failure === null) this.#pump();
     else this.#fail(`${failure.code}: ${failure.message}`);

@@ -13,12 +13,12 @@ import {
   type BackupSum,
   decodeBackupHead,
   decodeOwnRow,
-  OWN_FORM,
+  CONCLAVE_KEY_FORM,
 } from './backup-format.js';
 import type { BackupReading } from './backup-reader.js';
 import type { RowHash } from './backup.js';
-import { type BackupRefusal, Backups } from './backups.js';
-import { NO_PACE, type Pace } from '../types.js';
+import { type BackupOpenError, Backups } from './backups.js';
+import { NO_THROTTLE, type Throttle } from '../types.js';
 
 /** The header of the test backups. */
 const HEAD: BackupHead = {
@@ -38,7 +38,7 @@ const HEAD: BackupHead = {
 
 /** Rows that start with `M` are Conclave's own, and rows that start with `v` are key versions. */
 const SECTIONS = [
-  { bucket: 'conclave', lo: encodeUtf8('M'), hi: encodeUtf8('N'), form: OWN_FORM },
+  { bucket: 'conclave', lo: encodeUtf8('M'), hi: encodeUtf8('N'), form: CONCLAVE_KEY_FORM },
   {
     bucket: 'key',
     lo: encodeUtf8('v'),
@@ -52,19 +52,19 @@ const TABLES = new Map([
 ]);
 
 class BackedUpState {
-  readonly turns = new TaskQueue();
+  readonly tasks = new TaskQueue();
   readonly random = new Random(Number(process.env['SEED'] ?? 11));
-  readonly engine = new MemoryEngine(this.turns);
+  readonly engine = new MemoryEngine(this.tasks);
   made = 0;
   takes = true;
   /** Scales the engine's size estimate. Below 1, the estimate is too low. */
-  told = 1;
+  result = 1;
   /** Counts the calls to the hash. */
   readonly hashed = { begun: 0, rows: 0, ended: 0 };
   hashes = false;
-  pace: Pace = NO_PACE;
+  throttle: Throttle = NO_THROTTLE;
   readonly backups = new Backups(
-    { backupsMax: 2, keptTicks: 10, stallTicksMax: 30, hashTicksMax: 50, pieceBytes: 4_000 },
+    { backupsMax: 2, retentionTicks: 10, stallTicksMax: 30, hashTicksMax: 50, chunkBytes: 4_000 },
     {
       take: (begin, done) => {
         if (!this.takes) return;
@@ -72,11 +72,18 @@ class BackedUpState {
         if (end === null) return;
         const head = { ...HEAD, id: (++this.made).toString(16) };
         const snapshot = this.engine.snapshot();
-        this.turns.yieldTo(() => {
+        this.tasks.yieldTo(() => {
           const hash = this.hashes ? this.#hash() : null;
           this.engine.measure((_, { rows, bytes }) => {
-            const held = { rows: rows * this.told, bytes: bytes * this.told };
-            done(null, { snapshot, head, hash, held, tables: TABLES, sections: SECTIONS });
+            const held = { rows: rows * this.result, bytes: bytes * this.result };
+            done(null, {
+              snapshot,
+              head,
+              hash,
+              sizeBound: held,
+              tables: TABLES,
+              sections: SECTIONS,
+            });
             end();
           });
         });
@@ -88,7 +95,7 @@ class BackedUpState {
           digest: () => concatBytes(seen),
         };
       },
-      pace: (bytes, goOn) => this.pace(bytes, goOn),
+      throttle: (bytes, resume) => this.throttle(bytes, resume),
     },
   );
 
@@ -96,7 +103,7 @@ class BackedUpState {
     return {
       begin: (ready) => {
         this.hashed.begun++;
-        this.turns.yieldTo(ready);
+        this.tasks.yieldTo(ready);
       },
       add: (rows) => void (this.hashed.rows += rows.length),
       end: () => {
@@ -114,41 +121,41 @@ class BackedUpState {
     }
     ops.push({ type: 'put', key: encodeUtf8('Mhead'), value: new Uint8Array([salt]) });
     this.engine.write(ops, () => {});
-    this.turns.run();
+    this.tasks.run();
   }
 
-  open(place: { id: string; offset: number } | null = null): BackupReading {
-    const { refusal, reading } = this.ask(place);
+  open(position: { id: string; offset: number } | null = null): BackupReading {
+    const { refusal, reader } = this.request(position);
     expect(refusal).toBeNull();
-    return reading as BackupReading;
+    return reader as BackupReading;
   }
 
-  ask(place: { id: string; offset: number } | null = null): {
-    refusal: BackupRefusal | null;
-    reading: BackupReading | null;
+  request(position: { id: string; offset: number } | null = null): {
+    refusal: BackupOpenError | null;
+    reader: BackupReading | null;
   } {
-    let answer: { refusal: BackupRefusal | null; reading: BackupReading | null } | null = null;
-    this.backups.open(place, (refusal, reading) => (answer = { refusal, reading }));
-    this.turns.run();
-    return answer ?? { refusal: null, reading: null };
+    let result: { refusal: BackupOpenError | null; reader: BackupReading | null } | null = null;
+    this.backups.open(position, (refusal, reader) => (result = { refusal, reader }));
+    this.tasks.run();
+    return result ?? { refusal: null, reader: null };
   }
 
   /** Reads one chunk, or returns null at the end. */
-  piece(reading: BackupReading): Uint8Array | null {
+  chunk(reader: BackupReading): Uint8Array | null {
     let got: Uint8Array | null | undefined;
-    reading.read((failure, bytes) => {
+    reader.read((failure, bytes) => {
       expect(failure).toBeNull();
       got = bytes;
     });
-    this.turns.run();
+    this.tasks.run();
     expect(got).not.toBeUndefined();
     return got as Uint8Array | null;
   }
 
-  rest(reading: BackupReading): Uint8Array {
-    const pieces: Uint8Array[] = [];
-    for (let at = this.piece(reading); at !== null; at = this.piece(reading)) pieces.push(at);
-    return concatBytes(pieces);
+  rest(reader: BackupReading): Uint8Array {
+    const chunks: Uint8Array[] = [];
+    for (let at = this.chunk(reader); at !== null; at = this.chunk(reader)) chunks.push(at);
+    return concatBytes(chunks);
   }
 }
 
@@ -159,7 +166,7 @@ interface Content {
   readonly rows: readonly EngineRow[];
 }
 
-function contentOf(bytes: Uint8Array): Content {
+function parseBackup(bytes: Uint8Array): Content {
   const read = (at: number, length: number): Uint8Array => bytes.subarray(at, at + length);
   const opened = BoltFile.open({ length: bytes.length, read });
   if (!opened.ok) throw new Error(opened.text);
@@ -196,21 +203,21 @@ test('a backup has the rows of one point in time, the declared size and a matchi
   const state = new BackedUpState();
   state.fill(3_000);
   const rows = state.engine.dump();
-  const reading = state.open();
-  const { bytes } = reading;
+  const reader = state.open();
+  const { bytes } = reader;
   state.fill(3_000, 1);
-  const file = state.rest(reading);
+  const file = state.rest(reader);
   expect([file.length, file.length % 512]).toEqual([bytes, 0]);
-  expect(equalBytes(file, reading.sha256)).toBe(true);
-  const { format, ...head } = contentOf(file).head as BackupHead & { format: number };
+  expect(equalBytes(file, reader.sha256)).toBe(true);
+  const { format, ...head } = parseBackup(file).head as BackupHead & { format: number };
   expect([format, head]).toEqual([2, { ...HEAD, id: '1' }]);
-  expect(contentOf(file).sum).toEqual({ versions: 3_000, hash: null });
-  expect(contentOf(file).rows).toEqual(rows);
+  expect(parseBackup(file).sum).toEqual({ versions: 3_000, hash: null });
+  expect(parseBackup(file).rows).toEqual(rows);
 });
 
 test('an empty state can be backed up', () => {
   const state = new BackedUpState();
-  expect(contentOf(state.rest(state.open()))).toMatchObject({ sum: { versions: 0 }, rows: [] });
+  expect(parseBackup(state.rest(state.open()))).toMatchObject({ sum: { versions: 0 }, rows: [] });
 });
 
 test('the header can be decoded from the start of the file', () => {
@@ -223,41 +230,41 @@ test('the header can be decoded from the start of the file', () => {
 
 test("a backup fails if the engine's size estimate was too low", () => {
   const state = new BackedUpState();
-  state.told = 0.5;
+  state.result = 0.5;
   state.fill(20_000);
-  const reading = state.open();
-  let told: string | null = null;
-  for (let got = 0; told === null && got < reading.bytes;) {
-    reading.read((failure, bytes) => {
-      told = failure;
+  const reader = state.open();
+  let result: string | null = null;
+  for (let got = 0; result === null && got < reader.bytes;) {
+    reader.read((failure, bytes) => {
+      result = failure;
       got += bytes?.length ?? 0;
     });
-    state.turns.run();
+    state.tasks.run();
   }
-  expect(told).toBe('the state exceeded its estimated size; try again');
+  expect(result).toBe('the state exceeded its estimated size; try again');
 });
 
 test('an interrupted download resumes at any offset with identical bytes', () => {
   const state = new BackedUpState();
   state.fill(9_000);
-  let reading = state.open();
-  const pieces: Uint8Array[] = [];
+  let reader = state.open();
+  const chunks: Uint8Array[] = [];
   let got = 0;
-  for (let piece = state.piece(reading); piece !== null; piece = state.piece(reading)) {
-    pieces.push(piece);
-    got += piece.length;
+  for (let chunk = state.chunk(reader); chunk !== null; chunk = state.chunk(reader)) {
+    chunks.push(chunk);
+    got += chunk.length;
     if (!state.random.chance(0.1)) continue;
     // Another reader may get ahead of this one.
     const other = state.open({ id: '1', offset: state.random.below(got + 1) });
-    for (let i = state.random.below(20); i > 0 && state.piece(other) !== null; i--);
-    state.backups.close(reading, true);
-    reading = state.open({ id: '1', offset: got });
+    for (let i = state.random.below(20); i > 0 && state.chunk(other) !== null; i--);
+    state.backups.close(reader, true);
+    reader = state.open({ id: '1', offset: got });
     state.backups.close(other, true);
   }
-  const whole = reading.sha256;
-  expect(equalBytes(concatBytes(pieces), whole)).toBe(true);
-  expect(contentOf(whole).rows.length).toBe(9_001);
-  state.backups.close(reading, true);
+  const whole = reader.sha256;
+  expect(equalBytes(concatBytes(chunks), whole)).toBe(true);
+  expect(parseBackup(whole).rows.length).toBe(9_001);
+  state.backups.close(reader, true);
   state.fill(9_000, 7);
   const offsets = [0, 1, whole.length - 1, whole.length, whole.length - 512, whole.length - 513];
   for (let i = 0; i < 12; i++) offsets.push(state.random.below(whole.length));
@@ -272,12 +279,12 @@ test('an interrupted download resumes at any offset with identical bytes', () =>
 test('the remaining size is correct from the first chunk on', () => {
   const state = new BackedUpState();
   state.fill(3_000);
-  const reading = state.open();
+  const reader = state.open();
   const left: number[] = [];
   let got = 0;
-  for (let piece = state.piece(reading); piece !== null; piece = state.piece(reading)) {
-    got += piece.length;
-    left.push(got + reading.bytes - reading.offset);
+  for (let chunk = state.chunk(reader); chunk !== null; chunk = state.chunk(reader)) {
+    got += chunk.length;
+    left.push(got + reader.bytes - reader.offset);
   }
   expect(new Set(left)).toEqual(new Set([got]));
 });
@@ -286,13 +293,13 @@ test('each row is hashed once, however often the file is read', () => {
   const state = new BackedUpState();
   state.hashes = true;
   state.fill(300);
-  const reading = state.open();
-  for (let i = 0; i < 5; i++) state.piece(reading);
+  const reader = state.open();
+  for (let i = 0; i < 5; i++) state.chunk(reader);
   const file = state.rest(state.open({ id: '1', offset: 0 }));
   expect(state.hashed).toEqual({ begun: 1, rows: 300, ended: 1 });
-  expect(contentOf(file).sum).toEqual({ versions: 300, hash: 77 });
-  state.rest(reading);
-  state.backups.close(reading, false);
+  expect(parseBackup(file).sum).toEqual({ versions: 300, hash: 77 });
+  state.rest(reader);
+  state.backups.close(reader, false);
   expect(state.hashed).toEqual({ begun: 1, rows: 300, ended: 1 });
 });
 
@@ -303,13 +310,13 @@ test('hashing is abandoned after its time limit or when the backup is dropped', 
   const slow = state.open();
   for (let i = 0; i < 50; i++) {
     state.backups.tick();
-    if (i % 10 === 0) state.piece(slow);
+    if (i % 10 === 0) state.chunk(slow);
   }
   expect(state.hashed.ended).toBe(1);
   state.rest(slow);
-  expect(contentOf(slow.sha256).sum).toEqual({ versions: 300, hash: null });
+  expect(parseBackup(slow.sha256).sum).toEqual({ versions: 300, hash: null });
   const broken = state.open();
-  state.piece(broken);
+  state.chunk(broken);
   state.backups.close(broken, false);
   expect(state.hashed).toMatchObject({ begun: 2, ended: 2 });
 });
@@ -317,10 +324,10 @@ test('hashing is abandoned after its time limit or when the backup is dropped', 
 test('a download cannot resume beyond what was read', () => {
   const state = new BackedUpState();
   state.fill(300);
-  const reading = state.open();
-  const got = state.piece(reading)?.length ?? 0;
-  expect(reading.bytes).toBeGreaterThan(got);
-  expect(state.ask({ id: '1', offset: got + 1 }).refusal?.code).toBe('gone');
+  const reader = state.open();
+  const got = state.chunk(reader)?.length ?? 0;
+  expect(reader.bytes).toBeGreaterThan(got);
+  expect(state.request({ id: '1', offset: got + 1 }).refusal?.code).toBe('gone');
 });
 
 test('reading is throttled, and aborting does not wait for the throttle', () => {
@@ -328,53 +335,53 @@ test('reading is throttled, and aborting does not wait for the throttle', () => 
   state.fill(20_000);
   const held: (() => void)[] = [];
   let bytes = 0;
-  state.pace = (size, goOn) => {
+  state.throttle = (size, resume) => {
     bytes += size;
-    held.push(goOn);
+    held.push(resume);
   };
-  const reading = state.open();
+  const reader = state.open();
   let got = 0;
   let over = false;
   let failed: string | null = null;
-  const ask = (): void =>
-    reading.read((failure, piece) => {
+  const request = (): void =>
+    reader.read((failure, chunk) => {
       failed = failure;
-      over = piece === null;
-      got += piece?.length ?? 0;
-      if (!over) ask();
+      over = chunk === null;
+      got += chunk?.length ?? 0;
+      if (!over) request();
     });
-  ask();
-  state.turns.run();
+  request();
+  state.tasks.run();
   expect(held.length).toBe(1);
   const first = got;
   held.shift()?.();
-  state.turns.run();
+  state.tasks.run();
   expect([held.length, got > first]).toEqual([1, true]);
   while (held.length > 0 && got < 600_000) {
     held.shift()?.();
-    state.turns.run();
+    state.tasks.run();
   }
   expect(over).toBe(false);
   state.backups.release(() => undefined);
-  state.turns.run();
+  state.tasks.run();
   expect([over, failed, state.engine.openSnapshots]).toEqual([true, 'the backup was aborted', 0]);
   const before = bytes;
-  for (const goOn of held) goOn();
-  state.turns.run();
+  for (const resume of held) resume();
+  state.tasks.run();
   expect(bytes).toBe(before);
 });
 
 test('resuming fails for an unknown or expired backup, or beyond its end', () => {
   const state = new BackedUpState();
   state.fill(10);
-  const reading = state.open();
-  state.rest(reading);
-  const { bytes } = reading;
-  expect(state.ask({ id: '1', offset: bytes + 1 }).refusal?.code).toBe('gone');
-  expect(state.ask({ id: '2', offset: 0 }).refusal?.code).toBe('gone');
-  state.backups.close(reading, true);
+  const reader = state.open();
+  state.rest(reader);
+  const { bytes } = reader;
+  expect(state.request({ id: '1', offset: bytes + 1 }).refusal?.code).toBe('gone');
+  expect(state.request({ id: '2', offset: 0 }).refusal?.code).toBe('gone');
+  state.backups.close(reader, true);
   for (let i = 0; i < 10; i++) state.backups.tick();
-  expect(state.ask({ id: '1', offset: 0 }).refusal?.code).toBe('gone');
+  expect(state.request({ id: '1', offset: 0 }).refusal?.code).toBe('gone');
   expect(state.engine.openSnapshots).toBe(0);
 });
 
@@ -383,7 +390,7 @@ test('backups beyond the limit are rejected unless an idle one can be evicted', 
   state.fill(10);
   const first = state.open();
   state.open();
-  expect(state.ask().refusal).toEqual({
+  expect(state.request().refusal).toEqual({
     code: 'too-many',
     text: 'too many backups are in progress (limit 2); try again later',
   });
@@ -395,11 +402,11 @@ test('backups beyond the limit are rejected unless an idle one can be evicted', 
 test('a stalled reader is aborted, and its backup expires', () => {
   const state = new BackedUpState();
   state.fill(50);
-  const reading = state.open();
+  const reader = state.open();
   for (let i = 0; i < 29; i++) state.backups.tick();
-  state.piece(reading);
+  state.chunk(reader);
   for (let i = 0; i < 38; i++) state.backups.tick();
-  expect([reading.over, state.engine.openSnapshots]).toEqual([true, 1]);
+  expect([reader.over, state.engine.openSnapshots]).toEqual([true, 1]);
   state.backups.tick();
   expect(state.engine.openSnapshots).toBe(0);
 });
@@ -408,14 +415,14 @@ test('release aborts readers and pending backups, and waits for scans', () => {
   const state = new BackedUpState();
   state.hashes = true;
   state.fill(500);
-  const reading = state.open();
+  const reader = state.open();
   let refused: string | null = null;
   state.backups.open(null, (refusal) => (refused = refusal?.code ?? 'none'));
-  state.turns.runOne();
+  state.tasks.runOne();
   let released = 0;
   state.backups.release(() => released++);
-  state.turns.run();
-  expect([reading.over, refused, released, state.engine.openSnapshots]).toEqual([
+  state.tasks.run();
+  expect([reader.over, refused, released, state.engine.openSnapshots]).toEqual([
     true,
     'failed',
     1,
@@ -428,38 +435,38 @@ test('release aborts readers and pending backups, and waits for scans', () => {
 test('release fails a pending read', () => {
   const state = new BackedUpState();
   state.fill(500);
-  const reading = state.open();
-  state.piece(reading);
-  let told: unknown = 'nothing';
-  const ask = (): void => reading.read((failure, bytes) => (told = failure ?? bytes));
-  for (ask(); told !== 'nothing' && typeof told !== 'string'; ask()) told = 'nothing';
+  const reader = state.open();
+  state.chunk(reader);
+  let result: unknown = 'nothing';
+  const request = (): void => reader.read((failure, bytes) => (result = failure ?? bytes));
+  for (request(); result !== 'nothing' && typeof result !== 'string'; request()) result = 'nothing';
   state.backups.release(() => undefined);
-  expect(told).toBe('the backup was aborted');
-  state.backups.close(reading, false);
-  state.turns.run();
+  expect(result).toBe('the backup was aborted');
+  state.backups.close(reader, false);
+  state.tasks.run();
   expect(state.engine.openSnapshots).toBe(0);
 });
 
 test('release waits for a capture in progress', () => {
   const state = new BackedUpState();
   state.fill(10);
-  const refusals: (string | null)[] = [];
-  state.backups.open(null, (refusal) => refusals.push(refusal?.code ?? null));
+  const errors: (string | null)[] = [];
+  state.backups.open(null, (refusal) => errors.push(refusal?.code ?? null));
   expect(state.engine.openSnapshots).toBe(1);
   let held = -1;
   state.backups.release(() => (held = state.engine.openSnapshots));
   expect(held).toBe(-1);
-  state.turns.run();
-  expect([held, refusals]).toEqual([0, ['failed']]);
+  state.tasks.run();
+  expect([held, errors]).toEqual([0, ['failed']]);
 });
 
 test('the readers of one backup are limited', () => {
   const state = new BackedUpState();
   state.fill(10);
-  const readings = [state.open()];
-  for (let i = 1; i < 8; i++) readings.push(state.open({ id: '1', offset: 0 }));
-  expect(state.ask({ id: '1', offset: 0 }).refusal?.code).toBe('too-many');
-  state.backups.close(readings[3] as BackupReading, true);
+  const readers = [state.open()];
+  for (let i = 1; i < 8; i++) readers.push(state.open({ id: '1', offset: 0 }));
+  expect(state.request({ id: '1', offset: 0 }).refusal?.code).toBe('too-many');
+  state.backups.close(readers[3] as BackupReading, true);
   state.open({ id: '1', offset: 0 });
 });
 
@@ -467,13 +474,13 @@ test('a backup that is cancelled before or after its capture holds nothing', () 
   const state = new BackedUpState();
   state.hashes = true;
   state.fill(100);
-  for (const turns of [0, 1]) {
+  for (const tasks of [0, 1]) {
     const cancel = state.backups.open(null, () => {
       throw new Error('the request was cancelled');
     });
-    for (let i = 0; i < turns; i++) state.turns.runOne();
+    for (let i = 0; i < tasks; i++) state.tasks.runOne();
     cancel();
-    state.turns.run();
+    state.tasks.run();
     expect([state.backups.size, state.engine.openSnapshots]).toEqual([0, 0]);
   }
 });

@@ -25,11 +25,11 @@ import {
   type BackupHead,
   type BackupTables,
   CONCLAVE_BUCKET,
-  HEAD_PAGE,
+  HEADER_PAGE,
   backupPages,
-  encodeBackupHead,
-  encodeBackupRest,
-  headPlace,
+  encodeBackupHeader,
+  encodeBackupTrailer,
+  headerLeaf,
 } from './backup-format.js';
 import type { BackupSection, Leaf, LeafMark } from './leaf-source.js';
 
@@ -57,7 +57,7 @@ export interface BackupPoint {
   /** At least one. The sections of a bucket are in key order. */
   readonly sections: readonly BackupSection[];
   /** Upper bounds on the snapshot's rows, and on the bytes of their keys and values. */
-  readonly held: { readonly rows: number; readonly bytes: number };
+  readonly sizeBound: { readonly rows: number; readonly bytes: number };
 }
 
 const TOO_LARGE = 'the state exceeded its estimated size; try again';
@@ -79,21 +79,21 @@ export class Backup {
   #versions = 0;
   /** The pages after the leaves, once all leaves are known. Zeros separate `rest` from `root`. */
   #end: { readonly rest: Uint8Array; readonly root: Uint8Array } | null = null;
-  #summed = 0;
+  #hashedBytes = 0;
   #digest: Uint8Array = EMPTY_BYTES;
-  #reading = 0;
+  #readers = 0;
   #closed = false;
   #whenReleased: (() => void) | null = null;
 
   constructor(point: BackupPoint, sha: Sha256) {
-    const { head, held, sections, tables } = point;
+    const { head, sizeBound, sections, tables } = point;
     this.id = head.id;
     this.#point = point;
     this.#sha = sha;
-    const first = encodeBackupHead(head);
+    const first = encodeBackupHeader(head);
     const headPages = first.length / PAGE_BYTES;
-    this.#nextPage = HEAD_PAGE + headPages;
-    const pages = backupPages(headPages, tables, held.rows, held.bytes, sections.length);
+    this.#nextPage = HEADER_PAGE + headPages;
+    const pages = backupPages(headPages, tables, sizeBound.rows, sizeBound.bytes, sections.length);
     this.#head = concatBytes([encodeMetaPages(pages - 1, pages), first]);
     this.bytes = pages * PAGE_BYTES;
   }
@@ -112,7 +112,7 @@ export class Backup {
 
   /** The furthest offset that was read. A reader can resume at or before it. */
   get bytesRead(): number {
-    return this.#summed;
+    return this.#hashedBytes;
   }
 
   /** Empty until the whole file has been read. */
@@ -138,7 +138,7 @@ export class Backup {
   }
 
   /** Abandons HashKV, which blocks compaction while the rows are being read. */
-  giveUpHash(): void {
+  abandonHash(): void {
     this.#hash?.end();
     this.#hash = null;
   }
@@ -147,20 +147,20 @@ export class Backup {
   close(released: () => void = () => undefined): void {
     assert(!this.#closed, 'a backup is closed once');
     this.#closed = true;
-    this.giveUpHash();
+    this.abandonHash();
     this.#whenReleased = released;
-    this.#settle();
+    this.#maybeRelease();
   }
 
   /** A reader holds the engine snapshot from `enter` to `leave`. */
   enter(): void {
     assert(!this.#closed, 'a closed backup is not read');
-    this.#reading++;
+    this.#readers++;
   }
 
   leave(): void {
-    this.#reading--;
-    this.#settle();
+    this.#readers--;
+    this.#maybeRelease();
   }
 
   /** Returns the chunk at `offset` if it is outside the leaves, and null otherwise. */
@@ -195,7 +195,7 @@ export class Backup {
   }
 
   /** Records a leaf that a reader encoded. Returns an error message, or null. */
-  note({ section, key, page, data, rows }: Leaf): string | null {
+  recordLeaf({ section, key, page, data, rows }: Leaf): string | null {
     const end = page + data.length / PAGE_BYTES;
     if (page < this.#nextPage) {
       assertLe(end, this.#nextPage, 'leaf boundaries are deterministic');
@@ -218,34 +218,40 @@ export class Backup {
     if (this.#end !== null) return null;
     const hash = this.#hash?.end() ?? null;
     this.#hash = null;
-    const sum = { versions: this.#versions, hash };
+    const hashBytes = { versions: this.#versions, hash };
     const pages = this.bytes / PAGE_BYTES;
-    this.#end = encodeBackupRest(this.#nextPage, pages, this.#places(), this.#point.tables, sum);
+    this.#end = encodeBackupTrailer(
+      this.#nextPage,
+      pages,
+      this.#leavesByBucket(),
+      this.#point.tables,
+      hashBytes,
+    );
     return this.#end === null ? TOO_LARGE : null;
   }
 
   /** Adds the bytes at `offset` to the SHA-256, unless they were already hashed. */
-  sum(offset: number, bytes: Uint8Array): void {
-    assertLe(offset, this.#summed, 'bytes are hashed without gaps');
+  hashBytes(offset: number, bytes: Uint8Array): void {
+    assertLe(offset, this.#hashedBytes, 'bytes are hashed without gaps');
     const end = offset + bytes.length;
-    if (end <= this.#summed) return;
-    this.#sha.update(bytes.subarray(this.#summed - offset));
-    this.#summed = end;
+    if (end <= this.#hashedBytes) return;
+    this.#sha.update(bytes.subarray(this.#hashedBytes - offset));
+    this.#hashedBytes = end;
     if (end === this.bytes) this.#digest = this.#sha.digest();
   }
 
-  #places(): ReadonlyMap<ByteString, readonly PagePlace[]> {
-    const places = new Map<ByteString, PagePlace[]>([[CONCLAVE_BUCKET, [headPlace()]]]);
-    for (const { bucket } of this.sections) if (!places.has(bucket)) places.set(bucket, []);
+  #leavesByBucket(): ReadonlyMap<ByteString, readonly PagePlace[]> {
+    const byBucket = new Map<ByteString, PagePlace[]>([[CONCLAVE_BUCKET, [headerLeaf()]]]);
+    for (const { bucket } of this.sections) if (!byBucket.has(bucket)) byBucket.set(bucket, []);
     for (const { section, key, page } of this.#leaves) {
       const { bucket, form } = this.sections[section] as BackupSection;
-      places.get(bucket)?.push({ key: keyIn(form, key), page });
+      byBucket.get(bucket)?.push({ key: keyIn(form, key), page });
     }
-    return places;
+    return byBucket;
   }
 
-  #settle(): void {
-    if (!this.#closed || this.#reading > 0 || this.#whenReleased === null) return;
+  #maybeRelease(): void {
+    if (!this.#closed || this.#readers > 0 || this.#whenReleased === null) return;
     const released = this.#whenReleased;
     this.#whenReleased = null;
     this.#point.snapshot.release();

@@ -8,17 +8,17 @@
 import { assert, assertLe } from '@conclave/base';
 import { BackupReading } from './backup-reader.js';
 import { Backup, type BackupPoint, type Sha256 } from './backup.js';
-import { NO_PACE, type Pace } from '../types.js';
+import { NO_THROTTLE, type Throttle } from '../types.js';
 
 export interface BackupsOptions {
   /** Maximum concurrent backups, including those retained for resumption. */
   readonly backupsMax: number;
-  readonly keptTicks: number;
+  readonly retentionTicks: number;
   readonly stallTicksMax: number;
   /** How long HashKV may block compaction. A slower backup has no hash. */
   readonly hashTicksMax: number;
   /** The size of one message. etcd uses 32 KiB. */
-  readonly pieceBytes: number;
+  readonly chunkBytes: number;
 }
 
 export interface BackupsPorts {
@@ -34,34 +34,34 @@ export interface BackupsPorts {
   ): void;
   sha256(): Sha256;
   /** Shared by all readers. Unthrottled by default. */
-  readonly pace?: Pace;
+  readonly throttle?: Throttle;
 }
 
 /** Where an interrupted download stopped. */
-export interface BackupPlace {
+export interface BackupPosition {
   readonly id: string;
   readonly offset: number;
 }
 
-export type BackupRefusal =
+export type BackupOpenError =
   | { readonly code: 'too-many'; readonly text: string }
   /** The backup has expired or was made by another member. The client must start over. */
   | { readonly code: 'gone'; readonly text: string }
   | { readonly code: 'failed'; readonly text: string };
 
-export type OpenDone = (refusal: BackupRefusal | null, reading: BackupReading | null) => void;
+export type OpenDone = (error: BackupOpenError | null, reader: BackupReading | null) => void;
 
 /** Maximum readers per backup, which allows for broken connections that are not yet detected. */
-const READINGS_MAX = 8;
+const READERS_MAX = 8;
 
-interface Kept {
+interface RetainedBackup {
   readonly backup: Backup;
-  readonly readings: Set<BackupReading>;
+  readonly readers: Set<BackupReading>;
   idleTicks: number;
   ageTicks: number;
 }
 
-interface Opening {
+interface PendingBackup {
   cancelled: boolean;
   backup: Backup | null;
   readonly done: OpenDone;
@@ -70,8 +70,8 @@ interface Opening {
 export class Backups {
   readonly #options: BackupsOptions;
   readonly #ports: BackupsPorts;
-  readonly #kept = new Map<string, Kept>();
-  readonly #openings = new Set<Opening>();
+  readonly #retained = new Map<string, RetainedBackup>();
+  readonly #openings = new Set<PendingBackup>();
   /**
    * Captures in progress and closed backups that still have readers, and callbacks that wait for
    * both.
@@ -81,28 +81,28 @@ export class Backups {
 
   constructor(options: BackupsOptions, ports: BackupsPorts) {
     assertLe(1, options.backupsMax, 'backupsMax');
-    assertLe(1, options.pieceBytes, 'pieceBytes');
+    assertLe(1, options.chunkBytes, 'pieceBytes');
     this.#options = options;
     this.#ports = ports;
   }
 
   /** The number of backups, including those being opened. */
   get size(): number {
-    return this.#kept.size + this.#openings.size;
+    return this.#retained.size + this.#openings.size;
   }
 
   /** Opens a new backup, or resumes a retained one at `position`. The returned function cancels. */
-  open(place: BackupPlace | null, done: OpenDone): () => void {
-    if (place !== null) {
-      done(...this.#again(place));
+  open(position: BackupPosition | null, done: OpenDone): () => void {
+    if (position !== null) {
+      done(...this.#resume(position));
       return () => undefined;
     }
-    if (!this.#makeRoom()) {
+    if (!this.#evictIfFull()) {
       const text = `too many backups are in progress (limit ${this.#options.backupsMax}); try again later`;
       done({ code: 'too-many', text }, null);
       return () => undefined;
     }
-    const opening: Opening = { cancelled: false, backup: null, done };
+    const opening: PendingBackup = { cancelled: false, backup: null, done };
     this.#openings.add(opening);
     this.#ports.take(
       () => this.#begin(opening),
@@ -112,28 +112,28 @@ export class Backups {
   }
 
   /** Closes a reader. If `useful`, the backup is retained so that the client can resume. */
-  close(reading: Pick<BackupReading, 'read'>, useful: boolean): void {
-    assert(reading instanceof BackupReading, 'the reader was opened here');
-    if (reading.over) return;
-    reading.close();
-    const kept = this.#kept.get(reading.backup.id);
-    if (kept === undefined) return;
-    kept.readings.delete(reading);
-    kept.idleTicks = 0;
-    if (kept.readings.size === 0 && !useful) this.#drop(kept);
+  close(reader: Pick<BackupReading, 'read'>, useful: boolean): void {
+    assert(reader instanceof BackupReading, 'the reader was opened here');
+    if (reader.over) return;
+    reader.close();
+    const retained = this.#retained.get(reader.backup.id);
+    if (retained === undefined) return;
+    retained.readers.delete(reader);
+    retained.idleTicks = 0;
+    if (retained.readers.size === 0 && !useful) this.#drop(retained);
   }
 
   tick(): void {
-    for (const kept of [...this.#kept.values()]) {
-      if (++kept.ageTicks === this.#options.hashTicksMax) kept.backup.giveUpHash();
-      for (const reading of [...kept.readings]) {
-        if (++reading.idleTicks < this.#options.stallTicksMax) continue;
-        kept.readings.delete(reading);
-        kept.idleTicks = 0;
-        reading.giveUp();
+    for (const retained of [...this.#retained.values()]) {
+      if (++retained.ageTicks === this.#options.hashTicksMax) retained.backup.abandonHash();
+      for (const reader of [...retained.readers]) {
+        if (++reader.idleTicks < this.#options.stallTicksMax) continue;
+        retained.readers.delete(reader);
+        retained.idleTicks = 0;
+        reader.abort();
       }
-      if (kept.readings.size === 0 && ++kept.idleTicks >= this.#options.keptTicks) {
-        this.#drop(kept);
+      if (retained.readers.size === 0 && ++retained.idleTicks >= this.#options.retentionTicks) {
+        this.#drop(retained);
       }
     }
   }
@@ -148,47 +148,47 @@ export class Backups {
         null,
       );
     }
-    for (const kept of [...this.#kept.values()]) {
-      for (const reading of [...kept.readings]) reading.giveUp();
-      this.#drop(kept);
+    for (const retained of [...this.#retained.values()]) {
+      for (const reader of [...retained.readers]) reader.abort();
+      this.#drop(retained);
     }
-    this.#settle();
+    this.#notifyReleased();
   }
 
-  #again({ id, offset }: BackupPlace): [BackupRefusal | null, BackupReading | null] {
-    const kept = this.#kept.get(id);
-    if (kept === undefined || offset > kept.backup.bytesRead) {
+  #resume({ id, offset }: BackupPosition): [BackupOpenError | null, BackupReading | null] {
+    const retained = this.#retained.get(id);
+    if (retained === undefined || offset > retained.backup.bytesRead) {
       return [{ code: 'gone', text: `backup ${id} is no longer available on this member` }, null];
     }
-    if (kept.readings.size >= READINGS_MAX) {
-      const text = `too many concurrent reads of backup ${id} (limit ${READINGS_MAX}); try again later`;
+    if (retained.readers.size >= READERS_MAX) {
+      const text = `too many concurrent reads of backup ${id} (limit ${READERS_MAX}); try again later`;
       return [{ code: 'too-many', text }, null];
     }
-    return [null, this.#read(kept, offset)];
+    return [null, this.#read(retained, offset)];
   }
 
-  #read(kept: Kept, offset: number): BackupReading {
-    const reading = new BackupReading(
-      kept.backup,
+  #read(retained: RetainedBackup, offset: number): BackupReading {
+    const reader = new BackupReading(
+      retained.backup,
       offset,
-      this.#options.pieceBytes,
-      this.#ports.pace ?? NO_PACE,
+      this.#options.chunkBytes,
+      this.#ports.throttle ?? NO_THROTTLE,
     );
-    kept.readings.add(reading);
-    return reading;
+    retained.readers.add(reader);
+    return reader;
   }
 
   /** The engine must stay open until the returned function is called. */
-  #begin(opening: Opening): (() => void) | null {
+  #begin(opening: PendingBackup): (() => void) | null {
     if (opening.cancelled) return null;
     this.#releasing++;
     return () => {
       this.#releasing--;
-      this.#settle();
+      this.#notifyReleased();
     };
   }
 
-  #taken(opening: Opening, failure: string | null, point: BackupPoint | null): void {
+  #taken(opening: PendingBackup, failure: string | null, point: BackupPoint | null): void {
     if (opening.cancelled || point === null) {
       point?.hash?.end();
       point?.snapshot.release();
@@ -202,47 +202,47 @@ export class Backups {
     backup.prepare(() => {
       if (opening.cancelled) return;
       this.#openings.delete(opening);
-      const kept = { backup, readings: new Set<BackupReading>(), idleTicks: 0, ageTicks: 0 };
-      this.#kept.set(backup.id, kept);
-      opening.done(null, this.#read(kept, 0));
+      const retained = { backup, readers: new Set<BackupReading>(), idleTicks: 0, ageTicks: 0 };
+      this.#retained.set(backup.id, retained);
+      opening.done(null, this.#read(retained, 0));
     });
   }
 
-  #cancel(opening: Opening): void {
+  #cancel(opening: PendingBackup): void {
     if (!this.#openings.delete(opening)) return;
     opening.cancelled = true;
-    if (opening.backup !== null) this.#let(opening.backup);
+    if (opening.backup !== null) this.#closeBackup(opening.backup);
   }
 
   /**
    * Evicts the backup that has been idle longest if the limit is reached. False if none is idle.
    */
-  #makeRoom(): boolean {
+  #evictIfFull(): boolean {
     if (this.size < this.#options.backupsMax) return true;
-    let idle: Kept | null = null;
-    for (const kept of this.#kept.values()) {
-      if (kept.readings.size > 0) continue;
-      if (idle === null || kept.idleTicks > idle.idleTicks) idle = kept;
+    let idle: RetainedBackup | null = null;
+    for (const retained of this.#retained.values()) {
+      if (retained.readers.size > 0) continue;
+      if (idle === null || retained.idleTicks > idle.idleTicks) idle = retained;
     }
     if (idle === null) return false;
     this.#drop(idle);
     return true;
   }
 
-  #drop(kept: Kept): void {
-    this.#kept.delete(kept.backup.id);
-    this.#let(kept.backup);
+  #drop(retained: RetainedBackup): void {
+    this.#retained.delete(retained.backup.id);
+    this.#closeBackup(retained.backup);
   }
 
-  #let(backup: Backup): void {
+  #closeBackup(backup: Backup): void {
     this.#releasing++;
     backup.close(() => {
       this.#releasing--;
-      this.#settle();
+      this.#notifyReleased();
     });
   }
 
-  #settle(): void {
+  #notifyReleased(): void {
     if (this.#releasing > 0) return;
     const waiting = this.#whenReleased;
     this.#whenReleased = [];

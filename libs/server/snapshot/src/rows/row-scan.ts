@@ -1,6 +1,6 @@
 import type { DiskFailure, EngineRow, EngineSnapshot } from '@conclave/base';
 import { assert } from '@conclave/base';
-import { SCAN_ROWS_FIRST, keyBehind, nextScanRows } from './row-stream.js';
+import { SCAN_ROWS_FIRST, keyAfter, nextScanRows } from './row-stream.js';
 
 /**
  * Iterates over the rows [lo, hi) of an engine snapshot. It reads slices of about `sliceBytes`, one
@@ -77,7 +77,7 @@ export class RowScan {
       if (failure !== null) return this.#onRows(failure);
       this.#exhausted = rows.length < limit;
       const last = rows[rows.length - 1];
-      if (last !== undefined) this.#from = keyBehind(last);
+      if (last !== undefined) this.#from = keyAfter(last);
       this.#sliceRows = nextScanRows(rows, limit, this.#sliceBytes);
       this.#ahead = rows;
       if (!this.#waiting) return;

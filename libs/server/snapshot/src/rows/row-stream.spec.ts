@@ -28,7 +28,7 @@ test('round-trips rows wherever the stream is split', () => {
       got.push(...parsed.rows.map((r) => ({ key: r.key.slice(), value: r.value.slice() })));
       at = end;
     }
-    expect(parser.whole).toBe(true);
+    expect(parser.atRowBoundary).toBe(true);
     expect(got.length).toBe(rows.length);
     expect(encode(got)).toEqual(bytes);
     expect(parser.position).toMatchObject({

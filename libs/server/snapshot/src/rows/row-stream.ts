@@ -66,7 +66,7 @@ export function nextScanRows(rows: readonly EngineRow[], limit: number, bytes: n
 }
 
 /** Returns the smallest key that is greater than the row's key. */
-export function keyBehind({ key }: EngineRow): Uint8Array {
+export function keyAfter({ key }: EngineRow): Uint8Array {
   const next = new Uint8Array(key.length + 1);
   next.set(key);
   return next;
@@ -84,7 +84,7 @@ export type ParsedRows =
 export class RowParser {
   readonly #rowBytesMax: number;
   #position: StreamPosition;
-  #held: Uint8Array = EMPTY_BYTES;
+  #partial: Uint8Array = EMPTY_BYTES;
   /** The read position of `#row` and `#length`. */
   #at = 0;
 
@@ -102,8 +102,8 @@ export class RowParser {
   /**
    * Whether the input so far ends at a row boundary, so that the stream can resume from `position`.
    */
-  get whole(): boolean {
-    return this.#held.length === 0;
+  get atRowBoundary(): boolean {
+    return this.#partial.length === 0;
   }
 
   /**
@@ -111,7 +111,7 @@ export class RowParser {
    * parser cannot be used after an error.
    */
   push(data: Uint8Array, crc: number | null = null): ParsedRows {
-    const bytes = this.whole ? data : concatBytes([this.#held, data]);
+    const bytes = this.atRowBoundary ? data : concatBytes([this.#partial, data]);
     const rows: EngineRow[] = [];
     let end = 0;
     let lastKey = this.#position.lastKey;
@@ -128,7 +128,7 @@ export class RowParser {
       end = this.#at;
     }
     // Copy, because a view would retain the whole chunk.
-    this.#held = end === bytes.length ? EMPTY_BYTES : bytes.slice(end);
+    this.#partial = end === bytes.length ? EMPTY_BYTES : bytes.slice(end);
     if (lastKey !== null && rows.length > 0) {
       this.#position = {
         rows: this.#position.rows + rows.length,

@@ -1,7 +1,7 @@
 /** The header of a test state is the row `Mhead`, with its index and feature number in decimal. */
 import { decodeUtf8, encodeUtf8, type EngineReader } from '@conclave/base';
 import type { SnapshotMeta } from '@conclave/wire';
-import type { SnapshotHead } from '../types.js';
+import type { SnapshotHeader } from '../types.js';
 
 const CONF = {
   voters: [1n, 2n],
@@ -17,7 +17,7 @@ export function meta(index: number): SnapshotMeta {
 
 export function readHead(
   reader: EngineReader,
-  done: (failure: string | null, head: SnapshotHead | null) => void,
+  done: (failure: string | null, head: SnapshotHeader | null) => void,
 ): void {
   reader.get([encodeUtf8('Mhead')], (failure, values) => {
     const value = values[0];

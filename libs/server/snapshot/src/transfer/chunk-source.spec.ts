@@ -1,13 +1,13 @@
 import {
+  concatBytes,
+  encodeUtf8,
   type EngineReader,
   type EngineRow,
   type EngineSnapshot,
-  concatBytes,
-  encodeUtf8,
 } from '@conclave/base';
 import { TaskQueue } from '@conclave/testkit';
+import { keyAfter, RowParser, STREAM_START } from '../rows/row-stream.js';
 import { ChunkMarks, ChunkSource } from './chunk-source.js';
-import { RowParser, STREAM_START, keyBehind } from '../rows/row-stream.js';
 
 const CHUNK_BYTES = 1_000;
 
@@ -15,7 +15,7 @@ type Scanned = Parameters<EngineReader['scan']>[3];
 
 /** In-memory rows with asynchronous, counted scans. */
 class Rows {
-  readonly turns = new TaskQueue();
+  readonly tasks = new TaskQueue();
   readonly rows: EngineRow[] = [];
   scans = 0;
   inFlight = 0;
@@ -41,7 +41,7 @@ class Rows {
   #scan(lo: Uint8Array, limit: number, done: Scanned): void {
     const fails = ++this.scans === this.failing;
     this.inFlightMax = Math.max(this.inFlightMax, ++this.inFlight);
-    this.turns.yieldTo(() => {
+    this.tasks.yieldTo(() => {
       this.inFlight--;
       if (fails) return done({ code: 'EIO', message: 'i/o error' }, []);
       const from = this.rows.findIndex(({ key }) => Buffer.compare(key, lo) >= 0);
@@ -69,12 +69,12 @@ function readAll(rows: Rows, eachChunk: () => void = () => undefined): Read {
   };
   const from = new ChunkMarks().before(0);
   const marks = new ChunkMarks();
-  const source = new ChunkSource(rows.snapshot, marks, from, CHUNK_BYTES, (fault) => {
-    failure ??= fault?.code ?? null;
+  const source = new ChunkSource(rows.snapshot, marks, from, CHUNK_BYTES, (error) => {
+    failure ??= error?.code ?? null;
     if (failure === null) pump();
   });
   pump();
-  rows.turns.run();
+  rows.tasks.run();
   return { chunks, failure };
 }
 
@@ -120,15 +120,15 @@ test('close waits for a read-ahead in flight', () => {
     () => source.next(),
   );
   expect(source.next()).toBe('wait');
-  rows.turns.runOne();
+  rows.tasks.runOne();
   expect(rows.inFlight).toBe(1);
   source.close(() => (idle = true));
   expect(idle).toBe(false);
-  rows.turns.run();
+  rows.tasks.run();
   expect([idle, rows.inFlight, rows.scans]).toEqual([true, 0, 2]);
 });
 
 test('keyAfter returns the smallest greater key', () => {
   const key = encodeUtf8('ab');
-  expect(keyBehind({ key, value: key })).toEqual(new Uint8Array([97, 98, 0]));
+  expect(keyAfter({ key, value: key })).toEqual(new Uint8Array([97, 98, 0]));
 });

@@ -1,14 +1,14 @@
 import {
-  type DiskFailure,
-  type EngineRow,
-  type EngineSnapshot,
   assert,
   assertLe,
   crc32c,
+  type DiskFailure,
+  type EngineRow,
+  type EngineSnapshot,
   joinCrc32c,
 } from '@conclave/base';
 import { RowScan } from '../rows/row-scan.js';
-import { STREAM_START, type StreamPosition, sizeOfRow, writeRow } from '../rows/row-stream.js';
+import { sizeOfRow, STREAM_START, type StreamPosition, writeRow } from '../rows/row-stream.js';
 
 /**
  * Splits the rows of an engine snapshot into chunks, on demand and deterministically. A chunk holds
@@ -52,8 +52,8 @@ export class ChunkMarks {
     this.#marks.push(mark);
     if (this.#marks.length <= MARKS_MAX) return;
     this.#stride *= 2;
-    const kept = this.#marks.filter((_, i) => i % 2 === 0);
-    this.#marks.splice(0, this.#marks.length, ...kept);
+    const thinned = this.#marks.filter((_, i) => i % 2 === 0);
+    this.#marks.splice(0, this.#marks.length, ...thinned);
   }
 
   /** Returns the last mark at or before chunk `number`. */
@@ -110,7 +110,7 @@ export class ChunkSource {
   }
 
   next(): Chunk | 'wait' | 'end' {
-    if (this.#large !== null) return this.#piece(this.#large.row, this.#large.bytes);
+    if (this.#large !== null) return this.#nextFragment(this.#large.row, this.#large.bytes);
     for (;;) {
       const row = this.#scan.peek();
       if (row === 'wait') return 'wait';
@@ -153,10 +153,10 @@ export class ChunkSource {
     this.#scan.skip();
     this.#large = { row, bytes: large };
     this.#largeAt = 0;
-    return this.#piece(row, large);
+    return this.#nextFragment(row, large);
   }
 
-  #piece(row: EngineRow, large: Uint8Array): Chunk {
+  #nextFragment(row: EngineRow, large: Uint8Array): Chunk {
     const end = Math.min(large.length, this.#largeAt + this.#chunkBytes);
     const data = large.subarray(this.#largeAt, end);
     this.#largeAt = end;

@@ -1,9 +1,9 @@
-import { BoundedQueue, type DiskFailure, type EngineOp, assert } from '@conclave/base';
+import { assert, BoundedQueue, type DiskFailure, type EngineOp } from '@conclave/base';
 import type { SnapshotChunkFrame, SnapshotEndFrame, SnapshotMeta } from '@conclave/wire';
-import { PROGRESS_KEY, type Progress, progressOp } from './progress-row.js';
-import { type Expected, ReadBack } from './read-back.js';
 import { RowParser } from '../rows/row-stream.js';
-import type { ReadHead, ReceivedState } from '../types.js';
+import type { ReadSnapshotHeader, ReceivedState } from '../types.js';
+import { PROGRESS_KEY, progressOp, type ReceiveProgress } from './progress-row.js';
+import { type ExpectedState, ReadBackVerifier } from './read-back.js';
 
 /**
  * One incoming snapshot, which is written to its own engine and outlives individual connections.
@@ -18,21 +18,21 @@ import type { ReadHead, ReceivedState } from '../types.js';
  * complete rows of later ones, which a resumed stream rewrites identically. `#expected` is the next
  * chunk to arrive.
  */
-export interface ReceivingOptions {
+export interface IncomingSnapshotOptions {
   readonly rowBytesMax: number;
   /** The number of chunks that may be queued for writing. */
   readonly creditChunks: number;
   /** The engine is flushed after this many bytes, which bounds the progress that a crash loses. */
   readonly flushBytes: number;
-  readonly readHead: ReadHead;
+  readonly readHead: ReadSnapshotHeader;
 }
 
-export interface ReceivingEvents {
+export interface IncomingSnapshotEvents {
   /** Called after a chunk was written and should be acknowledged. */
   acked(): void;
   /** Called after the current progress became durable. */
   flushed(): void;
-  whole(): void;
+  completed(): void;
   /** Called if the snapshot is unusable and must be discarded. */
   failed(text: string): void;
 }
@@ -45,13 +45,13 @@ const READ_BACK_FACTOR = 1.25;
 
 type Stage = 'filling' | 'finishing' | 'whole' | 'over';
 
-export class Receiving {
+export class IncomingSnapshot {
   readonly state: ReceivedState;
-  readonly #options: ReceivingOptions;
-  readonly #events: ReceivingEvents;
+  readonly #options: IncomingSnapshotOptions;
+  readonly #events: IncomingSnapshotEvents;
   readonly #queue: BoundedQueue<SnapshotChunkFrame>;
   /** The contents of the engine's progress row. */
-  #kept: Progress;
+  #progress: ReceiveProgress;
   #parser: RowParser;
   #stage: Stage = 'filling';
   /** Whether a batch, flush or scan is in flight. */
@@ -60,22 +60,22 @@ export class Receiving {
   #consumed: number;
   #end: SnapshotEndFrame | null = null;
   #unflushedBytes = 0;
-  readonly #readBack: ReadBack;
+  readonly #readBack: ReadBackVerifier;
   /** The next chunk waits until this many bytes were read back, or no flushed rows remain. */
   #readBackTo = 0;
   /** Called once nothing is in flight or queued. */
   #waiting: (() => void)[] = [];
 
   constructor(
-    options: ReceivingOptions,
-    from: Progress,
+    options: IncomingSnapshotOptions,
+    from: ReceiveProgress,
     state: ReceivedState,
-    events: ReceivingEvents,
+    events: IncomingSnapshotEvents,
   ) {
     this.#options = options;
-    this.#kept = from;
+    this.#progress = from;
     this.state = state;
-    this.#readBack = new ReadBack(state.engine);
+    this.#readBack = new ReadBackVerifier(state.engine);
     this.#events = events;
     this.#queue = new BoundedQueue(options.creditChunks);
     this.#parser = new RowParser(from.position, options.rowBytesMax);
@@ -84,16 +84,16 @@ export class Receiving {
   }
 
   get id(): bigint {
-    return this.#kept.snapshotId;
+    return this.#progress.snapshotId;
   }
 
   get meta(): SnapshotMeta {
-    return this.#kept.meta;
+    return this.#progress.meta;
   }
 
   /** The progress as of the last batch. */
-  get kept(): Progress {
-    return this.#kept;
+  get progress(): ReceiveProgress {
+    return this.#progress;
   }
 
   get stage(): Stage {
@@ -113,9 +113,9 @@ export class Receiving {
   rewind(done: () => void): void {
     this.#whenIdle(() => {
       if (this.#stage === 'filling') {
-        this.#parser = new RowParser(this.#kept.position, this.#options.rowBytesMax);
-        this.#expected = this.#kept.next;
-        this.#consumed = this.#kept.next;
+        this.#parser = new RowParser(this.#progress.position, this.#options.rowBytesMax);
+        this.#expected = this.#progress.next;
+        this.#consumed = this.#progress.next;
         this.#end = null;
       }
       done();
@@ -203,17 +203,17 @@ export class Receiving {
       ops.push({ type: 'put', key, value });
     }
     const next = frame.number + 1;
-    let kept = this.#kept;
-    if (this.#parser.whole) {
-      kept = { ...kept, next, position: this.#parser.position };
-      ops.push(progressOp(kept));
+    let progress = this.#progress;
+    if (this.#parser.atRowBoundary) {
+      progress = { ...progress, next, position: this.#parser.position };
+      ops.push(progressOp(progress));
     }
     this.#unflushedBytes += frame.data.length;
     this.#readBackTo = this.#readBack.bytes + READ_BACK_FACTOR * frame.data.length;
     this.#run(
       (done) => this.state.engine.write(ops, done),
       () => {
-        this.#kept = kept;
+        this.#progress = progress;
         this.#consumed = next;
         this.#events.acked();
         this.#work();
@@ -223,11 +223,16 @@ export class Receiving {
 
   #finish(end: SnapshotEndFrame): void {
     const { rows, bytes, crc } = this.#parser.position;
-    if (!this.#parser.whole || rows !== end.rows || bytes !== end.bytes || crc !== end.crc) {
+    if (
+      !this.#parser.atRowBoundary ||
+      rows !== end.rows ||
+      bytes !== end.bytes ||
+      crc !== end.crc
+    ) {
       return this.#fail('the received rows do not match the checksum of the sender');
     }
     this.#stage = 'finishing';
-    const { meta, feature } = this.#kept;
+    const { meta, feature } = this.#progress;
     const expected = { rows, bytes, crc, meta, feature };
     this.#run(
       (done) => this.state.engine.flush(done),
@@ -238,13 +243,13 @@ export class Receiving {
     );
   }
 
-  #readRest(expected: Expected): void {
+  #readRest(expected: ExpectedState): void {
     if (this.#readBack.isBehind) return this.#read(() => this.#readRest(expected));
     this.#busy = true;
-    this.#readBack.compare(expected, this.#options.readHead, (fault) => {
+    this.#readBack.compare(expected, this.#options.readHead, (error) => {
       this.#busy = false;
       if (this.#stage === 'over') this.#work();
-      else if (fault !== null) this.#fail(fault);
+      else if (error !== null) this.#fail(error);
       else this.#seal();
     });
   }
@@ -259,7 +264,7 @@ export class Receiving {
           (done) => engine.flush(done),
           () => {
             this.#stage = 'whole';
-            this.#events.whole();
+            this.#events.completed();
             this.#work();
           },
         ),

@@ -1,11 +1,11 @@
-import { type EngineOp, type EngineReader, encodeUtf8 } from '@conclave/base';
+import { encodeUtf8, type EngineOp, type EngineReader } from '@conclave/base';
 import {
   ByteReader,
   ByteWriter,
   DecodeError,
-  type SnapshotMeta,
   putSnapshotMeta,
   readSnapshotMeta,
+  type SnapshotMeta,
 } from '@conclave/wire';
 import type { StreamPosition } from '../rows/row-stream.js';
 import { SNAPSHOT_FORMAT } from '../types.js';
@@ -21,7 +21,7 @@ export const PROGRESS_KEY: Uint8Array = encodeUtf8('\0snapshot-progress');
 
 const KEY_BYTES_MAX = 64 * 1024 * 1024;
 
-export interface Progress {
+export interface ReceiveProgress {
   readonly snapshotId: bigint;
   readonly clusterId: bigint;
   readonly feature: number;
@@ -31,7 +31,7 @@ export interface Progress {
   readonly position: StreamPosition;
 }
 
-export function progressOp(progress: Progress): EngineOp {
+export function progressOp(progress: ReceiveProgress): EngineOp {
   const { meta, position } = progress;
   const w = new ByteWriter(128 + (position.lastKey?.length ?? 0));
   w.u8(SNAPSHOT_FORMAT);
@@ -51,7 +51,7 @@ export function progressOp(progress: Progress): EngineOp {
 /** Passes null if the row is missing or cannot be decoded, in which case the state is unusable. */
 export function readProgress(
   reader: EngineReader,
-  done: (progress: Progress | null) => void,
+  done: (progress: ReceiveProgress | null) => void,
 ): void {
   reader.get([PROGRESS_KEY], (failure, values) => {
     const value = values[0];
@@ -59,7 +59,7 @@ export function readProgress(
   });
 }
 
-function decodeProgress(bytes: Uint8Array): Progress | null {
+function decodeProgress(bytes: Uint8Array): ReceiveProgress | null {
   try {
     const r = new ByteReader(bytes, 'snapshot progress');
     r.format(SNAPSHOT_FORMAT);

@@ -7,17 +7,17 @@ import {
   type EngineSnapshot,
 } from '@conclave/base';
 import type { SnapshotMeta } from '@conclave/wire';
-import { PROGRESS_KEY } from './progress-row.js';
 import {
-  keyBehind,
+  keyAfter,
   nextScanRows,
   SCAN_ROWS_FIRST,
   sizeOfRow,
   writeRow,
 } from '../rows/row-stream.js';
-import type { ReadHead } from '../types.js';
+import type { ReadSnapshotHeader } from '../types.js';
+import { PROGRESS_KEY } from './progress-row.js';
 
-export interface Expected {
+export interface ExpectedState {
   readonly rows: number;
   readonly bytes: number;
   readonly crc: number;
@@ -37,7 +37,7 @@ const STEP_BYTES = 128 * 1024;
  *
  * Invariants: one step runs at a time. The totals cover exactly the rows before `#from`.
  */
-export class ReadBack {
+export class ReadBackVerifier {
   readonly #engine: Engine;
   /** A snapshot of the flushed rows, or null if all of them were read. */
   #snapshot: EngineSnapshot | null = null;
@@ -75,7 +75,7 @@ export class ReadBack {
       if (failure === null) {
         this.#count(rows.filter((row) => row.key[0] !== PROGRESS_KEY[0]));
         const last = rows[rows.length - 1];
-        if (last !== undefined) this.#from = keyBehind(last);
+        if (last !== undefined) this.#from = keyAfter(last);
         if (rows.length < limit) this.close();
         this.#limit = nextScanRows(rows, limit, STEP_BYTES);
       }
@@ -84,13 +84,17 @@ export class ReadBack {
   }
 
   /** Passes an error message or null to `done`. Call this once all rows were read. */
-  compare(expected: Expected, readHead: ReadHead, done: (fault: string | null) => void): void {
+  compare(
+    expected: ExpectedState,
+    readHead: ReadSnapshotHeader,
+    done: (error: string | null) => void,
+  ): void {
     const { rows, bytes, crc } = expected;
     if (this.#rows !== rows || this.#bytes !== bytes || this.#crc !== crc) {
       return done('the stored snapshot does not match the one that was sent');
     }
-    readHead(this.#engine, (fault, head) => {
-      if (fault !== null || head === null) return done(fault ?? 'the snapshot has no metadata');
+    readHead(this.#engine, (error, head) => {
+      if (error !== null || head === null) return done(error ?? 'the snapshot has no metadata');
       const matches = head.feature === expected.feature && sameMeta(head, expected.meta);
       done(matches ? null : 'the snapshot does not match its announced metadata');
     });

@@ -1,6 +1,6 @@
-import { type EngineSnapshot, type Index, type Random, assert, assertLe } from '@conclave/base';
+import { assert, assertLe, type EngineSnapshot, type Index, type Random } from '@conclave/base';
+import type { ReadSnapshotHeader, SnapshotHeader } from '../types.js';
 import { ChunkMarks } from './chunk-source.js';
-import type { ReadHead, SnapshotHead } from '../types.js';
 
 /**
  * The engine snapshots that are being sent or may be resumed. An interrupted transfer can resume
@@ -10,18 +10,18 @@ import type { ReadHead, SnapshotHead } from '../types.js';
  * Invariants: a snapshot is released exactly once, and never while in use. After `clear`, the old
  * engine's snapshots are not offered again.
  */
-export class KeptSnapshot {
+export class RetainedSnapshot {
   readonly id: bigint;
   readonly snapshot: EngineSnapshot;
-  readonly head: SnapshotHead;
-  readonly source: Source;
+  readonly head: SnapshotHeader;
+  readonly source: EngineUsage;
   readonly marks = new ChunkMarks();
   /** The members that it was offered to. */
   readonly targets = new Set<bigint>();
   users = 0;
   idleTicks = 0;
 
-  constructor(id: bigint, snapshot: EngineSnapshot, head: SnapshotHead, source: Source) {
+  constructor(id: bigint, snapshot: EngineSnapshot, head: SnapshotHeader, source: EngineUsage) {
     this.id = id;
     this.snapshot = snapshot;
     this.head = head;
@@ -30,42 +30,44 @@ export class KeptSnapshot {
 }
 
 /** Counts the snapshots of one engine. */
-interface Source {
+interface EngineUsage {
   held: number;
   /** Set by `clear`. */
   onEmpty: (() => void) | null;
 }
 
-export interface KeptOptions {
-  readonly keptMax: number;
+export interface RetentionOptions {
+  /** Maximum engine snapshots, whether in use or idle. */
+  readonly retainedMax: number;
+  /** How long an idle snapshot is retained. */
   readonly keptTicks: number;
 }
 
-export class KeptSnapshots {
-  readonly #options: KeptOptions;
-  readonly #readHead: ReadHead;
+export class RetainedSnapshots {
+  readonly #options: RetentionOptions;
+  readonly #readHead: ReadSnapshotHeader;
   readonly #random: Random;
-  readonly #kept = new Set<KeptSnapshot>();
+  readonly #retained = new Set<RetainedSnapshot>();
   /** Snapshots whose header is being read. */
   #opening = 0;
-  #source: Source = { held: 0, onEmpty: null };
+  #source: EngineUsage = { held: 0, onEmpty: null };
 
-  constructor(options: KeptOptions, readHead: ReadHead, random: Random) {
-    assertLe(1, options.keptMax, 'keptMax is at least 1');
+  constructor(options: RetentionOptions, readHead: ReadSnapshotHeader, random: Random) {
+    assertLe(1, options.retainedMax, 'retainedMax is at least 1');
     this.#options = options;
     this.#readHead = readHead;
     this.#random = random;
   }
 
   get size(): number {
-    return this.#kept.size + this.#opening;
+    return this.#retained.size + this.#opening;
   }
 
   /** The lowest index of any snapshot, 0 while one is still unknown, or null if there is none. */
   get indexMin(): Index | null {
     if (this.#opening > 0) return 0;
     let lowest: Index | null = null;
-    for (const { head, source } of this.#kept) {
+    for (const { head, source } of this.#retained) {
       if (source !== this.#source) continue;
       if (lowest === null || head.index < lowest) lowest = head.index;
     }
@@ -73,12 +75,12 @@ export class KeptSnapshots {
   }
 
   /** Acquires a snapshot that was already offered to `target` and is still recent enough. */
-  again(target: bigint, indexMin: Index): KeptSnapshot | null {
-    for (const kept of this.#kept) {
-      if (kept.source !== this.#source) continue;
-      if (kept.targets.has(target) && kept.head.index >= indexMin) {
-        kept.users++;
-        return kept;
+  reuse(target: bigint, indexMin: Index): RetainedSnapshot | null {
+    for (const retained of this.#retained) {
+      if (retained.source !== this.#source) continue;
+      if (retained.targets.has(target) && retained.head.index >= indexMin) {
+        retained.users++;
+        return retained;
       }
     }
     return null;
@@ -87,9 +89,9 @@ export class KeptSnapshots {
   /** Takes and acquires a new snapshot. `done` receives it, or an error message. */
   open(
     take: () => EngineSnapshot,
-    done: (kept: KeptSnapshot | null, failure: string) => void,
+    done: (retained: RetainedSnapshot | null, failure: string) => void,
   ): void {
-    if (!this.#makeRoom()) {
+    if (!this.#evictIfFull()) {
       done(null, 'too many snapshots are being sent');
       return;
     }
@@ -101,28 +103,29 @@ export class KeptSnapshots {
       this.#opening--;
       if (failure !== null || head === null) {
         snapshot.release();
-        letGo(source);
+        releaseUsage(source);
         done(null, failure ?? 'the state has no metadata');
         return;
       }
-      const kept = new KeptSnapshot(this.#newId(), snapshot, head, source);
-      kept.users = 1;
-      this.#kept.add(kept);
-      done(kept, '');
+      const retained = new RetainedSnapshot(this.#newId(), snapshot, head, source);
+      retained.users = 1;
+      this.#retained.add(retained);
+      done(retained, '');
     });
   }
 
   /** Releases a snapshot. If `useful`, it is retained so that the transfer can resume. */
-  release(kept: KeptSnapshot, useful: boolean): void {
-    assert(kept.users > 0, 'only a snapshot in use is released');
-    kept.users--;
-    kept.idleTicks = 0;
-    if (kept.users === 0 && (!useful || kept.source !== this.#source)) this.#drop(kept);
+  release(retained: RetainedSnapshot, useful: boolean): void {
+    assert(retained.users > 0, 'only a snapshot in use is released');
+    retained.users--;
+    retained.idleTicks = 0;
+    if (retained.users === 0 && (!useful || retained.source !== this.#source)) this.#drop(retained);
   }
 
   tick(): void {
-    for (const kept of this.#kept) {
-      if (kept.users === 0 && ++kept.idleTicks >= this.#options.keptTicks) this.#drop(kept);
+    for (const retained of this.#retained) {
+      if (retained.users === 0 && ++retained.idleTicks >= this.#options.keptTicks)
+        this.#drop(retained);
     }
   }
 
@@ -133,7 +136,7 @@ export class KeptSnapshots {
   clear(empty: () => void): void {
     const ended = this.#source;
     this.#source = { held: 0, onEmpty: null };
-    for (const kept of this.#kept) if (kept.users === 0) this.#drop(kept);
+    for (const retained of this.#retained) if (retained.users === 0) this.#drop(retained);
     if (ended.held === 0) empty();
     else ended.onEmpty = empty;
   }
@@ -141,21 +144,22 @@ export class KeptSnapshots {
   /**
    * Evicts the snapshot that has been idle longest if the limit is reached. False if none is idle.
    */
-  #makeRoom(): boolean {
-    if (this.size < this.#options.keptMax) return true;
-    let idle: KeptSnapshot | null = null;
-    for (const kept of this.#kept) {
-      if (kept.users === 0 && (idle === null || kept.idleTicks > idle.idleTicks)) idle = kept;
+  #evictIfFull(): boolean {
+    if (this.size < this.#options.retainedMax) return true;
+    let idle: RetainedSnapshot | null = null;
+    for (const retained of this.#retained) {
+      if (retained.users === 0 && (idle === null || retained.idleTicks > idle.idleTicks))
+        idle = retained;
     }
     if (idle === null) return false;
     this.#drop(idle);
     return true;
   }
 
-  #drop(kept: KeptSnapshot): void {
-    assert(this.#kept.delete(kept), 'a snapshot is dropped once');
-    kept.snapshot.release();
-    letGo(kept.source);
+  #drop(retained: RetainedSnapshot): void {
+    assert(this.#retained.delete(retained), 'a snapshot is dropped once');
+    retained.snapshot.release();
+    releaseUsage(retained.source);
   }
 
   #newId(): bigint {
@@ -166,7 +170,7 @@ export class KeptSnapshots {
   }
 }
 
-function letGo(source: Source): void {
+function releaseUsage(source: EngineUsage): void {
   assert(source.held > 0, 'the snapshot count is positive');
   source.held--;
   if (source.held > 0 || source.onEmpty === null) return;

@@ -1,8 +1,13 @@
-import { type DiskFailure, assertDefined } from '@conclave/base';
+import { assertDefined, type DiskFailure } from '@conclave/base';
 import type { SnapshotAckFrame, SnapshotMeta } from '@conclave/wire';
+import {
+  type OutgoingEvents,
+  type OutgoingStream,
+  SNAPSHOT_FORMAT,
+  type Throttle,
+} from '../types.js';
 import { ChunkSource } from './chunk-source.js';
-import type { KeptSnapshot } from './retained-snapshots.js';
-import { type OutgoingEvents, type OutgoingStream, type Pace, SNAPSHOT_FORMAT } from '../types.js';
+import type { RetainedSnapshot } from './retained-snapshots.js';
 
 /**
  * One attempt to send a snapshot over one connection.
@@ -13,26 +18,26 @@ import { type OutgoingEvents, type OutgoingStream, type Pace, SNAPSHOT_FORMAT } 
  * connection's buffer and the throttle. The receiver chooses the first chunk, and its later
  * acknowledgements must not go backwards.
  */
-export type SendingOutcome =
+export type SendOutcome =
   | { readonly type: 'delivered'; readonly meta: SnapshotMeta }
   /** The receiver rejected this snapshot, so it must not be retried. */
   | { readonly type: 'refused'; readonly text: string }
   /** The connection failed or timed out. Another connection can resume the stream. */
   | { readonly type: 'broken'; readonly text: string };
 
-export interface SendingOptions {
+export interface SendAttemptOptions {
   readonly clusterId: bigint;
   readonly chunkBytes: number;
   readonly silenceTicksMax: number;
-  readonly pace: Pace;
+  readonly throttle: Throttle;
 }
 
 type State = 'connecting' | 'offered' | 'streaming' | 'ended' | 'over';
 
-export class Sending implements OutgoingEvents {
-  readonly #options: SendingOptions;
-  readonly kept: KeptSnapshot;
-  readonly #done: (outcome: SendingOutcome) => void;
+export class SendAttempt implements OutgoingEvents {
+  readonly #options: SendAttemptOptions;
+  readonly retained: RetainedSnapshot;
+  readonly #done: (outcome: SendOutcome) => void;
   #state: State = 'connecting';
   #stream: OutgoingStream | null = null;
   #source: ChunkSource | null = null;
@@ -47,12 +52,12 @@ export class Sending implements OutgoingEvents {
   #silentTicks = 0;
 
   constructor(
-    options: SendingOptions,
-    kept: KeptSnapshot,
-    done: (outcome: SendingOutcome) => void,
+    options: SendAttemptOptions,
+    retained: RetainedSnapshot,
+    done: (outcome: SendOutcome) => void,
   ) {
     this.#options = options;
-    this.kept = kept;
+    this.retained = retained;
     this.#done = done;
   }
 
@@ -63,7 +68,7 @@ export class Sending implements OutgoingEvents {
   opened(): void {
     if (this.#state !== 'connecting') return;
     this.#state = 'offered';
-    const { id, head } = this.kept;
+    const { id, head } = this.retained;
     const { index, term, confState, feature } = head;
     this.#send({
       type: 'snapshot-begin',
@@ -77,15 +82,15 @@ export class Sending implements OutgoingEvents {
 
   ack(frame: SnapshotAckFrame): void {
     if (this.#state === 'over' || this.#state === 'connecting') return;
-    if (frame.snapshotId !== this.kept.id) {
+    if (frame.snapshotId !== this.retained.id) {
       this.#break('received an acknowledgement for a different snapshot');
       return;
     }
     this.#silentTicks = 0;
-    if (frame.state === 'refused') this.#over({ type: 'refused', text: frame.text });
+    if (frame.state === 'refused') this.#finish({ type: 'refused', text: frame.text });
     else if (frame.state === 'received') this.#received();
     else if (this.#state === 'offered') this.#begin(frame);
-    else this.#goOn(frame);
+    else this.#advance(frame);
   }
 
   drained(): void {
@@ -95,7 +100,7 @@ export class Sending implements OutgoingEvents {
 
   closed(reason: string): void {
     this.#stream = null;
-    this.#over({ type: 'broken', text: reason });
+    this.#finish({ type: 'broken', text: reason });
   }
 
   tick(): void {
@@ -110,23 +115,23 @@ export class Sending implements OutgoingEvents {
 
   /** The receiver may already have had the whole snapshot before this connection. */
   #received(): void {
-    const { index, term, confState } = this.kept.head;
-    this.#over({ type: 'delivered', meta: { index, term, confState } });
+    const { index, term, confState } = this.retained.head;
+    this.#finish({ type: 'delivered', meta: { index, term, confState } });
   }
 
   #begin(frame: SnapshotAckFrame): void {
     this.#state = 'streaming';
     this.#next = frame.next;
     this.#limit = frame.next + frame.credit;
-    const { snapshot, marks } = this.kept;
+    const { snapshot, marks } = this.retained;
     const from = marks.before(frame.next);
     this.#source = new ChunkSource(snapshot, marks, from, this.#options.chunkBytes, (failure) =>
-      this.#rowsCame(failure),
+      this.#onRows(failure),
     );
     this.#pump();
   }
 
-  #goOn(frame: SnapshotAckFrame): void {
+  #advance(frame: SnapshotAckFrame): void {
     const sent = assertDefined(this.#source, 'a started stream has a source').number;
     if (frame.next < this.#next || frame.next > sent) {
       this.#break(
@@ -139,7 +144,7 @@ export class Sending implements OutgoingEvents {
     this.#pump();
   }
 
-  #rowsCame(failure: DiskFailure | null): void {
+  #onRows(failure: DiskFailure | null): void {
     if (failure === null) this.#pump();
     else this.#break(`${failure.code}: ${failure.message}`);
   }
@@ -153,20 +158,20 @@ export class Sending implements OutgoingEvents {
       if (chunk === 'end') this.#end(source);
       else if (chunk.number >= this.#next) {
         const { number, data, crc } = chunk;
-        this.#send({ type: 'snapshot-chunk', snapshotId: this.kept.id, number, crc, data });
+        this.#send({ type: 'snapshot-chunk', snapshotId: this.retained.id, number, crc, data });
         this.#pause(data.length);
       }
     }
   }
 
   #pause(bytes: number): void {
-    let inside = true;
+    let isSynchronous = true;
     this.#pausing = true;
-    this.#options.pace(bytes, () => {
+    this.#options.throttle(bytes, () => {
       this.#pausing = false;
-      if (!inside) this.#pump();
+      if (!isSynchronous) this.#pump();
     });
-    inside = false;
+    isSynchronous = false;
   }
 
   #end(source: ChunkSource): void {
@@ -179,7 +184,7 @@ export class Sending implements OutgoingEvents {
     this.#state = 'ended';
     const { rows, bytes, crc } = source.position;
     const chunks = source.number;
-    this.#send({ type: 'snapshot-end', snapshotId: this.kept.id, chunks, rows, bytes, crc });
+    this.#send({ type: 'snapshot-end', snapshotId: this.retained.id, chunks, rows, bytes, crc });
   }
 
   #send(frame: Parameters<OutgoingStream['send']>[0]): void {
@@ -190,10 +195,10 @@ export class Sending implements OutgoingEvents {
   }
 
   #break(text: string): void {
-    this.#over({ type: 'broken', text });
+    this.#finish({ type: 'broken', text });
   }
 
-  #over(outcome: SendingOutcome): void {
+  #finish(outcome: SendOutcome): void {
     if (this.#state === 'over') return;
     this.#state = 'over';
     const stream = this.#stream;

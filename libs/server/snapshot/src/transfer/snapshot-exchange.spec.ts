@@ -1,13 +1,13 @@
 import { encodeUtf8, type EngineOp, NO_PROBE, Random } from '@conclave/base';
 import { MemoryDataDirectory, type MemoryEngine, TaskQueue } from '@conclave/testkit';
 import type { SnapshotMeta } from '@conclave/wire';
-import { SnapshotExchange } from './snapshot-exchange.js';
 import { meta, readHead } from '../testing/header.js';
 import type { OutgoingEvents, OutgoingStream } from '../types.js';
+import { SnapshotExchange } from './snapshot-exchange.js';
 
 /** A sending and a receiving member with in-memory data directories. */
 class MemberPair {
-  readonly turns = new TaskQueue();
+  readonly tasks = new TaskQueue();
   readonly random = new Random(Number(process.env['SEED'] ?? 5));
   readonly from = this.#directory();
   readonly to = this.#directory();
@@ -19,9 +19,9 @@ class MemberPair {
   #sent = 0;
 
   #directory(): MemoryDataDirectory {
-    const directory = new MemoryDataDirectory(this.turns, { stateNumber: 1, firstSegment: 1 });
+    const directory = new MemoryDataDirectory(this.tasks, { stateNumber: 1, firstSegment: 1 });
     directory.openState(1, () => {});
-    this.turns.run();
+    this.tasks.run();
     return directory;
   }
 
@@ -31,7 +31,7 @@ class MemberPair {
         sender: {
           clusterId: 7n,
           chunkBytes: 200,
-          keptMax: 2,
+          retainedMax: 2,
           keptTicks: 20,
           silenceTicksMax: 10,
           attemptsMax: 1,
@@ -61,11 +61,11 @@ class MemberPair {
 
   #connect(events: OutgoingEvents): OutgoingStream {
     let open = true;
-    const later = (task: () => void): void => this.turns.yieldTo(() => void (open && task()));
+    const later = (task: () => void): void => this.tasks.yieldTo(() => void (open && task()));
     const end = (reason: string): void => {
       if (!open) return;
       open = false;
-      this.turns.yieldTo(() => {
+      this.tasks.yieldTo(() => {
         incoming.closed(reason);
         events.closed(reason);
       });
@@ -102,14 +102,14 @@ class MemberPair {
       });
     }
     engine.write(ops, () => {});
-    this.turns.run();
+    this.tasks.run();
   }
 
   /** Sends a snapshot, and returns when the transfer ends. */
   send(): SnapshotMeta | null {
     let result: SnapshotMeta | null = null;
     this.sender.send(2n, (meta) => (result = meta));
-    this.turns.run();
+    this.tasks.run();
     return result;
   }
 
@@ -117,14 +117,14 @@ class MemberPair {
   restart(): void {
     this.to.crash(this.random);
     this.to.openState(this.to.current.stateNumber, () => {});
-    this.turns.run();
+    this.tasks.run();
     this.receiver = this.#exchange(this.to);
   }
 
   resume(): void {
     let done = false;
     this.receiver.resume(() => (done = true));
-    this.turns.run();
+    this.tasks.run();
     expect(done).toBe(true);
   }
 }
@@ -202,7 +202,7 @@ test('closes and retains a partial state at shutdown, and waits for reads', () =
   const pair = new MemberPair();
   pair.fill(10);
   pair.sender.send(2n, () => {});
-  for (let i = 0; i < 40; i++) pair.turns.runOne();
+  for (let i = 0; i < 40; i++) pair.tasks.runOne();
   expect(pair.to.isOpen(2)).toBe(true);
   let closed = 0;
   pair.receiver.close(() => closed++);
@@ -210,6 +210,6 @@ test('closes and retains a partial state at shutdown, and waits for reads', () =
     closed++;
     expect((pair.from.engine(1) as MemoryEngine).openSnapshots).toBe(0);
   });
-  pair.turns.run();
+  pair.tasks.run();
   expect([closed, pair.to.isOpen(2), pair.to.numbers]).toEqual([2, false, [1, 2]]);
 });

@@ -7,6 +7,12 @@ import {
 } from '@conclave/base';
 import type { SnapshotMeta } from '@conclave/wire';
 import {
+  type IncomingEvents,
+  type IncomingStream,
+  NO_THROTTLE,
+  type ReceivedState,
+} from '../types.js';
+import {
   SnapshotReceiver,
   type SnapshotReceiverOptions,
   type SnapshotReceiverPorts,
@@ -16,7 +22,6 @@ import {
   type SnapshotSenderOptions,
   type SnapshotSenderPorts,
 } from './snapshot-sender.js';
-import { type IncomingEvents, type IncomingStream, NO_PACE, type ReceivedState } from '../types.js';
 
 /**
  * A member's snapshot transfers in both directions: the sender, the receiver, and the `state-<n>`
@@ -36,7 +41,7 @@ export interface SnapshotExchangeOptions {
 
 export interface SnapshotExchangePorts extends Pick<
   SnapshotSenderPorts & SnapshotReceiverPorts,
-  'readHead' | 'open' | 'pace' | 'random' | 'probe'
+  'readHead' | 'open' | 'throttle' | 'random' | 'probe'
 > {
   readonly directory: DataDirectory;
   /** The member's current engine. Installing a snapshot replaces it. */
@@ -59,14 +64,14 @@ export class SnapshotExchange {
 
   constructor(options: SnapshotExchangeOptions, ports: SnapshotExchangePorts) {
     this.#ports = ports;
-    const { directory, readHead, pace = NO_PACE, random, probe } = ports;
+    const { directory, readHead, throttle = NO_THROTTLE, random, probe } = ports;
     this.#stateNumber = Math.max(directory.current.stateNumber, directory.halfReceived ?? 0);
     this.#sender = new SnapshotSender(options.sender, {
       snapshot: () => ports.engine().snapshot(),
       readHead,
       indexMin: () => ports.cutIndex(),
       open: (to, events) => ports.open(to, events),
-      pace,
+      throttle,
       random,
       probe,
     });
@@ -74,7 +79,7 @@ export class SnapshotExchange {
       fresh: (done) => this.#open(++this.#stateNumber, done),
       discard: (state) => this.#discard(state),
       readHead,
-      judge: (meta) =>
+      validate: (meta) =>
         meta.index > ports.appliedIndex()
           ? null
           : 'this member has already applied the snapshot index',
@@ -112,8 +117,8 @@ export class SnapshotExchange {
   }
 
   /** See `SnapshotSender.retainedIndex`. */
-  get heldIndex(): Index | null {
-    return this.#sender.heldIndex;
+  get retainedIndex(): Index | null {
+    return this.#sender.retainedIndex;
   }
 
   /** See `SnapshotReceiver.take`. */

@@ -1,17 +1,17 @@
 import { assertLe, hexId, type Probe } from '@conclave/base';
 import type { SnapshotAckState, SnapshotBeginFrame, SnapshotMeta } from '@conclave/wire';
-import { type Progress, readProgress } from './progress-row.js';
-import { sameMeta } from './read-back.js';
-import { Receiving } from './incoming-snapshot.js';
 import { STREAM_START } from '../rows/row-stream.js';
 import {
-  type FreshState,
+  type CreateEmptyState,
   type IncomingEvents,
   type IncomingStream,
-  type ReadHead,
+  type ReadSnapshotHeader,
   type ReceivedState,
   SNAPSHOT_FORMAT,
 } from '../types.js';
+import { IncomingSnapshot } from './incoming-snapshot.js';
+import { readProgress, type ReceiveProgress } from './progress-row.js';
+import { sameMeta } from './read-back.js';
 
 /**
  * Receives snapshots from other members, one at a time, each into its own empty state.
@@ -36,12 +36,12 @@ export interface SnapshotReceiverOptions {
 }
 
 export interface SnapshotReceiverPorts {
-  readonly fresh: FreshState;
+  readonly fresh: CreateEmptyState;
   /** Closes the engine and removes its directory. */
   discard(state: ReceivedState): void;
-  readonly readHead: ReadHead;
+  readonly readHead: ReadSnapshotHeader;
   /** Returns why a snapshot with this metadata is not needed, or null if it is. */
-  judge(meta: SnapshotMeta): string | null;
+  validate(meta: SnapshotMeta): string | null;
   readonly probe: Probe;
 }
 
@@ -53,13 +53,13 @@ interface Offer {
 export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions;
   readonly #ports: SnapshotReceiverPorts;
-  #receiving: Receiving | null = null;
+  #incoming: IncomingSnapshot | null = null;
   /** The connection that `#incoming` is arriving on. */
   #stream: IncomingStream | null = null;
   /** An offer that waits for an empty state to be created. */
   #offer: Offer | null = null;
   #preparing = false;
-  #whole: { readonly meta: SnapshotMeta; readonly state: ReceivedState } | null = null;
+  #complete: { readonly meta: SnapshotMeta; readonly state: ReceivedState } | null = null;
   #idleTicks = 0;
 
   constructor(options: SnapshotReceiverOptions, ports: SnapshotReceiverPorts) {
@@ -76,12 +76,12 @@ export class SnapshotReceiver {
         progress !== null &&
         progress.clusterId === this.#options.clusterId &&
         progress.feature <= this.#options.feature &&
-        this.#ports.judge(progress.meta) === null;
-      if (!usable || this.#receiving !== null || this.#preparing || this.#whole !== null) {
+        this.#ports.validate(progress.meta) === null;
+      if (!usable || this.#incoming !== null || this.#preparing || this.#complete !== null) {
         return done(false);
       }
-      this.#receiving = this.#start(progress, state);
-      this.#log('found a partially received snapshot', this.#receiving);
+      this.#incoming = this.#start(progress, state);
+      this.#log('found a partially received snapshot', this.#incoming);
       done(true);
     });
   }
@@ -90,10 +90,10 @@ export class SnapshotReceiver {
    * Transfers ownership of the verified state that matches `meta`. Returns null if there is none.
    */
   take(meta: SnapshotMeta): ReceivedState | null {
-    const whole = this.#whole;
-    if (whole === null || !sameMeta(whole.meta, meta)) return null;
-    this.#whole = null;
-    return whole.state;
+    const complete = this.#complete;
+    if (complete === null || !sameMeta(complete.meta, meta)) return null;
+    this.#complete = null;
+    return complete.state;
   }
 
   /** Accepts a connection on which a member will offer a snapshot. */
@@ -109,23 +109,23 @@ export class SnapshotReceiver {
         });
         this.#begin({ stream, frame });
       },
-      chunk: (frame) => this.#judgeFrame(stream, frame.snapshotId, (r) => r.chunk(frame)),
-      end: (frame) => this.#judgeFrame(stream, frame.snapshotId, (r) => r.end(frame)),
+      chunk: (frame) => this.#handleFrame(stream, frame.snapshotId, (r) => r.chunk(frame)),
+      end: (frame) => this.#handleFrame(stream, frame.snapshotId, (r) => r.end(frame)),
       closed: () => this.#closed(stream),
     };
   }
 
   tick(): void {
-    const receiving = this.#receiving;
-    if (receiving !== null && this.#stream !== null) {
+    const incoming = this.#incoming;
+    if (incoming !== null && this.#stream !== null) {
       this.#idleTicks = 0;
       // Verification can be slow, so keep the sender from timing out.
-      if (receiving.stage === 'finishing') this.#ack(this.#stream, receiving, 'receiving');
+      if (incoming.stage === 'finishing') this.#ack(this.#stream, incoming, 'receiving');
       return;
     }
-    if (receiving === null && this.#whole === null) return;
+    if (incoming === null && this.#complete === null) return;
     if (++this.#idleTicks < this.#options.keptTicks) return;
-    if (receiving !== null && receiving.stage === 'finishing') return;
+    if (incoming !== null && incoming.stage === 'finishing') return;
     this.#idleTicks = 0;
     this.#abandon();
   }
@@ -140,30 +140,30 @@ export class SnapshotReceiver {
 
   #begin(offer: Offer): void {
     const { frame, stream } = offer;
-    const fault = this.#fault(frame) ?? this.#ports.judge(frame.meta);
-    if (fault !== null) return this.#refuse(offer, fault);
-    const whole = this.#whole;
-    if (whole !== null) {
-      if (sameMeta(whole.meta, frame.meta)) {
-        this.#answer(stream, frame.snapshotId, 'received', 0, 0);
+    const error = this.#checkCompatibility(frame) ?? this.#ports.validate(frame.meta);
+    if (error !== null) return this.#reject(offer, error);
+    const complete = this.#complete;
+    if (complete !== null) {
+      if (sameMeta(complete.meta, frame.meta)) {
+        this.#sendAck(stream, frame.snapshotId, 'received', 0, 0);
         return;
       }
-      if (frame.meta.index <= whole.meta.index) {
-        return this.#refuse(offer, 'a newer snapshot is waiting to be applied');
+      if (frame.meta.index <= complete.meta.index) {
+        return this.#reject(offer, 'a newer snapshot is waiting to be applied');
       }
     }
-    const receiving = this.#receiving;
-    if (receiving?.id === frame.snapshotId && sameMeta(receiving.meta, frame.meta)) {
-      if (receiving.stage !== 'over') return this.#takeUp(receiving, stream);
+    const incoming = this.#incoming;
+    if (incoming?.id === frame.snapshotId && sameMeta(incoming.meta, frame.meta)) {
+      if (incoming.stage !== 'over') return this.#resumeOn(incoming, stream);
     } else if (this.#isBusyWithNewer(frame.meta)) {
-      return this.#refuse(offer, 'a newer snapshot is being received');
+      return this.#reject(offer, 'a newer snapshot is being received');
     }
-    if (this.#offer !== null) this.#refuse(this.#offer, 'superseded by a newer snapshot');
+    if (this.#offer !== null) this.#reject(this.#offer, 'superseded by a newer snapshot');
     this.#offer = offer;
     this.#prepare();
   }
 
-  #fault({ format, clusterId, feature }: SnapshotBeginFrame): string | null {
+  #checkCompatibility({ format, clusterId, feature }: SnapshotBeginFrame): string | null {
     if (format !== SNAPSHOT_FORMAT) {
       return `unsupported snapshot format ${format}; this member supports ${SNAPSHOT_FORMAT}`;
     }
@@ -178,21 +178,21 @@ export class SnapshotReceiver {
   #isBusyWithNewer(meta: SnapshotMeta): boolean {
     if (this.#offer !== null && meta.index <= this.#offer.frame.meta.index) return true;
     return (
-      this.#receiving !== null &&
-      (this.#stream !== null || this.#receiving.stage === 'finishing') &&
-      meta.index <= this.#receiving.meta.index
+      this.#incoming !== null &&
+      (this.#stream !== null || this.#incoming.stage === 'finishing') &&
+      meta.index <= this.#incoming.meta.index
     );
   }
 
   /** Resumes the current snapshot on another connection. */
-  #takeUp(receiving: Receiving, stream: IncomingStream): void {
+  #resumeOn(incoming: IncomingSnapshot, stream: IncomingStream): void {
     const older = this.#stream;
     this.#stream = stream;
     older?.close('the transfer was resumed on another connection');
-    receiving.rewind(() => {
-      if (this.#stream === stream && this.#receiving === receiving) {
-        this.#log('resuming snapshot transfer', receiving);
-        this.#ack(stream, receiving, receiving.stage === 'whole' ? 'received' : 'receiving');
+    incoming.rewind(() => {
+      if (this.#stream === stream && this.#incoming === incoming) {
+        this.#log('resuming snapshot transfer', incoming);
+        this.#ack(stream, incoming, incoming.stage === 'whole' ? 'received' : 'receiving');
       }
     });
   }
@@ -211,7 +211,7 @@ export class SnapshotReceiver {
             failure === null
               ? 'cannot create a state for the snapshot'
               : `${failure.code}: ${failure.message}`;
-          if (offer !== null) this.#refuse(offer, text);
+          if (offer !== null) this.#reject(offer, text);
           return;
         }
         if (offer === null) {
@@ -220,83 +220,83 @@ export class SnapshotReceiver {
         }
         const { snapshotId, clusterId, feature, meta } = offer.frame;
         const from = { snapshotId, clusterId, feature, meta, next: 0, position: STREAM_START };
-        const receiving = this.#start(from, state);
-        this.#receiving = receiving;
+        const incoming = this.#start(from, state);
+        this.#incoming = incoming;
         this.#stream = offer.stream;
-        this.#ack(offer.stream, receiving, 'receiving');
+        this.#ack(offer.stream, incoming, 'receiving');
       }),
     );
   }
 
-  #start(from: Progress, state: ReceivedState): Receiving {
+  #start(from: ReceiveProgress, state: ReceivedState): IncomingSnapshot {
     this.#idleTicks = 0;
     const options = { ...this.#options, readHead: this.#ports.readHead };
-    const receiving: Receiving = new Receiving(options, from, state, {
+    const incoming: IncomingSnapshot = new IncomingSnapshot(options, from, state, {
       acked: () => {
-        if (this.#stream !== null) this.#ack(this.#stream, receiving, 'receiving');
+        if (this.#stream !== null) this.#ack(this.#stream, incoming, 'receiving');
       },
-      flushed: () => this.#log('flushed partial snapshot', receiving),
-      whole: () => this.#becameWhole(receiving),
-      failed: (text) => this.#failed(receiving, text),
+      flushed: () => this.#log('flushed partial snapshot', incoming),
+      completed: () => this.#completed(incoming),
+      failed: (text) => this.#failed(incoming, text),
     });
-    return receiving;
+    return incoming;
   }
 
   /** Logs a message with the progress from which the transfer would resume. */
-  #log(message: string, receiving: Receiving): void {
-    const { meta, next, position } = receiving.kept;
+  #log(message: string, incoming: IncomingSnapshot): void {
+    const { meta, next, position } = incoming.progress;
     const fields = { index: meta.index, chunks: next, rows: position.rows, bytes: position.bytes };
     this.#ports.probe.log('info', message, fields);
   }
 
-  #becameWhole(receiving: Receiving): void {
+  #completed(incoming: IncomingSnapshot): void {
     const stream = this.#stream;
-    this.#receiving = null;
+    this.#incoming = null;
     this.#stream = null;
     this.#idleTicks = 0;
-    this.#whole = { meta: receiving.meta, state: receiving.state };
-    this.#ports.probe.log('info', 'received snapshot', { index: receiving.meta.index });
-    if (stream !== null) this.#ack(stream, receiving, 'received');
+    this.#complete = { meta: incoming.meta, state: incoming.state };
+    this.#ports.probe.log('info', 'received snapshot', { index: incoming.meta.index });
+    if (stream !== null) this.#ack(stream, incoming, 'received');
   }
 
-  #failed(receiving: Receiving, text: string): void {
+  #failed(incoming: IncomingSnapshot, text: string): void {
     this.#ports.probe.log('error', 'cannot use snapshot', { error: text });
     const stream = this.#stream;
     this.#abandon();
-    if (stream !== null) this.#answer(stream, receiving.id, 'refused', 0, 0, text);
+    if (stream !== null) this.#sendAck(stream, incoming.id, 'refused', 0, 0, text);
   }
 
   /** Discards the incoming and the complete state. */
   #abandon(done: () => void = () => {}): void {
     const { discard } = this.#ports;
-    const whole = this.#whole;
-    this.#whole = null;
-    if (whole !== null) discard(whole.state);
-    const receiving = this.#receiving;
+    const complete = this.#complete;
+    this.#complete = null;
+    if (complete !== null) discard(complete.state);
+    const incoming = this.#incoming;
     const stream = this.#stream;
-    this.#receiving = null;
+    this.#incoming = null;
     this.#stream = null;
-    if (receiving === null) return done();
+    if (incoming === null) return done();
     if (this.#offer !== null && stream !== null) {
-      this.#answer(stream, receiving.id, 'refused', 0, 0, 'superseded by a newer snapshot');
+      this.#sendAck(stream, incoming.id, 'refused', 0, 0, 'superseded by a newer snapshot');
     }
-    receiving.retire(() => {
-      discard(receiving.state);
+    incoming.retire(() => {
+      discard(incoming.state);
       done();
     });
   }
 
-  #judgeFrame(
+  #handleFrame(
     stream: IncomingStream,
     snapshotId: bigint,
-    hand: (receiving: Receiving) => string | null,
+    handle: (incoming: IncomingSnapshot) => string | null,
   ): void {
-    if (stream !== this.#stream || this.#receiving === null) return;
-    const fault =
-      snapshotId === this.#receiving.id
-        ? hand(this.#receiving)
+    if (stream !== this.#stream || this.#incoming === null) return;
+    const error =
+      snapshotId === this.#incoming.id
+        ? handle(this.#incoming)
         : 'received a frame for a different snapshot';
-    if (fault !== null) this.#drop(stream, fault);
+    if (error !== null) this.#drop(stream, error);
   }
 
   #closed(stream: IncomingStream): void {
@@ -311,15 +311,15 @@ export class SnapshotReceiver {
     stream.close(reason);
   }
 
-  #refuse({ stream, frame }: Offer, text: string): void {
-    this.#answer(stream, frame.snapshotId, 'refused', 0, 0, text);
+  #reject({ stream, frame }: Offer, text: string): void {
+    this.#sendAck(stream, frame.snapshotId, 'refused', 0, 0, text);
   }
 
-  #ack(stream: IncomingStream, receiving: Receiving, state: SnapshotAckState): void {
-    this.#answer(stream, receiving.id, state, receiving.next, receiving.credit);
+  #ack(stream: IncomingStream, incoming: IncomingSnapshot, state: SnapshotAckState): void {
+    this.#sendAck(stream, incoming.id, state, incoming.next, incoming.credit);
   }
 
-  #answer(
+  #sendAck(
     stream: IncomingStream,
     snapshotId: bigint,
     state: SnapshotAckState,

@@ -7,15 +7,15 @@ import {
   type Random,
 } from '@conclave/base';
 import { SNAPSHOT_CHUNK_BYTES_MAX, type SnapshotMeta } from '@conclave/wire';
-import { KeptSnapshots } from './retained-snapshots.js';
-import { Sending, type SendingOutcome } from './send-attempt.js';
 import {
-  NO_PACE,
+  NO_THROTTLE,
   type OutgoingEvents,
   type OutgoingStream,
-  type Pace,
-  type ReadHead,
+  type ReadSnapshotHeader,
+  type Throttle,
 } from '../types.js';
+import { RetainedSnapshots, type RetentionOptions } from './retained-snapshots.js';
+import { SendAttempt, type SendOutcome } from './send-attempt.js';
 
 /**
  * Sends this member's state to other members. It takes a snapshot of the engine, streams it, and
@@ -24,14 +24,10 @@ import {
  * There is at most one transfer per member. It succeeds once the receiver has verified the whole
  * state.
  */
-export interface SnapshotSenderOptions {
+export interface SnapshotSenderOptions extends RetentionOptions {
   readonly clusterId: bigint;
   /** At most 1 MiB. */
   readonly chunkBytes: number;
-  /** Maximum engine snapshots, whether in use or idle. */
-  readonly keptMax: number;
-  /** How long an idle snapshot is retained. */
-  readonly keptTicks: number;
   /** An attempt fails if there is no acknowledgement for this long. */
   readonly silenceTicksMax: number;
   /** Maximum connections per transfer, including the first. */
@@ -42,13 +38,13 @@ export interface SnapshotSenderOptions {
 
 export interface SnapshotSenderPorts {
   snapshot(): EngineSnapshot;
-  readonly readHead: ReadHead;
+  readonly readHead: ReadSnapshotHeader;
   /** The log cannot continue a snapshot below this index. */
   indexMin(): Index;
   /** Opens a connection. `events` must not be called synchronously. */
   open(to: bigint, events: OutgoingEvents): OutgoingStream;
   /** Shared by all transfers. Unthrottled by default. */
-  readonly pace?: Pace;
+  readonly throttle?: Throttle;
   /** Generates snapshot IDs. */
   readonly random: Random;
   readonly probe: Probe;
@@ -59,7 +55,7 @@ interface Delivery {
   readonly done: (meta: SnapshotMeta | null) => void;
   attempts: number;
   /** Null between attempts, and while the snapshot's header is being read. */
-  sending: Sending | null;
+  attempt: SendAttempt | null;
   waitTicks: number;
   cancelled: boolean;
 }
@@ -67,7 +63,7 @@ interface Delivery {
 export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
   readonly #ports: SnapshotSenderPorts;
-  readonly #kept: KeptSnapshots;
+  readonly #retained: RetainedSnapshots;
   readonly #deliveries = new Map<bigint, Delivery>();
 
   constructor(options: SnapshotSenderOptions, ports: SnapshotSenderPorts) {
@@ -76,20 +72,20 @@ export class SnapshotSender {
     assertLe(1, options.attemptsMax, 'attemptsMax');
     this.#options = options;
     this.#ports = ports;
-    this.#kept = new KeptSnapshots(options, ports.readHead, ports.random);
+    this.#retained = new RetainedSnapshots(options, ports.readHead, ports.random);
   }
 
   /** The number of engine snapshots that are held. */
-  get held(): number {
-    return this.#kept.size;
+  get retainedCount(): number {
+    return this.#retained.size;
   }
 
   /**
    * The log must retain the entries after this index. Otherwise a member that installs one of these
    * snapshots would immediately need another. 0 means all entries, and null means none.
    */
-  get heldIndex(): Index | null {
-    return this.#kept.indexMin;
+  get retainedIndex(): Index | null {
+    return this.#retained.indexMin;
   }
 
   /**
@@ -101,15 +97,15 @@ export class SnapshotSender {
       done(null);
       return;
     }
-    const delivery = { to, done, attempts: 0, sending: null, waitTicks: 0, cancelled: false };
+    const delivery = { to, done, attempts: 0, attempt: null, waitTicks: 0, cancelled: false };
     this.#deliveries.set(to, delivery);
     this.#attempt(delivery);
   }
 
   tick(): void {
-    this.#kept.tick();
+    this.#retained.tick();
     for (const delivery of [...this.#deliveries.values()]) {
-      if (delivery.sending !== null) delivery.sending.tick();
+      if (delivery.attempt !== null) delivery.attempt.tick();
       else if (delivery.waitTicks > 0 && --delivery.waitTicks === 0) this.#attempt(delivery);
     }
   }
@@ -122,43 +118,43 @@ export class SnapshotSender {
   close(released: () => void = () => {}): void {
     for (const delivery of [...this.#deliveries.values()]) {
       delivery.cancelled = true;
-      delivery.sending?.close('the sender is shutting down');
+      delivery.attempt?.close('the sender is shutting down');
       this.#finish(delivery, null);
     }
-    this.#kept.clear(released);
+    this.#retained.clear(released);
   }
 
   #attempt(delivery: Delivery): void {
     delivery.attempts++;
-    const again = this.#kept.again(delivery.to, this.#ports.indexMin());
-    if (again !== null) {
-      this.#start(delivery, again);
+    const previous = this.#retained.reuse(delivery.to, this.#ports.indexMin());
+    if (previous !== null) {
+      this.#start(delivery, previous);
       return;
     }
-    this.#kept.open(this.#ports.snapshot, (kept, failure) => {
+    this.#retained.open(this.#ports.snapshot, (retained, failure) => {
       if (delivery.cancelled) {
-        if (kept !== null) this.#kept.release(kept, false);
-      } else if (kept === null) this.#ended(delivery, { type: 'broken', text: failure });
-      else this.#start(delivery, kept);
+        if (retained !== null) this.#retained.release(retained, false);
+      } else if (retained === null) this.#ended(delivery, { type: 'broken', text: failure });
+      else this.#start(delivery, retained);
     });
   }
 
-  #start(delivery: Delivery, kept: Sending['kept']): void {
-    kept.targets.add(delivery.to);
-    const sending = new Sending(
-      { ...this.#options, pace: this.#ports.pace ?? NO_PACE },
-      kept,
+  #start(delivery: Delivery, retained: SendAttempt['retained']): void {
+    retained.targets.add(delivery.to);
+    const attempt = new SendAttempt(
+      { ...this.#options, throttle: this.#ports.throttle ?? NO_THROTTLE },
+      retained,
       (outcome) => {
-        delivery.sending = null;
-        this.#kept.release(kept, outcome.type === 'broken' && !delivery.cancelled);
+        delivery.attempt = null;
+        this.#retained.release(retained, outcome.type === 'broken' && !delivery.cancelled);
         if (!delivery.cancelled) this.#ended(delivery, outcome);
       },
     );
-    delivery.sending = sending;
-    sending.connect((events) => this.#ports.open(delivery.to, events));
+    delivery.attempt = attempt;
+    attempt.connect((events) => this.#ports.open(delivery.to, events));
   }
 
-  #ended(delivery: Delivery, outcome: SendingOutcome): void {
+  #ended(delivery: Delivery, outcome: SendOutcome): void {
     const to = hexId(delivery.to);
     switch (outcome.type) {
       case 'delivered':

@@ -11,17 +11,17 @@ import {
   type SnapshotEndFrame,
   type SnapshotMeta,
 } from '@conclave/wire';
+import { meta, readHead } from '../testing/header.js';
+import {
+  NO_THROTTLE,
+  type OutgoingEvents,
+  type OutgoingStream,
+  type ReceivedState,
+  type Throttle,
+} from '../types.js';
 import { PROGRESS_KEY } from './progress-row.js';
 import { SnapshotReceiver, type SnapshotReceiverOptions } from './snapshot-receiver.js';
 import { SnapshotSender, type SnapshotSenderOptions } from './snapshot-sender.js';
-import { meta, readHead } from '../testing/header.js';
-import {
-  NO_PACE,
-  type OutgoingEvents,
-  type OutgoingStream,
-  type Pace,
-  type ReceivedState,
-} from '../types.js';
 
 type DataFrame = SnapshotBeginFrame | SnapshotChunkFrame | SnapshotEndFrame;
 /** Returns the frames to deliver in place of `frame`, or 'cut' to break the connection. */
@@ -32,8 +32,8 @@ type Hook = (frame: DataFrame, sent: number) => readonly DataFrame[] | 'cut';
  * in-memory engines lose unflushed data in a crash.
  */
 class Loopback {
-  readonly turns = new TaskQueue();
-  readonly source = new MemoryEngine(this.turns);
+  readonly tasks = new TaskQueue();
+  readonly source = new MemoryEngine(this.tasks);
   readonly random = new Random(Number(process.env['SEED'] ?? 20_260_840));
   receiver: SnapshotReceiver;
   readonly sender: SnapshotSender;
@@ -49,7 +49,7 @@ class Loopback {
   readonly states: { state: ReceivedState; engine: MemoryEngine }[] = [];
   readonly discarded: number[] = [];
   applied = 0;
-  pace: Pace = NO_PACE;
+  throttle: Throttle = NO_THROTTLE;
   indexMin = 0;
   rowsSeen = 0;
 
@@ -62,7 +62,7 @@ class Loopback {
       {
         clusterId: 7n,
         chunkBytes: 200,
-        keptMax: 2,
+        retainedMax: 2,
         keptTicks: 20,
         silenceTicksMax: 10,
         attemptsMax: 1_000,
@@ -74,7 +74,7 @@ class Loopback {
         readHead,
         indexMin: () => this.indexMin,
         open: (_to, events) => this.connect(events),
-        pace: (bytes, goOn) => this.pace(bytes, goOn),
+        throttle: (bytes, resume) => this.throttle(bytes, resume),
         random: this.random,
         probe: NO_PROBE,
       },
@@ -94,14 +94,14 @@ class Loopback {
       },
       {
         fresh: (done) => {
-          const engine = new MemoryEngine(this.turns);
+          const engine = new MemoryEngine(this.tasks);
           const state = { stateNumber: this.states.length + 2, engine };
           this.states.push({ state, engine });
-          this.turns.yieldTo(() => done(null, state));
+          this.tasks.yieldTo(() => done(null, state));
         },
         discard: (state) => void this.discarded.push(state.stateNumber),
         readHead,
-        judge: (m) => (m.index <= this.applied ? 'this member is past it' : null),
+        validate: (m) => (m.index <= this.applied ? 'this member is past it' : null),
         probe: NO_PROBE,
       },
     );
@@ -120,17 +120,17 @@ class Loopback {
 
   write(...ops: EngineOp[]): void {
     this.source.write(ops, () => {});
-    this.turns.run();
+    this.tasks.run();
   }
 
   connect(events: OutgoingEvents, receiver = this.receiver): OutgoingStream {
     this.connections++;
     let open = true;
-    const turns = this.turns;
+    const tasks = this.tasks;
     const end = (reason: string): void => {
       if (!open) return;
       open = false;
-      turns.yieldTo(() => {
+      tasks.yieldTo(() => {
         events.closed(reason);
         incoming.closed(reason);
       });
@@ -140,7 +140,7 @@ class Loopback {
       ack: (frame) => {
         this.acks.push(frame);
         const bytes = encodeLinkFrames([frame]);
-        turns.yieldTo(() => {
+        tasks.yieldTo(() => {
           if (open && this.ackHook(frame)) events.ack(one(bytes) as SnapshotAckFrame);
         });
       },
@@ -160,7 +160,7 @@ class Loopback {
         end(error.message);
       }
     };
-    turns.yieldTo(() => open && events.opened());
+    tasks.yieldTo(() => open && events.opened());
     return {
       send: (frame) => {
         if (!open) return true;
@@ -170,12 +170,12 @@ class Loopback {
         else {
           for (const f of result) {
             const bytes = encodeLinkFrames([f]);
-            turns.yieldTo(() => open && arrive(bytes));
+            tasks.yieldTo(() => open && arrive(bytes));
           }
         }
         // Apply backpressure at random.
         if (!this.random.chance(0.3)) return true;
-        turns.yieldTo(() => events.drained());
+        tasks.yieldTo(() => events.drained());
         return false;
       },
       close: end,
@@ -191,10 +191,10 @@ class Loopback {
   }
 
   tick(): void {
-    this.turns.run();
+    this.tasks.run();
     this.sender.tick();
     this.receiver.tick();
-    this.turns.run();
+    this.tasks.run();
   }
 
   /** Takes the received state, and expects it to equal `source`. */
@@ -221,7 +221,7 @@ describe('an uninterrupted transfer', () => {
     expect(loopback.send()).toEqual(meta(10));
     expect(loopback.connections).toBe(1);
     expect(loopback.chunks.length).toBeGreaterThan(5);
-    expect([loopback.sender.held, loopback.source.openSnapshots]).toEqual([0, 0]);
+    expect([loopback.sender.retainedCount, loopback.source.openSnapshots]).toEqual([0, 0]);
     loopback.expectReceived(10);
     expect(loopback.discarded).toEqual([]);
   });
@@ -272,10 +272,10 @@ describe('an uninterrupted transfer', () => {
     let done: SnapshotMeta | null | undefined;
     loopback.sender.send(2n, (m) => (done = m));
     for (let i = 0; i < 20_000 && done === undefined; i++) {
-      loopback.turns.runOne();
+      loopback.tasks.runOne();
       if (i > 500 && loopback.chunks.length > 600 && i % 3 === 0) {
         loopback.receiver.tick();
-        loopback.turns.runOne();
+        loopback.tasks.runOne();
         loopback.sender.tick();
       }
     }
@@ -289,25 +289,25 @@ describe('throttling', () => {
     const loopback = new Loopback();
     loopback.fill(10);
     const held: (() => void)[] = [];
-    loopback.pace = (bytes, goOn) => {
+    loopback.throttle = (bytes, resume) => {
       expect(bytes).toBeGreaterThan(0);
-      held.push(goOn);
+      held.push(resume);
     };
     let done: SnapshotMeta | null | undefined;
     loopback.sender.send(2n, (meta) => (done = meta));
-    loopback.turns.run();
+    loopback.tasks.run();
     for (let chunks = 1; chunks <= 4; chunks++) {
       expect([loopback.chunks.length, held.length]).toEqual([chunks, 1]);
       held.shift()?.();
-      loopback.turns.run();
+      loopback.tasks.run();
     }
     let released = false;
     loopback.sender.close(() => (released = true));
-    loopback.turns.run();
+    loopback.tasks.run();
     expect([done, released, loopback.source.openSnapshots]).toEqual([null, true, 0]);
     const { length } = loopback.chunks;
-    for (const goOn of held) goOn();
-    loopback.turns.run();
+    for (const resume of held) resume();
+    loopback.tasks.run();
     expect(loopback.chunks.length).toBe(length);
   });
 });
@@ -325,9 +325,9 @@ describe('the receiver rejects', () => {
     loopback.hook = (frame) => [frame.type === 'snapshot-begin' ? { ...frame, ...fields } : frame];
     expect(loopback.send()).toBeNull();
     expect(loopback.acks.map((ack) => [ack.state, ack.text])).toEqual([['refused', text]]);
-    expect([loopback.chunks.length, loopback.states.length, loopback.sender.held]).toEqual([
-      0, 0, 0,
-    ]);
+    expect([loopback.chunks.length, loopback.states.length, loopback.sender.retainedCount]).toEqual(
+      [0, 0, 0],
+    );
   });
 
   test('a state whose header differs from the announced one', () => {
@@ -354,7 +354,7 @@ describe('the receiver rejects', () => {
         changed = true;
         const op: EngineOp = { type: 'put', key: encodeUtf8(key), value: new Uint8Array(30) };
         const engine = loopback.states[0]?.engine as MemoryEngine;
-        loopback.turns.run();
+        loopback.tasks.run();
         engine.write([op], () => {});
       }
       return [frame];
@@ -449,7 +449,7 @@ describe('an interrupted transfer', () => {
       expect(loopback.send()).toEqual(meta(10));
       expect(loopback.connections).toBe(2);
       expect(loopback.chunks.length).toBeLessThan(whole.chunks.length + 10);
-      expect([loopback.sender.held, loopback.source.openSnapshots]).toEqual([0, 0]);
+      expect([loopback.sender.retainedCount, loopback.source.openSnapshots]).toEqual([0, 0]);
       loopback.expectReceived(10);
     }
   });
@@ -493,7 +493,7 @@ describe('an interrupted transfer', () => {
       let result: SnapshotMeta | null | undefined;
       loopback.sender.send(2n, (m) => (result = m));
       let steps = 0;
-      while (steps < point && loopback.turns.runOne()) steps++;
+      while (steps < point && loopback.tasks.runOne()) steps++;
       if (result !== undefined) {
         expect(point).toBeGreaterThan(60);
         break;
@@ -505,7 +505,7 @@ describe('an interrupted transfer', () => {
       if (crashed !== undefined) {
         let taken: boolean | null = null;
         loopback.receiver.resume(crashed.state, (t) => (taken = t));
-        loopback.turns.run();
+        loopback.tasks.run();
         if (taken === false) loopback.discarded.push(crashed.state.stateNumber);
       }
       for (let i = 0; i < 100 && result === undefined; i++) loopback.tick();
@@ -523,7 +523,7 @@ describe('an interrupted transfer', () => {
       if (sent !== 5 || cut) return [frame];
       cut = true;
       loopback.indexMin = 15;
-      loopback.turns.yieldTo(() => loopback.fill(20));
+      loopback.tasks.yieldTo(() => loopback.fill(20));
       return 'cut';
     };
     expect(loopback.send()).toEqual(meta(20));
@@ -557,7 +557,7 @@ describe('two snapshots', () => {
     const newer = stream(loopback, 11);
     older.events.begin(older.begin);
     newer.events.begin(newer.begin);
-    loopback.turns.run();
+    loopback.tasks.run();
     expect(older.acks.map((a) => a.state)).toEqual(['refused']);
     expect(newer.acks.map((a) => [a.state, a.next])).toEqual([['receiving', 0]]);
   });
@@ -567,10 +567,10 @@ describe('two snapshots', () => {
     loopback.fill(10);
     let result: SnapshotMeta | null | undefined;
     loopback.sender.send(2n, (m) => (result = m));
-    while (loopback.chunks.length < 5) loopback.turns.runOne();
+    while (loopback.chunks.length < 5) loopback.tasks.runOne();
     const newer = stream(loopback, 11);
     newer.events.begin(newer.begin);
-    loopback.turns.run();
+    loopback.tasks.run();
     expect(result).toBeNull();
     expect(loopback.discarded).toEqual([2]);
     expect(newer.acks.map((a) => a.state)).toEqual(['receiving']);
@@ -580,7 +580,7 @@ describe('two snapshots', () => {
     const loopback = new Loopback();
     const newer = stream(loopback, 11);
     newer.events.begin(newer.begin);
-    loopback.turns.run();
+    loopback.tasks.run();
     const older = stream(loopback, 10);
     older.events.begin(older.begin);
     expect(older.acks.map((a) => [a.state, a.text])).toEqual([
@@ -589,7 +589,7 @@ describe('two snapshots', () => {
     newer.events.closed('gone');
     const other = stream(loopback, 10);
     other.events.begin(other.begin);
-    loopback.turns.run();
+    loopback.tasks.run();
     expect(other.acks.map((a) => a.state)).toEqual(['receiving']);
   });
 
@@ -605,7 +605,7 @@ describe('two snapshots', () => {
     expect(older.acks.map((a) => a.state)).toEqual(['refused']);
     const newer = stream(loopback, 11);
     newer.events.begin(newer.begin);
-    loopback.turns.run();
+    loopback.tasks.run();
     expect(loopback.discarded).toEqual([2]);
     expect(newer.acks.map((a) => a.state)).toEqual(['receiving']);
   });
@@ -622,7 +622,7 @@ describe('bounds', () => {
   });
 
   test('engine snapshots are limited, and idle ones expire', () => {
-    const loopback = new Loopback({ keptMax: 1, keptTicks: 4, attemptsMax: 1 });
+    const loopback = new Loopback({ retainedMax: 1, keptTicks: 4, attemptsMax: 1 });
     loopback.fill(10);
     loopback.hook = (frame) => (frame.type === 'snapshot-chunk' ? 'cut' : [frame]);
     expect(loopback.send()).toBeNull();
@@ -633,7 +633,7 @@ describe('bounds', () => {
     expect(other).toBeNull();
     expect(loopback.source.openSnapshots).toBe(1);
     for (let i = 0; i < 5; i++) loopback.tick();
-    expect([loopback.source.openSnapshots, loopback.sender.held]).toEqual([0, 0]);
+    expect([loopback.source.openSnapshots, loopback.sender.retainedCount]).toEqual([0, 0]);
   });
 
   test('a transfer fails after the maximum number of attempts', () => {
@@ -664,14 +664,14 @@ describe('bounds', () => {
     loopback.fill(10);
     const results: unknown[] = [];
     loopback.sender.send(2n, (m) => results.push(m));
-    while (loopback.chunks.length < 5) loopback.turns.runOne();
+    while (loopback.chunks.length < 5) loopback.tasks.runOne();
     let released = false;
     loopback.sender.close(() => {
       released = true;
       expect(loopback.source.openSnapshots).toBe(0);
     });
     loopback.receiver.close();
-    loopback.turns.run();
+    loopback.tasks.run();
     expect([results, released]).toEqual([[null], true]);
     expect(loopback.discarded).toEqual([2]);
   });
@@ -687,7 +687,7 @@ describe('bounds', () => {
     const older = loopback.source.openSnapshots;
     loopback.sender.send(2n, (m) => (result = m));
     expect([older, loopback.source.openSnapshots]).toEqual([1, 2]);
-    while (!released) expect(loopback.turns.runOne()).toBe(true);
+    while (!released) expect(loopback.tasks.runOne()).toBe(true);
     expect([loopback.source.openSnapshots, result]).toEqual([1, undefined]);
     for (let i = 0; i < 50 && result === undefined; i++) loopback.tick();
     expect([result, loopback.source.openSnapshots]).toEqual([meta(10), 0]);
@@ -698,10 +698,10 @@ describe('bounds', () => {
     loopback.fill(10);
     loopback.hook = (frame, sent) => (sent === 4 ? 'cut' : [frame]);
     expect(loopback.send()).toBeNull();
-    expect(loopback.sender.held).toBe(1);
+    expect(loopback.sender.retainedCount).toBe(1);
     let released = false;
     loopback.sender.close(() => (released = true));
-    expect([released, loopback.sender.held]).toEqual([true, 0]);
+    expect([released, loopback.sender.retainedCount]).toEqual([true, 0]);
     loopback.fill(12);
     expect(loopback.send()).toEqual(meta(12));
   });
@@ -709,16 +709,16 @@ describe('bounds', () => {
   test('the entries after a snapshot are retained while it is sent', () => {
     const loopback = new Loopback();
     loopback.fill(10);
-    expect(loopback.sender.heldIndex).toBeNull();
+    expect(loopback.sender.retainedIndex).toBeNull();
     let result: SnapshotMeta | null | undefined;
     const seen = new Set<number | null>();
     loopback.sender.send(2n, (m) => {
       result = m;
-      expect(loopback.sender.heldIndex).toBeNull();
+      expect(loopback.sender.retainedIndex).toBeNull();
     });
     while (result === undefined) {
-      seen.add(loopback.sender.heldIndex);
-      loopback.turns.runOne();
+      seen.add(loopback.sender.retainedIndex);
+      loopback.tasks.runOne();
     }
     expect([...seen]).toEqual([0, 10]);
   });
@@ -728,9 +728,9 @@ describe('bounds', () => {
     loopback.fill(10);
     loopback.hook = (frame, sent) => (sent === 4 ? 'cut' : [frame]);
     expect(loopback.send()).toBeNull();
-    expect(loopback.sender.heldIndex).toBe(10);
+    expect(loopback.sender.retainedIndex).toBe(10);
     for (let i = 0; i < 5; i++) loopback.sender.tick();
-    expect(loopback.sender.heldIndex).toBeNull();
+    expect(loopback.sender.retainedIndex).toBeNull();
   });
 });
 
