@@ -2,7 +2,7 @@ import type { LogFields, Probe } from '@conclave/base';
 import { NO_PROBE } from '@conclave/base';
 import type { Alarm, MemberRecord } from '@conclave/statemachine';
 import { ClusterLog } from './cluster-log.js';
-import { PeerProber } from './peer-prober.js';
+import { PeerProber } from './peers/peer-prober.js';
 
 interface Line {
   readonly level: string;

@@ -9,9 +9,9 @@ export {
   foundersOf,
   restoredWith,
   swappedFor,
-} from './founding.js';
-export { type KnownMember, judgeAnswer, judgeHello } from './handshake.js';
-export type { KnownPeer } from './known-peers.js';
+} from './startup/initial-log.js';
+export { type KnownMember, judgeAnswer, judgeHello } from './peers/handshake.js';
+export type { KnownPeer } from './peers/known-peers.js';
 export { Member, type MemberPorts, type MemberSeams, NOT_READY } from './member.js';
 export {
   type MemberOptions,
@@ -25,6 +25,6 @@ export {
   type OpenedMember,
   bear,
   openMember,
-} from './open-member.js';
-export { Pulse, type PulseMember } from './pulse.js';
-export type { PeerNetwork, PeerSide, RemoteCluster } from './peers.js';
+} from './startup/open-member.js';
+export { Pulse, type PulseMember } from './poll-loop.js';
+export type { PeerNetwork, PeerSide, RemoteCluster } from './peers/peers.js';

@@ -7,7 +7,7 @@ import type {
 } from '@conclave/replica';
 import type { SnapshotExchange } from '@conclave/snapshot';
 import type { WatchOptions } from '@conclave/watch';
-import type { SnapshotPaceOptions } from './snapshot-pace.js';
+import type { SnapshotPaceOptions } from './snapshots/snapshot-throttle.js';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;

@@ -29,17 +29,17 @@ import {
 import type { Backups, Throttle, Sha256 } from '@conclave/snapshot';
 import { type WatchHub, WatchRoom } from '@conclave/watch';
 import { EtcdError } from '@conclave/wire';
-import { backupRoom } from './backup-room.js';
+import { backupRoom } from './snapshots/backup-service.js';
 import { ClusterLog } from './cluster-log.js';
-import { keptHeld } from './held.js';
-import { Incarnations } from './incarnations.js';
-import type { KnownPeer } from './known-peers.js';
+import { keptHeld } from './peers/watermark-store.js';
+import { Incarnations } from './peers/incarnations.js';
+import type { KnownPeer } from './peers/known-peers.js';
 import type { MemberOptions } from './member-options.js';
-import type { OpenedMember } from './open-member.js';
-import { PeerProber } from './peer-prober.js';
-import { Peers, type PeersPorts } from './peers.js';
-import { SnapshotPace, type SnapshotPaceOptions } from './snapshot-pace.js';
-import { SnapshotTraffic } from './snapshot-traffic.js';
+import type { OpenedMember } from './startup/open-member.js';
+import { PeerProber } from './peers/peer-prober.js';
+import { Peers, type PeersPorts } from './peers/peers.js';
+import { SnapshotPace, type SnapshotPaceOptions } from './snapshots/snapshot-throttle.js';
+import { SnapshotTraffic } from './snapshots/snapshot-traffic.js';
 
 export interface MemberPorts extends Pick<PeersPorts, 'network' | 'askMembers' | 'told' | 'seeds'> {
   readonly clock: Clock;

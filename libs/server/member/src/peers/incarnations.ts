@@ -1,5 +1,5 @@
 import type { BlobStore } from '@conclave/base';
-import { KeptTable, type TableFormat } from './kept-table.js';
+import { KeptTable, type TableFormat } from './peer-table.js';
 
 /** The file `member/peers/known`, with an incarnation in hex per member. */
 const FORMAT: TableFormat<bigint> = {

@@ -1,4 +1,4 @@
-import { Pulse } from './pulse.js';
+import { Pulse } from './poll-loop.js';
 
 /** A member whose next poll is due at `dueMs`, with a manual clock. */
 class Stage {

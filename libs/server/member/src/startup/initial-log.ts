@@ -5,7 +5,7 @@
 import { bootstrapLog } from '@conclave/replica';
 import type { MemberRecord } from '@conclave/statemachine';
 import type { Entry, HardState, SnapshotMeta } from '@conclave/wire';
-import type { KnownPeer } from './known-peers.js';
+import type { KnownPeer } from '../peers/known-peers.js';
 
 /** The owner of a data directory. */
 export interface Identity {

@@ -1,6 +1,6 @@
 import type { BlobStore } from '@conclave/base';
 import type { WatermarkStore } from '@conclave/replica';
-import { KeptTable, type TableFormat } from './kept-table.js';
+import { KeptTable, type TableFormat } from './peer-table.js';
 
 type Held = Parameters<WatermarkStore['save']>[1];
 

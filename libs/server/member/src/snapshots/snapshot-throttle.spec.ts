@@ -1,4 +1,4 @@
-import { SnapshotPace } from './snapshot-pace.js';
+import { SnapshotPace } from './snapshot-throttle.js';
 
 const RATES = {
   bytesPerSecondMin: 1_000,

@@ -18,7 +18,7 @@ import { KV_OPTIONS } from '@conclave/mvcc';
 import { soleVoterEntry } from '@conclave/replica';
 import { StateMachine } from '@conclave/statemachine';
 import type { Entry, HardState } from '@conclave/wire';
-import type { Beginning, Identity } from './founding.js';
+import type { Beginning, Identity } from './initial-log.js';
 
 /** Bounds the size that a log file may declare. Larger than any reasonable request limit. */
 const ENTRY_BYTES_MAX = 64 * 1024 * 1024;

@@ -1,6 +1,6 @@
 import { encodeUtf8 } from '@conclave/base';
 import { MemoryBlobStore, TaskQueue } from '@conclave/testkit';
-import { keptHeld } from './held.js';
+import { keptHeld } from './watermark-store.js';
 
 const fail = (message: string): void => {
   throw new Error(message);
