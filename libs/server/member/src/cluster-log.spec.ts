@@ -11,12 +11,12 @@ interface Line {
 }
 
 function lines(): { probe: Probe; take: () => Line[] } {
-  const kept: Line[] = [];
+  const logged: Line[] = [];
   const probe: Probe = {
     ...NO_PROBE,
-    log: (level, message, fields = {}) => void kept.push({ level, message, fields }),
+    log: (level, message, fields = {}) => void logged.push({ level, message, fields }),
   };
-  return { probe, take: () => kept.splice(0) };
+  return { probe, take: () => logged.splice(0) };
 }
 
 const member = (id: bigint, fields: Partial<MemberRecord> = {}): MemberRecord => ({
@@ -40,15 +40,15 @@ test("logs each change of members, alarms and version once, with etcd's messages
     clusterVersion: '',
   };
   const log = new ClusterLog(probe, machine, { clusterId: 12n, memberId: 1n });
-  const told = (): Line[] => {
-    log.beat();
+  const poll = (): Line[] => {
+    log.poll();
     return take();
   };
-  expect(told()).toEqual([]);
+  expect(poll()).toEqual([]);
   machine.clusterVersion = '3.6.0';
   machine.members = [member(1n), member(2n, { isLearner: true })];
   const urls = ['http://h2:2380'];
-  expect(told()).toEqual([
+  expect(poll()).toEqual([
     {
       level: 'info',
       message: 'added member',
@@ -66,24 +66,24 @@ test("logs each change of members, alarms and version once, with etcd's messages
     },
   ]);
   machine.members = [member(1n), member(2n, { name: 'published' })];
-  expect(told()).toMatchObject([
+  expect(poll()).toMatchObject([
     { message: 'promote member', fields: { 'promoted-member-id': '2' } },
   ]);
   machine.members = [member(1n), member(2n, { peerURLs: ['http://moved:1'] })];
-  expect(told()).toMatchObject([
+  expect(poll()).toMatchObject([
     { message: 'updated member', fields: { 'updated-remote-peer-urls': ['http://moved:1'] } },
   ]);
   machine.members = [member(1n)];
   machine.alarms = [{ memberId: 1n, alarm: 1 }];
   machine.clusterVersion = '3.7.0';
-  expect(told()).toMatchObject([
+  expect(poll()).toMatchObject([
     { message: 'removed member', fields: { 'removed-remote-peer-id': '2' } },
     { level: 'warn', message: 'alarm raised', fields: { alarm: 'NOSPACE', from: '1' } },
     { message: 'updated cluster version', fields: { from: '3.6', to: '3.7' } },
   ]);
   machine.alarms = [];
-  expect(told()).toMatchObject([{ level: 'warn', message: 'alarm disarmed' }]);
-  expect(told()).toEqual([]);
+  expect(poll()).toMatchObject([{ level: 'warn', message: 'alarm disarmed' }]);
+  expect(poll()).toEqual([]);
 });
 
 test('logs an unreachable member after 5 s, and then every 30 s until it reconnects', () => {
@@ -95,17 +95,17 @@ test('logs an unreachable member after 5 s, and then every 30 s until it reconne
     members: () => [member(1n), member(2n), member(3n)],
     isConnected: (id) => connected.has(id),
   });
-  const toldAt: number[] = [];
+  const loggedAt: number[] = [];
   const run = (fromS: number, toS: number): void => {
     for (let s = fromS; s < toS; s++) {
-      prober.beat(s * 1_000);
+      prober.poll(s * 1_000);
       for (const { message, fields } of take()) {
         expect(message).toBe('prober detected unhealthy status');
         expect(fields).toMatchObject({
           'remote-peer-id': '3',
           error: expect.stringContaining('h3'),
         });
-        toldAt.push(s);
+        loggedAt.push(s);
       }
     }
   };
@@ -114,5 +114,5 @@ test('logs an unreachable member after 5 s, and then every 30 s until it reconne
   run(60, 100);
   connected.delete(3n);
   run(100, 110);
-  expect(toldAt).toEqual([5, 35, 105]);
+  expect(loggedAt).toEqual([5, 35, 105]);
 });

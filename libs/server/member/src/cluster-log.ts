@@ -14,7 +14,7 @@ export const ALARM_NAMES: Readonly<Record<number, 'NOSPACE' | 'CORRUPT'>> = {
   2: 'CORRUPT',
 };
 
-type Watched = Pick<StateMachine, 'members' | 'alarms' | 'clusterVersion'>;
+type ClusterState = Pick<StateMachine, 'members' | 'alarms' | 'clusterVersion'>;
 
 export interface ClusterLogOptions {
   readonly clusterId: bigint;
@@ -23,13 +23,13 @@ export interface ClusterLogOptions {
 
 export class ClusterLog {
   readonly #probe: Probe;
-  readonly #machine: Watched;
+  readonly #machine: ClusterState;
   readonly #self: Readonly<Record<string, string>>;
   #members: readonly MemberRecord[];
   #alarms: readonly Alarm[];
   #version: string;
 
-  constructor(probe: Probe, machine: Watched, { clusterId, memberId }: ClusterLogOptions) {
+  constructor(probe: Probe, machine: ClusterState, { clusterId, memberId }: ClusterLogOptions) {
     this.#probe = probe;
     this.#machine = machine;
     this.#self = { 'cluster-id': hexId(clusterId), 'local-member-id': hexId(memberId) };
@@ -39,7 +39,7 @@ export class ClusterLog {
   }
 
   /** Call this on every poll. It costs three comparisons if nothing changed. */
-  beat(): void {
+  poll(): void {
     const { members, alarms, clusterVersion } = this.#machine;
     if (members !== this.#members) this.#membersChanged(members);
     if (alarms !== this.#alarms) this.#alarmsChanged(alarms);
@@ -78,8 +78,8 @@ export class ClusterLog {
   #alarmsChanged(alarms: readonly Alarm[]): void {
     const [before, now] = [this.#alarms, alarms];
     this.#alarms = alarms;
-    for (const alarm of now) if (!holds(before, alarm)) this.#alarm('alarm raised', alarm);
-    for (const alarm of before) if (!holds(now, alarm)) this.#alarm('alarm disarmed', alarm);
+    for (const alarm of now) if (!hasAlarm(before, alarm)) this.#alarm('alarm raised', alarm);
+    for (const alarm of before) if (!hasAlarm(now, alarm)) this.#alarm('alarm disarmed', alarm);
   }
 
   #alarm(message: string, { alarm, memberId }: Alarm): void {
@@ -88,23 +88,23 @@ export class ClusterLog {
   }
 
   #versionChanged(version: string): void {
-    const from = shown(this.#version);
+    const from = majorMinor(this.#version);
     this.#version = version;
     if (from === '') {
-      const fields = { ...this.#self, 'cluster-version': shown(version) };
+      const fields = { ...this.#self, 'cluster-version': majorMinor(version) };
       this.#probe.log('info', 'set initial cluster version', fields);
     } else {
-      const fields = { ...this.#self, from, to: shown(version) };
+      const fields = { ...this.#self, from, to: majorMinor(version) };
       this.#probe.log('info', 'updated cluster version', fields);
     }
   }
 }
 
-function holds(alarms: readonly Alarm[], { alarm, memberId }: Alarm): boolean {
+function hasAlarm(alarms: readonly Alarm[], { alarm, memberId }: Alarm): boolean {
   return alarms.some((one) => one.alarm === alarm && one.memberId === memberId);
 }
 
 /** Shortens `3.6.0` to `3.6`. */
-function shown(version: string): string {
+function majorMinor(version: string): string {
   return version.split('.').slice(0, 2).join('.');
 }

@@ -21,7 +21,7 @@ export {
 } from './member-options.js';
 export {
   type MemberHome,
-  type OpenPorts,
+  type OpenMemberPorts,
   type OpenedMember,
   bear,
   openMember,

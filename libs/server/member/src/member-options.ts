@@ -7,7 +7,7 @@ import type {
 } from '@conclave/replica';
 import type { SnapshotExchange } from '@conclave/snapshot';
 import type { WatchOptions } from '@conclave/watch';
-import type { SnapshotPaceOptions } from './snapshots/snapshot-throttle.js';
+import type { SnapshotThrottleOptions } from './snapshots/snapshot-throttle.js';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -54,12 +54,15 @@ export interface MemberOptions {
     readonly receiver: Omit<ExchangeOptions['receiver'], 'clusterId' | 'feature'>;
   };
   /** The throttles for snapshots and backups while clients are writing. */
-  readonly pace: { readonly members: SnapshotPaceOptions; readonly backups: SnapshotPaceOptions };
+  readonly throttle: {
+    readonly members: SnapshotThrottleOptions;
+    readonly backups: SnapshotThrottleOptions;
+  };
   readonly autoCompaction: AutoCompactionPolicy | null;
   readonly corruption: CorruptionCheckOptions;
 }
 
-const PACE = { bytesPerSecondMax: 8 * MIB, secondsMax: 90, writesPerSecond: 50 };
+const THROTTLE = { bytesPerSecondMax: 8 * MIB, secondsMax: 90, writesPerSecond: 50 };
 
 /** `version` is the etcd version that the member reports. */
 export function memberOptions(settings: MemberSettings, version: string): MemberOptions {
@@ -117,11 +120,11 @@ export function memberOptions(settings: MemberSettings, version: string): Member
         keptTicks: 600,
       },
     },
-    pace: {
+    throttle: {
       // 1,000,000 keys of 256 bytes take 40 to 90 seconds.
-      members: { ...PACE, bytesPerSecondMin: 3 * MIB, bytesPerWrite: 2 * KIB },
+      members: { ...THROTTLE, bytesPerSecondMin: 3 * MIB, bytesPerWrite: 2 * KIB },
       // A client is waiting for a backup, so it always gets the maximum rate.
-      backups: { ...PACE, bytesPerSecondMin: PACE.bytesPerSecondMax, bytesPerWrite: 0 },
+      backups: { ...THROTTLE, bytesPerSecondMin: THROTTLE.bytesPerSecondMax, bytesPerWrite: 0 },
     },
     autoCompaction: settings.autoCompaction,
     corruption: {

@@ -29,19 +29,19 @@ import {
 import type { Backups, Throttle, Sha256 } from '@conclave/snapshot';
 import { type WatchHub, WatchRoom } from '@conclave/watch';
 import { EtcdError } from '@conclave/wire';
-import { backupRoom } from './snapshots/backup-service.js';
+import { createBackups } from './snapshots/backup-service.js';
 import { ClusterLog } from './cluster-log.js';
-import { keptHeld } from './peers/watermark-store.js';
+import { openWatermarkStore } from './peers/watermark-store.js';
 import { Incarnations } from './peers/incarnations.js';
 import type { KnownPeer } from './peers/known-peers.js';
 import type { MemberOptions } from './member-options.js';
 import type { OpenedMember } from './startup/open-member.js';
 import { PeerProber } from './peers/peer-prober.js';
-import { Peers, type PeersPorts } from './peers/peers.js';
-import { SnapshotPace, type SnapshotPaceOptions } from './snapshots/snapshot-throttle.js';
+import { Peers, type PeerHostPorts } from './peers/peers.js';
+import { SnapshotThrottle, type SnapshotThrottleOptions } from './snapshots/snapshot-throttle.js';
 import { SnapshotTraffic } from './snapshots/snapshot-traffic.js';
 
-export interface MemberPorts extends Pick<PeersPorts, 'network' | 'askMembers' | 'told' | 'seeds'> {
+export interface MemberPorts extends PeerHostPorts {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly probe: Probe;
@@ -71,11 +71,11 @@ export interface MemberPorts extends Pick<PeersPorts, 'network' | 'askMembers' |
   /** Called on an unrecoverable failure. The process must exit. */
   fatal(message: string): void;
   /** Called when the member is removed from the cluster. Exit permanently after `delayMs`. */
-  removed(lastWordsMs: number): void;
+  removed(delayMs: number): void;
 }
 
 /** Lets a member that applied its own removal send its last acknowledgements. */
-const LAST_WORDS_MS = 1_000;
+const REMOVAL_DELAY_MS = 1_000;
 
 /** Hooks for test builds. Each is called once, before its arguments are used. */
 export interface MemberSeams {
@@ -94,33 +94,33 @@ export class Member {
   readonly #ports: MemberPorts;
   readonly #peers: Peers;
   readonly #snapshots: SnapshotTraffic;
-  readonly #trail: Trail;
-  readonly #timed: readonly ((nowMs: number) => void)[];
+  readonly #auditLog: Trail;
+  readonly #periodicTasks: readonly ((nowMs: number) => void)[];
   /** The parts refer to each other, so these two are set only once they have been constructed. */
   #running: Replica | null = null;
-  #answering: CallHandler = NOT_READY;
+  #handler: CallHandler = NOT_READY;
 
   constructor(
     opened: OpenedMember,
     options: MemberOptions,
     ports: MemberPorts,
-    seams: Partial<MemberSeams> | null = null,
+    hooks: Partial<MemberSeams> | null = null,
   ) {
     this.opened = opened;
     this.#options = options;
     this.#ports = ports;
     const { scheduler, probe, random } = ports;
-    const { pace } = options;
-    this.backups = backupRoom({
+    const { throttle } = options;
+    this.backups = createBackups({
       ...opened,
       clock: ports.clock,
       version: options.api.reportedVersion,
       engine: () => this.#engine,
-      pace: this.#newPace(pace.backups),
+      throttle: this.#newThrottle(throttle.backups),
       sha256: () => ports.sha256(),
       newId: () => ports.newBackupId(),
     });
-    this.#snapshots = this.#newSnapshots(this.#newPace(pace.members));
+    this.#snapshots = this.#newSnapshots(this.#newThrottle(throttle.members));
     this.#peers = this.#newPeers();
     this.watches = new WatchRoom(options.watch, {
       store: opened.machine.store,
@@ -129,16 +129,16 @@ export class Member {
       random: random.fork(),
     });
     const { clock, trailFile: file = null } = ports;
-    this.#trail = new Trail({ clock, file, probe, lastIndex: opened.log.lastIndex });
-    seams?.watches?.(this.watches);
-    seams?.links?.(this.#peers, this.#snapshots, () => this.#running?.isLeader ?? false);
+    this.#auditLog = new Trail({ clock, file, probe, lastIndex: opened.log.lastIndex });
+    hooks?.watches?.(this.watches);
+    hooks?.links?.(this.#peers, this.#snapshots, () => this.#running?.isLeader ?? false);
     this.replica = this.#newReplica();
     this.#running = this.replica;
-    seams?.replica?.(this.replica);
+    hooks?.replica?.(this.replica);
     this.replica.onLeaderChange(() => this.#peers.changed());
     this.api = new Api(options.api, {
       replica: this.replica,
-      trail: this.#trail,
+      trail: this.#auditLog,
       probe,
       random: random.fork(),
       scheduler,
@@ -149,10 +149,10 @@ export class Member {
       ...(ports.process === undefined ? {} : { process: ports.process }),
       ...(ports.backupFiles === undefined ? {} : { backupFiles: ports.backupFiles }),
     });
-    this.#answering = this.api;
+    this.#handler = this.api;
     // Listeners are also notified when the member has published itself, before it reports ready.
     this.replica.onLeaderChange(() => this.#pollApi());
-    this.#timed = this.#whatTakesTime();
+    this.#periodicTasks = this.#newPeriodicTasks();
   }
 
   /** Resumes a partially received snapshot. Serve peers only after `done`. */
@@ -161,20 +161,20 @@ export class Member {
   }
 
   /** Returns when `poll` is next due. `wake` is called if it becomes due earlier. */
-  nextBeatMs(stirred: () => void): number {
-    return this.replica.nextPollMs(stirred);
+  nextBeatMs(wake: () => void): number {
+    return this.replica.nextPollMs(wake);
   }
 
   /** Runs the periodic work. Call this at the time that `nextPollMs` returned, or every 10 ms. */
   beat(): void {
     const nowMs = this.#ports.clock.monotonicMs();
-    for (const task of this.#timed) task(nowMs);
+    for (const task of this.#periodicTasks) task(nowMs);
   }
 
   /** Aborts snapshot transfers and backups, and calls `done` once they have released the engine. */
   close(done: () => void): void {
     this.#peers.close();
-    this.#snapshots.close(() => this.#trail.close(done));
+    this.#snapshots.close(() => this.#auditLog.close(done));
   }
 
   #pollApi(): void {
@@ -186,18 +186,18 @@ export class Member {
     return this.#running?.engine ?? this.opened.engine;
   }
 
-  #newPace(options: SnapshotPaceOptions): Throttle {
+  #newThrottle(options: SnapshotThrottleOptions): Throttle {
     const { clock, later } = this.#ports;
-    const pace = new SnapshotPace(options, {
+    const throttle = new SnapshotThrottle(options, {
       monotonicMs: () => clock.monotonicMs(),
       appliedIndex: () => this.opened.machine.appliedIndex,
       stateBytes: () => this.#engine.sizeBytes().inUse,
       later,
     });
-    return pace.pause;
+    return throttle.pause;
   }
 
-  #newSnapshots(pace: Throttle): SnapshotTraffic {
+  #newSnapshots(throttle: Throttle): SnapshotTraffic {
     const { clusterId, machine, log, home } = this.opened;
     const { clock, probe, random } = this.#ports;
     const { sender, receiver } = this.#options.snapshots;
@@ -212,7 +212,7 @@ export class Member {
         appliedIndex: () => machine.appliedIndex,
         cutIndex: () => log.cut.index,
         open: (to, events) => this.#peers.openSnapshot(to, events),
-        throttle: pace,
+        throttle,
         random: random.fork(),
         probe,
       },
@@ -232,8 +232,8 @@ export class Member {
         identity: { clusterId, memberId, incarnation, feature, name, peerURLs },
         replica: () => this.#running,
         handler: {
-          open: (call) => this.#answering.open(call),
-          unary: (head) => this.#answering.unary?.(head) ?? null,
+          open: (call) => this.#handler.open(call),
+          unary: (head) => this.#handler.unary?.(head) ?? null,
         },
         acceptSnapshot: (from, stream) => this.#snapshots.accept(from, stream),
       },
@@ -258,29 +258,25 @@ export class Member {
         engine,
         machine,
         watches: this.watches,
-        auditLog: this.#trail,
+        auditLog: this.#auditLog,
         directory: home,
         transport: this.#peers,
         snapshots: this.#snapshots,
-        watermarks: keptHeld(ports.aboutPeers, fatal),
+        watermarks: openWatermarkStore(ports.aboutPeers, fatal),
         fatal,
-        removed: () => ports.removed(LAST_WORDS_MS),
+        removed: () => ports.removed(REMOVAL_DELAY_MS),
       },
     );
   }
 
-  #whatTakesTime(): ((nowMs: number) => void)[] {
+  #newPeriodicTasks(): ((nowMs: number) => void)[] {
     const { replica } = this;
-    const { probe, clock, askHashes } = this.#ports;
+    const { probe, clock, askHashes: requestHashes } = this.#ports;
     const { autoCompaction, corruption } = this.#options;
     const nowMs = clock.monotonicMs();
     const compaction =
       autoCompaction && new AutoCompaction(autoCompaction, { replica, probe }, nowMs);
-    const check = new CorruptionCheck(
-      corruption,
-      { replica, probe, requestHashes: askHashes },
-      nowMs,
-    );
+    const check = new CorruptionCheck(corruption, { replica, probe, requestHashes }, nowMs);
     const clusterLog = new ClusterLog(probe, replica.machine, replica);
     const prober = new PeerProber({
       probe,
@@ -289,14 +285,14 @@ export class Member {
       isConnected: (id) => replica.isConnected(id),
     });
     return [
-      (now) => this.#trail.tick(now),
+      (now) => this.#auditLog.tick(now),
       () => replica.poll(),
       () => this.#pollApi(),
       (now) => compaction?.poll(now),
       (now) => check.poll(now),
       (now) => this.#snapshots.tick(now),
-      () => clusterLog.beat(),
-      (now) => prober.beat(now),
+      () => clusterLog.poll(),
+      (now) => prober.poll(now),
     ];
   }
 }

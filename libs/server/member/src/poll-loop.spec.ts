@@ -1,22 +1,22 @@
 import { Pulse } from './poll-loop.js';
 
 /** A member whose next poll is due at `dueMs`, with a manual clock. */
-class Stage {
+class Fixture {
   nowMs = 0;
   dueMs = 100;
-  readonly beats: number[] = [];
+  readonly polls: number[] = [];
   readonly late: number[] = [];
-  stirred: () => void = () => undefined;
+  wake: () => void = () => undefined;
   #timers: { atMs: number; task: () => void }[] = [];
 
-  readonly pulse = new Pulse(
+  readonly loop = new Pulse(
     {
-      nextBeatMs: (stirred) => {
-        this.stirred = stirred;
+      nextBeatMs: (wake) => {
+        this.wake = wake;
         return this.dueMs;
       },
       beat: () => {
-        this.beats.push(this.nowMs);
+        this.polls.push(this.nowMs);
         this.dueMs = this.nowMs + 100;
       },
     },
@@ -36,7 +36,7 @@ class Stage {
   }
 
   /** Advances the clock in one step, so timers may fire late. */
-  pass(byMs: number): void {
+  advance(byMs: number): void {
     this.nowMs += byMs;
     const due = this.#timers.filter((timer) => timer.atMs <= this.nowMs);
     this.#timers = this.#timers.filter((timer) => timer.atMs > this.nowMs);
@@ -45,34 +45,34 @@ class Stage {
 }
 
 test('polls when the member is due, and reports the delay', () => {
-  const stage = new Stage();
-  stage.pulse.start();
-  stage.pass(99);
-  expect(stage.beats).toEqual([]);
-  stage.pass(1);
-  stage.pass(130);
-  expect(stage.beats).toEqual([100, 230]);
-  expect(stage.late).toEqual([0, 30]);
+  const fixture = new Fixture();
+  fixture.loop.start();
+  fixture.advance(99);
+  expect(fixture.polls).toEqual([]);
+  fixture.advance(1);
+  fixture.advance(130);
+  expect(fixture.polls).toEqual([100, 230]);
+  expect(fixture.late).toEqual([0, 30]);
 });
 
 test('reschedules its single timer when the member wakes up', () => {
-  const stage = new Stage();
-  stage.pulse.start();
-  stage.pass(20);
-  stage.dueMs = 30;
-  stage.stirred();
-  expect(stage.waiting).toBe(1);
-  stage.pass(10);
-  expect(stage.beats).toEqual([30]);
-  expect(stage.waiting).toBe(1);
+  const fixture = new Fixture();
+  fixture.loop.start();
+  fixture.advance(20);
+  fixture.dueMs = 30;
+  fixture.wake();
+  expect(fixture.waiting).toBe(1);
+  fixture.advance(10);
+  expect(fixture.polls).toEqual([30]);
+  expect(fixture.waiting).toBe(1);
 });
 
 test('does not poll or reschedule after stop', () => {
-  const stage = new Stage();
-  stage.pulse.start();
-  stage.pulse.stop();
-  stage.stirred();
-  expect(stage.waiting).toBe(0);
-  stage.pass(1_000);
-  expect(stage.beats).toEqual([]);
+  const fixture = new Fixture();
+  fixture.loop.start();
+  fixture.loop.stop();
+  fixture.wake();
+  expect(fixture.waiting).toBe(0);
+  fixture.advance(1_000);
+  expect(fixture.polls).toEqual([]);
 });

@@ -1,7 +1,7 @@
 /** Polls a member when its next poll is due, and reschedules when the member wakes up. */
 import type { Clock } from '@conclave/base';
 
-export interface PulsePorts {
+export interface PollLoopPorts {
   readonly clock: Clock;
   /**
    * Runs `task` after `ms`, once pending input has been read. Returns a function that cancels it.
@@ -10,21 +10,21 @@ export interface PulsePorts {
 }
 
 export interface PulseMember {
-  nextBeatMs(stirred: () => void): number;
+  nextBeatMs(wake: () => void): number;
   beat(): void;
 }
 
 export class Pulse {
   readonly #member: PulseMember;
-  readonly #ports: PulsePorts;
+  readonly #ports: PollLoopPorts;
   readonly #late: (lateMs: number, nowMs: number) => void;
-  #callOff: () => void = () => undefined;
+  #cancel: () => void = () => undefined;
   #stopped = false;
 
   /** `late` is called before each poll with its delay. */
   constructor(
     member: PulseMember,
-    ports: PulsePorts,
+    ports: PollLoopPorts,
     late: (lateMs: number, nowMs: number) => void = () => undefined,
   ) {
     this.#member = member;
@@ -38,17 +38,17 @@ export class Pulse {
 
   stop(): void {
     this.#stopped = true;
-    this.#callOff();
+    this.#cancel();
   }
 
   #wait(): void {
-    this.#callOff();
+    this.#cancel();
     if (this.#stopped) return;
     const { clock } = this.#ports;
     const dueMs = this.#member.nextBeatMs(() => this.#wait());
     // Round up, because an early poll would only have to be repeated.
     const waitMs = Math.ceil(Math.max(0, dueMs - clock.monotonicMs()));
-    this.#callOff = this.#ports.after(waitMs, () => {
+    this.#cancel = this.#ports.after(waitMs, () => {
       const nowMs = clock.monotonicMs();
       this.#late(Math.max(0, nowMs - dueMs), nowMs);
       this.#member.beat();

@@ -26,28 +26,28 @@ function hello(fields: Partial<Hello>): Hello {
   };
 }
 
-function judge(fields: Partial<Hello>, clusterFeature: number, path = '/raft'): string | null {
+function validate(fields: Partial<Hello>, clusterFeature: number, path = '/raft'): string | null {
   const reason = judgeHello(hello(fields), SELF, path, () => KNOWN, clusterFeature);
   return reason && `${reason.code}: ${reason.text}`;
 }
 
 describe('the feature number in a hello', () => {
   test("rejects a member below the cluster's feature number, with advice", () => {
-    expect(judge({ feature: 2 }, 3)).toBe(
+    expect(validate({ feature: 2 }, 3)).toBe(
       'feature-too-low: member 14 supports feature numbers up to 2, but the cluster uses 3; ' +
         'upgrade it to a release that supports 3',
     );
   });
 
   test("accepts a member at or above it, regardless of this build's own number", () => {
-    expect([judge({ feature: 3 }, 3), judge({ feature: 9 }, 3)]).toEqual([null, null]);
+    expect([validate({ feature: 3 }, 3), validate({ feature: 9 }, 3)]).toEqual([null, null]);
   });
 
   test('is ignored for a gateway, which applies no entries', () => {
-    expect(judge({ role: 'gateway', from: 0n, feature: 0 }, 3, '/link')).toBeNull();
+    expect(validate({ role: 'gateway', from: 0n, feature: 0 }, 3, '/link')).toBeNull();
   });
 
   test('is checked after the incarnation', () => {
-    expect(judge({ incarnation: 201n, feature: 0 }, 3)).toMatch(/^other-incarnation: /);
+    expect(validate({ incarnation: 201n, feature: 0 }, 3)).toMatch(/^other-incarnation: /);
   });
 });

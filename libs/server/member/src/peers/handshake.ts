@@ -40,20 +40,20 @@ export function judgeHello(
     };
   }
   const known = lookup(hello.from);
-  const who = `member ${hello.from.toString(16)}`;
+  const member = `member ${hello.from.toString(16)}`;
   if (known.state === 'removed') {
-    return { code: 'removed', text: `${who} was removed from the cluster` };
+    return { code: 'removed', text: `${member} was removed from the cluster` };
   }
   if (known.state === 'unknown') {
-    return { code: 'unknown-member', text: `${who} is not a member of the cluster` };
+    return { code: 'unknown-member', text: `${member} is not a member of the cluster` };
   }
   if (known.incarnation !== null && known.incarnation !== hello.incarnation) {
-    const text = `${who} has a wiped data directory; remove the member and add it again`;
+    const text = `${member} has a wiped data directory; remove the member and add it again`;
     return { code: 'other-incarnation', text };
   }
   if (hello.feature < clusterFeature) {
     const text =
-      `${who} supports feature numbers up to ${hello.feature}, but the cluster uses ` +
+      `${member} supports feature numbers up to ${hello.feature}, but the cluster uses ` +
       `${clusterFeature}; upgrade it to a release that supports ${clusterFeature}`;
     return { code: 'feature-too-low', text };
   }
@@ -66,15 +66,15 @@ function mismatch(what: string, theirs: bigint, ours: bigint): string {
 
 /** Returns why the responding peer is not the member that was dialed, or null if it is. */
 export function judgeAnswer(
-  answer: HelloAnswer,
+  response: HelloAnswer,
   memberId: bigint,
   { clusterId }: LinkIdentity,
   { incarnation }: KnownMember,
 ): string | null {
-  if (answer.clusterId !== clusterId)
-    return `the peer belongs to cluster ${hexId(answer.clusterId)}`;
-  if (answer.memberId !== memberId) return `the peer is member ${hexId(answer.memberId)}`;
-  if (incarnation !== null && incarnation !== answer.incarnation) {
+  if (response.clusterId !== clusterId)
+    return `the peer belongs to cluster ${hexId(response.clusterId)}`;
+  if (response.memberId !== memberId) return `the peer is member ${hexId(response.memberId)}`;
+  if (incarnation !== null && incarnation !== response.incarnation) {
     return 'the peer has a wiped data directory; remove the member and add it again';
   }
   return null;

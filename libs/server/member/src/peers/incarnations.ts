@@ -1,10 +1,10 @@
 import type { BlobStore } from '@conclave/base';
-import { KeptTable, type TableFormat } from './peer-table.js';
+import { PeerTable, type PeerTableFormat } from './peer-table.js';
 
 /** The file `member/peers/known`, with an incarnation in hex per member. */
-const FORMAT: TableFormat<bigint> = {
+const FORMAT: PeerTableFormat<bigint> = {
   file: 'known',
-  head: 'conclave-peers 1',
+  header: 'conclave-peers 1',
   value: /^[\da-f]+$/,
   read: ([text]) => BigInt(`0x${text}`),
   write: (incarnation) => incarnation.toString(16),
@@ -18,11 +18,11 @@ const PEERS_MAX = 1_000;
  * wiped.
  */
 export class Incarnations {
-  readonly #table: KeptTable<bigint>;
+  readonly #table: PeerTable<bigint>;
 
   /** Throws an error that names the file if it cannot be read. */
   constructor(store: BlobStore, failed: (message: string) => void) {
-    this.#table = new KeptTable(FORMAT, store, failed);
+    this.#table = new PeerTable(FORMAT, store, failed);
   }
 
   of(id: bigint): bigint | null {
@@ -36,6 +36,6 @@ export class Incarnations {
     const { rows } = this.#table;
     if (!rows.has(id) && rows.size >= PEERS_MAX) return done();
     if (!rows.has(id)) this.#table.set(id, incarnation);
-    this.#table.whenKept(done);
+    this.#table.whenDurable(done);
   }
 }

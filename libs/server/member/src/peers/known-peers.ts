@@ -16,13 +16,13 @@ export interface KnownPeer {
 }
 
 /** Bounds the reported members. Far more than a cluster has. */
-const TOLD_MAX = 100;
+const REPORTED_MAX = 100;
 
 export class KnownPeers {
   readonly #self: bigint;
   readonly #isRemoved: (id: bigint) => boolean;
-  #logged = new Map<bigint, KnownPeer>();
-  #told = new Map<bigint, KnownPeer>();
+  #fromLog = new Map<bigint, KnownPeer>();
+  #reported = new Map<bigint, KnownPeer>();
 
   constructor(self: bigint, isRemoved: (id: bigint) => boolean) {
     this.#self = self;
@@ -31,34 +31,34 @@ export class KnownPeers {
 
   /** Returns a new array. */
   get all(): readonly KnownPeer[] {
-    return [...this.#logged.values(), ...this.#told.values()];
+    return [...this.#fromLog.values(), ...this.#reported.values()];
   }
 
   get(id: bigint): KnownPeer | undefined {
-    return this.#logged.get(id) ?? this.#told.get(id);
+    return this.#fromLog.get(id) ?? this.#reported.get(id);
   }
 
   /** Sets the members from the log. The list is empty until the log has added any. */
-  logSays(members: readonly KnownPeer[]): void {
-    this.#logged = new Map();
+  setFromLog(members: readonly KnownPeer[]): void {
+    this.#fromLog = new Map();
     for (const member of members) {
-      if (member.id !== this.#self) this.#logged.set(member.id, member);
+      if (member.id !== this.#self) this.#fromLog.set(member.id, member);
     }
-    for (const id of this.#told.keys()) {
-      if (this.#logged.has(id) || this.#isRemoved(id)) this.#told.delete(id);
+    for (const id of this.#reported.keys()) {
+      if (this.#fromLog.has(id) || this.#isRemoved(id)) this.#reported.delete(id);
     }
   }
 
   /** Adds reported members, and returns whether any of them is new. */
-  othersSay(members: readonly KnownPeer[]): boolean {
-    let news = false;
+  addReported(members: readonly KnownPeer[]): boolean {
+    let added = false;
     for (const member of members) {
       const { id } = member;
       if (id === 0n || id === this.#self || this.get(id) || this.#isRemoved(id)) continue;
-      if (this.#told.size >= TOLD_MAX) break;
-      this.#told.set(id, member);
-      news = true;
+      if (this.#reported.size >= REPORTED_MAX) break;
+      this.#reported.set(id, member);
+      added = true;
     }
-    return news;
+    return added;
   }
 }

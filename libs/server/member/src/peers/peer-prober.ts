@@ -13,7 +13,7 @@ const CHECK_MS = 1_000;
 /** The delay before the first warning, which is long enough for a restart. */
 const FIRST_MS = 5_000;
 /** The warning is repeated because alert rules count the lines of the last few minutes. */
-const AGAIN_MS = 30_000;
+const REPEAT_MS = 30_000;
 
 export class PeerProber {
   readonly #ports: PeerProberPorts;
@@ -26,18 +26,18 @@ export class PeerProber {
   }
 
   /** Call this on every poll. It checks once per second. */
-  beat(nowMs: number): void {
+  poll(nowMs: number): void {
     if (nowMs < this.#checkMs) return;
     this.#checkMs = nowMs + CHECK_MS;
     const { probe, memberId, members, isConnected } = this.#ports;
-    const away = members().filter(({ id }) => id !== memberId && !isConnected(id));
+    const unreachable = members().filter(({ id }) => id !== memberId && !isConnected(id));
     for (const id of this.#dueMs.keys()) {
-      if (!away.some((member) => member.id === id)) this.#dueMs.delete(id);
+      if (!unreachable.some((member) => member.id === id)) this.#dueMs.delete(id);
     }
-    for (const { id, peerURLs } of away) {
+    for (const { id, peerURLs } of unreachable) {
       const dueMs = this.#dueMs.get(id);
       if (dueMs !== undefined && nowMs < dueMs) continue;
-      this.#dueMs.set(id, nowMs + (dueMs === undefined ? FIRST_MS : AGAIN_MS));
+      this.#dueMs.set(id, nowMs + (dueMs === undefined ? FIRST_MS : REPEAT_MS));
       if (dueMs === undefined) continue;
       probe.log('warn', 'prober detected unhealthy status', {
         'round-tripper-name': 'ROUND_TRIPPER_RAFT_MESSAGE',

@@ -9,16 +9,16 @@ test('callbacks run only after their row is durable, also with concurrent update
   const tasks = new TaskQueue();
   const store = new MemoryBlobStore(tasks);
   const table = new Incarnations(store, fail);
-  const kept: string[] = [];
+  const results: string[] = [];
   for (const id of [1n, 2n, 1n]) {
     table.learn(id, 10n * id, () => {
       const there = new Incarnations(store, fail).of(id);
-      kept.push(`${id}: ${there}`);
+      results.push(`${id}: ${there}`);
     });
   }
-  expect(kept).toEqual([]);
+  expect(results).toEqual([]);
   tasks.run();
-  expect(kept).toEqual(['1: 10', '2: 20', '1: 10']);
-  table.learn(2n, 99n, () => kept.push('known'));
-  expect([kept.at(-1), table.of(2n)]).toEqual(['known', 20n]);
+  expect(results).toEqual(['1: 10', '2: 20', '1: 10']);
+  table.learn(2n, 99n, () => results.push('known'));
+  expect([results.at(-1), table.of(2n)]).toEqual(['known', 20n]);
 });

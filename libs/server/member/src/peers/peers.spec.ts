@@ -19,7 +19,7 @@ const peer = (id: bigint): KnownPeer => ({
 });
 
 /** The replica state that `Peers` reads. */
-interface Shown {
+interface FakeReplicaState {
   readonly members?: readonly { readonly id: bigint; readonly incarnation: bigint }[];
   readonly leaving?: readonly { readonly id: bigint; readonly incarnation: bigint }[];
   readonly removed?: readonly bigint[];
@@ -27,17 +27,17 @@ interface Shown {
 }
 
 /** Member 1 of cluster 7, to which members 2 and 3 were reported. */
-class Doorkeeper {
-  readonly asked: (readonly string[])[] = [];
+class Fixture {
+  readonly fetches: (readonly string[])[] = [];
   readonly peers: Peers;
   /** The member list that peers return, or null if none responds. */
-  told: RemoteCluster | null = null;
+  remote: RemoteCluster | null = null;
   /** The calls to `removed` and `fatal`. */
   readonly ends: string[] = [];
   readonly #tasks = new TaskQueue();
 
-  constructor(shown: Shown | null = null) {
-    const replica = shown === null ? null : replicaOf(shown);
+  constructor(state: FakeReplicaState | null = null) {
+    const replica = state === null ? null : replicaOf(state);
     this.peers = new Peers(
       {
         clock: { monotonicMs: () => 0, wallMs: () => 0 },
@@ -58,9 +58,9 @@ class Doorkeeper {
           changed() {},
         }),
         askMembers: (urls, done) => {
-          this.asked.push(urls);
+          this.fetches.push(urls);
           this.#tasks.yieldTo(() =>
-            done(this.told === null ? 'no peer responded' : null, this.told),
+            done(this.remote === null ? 'no peer responded' : null, this.remote),
           );
         },
         removed: (lastWordsMs) => this.ends.push(`removed, ${lastWordsMs}`),
@@ -71,17 +71,17 @@ class Doorkeeper {
   }
 
   /** Performs a handshake, by default as member 4. Returns 'welcome' or the rejection code. */
-  greet(hello: Partial<Hello> = {}, path = '/raft'): string {
-    let answer = 'nothing';
-    this.peers.admit({ ...STRANGER, ...hello }, path, (reason) => {
-      answer = reason?.code ?? 'welcome';
+  handshake(hello: Partial<Hello> = {}, path = '/raft'): string {
+    let result = 'nothing';
+    this.peers.admit({ ...UNKNOWN_MEMBER, ...hello }, path, (reason) => {
+      result = reason?.code ?? 'welcome';
     });
     this.#tasks.run();
-    return answer;
+    return result;
   }
 }
 
-const STRANGER: Hello = {
+const UNKNOWN_MEMBER: Hello = {
   type: 'hello',
   role: 'member',
   clusterId: CLUSTER,
@@ -94,33 +94,38 @@ const STRANGER: Hello = {
   peerURLs: ['http://stranger:4'],
 };
 
-function replicaOf({ members = [], leaving = [], removed = [], feature = 0 }: Shown): Replica {
+function replicaOf({
+  members = [],
+  leaving = [],
+  removed = [],
+  feature = 0,
+}: FakeReplicaState): Replica {
   const isRemoved = (id: bigint): boolean => removed.includes(id);
-  const shown = {
+  const state = {
     memberId: 1n,
     machine: { members, leaving, feature, isRemoved },
     slots: { slotOf: (id: bigint) => Number(id) },
   };
-  return shown as unknown as Replica;
+  return state as unknown as Replica;
 }
 
 test('admits an unknown member once peers report it', () => {
-  const door = new Doorkeeper();
-  door.told = { clusterId: CLUSTER, members: [peer(1n), peer(2n), peer(4n)] };
-  expect(door.greet()).toBe('unknown-member');
-  expect(door.asked).toEqual([
+  const fixture = new Fixture();
+  fixture.remote = { clusterId: CLUSTER, members: [peer(1n), peer(2n), peer(4n)] };
+  expect(fixture.handshake()).toBe('unknown-member');
+  expect(fixture.fetches).toEqual([
     ['http://127.0.0.1:2', 'http://127.0.0.1:3', 'http://seed:1', 'http://stranger:4'],
   ]);
-  expect(door.greet()).toBe('welcome');
+  expect(fixture.handshake()).toBe('welcome');
 });
 
 test('rejects a member that is unreported, or is reported only by another cluster', () => {
-  const door = new Doorkeeper();
-  door.told = { clusterId: CLUSTER, members: [peer(2n), peer(3n)] };
-  expect([door.greet(), door.greet()]).toEqual(['unknown-member', 'unknown-member']);
-  const other = new Doorkeeper();
-  other.told = { clusterId: 8n, members: [peer(4n)] };
-  expect([other.greet(), other.greet(), other.asked.length]).toEqual([
+  const fixture = new Fixture();
+  fixture.remote = { clusterId: CLUSTER, members: [peer(2n), peer(3n)] };
+  expect([fixture.handshake(), fixture.handshake()]).toEqual(['unknown-member', 'unknown-member']);
+  const other = new Fixture();
+  other.remote = { clusterId: 8n, members: [peer(4n)] };
+  expect([other.handshake(), other.handshake(), other.fetches.length]).toEqual([
     'unknown-member',
     'unknown-member',
     1,
@@ -128,50 +133,50 @@ test('rejects a member that is unreported, or is reported only by another cluste
 });
 
 test('does not fetch the member list for a handshake with the wrong cluster, member or role', () => {
-  const door = new Doorkeeper();
-  expect(door.greet({ clusterId: 8n })).toBe('other-cluster');
-  expect(door.greet({ to: 5n })).toBe('other-member');
-  expect(door.greet({ role: 'gateway' })).toBe('bad-hello');
-  expect(door.asked).toEqual([]);
+  const fixture = new Fixture();
+  expect(fixture.handshake({ clusterId: 8n })).toBe('other-cluster');
+  expect(fixture.handshake({ to: 5n })).toBe('other-member');
+  expect(fixture.handshake({ role: 'gateway' })).toBe('bad-hello');
+  expect(fixture.fetches).toEqual([]);
 });
 
 test('rejects a removed member even if peers report it', () => {
-  const door = new Doorkeeper({ removed: [4n] });
-  door.told = { clusterId: CLUSTER, members: [peer(4n)] };
-  expect(door.greet()).toBe('removed');
-  door.peers.membersChanged([]);
-  expect([door.greet(), door.asked.length]).toEqual(['removed', 0]);
+  const fixture = new Fixture({ removed: [4n] });
+  fixture.remote = { clusterId: CLUSTER, members: [peer(4n)] };
+  expect(fixture.handshake()).toBe('removed');
+  fixture.peers.membersChanged([]);
+  expect([fixture.handshake(), fixture.fetches.length]).toEqual(['removed', 0]);
 });
 
 test('admits a leaving member with the incarnation in the log', () => {
-  const door = new Doorkeeper({ leaving: [{ id: 3n, incarnation: 33n }] });
-  expect(door.greet({ from: 3n, incarnation: 33n })).toBe('welcome');
-  expect(door.greet({ from: 3n, incarnation: 34n })).toBe('other-incarnation');
+  const fixture = new Fixture({ leaving: [{ id: 3n, incarnation: 33n }] });
+  expect(fixture.handshake({ from: 3n, incarnation: 33n })).toBe('welcome');
+  expect(fixture.handshake({ from: 3n, incarnation: 34n })).toBe('other-incarnation');
 });
 
 test('requires the first incarnation that it saw if the log has none', () => {
-  const door = new Doorkeeper();
-  expect(door.greet({ from: 2n, incarnation: 22n })).toBe('welcome');
-  expect(door.greet({ from: 2n, incarnation: 23n })).toBe('other-incarnation');
-  expect(door.greet({ from: 2n, incarnation: 22n }, '/raft/snapshot')).toBe('welcome');
+  const fixture = new Fixture();
+  expect(fixture.handshake({ from: 2n, incarnation: 22n })).toBe('welcome');
+  expect(fixture.handshake({ from: 2n, incarnation: 23n })).toBe('other-incarnation');
+  expect(fixture.handshake({ from: 2n, incarnation: 22n }, '/raft/snapshot')).toBe('welcome');
 });
 
 test("rejects a build that does not support the cluster's feature number", () => {
-  const door = new Doorkeeper({ feature: 2 });
-  expect(door.greet({ from: 2n, incarnation: 22n, feature: 1 })).toBe('feature-too-low');
-  expect(door.greet({ from: 2n, incarnation: 22n, feature: 2 })).toBe('welcome');
+  const fixture = new Fixture({ feature: 2 });
+  expect(fixture.handshake({ from: 2n, incarnation: 22n, feature: 1 })).toBe('feature-too-low');
+  expect(fixture.handshake({ from: 2n, incarnation: 22n, feature: 2 })).toBe('welcome');
 });
 
 test('fetches the member list once for many unknown members', () => {
-  const door = new Doorkeeper();
+  const fixture = new Fixture();
   const many = Array.from({ length: 20 }, (_, i) =>
-    door.greet({ from: BigInt(100 + i), peerURLs: ['', 'unix://x', `http://s:${i}`] }),
+    fixture.handshake({ from: BigInt(100 + i), peerURLs: ['', 'unix://x', `http://s:${i}`] }),
   );
-  expect([new Set(many), door.asked.length]).toEqual([new Set(['unknown-member']), 1]);
+  expect([new Set(many), fixture.fetches.length]).toEqual([new Set(['unknown-member']), 1]);
 });
 
 test('exits immediately when a peer reports that this member was removed', () => {
-  const { peers, ends } = new Doorkeeper();
+  const { peers, ends } = new Fixture();
   peers.refused(2n, 'removed', 'member 1 was removed from the cluster');
   peers.refused(3n, 'removed', 'member 1 was removed from the cluster');
   expect(ends).toEqual(['removed, 0']);

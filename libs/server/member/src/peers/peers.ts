@@ -26,7 +26,7 @@ import type { Incarnations } from './incarnations.js';
 import { type KnownPeer, KnownPeers } from './known-peers.js';
 
 /** The minimum interval between requests for a peer's member list. */
-const ASK_MS = 1_000;
+const FETCH_INTERVAL_MS = 1_000;
 
 /** The connections between members. */
 export interface PeerNetwork {
@@ -49,7 +49,7 @@ export interface PeerSide {
   identity(): LinkIdentity;
   /** A member's Raft slot, or 0 if it is unknown, in which case its frames are dropped. */
   slotOf(id: bigint): number;
-  judgeAnswer(answer: HelloAnswer, id: bigint): string | null;
+  judgeAnswer(response: HelloAnswer, id: bigint): string | null;
   /** Validates a handshake. Passes null to accept it, once the peer's incarnation is durable. */
   admit(hello: Hello, path: string, done: (reason: RefusalReason | null) => void): void;
   /** The leader and the member list, for gateways. */
@@ -67,21 +67,14 @@ export interface RemoteCluster {
   readonly members: readonly KnownPeer[];
 }
 
-export interface PeersPorts {
-  readonly clock: Clock;
-  readonly probe: Probe;
-  readonly incarnations: Incarnations;
+/** The ports for reaching peers, which the host of a member provides. */
+export interface PeerHostPorts {
   /** The members from the flags, which supply the names that the log does not have yet. */
   readonly told: readonly Omit<KnownPeer, 'id'>[];
   /**
    * Peer URLs from the flags, which are queried when an unknown member of this cluster connects.
    */
   readonly seeds: readonly string[];
-  readonly identity: LinkIdentity;
-  /** Null until the replica has been constructed. */
-  replica(): Replica | null;
-  readonly handler: CallHandler;
-  readonly acceptSnapshot: PeerSide['acceptSnapshot'];
   /** Called once, from the constructor. It must not call `side` synchronously. */
   network(side: PeerSide): PeerNetwork;
   /** Requests the member list from these URLs, in order. `failure` is set if none responds. */
@@ -89,8 +82,19 @@ export interface PeersPorts {
     urls: readonly string[],
     done: (failure: string | null, cluster: RemoteCluster | null) => void,
   ): void;
+}
+
+export interface PeersPorts extends PeerHostPorts {
+  readonly clock: Clock;
+  readonly probe: Probe;
+  readonly incarnations: Incarnations;
+  readonly identity: LinkIdentity;
+  /** Null until the replica has been constructed. */
+  replica(): Replica | null;
+  readonly handler: CallHandler;
+  readonly acceptSnapshot: PeerSide['acceptSnapshot'];
   /** Called when this member has been removed. It should keep running for `delayMs`. */
-  removed(lastWordsMs: number): void;
+  removed(delayMs: number): void;
   /** Called if the cluster rejects this member's incarnation or feature number. */
   fatal(message: string): void;
 }
@@ -100,14 +104,14 @@ export class Peers implements PeerTransport, PeerSide {
   readonly acceptSnapshot: PeerSide['acceptSnapshot'];
   readonly #ports: PeersPorts;
   readonly #network: PeerNetwork;
-  readonly #book: KnownPeers;
+  readonly #known: KnownPeers;
   /** The URLs that each member advertised in its handshake. */
-  readonly #ownWord = new Map<bigint, readonly string[]>();
+  readonly #advertisedUrls = new Map<bigint, readonly string[]>();
   /** The members that were passed to `setPeer`. */
   readonly #linked = new Set<bigint>();
-  #askedMs = Number.NEGATIVE_INFINITY;
-  #asking = false;
-  #asks = 0;
+  #fetchedMs = Number.NEGATIVE_INFINITY;
+  #fetching = false;
+  #fetches = 0;
   #closed = false;
   #wasRefused = false;
   readonly #connectedSinceMs = new Map<bigint, number>();
@@ -117,11 +121,11 @@ export class Peers implements PeerTransport, PeerSide {
     this.handler = ports.handler;
     this.acceptSnapshot = ports.acceptSnapshot;
     this.#network = ports.network(this);
-    this.#book = new KnownPeers(
+    this.#known = new KnownPeers(
       ports.identity.memberId,
       (id) => ports.replica()?.machine.isRemoved(id) ?? false,
     );
-    this.#book.othersSay(known);
+    this.#known.addReported(known);
     this.#link();
   }
 
@@ -138,7 +142,7 @@ export class Peers implements PeerTransport, PeerSide {
   }
 
   membersChanged(members: readonly MemberRecord[]): void {
-    this.#book.logSays(members);
+    this.#known.setFromLog(members);
     this.#link();
     this.#network.changed();
   }
@@ -166,14 +170,14 @@ export class Peers implements PeerTransport, PeerSide {
     const { identity, incarnations } = this.#ports;
     const feature = this.#ports.replica()?.machine.feature ?? 0;
     const reason = judgeHello(hello, identity, path, (id) => this.#lookup(id), feature);
-    if (reason?.code === 'unknown-member') this.#askWhoIsThere(hello.peerURLs);
+    if (reason?.code === 'unknown-member') this.#fetchMembers(hello.peerURLs);
     if (reason !== null || hello.role !== 'member') return done(reason);
-    this.#saysWhereItIs(hello.from, hello.peerURLs);
+    this.#recordAdvertisedUrls(hello.from, hello.peerURLs);
     incarnations.learn(hello.from, hello.incarnation, () => done(null));
   }
 
-  judgeAnswer(answer: HelloAnswer, id: bigint): string | null {
-    return judgeAnswer(answer, id, this.#ports.identity, this.#lookup(id));
+  judgeAnswer(response: HelloAnswer, id: bigint): string | null {
+    return judgeAnswer(response, id, this.#ports.identity, this.#lookup(id));
   }
 
   messages(from: bigint, messages: readonly RaftMessage[]): void {
@@ -194,7 +198,7 @@ export class Peers implements PeerTransport, PeerSide {
     if (code === 'feature-too-low') {
       return this.#ports.fatal(`a peer rejected this member: ${text}`);
     }
-    if (code === 'other-cluster') return this.#toldOtherCluster(to, text);
+    if (code === 'other-cluster') return this.#warnOtherCluster(to, text);
     // Every peer repeats the rejection on every attempt, so only the first is handled.
     if (this.#wasRefused || (code !== 'removed' && code !== 'other-incarnation')) return;
     this.#wasRefused = true;
@@ -209,7 +213,7 @@ export class Peers implements PeerTransport, PeerSide {
   slotOf(id: bigint): number {
     const replica = this.#ports.replica();
     if (!replica) return 0;
-    if (id !== replica.memberId && !this.#book.get(id)) return 0;
+    if (id !== replica.memberId && !this.#known.get(id)) return 0;
     return replica.slots.slotOf(id);
   }
 
@@ -237,7 +241,10 @@ export class Peers implements PeerTransport, PeerSide {
 
   #urlsOf(id: bigint): readonly string[] {
     return [
-      ...new Set([...(this.#book.get(id)?.peerURLs ?? []), ...(this.#ownWord.get(id) ?? [])]),
+      ...new Set([
+        ...(this.#known.get(id)?.peerURLs ?? []),
+        ...(this.#advertisedUrls.get(id) ?? []),
+      ]),
     ];
   }
 
@@ -246,26 +253,26 @@ export class Peers implements PeerTransport, PeerSide {
    * log has only its old URLs, and the entry with the new ones cannot arrive until this member can
    * respond.
    */
-  #saysWhereItIs(id: bigint, urls: readonly string[]): void {
-    if (!this.#book.get(id) || urls.join() === this.#ownWord.get(id)?.join()) return;
-    this.#ownWord.set(id, urls);
+  #recordAdvertisedUrls(id: bigint, urls: readonly string[]): void {
+    if (!this.#known.get(id) || urls.join() === this.#advertisedUrls.get(id)?.join()) return;
+    this.#advertisedUrls.set(id, urls);
     this.#link();
   }
 
   /** Connects to exactly the known peers. */
   #link(): void {
     for (const id of this.#linked) {
-      if (this.#book.get(id)) continue;
+      if (this.#known.get(id)) continue;
       this.#linked.delete(id);
-      this.#ownWord.delete(id);
+      this.#advertisedUrls.delete(id);
       this.#network.removePeer(id);
       this.#connectedSinceMs.delete(id);
     }
-    for (const member of this.#book.all) {
+    for (const member of this.#known.all) {
       this.#linked.add(member.id);
       this.#network.setPeer(
         member.id,
-        member.name || this.#toldName(member),
+        member.name || this.#configuredName(member),
         this.#urlsOf(member.id),
       );
     }
@@ -276,45 +283,47 @@ export class Peers implements PeerTransport, PeerSide {
    * been added while this one was down. Known peers are queried, and so is the unknown member in
    * case they are all gone. That member will dial again.
    */
-  #askWhoIsThere(stranger: readonly string[]): void {
+  #fetchMembers(unknownUrls: readonly string[]): void {
     const nowMs = this.#ports.clock.monotonicMs();
-    if (this.#asking || this.#closed || nowMs - this.#askedMs < ASK_MS) return;
-    this.#askedMs = nowMs;
-    const known = this.#book.all.flatMap((m) => m.peerURLs);
-    const urls = [...known, ...this.#ports.seeds, ...stranger];
+    if (this.#fetching || this.#closed || nowMs - this.#fetchedMs < FETCH_INTERVAL_MS) return;
+    this.#fetchedMs = nowMs;
+    const known = this.#known.all.flatMap((m) => m.peerURLs);
+    const urls = [...known, ...this.#ports.seeds, ...unknownUrls];
     if (urls.length === 0) return;
-    this.#asking = true;
+    this.#fetching = true;
     // The first peer to respond may also be behind, so start with a different one each time.
-    const from = this.#asks++ % urls.length;
+    const from = this.#fetches++ % urls.length;
     this.#ports.askMembers([...urls.slice(from), ...urls.slice(0, from)], (failure, remote) => {
-      this.#asking = false;
-      if (remote !== null) return this.#told(remote);
+      this.#fetching = false;
+      if (remote !== null) return this.#addReported(remote);
       this.#ports.probe.log('warn', 'failed to fetch the member list from peers', {
         error: failure,
       });
     });
   }
 
-  #told({ clusterId, members }: RemoteCluster): void {
+  #addReported({ clusterId, members }: RemoteCluster): void {
     if (this.#closed || clusterId !== this.#ports.identity.clusterId) return;
-    if (!this.#book.othersSay(members)) return;
-    const ids = this.#book.all.map((m) => hexId(m.id)).join();
+    if (!this.#known.addReported(members)) return;
+    const ids = this.#known.all.map((m) => hexId(m.id)).join();
     this.#ports.probe.log('info', 'peers reported members that are not yet in the local log', {
       ids,
     });
     this.#link();
   }
 
-  #toldName({ peerURLs }: KnownPeer): string {
-    const { told } = this.#ports;
-    return told.find((m) => m.peerURLs.some((url) => peerURLs.includes(url)))?.name ?? '';
+  #configuredName({ peerURLs }: KnownPeer): string {
+    const configuredMembers = this.#ports.told;
+    return (
+      configuredMembers.find((m) => m.peerURLs.some((url) => peerURLs.includes(url)))?.name ?? ''
+    );
   }
 
   /**
    * Usually this member was meant to join a cluster, but was started with --initial-cluster-state
    * new.
    */
-  #toldOtherCluster(to: bigint, text: string): void {
+  #warnOtherCluster(to: bigint, text: string): void {
     if (this.#wasRefused || this.#ports.replica()?.published === true) return;
     this.#wasRefused = true;
     this.#ports.probe.log(
@@ -333,7 +342,7 @@ export class Peers implements PeerTransport, PeerSide {
   #lookup(id: bigint): KnownMember {
     const machine = this.#ports.replica()?.machine;
     if (machine?.isRemoved(id)) return { state: 'removed', incarnation: null };
-    if (!this.#book.get(id)) return { state: 'unknown', incarnation: null };
+    if (!this.#known.get(id)) return { state: 'unknown', incarnation: null };
     const record =
       machine?.members.find((m) => m.id === id) ?? machine?.leaving.find((m) => m.id === id);
     const replicated = record?.incarnation ?? 0n;

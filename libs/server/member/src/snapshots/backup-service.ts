@@ -34,18 +34,18 @@ const ATTEMPTS_MAX = 5;
 
 const SECTIONS: readonly BackupSection[] = [
   ...OWN_ROWS.map((range) => ({
-    ...ends(range),
+    ...bounds(range),
     bucket: CONCLAVE_BUCKET,
     form: CONCLAVE_KEY_FORM,
   })),
   ...ETCD_ROWS.map((range) => ({
-    ...ends(range),
+    ...bounds(range),
     bucket: range.bucket,
     form: { prefix: EMPTY_BYTES, skip: 1 },
   })),
 ];
 
-export interface BackupRoomPorts {
+export interface BackupServicePorts {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly machine: StateMachine;
@@ -54,7 +54,7 @@ export interface BackupRoomPorts {
   readonly version: string;
   /** The member's current engine. */
   engine(): Engine;
-  readonly pace: Throttle;
+  readonly throttle: Throttle;
   sha256(): Sha256;
   /** Returns a unique 64-bit ID in hex. */
   newId(): string;
@@ -67,7 +67,7 @@ export interface BackupRoomPorts {
  * acknowledged before the request is in the engine, and the engine snapshot matches the recorded
  * revision exactly.
  */
-export function backupRoom(ports: BackupRoomPorts): Backups {
+export function createBackups(ports: BackupServicePorts): Backups {
   return new Backups(
     {
       backupsMax: 4,
@@ -77,20 +77,20 @@ export function backupRoom(ports: BackupRoomPorts): Backups {
       chunkBytes: 32 * KIB,
     },
     {
-      take: (begin, done) => take(ports, 1, begin, done),
+      take: (begin, done) => capture(ports, 1, begin, done),
       sha256: () => ports.sha256(),
-      throttle: ports.pace,
+      throttle: ports.throttle,
     },
   );
 }
 
-type TakeDone = (failure: string | null, point: BackupPoint | null) => void;
+type CaptureDone = (failure: string | null, point: BackupPoint | null) => void;
 
-function take(
-  ports: BackupRoomPorts,
+function capture(
+  ports: BackupServicePorts,
   attempt: number,
   begin: () => (() => void) | null,
-  done: TakeDone,
+  done: CaptureDone,
 ): void {
   const { store } = ports.machine;
   if (store.isCopying) {
@@ -105,8 +105,8 @@ function take(
     const revision = store.writtenRevision;
     const fold = store.hashFold(revision, () => hash.replace());
     const hash = rowHash(fold);
-    const head = headOf(ports, revision, fold.floor);
-    const giveUp = (): void => {
+    const head = createHeader(ports, revision, fold.floor);
+    const abandon = (): void => {
       hash.end();
       snapshot.release();
     };
@@ -114,13 +114,13 @@ function take(
       // A compaction may be applied but not yet written to the engine.
       const moved = compactRevision !== fold.floor;
       if (failure === null && moved && attempt < ATTEMPTS_MAX) {
-        giveUp();
+        abandon();
         end();
-        return take(ports, attempt + 1, begin, done);
+        return capture(ports, attempt + 1, begin, done);
       }
-      const finish: PointDone = (fault, point) => {
-        if (point === null) giveUp();
-        done(fault, point === null ? null : { ...point, hash });
+      const finish: PointDone = (error, point) => {
+        if (point === null) abandon();
+        done(error, point === null ? null : { ...point, hash });
         end();
       };
       if (failure !== null) finish(failure, null);
@@ -139,26 +139,27 @@ function readPoint(
   head: Omit<BackupHead, 'index' | 'term' | 'feature'>,
   done: PointDone,
 ): void {
-  readSnapshotHead(snapshot, (failure, place) => {
-    if (place === null) return done(failure, null);
-    readEtcdTables(snapshot, (fault, tables) => {
-      if (tables === null) return done(fault, null);
-      engine.measure((trouble, held) => {
-        if (trouble !== null) return done(`${trouble.code}: ${trouble.message}`, null);
-        const { index, term, feature } = place;
-        const whole = { ...head, index, term, feature };
-        done(null, { snapshot, head: whole, tables, sections: SECTIONS, sizeBound: held });
+  readSnapshotHead(snapshot, (failure, position) => {
+    if (position === null) return done(failure, null);
+    readEtcdTables(snapshot, (error, tables) => {
+      if (tables === null) return done(error, null);
+      engine.measure((measureFailure, sizeBound) => {
+        if (measureFailure !== null)
+          return done(`${measureFailure.code}: ${measureFailure.message}`, null);
+        const { index, term, feature } = position;
+        const header = { ...head, index, term, feature };
+        done(null, { snapshot, head: header, tables, sections: SECTIONS, sizeBound });
       });
     });
   });
 }
 
-function ends({ lo, hi }: RowRange): Pick<BackupSection, 'lo' | 'hi'> {
+function bounds({ lo, hi }: RowRange): Pick<BackupSection, 'lo' | 'hi'> {
   return { lo: new Uint8Array([lo]), hi: hi > 255 ? null : new Uint8Array([hi]) };
 }
 
-function headOf(
-  ports: BackupRoomPorts,
+function createHeader(
+  ports: BackupServicePorts,
   revision: Revision,
   compactRevision: Revision,
 ): Omit<BackupHead, 'index' | 'term' | 'feature'> {

@@ -49,10 +49,10 @@ export class SnapshotMetrics {
     const labels = { From: hexId(from) };
     const inflights = 'etcd_network_snapshot_receive_inflights_total';
     let startMs = 0;
-    let underWay = false;
+    let inProgress = false;
     const ended = (outcome: typeof RECEIVED | typeof NOT_RECEIVED): void => {
-      if (!underWay) return;
-      underWay = false;
+      if (!inProgress) return;
+      inProgress = false;
       this.#probe.gauge(inflights, --this.#receiving, labels);
       this.#probe.count(outcome, 1, labels);
       if (outcome === NOT_RECEIVED) return;
@@ -74,8 +74,8 @@ export class SnapshotMetrics {
     });
     return {
       begin: (frame) => {
-        if (!underWay) {
-          underWay = true;
+        if (!inProgress) {
+          inProgress = true;
           startMs = this.#clock.monotonicMs();
           this.#probe.gauge(inflights, ++this.#receiving, labels);
         }

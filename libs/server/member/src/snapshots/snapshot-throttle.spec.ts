@@ -1,4 +1,4 @@
-import { SnapshotPace } from './snapshot-throttle.js';
+import { SnapshotThrottle } from './snapshot-throttle.js';
 
 const RATES = {
   bytesPerSecondMin: 1_000,
@@ -9,12 +9,12 @@ const RATES = {
 };
 
 /** Sends 100-byte chunks one at a time, with a manual clock. */
-class PacedSender {
+class ThrottledSender {
   nowMs = 1_000;
   index = 0;
   state = 0;
   readonly waits: number[] = [];
-  readonly pace = new SnapshotPace(RATES, {
+  readonly throttle = new SnapshotThrottle(RATES, {
     monotonicMs: () => this.nowMs,
     appliedIndex: () => this.index,
     stateBytes: () => this.state,
@@ -26,11 +26,11 @@ class PacedSender {
   });
 
   /** Returns how long it takes to send `chunks` at `writes` per second. */
-  send(pieces: number, writes: number): number {
+  send(chunks: number, writes: number): number {
     const startMs = this.nowMs;
-    for (let i = 0; i < pieces; i++) {
+    for (let i = 0; i < chunks; i++) {
       const beforeMs = this.nowMs;
-      this.pace.pause(100, () => undefined);
+      this.throttle.pause(100, () => undefined);
       // Producing a chunk takes 1 ms.
       this.nowMs += 1;
       this.index += ((this.nowMs - beforeMs) * writes) / 1_000;
@@ -40,7 +40,7 @@ class PacedSender {
 }
 
 test('sends at the configured rate while clients write', () => {
-  const sender = new PacedSender();
+  const sender = new ThrottledSender();
   sender.send(20, 1_000);
   const ms = sender.send(50, 1_000);
   // The time spent producing chunks counts towards the delay.
@@ -49,7 +49,7 @@ test('sends at the configured rate while clients write', () => {
 });
 
 test('does not delay chunks without writes', () => {
-  const sender = new PacedSender();
+  const sender = new ThrottledSender();
   sender.send(20, 0);
   sender.waits.length = 0;
   sender.send(50, 0);
@@ -57,7 +57,7 @@ test('does not delay chunks without writes', () => {
 });
 
 test('throttles the first chunks after a long idle period', () => {
-  const sender = new PacedSender();
+  const sender = new ThrottledSender();
   sender.send(20, 0);
   sender.nowMs += 3_600_000;
   sender.waits.length = 0;
@@ -66,14 +66,14 @@ test('throttles the first chunks after a long idle period', () => {
 });
 
 test('scales the rate with the writes, up to the maximum', () => {
-  const sender = new PacedSender();
+  const sender = new ThrottledSender();
   sender.send(20, 2_000);
   expect(sender.send(50, 2_000)).toBeCloseTo(2_500, -2);
   expect(sender.send(200, 100_000)).toBeGreaterThan(4_900);
 });
 
 test('exceeds the rate to finish a large state in time', () => {
-  const sender = new PacedSender();
+  const sender = new ThrottledSender();
   sender.state = 50_000;
   sender.send(20, 1_000);
   expect(sender.send(50, 1_000)).toBeLessThan(1_100);
@@ -81,18 +81,18 @@ test('exceeds the rate to finish a large state in time', () => {
 
 test('shares the rate between concurrent transfers', () => {
   const waits: number[] = [];
-  const pace = new SnapshotPace(RATES, {
+  const throttle = new SnapshotThrottle(RATES, {
     monotonicMs: () => 1_000,
     appliedIndex: () => 0,
     stateBytes: () => 0,
     later: (_task, ms) => void waits.push(ms),
   });
-  for (let i = 0; i < 4; i++) pace.pause(100, () => undefined);
+  for (let i = 0; i < 4; i++) throttle.pause(100, () => undefined);
   expect(waits).toEqual([50, 150, 250, 350]);
 });
 
 test('detects within a second that writes have started or stopped', () => {
-  const sender = new PacedSender();
+  const sender = new ThrottledSender();
   sender.send(20, 1_000);
   sender.send(20, 0);
   sender.nowMs += 600;

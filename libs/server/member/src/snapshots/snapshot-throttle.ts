@@ -8,7 +8,7 @@
  *
  * Invariant: `#paidMs` is the time at which the chunks so far would finish at the allowed rates.
  */
-export interface SnapshotPaceOptions {
+export interface SnapshotThrottleOptions {
   readonly bytesPerSecondMin: number;
   readonly bytesPerSecondMax: number;
   /** The bytes allowed per applied entry, within the two bounds. */
@@ -18,7 +18,7 @@ export interface SnapshotPaceOptions {
   readonly writesPerSecond: number;
 }
 
-export interface SnapshotPacePorts {
+export interface SnapshotThrottlePorts {
   monotonicMs(): number;
   appliedIndex(): number;
   /** The approximate size of the state. */
@@ -36,9 +36,9 @@ const WINDOW_MS = 500;
 /** A longer window says little about the current write rate. */
 const WINDOW_MS_MAX = 2_000;
 
-export class SnapshotPace {
-  readonly #options: SnapshotPaceOptions;
-  readonly #ports: SnapshotPacePorts;
+export class SnapshotThrottle {
+  readonly #options: SnapshotThrottleOptions;
+  readonly #ports: SnapshotThrottlePorts;
   #paidMs = 0;
   #markMs: number;
   #markIndex: number;
@@ -48,7 +48,7 @@ export class SnapshotPace {
    */
   #writes: number;
 
-  constructor(options: SnapshotPaceOptions, ports: SnapshotPacePorts) {
+  constructor(options: SnapshotThrottleOptions, ports: SnapshotThrottlePorts) {
     this.#options = options;
     this.#ports = ports;
     this.#writes = options.writesPerSecond;
@@ -57,15 +57,15 @@ export class SnapshotPace {
   }
 
   /** Implements `Throttle`. */
-  readonly pause = (bytes: number, goOn: () => void): void => {
+  readonly pause = (bytes: number, resume: () => void): void => {
     const nowMs = this.#ports.monotonicMs();
-    this.#count(nowMs);
+    this.#measureWrites(nowMs);
     if (this.#writes < this.#options.writesPerSecond) {
       this.#paidMs = nowMs;
-      return this.#ports.later(goOn, 0);
+      return this.#ports.later(resume, 0);
     }
     this.#paidMs = Math.max(this.#paidMs, nowMs - BEHIND_MS_MAX) + (1_000 * bytes) / this.#rate();
-    this.#ports.later(goOn, Math.max(0, this.#paidMs - nowMs));
+    this.#ports.later(resume, Math.max(0, this.#paidMs - nowMs));
   };
 
   #rate(): number {
@@ -74,7 +74,7 @@ export class SnapshotPace {
     return Math.max(bytesPerSecondMin, fair, this.#ports.stateBytes() / secondsMax);
   }
 
-  #count(nowMs: number): void {
+  #measureWrites(nowMs: number): void {
     const elapsedMs = nowMs - this.#markMs;
     if (elapsedMs < WINDOW_MS) return;
     const index = this.#ports.appliedIndex();

@@ -22,16 +22,16 @@ export interface Beginning {
   readonly entries: readonly Entry[];
 }
 
-const NOTHING = { index: 0, term: 0, confState: confStateOf([]) };
+const EMPTY_CUT = { index: 0, term: 0, confState: confStateOf([]) };
 
 /** The initial log of a new cluster, which is identical on all its members. */
-export function foundedWith(founders: readonly KnownPeer[]): Beginning {
-  return { cut: NOTHING, ...bootstrapLog(founders) };
+export function foundedWith(initialMembers: readonly KnownPeer[]): Beginning {
+  return { cut: EMPTY_CUT, ...bootstrapLog(initialMembers) };
 }
 
 /** A joining member starts empty and receives its log from the leader. */
 export const JOINING: Beginning = {
-  cut: NOTHING,
+  cut: EMPTY_CUT,
   hardState: { term: 0, vote: 0n, commit: 0 },
   entries: [],
 };
@@ -60,13 +60,13 @@ export interface FoundingFlags {
 }
 
 /** Derives an initial member's ID from its peer URLs. */
-export type IdOf = (peerURLs: readonly string[]) => bigint;
+export type DeriveMemberId = (peerURLs: readonly string[]) => bigint;
 
 export function foundersOf(
   { initialCluster }: Pick<FoundingFlags, 'initialCluster'>,
-  idOf: IdOf,
+  deriveId: DeriveMemberId,
 ): readonly KnownPeer[] {
-  return initialCluster.map((m) => ({ id: idOf(m.peerURLs), ...m }));
+  return initialCluster.map((m) => ({ id: deriveId(m.peerURLs), ...m }));
 }
 
 /**
@@ -81,12 +81,12 @@ export function swappedFor(
   identity: Identity,
   flags: FoundingFlags,
   members: readonly MemberRecord[],
-  idOf: IdOf,
+  deriveId: DeriveMemberId,
 ): bigint | null {
   const here = members.find((m) => m.id === identity.memberId)?.peerURLs ?? [];
   if (here.some((url) => flags.advertisePeerURLs.includes(url))) return null;
-  const founders = foundersOf(flags, idOf);
-  const own = founders.findLast((m) => m.name === flags.name)?.id;
+  const initialMembers = foundersOf(flags, deriveId);
+  const own = initialMembers.findLast((m) => m.name === flags.name)?.id;
   if (own === undefined || own === identity.memberId) return null;
-  return founders.some((m) => m.id === identity.memberId) ? own : null;
+  return initialMembers.some((m) => m.id === identity.memberId) ? own : null;
 }

@@ -37,11 +37,11 @@ export interface MemberHome extends DataDirectory {
   openState(
     stateNumber: number,
     done: (failure: DiskFailure | null, engine: Engine | null) => void,
-    mended?: (what: string) => void,
+    repaired?: (what: string) => void,
   ): void;
 }
 
-export interface OpenOptions {
+export interface OpenMemberOptions {
   readonly logSegmentBytes: number;
   readonly store: ConstructorParameters<typeof StateMachine>[0]['store'];
   /** The highest feature number that this build supports. */
@@ -52,7 +52,7 @@ export interface OpenOptions {
   readonly forceNewCluster?: boolean;
 }
 
-export interface OpenPorts {
+export interface OpenMemberPorts {
   readonly probe: Probe;
   readonly scheduler: Scheduler;
   readonly fatal: (message: string) => void;
@@ -70,23 +70,30 @@ export interface OpenedMember extends Identity {
   readonly born: boolean;
 }
 
-export type Opened = (failure: Error | null, member: OpenedMember | null) => void;
+export type OpenMemberDone = (failure: Error | null, member: OpenedMember | null) => void;
 
 /** `bootstrap` has the identity and initial log for a first start, and is null for a restart. */
 export function openMember(
   home: MemberHome,
-  birth: { readonly identity: Identity; readonly beginning: Beginning } | null,
-  options: OpenOptions,
-  ports: OpenPorts,
-  done: Opened,
+  bootstrap: { readonly identity: Identity; readonly beginning: Beginning } | null,
+  options: OpenMemberOptions,
+  ports: OpenMemberPorts,
+  done: OpenMemberDone,
 ): void {
   const loaded = (failure: Error | null, log: DurableLog | null, engine: Engine | null): void => {
     if (log === null || engine === null) done(failure, null);
-    else loadState(home, { log, engine, born: birth !== null }, options, ports, done);
+    else loadState(home, { log, engine, born: bootstrap !== null }, options, ports, done);
   };
-  if (birth === null) reopen(home, options, ports, loaded);
+  if (bootstrap === null) reopen(home, options, ports, loaded);
   else
-    bear(home, birth.identity, birth.beginning, options, (engine, filled) => filled(null), loaded);
+    bear(
+      home,
+      bootstrap.identity,
+      bootstrap.beginning,
+      options,
+      (engine, filled) => filled(null),
+      loaded,
+    );
 }
 
 type PartsDone = (failure: Error | null, log: DurableLog | null, engine: Engine | null) => void;
@@ -98,19 +105,19 @@ type PartsDone = (failure: Error | null, log: DurableLog | null, engine: Engine 
 export function bear(
   home: MemberHome,
   identity: Identity,
-  beginning: Beginning,
-  { logSegmentBytes }: Pick<OpenOptions, 'logSegmentBytes'>,
+  initialLog: Beginning,
+  { logSegmentBytes }: Pick<OpenMemberOptions, 'logSegmentBytes'>,
   fill: (engine: Engine, filled: (failure: Error | null) => void) => void,
   done: PartsDone,
 ): void {
   home.beginBirthSync();
   const options = logOptions(identity, logSegmentBytes);
-  const { cut, hardState, entries } = beginning;
+  const { cut, hardState, entries } = initialLog;
   createLogSync(home.logDisk, options, { ...hardState, commit: cut.index }, cut);
-  openEngine(home, 1, null, (fault, engine) => {
-    if (engine === null) return done(fault, null, null);
-    fill(engine, (unfilled) => {
-      if (unfilled !== null) return done(unfilled, null, null);
+  openEngine(home, 1, null, (error, engine) => {
+    if (engine === null) return done(error, null, null);
+    fill(engine, (fillError) => {
+      if (fillError !== null) return done(fillError, null, null);
       const opened = openLog(home.logDisk, options, FIRST_SEGMENT);
       if (!opened.ok) {
         return done(new Error(`cannot open the new WAL: ${opened.message}`), null, null);
@@ -128,34 +135,34 @@ export function bear(
 
 function reopen(
   home: MemberHome,
-  { logSegmentBytes, forceNewCluster = false }: OpenOptions,
-  { probe }: OpenPorts,
+  { logSegmentBytes, forceNewCluster = false }: OpenMemberOptions,
+  { probe }: OpenMemberPorts,
   done: PartsDone,
 ): void {
   const { identity, current } = home;
   if (identity === null) throw new Error('cannot reopen a member that was never bootstrapped');
   // The engine opens on its own threads while the log is read on this one.
   let log: DurableLog | null = null;
-  let refusal: Error | null = null;
+  let logError: Error | null = null;
   let opening: [Error | null, Engine | null] | null = null;
-  const meet = (): void => {
-    if (opening === null || (log === null && refusal === null)) return;
+  const finishIfReady = (): void => {
+    if (opening === null || (log === null && logError === null)) return;
     const [failure, engine] = opening;
-    if (refusal === null) done(failure, log, engine);
+    if (logError === null) done(failure, log, engine);
     // Close the unused engine, and ignore the result.
-    else if (engine === null) done(refusal, null, null);
-    else engine.close(() => done(refusal, null, null));
+    else if (engine === null) done(logError, null, null);
+    else engine.close(() => done(logError, null, null));
   };
   openEngine(home, current.stateNumber, probe, (failure, engine) => {
     opening = [failure, engine];
-    meet();
+    finishIfReady();
   });
   const options = logOptions(identity, logSegmentBytes);
   const opened = openLog(home.logDisk, options, current.firstSegment);
   if (!opened.ok) {
     const text = `cannot open the WAL of ${home.path}: ${opened.message}`;
-    refusal = new ConclaveError(opened.code, text);
-    return meet();
+    logError = new ConclaveError(opened.code, text);
+    return finishIfReady();
   }
   const { tornBytes } = opened.recovered;
   if (tornBytes > 0) {
@@ -163,11 +170,11 @@ function reopen(
     probe.log('info', message, { bytes: tornBytes });
   }
   const ready = (failure: Error | null): void => {
-    refusal = failure;
+    logError = failure;
     log = opened.log;
-    meet();
+    finishIfReady();
   };
-  if (forceNewCluster) goOnAlone(opened.log, identity, probe, ready);
+  if (forceNewCluster) becomeSoleVoter(opened.log, identity, probe, ready);
   else ready(null);
 }
 
@@ -176,7 +183,7 @@ function reopen(
  * because no other member can confirm which entries were acknowledged. The entry has a new term, so
  * that it cannot be confused with another member's entry.
  */
-function goOnAlone(
+function becomeSoleVoter(
   log: DurableLog,
   identity: Identity,
   probe: Probe,
@@ -197,13 +204,13 @@ function goOnAlone(
 
 function loadState(
   home: MemberHome,
-  parts: { readonly log: DurableLog; readonly engine: Engine; readonly born: boolean },
-  { store, featureSupported, tokenTtlMs }: OpenOptions,
-  { scheduler, probe, fatal, newMachine }: OpenPorts,
-  done: Opened,
+  parts: Pick<OpenedMember, 'log' | 'engine' | 'born'>,
+  { store, featureSupported, tokenTtlMs }: OpenMemberOptions,
+  { scheduler, probe, fatal, newMachine }: OpenMemberPorts,
+  done: OpenMemberDone,
 ): void {
   const { log, engine } = parts;
-  const made = [
+  const machineArgs = [
     {
       store: { ...KV_OPTIONS, ...store },
       featureSupported,
@@ -211,9 +218,9 @@ function loadState(
     },
     { engine, scheduler, probe, failed: fatal },
   ] as const;
-  const machine = newMachine?.(...made) ?? new StateMachine(...made);
-  machine.load((fault) => {
-    if (fault !== null) return done(new Error(`cannot load the state: ${fault}`), null);
+  const machine = newMachine?.(...machineArgs) ?? new StateMachine(...machineArgs);
+  machine.load((error) => {
+    if (error !== null) return done(new Error(`cannot load the state: ${error}`), null);
     const { appliedIndex } = machine;
     if (appliedIndex > log.lastIndex || appliedIndex < log.cut.index) {
       const text =

@@ -177,9 +177,9 @@ export class MiniCluster {
         sender: { ...sender, chunkBytes: 256, silenceTicksMax: 50, retryTicks: 2 },
         receiver: { ...receiver, rowBytesMax: 1 << 20, creditChunks: 4, flushBytes: 512 },
       },
-      pace: {
-        members: { ...usual.pace.members, bytesPerSecondMin: Number.POSITIVE_INFINITY },
-        backups: { ...usual.pace.backups, bytesPerSecondMin: Number.POSITIVE_INFINITY },
+      throttle: {
+        members: { ...usual.throttle.members, bytesPerSecondMin: Number.POSITIVE_INFINITY },
+        backups: { ...usual.throttle.backups, bytesPerSecondMin: Number.POSITIVE_INFINITY },
       },
     };
   }
