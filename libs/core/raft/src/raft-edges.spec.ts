@@ -182,8 +182,8 @@ describe('windows and reads', () => {
     node.step(testMessage(HEARTBEAT, 2, 1, 1));
     drain();
     expect(node.readIndex(0)).toBe(true);
-    const [asked] = drain();
-    node.step(testMessage(READ_INDEX_RESPONSE, 2, 1, 1, { context: asked?.context ?? 0 }));
+    const [request] = drain();
+    node.step(testMessage(READ_INDEX_RESPONSE, 2, 1, 1, { context: request?.context ?? 0 }));
     expect(node.ready().readStates).toEqual([{ context: 0, index: 0 }]);
   });
 

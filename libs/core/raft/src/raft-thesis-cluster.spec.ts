@@ -307,7 +307,7 @@ describe('6.4 read-only queries', () => {
     const c = InstantCluster.of(3);
     c.elect(1);
     c.at(3).node.readIndex(1);
-    const [asked] = c.ready(3);
+    const [request] = c.ready(3);
     c.at(3).crash();
     c.at(3).restart(77);
     c.tick(1);
@@ -315,7 +315,7 @@ describe('6.4 read-only queries', () => {
     c.settle();
     c.at(3).node.readIndex(1);
     c.ready(3);
-    const late = { index: 1, context: asked?.context ?? 0 };
+    const late = { index: 1, context: request?.context ?? 0 };
     c.at(3).step(testMessage(MessageType.READ_INDEX_RESPONSE, 1, 3, 2, late));
     c.ready(3);
     expect(c.at(3).reads).toEqual([]);
@@ -337,8 +337,8 @@ describe('9.6 preventing disruptions when a server rejoins', () => {
   test('granting a pre-vote changes no durable state', () => {
     const c = InstantCluster.of(3);
     c.at(2).step(testMessage(PRE_VOTE, 1, 2, 2));
-    const [answer] = c.ready(2);
-    expect(answer).toMatchObject({ type: MessageType.PRE_VOTE_RESPONSE, reject: false, term: 2 });
+    const [response] = c.ready(2);
+    expect(response).toMatchObject({ type: MessageType.PRE_VOTE_RESPONSE, reject: false, term: 2 });
     expect([c.at(2).appends.length, c.at(2).node.term, c.at(2).node.status().vote]).toEqual([
       0, 1, 0,
     ]);

@@ -16,7 +16,7 @@ function alone(terms: number[] = [], term = 1): InstantCluster {
 }
 
 /** Returns the member's responses to one message, with an instant disk. */
-function answers(c: InstantCluster, m: ReturnType<typeof testMessage>) {
+function responses(c: InstantCluster, m: ReturnType<typeof testMessage>) {
   c.at(1).step(m);
   const out = c.ready(1);
   while (c.at(1).appends.length > 0) c.at(1).doAppend();
@@ -45,10 +45,10 @@ describe('3.3 terms', () => {
 
   test('a request with a stale term number is rejected', () => {
     const c = alone([1], 5);
-    const [vote] = answers(c, testMessage(VOTE, 2, 1, 4, { index: 9, logTerm: 4 }));
+    const [vote] = responses(c, testMessage(VOTE, 2, 1, 4, { index: 9, logTerm: 4 }));
     expect(vote).toMatchObject({ type: VOTE_RESPONSE, reject: true, term: 5 });
     const entries = [testEntry(4, 2)];
-    const [append] = answers(c, testMessage(APPEND, 2, 1, 4, { index: 1, logTerm: 1, entries }));
+    const [append] = responses(c, testMessage(APPEND, 2, 1, 4, { index: 1, logTerm: 1, entries }));
     expect(append).toMatchObject({ type: APPEND_RESPONSE, index: 0, term: 5 });
     expect(c.at(1).node.lastIndex).toBe(1);
   });
@@ -94,7 +94,7 @@ describe('3.4 leader election', () => {
     ] as const) {
       const c = new InstantCluster([testInitial([...voters])], plain);
       c.at(1).node.campaign();
-      answers(c, testMessage(VOTE_RESPONSE, 9, 1, 1));
+      responses(c, testMessage(VOTE_RESPONSE, 9, 1, 1));
       for (const from of grants) c.at(1).step(testMessage(VOTE_RESPONSE, from, 1, 2));
       expect(c.at(1).node.role).toBe(role);
     }
@@ -102,9 +102,9 @@ describe('3.4 leader election', () => {
 
   test('each server votes for at most one candidate in a given term, first come, first served', () => {
     const c = alone();
-    const [first] = answers(c, testMessage(VOTE, 2, 1, 2));
-    const [second] = answers(c, testMessage(VOTE, 3, 1, 2));
-    const [again] = answers(c, testMessage(VOTE, 2, 1, 2));
+    const [first] = responses(c, testMessage(VOTE, 2, 1, 2));
+    const [second] = responses(c, testMessage(VOTE, 3, 1, 2));
+    const [again] = responses(c, testMessage(VOTE, 2, 1, 2));
     expect([first?.reject, second?.reject, again?.reject]).toEqual([false, true, false]);
   });
 
@@ -198,8 +198,8 @@ describe('3.5 log replication', () => {
       [1, 2],
     ] as const) {
       const fields = { index, logTerm, entries: [testEntry(2, index + 1)] };
-      const [answer] = answers(c, testMessage(APPEND, 2, 1, 2, fields));
-      expect(answer).toMatchObject({ type: APPEND_RESPONSE, reject: true, index });
+      const [response] = responses(c, testMessage(APPEND, 2, 1, 2, fields));
+      expect(response).toMatchObject({ type: APPEND_RESPONSE, reject: true, index });
     }
     expect(c.at(1).entries.map((e) => e.term)).toEqual([1, 2]);
   });
@@ -207,8 +207,8 @@ describe('3.5 log replication', () => {
   test("conflicting entries in a follower's log are overwritten with entries from the leader's", () => {
     const c = alone([1, 1, 1]);
     const fields = { index: 1, logTerm: 1, entries: [testEntry(2, 2)] };
-    const [answer] = answers(c, testMessage(APPEND, 2, 1, 2, fields));
-    expect(answer).toMatchObject({ index: 2, reject: false });
+    const [response] = responses(c, testMessage(APPEND, 2, 1, 2, fields));
+    expect(response).toMatchObject({ index: 2, reject: false });
     expect(c.at(1).entries.map((e) => e.term)).toEqual([1, 2]);
   });
 
@@ -227,18 +227,18 @@ describe('3.5 log replication', () => {
   test('an older, shorter append does not truncate matching entries', () => {
     const c = alone([1, 1, 1]);
     const fields = { index: 0, logTerm: 0, entries: [testEntry(1, 1)] };
-    const [answer] = answers(c, testMessage(APPEND, 2, 1, 1, fields));
+    const [response] = responses(c, testMessage(APPEND, 2, 1, 1, fields));
     // The response acknowledges only what this message verifies.
-    expect(answer).toMatchObject({ index: 1, reject: false });
+    expect(response).toMatchObject({ index: 1, reject: false });
     expect(c.at(1).node.lastIndex).toBe(3);
   });
 
   test("the commit index of a follower is the smaller of the leader's and its last new entry", () => {
     const c = alone([1, 1, 1]);
-    answers(c, testMessage(APPEND, 2, 1, 1, { index: 1, logTerm: 1, commit: 3 }));
+    responses(c, testMessage(APPEND, 2, 1, 1, { index: 1, logTerm: 1, commit: 3 }));
     expect(c.at(1).node.commit).toBe(1);
     const fields = { index: 1, logTerm: 1, commit: 9, entries: [testEntry(1, 2)] };
-    answers(c, testMessage(APPEND, 2, 1, 1, fields));
+    responses(c, testMessage(APPEND, 2, 1, 1, fields));
     expect(c.at(1).node.commit).toBe(2);
   });
 });
@@ -256,8 +256,8 @@ describe('3.6 safety', () => {
       [[1, 2], 3, 1, false],
     ] as const) {
       const c = alone([...terms], 2);
-      const [answer] = answers(c, testMessage(VOTE, 2, 1, 3, { index, logTerm }));
-      expect({ terms, index, logTerm, granted: !answer?.reject }).toEqual({
+      const [response] = responses(c, testMessage(VOTE, 2, 1, 3, { index, logTerm }));
+      expect({ terms, index, logTerm, granted: !response?.reject }).toEqual({
         terms,
         index,
         logTerm,
@@ -300,11 +300,11 @@ describe('3.8 persisted state and server restarts', () => {
 
   test('a restarted server does not vote a second time in the same term', () => {
     const c = alone();
-    answers(c, testMessage(VOTE, 2, 1, 2));
+    responses(c, testMessage(VOTE, 2, 1, 2));
     c.at(1).crash();
     c.at(1).restart(7);
-    const [answer] = answers(c, testMessage(VOTE, 3, 1, 2));
-    expect(answer?.reject).toBe(true);
+    const [response] = responses(c, testMessage(VOTE, 3, 1, 2));
+    expect(response?.reject).toBe(true);
   });
 
   test('new entries are persisted before they are acknowledged or counted towards commitment', () => {

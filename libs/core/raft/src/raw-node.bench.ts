@@ -10,7 +10,7 @@ const ROUNDS = 20_000;
 const data = new Uint8Array(256);
 const members = [1, 2, 3];
 
-function turn(nodes: RawNode[], inbox: RaftMessage[]): boolean {
+function drain(nodes: RawNode[], inbox: RaftMessage[]): boolean {
   let busy = false;
   for (const node of nodes) {
     while (node.hasReady()) {
@@ -35,12 +35,12 @@ for (const batch of [1, 10, 100]) {
   const leader = nodes[0] as RawNode;
   const inbox: RaftMessage[] = [];
   leader.campaign();
-  while (turn(nodes, inbox));
+  while (drain(nodes, inbox));
   const rounds = Math.ceil(ROUNDS / batch) * 5;
   const begun = performance.now();
   for (let n = 0; n < rounds; n++) {
     for (let i = 0; i < batch; i++) leader.propose([{ type: EntryType.NORMAL, data }]);
-    while (turn(nodes, inbox));
+    while (drain(nodes, inbox));
     if (n % 100 === 99) leader.logCut(leader.applied, leader.term);
   }
   const seconds = (performance.now() - begun) / 1000;

@@ -28,24 +28,24 @@ describe('a single node', () => {
 
 describe('bootstrap', () => {
   /** Three initial members whose logs add them to an empty configuration, and one empty member. */
-  function founded(): InstantCluster {
+  function bootstrapped(): InstantCluster {
     const empty = testInitial([]);
     const entries = [1, 2, 3].map((slot): Entry => {
       const changes = [{ type: ConfChangeType.ADD_VOTER, id: BigInt(slot) }];
       const data = encodeConfChange({ transition: 0, changes, context: new Uint8Array(0) });
       return { term: 1, index: slot, type: EntryType.CONF_CHANGE, data };
     });
-    const founder = { ...empty, hardState: { term: 1, vote: 0, commit: 3 }, entries };
+    const initialMember = { ...empty, hardState: { term: 1, vote: 0, commit: 3 }, entries };
     return new InstantCluster([
-      founder,
-      founder,
-      founder,
+      initialMember,
+      initialMember,
+      initialMember,
       { ...empty, hardState: { ...empty.hardState, term: 0 } },
     ]);
   }
 
   test('initial members apply the initial configuration before they elect a leader in term 2', () => {
-    const c = founded();
+    const c = bootstrapped();
     c.at(1).node.campaign();
     expect(c.at(1).node.role).toBe(Role.FOLLOWER);
     c.settle();
@@ -54,7 +54,7 @@ describe('bootstrap', () => {
   });
 
   test('a new member replays the initial configuration from the log', () => {
-    const c = founded();
+    const c = bootstrapped();
     c.settle();
     c.elect(1);
     const changes = [{ type: ConfChangeType.ADD_VOTER, slot: 4 }];
@@ -277,13 +277,13 @@ describe('a restarted member', () => {
   }
 
   test('includes its commit index in a vote rejection if the last applied entry is in memory', () => {
-    const told = [3, 4].map((from) => {
+    const rejections = [3, 4].map((from) => {
       const node = restarted(from);
       node.step(testMessage(MessageType.PRE_VOTE, 2, 1, 2, { index: 3, logTerm: 1 }));
-      const [answer] = node.ready().messages;
-      return { reject: answer?.reject, commit: answer?.commit };
+      const [response] = node.ready().messages;
+      return { reject: response?.reject, commit: response?.commit };
     });
-    expect(told).toEqual([
+    expect(rejections).toEqual([
       { reject: true, commit: 3 },
       { reject: true, commit: 0 },
     ]);
@@ -301,22 +301,22 @@ describe('a restarted member', () => {
 });
 
 describe('an unresponsive leader', () => {
-  const hears = (node: RawNode): void => {
+  const receiveHeartbeat = (node: RawNode): void => {
     node.step(testMessage(HEARTBEAT, 2, 1, 1));
     expect(node.leader).toBe(2);
   };
 
   test('is forgotten by a learner after two election timeouts', () => {
     const node = new RawNode(testConfig(1), testInitial([2, 3], [], 1, [1]));
-    hears(node);
+    receiveHeartbeat(node);
     for (let i = 0; i < 20; i++) node.tick();
     expect([node.role, node.leader]).toEqual([Role.FOLLOWER, 0]);
-    hears(node);
+    receiveHeartbeat(node);
   });
 
   test('is forgotten by a follower that cannot campaign because its disk is stalled', () => {
     const node = new RawNode(testConfig(1, { diskStallTicks: 5 }), testInitial([1, 2, 3]));
-    hears(node);
+    receiveHeartbeat(node);
     const entries = [testEntry(1, 1)];
     node.step(testMessage(APPEND, 2, 1, 1, { entries }));
     while (node.hasReady()) node.ready();

@@ -74,7 +74,7 @@ function main(): void {
     { term: 1, vote: 0n, commit: 0 },
     { index: 0, term: 0, confState: CONF },
   );
-  process.stdout.write(`birth: ${(performance.now() - begin).toFixed(0)} ms\n`);
+  process.stdout.write(`create: ${(performance.now() - begin).toFixed(0)} ms\n`);
   const opened = openLog(new FileLogDisk(directory), OPTIONS, 1);
   if (!opened.ok) throw new Error(opened.message);
   const { log } = opened;

@@ -121,10 +121,10 @@ describe('campaigning', () => {
   test('requests pre-votes for the next term and votes for the current term, from voters only', () => {
     const l = new IsolatedNode(testInitial([1, 2, 3], [1, 1], 1, [4]));
     l.node.campaign();
-    const ask = { index: 2, logTerm: 1 };
-    expect(l.drain()).toEqual([2, 3].map((to) => testMessage(PRE_VOTE, 1, to, 2, ask)));
+    const request = { index: 2, logTerm: 1 };
+    expect(l.drain()).toEqual([2, 3].map((to) => testMessage(PRE_VOTE, 1, to, 2, request)));
     l.receive(PRE_VOTE_RESPONSE, 2, {}, 2);
-    expect(l.drain()).toEqual([2, 3].map((to) => testMessage(VOTE, 1, to, 2, ask)));
+    expect(l.drain()).toEqual([2, 3].map((to) => testMessage(VOTE, 1, to, 2, request)));
   });
 
   test('starts a forced election on TIMEOUT_NOW from the leader', () => {
@@ -196,7 +196,7 @@ describe('campaigning', () => {
 
 describe('a TIMEOUT_NOW that waits for a configuration change', () => {
   /** A follower that received TIMEOUT_NOW while a committed configuration change was unapplied. */
-  function told(): IsolatedNode {
+  function deferred(): IsolatedNode {
     const changes = [{ type: ConfChangeType.ADD_LEARNER, slot: 4 }];
     const data = new Uint8Array(0);
     const l = new IsolatedNode(testInitial([1, 2, 3]), { electionTicks: 30 });
@@ -215,7 +215,7 @@ describe('a TIMEOUT_NOW that waits for a configuration change', () => {
     [30, Role.CANDIDATE],
     [31, Role.FOLLOWER],
   ])('after %i of 30 ticks leaves the node as %s', (ticks, role) => {
-    const l = told();
+    const l = deferred();
     for (let n = 0; n < ticks; n++) {
       l.tick();
       l.receive(HEARTBEAT, 2);
@@ -225,14 +225,14 @@ describe('a TIMEOUT_NOW that waits for a configuration change', () => {
   });
 
   test('is cancelled when the leader changes', () => {
-    const l = told();
+    const l = deferred();
     l.receive(HEARTBEAT, 3, {}, 2);
     l.node.appliedTo(1);
     expect(l.node.role).toBe(Role.FOLLOWER);
   });
 
   test('is cancelled when the same leader starts a later term', () => {
-    const l = told();
+    const l = deferred();
     l.receive(HEARTBEAT, 2, {}, 2);
     l.node.appliedTo(1);
     expect(l.node.role).toBe(Role.FOLLOWER);
@@ -244,10 +244,10 @@ describe('a vote rejection', () => {
     const initial = testInitial([1, 2, 3], [1, 1, 1]);
     const l = new IsolatedNode({ ...initial, hardState: { term: 1, vote: 0, commit: 2 } });
     l.receive(VOTE, 2, {}, 4);
-    const told = { reject: true, commit: 2, logTerm: 1 };
-    expect(l.drain()).toEqual([testMessage(VOTE_RESPONSE, 1, 2, 4, told)]);
+    const rejection = { reject: true, commit: 2, logTerm: 1 };
+    expect(l.drain()).toEqual([testMessage(VOTE_RESPONSE, 1, 2, 4, rejection)]);
     l.receive(PRE_VOTE, 3, {}, 5);
-    expect(l.drain()).toEqual([testMessage(PRE_VOTE_RESPONSE, 1, 3, 4, told)]);
+    expect(l.drain()).toEqual([testMessage(PRE_VOTE_RESPONSE, 1, 3, 4, rejection)]);
   });
 
   test('omits a commit index whose term is only on disk', () => {
@@ -390,14 +390,14 @@ describe('snapshot installation', () => {
   test.each([
     ['is in flight', false],
     ['has completed', true],
-  ])('discards a read of entries to apply that %s', (_name, answered) => {
+  ])('discards a read of entries to apply that %s', (_name, completed) => {
     const l = new IsolatedNode(testInitial([1, 2, 3]), { cacheBytesMax: 0, committedBytesMax: 1 });
     const list = entries([1, 1], [1, 2], [1, 3]);
     l.receive(APPEND, 2, { commit: 3, entries: list });
     l.drain();
     expect(l.requests).toEqual([{ id: 1, lo: 1, hi: 4, bytesMax: 1 }]);
     announce(l);
-    if (answered) l.node.entriesRead(1, list);
+    if (completed) l.node.entriesRead(1, list);
     l.drain();
     l.node.snapshotInstalled(meta);
     l.receive(APPEND, 2, { index: 9, logTerm: 1, commit: 10, entries: entries([1, 10]) });

@@ -192,8 +192,8 @@ describe('a configuration change applied by the leader', () => {
     for (const from of [2, 3]) l.receive(APPEND_RESPONSE, from, { index: 1 });
     l.drain();
     l.node.readIndex(7);
-    const asked = l.drain().find((m) => m.type === HEARTBEAT);
-    l.receive(HEARTBEAT_RESPONSE, 2, { context: asked?.context ?? 0 });
+    const heartbeat = l.drain().find((m) => m.type === HEARTBEAT);
+    l.receive(HEARTBEAT_RESPONSE, 2, { context: heartbeat?.context ?? 0 });
     l.drain();
     expect(l.reads).toEqual([]);
     l.node.applyConfChange(remove(4));

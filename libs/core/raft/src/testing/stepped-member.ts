@@ -125,13 +125,13 @@ export class SteppedMember {
     this.alive = true;
     if (applied < this.applied) this.#rollBack(applied);
     const from = Math.max(0, this.applied - this.cut.index - cacheEntries);
-    const kept = this.entries.slice(Math.min(from, Math.max(0, this.entries.length - 1)));
+    const tail = this.entries.slice(Math.min(from, Math.max(0, this.entries.length - 1)));
     this.node = this.#start({
       hardState: this.hardState,
       cut: this.cut,
       confState: this.confState,
       applied: this.applied,
-      entries: kept,
+      entries: tail,
     });
   }
 

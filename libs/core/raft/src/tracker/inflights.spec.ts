@@ -29,8 +29,8 @@ describe('Inflights', () => {
     let next = 1;
     let freed = 0;
     for (let round = 1; round < 60; round++) {
-      const room = 20 - (next - 1 - freed);
-      for (let n = 0; n < Math.min(room, 7); n++) window.add(next++, 50);
+      const free = 20 - (next - 1 - freed);
+      for (let n = 0; n < Math.min(free, 7); n++) window.add(next++, 50);
       freed = Math.min(next - 1, freed + 5);
       window.freeTo(freed);
       expect(window.count).toBe(next - 1 - freed);

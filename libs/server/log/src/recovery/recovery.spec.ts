@@ -244,7 +244,7 @@ function crashRound(seed: number): void {
       acknowledged = next;
       pending = pending.slice(pending.indexOf(next) + 1);
     });
-    for (let turns = random.below(6); turns > 0; turns--) h.tasks.runOne();
+    for (let steps = random.below(6); steps > 0; steps--) h.tasks.runOne();
     const commit = h.log.hardState.commit;
     if (random.chance(0.05) && commit > cutRequested) {
       cutRequested = commit;

@@ -68,14 +68,14 @@ export class LogHarness {
     let result: DiskFailure | null | undefined;
     this.log.append({ entries, hardState }, (failure) => (result = failure));
     this.tasks.run();
-    if (result !== null) throw new Error(`append answered ${result?.code}`);
+    if (result !== null) throw new Error(`append returned ${result?.code}`);
   }
 
   cutTo(index: number): void {
     let result: DiskFailure | null | undefined;
     this.log.cutTo(index, CONF, (failure) => (result = failure));
     this.tasks.run();
-    if (result !== null) throw new Error(`cut answered ${result?.code}`);
+    if (result !== null) throw new Error(`cut returned ${result?.code}`);
   }
 
   /** Advances the clock and runs all pending tasks. */

@@ -44,7 +44,7 @@ function setUp(costMs: number) {
       sliceDone: (index) => state.slices.push(index),
     },
   );
-  return { tasks, world: state, loop };
+  return { tasks, state, loop };
 }
 
 function entries(n: number): Entry[] {
@@ -58,7 +58,7 @@ function entries(n: number): Entry[] {
 }
 
 test('records the duration of each entry by operation and success', () => {
-  const { world: state, loop } = setUp(4);
+  const { state, loop } = setUp(4);
   loop.push(entries(2));
   const name = 'etcd_server_apply_duration_seconds';
   expect(state.observed).toEqual([
@@ -68,7 +68,7 @@ test('records the duration of each entry by operation and success', () => {
 });
 
 test('yields to the event loop after 10 ms', () => {
-  const { tasks, world: state, loop } = setUp(4);
+  const { tasks, state, loop } = setUp(4);
   loop.push(entries(7));
   expect(state.slices).toEqual([3]);
   tasks.run();
@@ -77,7 +77,7 @@ test('yields to the event loop after 10 ms', () => {
 });
 
 test('yields to the event loop after 256 entries', () => {
-  const { tasks, world: state, loop } = setUp(0);
+  const { tasks, state, loop } = setUp(0);
   loop.push(entries(600));
   expect(state.slices).toEqual([256]);
   tasks.run();
@@ -85,13 +85,13 @@ test('yields to the event loop after 256 entries', () => {
 });
 
 test('counts an entry that exceeds the warning threshold', () => {
-  const { world: state, loop } = setUp(150);
+  const { state, loop } = setUp(150);
   loop.push(entries(1));
   expect(state.slow).toBe(1);
 });
 
 test('pauses while the engine is too far behind, and resumes on run', () => {
-  const { tasks, world: state, loop } = setUp(0);
+  const { tasks, state, loop } = setUp(0);
   state.overlayBytes = 1_000;
   loop.push(entries(3));
   tasks.run();

@@ -9,11 +9,11 @@ import type { ProposalResult } from '../types.js';
 const RUN = { memberId: 1n, incarnation: 1n, seed: 1, wallMs: 0 };
 
 function setUp() {
-  const answer = { ok: true, index: 1 } as ProposeResult;
+  const outcome = { ok: true, index: 1 } as ProposeResult;
   /**
    * Counts the accepted entries (`taken`) and calls. Rejects calls with more than `most` entries.
    */
-  const raft = { term: 2, commit: 0, answer, taken: 0, calls: 0, most: 1_000 };
+  const raft = { term: 2, commit: 0, outcome, taken: 0, calls: 0, most: 1_000 };
   const log: ProposedEntry[] = [];
   const state = { nowMs: 0, stopped: false, failed: 0, raft };
   const proposer = new Proposer(
@@ -26,7 +26,7 @@ function setUp() {
           return raft.commit;
         },
         propose: (entries: readonly ProposedEntry[]) => {
-          if (!raft.answer.ok) return raft.answer;
+          if (!raft.outcome.ok) return raft.outcome;
           if (entries.length > raft.most) return { ok: false, code: 'uncommitted-limit' };
           raft.calls++;
           raft.taken += entries.length;
@@ -61,15 +61,15 @@ function setUp() {
     const request = { ...proposal(0n), field: RequestField.LEASE_REVOKE };
     proposer.propose(request, 1_000, (result) => results.push(result));
   };
-  /** Proposes one request of each size as a group. `results` has their results, by position. */
+  /** Proposes one request of each size as a group. `groupResults` has their results, by position. */
   const group = (sizes: readonly number[]) => {
-    const told: (ProposalResult | null)[] = sizes.map(() => null);
+    const groupResults: (ProposalResult | null)[] = sizes.map(() => null);
     const cancel = proposer.proposeGroup(
       sizes.map((bytes) => proposal(9n, bytes)),
       1_000,
-      (result, at) => void (told[at] = result),
+      (result, at) => void (groupResults[at] = result),
     );
-    return { told, cancel };
+    return { groupResults, cancel };
   };
   const applied = (index: number): void => {
     const entry = { index, term: raft.term, ...(log[index - 1] as ProposedEntry) };
@@ -78,11 +78,11 @@ function setUp() {
   };
   return {
     raft,
-    world: state,
+    state,
     proposer,
-    answers: results,
+    results,
     put,
-    putOwn: putInternal,
+    putInternal,
     revoke,
     group,
     applied,
@@ -92,22 +92,22 @@ function setUp() {
 const rejected = (code: string) => ({ ok: false, code });
 
 test('rejects a new proposal if too many bytes are uncommitted', () => {
-  const { raft, answers: results, put, world: state } = setUp();
-  raft.answer = { ok: false, code: 'uncommitted-limit' };
+  const { raft, results, put, state } = setUp();
+  raft.outcome = { ok: false, code: 'uncommitted-limit' };
   put();
   expect(results).toEqual([rejected('too-many-requests')]);
   expect(state.failed).toBe(1);
 });
 
 test('does not reject a proposal that a previous leader accepted and may have committed', () => {
-  const { raft, answers: results, put, proposer, world: state } = setUp();
+  const { raft, results, put, proposer, state } = setUp();
   put(9n);
   expect(raft.taken).toBe(1);
   raft.term = 3;
-  raft.answer = { ok: false, code: 'uncommitted-limit' };
+  raft.outcome = { ok: false, code: 'uncommitted-limit' };
   proposer.proposeWaiting();
   expect(results).toEqual([]);
-  raft.answer = { ok: true, index: 2 };
+  raft.outcome = { ok: true, index: 2 };
   proposer.proposeWaiting();
   expect(raft.taken).toBe(2);
   state.nowMs = 1_000;
@@ -116,7 +116,7 @@ test('does not reject a proposal that a previous leader accepted and may have co
 });
 
 test('under load, rejects writes first, then revocations, and never internal proposals', () => {
-  const { raft, answers: results, put, putOwn: putInternal, revoke } = setUp();
+  const { raft, results, put, putInternal, revoke } = setUp();
   raft.commit = APPLY_BACKLOG_MAX + 1;
   put();
   expect(results).toEqual([rejected('too-many-requests')]);
@@ -132,15 +132,15 @@ test('under load, rejects writes first, then revocations, and never internal pro
 });
 
 test('rejects and counts an oversized request without proposing it', () => {
-  const { raft, answers: results, put, world: state } = setUp();
+  const { raft, results, put, state } = setUp();
   put(0n, 1_000);
   expect(results).toEqual([rejected('request-too-large')]);
   expect([raft.taken, state.failed]).toEqual([0, 1]);
 });
 
 test('fails with deadline if Raft never accepted the proposal', () => {
-  const { raft, answers: results, put, proposer } = setUp();
-  raft.answer = { ok: false, code: 'no-leader' };
+  const { raft, results, put, proposer } = setUp();
+  raft.outcome = { ok: false, code: 'no-leader' };
   put();
   proposer.expire(999);
   expect(results).toEqual([]);
@@ -150,20 +150,20 @@ test('fails with deadline if Raft never accepted the proposal', () => {
 
 test('submits a group in one call, and rejects, completes and cancels its proposals individually', () => {
   const { raft, group, applied, proposer } = setUp();
-  const { told: results, cancel } = group([10, 1_000, 10, 10]);
+  const { groupResults, cancel } = group([10, 1_000, 10, 10]);
   expect([raft.calls, raft.taken]).toEqual([1, 3]);
-  expect(results).toEqual([null, rejected('request-too-large'), null, null]);
+  expect(groupResults).toEqual([null, rejected('request-too-large'), null, null]);
   cancel(2);
   for (const index of [1, 2, 3]) applied(index);
-  expect(results.map((result) => result?.ok)).toEqual([true, false, undefined, true]);
+  expect(groupResults.map((result) => result?.ok)).toEqual([true, false, undefined, true]);
   expect(proposer.size).toBe(0);
 });
 
 test('submits proposals one by one if their group is too large', () => {
   const { raft, group, applied } = setUp();
   raft.most = 1;
-  const { told: results } = group([10, 10]);
+  const { groupResults } = group([10, 10]);
   expect([raft.calls, raft.taken]).toEqual([2, 2]);
   applied(2);
-  expect(results.map((result) => result?.ok)).toEqual([undefined, true]);
+  expect(groupResults.map((result) => result?.ok)).toEqual([undefined, true]);
 });

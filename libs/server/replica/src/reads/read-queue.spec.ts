@@ -17,12 +17,12 @@ function setUp(applied = { index: 0 }, leader = { known: true }) {
   const results: unknown[] = [];
   const read = (deadlineMs = 7_000): (() => void) =>
     queue.add(deadlineMs, (error) => results.push(error));
-  return { queue, asked: requested, answers: results, read, applied, leader };
+  return { queue, requested, results, read, applied, leader };
 }
 
 describe('ReadQueue', () => {
   test('batches reads under one context and completes them once the index is applied', () => {
-    const { queue, asked: requested, answers: results, read } = setUp();
+    const { queue, requested, results, read } = setUp();
     read();
     read();
     queue.flush(0);
@@ -36,7 +36,7 @@ describe('ReadQueue', () => {
   });
 
   test('retries with a new context and ignores a response to the old one', () => {
-    const { queue, asked: requested, answers: results, read } = setUp();
+    const { queue, requested, results, read } = setUp();
     read();
     queue.flush(0);
     queue.poll(499);
@@ -50,7 +50,7 @@ describe('ReadQueue', () => {
   });
 
   test('fails dropped reads with leader-changed', () => {
-    const { queue, answers: results, read } = setUp();
+    const { queue, results, read } = setUp();
     read();
     queue.flush(0);
     queue.dropped([1]);
@@ -59,13 +59,7 @@ describe('ReadQueue', () => {
   });
 
   test('queues reads without a leader and requests an index once there is one', () => {
-    const {
-      queue,
-      asked: requested,
-      answers: results,
-      read,
-      leader,
-    } = setUp({ index: 9 }, { known: false });
+    const { queue, requested, results, read, leader } = setUp({ index: 9 }, { known: false });
     read();
     queue.flush(0);
     expect(requested).toEqual([]);
@@ -76,7 +70,7 @@ describe('ReadQueue', () => {
   });
 
   test('times out a read in any stage', () => {
-    const { queue, answers: results, read } = setUp({ index: 0 }, { known: false });
+    const { queue, results, read } = setUp({ index: 0 }, { known: false });
     read(100);
     queue.flush(0);
     queue.poll(100);
@@ -86,11 +80,11 @@ describe('ReadQueue', () => {
     confirmed.queue.flush(0);
     confirmed.queue.confirmed(1, 50, 0);
     confirmed.queue.pollConfirmed(100);
-    expect(confirmed.answers).toEqual(['timeout']);
+    expect(confirmed.results).toEqual(['timeout']);
   });
 
   test('does not complete a cancelled read', () => {
-    const { queue, answers: results, read } = setUp();
+    const { queue, results, read } = setUp();
     read()();
     queue.flush(0);
     queue.confirmed(1, 0, 0);

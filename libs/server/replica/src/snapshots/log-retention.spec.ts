@@ -19,7 +19,7 @@ function setup() {
     cutIndex: () => state.cut,
     snapshotIndex: () => state.snapshot,
   });
-  return { world: state, hold: retention };
+  return { state, retention };
 }
 
 function peer(slot: number, match: number, recentActive = true): PeerProgress {
@@ -27,20 +27,20 @@ function peer(slot: number, match: number, recentActive = true): PeerProgress {
 }
 
 test('allows the full cut if no member lags', () => {
-  const { world: state, hold: retention } = setup();
+  const { state, retention } = setup();
   expect(retention.limit(500)).toBe(500);
   state.peers = [peer(SELF, 3), peer(2, 900), peer(3, 500)];
   expect(retention.limit(500)).toBe(500);
 });
 
 test('retains entries for the slowest follower', () => {
-  const { world: state, hold: retention } = setup();
+  const { state, retention } = setup();
   state.peers = [peer(SELF, 900), peer(2, 450), peer(3, 300)];
   expect(retention.limit(500)).toBe(300);
 });
 
 test('retains nothing for a member that is disconnected or already behind the cut', () => {
-  const { world: state, hold: retention } = setup();
+  const { state, retention } = setup();
   state.peers = [peer(SELF, 900), peer(2, 300, false), peer(3, 99)];
   expect(retention.limit(500)).toBe(500);
   state.connected.add(2);
@@ -48,7 +48,7 @@ test('retains nothing for a member that is disconnected or already behind the cu
 });
 
 test('retains entries after a snapshot in flight, and all entries until its index is known', () => {
-  const { world: state, hold: retention } = setup();
+  const { state, retention } = setup();
   state.snapshot = 250;
   expect(retention.limit(500)).toBe(250);
   state.snapshot = 0;
@@ -56,7 +56,7 @@ test('retains entries after a snapshot in flight, and all entries until its inde
 });
 
 test('retains entries for 30 s after delivering a snapshot', () => {
-  const { world: state, hold: retention } = setup();
+  const { state, retention } = setup();
   retention.delivered(2, 280);
   state.peers = [peer(SELF, 900), peer(2, 40)];
   expect(retention.limit(500)).toBe(280);
@@ -67,7 +67,7 @@ test('retains entries for 30 s after delivering a snapshot', () => {
 });
 
 test('uses the match index once the snapshot is acknowledged', () => {
-  const { world: state, hold: retention } = setup();
+  const { state, retention } = setup();
   retention.delivered(2, 280);
   state.peers = [peer(SELF, 900), peer(2, 310)];
   expect(retention.limit(500)).toBe(310);
@@ -76,7 +76,7 @@ test('uses the match index once the snapshot is acknowledged', () => {
 });
 
 test('forgets delivered snapshots after losing leadership', () => {
-  const { world: state, hold: retention } = setup();
+  const { state, retention } = setup();
   retention.delivered(2, 280);
   expect(retention.limit(500)).toBe(500);
   state.peers = [peer(SELF, 900), peer(2, 40)];
@@ -84,7 +84,7 @@ test('forgets delivered snapshots after losing leadership', () => {
 });
 
 test('retains at most one million entries', () => {
-  const { world: state, hold: retention } = setup();
+  const { state, retention } = setup();
   state.peers = [peer(SELF, 3_000_000), peer(2, 150)];
   expect(retention.limit(2_000_000)).toBe(1_000_000);
 });

@@ -71,7 +71,7 @@ describe('Timeline', () => {
     ['during it', 845, 495],
   ])('returns the preceding stall for a request that arrives %s', (_when, ms, stalled) => {
     const timeline = new Timeline();
-    for (const turn of [10, 20, 320, 330, 350]) timeline.polled(turn);
+    for (const polledMs of [10, 20, 320, 330, 350]) timeline.polled(polledMs);
     expect(timeline.stalledBeforeMs(ms)).toBe(stalled);
   });
 });

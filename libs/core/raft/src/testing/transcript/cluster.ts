@@ -66,13 +66,13 @@ export class TranscriptCluster {
   /** Removes and returns the queued messages that match `to`, `from` and `type`, in order. */
   take(options: ReadonlyMap<string, string>): RaftMessage[] {
     const taken: RaftMessage[] = [];
-    const kept: RaftMessage[] = [];
+    const remaining: RaftMessage[] = [];
     const limit = Number(options.get('count') ?? Infinity);
     for (const m of this.network) {
       if (taken.length < limit && fits(m, options)) taken.push(m);
-      else kept.push(m);
+      else remaining.push(m);
     }
-    this.network = kept;
+    this.network = remaining;
     return taken;
   }
 
