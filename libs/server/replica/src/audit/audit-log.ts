@@ -131,12 +131,12 @@ export class Trail {
   }
 
   #restore({ older, newer }: { readonly older: Uint8Array; readonly newer: Uint8Array }): void {
-    const { segment, isIntact: isWhole } = decodeSegment(newer);
+    const { segment, isIntact } = decodeSegment(newer);
     const before = decodeSegment(older).segment;
     if (segment.count === 0 || before.last < segment.first) this.#older = before;
     this.#newer = segment;
     this.#saved = { authors: segment.authors.length, count: segment.count };
-    if (!isWhole && newer.length > 0) this.#roll();
+    if (!isIntact && newer.length > 0) this.#roll();
   }
 
   /** Clears both segments after a restore, because the new store may reuse revision numbers. */
