@@ -11,7 +11,6 @@ import type { LogMark } from './format/mark.js';
 import type { RecoveredState } from './recovery/recovery.js';
 import {
   type QueuedAppend,
-  bodyBytes,
   type QueuedCut,
   type GroupInFlight,
   withCommitAtLeast,
