@@ -5,8 +5,9 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { REPO_ROOT } from './testing/paths.js';
 
-const OBSERVE = join(__dirname, '../../../deploy/observe');
+const OBSERVE = join(REPO_ROOT, 'deploy/observe');
 const withPromtool = testWithPrograms('promtool');
 
 function promtool(...args: string[]): void {

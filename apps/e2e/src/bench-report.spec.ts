@@ -4,10 +4,10 @@
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { REPO_ROOT } from './testing/paths.js';
 import { run } from './testing/process.js';
 
-const ROOT = join(__dirname, '../../..');
-const MAIN = join(ROOT, 'tools/bench/main.mjs');
+const MAIN = join(REPO_ROOT, 'tools/bench/main.mjs');
 
 describe('bench report', () => {
   let docs: string;
@@ -17,7 +17,7 @@ describe('bench report', () => {
   it('measures one row against etcd, writes it, and writes it again without measuring', async () => {
     const page = join(docs, 'benchmarks.md');
     const [, marks] = /(<!-- report: [\s\S]*?-->)/.exec(
-      readFileSync(join(ROOT, 'docs/reference/benchmarks.md'), 'utf8'),
+      readFileSync(join(REPO_ROOT, 'docs/reference/benchmarks.md'), 'utf8'),
     ) as unknown as [string, string];
     writeFileSync(page, `# Title\n${marks}\n<!-- end of report -->\nby hand\n`);
     const report = async (...flags: string[]): Promise<void> => {

@@ -3,10 +3,11 @@
  */
 import { join } from 'node:path';
 import { etcdctl } from './testing/cluster.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { run } from './testing/process.js';
 import { ReferenceEtcd } from './testing/reference-etcd.js';
 
-const MAIN = join(__dirname, '../../../tools/bench/main.mjs');
+const MAIN = join(REPO_ROOT, 'tools/bench/main.mjs');
 
 interface Report {
   readonly systems: readonly {

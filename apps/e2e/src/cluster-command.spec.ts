@@ -5,6 +5,7 @@ import { get } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { etcdctl } from './testing/cluster.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { freePorts } from './testing/ports.js';
 import { TestProcess, httpGet, until } from './testing/process.js';
 
@@ -22,14 +23,12 @@ interface ClusterFile {
   readonly gateways: readonly Listed[];
 }
 
-const ROOT = join(__dirname, '../../..');
-
 /** The ports above a free one are free, most likely; a taken one ends the command with its number. */
 async function startCluster(data: string, ...flags: string[]): Promise<TestProcess> {
   for (let attempt = 0; ; attempt++) {
     const [base] = (await freePorts(1)) as [number];
     const process_ = new TestProcess(process.execPath, [
-      join(ROOT, 'tools/cluster/main.mjs'),
+      join(REPO_ROOT, 'tools/cluster/main.mjs'),
       ...['--members', '3', '--gateways', '2', '--data', data, '--base-port', String(base)],
       ...flags,
     ]);
@@ -85,7 +84,7 @@ test('starts, restarts what dies, tells who runs where, and stops all', async ()
 
     const last = read();
     const again = (...flags: string[]): [number | null, string] => {
-      const args = [join(ROOT, 'tools/cluster/main.mjs'), '--data', data, ...flags];
+      const args = [join(REPO_ROOT, 'tools/cluster/main.mjs'), '--data', data, ...flags];
       const ran = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 20_000 });
       return [ran.status, ran.stderr];
     };
@@ -172,7 +171,7 @@ test.each([
   [['--base-port', '70000'], '--base-port must be between 1 and 65354'],
   [['--data'], '--data requires a directory'],
 ])('%j is wrong usage, told in one line and the usage', (args, fault) => {
-  const script = join(ROOT, 'tools/cluster/main.mjs');
+  const script = join(REPO_ROOT, 'tools/cluster/main.mjs');
   const { status, stderr } = spawnSync(process.execPath, [script, ...args], { encoding: 'utf8' });
   expect(status).toBe(2);
   expect(stderr).toBe(

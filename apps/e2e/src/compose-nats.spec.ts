@@ -3,10 +3,11 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from '@nats-io/transport-node';
+import { REPO_ROOT } from './testing/paths.js';
 import { freePorts } from './testing/ports.js';
 import { TestProcess } from './testing/process.js';
 
-const DEPLOY = join(__dirname, '../../../deploy/nats');
+const DEPLOY = join(REPO_ROOT, 'deploy/nats');
 
 describe('the NATS of the compose file', () => {
   let directory = '';

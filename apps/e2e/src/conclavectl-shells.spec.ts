@@ -6,12 +6,12 @@ import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TestCluster } from './testing/cluster.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { bundle, run, tool } from './testing/process.js';
 
 jest.setTimeout(120_000);
 
-const ROOT = join(__dirname, '../../..');
-const SHARE = join(ROOT, 'dist/share');
+const SHARE = join(REPO_ROOT, 'dist/share');
 
 let directory: string;
 let cluster: TestCluster;

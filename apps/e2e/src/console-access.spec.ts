@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { ConsolePage } from './testing/console-page.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { freePorts } from './testing/ports.js';
 import { TestProcess, until } from './testing/process.js';
 import { SecureCluster, isReady } from './testing/secure-cluster.js';
@@ -256,7 +257,7 @@ async function leadingMember(): Promise<SecureCluster['members'][number]> {
 }
 
 withBrowser('behind nginx it works at another path, with the lines of the manual', async () => {
-  const manual = readFileSync(join(__dirname, '../../../docs/reference/websocket-api.md'), 'utf8');
+  const manual = readFileSync(join(REPO_ROOT, 'docs/reference/websocket-api.md'), 'utf8');
   const block = /```nginx\n(location [^`]*\/db\/[^`]+)```/.exec(manual)?.[1] ?? '';
   const [port = 0] = await freePorts(1);
   const { certFile, keyFile } = cluster.files('g2');

@@ -8,6 +8,7 @@ import { gunzipSync } from 'node:zlib';
 import { assertDefined, encodeUtf8 } from '@conclave/base';
 import { seedOf } from '@conclave/testkit';
 import { TestCluster, etcdctl } from './testing/cluster.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { type Ran, runApp } from './testing/process.js';
 import { RawClient } from './testing/raw-client.js';
 import { type EtcdRelease, StockEtcd, etcdReleases } from './testing/stock-etcd.js';
@@ -18,7 +19,7 @@ jest.setTimeout(180_000);
 const seed = seedOf(process.env);
 
 /** Written by a release that stored cluster version 3.7 in its backups. */
-const OLD_BACKUP = join(__dirname, '../../../libs/ops/migration/testdata/format-2.backup.gz');
+const OLD_BACKUP = join(REPO_ROOT, 'libs/ops/migration/testdata/format-2.backup.gz');
 
 const cleanups: (() => Promise<void>)[] = [];
 

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { Client, prefix } from '@conclave/sdk';
 import { TestCluster } from './testing/cluster.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { freePorts } from './testing/ports.js';
 import { httpGet, TestProcess, until } from './testing/process.js';
 
@@ -26,7 +27,7 @@ afterAll(async () => {
 });
 
 function start(name: string, args: readonly string[] = [], port = 0): TestProcess {
-  const file = join(__dirname, '../../../examples', `${name}.js`);
+  const file = join(REPO_ROOT, 'examples', `${name}.js`);
   const env = { ENDPOINTS: cluster.endpoints, PORT: String(port) };
   const one = new TestProcess(process.execPath, [file, ...args], env);
   started.push(one);

@@ -7,6 +7,7 @@ import { encodeUtf8 } from '@conclave/base';
 import { type MemberSlot, TestCluster } from './testing/cluster.js';
 import { caughtUp, storeView } from './testing/feed-load.js';
 import { NatsServer } from './testing/nats.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { TestProcess, until } from './testing/process.js';
 import { RawClient } from './testing/raw-client.js';
 
@@ -94,7 +95,7 @@ test('the consumer of the manual runs, and follows', async () => {
     for (const key of ['/app/a', '/app/b']) await put(client, key);
     await client.deleteRange({ key: encodeUtf8('/app/'), rangeEnd: encodeUtf8('/app0') });
     await caughtUp(nats, client);
-    const script = join(__dirname, '../../../docs/examples/feed-consumer.mjs');
+    const script = join(REPO_ROOT, 'docs/examples/feed-consumer.mjs');
     const consumer = new TestProcess(process.execPath, [script, nats.url, 'CONCLAVE']);
     await until('it saw both deletes', () =>
       /\/1 delete \/app\/b \(0 keys\)/.test(consumer.output),

@@ -14,6 +14,7 @@ import {
   RangeRequest,
 } from '@conclave/wire';
 import { type ClusterOptions, TestCluster } from './testing/cluster.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { RELEASES, type Release, TestProcess, httpGet, run, until } from './testing/process.js';
 import { RawCallError, RawClient } from './testing/raw-client.js';
 import { putOf } from './testing/steady-client.js';
@@ -21,7 +22,7 @@ import { testWithCommits } from '@conclave/testkit/prerequisites';
 
 jest.setTimeout(180_000);
 
-const BENCH = join(__dirname, '../../../tools/bench/main.mjs');
+const BENCH = join(REPO_ROOT, 'tools/bench/main.mjs');
 /** Background load, whose responses are not checked. The small values are cacheable; the large are not. */
 const LOADS = [
   ['--key-size', '8', '--val-size', '100'],
@@ -46,7 +47,7 @@ afterEach(async () => {
 });
 
 async function buildRelease(release: Release): Promise<void> {
-  const tool = join(__dirname, '../../../tools/release-build.mjs');
+  const tool = join(REPO_ROOT, 'tools/release-build.mjs');
   const built = await run(process.execPath, [tool, release], { timeoutMs: 120_000 });
   if (built.code !== 0) throw new Error(`cannot build ${release}: ${built.stderr}`);
 }

@@ -2,13 +2,13 @@
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { OrdinaryUser } from './testing/ordinary-user.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { freePorts } from './testing/ports.js';
 import { healthy, run, tool } from './testing/process.js';
 
 // Packages are fetched and unpacked.
 jest.setTimeout(600_000);
 
-const ROOT = join(__dirname, '../../..');
 const user = new OrdinaryUser();
 let tarball = '';
 /** Where the tarball is installed globally; nobody may write there. */
@@ -24,7 +24,7 @@ client.close();
 `;
 
 beforeAll(async () => {
-  tarball = await pack(ROOT);
+  tarball = await pack(REPO_ROOT);
   prefix = user.folder('global');
   await user.run(user.home, 'npm', 'install', '--global', '--prefix', prefix, `./${tarball}`);
   user.lock(prefix);
@@ -127,7 +127,7 @@ test('npx runs a member and conclavectl out of the tarball', async () => {
 
 test('a git URL builds itself', async () => {
   const repository = join(user.home, 'conclave.git');
-  await done('git', 'clone', '--bare', '--depth', '1', `file://${ROOT}`, repository);
+  await done('git', 'clone', '--bare', '--depth', '1', `file://${REPO_ROOT}`, repository);
   user.own(repository);
   const folder = user.folder('c');
   await user.run(folder, 'npm', 'install', `git+file://${repository}`);

@@ -8,13 +8,14 @@ import { join } from 'node:path';
 import { testWithPrograms } from '@conclave/testkit/prerequisites';
 import { placeFlags } from './testing/cluster.js';
 import { ApiServer, type Workspace } from './testing/control-plane.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { freePorts } from './testing/ports.js';
 import { type Ran, bundle, run, startApp, until } from './testing/process.js';
 import { isReady } from './testing/secure-cluster.js';
 
 jest.setTimeout(300_000);
 
-const GUIDE = readFileSync(join(__dirname, '../../../docs/guides/operators/kubernetes.md'), 'utf8');
+const GUIDE = readFileSync(join(REPO_ROOT, 'docs/guides/operators/kubernetes.md'), 'utf8');
 const withKubernetes = testWithPrograms('kube-apiserver', 'kubectl');
 
 let workspace: Workspace;

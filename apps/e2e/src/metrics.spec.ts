@@ -6,16 +6,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { encodeUtf8 } from '@conclave/base';
 import { TestCluster } from './testing/cluster.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { httpGet } from './testing/process.js';
 import { RawClient } from './testing/raw-client.js';
 import { ReferenceEtcd } from './testing/reference-etcd.js';
 
 jest.setTimeout(60_000);
 
-const EXPLAINED = readFileSync(
-  join(__dirname, '../../../docs/reference/differences-from-etcd.md'),
-  'utf8',
-);
+const EXPLAINED = readFileSync(join(REPO_ROOT, 'docs/reference/differences-from-etcd.md'), 'utf8');
 
 interface Metric {
   readonly type: string;

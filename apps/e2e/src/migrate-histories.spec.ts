@@ -8,6 +8,7 @@ import { gunzipSync } from 'node:zlib';
 import { encodeUtf8 } from '@conclave/base';
 import { InsightService, type KeyValue } from '@conclave/wire';
 import { TestCluster } from './testing/cluster.js';
+import { TESTDATA_DIR } from './testing/paths.js';
 import { runApp, startApp, until } from './testing/process.js';
 import { RawClient } from './testing/raw-client.js';
 import { type EtcdRelease, StockEtcd, etcdReleases } from './testing/stock-etcd.js';
@@ -18,7 +19,7 @@ jest.setTimeout(180_000);
  * Keys a, b and c, saved by etcd 3.5 after a restore with `--bump-revision 16000000000
  * --mark-compacted`. etcd 3.4 opens this snapshot, but has no tool that bumps revisions.
  */
-const BUMPED_SNAPSHOT = join(__dirname, '../testdata/etcd-3.5-bumped.snapshot.gz');
+const BUMPED_SNAPSHOT = join(TESTDATA_DIR, 'etcd-3.5-bumped.snapshot.gz');
 
 /** Runs an etcdctl command that must succeed, and returns the revision after it. */
 async function change(etcd: StockEtcd, ...args: string[]): Promise<string> {

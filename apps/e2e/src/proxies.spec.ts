@@ -20,6 +20,7 @@ import {
 } from '@conclave/wire';
 
 import { TestCluster } from './testing/cluster.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { freePorts } from './testing/ports.js';
 import { run, TestProcess, until } from './testing/process.js';
 import { StockEtcd } from './testing/stock-etcd.js';
@@ -70,7 +71,7 @@ backend members
 
 /** With the block that the manual has for it. */
 const NGINX_SOCKETS = (port: number, member: string): string => {
-  const manual = readFileSync(join(__dirname, '../../../docs/reference/websocket-api.md'), 'utf8');
+  const manual = readFileSync(join(REPO_ROOT, 'docs/reference/websocket-api.md'), 'utf8');
   const [, block = ''] = /```nginx\n([^`]+)```/.exec(manual) ?? [];
   return `
 daemon off; master_process off; pid nginx.pid; error_log stderr; events { worker_connections 1024; }

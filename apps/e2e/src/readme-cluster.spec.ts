@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { etcdctl } from './testing/cluster.js';
 import { consoleSteps, outputPattern } from './testing/doc-blocks.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { freePorts } from './testing/ports.js';
 import { TestProcess, run, until } from './testing/process.js';
 
@@ -11,7 +12,6 @@ jest.setTimeout(900_000);
 /** Allows for a build and five process starts on a busy machine. */
 const READY_MS = 180_000;
 
-const ROOT = join(__dirname, '../../..');
 const README_STEPS = consoleSteps('README.md', 'Try failover without Docker');
 const TUTORIAL_STEPS = consoleSteps('docs/getting-started/tutorial.md', 'Run a local cluster');
 const [START, KILL, WRITE] = README_STEPS.map((step) => step.command) as [string, string, string];
@@ -29,7 +29,7 @@ async function start(demonstration: Demonstration): Promise<TestProcess> {
     // A data directory can only be reused with the same ports.
     if (!existsSync(data)) demonstration.port = (await freePorts(1))[0] as number;
     const flags = `--data ${data} --base-port ${demonstration.port}`;
-    const cluster = new TestProcess('sh', ['-c', `cd ${ROOT} && exec ${START} ${flags}`]);
+    const cluster = new TestProcess('sh', ['-c', `cd ${REPO_ROOT} && exec ${START} ${flags}`]);
     const isReady = (): boolean => cluster.output.includes('cluster | ready: ');
     try {
       await until(

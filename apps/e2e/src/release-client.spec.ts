@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { REPO_ROOT } from './testing/paths.js';
 import { freePorts } from './testing/ports.js';
 import { run, startApp, tool } from './testing/process.js';
 import {
@@ -16,7 +17,6 @@ import {
 
 jest.setTimeout(300_000);
 
-const ROOT = join(__dirname, '../../..');
 const PACKAGE = '@conclave/client';
 
 /** Type arguments for the generic types whose members the surface lists. */
@@ -86,7 +86,7 @@ test('the declarations have every released entry point, name, member and literal
     types: [],
   };
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
-  const compiler = join(ROOT, 'node_modules/.bin/tsc');
+  const compiler = join(REPO_ROOT, 'node_modules/.bin/tsc');
   const { code, stdout } = await run(compiler, ['-p', project], { timeoutMs: TIMEOUT_MS });
   // Each error is labeled with the line of the surface that caused it.
   const errors = stdout.replace(/^\S*types\.[cm]ts\((\d+),\d+\)/gm, (_, n) => `${lines[n - 1]}`);

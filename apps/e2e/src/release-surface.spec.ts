@@ -12,6 +12,7 @@ import { DISCOVERY_METRICS } from '@conclave/base';
 import { GATEWAY_CATALOGUE, NODE_CATALOGUE } from '@conclave/telemetry';
 import { loadConfig } from '../../node/src/config/load-config.js';
 import { ask } from './testing/json-client.js';
+import { TESTDATA_DIR } from './testing/paths.js';
 import { freePorts } from './testing/ports.js';
 import { type Bundle, type TestProcess, bundle, run, startApp } from './testing/process.js';
 import { RawClient } from './testing/raw-client.js';
@@ -57,7 +58,7 @@ interface Release {
   readonly answers: Answers;
 }
 
-const FILE = join(__dirname, '../testdata/release/e6a71f5.json');
+const FILE = join(TESTDATA_DIR, 'release/e6a71f5.json');
 const RELEASE = JSON.parse(readFileSync(FILE, 'utf8')) as Release;
 const { flags, answers: PROMISED } = RELEASE;
 const SERVICES: readonly Service[] = ['node', 'gateway', 'discovery'];

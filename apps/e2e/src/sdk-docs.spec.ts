@@ -6,11 +6,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as sdk from '@conclave/sdk';
 import { TestCluster } from './testing/cluster.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { until } from './testing/process.js';
 
 jest.setTimeout(60_000);
 
-const ROOT = join(__dirname, '../../..');
 const AsyncFunction = (async () => {}).constructor as new (
   ...names: string[]
 ) => (...values: unknown[]) => Promise<void>;
@@ -22,7 +22,7 @@ interface Snippet {
 }
 
 function snippetsOf(page: string): Snippet[] {
-  const text = readFileSync(join(ROOT, page), 'utf8');
+  const text = readFileSync(join(REPO_ROOT, page), 'utf8');
   return [...text.matchAll(/^( *)```js\n(.*?)^ *```$/gms)].map((match) => ({
     page,
     line: text.slice(0, match.index).split('\n').length,

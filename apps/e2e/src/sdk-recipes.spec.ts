@@ -9,6 +9,7 @@ import { Random } from '@conclave/base';
 import { Client, prefix } from '@conclave/sdk';
 import { seedOf } from '@conclave/testkit';
 import { TestCluster } from './testing/cluster.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { startApp, TestProcess, until } from './testing/process.js';
 import { ReferenceEtcd } from './testing/reference-etcd.js';
 
@@ -165,7 +166,7 @@ test('no lock is held twice with an honoured token, while members are killed and
   const cluster = await TestCluster.start({ members: 3 });
   const outside = new FencedNumber();
   const resource = await outside.start();
-  const worker = join(__dirname, 'testing/lock-worker.mjs');
+  const worker = join(REPO_ROOT, 'apps/e2e/src/testing/lock-worker.mjs');
   const workers = [1, 2, 3].map(
     () => new TestProcess(process.execPath, [worker, cluster.endpoints, resource]),
   );

@@ -3,12 +3,13 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { placeFlags } from './testing/cluster.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { freePorts } from './testing/ports.js';
 import { TestProcess, bundle, httpGet, run, runApp, startApp, until } from './testing/process.js';
 
 jest.setTimeout(90_000);
 
-const DEPLOY = join(__dirname, '../../../deploy');
+const DEPLOY = join(REPO_ROOT, 'deploy');
 const READY = 'ready to serve client requests';
 
 let folder: string;

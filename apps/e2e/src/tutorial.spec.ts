@@ -7,12 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { placeFlags } from './testing/cluster.js';
 import { type ConsoleStep, consoleSteps, outputPattern } from './testing/doc-blocks.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { freePorts } from './testing/ports.js';
 import { TestProcess, until } from './testing/process.js';
 
 jest.setTimeout(120_000);
 
-const ROOT = join(__dirname, '../../..');
 const LEASE_ID = /\b[\da-f]{15,16}\b/;
 
 /** The lease ID and the remaining TTL differ between runs. */
@@ -54,7 +54,7 @@ test('the commands of the tutorial print the documented output', async () => {
     ...['--initial-cluster', `default=${peerUrl}`],
   ];
   // npm starts the member through a shell, so the test must signal the whole process group.
-  const member = new TestProcess('setsid', ['npm', '--prefix', ROOT, 'start', '--', ...flags]);
+  const member = new TestProcess('setsid', ['npm', '--prefix', REPO_ROOT, 'start', '--', ...flags]);
   try {
     const ready = new RegExp(outputPattern(start.output));
     await until('the member is ready', () => ready.test(member.output), 60_000);

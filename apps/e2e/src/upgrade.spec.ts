@@ -12,6 +12,7 @@ import { type GatewaySlot, type MemberSlot, TestCluster } from './testing/cluste
 import { featuresOf } from './testing/features.js';
 import { Incrementer, Writer, counterValue, hashesAt, missingWrites } from './testing/load.js';
 import { changed, memberIds, removed } from './testing/membership.js';
+import { REPO_ROOT } from './testing/paths.js';
 import { freePorts } from './testing/ports.js';
 import { type MemberBuild, httpGet, run, startApp, until } from './testing/process.js';
 import { RawClient } from './testing/raw-client.js';
@@ -43,7 +44,7 @@ async function refusalOf(member: Pick<MemberSlot, 'process'>): Promise<string> {
 
 const RELEASE = 'e6a71f5';
 /** A shallow clone does not have it. */
-const isThere = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: __dirname }).status === 0;
+const isThere = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: REPO_ROOT }).status === 0;
 
 const BUILDS = [
   ['a build without features', 'node-feature-0', 0, ['bundle.mjs', '--feature-max', '0']],
@@ -60,7 +61,7 @@ describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
     );
 
     beforeAll(async () => {
-      const tool = join(__dirname, '../../../tools', script);
+      const tool = join(REPO_ROOT, 'tools', script);
       const built = await run(process.execPath, [tool, ...args], { timeoutMs: 50_000 });
       if (built.code !== 0) throw new Error(`the older build cannot be made: ${built.stderr}`);
       cluster = await TestCluster.start({ members: 4, gateways: 2, build: older });

@@ -13,10 +13,10 @@ import type { MemberSlot } from './cluster.js';
 import { type Fault, pickMember } from './chaos-faults.js';
 import type { ChaosWorld } from './chaos-world.js';
 import { percentile } from './load.js';
+import { REPO_ROOT } from './paths.js';
 import { until } from './process.js';
 import { RawClient } from './raw-client.js';
 
-const ROOT = join(__dirname, '../../../..');
 const HIT_MS = 15_000;
 /** From the first failing call to the end of the process. */
 const EXIT_MS_MAX = 3_000;
@@ -35,7 +35,7 @@ export class Shims {
   constructor() {
     const [disk, clock] = (['disk', 'clock'] as const).map((kind) => {
       const output = join(this.directory, `${kind}.so`);
-      const build = join(ROOT, 'tools/fault-injection/build.mjs');
+      const build = join(REPO_ROOT, 'tools/fault-injection/build.mjs');
       const args = [build, output, kind];
       return { output, ran: spawnSync(process.execPath, args, { encoding: 'utf8' }) };
     });

@@ -1,8 +1,7 @@
 /** Extracts code blocks from Markdown pages, so that tests can run the documented commands. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-
-const ROOT = join(__dirname, '../../../..');
+import { REPO_ROOT } from './paths.js';
 
 /** A command in a `console` block, and the output that the page shows for it. */
 export interface ConsoleStep {
@@ -12,7 +11,7 @@ export interface ConsoleStep {
 
 /** Returns the fenced blocks of one language, from the whole page or from the section `heading`. */
 export function codeBlocks(page: string, language: string, heading?: string): string[] {
-  const text = readFileSync(join(ROOT, page), 'utf8');
+  const text = readFileSync(join(REPO_ROOT, page), 'utf8');
   const section =
     heading === undefined
       ? text

@@ -2,8 +2,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { get } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { REPO_ROOT } from './paths.js';
 
-const ROOT = join(__dirname, '../../../..');
 const OUTPUT_MAX = 1_000_000;
 
 /** The released commits that this build must stay compatible with. */
@@ -18,13 +18,13 @@ export type Bundle = MemberBuild | GatewayBuild | 'cli' | 'discovery';
 
 /** The bundle of an app; `E2E_DIST` names a directory of others, for a build under test. */
 export function bundle(app: Bundle): string {
-  const directory = process.env['E2E_DIST'] ?? join(ROOT, 'dist');
+  const directory = process.env['E2E_DIST'] ?? join(REPO_ROOT, 'dist');
   return join(directory, app === 'cli' ? 'conclavectl.js' : `conclave-${app}.js`);
 }
 
 /** Returns the Node.js arguments that run a TypeScript tool, given its path in tools/. */
 export function tool(file: string): string[] {
-  return [join(ROOT, 'tools/run.cjs'), join(ROOT, 'tools', file)];
+  return [join(REPO_ROOT, 'tools/run.cjs'), join(REPO_ROOT, 'tools', file)];
 }
 
 export interface Exit {

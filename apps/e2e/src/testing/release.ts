@@ -4,13 +4,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Status } from '@conclave/base';
 import { METHODS_BY_PATH } from '@conclave/wire';
+import { TESTDATA_DIR } from './paths.js';
 import { type Release, type TestProcess, httpGet, until } from './process.js';
 import type { RawCallError, RawClient } from './raw-client.js';
 
 /** Detects a hang; a busy machine must not reach it. */
 export const TIMEOUT_MS = 200_000;
 
-const TESTDATA = join(__dirname, '../../testdata/release');
+const TESTDATA = join(TESTDATA_DIR, 'release');
 
 /** Extracts the stored cases of a release to `directory/RELEASE/CASE`. */
 export function extractRelease(release: Release, directory: string): void {
