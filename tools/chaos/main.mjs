@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 
 const root = path.dirname(path.dirname(path.dirname(fileURLToPath(import.meta.url))));
-const source = path.join(root, 'apps/e2e/src/testing/chaos-main.ts');
+const source = path.join(root, 'apps/e2e/src/testing/chaos/main.ts');
 // The bundle must be as deep in the tree as its source, because it finds files by relative paths.
 const output = path.join(root, 'apps/e2e/dist/chaos', `main-${process.pid}.cjs`);
 

@@ -6,8 +6,8 @@ import Sequencer from '@jest/test-sequencer';
 export const LONGEST_FILES = [
   'snapshot.spec.ts',
   'install.spec.ts',
-  'release-data.spec.ts',
-  'ctl-beyond-doctor.spec.ts',
+  'stored-data.spec.ts',
+  'doctor.spec.ts',
 ];
 
 type Tests = Parameters<Sequencer['sort']>[0];

@@ -1,0 +1,71 @@
+/** The quota as an operator meets it: filled, emptied, compacted, disarmed, and written to again. */
+import { encodeUtf8 } from '@conclave/base';
+import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
+import type { MemberSlot } from '../testing/cluster/cluster.js';
+import { httpGet, until } from '../testing/process.js';
+import { RawClient } from '../testing/clients/raw-client.js';
+
+jest.setTimeout(240_000);
+
+const MIB = 1024 * 1024;
+const QUOTA = 6 * MIB;
+const VALUE = new Uint8Array(MIB / 4).fill(7);
+
+/** Puts until one is refused; answers how many were taken. */
+async function fill(client: RawClient, prefix: string, max: number): Promise<number> {
+  for (let i = 0; i < max; i++) {
+    try {
+      await client.put({ key: encodeUtf8(`${prefix}${i}`), value: VALUE });
+    } catch (error) {
+      expect(String(error)).toContain('database space exceeded');
+      return i;
+    }
+  }
+  return max;
+}
+
+async function inUse(member: MemberSlot): Promise<number> {
+  const { body } = await httpGet(`${member.clientUrl}/metrics`);
+  return Number(/^etcd_mvcc_db_total_size_in_use_in_bytes (\S+)$/m.exec(body)?.[1]);
+}
+
+test('after deletes and a compaction there is room again on every member, without a restart or with one', async () => {
+  const flags = ['--quota-backend-bytes', String(QUOTA)];
+  const cluster = await TestCluster.start({ members: 3, flags });
+  const [first, second] = cluster.members as [MemberSlot, MemberSlot];
+  const client = new RawClient(first.clientUrl);
+  const ctl = async (...args: string[]): Promise<string> => {
+    const ran = await etcdctl(first.clientUrl, ['--command-timeout', '30s', ...args]);
+    expect(ran).toMatchObject({ code: 0 });
+    return ran.stdout;
+  };
+  try {
+    const taken = await fill(client, 'big/', 40);
+    expect(taken * VALUE.length).toBeGreaterThan(QUOTA / 2);
+    expect(taken * VALUE.length).toBeLessThanOrEqual(QUOTA);
+    await until('the alarm', async () => (await ctl('alarm', 'list')).includes('NOSPACE'));
+    // Deleting is what frees space, so it works under the alarm.
+    await ctl('del', 'big/', '--prefix');
+    const { revision } = (await client.range({ key: encodeUtf8('k') })).header ?? { revision: 0 };
+    await second.process.stop('SIGKILL');
+    // The one that was killed may have led: then the first attempt is answered with a change of leader.
+    await until('compacted', async () => {
+      const { code, stderr } = await etcdctl(first.clientUrl, ['compact', String(revision)]);
+      return code === 0 || stderr.includes('has been compacted');
+    });
+    cluster.startMember(second);
+    for (const member of cluster.members) {
+      await until(
+        `${member.name} gave the space back`,
+        async () => (await inUse(member)) < VALUE.length,
+        60_000,
+      );
+    }
+    await ctl('alarm', 'disarm');
+    expect(await fill(client, 'more/', taken - 1)).toBe(taken - 1);
+    expect(await ctl('alarm', 'list')).toBe('');
+  } finally {
+    client.close();
+    await cluster.stop();
+  }
+});

@@ -1,0 +1,270 @@
+/**
+ * The same unary requests to the api room and to a real etcd: equal codes, texts and answers (ids, terms
+ * and remaining seconds apart). Most random requests are malformed on purpose: what is compared is
+ * above all which check comes first. Where 3.4 is known to answer otherwise, nothing is asked.
+ *
+ * SEED=n replays the random part.
+ */
+import { Random, encodeUtf8, fromByteString } from '@conclave/base';
+import { seedOf } from '@conclave/testkit';
+import { Feature } from '@conclave/statemachine';
+import { METHODS_BY_PATH, PutRequest, RangeRequest, TxnRequest } from '@conclave/wire';
+import { Bench, requestBytes } from '../../../../libs/server/api/src/testing/bench.js';
+import {
+  ReferenceEtcd,
+  STOCK_LIMITS,
+  etcdMinor,
+  etcdVersion,
+} from '../testing/etcd/reference-etcd.js';
+
+const REQUESTS = 3_000;
+const b = encodeUtf8;
+
+const KV = '/etcdserverpb.KV/';
+const LEASE = '/etcdserverpb.Lease/';
+const ELECTION = '/v3electionpb.Election/';
+
+type Fields = Record<string, unknown>;
+
+/** What must be equal: everything but who answered, in which term, and how long a lease has left. */
+function comparable(method: string, code: number, text: string, body: Uint8Array | null): unknown {
+  if (body === null) return { code, text };
+  const answer = METHODS_BY_PATH.get(method)?.response.decode(body) as Fields;
+  const header = answer['header'] as { revision: number } | null;
+  const own: Fields = { ...answer, header: header === null ? null : header.revision };
+  if (method.endsWith('LeaseTimeToLive')) own['TTL'] = (answer['TTL'] as number) < 0;
+  return { code, answer: own };
+}
+
+class RandomCalls {
+  readonly #random: Random;
+  /**
+   * Puts of this call may have ignore_* set; then nothing is deleted to the end of the key space. A txn
+   * with both crashes etcd 3.4.23 when the delete takes the key that the put relies on; here it is
+   * answered `key not found`, before a compacted range in the same txn, which etcd would name first.
+   */
+  #ignores = true;
+
+  constructor(random: Random) {
+    this.#random = random;
+  }
+
+  next(revision: number): [string, object] {
+    const random = this.#random;
+    this.#ignores = random.chance(0.6);
+    const lease = BigInt(random.below(5) - 1);
+    switch (random.below(14)) {
+      case 0:
+        return [`${LEASE}LeaseGrant`, { ID: lease === 0n ? 4n : lease, TTL: this.#ttl() }];
+      case 1:
+        return [`${LEASE}LeaseRevoke`, { ID: lease }];
+      case 2:
+        return [`${LEASE}LeaseTimeToLive`, { ID: lease }];
+      case 3:
+        return [`${KV}Compact`, { revision: random.below(revision + 3) - 1 }];
+      case 4:
+        return [`${KV}DeleteRange`, this.#delete()];
+      case 5:
+      case 6:
+        return [`${KV}Put`, this.#put()];
+      case 7:
+        return [`${KV}Range`, this.#range(revision)];
+      default:
+        return [`${KV}Txn`, this.#txn(revision, 0)];
+    }
+  }
+
+  /** Long ones: a lease must not end by itself at etcd while this runs. Short ones are scripted. */
+  #ttl(): number {
+    return this.#random.pick([600, 700, 9_000_000_000, 9_000_000_001]);
+  }
+
+  #key(): Uint8Array {
+    return b(this.#random.pick(['', 'a', 'b', 'c', 'd', 'd', 'e', 'f']));
+  }
+
+  #end(): Uint8Array {
+    return fromByteString(this.#random.pick(['', '', 'c', 'e', '\0', 'a']));
+  }
+
+  #put(): PutRequest {
+    const random = this.#random;
+    return PutRequest.create({
+      key: this.#key(),
+      value: b(random.pick(['', 'x'])),
+      lease: random.chance(0.3) ? BigInt(random.below(5)) : 0n,
+      prevKv: random.chance(0.3),
+      ignoreValue: this.#ignores && random.chance(0.25),
+      ignoreLease: this.#ignores && random.chance(0.25),
+    });
+  }
+
+  #delete(): object {
+    const end = this.#end();
+    const open = end.length === 1 && end[0] === 0;
+    const rangeEnd = open && this.#ignores ? b('c') : end;
+    return { key: this.#key(), rangeEnd, prevKv: this.#random.chance(0.5) };
+  }
+
+  #range(revision: number): RangeRequest {
+    const random = this.#random;
+    return RangeRequest.create({
+      key: this.#key(),
+      rangeEnd: this.#end(),
+      limit: random.below(4) - 1,
+      revision: random.chance(0.4) ? random.below(revision + 3) - 1 : 0,
+      countOnly: random.chance(0.2),
+      keysOnly: random.chance(0.2),
+    });
+  }
+
+  #txn(revision: number, depth: number): TxnRequest {
+    const random = this.#random;
+    const length = (): number => (random.chance(0.01) ? 129 : random.below(4));
+    const compares = Array.from({ length: random.chance(0.02) ? 129 : random.below(2) }, () => ({
+      result: random.below(4),
+      target: 1,
+      key: this.#key(),
+      targetUnion: { $case: 'createRevision', createRevision: random.below(3) },
+      rangeEnd: new Uint8Array(0),
+    }));
+    const list = (): object[] =>
+      Array.from({ length: length() }, () => ({ request: this.#op(revision, depth) }));
+    return TxnRequest.create({
+      compare: compares as never,
+      success: list() as never,
+      failure: list() as never,
+    });
+  }
+
+  #op(revision: number, depth: number): object | null {
+    const random = this.#random;
+    if (random.chance(0.03)) return null;
+    if (depth < 3 && random.chance(0.25)) {
+      return { $case: 'requestTxn', requestTxn: this.#txn(revision, depth + 1) };
+    }
+    const kind = random.below(3);
+    if (kind === 0) return { $case: 'requestPut', requestPut: this.#put() };
+    if (kind === 1) return { $case: 'requestDeleteRange', requestDeleteRange: this.#delete() };
+    // A negative revision inside a transaction differs with what was compacted before: kept positive.
+    const range = this.#range(revision);
+    return {
+      $case: 'requestRange',
+      requestRange: { ...range, revision: Math.max(0, range.revision) },
+    };
+  }
+}
+
+/** Fixed sequences for the services whose answers depend on what came before. */
+const SCRIPT: readonly [string, object][] = [
+  [`${LEASE}LeaseGrant`, { ID: 1_002n, TTL: 600 }],
+  [`${LEASE}LeaseGrant`, { ID: 1_003n, TTL: 600 }],
+  [`${LEASE}LeaseGrant`, { ID: 1_003n, TTL: 600 }],
+  [`${LEASE}LeaseGrant`, { ID: 1_003n, TTL: 9_000_000_001 }],
+  [`${LEASE}LeaseGrant`, { ID: -5n, TTL: -1 }],
+  [`${LEASE}LeaseRevoke`, { ID: -5n }],
+  [`${LEASE}LeaseGrant`, { ID: 5n, TTL: 0 }],
+  [`${LEASE}LeaseRevoke`, { ID: 5n }],
+  [`${LEASE}LeaseRevoke`, {}],
+  [`${LEASE}LeaseTimeToLive`, { ID: 5n }],
+  ['/v3lockpb.Lock/Lock', { name: b('lck'), lease: 1_002n }],
+  ['/v3lockpb.Lock/Lock', { name: b('lck'), lease: 1_002n }],
+  ['/v3lockpb.Lock/Lock', { name: b('lck'), lease: 77n }],
+  ['/v3lockpb.Lock/Unlock', { key: b('lck/3ea') }],
+  ['/v3lockpb.Lock/Unlock', { key: b('lck/3ea') }],
+  ['/v3lockpb.Lock/Unlock', {}],
+  [`${ELECTION}Leader`, { name: b('el') }],
+  [`${ELECTION}Campaign`, { name: b('el'), lease: 1_002n, value: b('one') }],
+  [`${ELECTION}Campaign`, { name: b('el'), lease: 1_002n, value: b('one') }],
+  [`${ELECTION}Campaign`, { name: b('el'), lease: 1_002n, value: b('two') }],
+  [`${ELECTION}Campaign`, { name: b('el'), lease: 77n, value: b('x') }],
+  [`${ELECTION}Leader`, { name: b('el') }],
+  [`${ELECTION}Proclaim`, {}],
+  [`${ELECTION}Resign`, {}],
+  [`${ELECTION}Proclaim`, { leader: key(1n, 1_002n), value: b('late') }],
+  [`${ELECTION}Resign`, { leader: key(1n, 1_002n) }],
+  [`${LEASE}LeaseRevoke`, { ID: 1_002n }],
+  [`${ELECTION}Leader`, { name: b('el') }],
+  [`${LEASE}LeaseLeases`, {}],
+  ['/etcdserverpb.Maintenance/Defragment', {}],
+  ['/etcdserverpb.Maintenance/MoveLeader', { targetID: 99n }],
+  ['/etcdserverpb.Cluster/MemberAdd', {}],
+  ['/etcdserverpb.Cluster/MemberAdd', { peerURLs: ['nonsense'] }],
+  ['/etcdserverpb.Cluster/MemberAdd', { peerURLs: ['http://m/path'] }],
+  ['/etcdserverpb.Cluster/MemberRemove', { ID: 99n }],
+  ['/etcdserverpb.Cluster/MemberPromote', { ID: 99n }],
+  ['/etcdserverpb.Auth/Authenticate', { name: 'root', password: 'x' }],
+  [`${KV}Nope`, {}],
+  ['/nobody.Knows/It', {}],
+  [`${KV}Range`, {}],
+];
+
+function key(rev: bigint, lease: bigint): object {
+  return { name: b('el'), key: b('el/3ea'), rev: Number(rev), lease };
+}
+
+const MINOR = etcdMinor();
+
+/** A member in a cluster that answers as etcd of that version does. */
+function benchLike(): Bench {
+  const bench = new Bench();
+  if (MINOR >= 7) bench.replica.raiseFeature(Feature.ETCD_3_7);
+  return bench;
+}
+
+/**
+ * Of several faults that only the store finds in a transaction the first is told, as since etcd 3.6; before,
+ * all puts were looked at before the first range.
+ */
+function hasOtherOrder(method: string, text: string): boolean {
+  const isOld = MINOR < 6;
+  return isOld && method === `${KV}Txn` && /(key|lease) not found|required revision/.test(text);
+}
+
+describe(`against etcd ${etcdVersion()}`, () => {
+  let etcd: ReferenceEtcd;
+  beforeEach(async () => {
+    etcd = await ReferenceEtcd.start(STOCK_LIMITS);
+  }, 30_000);
+  afterEach(async () => {
+    await etcd.stop();
+  });
+
+  async function compare(
+    bench: Bench,
+    method: string,
+    fields: object,
+    note: string,
+  ): Promise<void> {
+    const bytes = requestBytes(method, fields);
+    const theirs = await etcd.client.ask(method, bytes);
+    const call = bench.raw(method, bytes);
+    const { code, message } = call.ended ?? { code: -1, message: 'no answer' };
+    if (code !== 0 && !theirs.ok && hasOtherOrder(method, message)) return;
+    const ours = comparable(method, code, message, call.messages[0] ?? null);
+    const named = { note, method, fields };
+    expect({ ...named, got: ours }).toEqual({
+      ...named,
+      got: theirs.ok
+        ? comparable(method, 0, '', theirs.body)
+        : comparable(method, theirs.code, theirs.text, null),
+    });
+  }
+
+  test('the scripted calls', async () => {
+    const bench = benchLike();
+    let i = 0;
+    for (const [method, fields] of SCRIPT) await compare(bench, method, fields, `call ${i++}`);
+  }, 60_000);
+
+  test('random calls', async () => {
+    const seed = seedOf(process.env);
+    console.log(`api-differential: SEED=${seed}`);
+    const bench = benchLike();
+    const calls = new RandomCalls(new Random(seed));
+    for (let i = 0; i < REQUESTS; i++) {
+      const [method, fields] = calls.next(bench.replica.machine.store.revision);
+      await compare(bench, method, fields, `SEED=${seed} call ${i}`);
+    }
+  }, 120_000);
+});

@@ -1,0 +1,117 @@
+/**
+ * With `--client-cert-auth` the common name in a client's certificate is its user: at a member, and at a
+ * gateway, which speaks for its clients and never for itself.
+ */
+import { readFileSync } from 'node:fs';
+import { request } from 'node:https';
+import { Client } from '@conclave/sdk';
+import { SecureCluster } from '../testing/tls/secure-cluster.js';
+
+jest.setTimeout(120_000);
+
+let cluster: SecureCluster;
+beforeAll(async () => {
+  cluster = await SecureCluster.start(['--client-cert-auth']);
+  for (const name of ['root', 'ann', 'eve']) await cluster.certify(name);
+  const commands = [
+    ['user', 'add', 'root', '--no-password'],
+    ['user', 'add', 'ann', '--no-password'],
+    ['user', 'add', 'eve:secret'],
+    // The gateway has a certificate as well; with this user nobody else may become an administrator.
+    ['user', 'add', 'g1', '--no-password'],
+    ['role', 'add', 'a'],
+    ['role', 'grant-permission', 'a', 'readwrite', '--prefix', 'a'],
+    ['user', 'grant-role', 'root', 'root'],
+    ['user', 'grant-role', 'g1', 'root'],
+    ['user', 'grant-role', 'ann', 'a'],
+    ['auth', 'enable'],
+  ];
+  for (const command of commands) await done(command, 'client');
+});
+afterAll(async () => {
+  await cluster?.stop();
+});
+
+function doors(): string[] {
+  return [...cluster.members.map(({ clientUrl }) => clientUrl), cluster.gatewayUrl];
+}
+
+async function done(command: readonly string[], name: string): Promise<void> {
+  const ran = await cluster.etcdctl(cluster.gatewayUrl, command, name);
+  expect({ command, code: ran.code, err: ran.stderr }).toEqual({ command, code: 0, err: '' });
+}
+
+async function refusal(url: string, command: readonly string[], name: string): Promise<string> {
+  const { stderr } = await cluster.etcdctl(url, command, name);
+  return /Error: (.*)/.exec(stderr)?.[1] ?? 'allowed';
+}
+
+test('the certificate names the user at every member and at a gateway', async () => {
+  for (const url of doors()) {
+    expect(await refusal(url, ['put', 'a1', 'x'], 'ann')).toBe('allowed');
+    expect(await refusal(url, ['put', 'b1', 'x'], 'ann')).toBe('etcdserver: permission denied');
+    expect(await refusal(url, ['put', 'a1', 'x'], 'eve')).toBe('etcdserver: permission denied');
+    expect(await refusal(url, ['user', 'list'], 'root')).toBe('allowed');
+    // Nobody of that name.
+    expect(await refusal(url, ['user', 'list'], 'client')).toBe('etcdserver: user name not found');
+  }
+});
+
+test('a password comes before the certificate', async () => {
+  for (const url of doors()) {
+    const command = ['--user', 'eve:secret', 'get', 'a1'];
+    expect(await refusal(url, command, 'root')).toBe('etcdserver: permission denied');
+  }
+});
+
+test('the same by JSON over HTTP', async () => {
+  const body = JSON.stringify({ key: Buffer.from('a1').toString('base64') });
+  for (const url of doors()) {
+    expect(await json(`${url}/v3/kv/range`, body, 'ann')).toMatchObject({ count: '1' });
+    const denied = { code: 7, message: 'etcdserver: permission denied' };
+    expect(await json(`${url}/v3/kv/range`, body, 'eve')).toMatchObject(denied);
+  }
+});
+
+test('the same by WebSocket, where no certificate is no entry, and a token comes first', async () => {
+  const ca = readFileSync(cluster.caFile);
+  for (const url of doors()) {
+    const endpoints = url.replace('https:', 'wss:');
+    const ask = async (
+      name: string,
+      user?: { name: string; password: string },
+    ): Promise<string> => {
+      const { certFile, keyFile } = cluster.files(name);
+      const tls = { ca, cert: readFileSync(certFile), key: readFileSync(keyFile) };
+      const client = new Client({ endpoints, tls, ...(user === undefined ? {} : { user }) });
+      const outcome = await client.kv.put('a1', 'x').then(
+        () => 'allowed',
+        (error: Error) => error.message,
+      );
+      client.close();
+      return outcome;
+    };
+    expect(await ask('ann')).toBe('allowed');
+    expect(await ask('eve')).toBe('etcdserver: permission denied');
+    const eve = { name: 'eve', password: 'secret' };
+    expect(await ask('ann', eve)).toBe('etcdserver: permission denied');
+    const nobody = new Client({ endpoints, tls: { ca }, timeoutMs: 3_000 });
+    await expect(nobody.kv.get('a1')).rejects.toThrow(/certificate/);
+    nobody.close();
+  }
+});
+
+function json(url: string, body: string, name: string): Promise<unknown> {
+  const { certFile, keyFile } = cluster.files(name);
+  const [ca, cert, key] = [cluster.caFile, certFile, keyFile].map((file) => readFileSync(file));
+  return new Promise((resolve, reject) => {
+    const asked = request(url, { method: 'POST', ca, cert, key, agent: false }, (response) => {
+      let text = '';
+      response.setEncoding('utf8');
+      response.on('data', (piece: string) => (text += piece));
+      response.on('end', () => resolve(JSON.parse(text)));
+    });
+    asked.on('error', reject);
+    asked.end(body);
+  });
+}

@@ -1,0 +1,120 @@
+/**
+ * Users, roles and permissions drawn at random, and requests by everybody, to the api room and to a real
+ * etcd: equal codes, texts and answers, with authentication switched on and off meanwhile.
+ *
+ * SEED=n replays a run; CALLS=n makes it longer.
+ */
+import { EMPTY_METADATA, type Metadata, Random, Status } from '@conclave/base';
+import { Feature } from '@conclave/statemachine';
+import { seedOf } from '@conclave/testkit';
+import { AuthenticateResponse, METHODS_BY_PATH } from '@conclave/wire';
+import { Bench, requestBytes } from '../../../../libs/server/api/src/testing/bench.js';
+import { type AuthCall, RandomAuthCalls, USERS } from '../testing/etcd/random-auth-calls.js';
+import { ReferenceEtcd, STOCK_LIMITS, etcdVersion } from '../testing/etcd/reference-etcd.js';
+
+const CALLS = Number(process.env['CALLS'] ?? 4_000);
+const AUTHENTICATE = '/etcdserverpb.Auth/Authenticate';
+const WRONG = 'AbCdEfGhIjKlMnOp.1';
+
+type Fields = Record<string, unknown>;
+
+interface Tokens {
+  readonly ours: string;
+  readonly theirs: string;
+}
+
+/** Both servers, and who is logged in at them. */
+class Pair {
+  readonly bench = new Bench();
+  readonly #etcd: ReferenceEtcd;
+  readonly #tokens = new Map<string, Tokens>();
+
+  constructor(etcd: ReferenceEtcd) {
+    this.#etcd = etcd;
+    this.bench.replica.raiseFeature(Feature.AUTH);
+  }
+
+  get isOn(): boolean {
+    return this.bench.replica.machine.auth.enabled;
+  }
+
+  async ask({ user, method, fields }: AuthCall): Promise<{ ours: unknown; theirs: unknown }> {
+    const tokens = await this.#tokensOf(user);
+    const bytes = requestBytes(method, fields);
+    const metadata: Metadata = tokens === null ? EMPTY_METADATA : new Map([['token', tokens.ours]]);
+    const call = this.bench.raw(method, bytes, metadata);
+    const { code, message } = call.ended ?? { code: -1, message: 'no answer' };
+    // The password was changed, or the user is gone: to log in again shows which.
+    if (code === Status.UNAUTHENTICATED) this.#tokens.delete(user);
+    const answer = await this.#etcd.client.ask(
+      method,
+      bytes,
+      tokens === null ? {} : { token: tokens.theirs },
+    );
+    return {
+      ours: comparable(method, code, message, call.messages[0] ?? null),
+      theirs: answer.ok
+        ? comparable(method, 0, '', answer.body)
+        : comparable(method, answer.code, answer.text, null),
+    };
+  }
+
+  /** A new login at both, which must come to the same. */
+  async login(name: string): Promise<void> {
+    const request = requestBytes(AUTHENTICATE, { name, password: name });
+    const theirs = await this.#etcd.client.ask(AUTHENTICATE, request);
+    const call = this.bench.raw(AUTHENTICATE, request);
+    const code = theirs.ok ? 0 : theirs.code;
+    expect({ name, ...call.ended }).toEqual({ name, code, message: theirs.ok ? '' : theirs.text });
+    if (!theirs.ok) return void this.#tokens.delete(name);
+    const token = (body: Uint8Array): string => AuthenticateResponse.decode(body).token;
+    const ours = token(call.messages[0] as Uint8Array);
+    this.#tokens.set(name, { ours, theirs: token(theirs.body) });
+  }
+
+  async #tokensOf(user: string): Promise<Tokens | null> {
+    if (!this.isOn || user === '') return null;
+    if (user !== '?' && !this.#tokens.has(user)) await this.login(user);
+    return this.#tokens.get(user) ?? { ours: WRONG, theirs: WRONG };
+  }
+}
+
+/** Everything but who answered, and in which term. */
+function comparable(method: string, code: number, text: string, body: Uint8Array | null): unknown {
+  if (body === null) return { code, text };
+  const answer = METHODS_BY_PATH.get(method)?.response.decode(body) as Fields;
+  const header = answer['header'] as { revision: number } | null;
+  return { code, answer: { ...answer, header: header?.revision ?? null } };
+}
+
+describe(`against etcd ${etcdVersion()}`, () => {
+  let etcd: ReferenceEtcd;
+  beforeAll(async () => {
+    etcd = await ReferenceEtcd.start([...STOCK_LIMITS, '--bcrypt-cost', '4']);
+  }, 30_000);
+  afterAll(async () => {
+    await etcd.stop();
+  });
+
+  test('random users with random rights are told the same', async () => {
+    const seed = seedOf(process.env);
+    console.log(`auth-differential: SEED=${seed}`);
+    const random = new Random(seed);
+    const calls = new RandomAuthCalls(random.fork());
+    const pair = new Pair(etcd);
+    const outcomes = new Map<string, number>();
+    for (let i = 0; i < CALLS; i++) {
+      if (pair.isOn && random.chance(0.05)) await pair.login(random.pick(USERS));
+      const call = calls.next(pair.isOn);
+      const { ours, theirs } = await pair.ask(call);
+      const note = { at: `SEED=${seed} call ${i}`, ...call };
+      expect({ ...note, got: ours }).toEqual({ ...note, got: theirs });
+      const text = (ours as { text?: string }).text ?? (pair.isOn ? 'allowed' : 'off');
+      outcomes.set(text, (outcomes.get(text) ?? 0) + 1);
+    }
+    // What it is about has happened often.
+    for (const text of ['allowed', 'off', 'etcdserver: permission denied']) {
+      expect([text, (outcomes.get(text) ?? 0) > CALLS / 50]).toEqual([text, true]);
+    }
+  }, 600_000);
+});

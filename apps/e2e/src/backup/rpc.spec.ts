@@ -1,0 +1,80 @@
+/** The backup directory of any member, asked through a gateway: as the console and tools ask for it. */
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { Status } from '@conclave/base';
+import { ClusterService, InsightService } from '@conclave/wire';
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { runApp, until } from '../testing/process.js';
+import { RawClient } from '../testing/clients/raw-client.js';
+
+jest.setTimeout(90_000);
+
+let cluster: TestCluster;
+let client: RawClient;
+let memberID = 0n;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({
+    members: 2,
+    gateways: 1,
+    before: ({ members: [, second], directory }) => {
+      const flags = ['--backup-dir', join(directory, 'backups'), '--backup-interval', '10h'];
+      Object.assign(second ?? {}, { flags });
+      return Promise.resolve();
+    },
+  });
+  client = new RawClient(cluster.gateways[0]?.clientUrl ?? '');
+  const { members } = await client.call(ClusterService.memberList, {});
+  memberID = members.find(({ name }) => name === 'm2')?.ID ?? 0n;
+  const value = new Uint8Array(1_000_000).fill(7);
+  for (let i = 0; i < 3; i++) await client.put({ key: new Uint8Array([i]), value });
+});
+
+afterAll(async () => {
+  client.close();
+  await cluster.stop();
+});
+
+test('one is taken, read through and downloaded in pieces, and conclavectl accepts it', async () => {
+  const listed = () => client.call(InsightService.backups, { memberID });
+  const before = (await listed()).backups.length;
+  await client.call(InsightService.takeBackup, { memberID });
+  await until('it is there', async () => {
+    const { taking, backups } = await listed();
+    return taking === null && backups.length > before;
+  });
+  const name = (await listed()).backups[0]?.name ?? '';
+  await client.call(InsightService.checkBackup, { memberID, name });
+  await until('it was read through', async () => (await listed()).checking === null);
+  expect((await listed()).backups[0]).toMatchObject({
+    revision: 4,
+    check: { fault: '', versions: 3 },
+  });
+  const file = join(cluster.directory, 'downloaded.backup');
+  let offset = 0;
+  for (;;) {
+    const piece = await client.call(InsightService.readBackup, { memberID, name, offset });
+    if (piece.bytes.length === 0) break;
+    expect(piece.bytes.length).toBeLessThanOrEqual(1024 * 1024);
+    fs.appendFileSync(file, piece.bytes);
+    offset += piece.bytes.length;
+  }
+  const status = await runApp('cli', ['snapshot', 'status', file, '-w', 'json']);
+  expect(JSON.parse(status.stdout)).toMatchObject({ revision: 4, totalKey: 3, totalSize: offset });
+
+  fs.appendFileSync(join(cluster.directory, 'backups', name), 'damage');
+  await client.call(InsightService.checkBackup, { memberID, name });
+  await until('the second verification', async () => (await listed()).checking === null);
+  expect((await listed()).backups[0]?.check?.fault).toContain('SHA-256');
+});
+
+test('a member without a directory lists none and says which flag gives it one', async () => {
+  const { members } = await client.call(ClusterService.memberList, {});
+  const first = { memberID: members.find(({ name }) => name === 'm1')?.ID ?? 0n };
+  const list = await client.call(InsightService.backups, first);
+  expect(list).toMatchObject({ directory: '', backups: [] });
+  await expect(client.call(InsightService.takeBackup, first)).rejects.toMatchObject({
+    code: Status.FAILED_PRECONDITION,
+    text: 'conclave: backups are not enabled on this member; start it with --backup-dir DIR',
+  });
+});

@@ -1,0 +1,513 @@
+/**
+ * Bad inputs to Watch, asked of a member, of a gateway and of Debian's etcd 3.4.23.
+ * What etcd 3.6 does otherwise than 3.4 is named in the row, and 3.6 is what we do.
+ */
+import { encodeUtf8 } from '@conclave/base';
+import { FilterType, type WatchCreateRequest, WatchRequest, WatchService } from '@conclave/wire';
+import { until } from '../testing/process.js';
+import { bytesField, varintField } from '../testing/bad-input/proto-bytes.js';
+import { RawClient, type RawCallError, type RawWatch } from '../testing/clients/raw-client.js';
+import { type World, Worlds, plain } from '../testing/etcd/differential-targets.js';
+
+jest.setTimeout(60_000);
+
+const WATCHES = Number(process.env['WATCHES'] ?? 100_000);
+const STORM = 10_000;
+const MIB = 1024 * 1024;
+const FRAGMENT_BYTES_MAX = 2 * MIB;
+const FENCE_ID = 1_000_000;
+
+const key = encodeUtf8;
+
+let worlds: Worlds;
+
+beforeAll(async () => {
+  worlds = await Worlds.start();
+});
+
+afterAll(async () => {
+  await (worlds as Worlds | undefined)?.stop();
+});
+
+/** One stream of one world, with all it answered; headers left out. */
+class Session {
+  readonly world: World;
+  readonly watch: RawWatch;
+  readonly answers: Record<string, unknown>[] = [];
+  error: RawCallError | null = null;
+  #hasFence = false;
+  #fences = 0;
+  #fenced = 0;
+
+  constructor(world: World) {
+    this.world = world;
+    this.watch = world.client.watch({
+      response: (response) => {
+        if (response.watchId === FENCE_ID) {
+          if (response.created) this.#hasFence = true;
+          this.#fenced += response.events.length;
+          return;
+        }
+        const { header: _header, ...shown } = plain(response) as Record<string, unknown>;
+        this.answers.push(shown);
+      },
+      end: (error) => {
+        this.error = error;
+      },
+    });
+  }
+
+  /** Creates the watch by which `silence` tells that nothing more comes. */
+  async fence(): Promise<void> {
+    this.watch.create({ key: key('fence'), watchId: FENCE_ID });
+    await until('a fence', () => this.#hasFence, 8_000);
+  }
+
+  /** Waits for so many answers. */
+  async count(count: number): Promise<void> {
+    await until(
+      `${count} answers of the ${this.world.name}, got ${JSON.stringify(this.answers).slice(0, 500)}`,
+      () => this.answers.length >= count,
+      8_000,
+    );
+  }
+
+  /** Waits until a write made now has come through: what is not here by then, does not come. */
+  async silence(): Promise<void> {
+    this.#fences++;
+    await this.world.client.put({ key: key('fence') });
+    await until('the fence', () => this.#fenced >= this.#fences || this.error !== null, 8_000);
+  }
+
+  put(name: string, value = 'v'): Promise<unknown> {
+    return this.world.client.put({ key: key(name), value: key(value) });
+  }
+}
+
+type Fields = Partial<WatchCreateRequest>;
+
+interface Row {
+  readonly what: string;
+  readonly play: (session: Session) => void | Promise<unknown>;
+  readonly expected: readonly unknown[];
+  /** Of etcd 3.4.23, where it differs; null: not asked. */
+  readonly etcd?: readonly unknown[] | null;
+}
+
+const create = (...requests: Fields[]): Row['play'] => {
+  return ({ watch }) => requests.forEach((request) => watch.create(request));
+};
+const NOT_CREATED = { watchId: -1, created: true, canceled: true };
+const EMPTY_RANGE = { ...NOT_CREATED, cancelReason: 'mvcc: watcher range is empty' };
+const DUPLICATE = {
+  ...NOT_CREATED,
+  cancelReason: 'mvcc: duplicate watch ID provided on the WatchStream',
+};
+const COMPACTED_REASON = 'etcdserver: mvcc: required revision has been compacted';
+
+/** Every world begins with `warm` at 2; then come h/1 to h/4 at 3 to 6, and 4 is compacted. */
+const ROWS: Row[] = [
+  {
+    what: 'an empty key is the first key there can be',
+    play: create({ rangeEnd: key('a') }),
+    expected: [{ created: true }],
+  },
+  {
+    what: 'an end below the key',
+    play: create({ key: key('z'), rangeEnd: key('a') }),
+    expected: [EMPTY_RANGE],
+  },
+  {
+    what: 'an end that is the key',
+    play: create({ key: key('a'), rangeEnd: key('a') }),
+    expected: [EMPTY_RANGE],
+  },
+  {
+    what: 'an id in use',
+    play: create({ key: key('a'), watchId: 5 }, { key: key('b'), watchId: 5 }),
+    expected: [{ watchId: 5, created: true }, DUPLICATE],
+  },
+  {
+    what: 'an id that the counter would come to is skipped',
+    play: create({ key: key('a'), watchId: 1 }, { key: key('b') }, { key: key('c') }),
+    expected: [{ watchId: 1, created: true }, { created: true }, { watchId: 2, created: true }],
+  },
+  {
+    what: 'a negative id',
+    play: create({ key: key('a'), watchId: -7 }),
+    expected: [{ watchId: -7, created: true }],
+  },
+  { what: 'a cancel of an unknown id', play: ({ watch }) => watch.cancel(77), expected: [] },
+  {
+    what: 'a cancel, and again',
+    play: ({ watch }) => {
+      watch.create({ key: key('a'), watchId: 3 });
+      watch.cancel(3);
+      watch.cancel(3);
+    },
+    expected: [
+      { watchId: 3, created: true },
+      { watchId: 3, canceled: true },
+    ],
+  },
+  {
+    what: 'a cancelled id may be used again',
+    play: ({ watch }) => {
+      watch.create({ key: key('a'), watchId: 3 });
+      watch.cancel(3);
+      watch.create({ key: key('a'), watchId: 3 });
+    },
+    expected: [
+      { watchId: 3, created: true },
+      { watchId: 3, canceled: true },
+      { watchId: 3, created: true },
+    ],
+  },
+  {
+    what: 'start -1 (3.4: created, then cancelled)',
+    play: create({ key: key('h/'), rangeEnd: key('h0'), startRevision: -1 }),
+    expected: [{ ...NOT_CREATED, cancelReason: COMPACTED_REASON }],
+    etcd: [{ created: true }, { canceled: true, compactRevision: 4 }],
+  },
+  {
+    what: 'a start that is compacted',
+    play: create({ key: key('h/'), rangeEnd: key('h0'), startRevision: 3 }),
+    expected: [{ created: true }, { canceled: true, compactRevision: 4 }],
+  },
+  {
+    what: 'a start at the compacted revision',
+    play: create({
+      key: key('h/'),
+      rangeEnd: key('h0'),
+      startRevision: 4,
+      filters: [FilterType.NODELETE],
+    }),
+    expected: [
+      { created: true },
+      { events: ['h/2', 'h/3', 'h/4'].map((k) => ({ kv: expect.objectContaining({ key: k }) })) },
+    ],
+  },
+  {
+    what: 'a start two writes ahead',
+    play: async (session) => {
+      const at = (await session.world.client.range({ key: key('warm') })).header?.revision ?? 0;
+      session.watch.create({ key: key('f'), startRevision: at + 2 });
+      await session.count(1);
+      await session.put('f', 'too early');
+      await session.put('f', 'in time');
+    },
+    expected: [
+      { created: true },
+      { events: [{ kv: expect.objectContaining({ value: 'in time' }) }] },
+    ],
+  },
+  {
+    what: 'a start at 2^63 - 1',
+    play: create({ key: key('f'), startRevision: Number.MAX_SAFE_INTEGER }),
+    expected: [{ created: true }],
+  },
+  {
+    what: 'both filters',
+    play: async (session) => {
+      const filters = [FilterType.NOPUT, FilterType.NODELETE];
+      session.watch.create({ key: key('g'), filters });
+      await session.count(1);
+      await session.put('g');
+      await session.world.client.deleteRange({ key: key('g') });
+    },
+    expected: [{ created: true }],
+  },
+  {
+    what: 'an unknown filter',
+    play: async (session) => {
+      session.watch.create({ key: key('g'), filters: [99 as FilterType] });
+      await session.count(1);
+      await session.put('g');
+    },
+    expected: [{ created: true }, { events: [expect.anything()] }],
+  },
+  {
+    what: 'prev_kv of a put, an overwrite and a delete',
+    play: async (session) => {
+      session.watch.create({ key: key('p'), prevKv: true });
+      await session.count(1);
+      await session.put('p', '1');
+      await session.put('p', '2');
+      await session.world.client.deleteRange({ key: key('p') });
+    },
+    expected: [
+      { created: true },
+      { events: [{ kv: expect.objectContaining({ value: '1' }) }] },
+      {
+        events: [
+          {
+            kv: expect.objectContaining({ value: '2' }),
+            prevKv: expect.objectContaining({ value: '1' }),
+          },
+        ],
+      },
+      {
+        events: [
+          {
+            type: 1,
+            kv: { key: 'p', modRevision: expect.any(Number) },
+            prevKv: expect.objectContaining({ value: '2' }),
+          },
+        ],
+      },
+    ],
+  },
+  {
+    what: 'a request without a union',
+    play: ({ watch }) => watch.send({ requestUnion: null }),
+    expected: [],
+  },
+];
+
+test('history for what follows', async () => {
+  for (const world of worlds.all) {
+    for (const i of [1, 2, 3, 4]) await world.client.put({ key: key(`h/${i}`), value: key('v') });
+    await world.client.compact({ revision: 4 });
+  }
+});
+
+test.each(ROWS.map((row) => [row.what, row] as const))('%s', async (_what, row) => {
+  for (const world of worlds.all) {
+    const expected = world.name === 'etcd' && row.etcd !== undefined ? row.etcd : row.expected;
+    if (expected === null) continue;
+    const session = new Session(world);
+    await session.fence();
+    await row.play(session);
+    await session.count(expected.length);
+    await session.silence();
+    session.watch.close();
+    expect({ [world.name]: session.answers }).toEqual({ [world.name]: expected });
+  }
+});
+
+test.each([
+  ['an unknown member of the union is ignored', bytesField(9, 'x'), null],
+  ['an empty message is ignored', new Uint8Array(0), null],
+  [
+    'a create of the wrong wire type ends the stream',
+    varintField(1, 5),
+    /wrong wireType = 0 for field CreateRequest$/,
+  ],
+  [
+    'a create whose key is a number ends the stream',
+    bytesField(1, varintField(1, 5)),
+    /wrong wireType = 0 for field Key$/,
+  ],
+  ['a create cut short ends the stream', Uint8Array.of(0x0a, 50, 1), /unexpected EOF$/],
+])('%s', async (_what, body, error) => {
+  for (const world of worlds.all) {
+    const stream = world.client.streamBytes(WatchService.watch.path);
+    const ended = new Promise<{ code: number; details: string }>((resolve) => {
+      stream.on('error', (e) => resolve(e as never));
+    });
+    let answers = 0;
+    stream.on('data', () => answers++);
+    stream.write(body);
+    const next = WatchRequest.create({});
+    next.requestUnion = {
+      $case: 'createRequest',
+      createRequest: {
+        key: key('a'),
+        rangeEnd: new Uint8Array(0),
+        startRevision: 0,
+        progressNotify: false,
+        filters: [],
+        prevKv: false,
+        watchId: 0,
+        fragment: false,
+      },
+    };
+    stream.write(WatchRequest.encode(next));
+    if (error === null) {
+      await until('the create behind it', () => answers === 1);
+      stream.cancel();
+    }
+    const { code, details } = await ended;
+    expect({ world: world.name, code }).toEqual({
+      world: world.name,
+      code: error === null ? 1 : 13,
+    });
+    if (error !== null) expect(details).toMatch(error);
+  }
+});
+
+test('a revision of 10 MiB comes in fragments back to back, or as one', async () => {
+  for (const world of worlds.all) {
+    for (let i = 0; i < 10; i++) {
+      await world.client.put({ key: key(`big/${i}`), value: new Uint8Array(MIB).fill(i + 1) });
+    }
+    const pieces: { id: number; fragment: boolean; events: number; bytes: number }[] = [];
+    let cancelled = 0;
+    const watch = world.client.watch({
+      response: (r) => {
+        if (r.canceled) cancelled++;
+        if (r.created || r.canceled) return;
+        const bytes = r.events.reduce((sum, e) => sum + (e.prevKv?.value.length ?? 0), 0);
+        pieces.push({ id: r.watchId, fragment: r.fragment, events: r.events.length, bytes });
+      },
+      end: () => undefined,
+    });
+    const range = { key: key('big/'), rangeEnd: key('big0'), prevKv: true };
+    watch.create({ ...range, watchId: 11, fragment: true });
+    watch.create({ ...range, watchId: 12 });
+    watch.cancel(99);
+    watch.create({ key: key('x'), watchId: 13 });
+    watch.cancel(13);
+    await until('the watches stand', () => cancelled === 1);
+    await world.client.deleteRange({ key: key('big/'), rangeEnd: key('big0') });
+    await until('all events', () => pieces.reduce((n, p) => n + p.events, 0) === 20);
+    watch.close();
+    const split = pieces.filter((p) => p.id === 11);
+    expect(split.length).toBeGreaterThan(4);
+    expect(Math.max(...split.map((p) => p.bytes))).toBeLessThanOrEqual(FRAGMENT_BYTES_MAX);
+    expect(split.map((p) => p.fragment)).toEqual(split.map((_, i) => i < split.length - 1));
+    const first = pieces.findIndex((p) => p.id === 11);
+    expect(pieces.slice(first, first + split.length).every((p) => p.id === 11)).toBe(true);
+    expect(pieces.filter((p) => p.id === 12)).toEqual([
+      { id: 12, fragment: false, events: 10, bytes: 10 * MIB },
+    ]);
+  }
+});
+
+test(`${STORM} creates and cancels on one stream`, async () => {
+  const tookMs: number[] = [];
+  for (const world of worlds.ours) {
+    const startMs = performance.now();
+    let created = 0;
+    let canceled = 0;
+    const watch = world.client.watch({
+      response: (r) => {
+        if (r.created) created++;
+        if (r.canceled) canceled++;
+      },
+      end: () => undefined,
+    });
+    for (let i = 1; i <= STORM; i++) {
+      watch.create({ key: key(`storm/${i % 100}`), watchId: i });
+      watch.cancel(i);
+    }
+    await until('all answers', () => canceled === STORM, 30_000);
+    expect(created).toBe(STORM);
+    tookMs.push(Math.round(performance.now() - startMs));
+    watch.close();
+  }
+  console.log(`the storm took ${tookMs.join(' and ')} ms`);
+});
+
+test(`a flood of ${STORM} progress requests is answered in order, or in part`, async () => {
+  for (const world of worlds.ours) {
+    const session = new Session(world);
+    session.watch.create({ key: key('quiet') });
+    await session.count(1);
+    for (let i = 0; i < STORM; i++) session.watch.progress();
+    session.watch.create({ key: key('last'), watchId: 9 });
+    await until('the create behind the flood', () =>
+      session.answers.some((a) => a['watchId'] === 9),
+    );
+    expect(session.answers.slice(1, -1).every((a) => a['watchId'] === -1)).toBe(true);
+    session.watch.close();
+  }
+});
+
+test(`${WATCHES} watches on one stream: an event finds its own`, async () => {
+  for (const world of worlds.ours) {
+    let created = 0;
+    const events: number[] = [];
+    const watch = world.client.watch({
+      response: (r) => {
+        if (r.created) created++;
+        for (const _event of r.events) events.push(r.watchId);
+      },
+      end: () => undefined,
+    });
+    for (let i = 1; i <= WATCHES; i++) {
+      watch.create({ key: key(`w/${i}`), watchId: i, prevKv: true });
+      if (i % 10_000 === 0) await until(`${i} watches`, () => created >= i, 30_000);
+    }
+    await until('all watches', () => created === WATCHES, 30_000);
+    const one = Math.floor(WATCHES / 3);
+    await world.client.put({ key: key(`w/${one}`) });
+    await until('the event', () => events.length === 1);
+    expect(events).toEqual([one]);
+    watch.close();
+  }
+  await worlds.memoryBack(400 * MIB);
+});
+
+test('a client that never reads costs a bounded amount, and loses nothing if it reads at last', async () => {
+  const writes = 200;
+  for (const world of worlds.ours) {
+    const lazy = new RawClient(world.client.endpoint);
+    const stream = lazy.streamBytes(WatchService.watch.path);
+    stream.on('error', () => undefined);
+    const request = WatchRequest.create({});
+    request.requestUnion = {
+      $case: 'createRequest',
+      createRequest: {
+        key: key('lazy'),
+        rangeEnd: new Uint8Array(0),
+        startRevision: 0,
+        progressNotify: false,
+        filters: [],
+        prevKv: true,
+        watchId: 0,
+        fragment: false,
+      },
+    };
+    stream.pause();
+    stream.write(WatchRequest.encode(request));
+    const value = new Uint8Array(256 * 1024).fill(7);
+    // Others are served meanwhile: each write has a deadline.
+    for (let i = 0; i < writes; i++) await world.client.put({ key: key('lazy'), value });
+    let revision = 0;
+    let events = 0;
+    let gap = false;
+    stream.on('data', (body: Uint8Array) => {
+      for (const event of WatchService.watch.response.decode(body).events) {
+        const at = event.kv?.modRevision ?? 0;
+        if (revision !== 0 && at !== revision + 1) gap = true;
+        revision = at;
+        events++;
+      }
+    });
+    stream.resume();
+    await until('the last event', () => events >= writes - 1, 20_000);
+    expect({ world: world.name, gap }).toEqual({ world: world.name, gap: false });
+    lazy.close();
+  }
+  await worlds.memoryBack(500 * MIB);
+});
+
+test('a client that takes 4 MiB a message, as most do, catches up on more than that', async () => {
+  const value = Buffer.alloc(600_000, 65);
+  for (const world of worlds.ours) {
+    let first = 0;
+    for (let i = 0; i < 10; i++) {
+      const { header } = await world.client.put({ key: key('much'), value });
+      first ||= header?.revision ?? 0;
+    }
+    const client = new RawClient(world.client.endpoint, { answerBytesMax: 4 * MIB });
+    let events = 0;
+    let error: RawCallError | null = null;
+    const watch = client.watch({
+      response: (response) => void (events += response.events.length),
+      end: (reason) => void (error = reason),
+    });
+    watch.create({ key: key('much'), startRevision: first });
+    await until(`10 events of the ${world.name}`, () => events === 10 || error !== null, 30_000);
+    expect({ world: world.name, events, error }).toEqual({
+      world: world.name,
+      events: 10,
+      error: null,
+    });
+    watch.close();
+    client.close();
+  }
+});
+
+test('afterwards all live and serve', () => worlds.stillWell('after'));

@@ -1,0 +1,315 @@
+/** `conclavectl doctor`: what it can find is brought about for real, and has to be told. */
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Random, encodeUtf8 } from '@conclave/base';
+import {
+  AlarmAction,
+  AlarmType,
+  ImportService,
+  ImportStep,
+  MaintenanceService,
+} from '@conclave/wire';
+import { Shims } from '../testing/chaos/disk-faults.js';
+import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { damagedCluster } from '../testing/cluster/corrupted-cluster.js';
+import {
+  EXISTING,
+  address,
+  conclavectl,
+  leaderOf,
+  memberIds,
+} from '../testing/cluster/membership.js';
+import { freePorts } from '../testing/ports.js';
+import { type Ran, bundle, healthy, run, tool, until } from '../testing/process.js';
+import { RawClient } from '../testing/clients/raw-client.js';
+import { SecurePair, startNode } from '../testing/tls/secure-server.js';
+import { StockEtcd } from '../testing/etcd/stock-etcd.js';
+
+jest.setTimeout(240_000);
+
+const MIB = 1024 * 1024;
+const [FINE, WARNINGS, TROUBLE, UNKNOWN] = [0, 1, 2, 3];
+
+interface Finding {
+  readonly code: string;
+  readonly level: string;
+  readonly what: string;
+  readonly cure: string;
+}
+
+const open: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const close of open.splice(0).reverse()) await close();
+});
+
+async function start(options: Parameters<typeof TestCluster.start>[0]): Promise<TestCluster> {
+  const cluster = await TestCluster.start(options);
+  open.push(() => cluster.stop());
+  return cluster;
+}
+
+async function examined(endpoints: string): Promise<{ code: number | null; found: Finding[] }> {
+  const ran = await conclavectl(endpoints, ['doctor', '-w', 'json']);
+  if (ran.stderr !== '') throw new Error(ran.stderr);
+  return { code: ran.code, found: (JSON.parse(ran.stdout) as { findings: Finding[] }).findings };
+}
+
+/** The finding, once it is there. */
+async function finding(endpoints: string, code: string): Promise<Finding> {
+  let found: Finding | undefined;
+  await until(
+    `doctor finds ${code}`,
+    async () => {
+      found = (await examined(endpoints)).found.find((one) => one.code === code);
+      return found !== undefined;
+    },
+    60_000,
+  );
+  return found as Finding;
+}
+
+async function codesOf(endpoints: string): Promise<readonly string[]> {
+  return (await examined(endpoints)).found.map(({ code }) => code);
+}
+
+function clientOf(endpoint: string): RawClient {
+  const client = new RawClient(endpoint);
+  open.push(() => client.close());
+  return client;
+}
+
+/** Overwrites some keys until the quota refuses it: nearly all that is stored is history. */
+async function fill(client: RawClient): Promise<void> {
+  const value = new Uint8Array(MIB / 4).fill(7);
+  for (let i = 0; ; i++) {
+    const key = encodeUtf8(`big/data/${i % 3}`);
+    const text = await client.put({ key, value }).then(() => '', String);
+    if (text !== '') return expect(text).toContain('database space exceeded');
+  }
+}
+
+/** Runs what doctor says, as a user would who takes it over; then keys can be written again. */
+async function cured(endpoints: string, { cure }: Finding, client: RawClient): Promise<void> {
+  const [commands = ''] = cure.split(';');
+  const script = `conclavectl() { '${process.execPath}' '${bundle('cli')}' "$@"; }; ${commands}`;
+  const env = { ETCDCTL_ENDPOINTS: endpoints, ETCDCTL_COMMAND_TIMEOUT: '30s' };
+  const ran = await run('sh', ['-c', script], { env, timeoutMs: 60_000 });
+  expect(ran).toMatchObject({ code: 0, stderr: '' });
+  await client.put({ key: encodeUtf8('big/data/0'), value: new Uint8Array(MIB / 4) });
+  expect(await codesOf(endpoints)).not.toContain('no-space');
+}
+
+test('members that die, one after the other, and a leader that changes often', async () => {
+  const cluster = await start({ members: 3 });
+  const [first, second, third] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  const well = await examined(cluster.endpoints);
+  expect(well).toMatchObject({ code: FINE, found: [{ code: 'no-backup', level: 'note' }] });
+  for (let i = 0; i < 6; i++) {
+    const leader = await leaderOf(cluster);
+    const next = cluster.members.find((one) => one !== leader) as MemberSlot;
+    const id = (await memberIds(address(first))).get(next.name) ?? '';
+    await conclavectl(cluster.endpoints, ['move-leader', id]);
+  }
+  await finding(cluster.endpoints, 'leader-changes');
+  await third.process.stop('SIGKILL');
+  // One endpoint is enough: the others are known by the list of members.
+  const down = await finding(address(first), 'member-down');
+  expect(down).toMatchObject({
+    level: 'trouble',
+    what: expect.stringContaining('m3 is unreachable'),
+  });
+  expect(down.cure).toContain(`member replace ${(await memberIds(address(first))).get('m3')} `);
+  expect((await examined(address(first))).code).toBe(TROUBLE);
+  const [port] = await freePorts(1);
+  const silent = await finding(`${address(first)},127.0.0.1:${port}`, 'silent-endpoint');
+  expect(silent.what).toContain(`127.0.0.1:${port} is unreachable`);
+  expect(await codesOf(cluster.endpoints)).not.toContain('silent-endpoint');
+  await second.process.stop('SIGKILL');
+  const lost = await finding(address(first), 'no-quorum');
+  expect(lost.what).toBe('quorum is lost: 1 of 3 voting members available, 2 required');
+  await first.process.stop('SIGKILL');
+  const none = await examined(address(first));
+  expect(none).toMatchObject({ code: TROUBLE, found: [{ code: 'no-answer' }] });
+});
+
+test('a member that was never started, a learner left over, and an even number of voters', async () => {
+  const cluster = await start({ members: 1 });
+  const [first] = cluster.members as [MemberSlot];
+  expect(await codesOf(address(first))).toContain('one-member');
+  const slot = await cluster.newMember('m2');
+  await conclavectl(address(first), [
+    'member',
+    'add',
+    'm2',
+    '--learner',
+    '--peer-urls',
+    slot.peerUrl,
+  ]);
+  const id = (await memberIds(address(first))).get(slot.peerUrl) ?? '';
+  const unstarted = await finding(address(first), 'not-started');
+  expect(unstarted.cure).toContain(`conclavectl member remove ${id}`);
+  cluster.startMember(slot, EXISTING);
+  const learner = await finding(address(first), 'learner');
+  expect(learner.cure).toBe(`conclavectl member promote ${id}`);
+  await until('it is promoted', async () => {
+    return (await conclavectl(address(first), ['member', 'promote', id])).code === 0;
+  });
+  expect(await finding(address(first), 'even-members')).toMatchObject({ level: 'warning' });
+  expect((await examined(address(first))).code).toBe(WARNINGS);
+});
+
+test('a quota that is used up: by which prefix, and the commands that help', async () => {
+  const flags = ['--quota-backend-bytes', String(6 * MIB), '--enable-debug-top'];
+  const cluster = await start({ members: 1, flags });
+  const client = clientOf(cluster.endpoints);
+  await fill(client);
+  const full = await finding(cluster.endpoints, 'no-space');
+  expect(full.what).toContain('largest prefixes: big/data/ about');
+  expect((await examined(cluster.endpoints)).code).toBe(TROUBLE);
+  await cured(cluster.endpoints, full, client);
+});
+
+test('a migration target rejects writes until the switch', async () => {
+  const { endpoints } = await start({ members: 1 });
+  const client = clientOf(endpoints);
+  const step = (step: ImportStep, revision = 0): Promise<unknown> =>
+    client.call(ImportService.step, { step, id: 'test', revision });
+  const expectMigrating = async (): Promise<void> => {
+    await expect(client.put({ key: encodeUtf8('k') })).rejects.toThrow('migrate');
+    const json = await conclavectl(endpoints, ['doctor', '-w', 'json']);
+    const { findings, ...summary } = JSON.parse(json.stdout) as { findings: Finding[] };
+    expect([json.code, summary]).toEqual([TROUBLE, { status: 'trouble', writesRejected: true }]);
+    expect(findings.filter(({ level }) => level === 'trouble')).toMatchObject([
+      { code: 'migrating', rejectsWrites: 'cluster' },
+    ]);
+  };
+  await until('the copy has begun', () => step(ImportStep.BEGIN).then(Boolean, () => false));
+  await expectMigrating();
+  await step(ImportStep.OPEN, 1);
+  await expectMigrating();
+  const { stdout } = await conclavectl(endpoints, ['doctor']);
+  expect(stdout).toMatch(/^critical migrating: [^]*\ncritical: the cluster rejects writes \(/);
+  await step(ImportStep.END, 1);
+  expect(await codesOf(endpoints)).not.toContain('migrating');
+});
+
+test('an etcd is examined, too, by what it tells', async () => {
+  const etcd = await StockEtcd.start(1, ['--quota-backend-bytes', String(16 * MIB)]);
+  open.push(() => etcd.remove());
+  expect((await examined(etcd.endpoints)).code).toBe(FINE);
+  const client = clientOf(etcd.endpoints);
+  await fill(client);
+  const full = await finding(etcd.endpoints, 'no-space');
+  expect((await examined(etcd.endpoints)).code).toBe(TROUBLE);
+  await cured(etcd.endpoints, full, client);
+});
+
+test('a member that is cut off from its peers, but not from us', async () => {
+  const cluster = await start({ members: 3, proxied: new Random(1) });
+  for (const other of ['m1', 'm2']) {
+    cluster.mesh.set('m3', other, { blocked: true });
+    cluster.mesh.set(other, 'm3', { blocked: true });
+  }
+  const cut = await finding(cluster.endpoints, 'cut-off');
+  expect(cut.what).toContain('m3: disconnected from the leader');
+  expect(cut.cure).toContain(cluster.members[0]?.peerUrl);
+});
+
+test('an address that leads nowhere', async () => {
+  const cluster = await start({ members: 1 });
+  const [member] = cluster.members as [MemberSlot];
+  const [port] = await freePorts(1);
+  await member.process.stop('SIGTERM');
+  cluster.startMember(member, ['--advertise-client-urls', `http://127.0.0.1:${port}`]);
+  await healthy(member);
+  const dead = await finding(address(member), 'dead-url');
+  expect(dead.what).toContain(`http://127.0.0.1:${port}`);
+});
+
+test('a member with other data than the rest, without an alarm and by one', async () => {
+  const [cluster, last, client] = await damagedCluster();
+  open.push(() => cluster.stop());
+  open.push(() => client.close());
+  cluster.startMember(last);
+  await healthy(last);
+  const differs = await finding(cluster.endpoints, 'hash-differs');
+  expect(differs.what).toContain('m3: data differs from the other members');
+  const { header } = await client.status();
+  const alarm = { alarm: AlarmType.CORRUPT, memberID: header?.memberId ?? 0n };
+  await client.call(MaintenanceService.alarm, { action: AlarmAction.ACTIVATE, ...alarm });
+  const corrupt = await finding(cluster.endpoints, 'corrupt');
+  expect(corrupt.what).toContain('CORRUPT alarm is active: the data on m1 differs');
+});
+
+test('builds that differ, and a disk that is slow', async () => {
+  const bundles = tool('build/bundle.ts');
+  for (const args of [['--feature-max', '0'], ['--failpoints']]) {
+    const built = await run(process.execPath, [...bundles, ...args], { timeoutMs: 60_000 });
+    expect(built).toMatchObject({ code: 0 });
+  }
+  const cluster = await start({ members: 1, build: 'node-failpoints' });
+  const [member] = cluster.members as [MemberSlot];
+  const url = `http://${member.failpoints}/walBeforeSync`;
+  expect((await fetch(url, { method: 'PUT', body: 'sleep(150)' })).status).toBe(204);
+  const client = clientOf(cluster.endpoints);
+  for (let i = 0; i < 50; i++) await client.put({ key: encodeUtf8('k') });
+  expect((await finding(cluster.endpoints, 'slow-disk')).cure).toContain('--wal-dir');
+  const mixed = await start({ members: 3, build: 'node-feature-0' });
+  const [first] = mixed.members as [MemberSlot];
+  await first.process.stop('SIGTERM');
+  first.build = 'node';
+  mixed.startMember(first);
+  expect((await finding(mixed.endpoints, 'versions-differ')).what).toContain('feature number 0');
+});
+
+const onLinux = process.platform === 'linux' ? test : test.skip;
+
+onLinux('a single member with a stalled disk still leads, but rejects writes', async () => {
+  const shims = new Shims();
+  open.push(() => shims.remove());
+  expect(shims.missing).toBeNull();
+  const cluster = await start({ members: 1 });
+  const [member] = cluster.members as [MemberSlot];
+  const stallFile = join(shims.directory, 'stall');
+  await member.process.stop('SIGTERM');
+  const faults = { FAULT_PATH: member.dataDir, FAULT_STALL_FILE: stallFile };
+  cluster.startMember(member, [], { LD_PRELOAD: shims.disk, ...faults });
+  await healthy(member);
+  writeFileSync(stallFile, '');
+  open.push(() => rmSync(stallFile));
+  // The first check finds the stall only through its own test write.
+  const first = await conclavectl(cluster.endpoints, [
+    'doctor',
+    '-w',
+    'json',
+    '--command-timeout',
+    '2s',
+  ]);
+  expect([first.code, JSON.parse(first.stdout)]).toMatchObject([TROUBLE, { writesRejected: true }]);
+  const stalled = await finding(cluster.endpoints, 'disk-stalled');
+  expect(stalled).toMatchObject({ level: 'trouble', rejectsWrites: 'cluster' });
+});
+
+test('a certificate that ends soon, and who may not look', async () => {
+  const pair = await SecurePair.start(startNode);
+  open.push(() => pair.stop());
+  const doctor = (...args: string[]): Promise<Ran> => pair.conclavectl(['doctor', ...args]);
+  const ran = await doctor();
+  expect([ran.code, ran.stdout]).toEqual([
+    WARNINGS,
+    expect.stringMatching(
+      /^warning certificate-ends: secure: a TLS certificate expires in 1 day\n/m,
+    ),
+  ]);
+  for (const line of ['user add root:secret', 'user grant-role root root', 'auth enable']) {
+    expect(await pair.conclavectl(line.split(' '))).toMatchObject({ code: 0 });
+  }
+  const stranger = await doctor();
+  expect([stranger.code, stranger.stderr]).toEqual([
+    UNKNOWN,
+    expect.stringContaining('--user root'),
+  ]);
+  expect((await doctor('--user', 'root:secret')).code).toBe(WARNINGS);
+  expect((await doctor('--user', 'root:wrong')).code).toBe(UNKNOWN);
+  expect((await doctor('what')).code).toBe(UNKNOWN);
+});

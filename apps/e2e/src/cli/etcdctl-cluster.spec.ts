@@ -1,0 +1,189 @@
+/**
+ * The verbs of a cluster's upkeep and of its users: conclavectl beside etcdctl. Standard output and exit code must be
+ * equal in every form, against two etcds and against two members of ours.
+ */
+import { CtlPair, type StoreKind, etcdctlMinor, masked, told } from '../testing/etcd/ctl-pair.js';
+import { type Ran, run } from '../testing/process.js';
+
+jest.setTimeout(300_000);
+
+/** What etcdctl 3.4 to 3.6 cannot do yet is judged where a newer one is in PATH. */
+const minor = etcdctlMinor();
+const FORMS = ['simple', 'json', 'fields', 'table', 'protobuf'];
+
+/** Columns that `endpoint status` and `hashkv` have had since 3.6, by their places. */
+const NEW_CELLS = { status: new Set([3, 5, 6, 7, 14, 15]), hashkv: new Set([2]) };
+const NEW_FIELDS =
+  /^"(StorageVersion|DBSizeInUse|DBSizeQuota|DowngradeTargetVersion|DowngradeEnabled|HashRevision)" : .*\n/gm;
+const NEW_JSON =
+  /,"(storageVersion|dbSizeQuota|hash_revision|downgradeInfo)":("[^"]*"|\d+|\{[^}]*\})/g;
+
+/** As a present etcdctl prints it, in the form of the one in PATH. */
+function inItsVersion(text: string, line: string): string {
+  if (minor >= 6) return text;
+  const fresh = /endpoint (status|hashkv)/.exec(line)?.[1] as keyof typeof NEW_CELLS | undefined;
+  if (fresh === undefined) return text;
+  const kept = text.split('\n').map((row) => {
+    const mark = /^([|+])/.exec(row)?.[1] ?? (/^\S+, /.test(row) ? ', ' : null);
+    if (mark === null) return row;
+    const cells = (mark === ', ' ? row : row.slice(1, -1)).split(mark);
+    const old = cells.filter((_cell, at) => !NEW_CELLS[fresh].has(at)).join(mark);
+    return mark === ', ' ? old : mark + old + mark;
+  });
+  return kept.join('\n').replace(NEW_FIELDS, '').replace(NEW_JSON, '');
+}
+
+/**
+ * Every call takes its time, sizes grow, a column is as wide as what is in it, and etcdctl 3.4 says some
+ * things twice.
+ */
+function timeless(text: string): string {
+  return text
+    .replace(/\b\d+(\.\d+)?(µs|ms|s)\b/g, 'TIME')
+    .replace(/("dbSize(InUse)?":|"DBSize(InUse)?" : )\d+|\b\d+(\.\d+)? k?B\b/g, '$1SIZE')
+    .replace(/ +/g, ' ')
+    .replace(/-+/g, '-')
+    .replace(/^"Revision" : 0\n/gm, '')
+    .replace(/^"RaftTerm" : \d+\n(?="RaftApplied)/gm, '');
+}
+
+describe.each<StoreKind>(['etcd', 'member'])('against two stores of kind %s', (kind) => {
+  let pair: CtlPair;
+
+  beforeAll(async () => {
+    pair = await CtlPair.start(kind);
+  });
+  afterAll(() => pair?.stop());
+
+  /** At one and the same store, for what changes nothing there: every byte but those of a time. */
+  async function reads(line: string): Promise<void> {
+    const env = { ETCDCTL_ENDPOINTS: pair.endpoints[1] };
+    const [theirs, own] = await pair.both(line.split(' '), '', env);
+    // Etcdctl 3.4 breaks on an answer of etcd 3.4 without a header.
+    if (theirs.stderr.startsWith('panic: ')) return;
+    const shown = ({ code, stdout, stderr }: Ran, text: string): object => {
+      return { line, code, stdout: timeless(text || stdout), stderr: told(stderr) };
+    };
+    const drawn = theirs.stdout
+      .replace(/[┌┬┐├┼┤└┴┘]/g, '+')
+      .replace(/─/g, '-')
+      .replace(/│/g, '|');
+    expect(shown(own, inItsVersion(own.stdout, line))).toEqual(shown(theirs, drawn));
+  }
+
+  /** Each at a store of its own. */
+  async function writes(lines: string): Promise<void> {
+    for (const line of lines.trim().split(/\s*\n\s*/)) {
+      const [theirs, own] = await pair.both(line.split(' '));
+      const shown = ({ code, stdout, stderr }: Ran): object => {
+        return { line, code, stdout: timeless(masked(stdout)), stderr: told(stderr) };
+      };
+      expect(shown(own)).toEqual(shown(theirs));
+    }
+  }
+
+  test('members, endpoints and alarms are told as etcdctl tells them, in every form', async () => {
+    for (const verb of ['member list', 'alarm list', 'endpoint status', 'endpoint hashkv']) {
+      for (const form of FORMS) await reads(`${verb} -w ${form}`);
+    }
+    // Etcdctl 3.4 tells the simple form on standard error.
+    const forms = minor < 5 ? FORMS.filter((form) => form !== 'simple') : FORMS;
+    for (const form of forms) await reads(`endpoint health -w ${form}`);
+    await reads('endpoint status --cluster');
+    await reads('endpoint hashkv --rev 1');
+    if (minor >= 6) await reads('member list --hex -w fields');
+  });
+
+  test('alarms, compaction and defragmentation end as with etcdctl', async () => {
+    const env = { ETCDCTL_API: '3' };
+    for (const endpoint of pair.endpoints) {
+      for (const value of '1234')
+        await run('etcdctl', ['--endpoints', endpoint, 'put', 'a', value], { env });
+    }
+    await writes(`
+      compaction 2
+      compaction 3 --physical
+      compaction 2
+      compaction 100
+      compaction
+      compaction x
+      alarm disarm
+      alarm disarm -w json
+      alarm disarm x
+      alarm list x`);
+    if (minor >= 6) await writes('defrag\ndefrag --cluster\ndefrag -w json');
+  });
+
+  test('users and roles are managed as by etcdctl, in every form', async () => {
+    await writes(`
+      user add ann:a
+      user add ann:b
+      user add bob --no-password
+      user list
+      role add some
+      role add some
+      role list
+      role grant-permission some readwrite d --prefix
+      role grant-permission some read z --from-key
+      role get some
+      user grant-role ann some
+      user get ann
+      user get ann --detail
+      role revoke-permission some z --from-key
+      user revoke-role ann some
+      user delete ann
+      role delete some`);
+    // A table would be refused here before anything is done, and by etcdctl afterwards.
+    for (const form of ['json', 'fields']) {
+      await writes(`
+        user add ann:a -w ${form}
+        user list -w ${form}
+        role add some -w ${form}
+        role list -w ${form}
+        role grant-permission some write b c -w ${form}
+        role get some -w ${form}
+        user grant-role ann some -w ${form}
+        user get ann -w ${form}
+        role revoke-permission some b c -w ${form}
+        user revoke-role ann some -w ${form}
+        role delete some -w ${form}
+        user delete ann -w ${form}`);
+    }
+    await writes(`
+      user add
+      user add :a
+      user get none
+      role get
+      role get none
+      role grant-permission some all k
+      user grant-role ann
+      auth enable
+      auth enable now
+      auth disable
+      user add root:a
+      user grant-role root root
+      --user root:a auth enable
+      user list
+      --user root:b user list
+      --user root:a user list
+      --user root:a auth disable`);
+  });
+
+  test('members are added, changed and removed as by etcdctl', async () => {
+    await writes(`
+      member add
+      member add n2
+      member add n2 http://127.0.0.1:1
+      member remove
+      member remove x
+      member remove 123
+      member update 123
+      member update 123 --peer-urls http://127.0.0.1:1
+      member promote 123
+      member promote x
+      move-leader
+      move-leader x
+      move-leader 123`);
+    if (minor >= 6) await writes('downgrade validate\ndowngrade validate 3.x\ndowngrade cancel');
+  });
+});

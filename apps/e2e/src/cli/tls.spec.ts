@@ -1,0 +1,116 @@
+/**
+ * `conclavectl` with a server that speaks TLS and wants a certificate of everybody: what the files must be, what
+ * is said when they are not, and whom a certificate names.
+ */
+import { join } from 'node:path';
+import { Authority, type Certificate } from '../testing/tls/certificates.js';
+import type { Ran } from '../testing/process.js';
+import { SecurePair, startEtcd, startNode } from '../testing/tls/secure-server.js';
+
+jest.setTimeout(120_000);
+
+describe.each([
+  ['etcd', startEtcd],
+  ['a member of ours', startNode],
+])('against %s', (_name, start) => {
+  let pair: SecurePair;
+  let ann: Certificate;
+  let root: Certificate;
+  let stranger: Certificate;
+
+  beforeAll(async () => {
+    pair = await SecurePair.start(start, ({ authority }) => [
+      ...['--client-cert-auth', '--trusted-ca-file', authority.cert],
+    ]);
+    ann = await pair.authority.sign('ann');
+    root = await pair.authority.sign('root');
+    const other = await Authority.make(pair.directory, 'other');
+    stranger = await other.sign('stranger');
+  });
+  afterAll(async () => {
+    await pair?.stop();
+  });
+
+  const showing = ({ cert, key }: Certificate): string[] => ['--cert', cert, '--key', key];
+
+  /** Both command lines, and the exit code of both. */
+  async function code(args: readonly string[], variables = {}): Promise<number | null> {
+    const [theirs, own] = await Promise.all([
+      pair.etcdctl(args, '', variables),
+      pair.conclavectl(args, '', variables),
+    ]);
+    expect({ args, code: own.code }).toEqual({ args, code: theirs.code });
+    return own.code;
+  }
+
+  function refused(args: readonly string[], variables = {}): Promise<Ran> {
+    return pair.conclavectl(['member', 'list', ...args], '', variables);
+  }
+
+  test('the right files open the door, whether flags or variables name them', async () => {
+    expect(await code(['member', 'list', ...showing(ann)])).toBe(0);
+    const variables = { ETCDCTL_CERT: ann.cert, ETCDCTL_KEY: ann.key };
+    expect(await code(['member', 'list'], variables)).toBe(0);
+  });
+
+  test('a server is believed if its authority is known, or if nobody wants to know', async () => {
+    const unknown = { ETCDCTL_CACERT: '' };
+    expect(await code(['member', 'list', ...showing(ann)], unknown)).toBe(1);
+    expect((await refused(showing(ann), unknown)).stderr).toMatch(
+      /^Error: .*certificate.*\nHint: .* --cacert FILE\.\n$/,
+    );
+    expect(
+      await code(['member', 'list', '--insecure-skip-tls-verify', ...showing(ann)], unknown),
+    ).toBe(0);
+  });
+
+  test('who shows no certificate, or one of somebody else, is told that', async () => {
+    expect(await code(['member', 'list'])).toBe(1);
+    expect((await refused([])).stderr).toMatch(
+      /^Error: .*\nHint: .* --cert FILE and --key FILE\.\n$/,
+    );
+    expect(await code(['member', 'list', ...showing(stranger)])).toBe(1);
+    expect((await refused(showing(stranger))).stderr).toMatch(
+      /certificate|unknown ca|closed|lost/i,
+    );
+  });
+
+  test('http:// on a TLS port gets a hint, however the command reports errors', async () => {
+    const flags = ['--endpoints', `http://${pair.endpoint}`];
+    const hint = `\nHint: this endpoint requires TLS. Use https://${pair.endpoint},`;
+    for (const line of ['get a', 'watch a', 'endpoint status']) {
+      const { stderr } = await pair.conclavectl([...line.split(' '), ...flags]);
+      expect([line, stderr]).toEqual([line, expect.stringContaining(hint)]);
+    }
+  });
+
+  test('files that do not belong together are refused before anybody is asked', async () => {
+    expect(await code(['member', 'list', '--cert', ann.cert])).toBe(128);
+    expect(await code(['member', 'list', '--cert', ann.cert, '--key', root.key])).toBe(128);
+    expect(await code(['member', 'list', '--cert', '/none', '--key', '/none'])).toBe(128);
+  });
+
+  test('with authentication on, a certificate says who asks, and a password is stronger', async () => {
+    for (const line of ['user add root:r', 'user add ann --no-password', 'auth enable']) {
+      expect(await code([...line.split(' '), ...showing(root)])).toBe(0);
+    }
+    expect(await code(['user', 'list', ...showing(root)])).toBe(0);
+    expect(await code(['user', 'get', 'ann', ...showing(ann)])).toBe(0);
+    expect(await code(['user', 'list', ...showing(ann)])).toBe(1);
+    expect(await code(['user', 'list', ...showing(ann), '--user', 'root:r'])).toBe(0);
+    expect(await code(['user', 'list', ...showing(root), '--user', 'ann:x'])).toBe(2);
+  });
+
+  test('a backup is taken by who may take it', async () => {
+    const file = join(pair.directory, 'backup');
+    const save = ['snapshot', 'save', file, ...showing(ann)];
+    const denied = await pair.conclavectl(save);
+    expect({ code: denied.code, stderr: denied.stderr }).toEqual({
+      code: 1,
+      stderr: expect.stringContaining('permission denied') as string,
+    });
+    const saved = await pair.conclavectl([...save, '--user', 'root:r']);
+    // etcd ends a stream with its sum as ours do.
+    expect(saved).toMatchObject({ code: 0 });
+  });
+});

@@ -1,0 +1,114 @@
+/** `conclavectl top`: on a terminal until q, in a pipe once, and what users stored stays text. */
+/* oxlint-disable no-control-regex */
+import { encodeUtf8 } from '@conclave/base';
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { conclavectl } from '../testing/cluster/membership.js';
+import { type Ran, bundle, run } from '../testing/process.js';
+import { RawClient } from '../testing/clients/raw-client.js';
+import { StockEtcd } from '../testing/etcd/stock-etcd.js';
+
+jest.setTimeout(120_000);
+
+const open: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const close of open.splice(0).reverse()) await close();
+});
+
+/** Asks for a key all the time. */
+function busyClient(endpoint: string, key: string): void {
+  const client = new RawClient(endpoint);
+  let isOpen = true;
+  const asking = (async () => {
+    while (isOpen) await client.put({ key: encodeUtf8(key), value: encodeUtf8('v') });
+  })();
+  open.push(async () => {
+    isOpen = false;
+    await asking;
+    client.close();
+  });
+}
+
+/** Runs a command on a terminal of 40 columns, types `key` once `text` is seen, and answers all that came. */
+function onTerminal(args: readonly string[], text: string, key: string): Promise<Ran> {
+  return run('python3', ['-c', TERMINAL, text, key, process.execPath, bundle('cli'), ...args]);
+}
+
+const TERMINAL = `
+import fcntl, os, pty, struct, sys, termios
+text, key, command = sys.argv[1].encode(), sys.argv[2].encode(), sys.argv[3:]
+pid, terminal = pty.fork()
+if pid == 0:
+    fcntl.ioctl(0, termios.TIOCSWINSZ, struct.pack('HHHH', 20, 40, 0, 0))
+    os.execvp(command[0], command)
+seen = b''
+if not text:
+    os.write(terminal, key)
+    key = b''
+while True:
+    try:
+        piece = os.read(terminal, 4096)
+    except OSError:
+        break
+    if not piece:
+        break
+    seen += piece
+    if key and text in seen:
+        os.write(terminal, key)
+        key = b''
+sys.stdout.buffer.write(seen)
+sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
+`;
+
+test('the busiest prefix and client, also behind a gateway, until q is pressed', async () => {
+  const cluster = await TestCluster.start({ members: 1, gateways: 1 });
+  open.push(() => cluster.stop());
+  busyClient(cluster.endpoints, 'busy/keys/\x1b[31mred');
+  busyClient(cluster.members[0]?.clientUrl ?? '', 'busy/keys/b');
+  const once = await conclavectl(cluster.endpoints, ['top', '-w', 'json']);
+  const view = JSON.parse(once.stdout) as {
+    readonly prefixes: readonly { prefix: string; writes: number }[];
+    readonly clients: readonly { client: string; calls: number }[];
+  };
+  expect(view.prefixes[0]).toMatchObject({ prefix: 'busy/keys/' });
+  expect(view.prefixes[0]?.writes).toBeGreaterThan(1);
+  expect(view.clients.map(({ client }) => client).sort()).toEqual(['127.0.0.1', 'gateway g1']);
+  const args = ['top', '--endpoints', cluster.endpoints, '--interval', '500ms'];
+  const live = await onTerminal(args, 'busy/keys/', 'q');
+  expect(live.code).toBe(0);
+  // The other screen and no cursor, and back again.
+  expect(live.stdout).toMatch(/^\x1b\[\?1049h\x1b\[\?25l[\s\S]*\x1b\[\?25h\x1b\[\?1049l$/);
+  const frames = live.stdout.replaceAll('\x1b[H', '\r\n');
+  const lines = frames.replace(/\x1b\[[?\d]*[a-zA-Z]/g, '').split('\r\n');
+  expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(40);
+});
+
+test('against etcd, top shows members and explains why the other tables are missing', async () => {
+  const etcd = await StockEtcd.start();
+  open.push(() => etcd.remove());
+  const { code, stdout } = await conclavectl(etcd.endpoints, ['top', '--interval', '500ms']);
+  expect([code, stdout]).toEqual([0, expect.stringMatching(/^MEMBER .*\ne1 \(leader\) /)]);
+  expect(stdout).toContain('prefixes, clients and watches: not supported by this server');
+});
+
+test('values and keys steer no terminal', async () => {
+  const cluster = await TestCluster.start({ members: 1 });
+  open.push(() => cluster.stop());
+  const client = new RawClient(cluster.endpoints);
+  open.push(() => client.close());
+  const [key, value] = [encodeUtf8('k\x1b]0;x\x07'), encodeUtf8('line\n\u009b31m\u202e')];
+  await client.put({ key, value });
+  const { header } = await client.put({ key, value: encodeUtf8('other') });
+  const rev = String((header?.revision ?? 0) - 1);
+  for (const args of [
+    ['diff', '--rev', rev],
+    ['export', '--rev', rev],
+    ['import', '-', '--dry-run'],
+  ]) {
+    const input = JSON.stringify({ key: 'k\x1b]0;x\x07', value: 'v' });
+    const ran = await onTerminal([...args, '--endpoints', cluster.endpoints], '', `${input}\n\x04`);
+    // Our own colours, and what the terminal echoes, aside.
+    const shown = ran.stdout.replace(/\x1b\[\d+m/g, '');
+    expect(shown).toContain(args[0] === 'export' ? 'k\\u001b]0;x\\u0007' : 'k\\x1b]0;x\\x07');
+    expect(shown).not.toMatch(/[\x1b\x07\x80-\x9f\u202e]/);
+  }
+});

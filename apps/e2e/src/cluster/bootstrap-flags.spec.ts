@@ -1,0 +1,66 @@
+/** Flags that found a cluster are checked before there is a directory, and mean nothing once there is data. */
+import { existsSync } from 'node:fs';
+import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { healthy, until } from '../testing/process.js';
+
+jest.setTimeout(120_000);
+
+let cluster: TestCluster;
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 1 });
+  expect((await cluster.etcdctl(['put', 'a', 'b'])).code).toBe(0);
+});
+afterAll(async () => cluster?.stop());
+
+test.each([
+  ['another name, as a new container has it', ['--name', '0f3a9c1d2e4b']],
+  ['members of the past', ['--initial-cluster', 'old=http://127.0.0.1:1']],
+  ['another address', ['--initial-advertise-peer-urls', 'http://127.0.0.1:9']],
+  ['another state', ['--initial-cluster-state', 'existing']],
+  ['no URL at all', ['--initial-cluster', 'm1=m1:2380']],
+])('a member with data starts with %s', async (_, flags) => {
+  const [member] = cluster.members as [MemberSlot];
+  await member.process.stop('SIGTERM');
+  cluster.startMember(member, flags);
+  await healthy(member);
+  expect((await cluster.etcdctl(['get', 'a'])).stdout).toBe('a\nb\n');
+});
+
+test.each([
+  [['--initial-cluster', 'm2=m2:2380'], 'URL scheme must be http, https, unix, or unixs: m2:2380'],
+  [
+    ['--initial-cluster', 'm2=http://127.0.0.1:9'],
+    '--initial-cluster has m2=http://127.0.0.1:9 but',
+  ],
+])('a birth with %j is refused, and leaves nothing behind', async (flags, text) => {
+  const member = await cluster.newMember('m2');
+  cluster.startMember(member, flags);
+  expect(await member.process.ended).toEqual({ code: 1, signal: null });
+  expect(member.process.output).toContain(text);
+  expect(existsSync(member.dataDir)).toBe(false);
+  cluster.forget(member);
+});
+
+test('a name and its address are one place', async () => {
+  const member = await cluster.newMember('m3');
+  const { peerUrl } = member;
+  cluster.startMember(member, [
+    ...['--initial-cluster', `m3=${peerUrl.replace('127.0.0.1', 'LocalHost')}`],
+    ...['--initial-advertise-peer-urls', peerUrl],
+  ]);
+  await healthy(member);
+  cluster.forget(member);
+});
+
+test('one that founded a cluster, though it was to join, is told how to join', async () => {
+  const member = await cluster.newMember('m4');
+  const added = await cluster.etcdctl(['member', 'add', 'm4', '--peer-urls', member.peerUrl]);
+  expect(added.code).toBe(0);
+  const [first] = cluster.members as [MemberSlot];
+  const all = `m1=${first.peerUrl},m4=${member.peerUrl}`;
+  cluster.startMember(member, ['--initial-cluster', all, '--initial-cluster-state', 'new']);
+  const text = 'this member was bootstrapped into a different cluster than its peers';
+  await until(text, () => member.process.output.includes(text), 60_000);
+  expect(member.process.output).toContain('--initial-cluster-state existing');
+  cluster.forget(member);
+});

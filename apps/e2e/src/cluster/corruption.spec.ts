@@ -1,0 +1,69 @@
+/** One of three members whose state was changed behind its back: who finds it, and what happens then. */
+import { encodeUtf8 } from '@conclave/base';
+import { type MemberSlot, type TestCluster, etcdctl } from '../testing/cluster/cluster.js';
+import { damagedCluster } from '../testing/cluster/corrupted-cluster.js';
+import { until } from '../testing/process.js';
+
+jest.setTimeout(180_000);
+
+const MISMATCH = 'Detected compaction hash mismatch';
+
+const wrote = (cluster: TestCluster, message: string): boolean =>
+  cluster.members.some(({ process }) => process.output.includes(message));
+
+test('a member that differs from the others does not start, if it is to compare itself first', async () => {
+  const [cluster, last, client] = await damagedCluster([
+    '--feature-gates',
+    'InitialCorruptCheck=true',
+  ]);
+  try {
+    cluster.startMember(last);
+    expect(await last.process.ended).toEqual({ code: 1, signal: null });
+    expect(last.process.output).toContain('found data inconsistency with peers');
+    // One that is right starts, and says with whom it was compared.
+    const [first] = cluster.members as [MemberSlot];
+    await first.process.stop('SIGTERM');
+    cluster.startMember(first);
+    const passed = 'initial corruption checking passed; no corruption';
+    await until('it starts', () => first.process.output.includes(passed), 60_000);
+  } finally {
+    client.close();
+    await cluster.stop();
+  }
+});
+
+test.each([
+  ['state', ['--corrupt-check-time', '1s']],
+  ['compactions', ['--experimental-compact-hash-check-enabled', '--compact-hash-check-time', '1s']],
+])(
+  'comparing %s, the leader names the member that differs, and nothing is written any more',
+  async (what, flags) => {
+    const [cluster, last, client] = await damagedCluster(flags);
+    const key = encodeUtf8('k');
+    try {
+      cluster.startMember(last);
+      if (what === 'compactions') {
+        expect(wrote(cluster, MISMATCH)).toBe(false);
+        const { header } = await client.put({ key: encodeUtf8('l') });
+        await etcdctl(cluster.endpoints, ['compact', String(header?.revision)]);
+      }
+      await until('the mismatch is found', () => wrote(cluster, MISMATCH), 60_000);
+      await until(
+        'nothing is written',
+        async () => {
+          const text = await client.put({ key }).then(() => '', String);
+          return text.includes('etcdserver: corrupt cluster');
+        },
+        60_000,
+      );
+      const members = await etcdctl(cluster.endpoints, ['member', 'list']);
+      const id = /^([0-9a-f]+), started, m3,/m.exec(members.stdout)?.[1] ?? '0';
+      const alarms = await etcdctl(cluster.endpoints, ['alarm', 'list']);
+      expect(alarms.stdout).toBe(`memberID:${BigInt(`0x${id}`)} alarm:CORRUPT \n`);
+      expect((await client.range({ key })).kvs).toHaveLength(1);
+    } finally {
+      client.close();
+      await cluster.stop();
+    }
+  },
+);

@@ -1,0 +1,98 @@
+/** More clients than a process may have files open: it lives, serves those it has, and lets its peers in. */
+import { mkdtempSync } from 'node:fs';
+import { type Socket, connect } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { encodeUtf8 } from '@conclave/base';
+
+import { placeFlags } from '../testing/cluster/cluster.js';
+import { freePorts } from '../testing/ports.js';
+import { type Bundle, bundle, healthy, httpGet, TestProcess, until } from '../testing/process.js';
+import { RawClient } from '../testing/clients/raw-client.js';
+
+jest.setTimeout(120_000);
+
+const FILES_MAX = 512;
+const CLIENTS = 700;
+const HELLO = Buffer.concat([
+  Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1'),
+  Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]),
+]);
+
+let root: string;
+let app: TestProcess;
+const sockets = new Set<Socket>();
+
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), 'conclave-files-'));
+});
+
+afterEach(async () => {
+  for (const socket of sockets) socket.destroy();
+  await app.stop('SIGKILL');
+});
+
+function startWithFewFiles(name: Bundle, args: readonly string[]): void {
+  const limited = `ulimit -n ${FILES_MAX}; exec "$@"`;
+  app = new TestProcess('sh', ['-c', limited, 'sh', process.execPath, bundle(name), ...args]);
+}
+
+/** Connects, says `hello` and then nothing; resolves once each client is in or was sent away. */
+async function crowd(port: number, hello: Buffer): Promise<void> {
+  const settled = Array.from({ length: CLIENTS }, () => {
+    const socket = connect(port, '127.0.0.1');
+    sockets.add(socket);
+    socket.on('error', () => undefined);
+    socket.write(hello);
+    return new Promise<void>((resolve) => {
+      socket.once('data', () => resolve());
+      socket.once('close', () => {
+        sockets.delete(socket);
+        resolve();
+      });
+    });
+  });
+  await Promise.all(settled);
+}
+
+test('a member with more clients than files goes on, and its peers get in', async () => {
+  const [client, peer] = await freePorts(2);
+  const clientUrl = `http://127.0.0.1:${client}`;
+  const peerUrl = `http://127.0.0.1:${peer}`;
+  startWithFewFiles('node', [
+    ...placeFlags({ name: 'a', dataDir: join(root, 'a'), clientUrl, peerUrl }),
+    ...['--initial-cluster', `a=${peerUrl}`],
+  ]);
+  await healthy({ name: 'the member', clientUrl, process: app });
+  const known = new RawClient(`127.0.0.1:${client}`);
+  const put = (i: number): Promise<unknown> =>
+    known.put({ key: encodeUtf8(`k${i}`), value: new Uint8Array(400_000) });
+  await put(0);
+  await crowd(client as number, HELLO);
+  expect(sockets.size).toBeGreaterThan(250);
+  expect(sockets.size).toBeLessThan(FILES_MAX - 100);
+  expect(app.output.match(/refusing new connections/g)?.length).toBe(1);
+  for (let i = 1; i <= 50; i++) await put(i);
+  expect((await httpGet(`${peerUrl}/members`)).status).toBe(200);
+  for (const socket of sockets) socket.destroy();
+  await until('a new client is served', async () => {
+    return (await httpGet(`${clientUrl}/health`)).status === 200;
+  });
+  known.close();
+  expect(app.exit).toBeNull();
+});
+
+test('so does the discovery service', async () => {
+  const [port] = await freePorts(1);
+  const url = `http://127.0.0.1:${port}`;
+  startWithFewFiles('discovery', ['--listen-client-urls', url, '--data-dir', join(root, 'd')]);
+  await until('the service is up', async () => (await httpGet(`${url}/health`)).status === 200);
+  await crowd(port as number, Buffer.from('GET /health HTTP/1.1\r\nHost: x\r\n\r\n'));
+  expect(sockets.size).toBeLessThan(FILES_MAX - 100);
+  for (const socket of sockets) socket.destroy();
+  await until('a new client is served', async () => {
+    return (await httpGet(`${url}/health`)).status === 200;
+  });
+  expect(app.exit).toBeNull();
+});

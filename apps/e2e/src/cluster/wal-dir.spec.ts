@@ -1,0 +1,53 @@
+/** `--wal-dir`: the log in a directory of its own, as the member and the tools see it. */
+import { existsSync, mkdtempSync, renameSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { etcdctl, placeFlags } from '../testing/cluster/cluster.js';
+import { freePorts } from '../testing/ports.js';
+import { type TestProcess, bundle, run, startApp, until } from '../testing/process.js';
+
+jest.setTimeout(240_000);
+
+test('a member keeps its log there, finds it without the flag, and follows it when it was moved', async () => {
+  const root = mkdtempSync(join(tmpdir(), 'conclave-e2e-'));
+  const [data, log, moved] = [join(root, 'data'), join(root, 'log'), join(root, 'moved')];
+  const [client, peer] = await freePorts(2);
+  const [clientUrl, peerUrl] = [`http://127.0.0.1:${client}`, `http://127.0.0.1:${peer}`];
+  let member: TestProcess | null = null;
+  const start = (...flags: string[]): TestProcess => {
+    const place = placeFlags({ name: 'm', dataDir: data, clientUrl, peerUrl });
+    return (member = startApp('node', [...place, '--initial-cluster', `m=${peerUrl}`, ...flags]));
+  };
+  /** Starts it, looks for what was written before, and stops it. */
+  const serves = async (...flags: string[]): Promise<void> => {
+    const started = start(...flags);
+    await until('it serves', () => started.output.includes('serving client traffic'), 60_000);
+    expect((await etcdctl(clientUrl, ['get', 'k'])).stdout).toBe('k\nv\n');
+    await started.stop('SIGTERM');
+  };
+  try {
+    const born = start('--wal-dir', log);
+    await until('it serves', () => born.output.includes('serving client traffic'), 60_000);
+    expect((await etcdctl(clientUrl, ['put', 'k', 'v'])).stdout).toBe('OK\n');
+    // Only the log has it.
+    await born.stop('SIGKILL');
+    expect(existsSync(join(data, 'member', 'log'))).toBe(false);
+    const dump = await run(process.execPath, [
+      bundle('cli'),
+      'log',
+      'dump',
+      '--data-dir',
+      data,
+      '--decode',
+    ]);
+    expect(dump.stdout).toContain('put');
+    await serves();
+    const refused = start('--wal-dir', moved);
+    expect(await refused.ended).toEqual({ code: 1, signal: null });
+    expect(refused.output).toContain(`the WAL of this member is in ${log}, not in ${moved}`);
+    renameSync(log, moved);
+    await serves('--wal-dir', moved);
+  } finally {
+    await (member as TestProcess | null)?.stop();
+  }
+});

@@ -1,0 +1,279 @@
+/** Who may look at the console, and what it says when that changes: a secured cluster behind gateways. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { type Server, createServer } from 'node:http';
+import { type AddressInfo, createServer as listenFor } from 'node:net';
+import { join } from 'node:path';
+import { connect } from 'node:tls';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { ConsolePage } from '../testing/console/console-page.js';
+import { REPO_ROOT } from '../testing/paths.js';
+import { freePorts } from '../testing/ports.js';
+import { TestProcess, until } from '../testing/process.js';
+import { SecureCluster, isReady } from '../testing/tls/secure-cluster.js';
+
+jest.setTimeout(600_000);
+const withBrowser = testWithPrograms('chromium');
+
+let cluster: SecureCluster;
+let page: ConsolePage | null = null;
+/** Of a gateway that takes clients without a certificate, as browsers are. */
+const open = { url: '', process: null as unknown as TestProcess };
+
+beforeAll(async () => {
+  cluster = await SecureCluster.start(['--client-cert-auth']);
+  const [port] = await freePorts(1);
+  open.url = `https://127.0.0.1:${port}`;
+  await cluster.certify('g2');
+  open.process = startOpen();
+  await until('the other gateway serves', () => isReady(open.process), 60_000);
+  await ctl('role add app', 'role grant-permission app --prefix=true readwrite app/');
+  for (const user of ['root', 'client']) {
+    await ctl(`user add ${user} --no-password`, `user grant-role ${user} root`);
+  }
+  for (const user of ['ann', 'bob']) await ctl(`user add ${user}:secret`);
+  await ctl('user grant-role bob root', 'auth enable');
+});
+
+/** As the one before may have left her. */
+beforeEach(() => ctl('user delete ann', 'user add ann:secret', 'user grant-role ann app'));
+
+afterEach(async () => {
+  // A test that failed says why itself.
+  await page?.browser.close();
+  page = null;
+});
+
+afterAll(() => cluster?.stop());
+
+function startOpen(): TestProcess {
+  const { certFile, keyFile } = cluster.files('g2');
+  const own = ['--cert-file', certFile, '--key-file', keyFile];
+  const peer = ['--peer-cert-file', certFile, '--peer-key-file', keyFile];
+  const flags = [...own, ...peer, '--peer-trusted-ca-file', cluster.caFile];
+  return cluster.startGateway('g2', open.url, flags);
+}
+
+async function ctl(...commands: readonly string[]): Promise<void> {
+  for (const command of commands) {
+    const ran = await cluster.etcdctl(cluster.gatewayUrl, command.split(' '));
+    if (ran.code !== 0) throw new Error(`${command}: ${ran.stderr}`);
+  }
+}
+
+async function loggedIn(name: string, at: string, url = open.url): Promise<ConsolePage> {
+  page = await ConsolePage.open(url, at);
+  await page.says('This cluster requires authentication');
+  await page.logIn(name, 'secret');
+  return page;
+}
+
+/** Lost connections are told by the browser, too. */
+async function closeAfterBreaks(closing: ConsolePage): Promise<void> {
+  const { complaints } = closing.browser;
+  const others = complaints.filter((text) => !/WebSocket|ERR_CONNECTION/.test(text));
+  complaints.splice(0, complaints.length, ...others);
+  await closing.close();
+}
+
+withBrowser(
+  'a login by password leads to the address, and leaves nothing in the browser',
+  async () => {
+    page = await ConsolePage.open(open.url, 'access?who=ann&key=app/x');
+    await page.says('This cluster requires authentication');
+    await page.pictures('login');
+    expect(await page.violations()).toEqual([]);
+    await page.fill('Username', 'ann');
+    await page.fill('Password', 'wrong');
+    await page.click('Log in');
+    await page.says('Invalid username or password');
+    await page.logIn('ann', 'secret');
+    await page.says('Allowed: role app allows reading keys with prefix app/');
+    expect(await page.browser.evaluate('location.hash')).toBe('#/access?who=ann&key=app/x');
+    const kept = `indexedDB.databases().then((bases) => JSON.stringify([
+    document.cookie, { ...localStorage }, { ...sessionStorage }, bases, history.state, window.name]))`;
+    expect(await page.browser.evaluate(kept)).toBe('["",{},{},[],null,""]');
+    const names = `performance.getEntriesByType('resource').map(({ name }) => name).join()`;
+    expect(await page.browser.evaluate(names)).not.toMatch(/secret|token/);
+    await page.close();
+  },
+);
+
+withBrowser('a right that is revoked while one looks is told, and the rest is shown', async () => {
+  const looking = await loggedIn('bob', 'access');
+  await looking.says('Authentication enabled');
+  await ctl('user grant-role bob app', 'user revoke-role bob root');
+  await looking.says('Logged in as bob');
+  await looking.says('Managing users and roles requires the root role');
+  await looking.says(/app\s+read and write keys with prefix app\//);
+  await looking.pictures('access-own');
+  await looking.close();
+});
+
+withBrowser(
+  'a value goes from the page with the right to see it, and the frame stays',
+  async () => {
+    await ctl('put app/x 1');
+    const looking = await loggedIn('ann', 'keys?key=app/x');
+    await looking.says('View as');
+    await ctl('user revoke-role ann app');
+    await looking.says('User ann does not have the required role');
+    await until('the value is gone', async () => !(await looking.text()).includes('View as'));
+    await ctl('user grant-role ann app');
+    await looking.says('View as');
+    await looking.close();
+  },
+);
+
+withBrowser('who may only read is offered no change, and told why', async () => {
+  await ctl('role add reader', 'role grant-permission reader --prefix=true read app/');
+  await ctl('put app/x 1', 'user revoke-role ann app', 'user grant-role ann reader');
+  const looking = await loggedIn('ann', 'keys?at=app/&key=app/x');
+  const held = ['Edit', 'Move', 'Lease', 'Delete', 'New key', 'Import', 'Delete all'];
+  const isHeld = `[...document.querySelectorAll('button:disabled')].map((one) =>
+    one.textContent + ': ' + one.title).sort().join()`;
+  const why = 'Permission denied: role reader grants read-only access';
+  const said = held.map((name) => `${name}: ${why}`);
+  await until('changes are not offered', async () => {
+    return (await looking.browser.evaluate(isHeld)) === said.sort().join();
+  });
+  await ctl('user grant-role ann app');
+  await looking.click('Edit');
+  await looking.close();
+});
+
+withBrowser('another password asks for a login again, at the same address', async () => {
+  const looking = await loggedIn('ann', 'access?who=ann&key=app/x');
+  await looking.says('Allowed');
+  await ctl('user delete ann', 'user add ann:other', 'user grant-role ann app');
+  await looking.says('user ann was deleted or its password was changed');
+  await looking.fill('Username', 'ann');
+  await looking.fill('Password', 'other');
+  await looking.click('Log in');
+  await looking.says('Allowed: role app allows reading keys with prefix app/');
+  await looking.close();
+});
+
+withBrowser('a page of a foreign origin opens no socket, one of ours does', async () => {
+  const foreign: Server = createServer((_, response) => {
+    response.setHeader('Content-Type', 'text/html');
+    response.end('<p>foreign</p>');
+  });
+  await new Promise<void>((resolve) => foreign.listen(0, '127.0.0.1', resolve));
+  const dialled = `new Promise((resolve) => {
+    const socket = new WebSocket('${open.url.replace('https', 'wss')}/conclave/calls');
+    socket.onopen = () => resolve('open');
+    socket.onerror = () => resolve('refused');
+  })`;
+  page = await ConsolePage.open(open.url);
+  await page.says('This cluster requires authentication');
+  expect(await page.browser.evaluate(dialled)).toBe('open');
+  await page.browser.goTo(`http://127.0.0.1:${(foreign.address() as AddressInfo).port}/`);
+  await page.says('foreign');
+  expect(await page.browser.evaluate(dialled)).toBe('refused');
+  foreign.close();
+  foreign.closeAllConnections();
+});
+
+/**
+ * Headless Chromium takes a client certificate only from a store of its system, so a tunnel shows it: the
+ * URL at which the gateway is reached with the certificate of `name`.
+ */
+async function certified(name: string): Promise<{ readonly url: string; close(): void }> {
+  const { certFile, keyFile } = cluster.files(name);
+  const files = { cert: readFileSync(certFile), key: readFileSync(keyFile) };
+  const port = Number(new URL(cluster.gatewayUrl).port);
+  const tunnel = listenFor((near) => {
+    const far = connect({ host: '127.0.0.1', port, rejectUnauthorized: false, ...files });
+    near.on('error', () => far.destroy()).on('close', () => far.destroy());
+    far.on('error', () => near.destroy()).on('close', () => near.destroy());
+    near.pipe(far).pipe(near);
+  });
+  await new Promise<void>((resolve) => tunnel.listen(0, '127.0.0.1', resolve));
+  const url = `http://127.0.0.1:${(tunnel.address() as AddressInfo).port}`;
+  return { url, close: () => void tunnel.close() };
+}
+
+const USER = `document.querySelector('.who .user')?.textContent ?? ''`;
+
+withBrowser('whom a certificate names needs no login, and root can switch with it', async () => {
+  await cluster.certify('root');
+  const tunnel = await certified('root');
+  page = await ConsolePage.open(tunnel.url, 'access');
+  await page.says('Authentication enabled');
+  expect(await page.browser.evaluate(USER)).toBe('root');
+  await page.click('Disable authentication');
+  await page.click('Disable');
+  await page.says('Authentication is disabled');
+  // Where nobody is known by a certificate, root would be locked out without a password.
+  const other = await ConsolePage.open(open.url, 'access');
+  await other.click('Enable authentication');
+  await other.says('Root password');
+  expect(await other.text()).not.toContain('Authentication method');
+  await other.close();
+  await page.click('Enable authentication');
+  await page.says('Authentication method');
+  await page.click('Enable');
+  await page.says('Authentication enabled');
+  expect(await page.browser.evaluate(USER)).toBe('root');
+  await page.close();
+  tunnel.close();
+});
+
+withBrowser(
+  'a gateway restarts and the leader dies: the page says so, and goes on by itself',
+  async () => {
+    const looking = await loggedIn('ann', 'access?who=ann&key=app/x');
+    await looking.says('Allowed');
+    await open.process.stop('SIGKILL');
+    await looking.says('The cluster is not responding');
+    expect(await looking.text()).toContain('Allowed: role app');
+    open.process = startOpen();
+    await until(
+      'it goes on',
+      async () => !(await looking.text()).includes('is not responding'),
+      60_000,
+    );
+    const leader = await leadingMember();
+    await leader.process.stop('SIGKILL');
+    await ctl('role grant-permission app read web');
+    await looking.says('read web');
+    cluster.startMember(leader);
+    await closeAfterBreaks(looking);
+  },
+);
+
+async function leadingMember(): Promise<SecureCluster['members'][number]> {
+  for (const member of cluster.members) {
+    const { stdout } = await cluster.etcdctl(member.clientUrl, [
+      'endpoint',
+      'status',
+      '-w',
+      'json',
+    ]);
+    const [{ Status }] = JSON.parse(stdout);
+    if (Status.leader === Status.header.member_id) return member;
+  }
+  throw new Error('nobody leads');
+}
+
+withBrowser('behind nginx it works at another path, with the lines of the manual', async () => {
+  const manual = readFileSync(join(REPO_ROOT, 'docs/reference/websocket-api.md'), 'utf8');
+  const block = /```nginx\n(location [^`]*\/db\/[^`]+)```/.exec(manual)?.[1] ?? '';
+  const [port = 0] = await freePorts(1);
+  const { certFile, keyFile } = cluster.files('g2');
+  const config = `
+daemon off; master_process off; pid nginx.pid; error_log stderr; events { worker_connections 1024; }
+http { access_log off; client_body_temp_path t1; proxy_temp_path t2; fastcgi_temp_path t3;
+uwsgi_temp_path t4; scgi_temp_path t5; server { listen 127.0.0.1:${port} ssl;
+ssl_certificate ${certFile}; ssl_certificate_key ${keyFile};
+${block.replace('http://127.0.0.1:2379', open.url)} } }`;
+  const file = join(cluster.directory, 'nginx.conf');
+  writeFileSync(file, config);
+  const nginx = new TestProcess('nginx', ['-p', cluster.directory, '-c', file]);
+  cluster.started.push(nginx);
+  const url = `https://127.0.0.1:${port}/db`;
+  const looking = await loggedIn('ann', 'access?who=ann&key=app/x', url);
+  await looking.says('Allowed: role app allows reading keys with prefix app/');
+  await looking.close();
+  await nginx.stop();
+});

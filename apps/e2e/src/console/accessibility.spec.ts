@@ -1,0 +1,73 @@
+/**
+ * Every page of the console, with light and dark colours and at the width of a phone: nothing serious keeps people
+ * from using it, and nothing has to be scrolled sideways. With `CONCLAVE_PICTURES=FOLDER` it leaves a picture of each.
+ */
+import { Client } from '@conclave/sdk';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
+import { ConsolePage } from '../testing/console/console-page.js';
+
+jest.setTimeout(600_000);
+const withBrowser = testWithPrograms('chromium');
+
+/** Where, what says that it is there, and the name of its picture. */
+const PLACES = [
+  ['overview', 'Tolerates', 'overview'],
+  ['keys?at=app/&key=app/config', 'JSON (detected)', 'keys'],
+  ['history?key=app/config', 'created', 'history'],
+  ['live?view=changes&at=app/', 'Watching', 'live-changes'],
+  ['live?view=locks', 'jobs/nightly', 'live-locks'],
+  ['live?view=leases', 'Attached keys', 'live-leases'],
+  ['members', 'Safe to restart?', 'members'],
+  ['access?user=ann', 'app/', 'access'],
+  ['slow', 'slowest', 'slow'],
+] as const;
+
+let cluster: TestCluster;
+let client: Client;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 3, gateways: 1 });
+  await ctl('role add app', 'role grant-permission app --prefix=true readwrite app/');
+  await ctl('user add root:secret', 'user grant-role root root');
+  await ctl('user add ann:secret', 'user grant-role ann app', 'auth enable');
+  const clientUrl = cluster.gateways[0]?.clientUrl ?? '';
+  client = new Client({ endpoints: clientUrl, user: { name: 'root', password: 'secret' } });
+  const config = { host: 'app.example', port: 443, features: { search: true } };
+  for (const port of [443, 8443]) {
+    await client.kv.put('app/config', JSON.stringify({ ...config, port }));
+  }
+  for (let i = 0; i < 40; i++) await client.kv.put(`app/instance/${i}`, `10.0.0.${i}:8080`);
+  await client.acquire('jobs/nightly', { value: 'worker-1' });
+});
+
+afterAll(async () => {
+  client?.close();
+  await cluster?.stop();
+});
+
+async function ctl(...commands: readonly string[]): Promise<void> {
+  for (const command of commands) {
+    const ran = await etcdctl(cluster.endpoints, command.split(' '));
+    if (ran.code !== 0) throw new Error(`${command}: ${ran.stderr}`);
+  }
+}
+
+withBrowser('each page can be used by everybody, in dark and light and on a phone', async () => {
+  const page = await ConsolePage.open(cluster.gateways[0]?.clientUrl ?? '', PLACES[0][0]);
+  await page.logIn('root', 'secret');
+  const faults: unknown[] = [];
+  for (const [at, word, name] of PLACES) {
+    await page.goTo(at);
+    await page.says(word);
+    await page.inEachView(async (view) => {
+      const width = 'document.documentElement.scrollWidth - innerWidth';
+      const beyond = await page.browser.evaluate<number>(width);
+      if (beyond > 0) faults.push([name, view, `${beyond} pixels too wide`]);
+      for (const fault of await page.violations()) faults.push([name, view, fault]);
+    });
+    await page.pictures(name);
+  }
+  expect(faults).toEqual([]);
+  await page.close();
+});

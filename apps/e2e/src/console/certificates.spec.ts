@@ -1,0 +1,49 @@
+/** What the console tells of certificates, through a gateway that has one, too. */
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { ConsolePage } from '../testing/console/console-page.js';
+import { freePorts } from '../testing/ports.js';
+import { until } from '../testing/process.js';
+import { SecureCluster, isReady } from '../testing/tls/secure-cluster.js';
+
+jest.setTimeout(300_000);
+const withBrowser = testWithPrograms('chromium');
+
+/** One that asks clients for no certificate: a browser has none. */
+async function openGateway(cluster: SecureCluster): Promise<string> {
+  const url = `https://127.0.0.1:${(await freePorts(1))[0]}`;
+  const { certFile, keyFile } = cluster.files('g1');
+  const files = ['', 'peer-'].flatMap((kind) => {
+    return [`--${kind}cert-file`, certFile, `--${kind}key-file`, keyFile];
+  });
+  const flags = [...files, '--peer-trusted-ca-file', cluster.caFile];
+  const gateway = cluster.startGateway('g2', url, flags);
+  await until('the gateway serves', () => isReady(gateway), 60_000);
+  return url;
+}
+
+withBrowser(
+  'the days left of the certificates of members and of the gateway that is asked',
+  async () => {
+    const cluster = await SecureCluster.start();
+    const url = await openGateway(cluster);
+    const page = await ConsolePage.open(url, 'members');
+    try {
+      const isTold = async (): Promise<boolean> => (await page.text()).includes('for peers');
+      await until('certificates are told of', isTold, 60_000);
+      for (const name of ['m1', 'm2', 'm3', 'This gateway']) {
+        await page.says(new RegExp(`${name}\\s+for clients 1 day left`));
+      }
+      await page.says(/m3\s+for clients 1 day left\s+for peers 1 day left/);
+      await page.click('How to renew certificates');
+      await page.says('conclavectl certs renew certs');
+      await page.says('Scheduled backups are not configured');
+      await page.click('How to restore a backup');
+      await page.says('conclavectl snapshot restore FILE');
+      await page.pictures('members-secure');
+      expect(await page.violations()).toEqual([]);
+      await page.close();
+    } finally {
+      await cluster.stop();
+    }
+  },
+);

@@ -1,0 +1,156 @@
+/** The tree of keys, in a browser: 100,000 keys, odd names, an old revision, and changes while one looks. */
+import { Client } from '@conclave/sdk';
+import { hasProgram, testWithPrograms } from '@conclave/testkit/prerequisites';
+import { ConsolePage } from '../testing/console/console-page.js';
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { until } from '../testing/process.js';
+
+jest.setTimeout(600_000);
+const withBrowser = testWithPrograms('chromium');
+const KEYS = 100_000;
+const ODD = ['<b>bold', '<img src=x onerror=alert(1)>', 'line\nend', 'ключ', '{{x}}'];
+
+let cluster: TestCluster;
+let client: Client;
+
+beforeAll(async () => {
+  if (!hasProgram('chromium')) return;
+  cluster = await TestCluster.start({ members: 1 });
+  client = new Client({ endpoints: [url()] });
+  const many = Array.from({ length: KEYS }, (_, i) => `many/k${String(i).padStart(6, '0')}`);
+  const some = Array.from({ length: 60 }, (_, i) => `app/${i % 6}/config-${i}`);
+  await putAll([...many, ...some, ...ODD.map((name) => `odd/${name}`), 'plain']);
+  await client.kv.put(Uint8Array.of(0x6f, 0x64, 0x64, 0x2f, 0xff, 0x00), 'bytes');
+});
+
+afterAll(async () => {
+  client?.close();
+  await cluster?.stop();
+});
+
+const url = (): string => cluster.members[0]?.clientUrl ?? '';
+
+async function putAll(keys: readonly string[]): Promise<void> {
+  for (let at = 0; at < keys.length; at += 2_000) {
+    await Promise.all(keys.slice(at, at + 2_000).map((key) => client.kv.put(key, 'x')));
+  }
+}
+
+async function looking(at: string, look: (page: ConsolePage) => Promise<void>): Promise<void> {
+  const page = await ConsolePage.open(url(), at);
+  try {
+    await look(page);
+  } catch (error) {
+    await page.browser.close();
+    throw error;
+  }
+  await page.close();
+}
+
+/** The names of the rows that are on the screen, in their order. */
+const names = (page: ConsolePage): Promise<string[]> =>
+  page.browser.evaluate(`(() => {
+    const list = document.querySelector('[role=tree]').getBoundingClientRect();
+    return [...document.querySelectorAll('[role=treeitem] a')]
+      .map((one) => [one.textContent, one.getBoundingClientRect().top])
+      .filter(([, top]) => top >= list.top - 1 && top < list.bottom - 10)
+      .sort((a, b) => a[1] - b[1]).map(([name]) => name);
+  })()`);
+
+const press = async (page: ConsolePage, ...keys: readonly string[]): Promise<void> => {
+  for (const key of keys) await page.browser.press(key);
+};
+
+const focusList = (page: ConsolePage): Promise<void> =>
+  page.browser.evaluate(`document.querySelector('[role=tree]').focus()`);
+
+async function showsFirst(page: ConsolePage, name: string): Promise<void> {
+  await until(`the first row is ${name}`, async () => (await names(page))[0] === name).catch(
+    async (error: Error) => {
+      throw new Error(`${error.message}, but ${JSON.stringify(await names(page))}`);
+    },
+  );
+}
+
+withBrowser(
+  'a tree of 100,000 keys is walked with the keyboard, and each place has an address',
+  async () => {
+    const page = await ConsolePage.open(url(), 'keys');
+    await page.says('100,067 keys');
+    expect(await names(page)).toEqual(['app/', 'many/', 'odd/', 'plain']);
+    expect(await page.violations()).toEqual([]);
+    await focusList(page);
+    await press(page, 'ArrowRight');
+    await page.says('10 keys');
+    await press(page, 'ArrowDown', 'ArrowRight');
+    await page.says('config-54');
+    await page.pictures('keys-tree');
+    await press(page, 'ArrowLeft', 'ArrowLeft', 'ArrowLeft', 'ArrowDown', 'Enter');
+    await showsFirst(page, 'k000000');
+    expect(await page.browser.evaluate('location.hash')).toBe('#/keys?at=many/');
+    await page.says('100,000 keys');
+    await press(page, 'End');
+    await page.says('k099999');
+    await page.pictures('keys-end');
+    await page.browser.evaluate(
+      `void (document.querySelector('[role=tree]').scrollTop = 32 * 50_000)`,
+    );
+    await showsFirst(page, 'k050000');
+    const rows = await page.browser.evaluate(`document.querySelectorAll('[role=treeitem]').length`);
+    expect(rows).toBeLessThan(80);
+    await press(page, 'Backspace');
+    await showsFirst(page, 'app/');
+    await page.close();
+  },
+);
+
+withBrowser('a search finds how names begin, and patterns at any depth', () =>
+  looking('keys', async (page) => {
+    await page.says('100,067 keys');
+    await press(page, '/');
+    await page.browser.type('many/k0999');
+    await showsFirst(page, 'many/k099900');
+    await page.says('100 keys');
+    await page.fill('Search keys', 'app/*/config-*1');
+    await showsFirst(page, 'app/1/config-1');
+    await page.fill('Search keys', 'k099900');
+    await page.click('Search anywhere in key names');
+    await showsFirst(page, 'many/k099900');
+  }),
+);
+
+withBrowser('names are text, whatever they hold', () =>
+  looking('keys?at=odd/', async (page) => {
+    await page.says('6 keys');
+    const shown = ['<b>bold', '<img src=x onerror=alert(1)>', 'line\\nend', 'ключ', '{{x}}'];
+    expect((await names(page)).toSorted()).toEqual([...shown, '\\xff\\x00'].toSorted());
+    await page.pictures('keys-odd');
+  }),
+);
+
+withBrowser(
+  'changes come while one looks, and the rows that one reads stay where they are',
+  async () => {
+    const page = await ConsolePage.open(url(), 'keys?at=many/');
+    await page.says('100,000 keys');
+    await page.browser.evaluate(
+      `void (document.querySelector('[role=tree]').scrollTop = 32 * 20_000)`,
+    );
+    await showsFirst(page, 'k020000');
+    const { revision } = await client.kv.put('many/a-new-one', 'x');
+    await client.kv.put('many/k020003', 'again');
+    await page.says('100,001 keys');
+    await showsFirst(page, 'k020000');
+    await until('the change is marked', () =>
+      page.browser.evaluate(`document.querySelectorAll('.key-row.new').length === 1`),
+    );
+    await page.pictures('keys-new');
+    await page.goTo(`keys?at=many/&rev=${revision - 1}`);
+    await page.says('as of revision');
+    await showsFirst(page, 'k000000');
+    await page.pictures('keys-old');
+    await page.click('Back to latest');
+    await showsFirst(page, 'a-new-one');
+    await page.close();
+  },
+);

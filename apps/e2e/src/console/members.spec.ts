@@ -1,0 +1,177 @@
+/** The console's page Members against a real cluster: who joins, leads and goes, and what is saved. */
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { hasProgram, testWithPrograms } from '@conclave/testkit/prerequisites';
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { ConsolePage } from '../testing/console/console-page.js';
+import { TestProcess, bundle, runApp, until } from '../testing/process.js';
+
+jest.setTimeout(300_000);
+const withBrowser = testWithPrograms('chromium');
+/** Links count as healthy after five seconds, and a machine under test is slow. */
+const CHANGE_MS = 60_000;
+
+let cluster: TestCluster;
+let page: ConsolePage;
+const started: TestProcess[] = [];
+
+beforeAll(async () => {
+  if (!hasProgram('chromium')) return;
+  cluster = await TestCluster.start({
+    members: 3,
+    before: ({ members, directory }) => {
+      const flags = ['--backup-dir', join(directory, 'backups')];
+      for (const member of members) Object.assign(member, { flags });
+      return Promise.resolve();
+    },
+  });
+  page = await ConsolePage.open(cluster.members[0]?.clientUrl ?? '', 'members');
+});
+
+afterAll(async () => {
+  await page?.close();
+  await Promise.all(started.map((process) => process.stop()));
+  await cluster?.stop();
+});
+
+/** Changes take longer than a page. */
+async function saysInTime(text: string): Promise<void> {
+  await until(text, async () => (await page.text()).includes(text), CHANGE_MS).catch(
+    async (error: Error) => {
+      throw new Error(`${error.message}, but:\n${await page.text()}`);
+    },
+  );
+}
+
+/** Runs a command in a terminal as it stands, with our programs in the path. */
+function typed(command: string, folder = cluster.directory): TestProcess {
+  const bin = join(cluster.directory, 'bin');
+  fs.mkdirSync(bin, { recursive: true });
+  for (const [name, app] of [
+    ['conclave-node', 'node'],
+    ['conclavectl', 'cli'],
+  ] as const) {
+    const program = `#!/bin/sh
+exec '${process.execPath}' '${bundle(app)}' "$@"
+`;
+    fs.writeFileSync(join(bin, name), program, { mode: 0o755 });
+  }
+  const env = { PATH: `${bin}:${process.env['PATH']}` };
+  const run = new TestProcess('sh', ['-c', `cd '${folder}' && exec ${command}`], env);
+  started.push(run);
+  return run;
+}
+
+/** Follows a new member from the command that the page shows until it votes. */
+async function joins(name: string): Promise<TestProcess> {
+  await saysInTime('Start the member on its host');
+  await page.pictures(`members-joining-${name}`);
+  expect(await page.violations()).toEqual([]);
+  const shown = `document.querySelector('.steps .command pre').textContent`;
+  const process = typed(await page.browser.evaluate<string>(shown));
+  await saysInTime(`${name} is now a voting member`);
+  await page.click('Close');
+  return process;
+}
+
+withBrowser('a member is added, started as shown, votes, leads, and is removed', async () => {
+  const { peerUrl, clientUrl } = await cluster.reserve('m4');
+  await page.says('Tolerates 1 member failure. 3 voting members; quorum requires 2.');
+  await page.click('Add member');
+  await page.fill('Name', 'm4');
+  await page.fill('Peer URL …', peerUrl);
+  await page.fill('Client URL …', clientUrl);
+  await page.pictures('members-add');
+  expect(await page.violations()).toEqual([]);
+  await page.click('Add');
+  const process = await joins('m4');
+  await saysInTime('Tolerates 1 member failure. 4 voting members; quorum requires 3.');
+  await page.pictures('members');
+  expect(await page.violations()).toEqual([]);
+  await page.click('Make leader m4');
+  await page.click('Transfer leadership');
+  await saysInTime('m4 is now the leader');
+  await page.click('Remove m4');
+  await page.says('Removing m4 leaves 3 voting members (quorum: 2).');
+  await page.says('m4 is the leader, so writes will pause');
+  await page.pictures('members-remove');
+  await page.click('Remove');
+  await saysInTime('m4 was removed');
+  expect((await process.ended).code).toBe(0);
+});
+
+withBrowser('a backup is taken, checked and downloaded, and conclavectl accepts it', async () => {
+  const downloads = join(cluster.directory, 'downloads');
+  const settings = { behavior: 'allow', downloadPath: downloads };
+  await page.browser.command('Page.setDownloadBehavior', settings);
+  const downloaded = async (button: string): Promise<void> => {
+    const before = fs.existsSync(downloads) ? fs.readdirSync(downloads) : [];
+    await page.click(button);
+    let file = '';
+    await until('the file is there', () => {
+      const all = fs.existsSync(downloads) ? fs.readdirSync(downloads) : [];
+      file = all.find((name) => name.endsWith('.backup') && !before.includes(name)) ?? '';
+      return file !== '';
+    });
+    const status = await runApp('cli', ['snapshot', 'status', join(downloads, file)]);
+    expect(status).toMatchObject({ code: 0, stderr: '' });
+    await page.click('OK');
+  };
+  // The restore command names the newest backup, so wait until the new one is listed.
+  const countBackups = (): Promise<number> =>
+    page.browser.evaluate(
+      `document.querySelectorAll('[aria-label^="Download the backup from"]').length`,
+    );
+  const scheduled = await countBackups();
+  await page.click('Back up now');
+  await until('the new backup is listed', async () => (await countBackups()) > scheduled);
+  await page.click('Verify the backup from …');
+  await page.says('verified');
+  await page.pictures('members-backups');
+  await downloaded('Download the backup from …');
+  await page.click('How to restore a backup');
+  const shown = `document.querySelector('.restoring .command pre').textContent`;
+  const restored = typed(await page.browser.evaluate<string>(shown), downloads);
+  const { code } = await restored.ended;
+  expect([code, restored.output]).toEqual([0, expect.stringContaining('restored member')]);
+  await downloaded('Download snapshot');
+});
+
+withBrowser('with a member down the page says what is risky, and replaces it', async () => {
+  await cluster.members[1]?.process.stop();
+  await page.says(/m2 down/);
+  await page.says(/Safe to restart\? No, .*m2 is unreachable/);
+  await page.pictures('members-down');
+  await page.click('Remove m3');
+  await page.says('With m2 unreachable, removing m3 leaves 1 of 2 voting members available');
+  const isOff = `document.querySelector('dialog button.risky').disabled`;
+  expect(await page.browser.evaluate(isOff)).toBe(true);
+  await page.click('I understand that the cluster will become unavailable');
+  expect(await page.browser.evaluate(isOff)).toBe(false);
+  await page.pictures('members-quorum');
+  await page.click('Cancel');
+  const { peerUrl, clientUrl } = await cluster.reserve('m5');
+  await page.click('Replace m2');
+  await page.fill('Name', 'm5');
+  await page.fill('Peer URL …', peerUrl);
+  await page.fill('Client URL …', clientUrl);
+  await page.pictures('members-replace');
+  await page.click('Replace');
+  await joins('m5');
+  await page.says('Tolerates 1 member failure. 3 voting members; quorum requires 2.');
+  expect(await page.text()).not.toContain('m2');
+});
+
+withBrowser('who has no role root sees the members, and is told what is not for them', async () => {
+  for (const words of ['user add root:root', 'user grant-role root root', 'user add ann:ann']) {
+    expect((await cluster.etcdctl(words.split(' '))).code).toBe(0);
+  }
+  expect((await cluster.etcdctl(['auth', 'enable'])).code).toBe(0);
+  await page.says('This cluster requires authentication');
+  await page.logIn('ann', 'ann');
+  await page.says('Safe to restart?');
+  await page.says('Membership changes require the root role.');
+  await page.says('User ann does not have the required role');
+  expect(await page.text()).not.toMatch(/Add member|Make leader|Remove|Download/);
+  await page.pictures('members-ann');
+});

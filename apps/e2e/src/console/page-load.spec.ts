@@ -1,0 +1,53 @@
+/**
+ * What the console costs before it can be used: bytes by count, and the time on a slow link and processor, which is
+ * printed and not judged.
+ */
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { Browser } from '../testing/console/browser.js';
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { until } from '../testing/process.js';
+
+jest.setTimeout(300_000);
+const withBrowser = testWithPrograms('chromium');
+
+const FIRST_LOAD_BYTES_MAX = 300_000;
+const KBIT = 1_000 / 8;
+/** As Lighthouse has them. */
+const LINKS = [
+  ['slow 4G: 1.6 Mbit/s, 150 ms', { latency: 150, downloadThroughput: 1_600 * KBIT }],
+  ["a network of one's own: 10 Mbit/s, 40 ms", { latency: 40, downloadThroughput: 10_000 * KBIT }],
+] as const;
+
+let cluster: TestCluster;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 1 });
+});
+
+afterAll(async () => {
+  await cluster?.stop();
+});
+
+withBrowser.each(LINKS)('%s: no more than 300 kB before it can be used', async (name, link) => {
+  const browser = await Browser.open(null);
+  await browser.command('Network.enable');
+  const slow = { offline: false, uploadThroughput: 750 * KBIT, ...link };
+  await browser.command('Network.emulateNetworkConditions', slow);
+  await browser.goTo(`${cluster.members[0]?.clientUrl}/console/#/members`);
+  const isThere = `document.body.innerText.includes('Safe to restart?')`;
+  await until('the cluster has answered', () => browser.evaluate(isThere));
+  const [paintMs, bytes] = await browser.evaluate<[number, number]>(`[
+    performance.getEntriesByName('first-contentful-paint')[0].startTime,
+    performance.getEntriesByType('resource').concat(performance.getEntriesByType('navigation'))
+      .reduce((sum, { transferSize }) => sum + transferSize, 0),
+  ]`);
+  const usedMs = await browser.evaluate<number>('performance.now()');
+  console.log(
+    `${name}: first text after ${Math.round(paintMs)} ms, answers of the cluster after ` +
+      `${Math.round(usedMs)} ms, ${Math.round(bytes / 1_000)} kB`,
+  );
+  expect(bytes).toBeGreaterThan(10_000);
+  expect(bytes).toBeLessThan(FIRST_LOAD_BYTES_MAX);
+  expect(browser.complaints).toEqual([]);
+  await browser.close();
+});

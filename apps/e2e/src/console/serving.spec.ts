@@ -1,0 +1,50 @@
+/** The frame of the console: how it is served, and who may look. */
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { ConsolePage } from '../testing/console/console-page.js';
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { httpGet } from '../testing/process.js';
+
+jest.setTimeout(300_000);
+const withBrowser = testWithPrograms('chromium');
+
+let cluster: TestCluster;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 1, gateways: 1 });
+});
+
+afterAll(async () => {
+  await cluster?.stop();
+});
+
+const memberUrl = (): string => cluster.members[0]?.clientUrl ?? '';
+const gatewayUrl = (): string => cluster.gateways[0]?.clientUrl ?? '';
+
+withBrowser.each([
+  ['a member', memberUrl],
+  ['a gateway', gatewayUrl],
+])('%s serves the console, and it works under its own policy', async (_name, url) => {
+  const page = await ConsolePage.open(url());
+  await page.says('Overview');
+  await page.browser.press('g');
+  await page.browser.press('m');
+  await page.says('Safe to restart?');
+  expect(await page.browser.evaluate('location.hash')).toBe('#/members');
+  await page.click('Locks');
+  await page.says('No active locks');
+  await page.click('Keyboard shortcuts');
+  await page.says('g c');
+  await page.browser.press('Escape');
+  expect(await page.violations()).toEqual([]);
+  await page.pictures('frame');
+  await page.close();
+});
+
+test('the page names no other server, and may not be shown in the frame of another page', async () => {
+  const answer = await fetch(`${memberUrl()}/console/`);
+  const policy = answer.headers.get('content-security-policy');
+  expect(policy).toContain("default-src 'none'; script-src 'self'");
+  expect(policy).toContain("frame-ancestors 'none'");
+  expect(await answer.text()).not.toMatch(/https?:/);
+  expect((await httpGet(`${memberUrl()}/console/nothing.js`)).status).toBe(404);
+});

@@ -1,0 +1,113 @@
+/** "Why was that write slow?", asked when it is over: by RPC of any member, and on the page. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { encodeUtf8, toByteString } from '@conclave/base';
+import { Client, prefix } from '@conclave/sdk';
+import { InsightService, type SlowCall } from '@conclave/wire';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { ConsolePage } from '../testing/console/console-page.js';
+import { until } from '../testing/process.js';
+import { RawClient } from '../testing/clients/raw-client.js';
+
+jest.setTimeout(300_000);
+const withBrowser = testWithPrograms('chromium');
+const HELD_MS = 700;
+/** The leader shall not give up on followers that it does not hear for so long. */
+const FLAGS = ['--heartbeat-interval', '100', '--election-timeout', '4000'];
+
+let cluster: TestCluster;
+let leader: MemberSlot;
+let follower: MemberSlot;
+let leaderId: bigint;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 3, gateways: 1, flags: FLAGS });
+  leader = (await cluster.leader()) as MemberSlot;
+  const followers = cluster.members.filter((member) => member !== leader);
+  follower = followers[0] as MemberSlot;
+  const client = new RawClient(leader.clientUrl);
+  leaderId = (await client.status()).header?.memberId ?? 0n;
+  client.close();
+  await lateQuorum(followers);
+});
+
+afterAll(async () => {
+  await cluster?.stop();
+});
+
+/** A write through the gateway, while those who have to agree do nothing. */
+async function lateQuorum(followers: readonly MemberSlot[]): Promise<void> {
+  const client = new RawClient(cluster.gateways[0]?.clientUrl ?? '');
+  await client.put({ key: encodeUtf8('app/quick'), value: encodeUtf8('1') });
+  for (const { process } of followers) process.kill('SIGSTOP');
+  const written = client.put({ key: encodeUtf8('app/slow'), value: encodeUtf8('1') });
+  // It is how long the write is to take.
+  await pause(HELD_MS);
+  for (const { process } of followers) process.kill('SIGCONT');
+  await written;
+  client.close();
+}
+
+async function slowest(at: string): Promise<SlowCall> {
+  const client = new RawClient(at);
+  const { calls } = await client.call(InsightService.slow, { memberID: leaderId });
+  client.close();
+  return calls.find(({ key }) => toByteString(key) === 'app/slow') as SlowCall;
+}
+
+test.each([
+  ['the member itself', () => leader.clientUrl],
+  ['another member', () => follower.clientUrl],
+  ['a gateway', () => cluster.gateways[0]?.clientUrl ?? ''],
+])('%s tells that a write waited for the quorum, and who asked for it', async (_name, url) => {
+  const call = await slowest(url());
+  expect(call.method).toBe('/etcdserverpb.KV/Put');
+  expect(call.tookUs).toBeGreaterThan(0.8 * HELD_MS * 1_000);
+  const waited = call.phases.find(({ name }) => name === 'replicate');
+  expect(waited?.tookUs).toBeGreaterThan(0.8 * call.tookUs);
+  expect(call.address).toMatch(/^127\.0\.0\.1:\d+ gateway g1 /);
+});
+
+withBrowser('the page says so in words, and what to look at', async () => {
+  const page = await ConsolePage.open(cluster.gateways[0]?.clientUrl ?? '', 'slow');
+  await page.says(/Put app\/slow/);
+  await page.says('The request waited for replication to a quorum');
+  expect(await page.violations()).toEqual([]);
+  await page.pictures('slow');
+  await page.fill('Key, user or client', 'app/slow');
+  await page.click('Put app/slow …');
+  await page.says('load on the other members');
+  await page.says('127.0.0.1 via gateway g1');
+  expect(await page.violations()).toEqual([]);
+  await page.pictures('slow-open');
+  await page.fill('Key, user or client', 'nobody');
+  await page.says('match “nobody”');
+  await page.close();
+});
+
+withBrowser(
+  'the page tells who asks for most just now, for which keys, and what is watched',
+  async () => {
+    const url = cluster.gateways[0]?.clientUrl ?? '';
+    const client = new Client(url);
+    const watch = client.watch(prefix('busy/'));
+    await watch.started;
+    const page = await ConsolePage.open(url, 'slow');
+    await until(
+      'the page tells of all three',
+      async () => {
+        await client.kv.put('busy/x', '1');
+        const text = await page.text();
+        return (
+          /gateway g1\s+[\d.,]+\/s/.test(text) &&
+          /busy\/\s+[\d.,]+\/s/.test(text) &&
+          /busy\/\*/.test(text)
+        );
+      },
+      60_000,
+    );
+    watch.close();
+    client.close();
+    await page.close();
+  },
+);

@@ -1,0 +1,347 @@
+/** The right half of the page Keys: what a key holds, whatever that is, and how keys are changed. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Client, prefix } from '@conclave/sdk';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { Authority } from '../testing/tls/certificates.js';
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { ConsolePage } from '../testing/console/console-page.js';
+import { until } from '../testing/process.js';
+
+jest.setTimeout(300_000);
+const withBrowser = testWithPrograms('chromium');
+
+const folder = mkdtempSync(join(tmpdir(), 'conclave-values-'));
+let cluster: TestCluster;
+let client: Client;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 1 });
+  client = new Client(cluster.members[0]?.clientUrl ?? '');
+});
+
+afterAll(async () => {
+  client?.close();
+  await cluster?.stop();
+  rmSync(folder, { recursive: true });
+});
+
+function open(at: string): Promise<ConsolePage> {
+  return ConsolePage.open(cluster.members[0]?.clientUrl ?? '', at);
+}
+
+/** What the editor shows, which is in a tree of its own. */
+const CODE = `[...document.querySelectorAll('.code')].flatMap((one) =>
+  [...(one.shadowRoot?.querySelectorAll('.cm-line') ?? [])].map((line) => line.textContent)).join('\\n')`;
+
+async function valueIs(page: ConsolePage, what: string): Promise<void> {
+  const seen = (): Promise<string> => page.browser.evaluate<string>(CODE);
+  await until(`the value has ${what}`, async () => (await seen()).includes(what)).catch(
+    async (error: Error) => {
+      throw new Error(`${error.message}, but:\n${await seen()}\n${await page.text()}`);
+    },
+  );
+}
+
+/** In the place of all that is in the editor. */
+async function typeValue(page: ConsolePage, text: string): Promise<void> {
+  const focused = `document.activeElement?.shadowRoot?.activeElement?.className ?? ''`;
+  await until('the editor has the focus', async () =>
+    (await page.browser.evaluate<string>(focused)).includes('cm-content'),
+  );
+  const event = { type: 'keyDown', key: 'a', modifiers: 2, commands: ['selectAll'] };
+  await page.browser.command('Input.dispatchKeyEvent', event);
+  await page.browser.type(text);
+  await valueIs(page, text.split('\n')[0] ?? '');
+}
+
+/** Gives a file to the one field for files that is seen. */
+async function giveFile(
+  page: ConsolePage,
+  name: string,
+  content: string | Uint8Array,
+): Promise<void> {
+  const path = join(folder, name);
+  writeFileSync(path, content);
+  const expression = `(document.querySelector('dialog[open]') ?? document).querySelector('input[type=file]')`;
+  await until('there is a field for a file', () => page.browser.evaluate(`!!${expression}`));
+  const { result } = await page.browser.command('Runtime.evaluate', { expression });
+  const { objectId } = result as { readonly objectId: string };
+  await page.browser.command('DOM.setFileInputFiles', { files: [path], objectId });
+}
+
+/** A field of protobuf that has a length. */
+function field(number: number, ...parts: readonly (string | Uint8Array)[]): Buffer {
+  const content = Buffer.concat(parts.map((part) => Buffer.from(part)));
+  return Buffer.concat([Buffer.of(number * 8 + 2, content.length), content]);
+}
+
+/** As protoc writes it: package api.v1, message Pod { string name = 1; int64 size = 2; }. */
+const DESCRIPTORS = field(
+  1,
+  field(1, 'a.proto'),
+  field(2, 'api.v1'),
+  field(
+    4,
+    field(1, 'Pod'),
+    field(2, field(1, 'name'), Buffer.of(24, 1, 32, 1, 40, 9)),
+    field(2, field(1, 'size'), Buffer.of(24, 2, 32, 1, 40, 3)),
+  ),
+  field(12, 'proto3'),
+);
+
+async function textOf(key: string): Promise<string | undefined> {
+  return (await client.kv.get(key))?.text();
+}
+
+withBrowser('who was slower sees the change of the other, and joins both', async () => {
+  await client.kv.put('app/config', 'colour: red\nport: 80\nhost: a.example\nsize: 1\n');
+  const page = await open('keys?at=app/&key=app/config');
+  await valueIs(page, 'colour: red');
+  await page.pictures('value-yaml');
+  await page.click('Edit');
+  await typeValue(page, 'colour: blue\nport: 80\nhost: a.example\nsize: 1\n');
+  await client.kv.put('app/config', 'colour: red\nport: 80\nhost: a.example\nsize: 2\n');
+  await page.click('Save');
+  await page.says('Another client modified this key while you were editing it');
+  await page.says('+size: 2');
+  await page.says('+colour: blue');
+  expect(await textOf('app/config')).toContain('colour: red');
+  expect(await page.violations()).toEqual([]);
+  await page.pictures('value-conflict');
+  await page.click('Merge changes');
+  await valueIs(page, 'size: 2');
+  await page.click('Save');
+  await page.says('Saved at revision');
+  expect(await textOf('app/config')).toBe('colour: blue\nport: 80\nhost: a.example\nsize: 2\n');
+  await page.close();
+});
+
+withBrowser(
+  'what is no JSON any more is said to be so, and saved only if one insists',
+  async () => {
+    await client.kv.put('app/json', '{"a":1,"list":[1,2,{"b":null}],"name":"web"}');
+    const page = await open('keys?at=app/&key=app/json');
+    await valueIs(page, '  "a": 1,');
+    await page.pictures('value-json');
+    await page.click('Edit');
+    await typeValue(page, '{"a": 2');
+    await page.click('Save');
+    await page.says('Invalid JSON');
+    expect(await textOf('app/json')).toContain('"a":1');
+    await page.click('Save anyway');
+    await page.says('Saved at revision');
+    expect(await textOf('app/json')).toBe('{"a": 2');
+    await page.close();
+  },
+);
+
+withBrowser(
+  'markup, odd bytes and 1 MiB of JSON are shown as they are, and hold up nothing',
+  async () => {
+    await client.kv.put('odd/markup', '<img src=x onerror="alert(1)"><script>alert(2)</script>');
+    await client.kv.put('odd/bytes', Uint8Array.of(0, 255, 27, 91, 50, 74, 128));
+    await client.kv.put('odd/hidden', 'a\u202eb\u200b');
+    const rows = Array.from({ length: 20_000 }, (_, i) => ({
+      id: i,
+      text: `<b>row ${i}</b> and a bit more`,
+    }));
+    const large = JSON.stringify(rows);
+    expect(large.length).toBeGreaterThan(1_000_000);
+    await client.kv.put('odd/large', large);
+    const page = await open('keys?at=odd/&key=odd/markup');
+    await valueIs(page, '<img src=x onerror="alert(1)"><script>alert(2)</script>');
+    await page.goTo('keys?at=odd/&key=odd/bytes');
+    await valueIs(page, '00 ff 1b 5b 32 4a 80');
+    await page.pictures('value-bytes');
+    await page.goTo('keys?at=odd/&key=odd/hidden');
+    await valueIs(page, 'a\\u202eb\\u200b');
+    await page.browser.evaluate(`{
+    globalThis.longest = 0;
+    new PerformanceObserver((list) => {
+      for (const { duration } of list.getEntries()) longest = Math.max(longest, duration);
+    }).observe({ type: 'longtask' });
+  }`);
+    await page.goTo('keys?at=odd/&key=odd/large');
+    await valueIs(page, '"text": "<b>row 0</b> and a bit more"');
+    await page.says('1.1 MB');
+    const longestMs = await page.browser.evaluate<number>('longest');
+    // For a page that hangs, not for speed: machines of tests are busy.
+    expect(longestMs).toBeLessThan(3_000);
+    await page.pictures('value-large');
+    await client.kv.put('odd/line', 'word '.repeat(210_000));
+    await page.browser.evaluate('longest = 0');
+    await page.goTo('keys?at=odd/&key=odd/line');
+    await valueIs(page, 'word word word');
+    expect(await page.browser.evaluate<number>('longest')).toBeLessThan(3_000);
+    await page.close();
+  },
+);
+
+withBrowser(
+  'a prefix is deleted after it was shown what goes, and it is told what went',
+  async () => {
+    for (let i = 0; i < 25; i++) await client.kv.put(`old/${100 + i}`, 'x');
+    await client.kv.put('older', 'x');
+    const page = await open('keys?at=old/');
+    await page.click('Delete all');
+    await page.says('This deletes 25 keys');
+    await page.says('old/109');
+    await page.says('and 15 more');
+    expect(await page.violations()).toEqual([]);
+    await page.pictures('value-delete-prefix');
+    await page.fill('Type 25 to confirm', '25');
+    await client.kv.put('old/105', 'new');
+    await page.click('Delete 25 keys');
+    await page.says('Deleted 24 keys with prefix old/');
+    await page.says('Skipped 1 key that changed after the preview');
+    const { entries } = await client.kv.list(prefix('old'));
+    expect(entries.map(({ key }) => key)).toEqual(['old/105', 'older']);
+    await page.close();
+  },
+);
+
+withBrowser('keys are made, copied, moved and deleted, and each time it is said', async () => {
+  const page = await open('keys?at=new/');
+  await page.click('New key');
+  await page.fill('Key', 'new/a');
+  await page.pictures('value-new');
+  await page.click('Create');
+  await page.says('Created at revision');
+  await page.says('The value is empty.');
+  await page.click('Lease');
+  await page.browser.evaluate(`{
+    const choice = document.querySelector('dialog select');
+    choice.value = 'new';
+    choice.dispatchEvent(new Event('change', { bubbles: true }));
+  }`);
+  await page.fill('TTL in seconds', '7200');
+  await page.click('Apply');
+  await page.says('Key attached to the lease');
+  await page.says(/(1 h 59 min|2 h) left/);
+  await page.pictures('value-lease');
+  await page.click('Copy');
+  await page.fill('Destination key', 'new/b');
+  await page.click('Copy');
+  await page.says('Copied from new/a');
+  await page.click('Move');
+  await page.fill('Destination key', 'new/a');
+  await page.click('Move');
+  await page.says('Key new/a already exists');
+  await page.fill('Destination key', 'new/c');
+  await page.click('Move');
+  await page.says('Moved from new/b');
+  expect(await page.browser.evaluate('location.hash')).toContain('key=new/c');
+  await page.click('Delete');
+  await client.kv.put('new/c', 'by somebody else');
+  await valueIs(page, 'by somebody else');
+  await page.click('Delete');
+  await page.says('Key new/c was modified by another client');
+  await page.click('Cancel');
+  await page.click('Delete');
+  await page.click('Delete');
+  await page.says('Deleted new/c at revision');
+  await page.says('Key not found');
+  const { entries } = await client.kv.list(prefix('new'));
+  expect(entries.map(({ key }) => key)).toEqual(['new/a']);
+  await page.close();
+});
+
+withBrowser('a file of an export shows what it would change, and then does it', async () => {
+  await client.kv.put('exp/a', 'one');
+  await client.kv.put('exp/b', Uint8Array.of(255));
+  await client.kv.put('exp/c', 'three');
+  const page = await open('keys?at=exp/');
+  await page.browser.evaluate(`{
+    const make = URL.createObjectURL;
+    URL.createObjectURL = (blob) => {
+      void blob.text().then((text) => (globalThis.made = text));
+      return make.call(URL, blob);
+    };
+  }`);
+  await page.click('Export');
+  await page.says('3 keys with prefix exp/');
+  await page.pictures('value-export');
+  await page.click('Export');
+  await page.says('Exported 3 keys');
+  await until('the file is made', () => page.browser.evaluate(`'made' in globalThis`));
+  const made = await page.browser.evaluate<string>('made');
+  expect(made.split('\n')[0]).toMatch(
+    /^{"format":"conclave-keys","version":1,.*"prefix":"exp\/"}$/,
+  );
+  await client.kv.delete('exp/a');
+  await client.kv.put('exp/b', 'other');
+  await page.click('Import');
+  await giveFile(page, 'cut.jsonl', made.split('\n').slice(0, 2).join('\n'));
+  await page.says('was truncated or edited');
+  await giveFile(page, 'whole.jsonl', made);
+  await page.says('2 keys will be written');
+  await page.says('1 unchanged key will be skipped');
+  expect(await page.violations()).toEqual([]);
+  await page.pictures('value-import');
+  expect(await textOf('exp/a')).toBeUndefined();
+  await page.click('Import 2 keys');
+  await page.says('Imported 2 keys');
+  expect(await textOf('exp/a')).toBe('one');
+  expect((await client.kv.get('exp/b'))?.value).toEqual(Uint8Array.of(255));
+  await page.close();
+});
+
+withBrowser('certificates and messages tell what is in them', async () => {
+  const authority = await Authority.make(folder, 'example');
+  const { cert } = await authority.sign('db.example');
+  await client.kv.put(
+    'kind/certificate',
+    readFileSync(cert, 'utf8') + readFileSync(authority.cert, 'utf8'),
+  );
+  const pod = Buffer.concat([field(1, 'web'), Buffer.of(16, 150, 1)]);
+  const type = Buffer.concat([field(1, 'v1'), field(2, 'Pod')]);
+  await client.kv.put(
+    'kind/pod',
+    Buffer.concat([Buffer.from('k8s\0'), field(1, type), field(2, pod)]),
+  );
+  const page = await open('keys?at=kind/&key=kind/certificate');
+  await page.says('db.example');
+  await page.says(/\d+ days? left/);
+  await page.pictures('value-certificate');
+  await page.goTo('keys?at=kind/&key=kind/pod');
+  await page.says('Pod (v1)');
+  await valueIs(page, '1: "web"\n2: 150');
+  await giveFile(page, 'types.binpb', DESCRIPTORS);
+  await valueIs(page, '"name": "web"');
+  expect(await page.violations()).toEqual([]);
+  await page.pictures('value-protobuf');
+  await page.close();
+});
+
+withBrowser(
+  'who changed a key is told, and who may not write any more keeps what they typed',
+  async () => {
+    await client.auth.addRole('team');
+    await client.auth.grantPermission('team', 'readwrite', prefix('team/'));
+    for (const name of ['root', 'ann', 'bob']) await client.auth.addUser(name, `${name}-pw`);
+    for (const name of ['root', 'ann']) await client.auth.grantRole(name, 'root');
+    await client.auth.grantRole('bob', 'team');
+    await client.auth.enable();
+    const user = { name: 'ann', password: 'ann-pw' };
+    const ann = new Client({ endpoints: cluster.members[0]?.clientUrl ?? '', user });
+    await ann.kv.put('team/plan', 'first');
+    const page = await open('keys?at=team/&key=team/plan');
+    await page.logIn('bob', 'bob-pw');
+    await valueIs(page, 'first');
+    await page.says(/ by ann/);
+    await ann.kv.put('team/plan', 'second');
+    await valueIs(page, 'second');
+    await page.click('Edit');
+    await typeValue(page, 'mine');
+    await ann.auth.grantPermission('team', 'read', prefix('team/'));
+    await page.click('Save');
+    await page.says('User bob does not have the required role');
+    await valueIs(page, 'mine');
+    expect((await ann.kv.get('team/plan'))?.text()).toBe('second');
+    await page.pictures('value-refused');
+    ann.close();
+    await page.close();
+  },
+);

@@ -1,0 +1,103 @@
+/** Runs the failover example of the README and the tutorial: writes succeed after a member is killed. */
+import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { etcdctl } from '../testing/cluster/cluster.js';
+import { consoleSteps, outputPattern } from '../testing/doc-blocks.js';
+import { REPO_ROOT } from '../testing/paths.js';
+import { freePorts } from '../testing/ports.js';
+import { TestProcess, run, until } from '../testing/process.js';
+
+jest.setTimeout(900_000);
+/** Allows for a build and five process starts on a busy machine. */
+const READY_MS = 180_000;
+
+const README_STEPS = consoleSteps('README.md', 'Try failover without Docker');
+const TUTORIAL_STEPS = consoleSteps('docs/getting-started/tutorial.md', 'Run a local cluster');
+const [START, KILL, WRITE] = README_STEPS.map((step) => step.command) as [string, string, string];
+
+interface Demonstration {
+  /** The working directory of the commands, which contains `cluster-data`. */
+  readonly directory: string;
+  port: number;
+}
+
+/** Runs the start command with free ports and a temporary data directory. */
+async function start(demonstration: Demonstration): Promise<TestProcess> {
+  const data = join(demonstration.directory, 'cluster-data');
+  for (let attempt = 0; ; attempt++) {
+    // A data directory can only be reused with the same ports.
+    if (!existsSync(data)) demonstration.port = (await freePorts(1))[0] as number;
+    const flags = `--data ${data} --base-port ${demonstration.port}`;
+    const cluster = new TestProcess('sh', ['-c', `cd ${REPO_ROOT} && exec ${START} ${flags}`]);
+    const isReady = (): boolean => cluster.output.includes('cluster | ready: ');
+    try {
+      await until(
+        'the cluster is ready or has exited',
+        () => isReady() || cluster.exit !== null,
+        READY_MS,
+      );
+    } catch (error) {
+      await stop(demonstration, cluster);
+      throw error;
+    }
+    if (cluster.exit === null) return cluster;
+    if (attempt === 5 || !cluster.output.includes('is in use')) throw new Error(cluster.output);
+  }
+}
+
+/** Signals the cluster script directly, because npm does not forward SIGINT. */
+async function stop({ directory }: Demonstration, cluster: TestProcess): Promise<void> {
+  const owner = join(directory, 'cluster-data', 'owner.json');
+  if (cluster.exit === null && existsSync(owner)) {
+    process.kill((JSON.parse(readFileSync(owner, 'utf8')) as { pid: number }).pid, 'SIGINT');
+    await cluster.ended;
+  } else await cluster.stop('SIGINT');
+}
+
+/** Returns the leader's index in the `members` array of cluster.json. */
+async function leaderIndex({ directory }: Demonstration): Promise<number> {
+  const file = readFileSync(join(directory, 'cluster-data', 'cluster.json'), 'utf8');
+  const { members } = JSON.parse(file) as { members: { clientUrl: string }[] };
+  for (const [at, { clientUrl }] of members.entries()) {
+    const { stdout } = await etcdctl(clientUrl, ['endpoint', 'status', '-w', 'fields']);
+    const field = (name: string): string | undefined =>
+      new RegExp(`^"${name}" : (\\d+)$`, 'm').exec(stdout)?.[1];
+    if (field('MemberID') === field('Leader')) return at;
+  }
+  throw new Error('no member is the leader');
+}
+
+test('the tutorial shows the same commands and result as the README', () => {
+  expect(TUTORIAL_STEPS[0]?.command).toBe(START);
+  expect(TUTORIAL_STEPS.slice(1)).toEqual(README_STEPS.slice(1));
+});
+
+test.each(['the first member', 'the leader'])(
+  'a write succeeds after %s is killed, in a new and in a restarted cluster',
+  async (target) => {
+    const directory = mkdtempSync(join(tmpdir(), 'conclave-readme-'));
+    const demonstration = { directory, port: 0 };
+    const shell = (command: string): ReturnType<typeof run> => {
+      const ETCDCTL_ENDPOINTS = `127.0.0.1:${demonstration.port}`;
+      const env = { ETCDCTL_API: '3', ETCDCTL_ENDPOINTS };
+      return run('sh', ['-c', `cd ${directory} && ${command}`], { env });
+    };
+    for (const isRestart of [false, true]) {
+      expect(existsSync(join(directory, 'cluster-data'))).toBe(isRestart);
+      const cluster = await start(demonstration);
+      try {
+        const readyLine = (TUTORIAL_STEPS[0]?.output ?? '')
+          .replace(':2379', `:${demonstration.port}`)
+          .replace(':2380', `:${demonstration.port + 1}`);
+        expect(cluster.output).toMatch(new RegExp(outputPattern(readyLine)));
+        const victim = target === 'the leader' ? await leaderIndex(demonstration) : 0;
+        const killed = await shell(KILL.replace('members[0]', `members[${victim}]`));
+        expect(killed).toEqual({ code: 0, stdout: '', stderr: '' });
+        expect(await shell(WRITE)).toEqual({ code: 0, stdout: 'OK\n', stderr: '' });
+      } finally {
+        await stop(demonstration, cluster);
+      }
+    }
+  },
+);

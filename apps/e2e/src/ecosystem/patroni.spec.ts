@@ -1,0 +1,58 @@
+/** Patroni keeps a PostgreSQL available by Conclave: one server knows the members, the other one a gateway. */
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { PatroniServer, TTL_SECONDS } from '../testing/patroni.js';
+import { until } from '../testing/process.js';
+
+jest.setTimeout(300_000);
+
+const ADD = 'INSERT INTO said VALUES';
+const COUNT = 'SELECT count(*) FROM said';
+const START_MS = 60_000;
+
+let cluster: TestCluster;
+const servers: PatroniServer[] = [];
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 3, gateways: 1 });
+  const hostOf = ({ clientUrl }: { clientUrl: string }): string => clientUrl.replace('http://', '');
+  const first = await PatroniServer.start('first', { hosts: cluster.members.map(hostOf) });
+  servers.push(first);
+  await until('the first one leads', () => first.leads(), START_MS);
+  const behind = { hosts: cluster.gateways.map(hostOf), use_proxies: true };
+  const second = await PatroniServer.start('second', behind);
+  servers.push(second);
+  await until('the second one follows', () => second.isReplica(), START_MS);
+});
+
+afterAll(async () => {
+  for (const server of servers) await server.stop();
+  await cluster?.stop();
+});
+
+test('the one that leads goes on when the leader of the store is killed', async () => {
+  const [first] = servers as [PatroniServer];
+  expect(await first.sql('CREATE TABLE said (what text)')).toMatchObject({ code: 0 });
+  const dead = await cluster.leader();
+  await dead?.process.stop('SIGKILL');
+  const since = Date.now();
+  let written = 0;
+  // Longer than it keeps the lead without being able to renew it.
+  while (Date.now() < since + (TTL_SECONDS + 2) * 1_000) {
+    expect(await first.leads()).toBe(true);
+    expect(await first.sql(`${ADD} ('${written}')`)).toMatchObject({ code: 0 });
+    written++;
+  }
+  expect((await first.sql(COUNT)).stdout.trim()).toBe(String(written));
+  if (dead !== null) cluster.startMember(dead);
+});
+
+test('the other one takes over, with all that was written, when the first one dies', async () => {
+  const [first, second] = servers as [PatroniServer, PatroniServer];
+  const before = (await first.sql(COUNT)).stdout;
+  await until('all is replicated', async () => (await second.sql(COUNT)).stdout === before);
+  expect((await second.sql(`${ADD} ('too early')`)).stderr).toContain('read-only transaction');
+  await first.die();
+  await until('the second one leads', () => second.leads(), 2 * TTL_SECONDS * 1_000);
+  expect((await second.sql(COUNT)).stdout).toBe(before);
+  expect(await second.sql(`${ADD} ('last')`)).toMatchObject({ code: 0 });
+});

@@ -1,0 +1,115 @@
+/** Unmodified Traefik and CoreDNS read their routes and names from Conclave through a gateway. */
+import { Resolver } from 'node:dns/promises';
+import { writeFileSync } from 'node:fs';
+import { type Server, createServer, get } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { testWithPrograms } from '@conclave/testkit/prerequisites';
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { freePorts } from '../testing/ports.js';
+import { TestProcess, until } from '../testing/process.js';
+
+jest.setTimeout(180_000);
+
+const SETTLE_MS = 60_000;
+
+let cluster: TestCluster;
+const started: TestProcess[] = [];
+const services: Server[] = [];
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 3, gateways: 1 });
+});
+
+afterAll(async () => {
+  for (const process of started) await process.stop('SIGKILL');
+  for (const service of services) service.close();
+  await cluster?.stop();
+});
+
+async function put(keys: Record<string, string>): Promise<void> {
+  for (const [key, value] of Object.entries(keys)) {
+    const { code, stderr } = await cluster.etcdctl(['put', key, value]);
+    if (code !== 0) throw new Error(`put ${key}: ${stderr}`);
+  }
+}
+
+/** The store loses its leader for the time of `work`. */
+async function withoutLeader(work: () => Promise<void>): Promise<void> {
+  const dead = await cluster.leader();
+  await dead?.process.stop('SIGKILL');
+  await work();
+  if (dead !== null) cluster.startMember(dead);
+  await cluster.ready();
+}
+
+/** The URL of a service that answers its name. */
+async function serve(name: string): Promise<string> {
+  const service = createServer((_, response) => response.end(name));
+  services.push(service);
+  await new Promise<void>((resolve) => service.listen(0, '127.0.0.1', resolve));
+  return `http://127.0.0.1:${(service.address() as AddressInfo).port}`;
+}
+
+/** What is answered for `host` at `port`; empty: nobody answers. */
+function asked(port: number, host: string): Promise<string> {
+  return new Promise((resolve) => {
+    const request = get({ host: '127.0.0.1', port, headers: { host } }, (response) => {
+      let text = '';
+      response.on('data', (chunk) => (text += String(chunk)));
+      response.on('end', () => resolve(text));
+    });
+    request.on('error', () => resolve(''));
+  });
+}
+
+testWithPrograms('traefik')(
+  'Traefik routes as the keys say, and follows their changes',
+  async () => {
+    const [port = 0] = await freePorts(1);
+    const server = 'traefik/http/services/shop/loadbalancer/servers/0/url';
+    await put({
+      'traefik/http/routers/shop/rule': 'Host(`shop.example`)',
+      'traefik/http/routers/shop/service': 'shop',
+      [server]: await serve('blue'),
+    });
+    const flags = [
+      `--entrypoints.web.address=127.0.0.1:${port}`,
+      `--providers.etcd.endpoints=${cluster.endpoints}`,
+      ...['--global.checknewversion=false', '--global.sendanonymoususage=false'],
+    ];
+    started.push(new TestProcess('traefik', flags));
+    const answers = (name: string) => async (): Promise<boolean> =>
+      (await asked(port, 'shop.example')) === name;
+    await until('it routes', answers('blue'), SETTLE_MS);
+    await withoutLeader(async () => {
+      await put({ [server]: await serve('green') });
+      await until('it follows', answers('green'), SETTLE_MS);
+    });
+  },
+);
+
+testWithPrograms('coredns')('CoreDNS answers the names that the keys hold', async () => {
+  const [port] = await freePorts(1);
+  const file = join(cluster.directory, 'Corefile');
+  const endpoint = `http://${cluster.endpoints}`;
+  writeFileSync(
+    file,
+    `example:${port} {\n  bind 127.0.0.1\n  etcd {\n    path /names\n    endpoint ${endpoint}\n  }\n}\n`,
+  );
+  await put({ '/names/example/shop/a': '{"host":"10.1.0.1","ttl":5}' });
+  started.push(new TestProcess('coredns', ['-conf', file]));
+  const resolver = new Resolver({ timeout: 1_000, tries: 1 });
+  resolver.setServers([`127.0.0.1:${port}`]);
+  const names = (...all: string[]) => {
+    return async (): Promise<boolean> => {
+      const found = await resolver.resolve4('shop.example').catch(() => []);
+      return found.sort().join() === all.join();
+    };
+  };
+  await until('it answers', names('10.1.0.1'), SETTLE_MS);
+  await withoutLeader(async () => {
+    await put({ '/names/example/shop/b': '{"host":"10.1.0.2","ttl":5}' });
+    await until('it knows the other one', names('10.1.0.1', '10.1.0.2'), SETTLE_MS);
+  });
+});

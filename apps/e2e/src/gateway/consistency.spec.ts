@@ -1,0 +1,42 @@
+/** What clients behind gateways may rely on, as if there was one server. */
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { RawClient } from '../testing/clients/raw-client.js';
+
+jest.setTimeout(300_000);
+
+let cluster: TestCluster;
+const clients: RawClient[] = [];
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 3, gateways: 2 });
+});
+
+afterAll(async () => {
+  for (const client of clients) client.close();
+  await cluster?.stop();
+});
+
+/** Of the gateway at this place. */
+function clientOf(gateway: number): RawClient {
+  const url = cluster.gateways[gateway]?.clientUrl ?? '';
+  const client = new RawClient(url.replace('http://', ''), { deadlineMs: 60_000 });
+  clients.push(client);
+  return client;
+}
+
+const key = Buffer.from('k');
+
+test('a client reads what it wrote, whichever member answers', async () => {
+  const [client, other] = [clientOf(0), clientOf(1)];
+  for (let round = 0; round < 150; round++) {
+    const value = Buffer.from(String(round));
+    const revision = (await client.put({ key, value })).header?.revision ?? 0;
+    const reads = await Promise.all([
+      client.range({ key, serializable: true }),
+      client.range({ key, serializable: true, revision }),
+      // Through a gateway that did not see the write, by its revision.
+      other.range({ key, serializable: true, revision }),
+    ]);
+    for (const { kvs } of reads) expect(String(Buffer.from(kvs[0]?.value ?? []))).toBe(`${round}`);
+  }
+});

@@ -1,0 +1,319 @@
+/**
+ * Reads through a gateway, which spreads them over the members and serves many from its cache, while
+ * values, permissions and the set of running members change.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import {
+  AuthService,
+  KvService,
+  type MethodDescriptor,
+  Permission,
+  PermissionType,
+  RangeRequest,
+} from '@conclave/wire';
+import { type ClusterOptions, TestCluster } from '../testing/cluster/cluster.js';
+import { REPO_ROOT } from '../testing/paths.js';
+import { RELEASES, type Release, TestProcess, httpGet, run, until } from '../testing/process.js';
+import { RawCallError, RawClient } from '../testing/clients/raw-client.js';
+import { putOf } from '../testing/cluster/steady-client.js';
+import { testWithCommits } from '@conclave/testkit/prerequisites';
+
+jest.setTimeout(180_000);
+
+const BENCH = join(REPO_ROOT, 'tools/bench/main.mjs');
+/** Background load, whose responses are not checked. The small values are cacheable; the large are not. */
+const LOADS = [
+  ['--key-size', '8', '--val-size', '100'],
+  ['--key-size', '9', '--val-size', '5000'],
+].map((sizes) => ['--clients', '500', '--keys', '100', '--seconds', '100', ...sizes]);
+const READERS = 20;
+const KEY = 'count';
+const RANGE = RangeRequest.create({ key: Buffer.from(KEY) });
+
+type Credentials = Readonly<Record<string, string>>;
+
+let cluster: TestCluster;
+const clients: RawClient[] = [];
+const loads: TestProcess[] = [];
+let isOver = false;
+
+afterEach(async () => {
+  isOver = true;
+  for (const client of clients.splice(0)) client.close();
+  await Promise.all(loads.splice(0).map((load) => load.stop()));
+  await cluster?.stop();
+});
+
+async function buildRelease(release: Release): Promise<void> {
+  const tool = join(REPO_ROOT, 'tools/release-build.mjs');
+  const built = await run(process.execPath, [tool, release], { timeoutMs: 120_000 });
+  if (built.code !== 0) throw new Error(`cannot build ${release}: ${built.stderr}`);
+}
+
+function connect(url: string | undefined): RawClient {
+  const client = new RawClient(url as string);
+  clients.push(client);
+  return client;
+}
+
+async function routerCounter(name: string): Promise<number> {
+  const { body } = await httpGet(`${cluster.gateways[0]?.clientUrl}/metrics`);
+  const line = body.split('\n').find((text) => text.startsWith(`conclave_router_${name}_total `));
+  return Number(line?.split(' ')[1] ?? 0);
+}
+
+const cacheHits = (): Promise<number> => routerCounter('gets_kept');
+
+describe('under load', () => {
+  async function start(options: Partial<ClusterOptions> = {}): Promise<void> {
+    isOver = false;
+    cluster = await TestCluster.start({ members: 3, gateways: 1, ...options });
+    for (const load of LOADS) {
+      const args = [BENCH, 'get', '--endpoints', cluster.endpoints, ...load];
+      loads.push(new TestProcess(process.execPath, args));
+    }
+  }
+
+  /** Increments `KEY` directly at a member, and reads it through the gateway. */
+  function incrementAndRead(writer: RawClient) {
+    let written = 0;
+    let reads = 0;
+    const errors: string[] = [];
+    const write = async (): Promise<void> => {
+      while (!isOver) {
+        // A put fails if the member loses its leader, and is then repeated.
+        const isDone = await writer.put(putOf(KEY, String(written + 1))).then(
+          () => true,
+          () => false,
+        );
+        if (!isDone) continue;
+        written++;
+        // Pause, so that some reads of the key are cache hits.
+        if (written % 20 === 0) await moreReads(READERS);
+      }
+    };
+    const read = async (client: RawClient): Promise<void> => {
+      while (!isOver) {
+        const least = written;
+        const { kvs } = await client.range(RANGE);
+        const value = Number(Buffer.from(kvs[0]?.value ?? []).toString());
+        if (value < least) errors.push(`${value} was read after ${least} had been written`);
+        reads++;
+      }
+    };
+    const moreReads = (count: number): Promise<void> => {
+      const from = reads;
+      return until('more reads complete', () => reads > from + count || errors.length > 0);
+    };
+    const failed = (error: unknown): void => void (isOver || errors.push(String(error)));
+    write().catch(failed);
+    for (let i = 0; i < READERS; i++) read(connect(cluster.gateways[0]?.clientUrl)).catch(failed);
+    return { errors, moreReads };
+  }
+
+  test('a read reflects every write that was acknowledged before it started', async () => {
+    await start();
+    const leader = await cluster.leader();
+    const [survivor, follower] = cluster.members.filter((member) => member !== leader);
+    const { errors, moreReads } = incrementAndRead(connect(survivor?.clientUrl));
+    await until('followers serve reads', async () => {
+      return (await routerCounter('reads_at_followers')) > 1_000;
+    });
+    await until('the cache serves reads', async () => (await cacheHits()) > 10_000);
+    follower?.process.kill('SIGSTOP');
+    await moreReads(10 * READERS);
+    follower?.process.kill('SIGCONT');
+    await moreReads(READERS);
+    await leader?.process.stop('SIGKILL');
+    await moreReads(10 * READERS);
+    const before = await cacheHits();
+    await until('the cache serves reads again', async () => (await cacheHits()) > before + 10_000);
+    isOver = true;
+    expect(errors).toEqual([]);
+  });
+
+  testWithCommits(...RELEASES)('the cache is bypassed for members of release e6a71f5', async () => {
+    await buildRelease('e6a71f5');
+    await start({ build: 'node-e6a71f5' });
+    const { errors, moreReads } = incrementAndRead(connect(cluster.members[0]?.clientUrl));
+    await moreReads(20 * READERS);
+    isOver = true;
+    expect(errors).toEqual([]);
+    expect(await cacheHits()).toBe(0);
+  });
+});
+
+describe('with authentication', () => {
+  const OK = 'secret';
+  const DENIED = 'etcdserver: permission denied';
+  const BAD_TOKEN = 'etcdserver: invalid auth token';
+  const NO_USER = 'etcdserver: user name is empty';
+  const perm = Permission.create({ permType: PermissionType.READ, key: RANGE.key });
+  let member: RawClient;
+  let gateway: RawClient;
+
+  /** Creates root, ann, who may read `KEY`, and eve, who may not. Authentication is still disabled. */
+  async function start({ flags = [], ...options }: Partial<ClusterOptions> = {}): Promise<void> {
+    const all = ['--bcrypt-cost', '4', ...flags];
+    cluster = await TestCluster.start({ members: 1, gateways: 1, flags: all, ...options });
+    member = connect(cluster.members[0]?.clientUrl);
+    gateway = connect(cluster.gateways[0]?.clientUrl);
+    await member.put(putOf(KEY, OK));
+    for (const name of ['root', 'ann', 'eve']) {
+      await member.call(AuthService.userAdd, { name, password: name });
+    }
+    await member.call(AuthService.roleAdd, { name: 'reader' });
+    await member.call(AuthService.roleGrantPermission, { name: 'reader', perm });
+    await member.call(AuthService.userGrantRole, { user: 'root', role: 'root' });
+    await member.call(AuthService.userGrantRole, { user: 'ann', role: 'reader' });
+  }
+
+  async function login(name: string, password = name): Promise<Credentials> {
+    const { token } = await member.call(AuthService.authenticate, { name, password });
+    return { token };
+  }
+
+  async function asRoot<T>(method: MethodDescriptor<T, unknown>, fields: Partial<T>) {
+    await member.call(method, fields, await login('root'));
+  }
+
+  /** Returns the value of `KEY`, or the error text. */
+  async function get(client: RawClient, credentials: Credentials): Promise<string> {
+    try {
+      const { kvs } = await client.call(KvService.range, RANGE, credentials);
+      return Buffer.from(kvs[0]?.value ?? []).toString();
+    } catch (error) {
+      if (!(error instanceof RawCallError)) throw error;
+      return error.text;
+    }
+  }
+
+  /** Sends concurrent gets through the gateway, so that it batches them. Returns the distinct results. */
+  async function burst(credentials: Credentials): Promise<string[]> {
+    const gets = Array.from({ length: 50 }, () => get(gateway, credentials));
+    return [...new Set(await Promise.all(gets))];
+  }
+
+  async function untilCached(credentials: Credentials): Promise<void> {
+    await until('the cache serves most of a burst', async () => {
+      const before = await cacheHits();
+      expect(await burst(credentials)).toEqual([OK]);
+      return (await cacheHits()) > before + 25;
+    });
+  }
+
+  /** Checks that the gateway rejects the client with the same error as the member. Returns the error. */
+  async function rejection(credentials: Credentials): Promise<string> {
+    const results = await burst(credentials);
+    const expected = await get(member, credentials);
+    expect(expected).not.toBe(OK);
+    expect(results).toEqual([expected]);
+    return expected;
+  }
+
+  async function checkChanges(): Promise<void> {
+    await untilCached({});
+    await member.call(AuthService.authEnable, {});
+    expect(await rejection({})).toBe(NO_USER);
+    let ann = await login('ann');
+    await untilCached(ann);
+    expect(await rejection(await login('eve'))).toBe(DENIED);
+    expect(await rejection({ token: 'invalid' })).toBe(BAD_TOKEN);
+    // Only a verified certificate sets this name.
+    expect(await rejection({ 'conclave-common-name': 'ann' })).toBe(NO_USER);
+
+    await untilCached(ann);
+    await asRoot(AuthService.roleRevokePermission, { role: 'reader', key: RANGE.key });
+    await rejection(ann);
+    expect(await rejection(await login('ann'))).toBe(DENIED);
+    await asRoot(AuthService.roleGrantPermission, { name: 'reader', perm });
+
+    ann = await login('ann');
+    await untilCached(ann);
+    await asRoot(AuthService.userChangePassword, { name: 'ann', password: 'new' });
+    await rejection(ann);
+
+    ann = await login('ann', 'new');
+    await untilCached(ann);
+    await asRoot(AuthService.userDelete, { name: 'ann' });
+    await rejection(ann);
+
+    await asRoot(AuthService.authDisable, {});
+    await untilCached(ann);
+  }
+
+  test('changes to users and permissions apply to the next get with a simple token', async () => {
+    await start();
+    await checkChanges();
+  });
+
+  test('changes to users and permissions apply to the next get with a JWT', async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'conclave-jwt-'));
+    try {
+      const key = join(directory, 'key');
+      writeFileSync(key, 'a secret that signs the tokens of this test');
+      await start({ flags: ['--auth-token', `jwt,sign-method=HS256,priv-key=${key}`] });
+      await checkChanges();
+    } finally {
+      rmSync(directory, { recursive: true, force: true });
+    }
+  });
+
+  testWithCommits(...RELEASES).each([
+    { build: 'node-8a0dfd4', gatewayBuild: 'gateway' },
+    { build: 'node', gatewayBuild: 'gateway-8a0dfd4' },
+  ] as const)('$gatewayBuild bypasses its cache in front of $build', async (builds) => {
+    await buildRelease('8a0dfd4');
+    await start(builds);
+    // The older gateway caches only requests that arrive in one piece, as those of the benchmark do.
+    const load = async (...flags: string[]): Promise<number> => {
+      const size = ['--clients', '100', '--keys', '10', '--seconds', '1', '--rounds', '1'];
+      const args = [BENCH, 'get', '--endpoints', gateway.endpoint, ...size, ...flags];
+      expect(await run(process.execPath, args, { timeoutMs: 60_000 })).toMatchObject({ code: 0 });
+      return cacheHits();
+    };
+    const hits = await load();
+    expect(hits).toBeGreaterThan(0);
+    await member.call(AuthService.authEnable, {});
+    const [ann, eve] = [await login('ann'), await login('eve')];
+    for (let i = 0; i < 10; i++) {
+      expect(await burst(ann)).toEqual([OK]);
+      expect(await rejection(eve)).toBe(DENIED);
+    }
+    expect(await load('--user', 'root:root')).toBe(hits);
+  });
+
+  /** Prints the distinct results of 2,000 gets, each with its own metadata and deadline. */
+  const GRPCIO = `
+import grpc, sys
+raw = lambda x: x
+get = grpc.insecure_channel(sys.argv[1]).unary_unary('/etcdserverpb.KV/Range', raw, raw)
+results = set()
+for _ in range(20):
+    metadata = lambda i: [('token', sys.argv[2]), ('x-request-id', str(i))]
+    calls = [get.future(b'\\x0a\\x05${KEY}', timeout=30 + i, metadata=metadata(i)) for i in range(100)]
+    results |= {call.details() if call.exception() else call.result()[-8:-2].decode() for call in calls}
+print(*results)
+`;
+
+  test('gets from grpcio are served from the cache', async () => {
+    await start();
+    await member.call(AuthService.authEnable, {});
+    const python = async (name: string): Promise<string> => {
+      const args = ['-c', GRPCIO, gateway.endpoint, (await login(name))['token'] as string];
+      const { stdout, stderr } = await run('/usr/bin/python3', args, { timeoutMs: 60_000 });
+      return stdout.trim() || stderr;
+    };
+    await until(
+      'the cache serves 1,000 gets',
+      async () => {
+        expect(await python('ann')).toBe(OK);
+        return (await cacheHits()) > 1_000;
+      },
+      60_000,
+    );
+    expect(await python('eve')).toBe(DENIED);
+  });
+});

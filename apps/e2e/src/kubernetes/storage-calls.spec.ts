@@ -1,0 +1,225 @@
+/**
+ * What kube-apiserver relies on, by exactly its calls: at a member and through a gateway, and with the lease renewals
+ * of 5,000 nodes while the leader is killed.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { KubeCache } from '../testing/kubernetes/watch-cache.js';
+import { KubeNodes, NODE_LEASES } from '../testing/kubernetes/kubelets.js';
+import { KubeStore, type Stored } from '../testing/kubernetes/kube-store.js';
+import { until } from '../testing/process.js';
+import type { RawWatch } from '../testing/clients/raw-client.js';
+
+jest.setTimeout(600_000);
+
+const NODES = Number(process.env['NODES'] ?? 5_000);
+/** A kubelet renews every 10 s. */
+const RENEWAL_SECONDS = 10;
+const LIST_MS = 2_000;
+const COMPACTED = {
+  code: 11,
+  text: 'etcdserver: mvcc: required revision has been compacted',
+};
+
+let cluster: TestCluster;
+const stores: KubeStore[] = [];
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 3, gateways: 1 });
+});
+
+afterAll(async () => {
+  for (const store of stores) store.close();
+  await cluster?.stop();
+});
+
+function storeAt(url: string | undefined): KubeStore {
+  const store = new KubeStore(url ?? '');
+  stores.push(store);
+  return store;
+}
+
+const keysOf = (items: readonly Stored[]): string[] => items.map(({ key }) => key);
+
+describe.each(['member', 'gateway'] as const)('at a %s', (place) => {
+  const prefix = `/registry/pods/${place}/`;
+  const key = `${prefix}a`;
+  let store: KubeStore;
+  beforeAll(() => {
+    const [door] = place === 'member' ? cluster.members : cluster.gateways;
+    store = storeAt(door?.clientUrl);
+  });
+
+  it('answers what is asked before anything is served', async () => {
+    await store.healthy();
+    const [major, minor, patch] = (await store.version()).split('.').map(Number);
+    expect([major, Number(minor) * 1000 + Number(patch) >= 5_013]).toEqual([3, true]);
+    expect(await store.currentRevision(prefix)).toBeGreaterThan(0);
+  });
+
+  it('changes an object only as the caller has seen it, and else tells what is there', async () => {
+    const created = await store.create(key, 'one');
+    expect(created).toMatchObject({ succeeded: true, found: null });
+    expect(await store.create(key, 'two')).toEqual({
+      succeeded: false,
+      revision: created.revision,
+      found: null,
+    });
+    const one = { key, value: 'one', revision: created.revision };
+    const stale = { succeeded: false, revision: created.revision, found: one };
+    expect(await store.update(key, 'two', created.revision - 1)).toEqual(stale);
+    expect(await store.delete(key, created.revision - 1)).toEqual(stale);
+    const updated = await store.update(key, 'two', created.revision);
+    expect(updated).toEqual({ succeeded: true, revision: created.revision + 1, found: null });
+    expect((await store.get(key)).found).toEqual({ key, value: 'two', revision: updated.revision });
+    expect((await store.get(key, created.revision)).found).toEqual(one);
+    expect(await store.delete(key, updated.revision)).toMatchObject({ succeeded: true });
+    expect(await store.delete(key, updated.revision)).toMatchObject({
+      succeeded: false,
+      found: null,
+    });
+  });
+
+  it('lists at one revision, in pages and in a stream, whatever is written meanwhile', async () => {
+    const names = Array.from({ length: 25 }, (_, i) => `${prefix}p${String(i).padStart(2, '0')}`);
+    for (const name of names) await store.create(name, name);
+    const first = await store.page(prefix, 10);
+    expect(first).toMatchObject({ count: 25, items: { length: 10 } });
+    await store.create(`${prefix}p105`, 'late');
+    const { found } = await store.get(names[20] as string);
+    expect(await store.delete(names[20] as string, found?.revision ?? 0)).toMatchObject({
+      succeeded: true,
+    });
+    const from = `${first.items.at(-1)?.key}\0`;
+    const second = await store.page(prefix, 20, first.revision, from);
+    expect(keysOf([...first.items, ...second.items])).toEqual(names);
+    expect(second.count).toBe(15);
+    const now = await store.list(prefix, 3);
+    const left = [...names.slice(0, 20), ...names.slice(21), `${prefix}p105`].sort();
+    expect(keysOf(now.items)).toEqual(left);
+    expect(await store.listStream(prefix)).toMatchObject({ ...now, count: 25 });
+    expect(keysOf((await store.listStream(prefix, first.revision)).items)).toEqual(names);
+    expect(await store.listStream(prefix, 0, 7)).toMatchObject({ count: 25, items: { length: 7 } });
+    expect(await store.count(prefix)).toBe(25);
+    expect(await store.keys(prefix)).toEqual(keysOf(now.items));
+  });
+
+  it('ends the Events that share a lease, all at once, and says so', async () => {
+    const events = `/registry/events/${place}/`;
+    const cache = await KubeCache.open('events', storeUrl(place), events);
+    const lease = await store.lease(1);
+    for (let i = 0; i < 20; i++) await store.create(`${events}${i}`, 'happened', lease);
+    await until('they are in the cache', () => cache.events >= 20);
+    await until('they are gone', async () => (await store.count(events)) === 0);
+    expect((await cache.read()).items).toEqual([]);
+    expect(cache).toMatchObject({ events: 40, faults: [] });
+    cache.close();
+  });
+
+  it('compacts once for all API servers, and sends those behind it back to a list', async () => {
+    const [{ items }, start] = [await store.list(prefix), await store.currentRevision(prefix)];
+    const known = await store.compact(-1, 0);
+    const one = await store.compact(known.time, start);
+    expect(one).toMatchObject({ time: known.time + 1, compacted: start });
+    expect(await store.compact(known.time, start)).toMatchObject({ time: one.time, compacted: 0 });
+    await expect(store.page(prefix, 500, start - 1)).rejects.toMatchObject(COMPACTED);
+    await expect(store.listStream(prefix, start - 1)).rejects.toMatchObject(COMPACTED);
+    expect((await store.list(prefix, 500, start)).items).toEqual(items);
+    let watch: RawWatch | null = null;
+    const behind = await new Promise<number>((resolve, reject) => {
+      watch = store.watch(prefix, start - 2, {
+        response: ({ canceled, compactRevision }) => canceled && resolve(compactRevision),
+        end: reject,
+      });
+    });
+    (watch as RawWatch | null)?.close();
+    expect(behind).toBe(start);
+  });
+});
+
+function storeUrl(place: 'member' | 'gateway'): string {
+  const [door] = place === 'member' ? cluster.members : cluster.gateways;
+  return door?.clientUrl ?? '';
+}
+
+it('keeps watch caches equal to the store while all nodes renew and the leader is killed', async () => {
+  const urls = [...cluster.members, ...cluster.gateways].map(({ clientUrl }) => clientUrl);
+  const nodes = new KubeNodes(urls.map(storeAt), NODES);
+  await nodes.create();
+  const caches = await Promise.all(
+    [...cluster.members, ...cluster.gateways].map(({ name, clientUrl }) =>
+      KubeCache.open(name, clientUrl, NODE_LEASES),
+    ),
+  );
+  nodes.start(RENEWAL_SECONDS);
+  let isOver = false;
+  const differences: string[] = [];
+  const compared = caches.map(async (cache, i) => {
+    // Whoever answers, it is the same store.
+    const other = storeAt(urls[(i + 1) % urls.length]);
+    let reads = 0;
+    while (!isOver) {
+      const { revision, items } = await cache.read();
+      const stored = await again(() => {
+        if (i % 2 === 0) return other.list(NODE_LEASES, 500, revision);
+        return other.listStream(NODE_LEASES, revision);
+      });
+      differences.push(...differencesOf(cache.name, revision, items, stored.items));
+      reads++;
+      await pause(LIST_MS);
+    }
+    return reads;
+  });
+  const running = Promise.all(compared);
+  await until('a third has renewed', () => nodes.alive > NODES / 3, 120_000);
+  const killed = await cluster.leader(30_000);
+  if (killed === null) throw new Error('nobody leads');
+  await killed.process.stop('SIGKILL');
+  const before = nodes.renewed;
+  await until('renewals go on', () => nodes.renewed > before + NODES / 10, 60_000);
+  cluster.startMember(killed);
+  await until('every node has renewed', () => nodes.alive === NODES, 300_000);
+  nodes.stop();
+  await until('the last answers', () => nodes.idle, 30_000);
+  isOver = true;
+  const reads = await running;
+  expect(differences).toEqual([]);
+  for (const cache of caches) expect(cache).toMatchObject({ faults: [], lists: 1 });
+  const last = await (caches[0] as KubeCache).read();
+  expect(nodes.judge(last.items)).toEqual([]);
+  expect(Math.min(...reads)).toBeGreaterThan(1);
+  for (const cache of caches) cache.close();
+  console.log(
+    `${nodes.renewed} renewals, ${nodes.failed} without an answer; reads ${reads.join(' ')}`,
+  );
+});
+
+function differencesOf(
+  name: string,
+  revision: number,
+  cached: readonly Stored[],
+  stored: readonly Stored[],
+): string[] {
+  const isSame = (item: Stored, i: number): boolean => {
+    const other = stored[i];
+    return (
+      item.key === other?.key && item.revision === other.revision && item.value === other.value
+    );
+  };
+  if (cached.length === stored.length && cached.every(isSame)) return [];
+  const at = cached.findIndex((item, i) => !isSame(item, i));
+  const what = `${cached[at]?.key} at ${cached[at]?.revision}, not ${stored[at]?.revision}`;
+  return [`${name} at ${revision}: ${cached.length} of ${stored.length}, ${what}`];
+}
+
+/** A member that was killed answers nothing. */
+async function again<T>(ask: () => Promise<T>): Promise<T> {
+  for (let left = 200; ; left--) {
+    try {
+      return await ask();
+    } catch (error) {
+      if (left === 0) throw error;
+      await pause(100);
+    }
+  }
+}

@@ -1,0 +1,108 @@
+/** A member that lost its data, and a cluster that lost its quorum for good. */
+import { cpSync, rmSync } from 'node:fs';
+import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { Writer } from '../testing/cluster/load.js';
+import {
+  EXISTING,
+  address,
+  changed,
+  grow,
+  judge,
+  memberIds,
+  removed,
+} from '../testing/cluster/membership.js';
+import { healthy, until } from '../testing/process.js';
+
+jest.setTimeout(120_000);
+
+let cluster: TestCluster;
+afterEach(async () => cluster?.stop());
+
+test('a wiped data directory does not vote under its old id: it is told to be removed and added', async () => {
+  cluster = await TestCluster.start({ members: 3 });
+  const victim = cluster.members[2] as MemberSlot;
+  const [first] = cluster.members as [MemberSlot];
+  const id = (await memberIds(cluster.endpoints)).get(victim.name) as string;
+  const writers = [new Writer('wiped', first.clientUrl).start()];
+  await victim.process.stop('SIGKILL');
+  rmSync(victim.dataDir, { recursive: true });
+  cluster.startMember(victim);
+  await until('it has ended', () => victim.process.exit !== null);
+  expect(victim.process.exit).toEqual({ code: 1, signal: null });
+  expect(victim.process.output).toMatch(
+    /has a wiped data directory; remove the member and add it again: this member may have lost votes/,
+  );
+  const before = writers[0]?.acknowledged.size ?? 0;
+  await until('the cluster goes on', () => (writers[0]?.acknowledged.size ?? 0) > before);
+  // What it says helps.
+  expect(await changed(first, ['member', 'remove', id])).toMatchObject({ code: 0 });
+  rmSync(victim.dataDir, { recursive: true });
+  const add = ['member', 'add', 'm3', '--peer-urls', victim.peerUrl];
+  expect(await changed(first, add)).toMatchObject({ code: 0 });
+  cluster.startMember(victim, EXISTING);
+  await healthy(victim);
+  await judge(cluster, writers);
+});
+
+test('a disk that went back in time is found out, though all others were restarted since', async () => {
+  cluster = await TestCluster.start({ members: 3 });
+  const [first, second, victim] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  const id = (await memberIds(cluster.endpoints)).get(victim.name) as string;
+  await victim.process.stop('SIGTERM');
+  const copy = `${victim.dataDir}.copy`;
+  cpSync(victim.dataDir, copy, { recursive: true });
+  cluster.startMember(victim);
+  await healthy(victim);
+  const writers = [new Writer('w', first.clientUrl).start()];
+  await until('writes', () => (writers[0]?.acknowledged.size ?? 0) > 50);
+  await victim.process.stop('SIGKILL');
+  rmSync(victim.dataDir, { recursive: true });
+  cpSync(copy, victim.dataDir, { recursive: true });
+  for (const other of [first, second]) {
+    await other.process.stop('SIGTERM');
+    cluster.startMember(other);
+    await healthy(other);
+  }
+  cluster.startMember(victim);
+  expect(await victim.process.ended).toEqual({ code: 1, signal: null });
+  expect(victim.process.output).toMatch(
+    /the data directory of this member was rolled back: its log ends at index \d+, but it had acknowledged index \d+ to member [\da-f]+/,
+  );
+  // What it says helps.
+  expect(await changed(first, ['member', 'remove', id])).toMatchObject({ code: 0 });
+  cluster.forget(victim);
+  await grow(cluster, 'm4', first);
+  await judge(cluster, writers);
+});
+
+test('one survivor goes on alone with all data, refuses the others, and is joined by new ones', async () => {
+  cluster = await TestCluster.start({ members: 3 });
+  const [survivor, lost, alsoLost] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  const writers = cluster.members.map((m) => new Writer(m.name, m.clientUrl).start());
+  await until('writes', () => writers.every((w) => w.acknowledged.size > 20));
+  await Promise.all(writers.map((w) => w.stop()));
+  await Promise.all(cluster.members.map((m) => m.process.stop('SIGKILL')));
+  cluster.forget(lost);
+  cluster.forget(alsoLost);
+  const empty = await cluster.newMember('m9');
+  cluster.startMember(empty, ['--force-new-cluster']);
+  expect(await empty.process.ended).toEqual({ code: 1, signal: null });
+  expect(empty.process.output).toContain('--force-new-cluster requires existing member data');
+  cluster.forget(empty);
+
+  cluster.startMember(survivor, ['--force-new-cluster']);
+  await healthy(survivor);
+  expect([...(await memberIds(address(survivor))).keys()]).toEqual(['m1']);
+  for (const one of [lost, alsoLost]) {
+    cluster.startMember(one);
+    await removed(one);
+  }
+  await survivor.process.stop('SIGTERM');
+  cluster.startMember(survivor);
+  await healthy(survivor);
+  const more = [new Writer('after', survivor.clientUrl).start()];
+  await grow(cluster, 'm4', survivor);
+  await grow(cluster, 'm5', survivor);
+  await judge(cluster, [...writers, ...more]);
+  expect((await memberIds(cluster.endpoints)).size).toBe(3);
+});

@@ -1,0 +1,30 @@
+/** Whoever is asked to remove whom: what was done is answered as done. */
+import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { address, changed, leaderOf, memberIds, removed } from '../testing/cluster/membership.js';
+
+jest.setTimeout(120_000);
+
+let cluster: TestCluster;
+afterEach(async () => cluster?.stop());
+
+test.each([
+  [2, 'leader', 'another member'],
+  [2, 'leader', 'the one that goes'],
+  [2, 'leader', 'a gateway'],
+  [2, 'follower', 'the one that goes'],
+  [3, 'leader', 'another member'],
+  [3, 'leader', 'the one that goes'],
+])('of %i members the %s is removed, by %s', async (members, role, who) => {
+  cluster = await TestCluster.start({ members, gateways: who === 'a gateway' ? 1 : 0 });
+  const ids = await memberIds(cluster.endpoints);
+  const leader = await leaderOf(cluster);
+  const follower = cluster.members.find((m) => m !== leader) as MemberSlot;
+  const leaving = role === 'leader' ? leader : follower;
+  const staying = role === 'leader' ? follower : leader;
+  const [gateway] = cluster.gateways;
+  const asked = gateway ?? (who === 'the one that goes' ? leaving : staying);
+  const ran = await changed(asked, ['member', 'remove', ids.get(leaving.name) as string]);
+  expect(ran.stdout).toMatch(/^Member +[\da-f]+ removed from cluster/);
+  await removed(leaving);
+  expect((await memberIds(address(staying))).size).toBe(members - 1);
+});

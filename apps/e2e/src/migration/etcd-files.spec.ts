@@ -1,0 +1,203 @@
+/**
+ * From an etcd's files into Conclave: a snapshot restored, a data directory migrated, also of an etcd that was
+ * killed in the middle of its work. What the etcd had acknowledged is there, with equal HashKV.
+ */
+import { createHash } from 'node:crypto';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { seedOf } from '@conclave/testkit';
+import { TestCluster, etcdctl, placeFlags } from '../testing/cluster/cluster.js';
+import { ask as v2Ask } from '../testing/clients/json-client.js';
+import {
+  type Ran,
+  type TestProcess,
+  bundle,
+  healthy,
+  run,
+  runApp,
+  startApp,
+} from '../testing/process.js';
+import { type EtcdSlot, StockEtcd } from '../testing/etcd/stock-etcd.js';
+import { ANN, ROOT, addUsers, seen, write } from '../testing/etcd/sample-state.js';
+
+jest.setTimeout(180_000);
+
+const seed = seedOf(process.env);
+/** etcd writes its database this rarely: what came last is in its log alone. */
+const LAZY = ['--backend-batch-interval', '10m', '--backend-batch-limit', '200'];
+
+const conclavectl = (...args: string[]): Promise<Ran> => runApp('cli', args, { timeoutMs: 60_000 });
+
+/** Names and bytes of all files below a directory. */
+function sumOf(directory: string): string {
+  const sha = createHash('sha256');
+  const names = fs.readdirSync(directory, { recursive: true }) as string[];
+  for (const name of names.sort()) {
+    const file = join(directory, name);
+    sha.update(`${name}\n`);
+    if (fs.statSync(file).isFile()) sha.update(fs.readFileSync(file));
+  }
+  return sha.digest('hex');
+}
+
+/** The flags of a new cluster's member, for `snapshot restore` and `migrate`. */
+function memberFlags(cluster: TestCluster, member: TestCluster['members'][number]): string[] {
+  const initial = cluster.members.map((m) => `${m.name}=${m.peerUrl}`).join();
+  return [
+    ...['--data-dir', member.dataDir, '--name', member.name],
+    ...['--initial-cluster', initial, '--initial-advertise-peer-urls', member.peerUrl],
+  ];
+}
+
+/** A Conclave whose members all begin with what `args` name. */
+function clusterOf(members: number, ...args: string[]): Promise<TestCluster> {
+  return TestCluster.start({
+    members,
+    flags: ['--enable-v2'],
+    before: async (cluster) => {
+      for (const member of cluster.members) {
+        const made = await conclavectl(...args, ...memberFlags(cluster, member));
+        const stderr = made.stderr.replace(/^skipped WAL requests .*\n/gm, '');
+        expect({ ...made, stderr }).toMatchObject({ code: 0, stderr: '' });
+      }
+    },
+  });
+}
+
+const addressOf = (cluster: TestCluster): string =>
+  (cluster.members[0] as { clientUrl: string }).clientUrl.replace('http://', '');
+
+let etcd: StockEtcd;
+
+afterEach(() => etcd.remove());
+
+test(`a killed etcd moves in by its data directory, with users, and loses nothing (SEED=${seed})`, async () => {
+  etcd = await StockEtcd.start(1, [...LAZY, '--snapshot-count', '100']);
+  const { dataDir } = etcd.members[0] as EtcdSlot;
+  await write(etcd.endpoints, 400, seed);
+  await addUsers(etcd.endpoints);
+  const running = await conclavectl(
+    'migrate',
+    '--from-data-dir',
+    dataDir,
+    '--data-dir',
+    `${dataDir}x`,
+  );
+  expect(running.code).toBe(1);
+  expect(running.stderr).toMatch(
+    /snap\/db is in use by a running etcd \(process \d+\); stop it first/,
+  );
+  expect(fs.existsSync(`${dataDir}x`)).toBe(false);
+  await etcd.stop('SIGKILL');
+  const before = sumOf(dataDir);
+  const conclave = await clusterOf(1, 'migrate', '--from-data-dir', dataDir);
+  try {
+    expect(sumOf(dataDir)).toBe(before);
+    await etcd.start();
+    const here = addressOf(conclave);
+    expect(await seen(here, ROOT)).toEqual(await seen(etcd.endpoints, ROOT));
+    const last = await etcdctl(here, [...ROOT, 'get', 'last', '--print-value-only']);
+    expect(last.stdout).toBe('acknowledged\n');
+    expect(await etcdctl(here, [...ANN, 'put', 'key-1', 'new'])).toMatchObject({ code: 0 });
+    expect(await etcdctl(here, [...ANN, 'put', 'other', 'no'])).toMatchObject({ code: 1 });
+  } finally {
+    await conclave.stop();
+  }
+});
+
+test('the v2 keys of a killed etcd come along with its directory, with indexes and history', async () => {
+  etcd = await StockEtcd.start(1, ['--enable-v2', '--snapshot-count', '20']);
+  const ask = async (endpoint: string, path: string, body = ''): Promise<unknown> => {
+    const headers = { 'content-type': 'application/x-www-form-urlencoded' };
+    const method = body === '' ? 'GET' : 'PUT';
+    const answer = await v2Ask(endpoint, { path: `/v2/keys${path}`, method, headers, body });
+    return [answer.headers['x-etcd-index'], answer.body.replace(/"ttl":\d+/g, '"ttl":0')];
+  };
+  for (let i = 0; i < 50; i++) {
+    await ask(etcd.endpoints, `/app/key-${i % 7}`, `value=${i}${i % 5 === 0 ? '&ttl=10000' : ''}`);
+  }
+  const paths = ['/?recursive=true&sorted=true', '/app?recursive=true&wait=true&waitIndex=30'];
+  const asked = (endpoint: string): Promise<unknown[]> =>
+    Promise.all(paths.map((path) => ask(endpoint, path)));
+  const there = await asked(etcd.endpoints);
+  expect(JSON.stringify(there)).toContain('/app/key-6');
+  await etcd.stop('SIGKILL');
+  const { dataDir } = etcd.members[0] as EtcdSlot;
+  const conclave = await clusterOf(1, 'migrate', '--from-data-dir', dataDir);
+  try {
+    expect(await asked(addressOf(conclave))).toEqual(there);
+  } finally {
+    await conclave.stop();
+  }
+});
+
+test(`three members begin with the directory of one of an etcd of three (SEED=${seed})`, async () => {
+  etcd = await StockEtcd.start(3, ['--snapshot-count', '100']);
+  await write(etcd.endpoints.split(',')[0] as string, 300, seed);
+  const there = (await seen(etcd.endpoints.split(',')[0] as string)) as object;
+  await etcd.stop();
+  const { dataDir } = etcd.members[1] as EtcdSlot;
+  const conclave = await clusterOf(3, 'migrate', '--from-data-dir', dataDir);
+  try {
+    expect(await seen(addressOf(conclave))).toEqual(there);
+    expect(await conclave.etcdctl(['put', 'new', 'life'])).toMatchObject({ code: 0 });
+  } finally {
+    await conclave.stop();
+  }
+});
+
+test(`a snapshot of an etcd becomes a cluster; damaged, cut and foreign files leave nothing`, async () => {
+  etcd = await StockEtcd.start();
+  const file = join(etcd.directory, 'snapshot');
+  await write(etcd.endpoints, 300, seed);
+  await addUsers(etcd.endpoints);
+  expect(await etcd.etcdctl(...ROOT, 'snapshot', 'save', file)).toMatchObject({ code: 0 });
+  const told = await run('etcdctl', ['snapshot', 'status', file], { env: { ETCDCTL_API: '3' } });
+  const status = await conclavectl('snapshot', 'status', file);
+  expect(status.stdout.split(', ').slice(0, 2)).toEqual(told.stdout.split(', ').slice(0, 2));
+  const conclave = await clusterOf(1, 'snapshot', 'restore', file);
+  try {
+    expect(await seen(addressOf(conclave), ROOT)).toEqual(await seen(etcd.endpoints, ROOT));
+  } finally {
+    await conclave.stop();
+  }
+  const whole = fs.readFileSync(file);
+  const damaged = Buffer.from(whole);
+  damaged[30_000] = (damaged[30_000] as number) ^ 1;
+  const bad = {
+    damaged: [damaged, 'SHA-256 checksum mismatch: the file is corrupt'],
+    cut: [whole.subarray(0, whole.length / 2), 'the file is truncated'],
+    foreign: [Buffer.alloc(40_000, 'no database'), 'cannot use '],
+  } as const;
+  for (const [name, [bytes, reason]] of Object.entries(bad)) {
+    const [from, to] = [join(etcd.directory, name), join(etcd.directory, `${name}.new`)];
+    fs.writeFileSync(from, bytes);
+    const refused = await conclavectl('snapshot', 'restore', from, '--data-dir', to);
+    expect(refused.code).toBe(1);
+    expect(refused.stderr).toContain(from);
+    expect(refused.stderr).toContain(reason);
+    expect(fs.existsSync(to)).toBe(false);
+  }
+});
+
+test('a member that is started on the data of an etcd says the command that moves them', async () => {
+  etcd = await StockEtcd.start();
+  const slot = etcd.members[0] as EtcdSlot;
+  await write(etcd.endpoints, 50, seed);
+  const there = await seen(etcd.endpoints);
+  await etcd.stop();
+  const flags = [...placeFlags(slot), '--initial-cluster', `${slot.name}=${slot.peerUrl}`];
+  const refused = startApp('node', flags);
+  expect(await refused.ended).toMatchObject({ code: 1 });
+  const [, command, next] =
+    /run `(conclavectl [^`]+)`.* start with --data-dir ([^" ]+)/.exec(refused.output) ?? [];
+  const script = `conclavectl() { '${process.execPath}' '${bundle('cli')}' "$@"; }; ${command}`;
+  expect(await run('sh', ['-c', script])).toMatchObject({ code: 0, stderr: '' });
+  const member: TestProcess = startApp('node', [...flags, '--data-dir', next as string]);
+  try {
+    await healthy({ ...slot, process: member });
+    expect(await seen(etcd.endpoints)).toEqual(there);
+  } finally {
+    await member.stop();
+  }
+});

@@ -1,0 +1,272 @@
+/**
+ * Live migration with real processes: from Debian's etcd into three members of Conclave and out again into an
+ * etcd, while clients write; with leases, users, a watcher by revision, and kills.
+ */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Random, assertDefined } from '@conclave/base';
+import { seedOf } from '@conclave/testkit';
+import { AuthService, EventType, LeaseService, type RequestOp } from '@conclave/wire';
+import { TestCluster, etcdctl } from '../testing/cluster/cluster.js';
+import { type TestProcess, runApp, startApp, until } from '../testing/process.js';
+import { RawClient } from '../testing/clients/raw-client.js';
+import { ReferenceEtcd, STOCK_LIMITS } from '../testing/etcd/reference-etcd.js';
+
+const SEED = seedOf(process.env);
+const LEASE = 0x7000_0000_0000_0001n;
+const LASTING = 0x7000_0000_0000_0002n;
+const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+
+/** Writes at random until it is stopped: puts, transactions, deletions of one key, of ranges and of leases. */
+class Writer {
+  readonly client: RawClient;
+  readonly #random: Random;
+  readonly #done: Promise<void>;
+  #isStopped = false;
+  #written = 0;
+  #failure: Error | null = null;
+
+  constructor(endpoint: string, random: Random) {
+    this.client = new RawClient(endpoint);
+    this.#random = random;
+    this.#done = this.#run().catch((error: Error) => void (this.#failure = error));
+  }
+
+  /** So many more writes were answered. */
+  async goesOn(writes: number): Promise<void> {
+    const end = this.#written + writes;
+    await until(
+      `${writes} more writes`,
+      () => {
+        if (this.#failure !== null) throw this.#failure;
+        return this.#written >= end;
+      },
+      60_000,
+    );
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#done;
+    this.client.close();
+    if (this.#failure !== null) throw this.#failure;
+  }
+
+  async #run(): Promise<void> {
+    for (; !this.#isStopped; this.#written++) await this.#write();
+  }
+
+  async #write(): Promise<void> {
+    const kind = this.#random.below(20);
+    const value = Buffer.alloc(this.#random.below(400), 'v');
+    if (kind < 12) await this.client.put({ key: this.#key(), value });
+    else if (kind < 14) await this.client.deleteRange({ key: this.#key() });
+    else if (kind < 15) await this.client.deleteRange({ key: this.#key(), rangeEnd: this.#key() });
+    else if (kind < 16) await this.#lease();
+    else await this.client.txn({ success: this.#ops(value) });
+  }
+
+  async #lease(): Promise<void> {
+    await this.client.leaseGrant(LEASE, 600);
+    const keys = Array.from({ length: 5 }, () => this.#key());
+    for (const key of keys) await this.client.put({ key, lease: LEASE });
+    await this.client.leaseRevoke(LEASE);
+  }
+
+  #ops(value: Uint8Array): RequestOp[] {
+    const names = new Set(Array.from({ length: 6 }, () => this.#key().toString()));
+    return [...names].map((name) => putOf(Buffer.from(name), value, LASTING));
+  }
+
+  #key(): Buffer {
+    return Buffer.from(`key/${this.#random.below(300)}`);
+  }
+}
+
+function putOf(key: Uint8Array, value: Uint8Array, lease: bigint): RequestOp {
+  const flags = { prevKv: false, ignoreValue: false, ignoreLease: false };
+  return { request: { $case: 'requestPut', requestPut: { key, value, lease, ...flags } } };
+}
+
+/** What a watch from `revision` on tells, up to revision `last`. */
+async function eventsOf(endpoint: string, revision: number, last: number): Promise<string[]> {
+  const client = new RawClient(endpoint);
+  const seen: string[] = [];
+  let reached = 0;
+  const watch = client.watch({
+    response: ({ events }) => {
+      for (const { type, kv } of events) {
+        reached = kv?.modRevision ?? 0;
+        const name = Buffer.from(kv?.key ?? []).toString();
+        seen.push(`${reached} ${EventType.PUT === type ? 'put' : 'delete'} ${name} ${kv?.version}`);
+      }
+    },
+    end: () => undefined,
+  });
+  watch.create({ ...ALL, startRevision: revision });
+  await until(`revision ${last} is watched`, () => reached >= last, 30_000);
+  watch.close();
+  client.close();
+  return seen;
+}
+
+async function hashOf(endpoint: string): Promise<string> {
+  const client = new RawClient(endpoint);
+  const { hash, compactRevision, header } = await client.hashKv();
+  client.close();
+  return `${hash} at ${header?.revision}, compacted ${compactRevision}`;
+}
+
+function migrate(...args: string[]): TestProcess {
+  return startApp('cli', ['migrate', ...args]);
+}
+
+async function says(process: TestProcess, text: string): Promise<void> {
+  await until(
+    `the migration says "${text}"`,
+    () => {
+      if (process.exit !== null && !process.output.includes(text)) {
+        throw new Error(`it ended: ${process.output}`);
+      }
+      return process.output.includes(text);
+    },
+    60_000,
+  );
+}
+
+async function ended(process: TestProcess): Promise<string> {
+  const { code } = await process.ended;
+  return `${process.output}exit ${code}`;
+}
+
+describe(`a live migration (SEED=${SEED})`, () => {
+  const directory = mkdtempSync(join(tmpdir(), 'conclave-migrate-e2e-'));
+  const random = new Random(SEED);
+  let source: ReferenceEtcd;
+  let cluster: TestCluster;
+  const running: { stop(): Promise<unknown> }[] = [];
+
+  beforeAll(async () => {
+    source = await ReferenceEtcd.start(STOCK_LIMITS);
+    cluster = await TestCluster.start({ members: 3 });
+  }, 120_000);
+
+  afterAll(async () => {
+    await Promise.allSettled(running.map((one) => one.stop()));
+    await Promise.all([source.stop(), cluster.stop()]);
+    rmSync(directory, { recursive: true, force: true });
+  }, 60_000);
+
+  const members = (): string[] => cluster.members.map(({ clientUrl }) => clientUrl);
+
+  it('fills Conclave from an etcd under writes, through kills, and switches', async () => {
+    const users = (...args: string[]): Promise<unknown> => etcdctl(source.endpoint, args);
+    await users('user', 'add', 'ann:secret');
+    await users('role', 'add', 'reader');
+    await users('role', 'grant-permission', 'reader', 'read', 'a', 'b');
+    await source.client.leaseGrant(LASTING, 500);
+    const writer = new Writer(source.endpoint, random.fork());
+    running.push(writer);
+    await writer.goesOn(500);
+    const { header } = await source.client.range({ key: ALL.key });
+    await source.client.compact({ revision: (header?.revision ?? 0) - 200 });
+
+    const sides = ['--from', source.endpoint, '--to', members().join(',')];
+    const first = migrate(...sides, '--temp-dir', directory);
+    running.push(first);
+    await says(first, 'copied up to revision');
+    const watchedFrom = (await source.client.range({ key: ALL.key })).header?.revision ?? 0;
+    const refused = await cluster.etcdctl(['put', 'a', 'b']);
+    expect(refused.stderr).toContain('rejects writes until you run conclavectl migrate switch');
+
+    const leader = assertDefined((await cluster.leader()) ?? undefined, 'there is a leader');
+    await leader.process.stop('SIGKILL');
+    await writer.goesOn(300);
+    await first.stop('SIGKILL');
+    cluster.startMember(leader);
+    const second = migrate(...sides);
+    running.push(second);
+    await says(second, 'resuming after revision');
+
+    // What no watch tells: a password, a lease without keys.
+    await etcdctl(source.endpoint, ['user', 'passwd', 'ann', '--interactive=false'], 'other\n');
+    await source.client.leaseGrant(7n, 300);
+    const last = migrate('switch', ...sides);
+    running.push(last);
+    await says(last, 'stop the clients');
+    await writer.stop();
+    expect(await ended(last)).toMatch(
+      /hashes match at revision (\d+): HashKV \d+\nswitched at revision \1: .*\nexit 0$/,
+    );
+    expect(await ended(second)).toMatch(/another command completed the migration.*\nexit 0$/);
+
+    const hash = await hashOf(source.endpoint);
+    await until('every member has it', async () => {
+      const hashes = await Promise.all(members().map(hashOf));
+      return hashes.every((one) => one === hash);
+    });
+    const end = (await source.client.range({ key: ALL.key })).header?.revision ?? 0;
+    const expected = await eventsOf(source.endpoint, watchedFrom, end);
+    expect(await eventsOf(members()[0] as string, watchedFrom, end)).toEqual(expected);
+    const client = new RawClient(members()[1] as string);
+    const lease = await client.call(LeaseService.leaseTimeToLive, { ID: 7n });
+    expect(lease.grantedTTL).toBe(300);
+    expect(lease.TTL).toBeGreaterThan(290);
+    expect((await client.call(AuthService.userList, {})).users).toEqual(['ann']);
+    client.close();
+    expect((await cluster.etcdctl(['put', 'a', 'b'])).stdout).toBe('OK\n');
+  }, 180_000);
+
+  it('and out again: an etcd on a snapshot follows Conclave, and takes over', async () => {
+    const file = join(directory, 'out.db');
+    expect((await etcdctl(members()[0] as string, ['snapshot', 'save', file])).code).toBe(0);
+    const writer = new Writer(members()[0] as string, random.fork());
+    running.push(writer);
+    const restored = await ReferenceEtcd.restore(file, STOCK_LIMITS);
+    running.push(restored);
+    const sides = ['--from', members().join(','), '--to', restored.endpoint];
+    const last = migrate('switch', ...sides);
+    running.push(last);
+    await says(last, '--to already has the history');
+    await writer.goesOn(300);
+    await writer.stop();
+    // More keys than an etcd changes at once, with others between them, end with their lease.
+    const client = new RawClient(members()[0] as string);
+    await client.leaseGrant(9n, 600);
+    for (let at = 0; at < 300; at += 100) {
+      const success = Array.from({ length: 100 }, (_, i) => {
+        const key = Buffer.from(`scattered/${String(at + i).padStart(3, '0')}`);
+        const lease = i % 2 === 0 ? 9n : 0n;
+        return putOf(key, key, lease);
+      });
+      await client.txn({ success });
+    }
+    await client.leaseRevoke(9n);
+    client.close();
+    expect(await ended(last)).toMatch(
+      /hashes match at revision .*\nswitched at revision .*\nexit 0$/,
+    );
+    expect(await hashOf(restored.endpoint)).toBe(await hashOf(members()[0] as string));
+    const lease = await restored.client.call(LeaseService.leaseTimeToLive, { ID: LASTING });
+    expect(lease.grantedTTL).toBe(500);
+  }, 180_000);
+
+  it('moves from one Conclave into another', async () => {
+    const next = await TestCluster.start({ members: 1 });
+    running.push(next);
+    const sides = ['--from', members().join(','), '--to', next.endpoints];
+    expect(await ended(migrate('switch', ...sides))).toMatch(/\nswitched at revision .*\nexit 0$/);
+    expect(await hashOf(next.endpoints)).toBe(await hashOf(members()[0] as string));
+  }, 120_000);
+
+  it('refuses a target that holds something else, and one that is in use', async () => {
+    const other = await ReferenceEtcd.start();
+    running.push(other);
+    await other.client.put({ key: ALL.key });
+    const sides = ['--from', source.endpoint, '--to', other.endpoint];
+    const refused = await runApp('cli', ['migrate', ...sides]);
+    expect(refused.stderr).toContain('Restore --to from a snapshot of --from');
+    expect(refused.code).toBe(1);
+  }, 60_000);
+});

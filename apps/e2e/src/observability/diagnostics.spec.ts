@@ -1,0 +1,117 @@
+/** Insight.Report and Insight.Top: any member told of by any other, also by a gateway, also when one is down. */
+import { spawnSync } from 'node:child_process';
+import { Client, type ClientError } from '@conclave/sdk';
+import { ClusterService, InsightService, type ReportResponse } from '@conclave/wire';
+import { testWithCommits } from '@conclave/testkit/prerequisites';
+import { type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { tool } from '../testing/process.js';
+
+jest.setTimeout(120_000);
+
+let cluster: TestCluster;
+const clients: Client[] = [];
+
+function clientAt(url: string): Client {
+  const client = new Client({ endpoints: [url] });
+  clients.push(client);
+  return client;
+}
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ members: 3, gateways: 1 });
+});
+
+afterEach(() => {
+  for (const client of clients.splice(0)) client.close();
+});
+
+afterAll(() => cluster.stop());
+
+async function idOf({ clientUrl }: MemberSlot): Promise<bigint> {
+  const { header } = await clientAt(clientUrl).request(InsightService.report, {});
+  return header?.memberId ?? 0n;
+}
+
+test('each member reports by way of each other one, and of a gateway', async () => {
+  const ids = await Promise.all(cluster.members.map(idOf));
+  expect(new Set(ids).size).toBe(3);
+  for (const { clientUrl } of [...cluster.members, ...cluster.gateways]) {
+    const client = clientAt(clientUrl);
+    const reports: ReportResponse[] = [];
+    for (const memberID of ids) {
+      reports.push(await client.request(InsightService.report, { memberID }));
+    }
+    expect(reports.map(({ header }) => header?.memberId)).toEqual(ids);
+    for (const one of reports) {
+      expect(one.metrics).toContain('\netcd_server_has_leader 1\n');
+      expect(JSON.parse(one.vars)).toHaveProperty('memstats.HeapSys');
+      expect(one.connected.toSorted()).toEqual(ids.toSorted());
+      expect(one.diskTotalBytes).toBeGreaterThan(one.diskFreeBytes);
+      expect(Math.abs(Date.now() - one.nowMs)).toBeLessThan(60_000);
+      expect(one.nowMs - one.startedMs).toBeLessThan(120_000);
+    }
+  }
+});
+
+test('Top needs no flag, says that it has just begun to count, and then who asks for what', async () => {
+  const client = clientAt(cluster.gateways[0]?.clientUrl as string);
+  const memberID = await idOf(cluster.members[0] as MemberSlot);
+  const first = await client.request(InsightService.top, { memberID });
+  expect(first.countedMs).toBe(0);
+  const direct = clientAt(cluster.members[0]?.clientUrl as string);
+  for (let i = 0; i < 20; i++) await direct.kv.put(`app/cart/${i}`, 'x'.repeat(100));
+  const second = await client.request(InsightService.top, { memberID, depth: 1 });
+  expect(second.countedMs).toBeGreaterThan(0);
+  const top = JSON.parse(second.json) as { prefixes: object[]; clients: object[] };
+  expect(top.prefixes[0]).toMatchObject({ prefix: 'app/', keys: 20 });
+  expect(top.clients).toContainEqual(expect.objectContaining({ client: '127.0.0.1' }));
+});
+
+test('a member that was killed is named at once', async () => {
+  const [one, , three] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  const memberID = await idOf(three);
+  three.process.kill('SIGKILL');
+  const asked = [one, ...cluster.gateways].map(async ({ clientUrl }) => {
+    const startMs = performance.now();
+    const refused = clientAt(clientUrl).request(InsightService.report, { memberID });
+    await expect(refused).rejects.toThrow(/member \S+ (is not connected|disconnected)/);
+    return performance.now() - startMs;
+  });
+  expect(Math.max(...(await Promise.all(asked)))).toBeLessThan(2_500);
+});
+
+const RELEASE = 'e6a71f5';
+
+testWithCommits(RELEASE)(
+  'in the middle of an upgrade the members of the first release are told from those that are down',
+  async () => {
+    const script = tool('build/previous-release.ts');
+    expect(spawnSync(process.execPath, [...script, RELEASE]).status).toBe(0);
+    const older = await TestCluster.start({ members: 3, build: `node-${RELEASE}` });
+    try {
+      const [one] = older.members as [MemberSlot];
+      await one.process.stop('SIGTERM');
+      one.build = 'node';
+      older.startMember(one);
+      await older.ready();
+      const client = clientAt(one.clientUrl);
+      const { members } = await client.request(ClusterService.memberList, {});
+      const told = members.map(async ({ name, ID }) => {
+        const asked = client.request(InsightService.report, { memberID: ID });
+        return [
+          name,
+          await asked.then(
+            () => 'reports',
+            ({ code }: ClientError) => code,
+          ),
+        ];
+      });
+      expect((await Promise.all(told)).toSorted()).toEqual([
+        [one.name, 'reports'],
+        ...older.members.slice(1).map(({ name }) => [name, 'unimplemented']),
+      ]);
+    } finally {
+      await older.stop();
+    }
+  },
+);

@@ -1,0 +1,161 @@
+/**
+ * From an older build to the present one, member by member under load: from the first release, and from one that
+ * lacks every feature. The feature number is raised after the last member; before that a member may go back to
+ * the older build, and behind it the older build neither starts on that data nor joins.
+ */
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { ETCD_VERSION } from '@conclave/process';
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { featuresOf } from '../testing/release/features.js';
+import {
+  Incrementer,
+  Writer,
+  counterValue,
+  hashesAt,
+  missingWrites,
+} from '../testing/cluster/load.js';
+import { changed, memberIds, removed } from '../testing/cluster/membership.js';
+import { REPO_ROOT } from '../testing/paths.js';
+import { freePorts } from '../testing/ports.js';
+import { type MemberBuild, httpGet, run, startApp, until } from '../testing/process.js';
+import { RawClient } from '../testing/clients/raw-client.js';
+
+jest.setTimeout(180_000);
+
+let cluster: TestCluster;
+
+/** What `/version` says of the member and of the cluster. */
+async function versionsOf({ clientUrl }: MemberSlot): Promise<Record<string, string>> {
+  return JSON.parse((await httpGet(`${clientUrl}/version`)).body) as Record<string, string>;
+}
+
+/** Stops a member and starts it with another build, which supports features up to `supported`. */
+async function restart(member: MemberSlot, build: MemberBuild, supported: number): Promise<void> {
+  await member.process.stop('SIGTERM');
+  member.build = build;
+  cluster.startMember(member);
+  await cluster.ready();
+  expect((await featuresOf(member))[1]).toBe(supported);
+}
+
+/** Its text once it has ended by itself with code 1. */
+async function refusalOf(member: Pick<MemberSlot, 'process'>): Promise<string> {
+  await until('the older build ends', () => member.process.exit !== null);
+  expect(member.process.exit?.code).toBe(1);
+  return member.process.output;
+}
+
+const RELEASE = 'e6a71f5';
+/** A shallow clone does not have it. */
+const isThere = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: REPO_ROOT }).status === 0;
+
+const BUILDS = [
+  ['a build without features', 'node-feature-0', 0, ['bundle.mjs', '--feature-max', '0']],
+  ['the first release', `node-${RELEASE}`, 2, ['release-build.mjs', RELEASE]],
+] as const;
+
+describe.each(BUILDS.slice(0, isThere ? 2 : 1))(
+  'from %s',
+  (_name, older, had, [script, ...args]) => {
+    // The first release words this message slightly differently.
+    const refused = new RegExp(
+      `this cluster uses feature number ${FEATURE_SUPPORTED}, (but )?this build supports up to ${had}` +
+        `(: start a build|; run a release) that supports ${FEATURE_SUPPORTED}`,
+    );
+
+    beforeAll(async () => {
+      const tool = join(REPO_ROOT, 'tools', script);
+      const built = await run(process.execPath, [tool, ...args], { timeoutMs: 50_000 });
+      if (built.code !== 0) throw new Error(`the older build cannot be made: ${built.stderr}`);
+      cluster = await TestCluster.start({ members: 4, gateways: 2, build: older });
+    });
+
+    afterAll(() => cluster.stop());
+
+    test('upgraded one by one under load, the cluster raises its number after the last', async () => {
+      const [m1, m2, m3, m4] = cluster.members as [MemberSlot, MemberSlot, MemberSlot, MemberSlot];
+      const endpoint = (i: number): string => (cluster.gateways[i % 2] as GatewaySlot).clientUrl;
+      const writers = [0, 1].map((i) => new Writer(`w${i}`, endpoint(i)).start());
+      const counters = [0, 1].map((i) => new Incrementer(`counter${i}`, endpoint(i)).start());
+      const reader = new RawClient(endpoint(0));
+      const members = [m1, m2, m3].map((m) => new RawClient(m.clientUrl));
+      try {
+        await until('the older build uses all it has', async () => {
+          return (await featuresOf(m1)).every((feature) => feature === had);
+        });
+        const before = await versionsOf(m1);
+        await restart(m1, 'node', FEATURE_SUPPORTED);
+        await restart(m2, 'node', FEATURE_SUPPORTED);
+        // Two builds at once: nothing is raised, a grant and a snapshot of state work as before.
+        expect(await versionsOf(m1)).toEqual({ ...before, etcdserver: ETCD_VERSION });
+        expect((await cluster.etcdctl(['lease', 'grant', '600'])).code).toBe(0);
+        expect(await featuresOf(m1)).toEqual([had, FEATURE_SUPPORTED]);
+        // A voter is removed as the older build does it: that one would keep it as a learner otherwise.
+        const id = (await memberIds(cluster.endpoints)).get(m4.name) as string;
+        expect(await changed(m1, ['member', 'remove', id])).toMatchObject({ code: 0 });
+        await removed(m4);
+        cluster.forget(m4);
+        await restart(m2, older, had);
+        expect(await featuresOf(m2)).toEqual([had, had]);
+        await restart(m2, 'node', FEATURE_SUPPORTED);
+        await restart(m3, 'node', FEATURE_SUPPORTED);
+        await until('the number is raised on every member', async () => {
+          const all = await Promise.all(cluster.members.map(featuresOf));
+          return all.every(([feature]) => feature === FEATURE_SUPPORTED);
+        });
+        const etcdcluster = ETCD_VERSION.replace(/\d+$/, '0');
+        await until('the version of the cluster is that of the present build', async () => {
+          return (await versionsOf(m3)).etcdcluster === etcdcluster;
+        });
+
+        await m1.process.stop('SIGTERM');
+        m1.build = older;
+        cluster.startMember(m1);
+        expect(await refusalOf(m1)).toMatch(refused);
+        m1.build = 'node';
+        cluster.startMember(m1);
+        await cluster.ready();
+
+        const load = [...writers, ...counters];
+        await Promise.all(load.map((one) => one.stop()));
+        expect(load.flatMap((one) => one.failures)).toEqual([]);
+        for (const writer of writers) expect(await missingWrites(reader, writer)).toEqual([]);
+        for (const counter of counters) {
+          expect(await counterValue(reader, counter.key)).toBe(counter.acknowledged);
+        }
+        const revision = (await reader.range({ key: Uint8Array.of(1) })).header?.revision ?? 0;
+        expect(new Set(await hashesAt(members, revision)).size).toBe(1);
+      } finally {
+        await Promise.all([...writers, ...counters].map((one) => one.stop()));
+        for (const client of [...members, reader]) client.close();
+      }
+    });
+
+    test('an older build does not join: it says so and makes no data directory', async () => {
+      const [peerPort, clientPort] = await freePorts(2);
+      const peerUrl = `http://127.0.0.1:${peerPort}`;
+      // Refused until all members have been connected for five seconds.
+      const add = ['member', 'add', 'm5', '--learner', '--peer-urls', peerUrl];
+      await until('a learner is added', async () => (await cluster.etcdctl(add)).code === 0);
+      const initial = [...cluster.members, { name: 'm5', peerUrl }];
+      const dataDir = join(cluster.directory, 'm5');
+      const start = (build: MemberBuild): MemberSlot['process'] =>
+        startApp(build, [
+          ...['--name', 'm5', '--data-dir', dataDir, '--initial-cluster-state', 'existing'],
+          ...['--listen-peer-urls', peerUrl, '--initial-advertise-peer-urls', peerUrl],
+          ...['--listen-client-urls', `http://127.0.0.1:${clientPort}`],
+          ...['--advertise-client-urls', `http://127.0.0.1:${clientPort}`],
+          ...['--initial-cluster', initial.map((m) => `${m.name}=${m.peerUrl}`).join(',')],
+        ]);
+      const refusing = start(older);
+      expect(await refusalOf({ process: refusing })).toMatch(refused);
+      expect(existsSync(join(dataDir, 'member', 'identity'))).toBe(false);
+      const present = start('node');
+      await until('the present build has joined', () => present.output.includes('ready to serve'));
+      await present.stop('SIGKILL');
+    });
+  },
+);

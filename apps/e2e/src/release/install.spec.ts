@@ -1,0 +1,137 @@
+/** Installed as others do it, from the packed tarball and the git URL alone, by somebody without rights. */
+import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { OrdinaryUser } from '../testing/release/unprivileged-user.js';
+import { REPO_ROOT } from '../testing/paths.js';
+import { freePorts } from '../testing/ports.js';
+import { healthy, run, tool } from '../testing/process.js';
+
+// Packages are fetched and unpacked.
+jest.setTimeout(600_000);
+
+const user = new OrdinaryUser();
+let tarball = '';
+/** Where the tarball is installed globally; nobody may write there. */
+let prefix = '';
+
+const PROGRAM = `
+import { Client } from '@conclave/client';
+const client = new Client(process.argv[2]);
+const greeting = (await client.kv.get('greeting')).text();
+await client.kv.put('answer', greeting + ' yourself');
+console.log(greeting);
+client.close();
+`;
+
+beforeAll(async () => {
+  tarball = await pack(REPO_ROOT);
+  prefix = user.folder('global');
+  await user.run(user.home, 'npm', 'install', '--global', '--prefix', prefix, `./${tarball}`);
+  user.lock(prefix);
+});
+afterAll(() => user.leave());
+
+async function done(command: string, ...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await run(command, args, { timeoutMs: 200_000 });
+  if (code !== 0) throw new Error(`${command} ${args.join(' ')}: ${stderr}`);
+  return stdout;
+}
+
+/** Into the user's home. */
+async function pack(folder: string): Promise<string> {
+  const said = await done('npm', 'pack', folder, '--silent', '--pack-destination', user.home);
+  return said.trim().split('\n').at(-1) ?? '';
+}
+
+/** A member without an argument; only the ports are chosen, since a test has none of its own. */
+async function withMember(
+  folder: string,
+  command: string[],
+  use: (clientUrl: string) => Promise<void>,
+): Promise<void> {
+  const [client, peer] = (await freePorts(2)) as [number, number];
+  const clientUrl = `http://127.0.0.1:${client}`;
+  const member = user.start(folder, command, {
+    ETCD_LISTEN_CLIENT_URLS: clientUrl,
+    ETCD_ADVERTISE_CLIENT_URLS: clientUrl,
+    ETCD_LISTEN_PEER_URLS: `http://127.0.0.1:${peer}`,
+  });
+  try {
+    await healthy({ name: 'member', clientUrl, process: member }, 120_000);
+    await use(clientUrl);
+  } finally {
+    await user.stop(member);
+  }
+}
+
+/** Starts a member, writes and reads; its data must be where it was started. */
+async function mainJob(folder: string, node: string[], tool: string[]): Promise<void> {
+  await withMember(folder, node, async (clientUrl) => {
+    const there = ['--endpoints', clientUrl];
+    expect(await user.run(folder, ...tool, ...there, 'put', 'greeting', 'hello')).toBe('OK\n');
+    expect(await user.run(folder, ...tool, ...there, 'get', 'greeting')).toBe('greeting\nhello\n');
+    expect(existsSync(join(folder, 'default.etcd', 'member'))).toBe(true);
+  });
+}
+
+test('the tarball, installed globally, serves from where nobody may write', async () => {
+  const bin = join(prefix, 'bin');
+  expect(readdirSync(bin).sort()).toEqual([
+    'conclave',
+    'conclave-discovery',
+    'conclave-gateway',
+    'conclave-node',
+    'conclavectl',
+  ]);
+  await mainJob(user.folder('a'), [join(bin, 'conclave-node')], [join(bin, 'conclavectl')]);
+  for (const other of ['conclave-gateway', 'conclave-discovery']) {
+    expect(await user.run(user.home, join(bin, other), '--version')).toContain('Conclave Version');
+  }
+});
+
+test('systemd has nothing to say against the units in the tarball', async () => {
+  const units = join(prefix, 'lib/node_modules/conclave/deploy/systemd');
+  const copies = user.folder('units');
+  const names = readdirSync(units).filter((name) => name.endsWith('.service'));
+  expect(names).toHaveLength(3);
+  for (const name of names) {
+    const text = readFileSync(join(units, name), 'utf8');
+    // Found by its name once it is installed for all.
+    const unit = text.replace('ExecStart=', `ExecStart=${prefix}/bin/`);
+    writeFileSync(join(copies, name), unit);
+    const said = await run('systemd-analyze', ['verify', '--man=no', join(copies, name)]);
+    expect(said).toEqual({ code: 0, stdout: '', stderr: '' });
+  }
+});
+
+test('in a project, no script run, a program reads by the SDK what conclavectl wrote', async () => {
+  const client = join(user.home, 'client');
+  await done(process.execPath, ...tool('build/client-package.ts'), '--out', client);
+  const packages = [tarball, await pack(client)].map((name) => join('..', name));
+  const folder = user.folder('project');
+  await user.run(folder, 'npm', 'install', '--ignore-scripts', ...packages);
+  writeFileSync(join(folder, 'program.mjs'), PROGRAM);
+  await withMember(folder, ['npx', 'conclave-node'], async (clientUrl) => {
+    const tool = ['npx', 'conclavectl', '--endpoints', clientUrl];
+    expect(await user.run(folder, ...tool, 'put', 'greeting', 'hello')).toBe('OK\n');
+    expect(await user.run(folder, 'node', 'program.mjs', clientUrl)).toBe('hello\n');
+    expect(await user.run(folder, ...tool, 'get', 'answer')).toBe('answer\nhello yourself\n');
+  });
+});
+
+test('npx runs a member and conclavectl out of the tarball', async () => {
+  const npx = ['npx', '--yes'];
+  const file = join('..', tarball);
+  await mainJob(user.folder('b'), [...npx, file], [...npx, '--package', file, 'conclavectl']);
+});
+
+test('a git URL builds itself', async () => {
+  const repository = join(user.home, 'conclave.git');
+  await done('git', 'clone', '--bare', '--depth', '1', `file://${REPO_ROOT}`, repository);
+  user.own(repository);
+  const folder = user.folder('c');
+  await user.run(folder, 'npm', 'install', `git+file://${repository}`);
+  const bin = join(folder, 'node_modules', '.bin');
+  user.lock(join(folder, 'node_modules'));
+  await mainJob(folder, [join(bin, 'conclave-node')], [join(bin, 'conclavectl')]);
+});

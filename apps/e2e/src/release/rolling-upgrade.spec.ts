@@ -1,0 +1,91 @@
+/**
+ * Upgrades a cluster from each release under load. Members and gateways restart in mixed order, so each
+ * communicates with both older and newer peers. One gateway is never upgraded.
+ */
+import { FEATURE_SUPPORTED } from '@conclave/statemachine';
+import { testWithCommits } from '@conclave/testkit/prerequisites';
+import { type GatewaySlot, type MemberSlot, TestCluster } from '../testing/cluster/cluster.js';
+import { featuresOf } from '../testing/release/features.js';
+import {
+  FullWatcher,
+  Incrementer,
+  Writer,
+  counterValue,
+  hashesAt,
+  missingWrites,
+} from '../testing/cluster/load.js';
+import { RELEASES, type Release, run, tool, until } from '../testing/process.js';
+import { RawClient } from '../testing/clients/raw-client.js';
+
+jest.setTimeout(240_000);
+
+let cluster: TestCluster;
+
+afterEach(() => cluster?.stop());
+
+async function startRelease(release: Release): Promise<TestCluster> {
+  const script = tool('build/previous-release.ts');
+  const built = await run(process.execPath, [...script, release], { timeoutMs: 50_000 });
+  if (built.code !== 0) throw new Error(`cannot build ${release}: ${built.stderr}`);
+  const builds = { build: `node-${release}`, gatewayBuild: `gateway-${release}` } as const;
+  return TestCluster.start({ members: 3, gateways: 2, ...builds });
+}
+
+async function upgrade(slot: MemberSlot | GatewaySlot): Promise<void> {
+  await slot.process.stop('SIGTERM');
+  if ('dataDir' in slot) {
+    slot.build = 'node';
+    cluster.startMember(slot);
+  } else {
+    slot.build = 'gateway';
+    cluster.startGateway(slot);
+  }
+  await cluster.ready();
+}
+
+testWithCommits(...RELEASES).each(RELEASES)(
+  'an upgrade from %s loses no write, applies none twice and leaves no gap in a watch',
+  async (release) => {
+    cluster = await startRelease(release);
+    const [m1, m2, m3] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+    const [old, upgraded] = cluster.gateways as [GatewaySlot, GatewaySlot];
+    const urls = [old.clientUrl, upgraded.clientUrl];
+    const writers = urls.map((url, i) => new Writer(`w${i}`, url).start());
+    const counters = urls.map((url, i) => new Incrementer(`counter${i}`, url).start());
+    const watchers = [...urls, ...urls].map((url) => new FullWatcher(url));
+    const load = [...writers, ...counters];
+    const reader = new RawClient(old.clientUrl);
+    const members = [m1, m2, m3].map((m) => new RawClient(m.clientUrl));
+    try {
+      for (const next of [m1, upgraded, m2, m3]) await upgrade(next);
+      await until('every member reports the current feature number', async () => {
+        const all = await Promise.all(cluster.members.map(featuresOf));
+        return all.every(([feature]) => feature === FEATURE_SUPPORTED);
+      });
+      const before = writers.map((writer) => writer.acknowledged.size);
+      await until('both gateways accept writes', () => {
+        return writers.every((writer, i) => writer.acknowledged.size > (before[i] as number) + 20);
+      });
+      await Promise.all(load.map((one) => one.stop()));
+
+      // Only clients of the restarted gateway may see errors.
+      const [steadyWriter, steadyCounter] = [writers[0], counters[0]];
+      expect([steadyWriter?.failures, steadyCounter?.failures]).toEqual([[], []]);
+      for (const writer of writers) expect(await missingWrites(reader, writer)).toEqual([]);
+      for (const { key, acknowledged, unknown } of counters) {
+        const value = await counterValue(reader, key);
+        expect(value).toBeGreaterThanOrEqual(acknowledged);
+        expect(value).toBeLessThanOrEqual(acknowledged + unknown);
+      }
+      const revision = (await reader.range({ key: Uint8Array.of(1) })).header?.revision ?? 0;
+      await until('every watcher reaches the last revision', () => {
+        return watchers.every((one) => one.fault !== null || one.revision === revision);
+      });
+      expect(watchers.map((one) => one.fault)).toEqual([null, null, null, null]);
+      expect(new Set(await hashesAt(members, revision)).size).toBe(1);
+    } finally {
+      await Promise.all(load.map((one) => one.stop()));
+      for (const one of [...watchers, ...members, reader]) one.close();
+    }
+  },
+);

@@ -1,0 +1,144 @@
+/**
+ * Programs that use the SDK, while members of a cluster of three are killed and started again, the leader above all:
+ * each watch tells the history as it was, no write that was acknowledged is missing or done twice, and no lease
+ * is told lost that was renewed in time.
+ *
+ * `KILLS=30 SEED=1` for the long run; a few kills without.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import { Random } from '@conclave/base';
+import { Client, ClientError, prefix, put, when, type WatchBatch } from '@conclave/sdk';
+import { seedOf } from '@conclave/testkit';
+import { TestCluster } from '../testing/cluster/cluster.js';
+import { until } from '../testing/process.js';
+
+const KILLS = Number(process.env['KILLS'] ?? 4);
+const SEED = seedOf(process.env);
+const WRITERS = 4;
+
+jest.setTimeout(90_000 + KILLS * 30_000);
+
+/** Counts up in a key of its own, each number once, whatever becomes of a try. */
+class Writer {
+  readonly #client: Client;
+  readonly #key: string;
+  #isStopped = false;
+  count = 0;
+  /** Tries of which nobody knew whether they were carried out. */
+  unsure = 0;
+  readonly done: Promise<void>;
+
+  constructor(client: Client, key: string) {
+    this.#client = client;
+    this.#key = key;
+    this.done = this.#run();
+  }
+
+  async #run(): Promise<void> {
+    while (!this.#isStopped) {
+      const next = `${this.count + 1}`;
+      const before =
+        this.count === 0 ? when(this.#key).isMissing() : when(this.#key).value.is(`${this.count}`);
+      const writes = [put(this.#key, next), put(`${this.#key}/copy`, 'x'.repeat(this.count % 500))];
+      try {
+        const { succeeded } = await this.#client.kv.txn({ if: [before], do: writes });
+        // Not succeeded: the try before this one was carried out, though nobody told.
+        if (!succeeded) expect((await this.#client.kv.get(this.#key))?.text()).toBe(next);
+        this.count++;
+      } catch (error) {
+        if (!(error instanceof ClientError)) throw error;
+        expect(['unavailable', 'timeout', 'unknown']).toContain(error.code);
+        this.unsure++;
+      }
+    }
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.done;
+  }
+}
+
+function lineOf({ revision, events }: WatchBatch): string {
+  const texts = events.map(({ type, entry }) => `${type} ${entry.key}=${entry.text()}`);
+  return `${revision}: ${texts.join()}`;
+}
+
+/** What a watch from `revision` on tells until the key `end` is written. */
+async function historyBy(
+  client: Client,
+  revision: number,
+  pauseMs: () => number,
+): Promise<string[]> {
+  const lines: string[] = [];
+  const watch = client.watch(prefix(''), { revision, bufferBytes: 20_000 });
+  for await (const batch of watch.batches()) {
+    lines.push(lineOf(batch));
+    if (batch.events.some(({ entry }) => entry.key === 'end')) break;
+    const ms = pauseMs();
+    if (ms > 0) await pause(ms);
+  }
+  return lines;
+}
+
+test(`${KILLS} kills of members: watches lose and double nothing, writes and leases hold`, async () => {
+  const random = new Random(SEED);
+  const cluster = await TestCluster.start({ members: 3 });
+  const clients: Client[] = [];
+  const client = (): Client => {
+    clients.push(new Client(cluster.endpoints));
+    return clients.at(-1) as Client;
+  };
+  try {
+    const main = client();
+    const { revision } = await main.kv.put('begin', '');
+    const shared = client();
+    const watches = [
+      historyBy(shared, revision, () => 0),
+      historyBy(shared, revision, () => (random.chance(0.02) ? 100 : 0)),
+      historyBy(client(), revision, () => 0),
+    ];
+    const lease = await main.lease({ ttl: 10 });
+    await main.kv.put('alive', '', { lease });
+    const writers = Array.from({ length: WRITERS }, (_, i) => new Writer(client(), `w${i}`));
+    let leaders = 0;
+    for (let kill = 0; kill < KILLS; kill++) {
+      const leader = await cluster.leader();
+      const victim = random.chance(0.6) && leader !== null ? leader : random.pick(cluster.members);
+      if (victim === leader) leaders++;
+      const counts = writers.map((writer) => writer.count);
+      await victim.process.stop('SIGKILL');
+      await until('all write again', async () =>
+        writers.every((writer, i) => writer.count > (counts[i] as number) + 5),
+      );
+      cluster.startMember(victim);
+      await cluster.ready();
+      await pause(random.below(500));
+    }
+    for (const writer of writers) await writer.stop();
+    expect(lease.signal.aborted).toBe(false);
+    expect(await main.kv.get('alive')).not.toBeNull();
+    await main.kv.put('end', '');
+    const seen = await Promise.all(watches);
+    // The truth: read at once, when nothing is killed any more.
+    const truth = await historyBy(client(), revision, () => 0);
+    const writes = writers.reduce((n, writer) => n + writer.count, 0);
+    const unsure = writers.reduce((n, writer) => n + writer.unsure, 0);
+    console.log(
+      `seed ${SEED}: ${KILLS} kills, ${leaders} of leaders, ${writes} writes, ${unsure} of unknown fate, ` +
+        `${truth.length} revisions`,
+    );
+    for (const lines of seen) expect(lines).toEqual(truth);
+    expect(truth).toHaveLength(writes + 3);
+    expect(truth.map((line) => Number.parseInt(line, 10))).toEqual(
+      truth.map((_, i) => revision + i),
+    );
+    for (const [i, writer] of writers.entries()) {
+      expect((await main.kv.get(`w${i}`))?.text()).toBe(`${writer.count}`);
+    }
+    await lease.revoke();
+  } finally {
+    for (const one of clients) one.close();
+    await cluster.stop();
+  }
+});

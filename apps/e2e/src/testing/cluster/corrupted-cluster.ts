@@ -1,0 +1,46 @@
+/** A cluster of three, one of which holds other data than the rest, as a fault of the program would leave it. */
+import { join } from 'node:path';
+import { type DiskFailure, type EngineRow, encodeUtf8 } from '@conclave/base';
+import { RocksEngine } from '@conclave/storage';
+import { type MemberSlot, TestCluster, etcdctl } from './cluster.js';
+import { RawClient } from '../clients/raw-client.js';
+
+/** Rows carry checksums, so a flipped bit ends the member; this is what a fault of the program would leave. */
+async function damage(member: MemberSlot): Promise<void> {
+  const engine = await RocksEngine.open(join(member.dataDir, 'member', 'state-1'));
+  const rows = await new Promise<readonly EngineRow[]>((resolve, reject) =>
+    engine.scan(encodeUtf8('v'), encodeUtf8('w'), 1_000, (failure, found) =>
+      failure ? reject(new Error(failure.message)) : resolve(found),
+    ),
+  );
+  const ops = rows.flatMap(({ key, value }) => {
+    const at = Buffer.from(value).indexOf('right');
+    if (at < 0) return [];
+    const changed = Uint8Array.from(value);
+    changed.set(encodeUtf8('wrong'), at);
+    return [{ type: 'put' as const, key, value: changed }];
+  });
+  if (ops.length !== 1) throw new Error(`${ops.length} rows with the value, not one`);
+  const ended = (run: (done: (failure: DiskFailure | null) => void) => void): Promise<void> =>
+    new Promise((resolve, reject) =>
+      run((failure) => (failure ? reject(new Error(failure.message)) : resolve())),
+    );
+  await ended((done) => engine.write(ops, done));
+  await ended((done) => engine.flush(done));
+  await ended((done) => engine.close(done));
+}
+
+/** Three members that hold `k`, the last of which was damaged while it was stopped, and is still. */
+export async function damagedCluster(
+  flags: readonly string[] = [],
+): Promise<[TestCluster, MemberSlot, RawClient]> {
+  const cluster = await TestCluster.start({ members: 3, flags });
+  const [first, , last] = cluster.members as [MemberSlot, MemberSlot, MemberSlot];
+  const client = new RawClient(first.clientUrl);
+  await client.put({ key: encodeUtf8('k'), value: encodeUtf8('right') });
+  const ran = await etcdctl(last.clientUrl, ['get', 'k']);
+  if (ran.stdout !== 'k\nright\n') throw new Error(`k is not there: ${ran.stderr}`);
+  await last.process.stop('SIGTERM');
+  await damage(last);
+  return [cluster, last, client];
+}

@@ -1,0 +1,103 @@
+/** What tests of membership do: conclavectl, ids by name, members that join, and the load that judges. */
+import { type MemberSlot, type TestCluster, etcdctl } from './cluster.js';
+import { Writer, hashesAt, missingWrites } from './load.js';
+import { type Ran, bundle, healthy, run, until } from '../process.js';
+import { RawClient } from '../clients/raw-client.js';
+
+export const EXISTING = ['--initial-cluster-state', 'existing'] as const;
+
+export function conclavectl(
+  endpoints: string,
+  args: readonly string[],
+  timeoutMs = 40_000,
+): Promise<Ran> {
+  const all = [bundle('cli'), '--endpoints', endpoints, ...args];
+  // The command comes first, flags may stand anywhere behind it.
+  const [file = '', flag = '', list = '', ...rest] = all;
+  const [command = '', ...more] = rest;
+  return run(process.execPath, [file, command, ...more, flag, list], { timeoutMs });
+}
+
+export function address(member: Pick<MemberSlot, 'clientUrl'>): string {
+  return member.clientUrl.replace('http://', '');
+}
+
+/** Member ids as etcdctl shows them, by name; unstarted ones by peer URL. */
+export async function memberIds(at: string): Promise<Map<string, string>> {
+  const ran = await conclavectl(at, ['member', 'list']);
+  if (ran.code !== 0) throw new Error(ran.stderr);
+  const rows = ran.stdout.trim().split('\n');
+  return new Map(
+    rows.map((row) => {
+      const [id = '', , name = '', peer = ''] = row.split(', ');
+      return [name || peer, id];
+    }),
+  );
+}
+
+/** Stops the writers and judges: every acknowledged write is there once, all members hash alike. */
+export async function judge(cluster: TestCluster, writers: readonly Writer[]): Promise<number> {
+  await Promise.all(writers.map((writer) => writer.stop()));
+  const clients = cluster.members.map((m) => new RawClient(m.clientUrl));
+  const reader = clients[0] as RawClient;
+  let acknowledged = 0;
+  for (const writer of writers) {
+    const faults = await missingWrites(reader, writer);
+    if (faults.length > 0) throw new Error(faults.slice(0, 10).join(', '));
+    acknowledged += writer.acknowledged.size;
+  }
+  const revision = (await reader.range({ key: Uint8Array.of(1) })).header?.revision ?? 0;
+  const hashes = await hashesAt(clients, revision);
+  for (const client of clients) client.close();
+  if (new Set(hashes).size !== 1) throw new Error(`hashes ${hashes.join(', ')}`);
+  return acknowledged;
+}
+
+/** Adds by conclavectl, starts, waits for the promotion. */
+export async function grow(
+  cluster: TestCluster,
+  name: string,
+  at: MemberSlot,
+): Promise<MemberSlot> {
+  const slot = await cluster.newMember(name);
+  const added = conclavectl(address(at), ['member', 'add', name, '--peer-urls', slot.peerUrl]);
+  await until('it is listed', async () => (await memberIds(address(at))).has(slot.peerUrl));
+  cluster.startMember(slot, EXISTING);
+  const ran = await added;
+  if (ran.code !== 0 || !/Member +[\da-f]+ promoted in cluster +[\da-f]+\n$/.test(ran.stderr)) {
+    throw new Error(`member add ended with ${ran.code}: ${ran.stderr}`);
+  }
+  await healthy(slot);
+  return slot;
+}
+
+/** The member that leads, once there is one. */
+export async function leaderOf(cluster: TestCluster): Promise<MemberSlot> {
+  let leader: MemberSlot | null = null;
+  await until('a leader', async () => (leader = await cluster.leader()) !== null);
+  return leader as unknown as MemberSlot;
+}
+
+/** Stock etcdctl; again while links are younger than five seconds. */
+export async function changed(
+  at: Pick<MemberSlot, 'clientUrl'>,
+  args: readonly string[],
+): Promise<Ran> {
+  let ran = await etcdctl(address(at), args);
+  await until('the cluster is healthy', async () => {
+    if (!ran.stderr.includes('unhealthy cluster')) return true;
+    ran = await etcdctl(address(at), args);
+    return false;
+  });
+  return ran;
+}
+
+/** Waits until the member's process has ended because it was removed, and says so. */
+export async function removed(member: MemberSlot): Promise<void> {
+  await until(`${member.name} ended`, () => member.process.exit !== null);
+  const { exit, output } = member.process;
+  const isTold = output.includes('the member has been permanently removed from the cluster');
+  if (exit?.code !== 0 || !isTold) {
+    throw new Error(`${member.name} ended with ${JSON.stringify(exit)}: ${output.slice(-1_500)}`);
+  }
+}

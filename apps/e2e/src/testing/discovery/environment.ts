@@ -1,0 +1,104 @@
+/** Discovery services and members that bootstrap through them, as real processes on free ports. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { request } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { placeFlags } from '../cluster/cluster.js';
+import { freePorts } from '../ports.js';
+import { type Served, TestProcess, bundle, healthy, startApp } from '../process.js';
+
+export interface HttpAnswer {
+  readonly status: number;
+  readonly body: string;
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>;
+}
+
+/** One HTTP request to its end; status 0 if nobody answers or the connection is lost. */
+export function http(
+  method: string,
+  url: string,
+  body = '',
+  type = 'application/x-www-form-urlencoded',
+  more: Readonly<Record<string, string>> = {},
+): Promise<HttpAnswer> {
+  return new Promise((resolve) => {
+    const none = { status: 0, body: '', headers: {} };
+    const length = Buffer.byteLength(body);
+    const headers = { 'content-type': type, 'content-length': length, ...more };
+    const asked = request(url, { method, headers, agent: false }, (response) => {
+      let text = '';
+      response.on('data', (chunk) => (text += String(chunk)));
+      response.on('error', () => resolve(none));
+      response.on('end', () => {
+        resolve({ status: response.statusCode ?? 0, body: text, headers: response.headers });
+      });
+    });
+    asked.on('error', () => resolve(none));
+    asked.end(body);
+  });
+}
+
+export interface Joiner extends Served {
+  readonly peerUrl: string;
+  process: TestProcess;
+}
+
+export type MemberKind = 'etcd' | 'conclave';
+
+/** A directory, everything started in it, and one end for all. */
+export class DiscoveryWorld {
+  readonly directory = mkdtempSync(join(tmpdir(), 'conclave-discovery-'));
+  readonly #started: TestProcess[] = [];
+
+  /** A service on `port`, with its registry in `name` unless flags name a backend. */
+  async startDiscovery(
+    port: number,
+    flags: readonly string[] = [],
+    name = 'discovery',
+    env: Record<string, string> = {},
+  ): Promise<TestProcess> {
+    const url = `http://127.0.0.1:${port}`;
+    const data = ['--data-dir', join(this.directory, name)];
+    const service = startApp('discovery', ['--listen-client-urls', url, ...data, ...flags], env);
+    this.#started.push(service);
+    await healthy({ name: 'the discovery service', clientUrl: url, process: service });
+    return service;
+  }
+
+  /** A member that is to find the others by `flags`. */
+  async startMember(kind: MemberKind, name: string, flags: readonly string[]): Promise<Joiner> {
+    const [clientPort, peerPort] = await freePorts(2);
+    const clientUrl = `http://127.0.0.1:${clientPort}`;
+    const peerUrl = `http://127.0.0.1:${peerPort}`;
+    const joiner = { name, clientUrl, peerUrl, process: null as unknown as TestProcess };
+    this.restartMember(kind, joiner, flags);
+    return joiner;
+  }
+
+  restartMember(
+    kind: MemberKind,
+    joiner: Joiner,
+    flags: readonly string[],
+    env: Record<string, string> = {},
+  ): void {
+    const args = [
+      ...placeFlags({ ...joiner, dataDir: join(this.directory, joiner.name) }),
+      ...flags,
+    ];
+    joiner.process =
+      kind === 'etcd'
+        ? new TestProcess('etcd', args, env)
+        : new TestProcess(process.execPath, [bundle('node'), ...args], env);
+    this.#started.push(joiner.process);
+  }
+
+  /** Something else that ends with this world. */
+  keep(started: TestProcess): void {
+    this.#started.push(started);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#started.map((one) => one.stop('SIGKILL')));
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * Debian's etcd beside the system under test: the same history fed into it must give the same HashKV.
+ */
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { placeFlags } from '../cluster/cluster.js';
+import { freePorts } from '../ports.js';
+import { TestProcess, healthy } from '../process.js';
+import { RawClient } from '../clients/raw-client.js';
+import { WatchFeeder } from './watch-replicator.js';
+
+/** The limits of a stock etcd: the reference has wider ones unless it is started with these. */
+export const STOCK_LIMITS = ['--max-txn-ops', '128', '--max-request-bytes', '1572864'] as const;
+const REQUEST_BYTES_MAX = 64 * 1024 * 1024;
+const QUOTA_BYTES = 8 * 1024 * 1024 * 1024;
+
+/** Of the `etcd` in PATH, as `3.4.23`. */
+export function etcdVersion(): string {
+  const text = execFileSync('etcd', ['--version'], { encoding: 'utf8' });
+  return /etcd Version: (\S+)/.exec(text)?.[1] ?? '?';
+}
+
+/** `4` of etcd 3.4.23. */
+export function etcdMinor(): number {
+  return Number(etcdVersion().split('.')[1]);
+}
+
+export class ReferenceEtcd {
+  /** `host:port`. */
+  readonly endpoint: string;
+  readonly client: RawClient;
+  readonly process: TestProcess;
+  readonly #directory: string;
+  readonly #feeders: WatchFeeder[] = [];
+
+  private constructor(endpoint: string, process: TestProcess, directory: string) {
+    this.endpoint = endpoint;
+    this.process = process;
+    this.#directory = directory;
+    this.client = new RawClient(endpoint);
+  }
+
+  /** One member on free ports. Its data need not outlive it, so they lie in memory where possible. */
+  static start(flags: readonly string[] = []): Promise<ReferenceEtcd> {
+    return ReferenceEtcd.#start(flags, null);
+  }
+
+  /** One that begins with a snapshot. */
+  static restore(snapshot: string, flags: readonly string[] = []): Promise<ReferenceEtcd> {
+    return ReferenceEtcd.#start(flags, snapshot);
+  }
+
+  static async #start(flags: readonly string[], snapshot: string | null): Promise<ReferenceEtcd> {
+    const base = existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
+    const parent = mkdtempSync(join(base, 'conclave-reference-'));
+    const directory = join(parent, 'data');
+    const [clientPort, peerPort] = await freePorts(2);
+    const client = `http://127.0.0.1:${clientPort}`;
+    const peer = `http://127.0.0.1:${peerPort}`;
+    if (snapshot !== null) {
+      const member = ['--name', 'reference', '--initial-cluster', `reference=${peer}`];
+      const place = ['--data-dir', directory, '--initial-advertise-peer-urls', peer];
+      const args = ['snapshot', 'restore', snapshot, ...member, ...place];
+      execFileSync('etcdctl', args, { env: { ...process.env, ETCDCTL_API: '3' }, stdio: 'pipe' });
+    }
+    const etcd = new TestProcess('etcd', [
+      ...placeFlags({ name: 'reference', dataDir: directory, clientUrl: client, peerUrl: peer }),
+      ...['--initial-cluster', `reference=${peer}`],
+      ...['--max-txn-ops', '100000', '--max-request-bytes', String(REQUEST_BYTES_MAX)],
+      ...['--quota-backend-bytes', String(QUOTA_BYTES), '--log-level', 'error'],
+      ...['--snapshot-count', '1000000', ...flags],
+    ]);
+    const reference = new ReferenceEtcd(`127.0.0.1:${clientPort}`, etcd, parent);
+    try {
+      await healthy({ name: 'the reference etcd', clientUrl: client, process: etcd });
+    } catch (error) {
+      await reference.stop();
+      throw error;
+    }
+    return reference;
+  }
+
+  /**
+   * Follows a source (one endpoint, or several to fall back on) from revision 1 on. The reference must
+   * be fresh: nobody else may write to it.
+   */
+  feedFromWatch(source: string | readonly string[]): WatchFeeder {
+    const feeder = new WatchFeeder(typeof source === 'string' ? [source] : source, this.client);
+    this.#feeders.push(feeder);
+    return feeder;
+  }
+
+  async stop(): Promise<void> {
+    for (const feeder of this.#feeders) feeder.close();
+    this.client.close();
+    await this.process.stop('SIGKILL');
+    rmSync(this.#directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,127 @@
+/** A real etcd cluster whose members can be stopped, killed, restored and restarted on their data. */
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { etcdctl, placeFlags } from '../cluster/cluster.js';
+import { freePorts } from '../ports.js';
+import { type Ran, TestProcess, healthy, run } from '../process.js';
+
+export interface EtcdSlot {
+  readonly name: string;
+  readonly dataDir: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+}
+
+/** The programs of one etcd release. */
+export interface EtcdRelease {
+  readonly name: string;
+  readonly etcd: string;
+  readonly etcdctl: string;
+  /** Null for etcd 3.4, where etcdctl restores snapshots. */
+  readonly etcdutl: string | null;
+}
+
+const ON_PATH: EtcdRelease = { name: 'PATH', etcd: 'etcd', etcdctl: 'etcdctl', etcdutl: null };
+
+/** The etcd on PATH, then one release for each folder in CONCLAVE_ETCD_DIRS (colon-separated). */
+export function etcdReleases(): EtcdRelease[] {
+  const folders = (process.env['CONCLAVE_ETCD_DIRS'] ?? '').split(':').filter(Boolean);
+  const others = folders.map((folder) => ({
+    name: basename(folder),
+    etcd: join(folder, 'etcd'),
+    etcdctl: join(folder, 'etcdctl'),
+    etcdutl: existsSync(join(folder, 'etcdutl')) ? join(folder, 'etcdutl') : null,
+  }));
+  return [ON_PATH, ...others];
+}
+
+export class StockEtcd {
+  readonly directory = mkdtempSync(join(tmpdir(), 'conclave-etcd-'));
+  readonly members: readonly EtcdSlot[];
+  readonly #release: EtcdRelease;
+  #running: TestProcess[] = [];
+
+  private constructor(members: number, ports: readonly number[], release: EtcdRelease) {
+    this.#release = release;
+    const urlAt = (port: number | undefined): string => `http://127.0.0.1:${port}`;
+    this.members = Array.from({ length: members }, (_, i) => ({
+      name: `e${i + 1}`,
+      dataDir: join(this.directory, `e${i + 1}`),
+      clientUrl: urlAt(ports[2 * i]),
+      peerUrl: urlAt(ports[2 * i + 1]),
+    }));
+  }
+
+  static async start(
+    members = 1,
+    flags: readonly string[] = [],
+    release = ON_PATH,
+  ): Promise<StockEtcd> {
+    const etcd = new StockEtcd(members, await freePorts(2 * members), release);
+    try {
+      await etcd.start(flags);
+    } catch (error) {
+      await etcd.remove();
+      throw error;
+    }
+    return etcd;
+  }
+
+  get endpoints(): string {
+    return this.members.map((m) => m.clientUrl.replace('http://', '')).join();
+  }
+
+  get #initialCluster(): string {
+    return this.members.map((m) => `${m.name}=${m.peerUrl}`).join();
+  }
+
+  /** Runs a `snapshot` command of this release that works on a file, and returns its output. */
+  async snapshotCommand(...args: readonly string[]): Promise<string> {
+    const { etcdutl, etcdctl: fallback } = this.#release;
+    const env = { ETCDCTL_API: '3' };
+    const { code, stdout, stderr } = await run(etcdutl ?? fallback, ['snapshot', ...args], { env });
+    if (code !== 0) throw new Error(`snapshot ${args.join(' ')}: ${stderr}`);
+    return stdout;
+  }
+
+  /** Replaces the data of all members with a snapshot, and restarts them. */
+  async restore(file: string, flags: readonly string[] = []): Promise<void> {
+    await this.stop('SIGKILL');
+    for (const { name, dataDir, peerUrl } of this.members) {
+      rmSync(dataDir, { recursive: true });
+      await this.snapshotCommand(
+        ...['restore', file, '--data-dir', dataDir, '--name', name, ...flags],
+        ...['--initial-cluster', this.#initialCluster, '--initial-advertise-peer-urls', peerUrl],
+      );
+    }
+    await this.start();
+  }
+
+  /** All members, on the data that they have. */
+  async start(flags: readonly string[] = []): Promise<void> {
+    this.#running = this.members.map(
+      (member) =>
+        new TestProcess(this.#release.etcd, [
+          ...placeFlags(member),
+          ...['--initial-cluster', this.#initialCluster, '--log-level', 'error', ...flags],
+        ]),
+    );
+    const served = this.members.map((m, i) => ({ ...m, process: this.#running[i] as TestProcess }));
+    await healthy(served);
+  }
+
+  etcdctl(...args: readonly string[]): Promise<Ran> {
+    return etcdctl(this.endpoints, args);
+  }
+
+  async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
+    await Promise.all(this.#running.map((process) => process.stop(signal)));
+    this.#running = [];
+  }
+
+  async remove(): Promise<void> {
+    await this.stop('SIGKILL');
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,136 @@
+/** Kubernetes' own programs before a secured cluster of ours: API servers, controllers, `kubectl`. */
+import { generateKeyPairSync } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { freePorts } from '../ports.js';
+import { type Ran, TestProcess, run, until } from '../process.js';
+import type { SecureCluster } from '../tls/secure-cluster.js';
+
+/** Of an administrator, for this test's API servers alone. */
+const TOKEN = 'administrator';
+const READY_MS = 120_000;
+
+/** A directory for files, and the list of processes that the test stops at its end. */
+export type Workspace = Pick<SecureCluster, 'directory' | 'started'>;
+
+export class ApiServer {
+  readonly process: TestProcess;
+  readonly #configFile: string;
+
+  private constructor(process: TestProcess, port: number, configFile: string) {
+    this.process = process;
+    this.#configFile = configFile;
+    const server = `https://127.0.0.1:${port}`;
+    const one = 'one';
+    const config = {
+      ...{ apiVersion: 'v1', kind: 'Config', 'current-context': one },
+      clusters: [{ name: one, cluster: { server, 'insecure-skip-tls-verify': true } }],
+      users: [{ name: one, user: { token: TOKEN } }],
+      contexts: [{ name: one, context: { cluster: one, user: one } }],
+    };
+    writeFileSync(configFile, JSON.stringify(config));
+  }
+
+  /** `name` has a certificate of the cluster, which is shown at `endpoints`. */
+  static start(
+    cluster: SecureCluster,
+    name: string,
+    endpoints: readonly string[],
+  ): Promise<ApiServer> {
+    const { certFile, keyFile } = cluster.files(name);
+    return ApiServer.startWith(cluster, name, [
+      ...[`--etcd-servers=${endpoints.join(',')}`, `--etcd-cafile=${cluster.caFile}`],
+      ...[`--etcd-certfile=${certFile}`, `--etcd-keyfile=${keyFile}`],
+    ]);
+  }
+
+  static async startWith(
+    cluster: Workspace,
+    name: string,
+    etcdFlags: readonly string[],
+  ): Promise<ApiServer> {
+    const [port] = await freePorts(1);
+    const folder = join(cluster.directory, name);
+    mkdirSync(folder, { recursive: true });
+    const tokens = join(folder, 'tokens.csv');
+    writeFileSync(tokens, `${TOKEN},administrator,1,"system:masters"\n`);
+    const { privateFile, publicFile } = accountKeys(cluster);
+    const flags = [
+      ...etcdFlags,
+      ...['--bind-address=127.0.0.1', '--advertise-address=127.0.0.1', `--secure-port=${port}`],
+      ...[`--cert-dir=${join(folder, 'served')}`, '--endpoint-reconciler-type=none'],
+      ...['--authorization-mode=RBAC', `--token-auth-file=${tokens}`],
+      ...['--service-account-issuer=https://kubernetes.default.svc'],
+      ...[`--service-account-key-file=${publicFile}`],
+      ...[`--service-account-signing-key-file=${privateFile}`],
+      '--service-cluster-ip-range=10.0.0.0/24',
+    ];
+    const server = new ApiServer(
+      started(cluster, 'kube-apiserver', flags),
+      port as number,
+      join(folder, 'kubeconfig'),
+    );
+    const isReady = async (): Promise<boolean> => {
+      if (server.process.exit !== null) throw new Error(server.process.output.slice(-3_000));
+      return (await server.kubectl('get', '--raw', '/readyz')).stdout === 'ok';
+    };
+    await until(`${name} is ready`, isReady, READY_MS);
+    return server;
+  }
+
+  /** The controllers of Kubernetes, by way of this API server. */
+  startControllers(cluster: SecureCluster): TestProcess {
+    return started(cluster, 'kube-controller-manager', [
+      ...[`--kubeconfig=${this.#configFile}`, '--use-service-account-credentials'],
+      `--service-account-private-key-file=${accountKeys(cluster).privateFile}`,
+      ...['--bind-address=127.0.0.1', '--secure-port=0'],
+    ]);
+  }
+
+  kubectl(...args: readonly string[]): Promise<Ran> {
+    return run('kubectl', ['--kubeconfig', this.#configFile, ...args], { timeoutMs: 90_000 });
+  }
+
+  /** What it prints; fails with what it complains of. */
+  async told(...args: readonly string[]): Promise<string> {
+    const { code, stdout, stderr } = await this.kubectl(...args);
+    if (code !== 0) throw new Error(`kubectl ${args.join(' ')}: ${stderr}`);
+    return stdout;
+  }
+
+  /** A metric's value, all that have `part` in their labels added up. */
+  async metric(name: string, part = ''): Promise<number> {
+    const lines = (await this.told('get', '--raw', '/metrics')).split('\n');
+    const found = lines.filter((line) => line.startsWith(`${name}{`) && line.includes(part));
+    return found.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
+  }
+
+  /** Prints changes until it is stopped. */
+  watch(cluster: SecureCluster, ...args: readonly string[]): TestProcess {
+    const flags = ['--kubeconfig', this.#configFile, 'get', '--watch', '-o', 'name', ...args];
+    return started(cluster, 'kubectl', flags);
+  }
+}
+
+/** It ends with the cluster. */
+function started(cluster: Workspace, file: string, flags: readonly string[]): TestProcess {
+  const process = new TestProcess(file, flags);
+  cluster.started.push(process);
+  return process;
+}
+
+const made = new WeakMap<Workspace, { privateFile: string; publicFile: string }>();
+
+/** All API servers and controllers of a cluster sign and check service accounts by one pair. */
+function accountKeys(cluster: Workspace): { privateFile: string; publicFile: string } {
+  const known = made.get(cluster);
+  if (known !== undefined) return known;
+  const folder = join(cluster.directory, 'accounts');
+  mkdirSync(folder);
+  const files = { privateFile: join(folder, 'own.key'), publicFile: join(folder, 'own.pub') };
+  const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
+  writeFileSync(files.privateFile, privateKey.export({ type: 'pkcs1', format: 'pem' }));
+  writeFileSync(files.publicFile, publicKey.export({ type: 'spki', format: 'pem' }));
+  made.set(cluster, files);
+  return files;
+}

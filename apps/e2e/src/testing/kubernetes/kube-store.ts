@@ -1,0 +1,240 @@
+/**
+ * The calls that kube-apiserver 1.37 makes of its store, field by field, and no others: those of
+ * `k8s.io/apiserver/pkg/storage/etcd3` and of `go.etcd.io/etcd/client/v3/kubernetes`.
+ */
+import { decodeUtf8, encodeUtf8 } from '@conclave/base';
+import {
+  CompareResult,
+  CompareTarget,
+  type KeyValue,
+  KvService,
+  type RangeRequest,
+  type RangeResponse,
+  type RequestOp,
+  type TxnResponse,
+} from '@conclave/wire';
+import {
+  RawClient,
+  type RawClientOptions,
+  type RawWatch,
+  type WatchEvents,
+} from '../clients/raw-client.js';
+import { isOfRevision, putOf, rangeOp } from '../cluster/steady-client.js';
+
+const PAGE_MAX = 10_000;
+/** An API server gives a request a minute. */
+const DEADLINE_MS = 60_000;
+const COMPACT_KEY = 'compact_rev_key';
+const NONE = new Uint8Array(0);
+
+export interface Stored {
+  readonly key: string;
+  readonly value: string;
+  /** Of its last change: what Kubernetes calls the resource version. */
+  readonly revision: number;
+}
+
+export interface Page {
+  readonly items: readonly Stored[];
+  readonly revision: number;
+  /** Keys of the whole range. */
+  readonly count: number;
+}
+
+/** What a compare-and-set came to; `found` is what was there instead, if it was asked for. */
+export interface Outcome {
+  readonly succeeded: boolean;
+  readonly revision: number;
+  readonly found: Stored | null;
+}
+
+export interface Compacted {
+  /** What the next call compares: how often anybody has compacted. */
+  readonly time: number;
+  readonly revision: number;
+  /** 0: this call has not compacted. */
+  readonly compacted: number;
+}
+
+export class KubeStore {
+  readonly #client: RawClient;
+
+  constructor(endpoint: string, options: RawClientOptions = {}) {
+    this.#client = new RawClient(endpoint, { deadlineMs: DEADLINE_MS, ...options });
+  }
+
+  /** `found` is null where there is no such key; the revision is the store's. */
+  async get(key: string, revision = 0): Promise<{ found: Stored | null; revision: number }> {
+    const answer = await this.#client.range({ key: encodeUtf8(key), limit: 1, revision });
+    const [kv] = answer.kvs;
+    return { found: kv === undefined ? null : storedOf(kv), revision: revisionOf(answer) };
+  }
+
+  /** The store's revision, asked by a key that nobody has. */
+  async currentRevision(prefix: string): Promise<number> {
+    return (await this.get(prefix.replace(/\/$/, ''))).revision;
+  }
+
+  async page(prefix: string, limit: number, revision = 0, from = prefix): Promise<Page> {
+    const range = { key: encodeUtf8(from), rangeEnd: prefixEnd(prefix), limit, revision };
+    const answer = await this.#client.range(range);
+    return pageOf(answer);
+  }
+
+  /** In pages that grow, each behind the last key of the one before, all at the first one's revision. */
+  async list(prefix: string, firstLimit = 500, atRevision = 0): Promise<Page> {
+    const items: Stored[] = [];
+    let [revision, limit, from] = [atRevision, firstLimit, prefix];
+    let count = 0;
+    for (;;) {
+      const page = await this.page(prefix, limit, revision, from);
+      if (revision === 0) revision = page.revision;
+      items.push(...page.items);
+      count = Math.max(count, page.count);
+      if (page.items.length === page.count) return { items, revision, count };
+      from = `${page.items.at(-1)?.key}\0`;
+      limit = Math.min(2 * limit, PAGE_MAX);
+    }
+  }
+
+  /** The same in one call; a revision that was asked for is that of the rows, and not of the answer's header. */
+  async listStream(prefix: string, revision = 0, limit = 0): Promise<Page & { chunks: number }> {
+    const range = { key: encodeUtf8(prefix), rangeEnd: prefixEnd(prefix), revision, limit };
+    const items: Stored[] = [];
+    let chunks = 0;
+    let last: RangeResponse | null = null;
+    for await (const { rangeResponse } of this.#client.stream(KvService.rangeStream, range)) {
+      if (last !== null && last.header !== null) throw new Error('a header before the last chunk');
+      last = rangeResponse as RangeResponse;
+      items.push(...last.kvs.map(storedOf));
+      chunks++;
+    }
+    if (last === null) throw new Error('a list without an answer');
+    return { items, revision: revisionOf(last), count: last.count, chunks };
+  }
+
+  async count(prefix: string): Promise<number> {
+    return (await this.#prefix(prefix, { countOnly: true })).count;
+  }
+
+  async keys(prefix: string): Promise<string[]> {
+    return (await this.#prefix(prefix, { keysOnly: true })).kvs.map(({ key }) => decodeUtf8(key));
+  }
+
+  /** `lease` is for Events, which end by themselves. */
+  async create(key: string, value: string, lease = 0n): Promise<Outcome> {
+    return outcomeOf(await this.#ifOfRevision(key, 0, putRequest(key, value, lease), []));
+  }
+
+  /** `revision`: of what the caller has read. */
+  async update(key: string, value: string, revision: number, lease = 0n): Promise<Outcome> {
+    const put = putRequest(key, value, lease);
+    return outcomeOf(await this.#ifOfRevision(key, revision, put, [rangeOp(key)]));
+  }
+
+  async delete(key: string, revision: number): Promise<Outcome> {
+    const requestDeleteRange = { key: encodeUtf8(key), rangeEnd: NONE, prevKv: false };
+    const gone: RequestOp = { request: { $case: 'requestDeleteRange', requestDeleteRange } };
+    return outcomeOf(await this.#ifOfRevision(key, revision, gone, [rangeOp(key)]));
+  }
+
+  /** Seconds; shared by the Events of a minute. */
+  async lease(ttl: number): Promise<bigint> {
+    return (await this.#client.leaseGrant(0n, ttl)).ID;
+  }
+
+  /** One API server compacts at a time: who finds that another one did, waits for the next turn. */
+  async compact(time: number, revision: number): Promise<Compacted> {
+    const compare = {
+      ...isOfRevision(COMPACT_KEY, 0),
+      target: CompareTarget.VERSION,
+      result: CompareResult.EQUAL,
+      targetUnion: { $case: 'version', version: time } as const,
+    };
+    const success = [putRequest(COMPACT_KEY, String(revision), 0n)];
+    const answer = await this.#client.txn({
+      compare: [compare],
+      success,
+      failure: [rangeOp(COMPACT_KEY)],
+    });
+    const current = revisionOf(answer);
+    if (!answer.succeeded) {
+      const response = answer.responses[0]?.response;
+      const kv = response?.$case === 'responseRange' ? response.responseRange.kvs[0] : undefined;
+      return { time: kv?.version ?? 0, revision: current, compacted: 0 };
+    }
+    if (revision > 0) await this.#client.compact({ revision });
+    return { time: time + 1, revision: current, compacted: revision };
+  }
+
+  /** A stream of its own for each kind of resource, as each has its own metadata. */
+  watch(prefix: string, behind: number, events: WatchEvents): RawWatch {
+    const stream = this.#client.watch(events, { hasleader: 'true' });
+    stream.create({
+      key: encodeUtf8(prefix),
+      rangeEnd: prefixEnd(prefix),
+      startRevision: behind + 1,
+      prevKv: true,
+      progressNotify: true,
+    });
+    return stream;
+  }
+
+  /** Consistent reads from its cache need 3.5.13, or 3.4.31 of that line. */
+  async version(): Promise<string> {
+    return (await this.#client.status()).version;
+  }
+
+  async healthy(): Promise<void> {
+    await this.#client.range({ key: encodeUtf8('/registry/health') });
+  }
+
+  close(): void {
+    this.#client.close();
+  }
+
+  #prefix(prefix: string, what: Partial<RangeRequest>): Promise<RangeResponse> {
+    return this.#client.range({ key: encodeUtf8(prefix), rangeEnd: prefixEnd(prefix), ...what });
+  }
+
+  #ifOfRevision(
+    key: string,
+    revision: number,
+    then: RequestOp,
+    failure: readonly RequestOp[],
+  ): Promise<TxnResponse> {
+    const compare = [isOfRevision(key, revision)];
+    return this.#client.txn({ compare, success: [then], failure: [...failure] });
+  }
+}
+
+export function storedOf({ key, value, modRevision }: KeyValue): Stored {
+  return { key: decodeUtf8(key), value: decodeUtf8(value), revision: modRevision };
+}
+
+/** Prefixes are of ASCII here. */
+function prefixEnd(prefix: string): Uint8Array {
+  const end = encodeUtf8(prefix);
+  end[end.length - 1] = (end[end.length - 1] as number) + 1;
+  return end;
+}
+
+function putRequest(key: string, value: string, lease: bigint): RequestOp {
+  return { request: { $case: 'requestPut', requestPut: putOf(key, value, lease) } };
+}
+
+const revisionOf = (answer: Pick<RangeResponse, 'header'>): number => answer.header?.revision ?? 0;
+
+function pageOf(answer: RangeResponse): Page {
+  return { items: answer.kvs.map(storedOf), revision: revisionOf(answer), count: answer.count };
+}
+
+function outcomeOf(answer: TxnResponse): Outcome {
+  const response = answer.succeeded ? undefined : answer.responses[0]?.response;
+  const kv = response?.$case === 'responseRange' ? response.responseRange.kvs[0] : undefined;
+  return {
+    succeeded: answer.succeeded,
+    revision: revisionOf(answer),
+    found: kv === undefined ? null : storedOf(kv),
+  };
+}

@@ -1,0 +1,143 @@
+/**
+ * kube-apiserver's watch cache: one list, then one watch behind its revision, and progress asked for on the same
+ * stream whenever somebody needs to know that the cache is fresh.
+ *
+ * It judges as it goes: events in order and once, each on top of what it changes (`prev_kv`), none at or below a
+ * revision that progress has passed, no header that goes back.
+ */
+import { setTimeout as pause } from 'node:timers/promises';
+import { decodeUtf8 } from '@conclave/base';
+import { type Event, EventType, type WatchResponse } from '@conclave/wire';
+import { KubeStore, type Stored, storedOf } from './kube-store.js';
+import type { RawWatch } from '../clients/raw-client.js';
+
+const PROGRESS_MS = 100;
+const REOPEN_MS = 50;
+const FRESH_MS = 60_000;
+const FAULTS_MAX = 20;
+
+export class KubeCache {
+  readonly name: string;
+  readonly faults: string[] = [];
+  /** Everything up to here is in it. */
+  revision = 0;
+  events = 0;
+  progresses = 0;
+  lists = 0;
+  watches = 0;
+  readonly #prefix: string;
+  readonly #store: KubeStore;
+  #items = new Map<string, Stored>();
+  #header = 0;
+  #stream: RawWatch | null = null;
+  #isClosed = false;
+
+  private constructor(name: string, endpoint: string, prefix: string) {
+    this.name = name;
+    this.#prefix = prefix;
+    this.#store = new KubeStore(endpoint);
+  }
+
+  static async open(name: string, endpoint: string, prefix: string): Promise<KubeCache> {
+    const cache = new KubeCache(name, endpoint, prefix);
+    await cache.#list();
+    return cache;
+  }
+
+  /** What a consistent read answers: all that was written before it was asked for, from the cache. */
+  async read(): Promise<{ readonly revision: number; readonly items: readonly Stored[] }> {
+    const deadline = Date.now() + FRESH_MS;
+    const wanted = await this.#tried(() => this.#store.currentRevision(this.#prefix), deadline);
+    const before = this.progresses;
+    while (this.revision < wanted || this.progresses === before) {
+      if (Date.now() > deadline) throw new Error(`${this.name}: ${this.revision} of ${wanted}`);
+      this.#stream?.progress();
+      await pause(PROGRESS_MS);
+    }
+    const items = [...this.#items.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
+    return { revision: this.revision, items };
+  }
+
+  /** The connection is lost; the next watch goes on where this one was. */
+  close(): void {
+    this.#isClosed = true;
+    this.#stream?.close();
+    this.#store.close();
+  }
+
+  async #tried<T>(ask: () => Promise<T>, deadline: number): Promise<T> {
+    for (;;) {
+      try {
+        return await ask();
+      } catch (error) {
+        if (this.#isClosed || Date.now() > deadline) throw error;
+        await pause(REOPEN_MS);
+      }
+    }
+  }
+
+  async #list(): Promise<void> {
+    this.lists++;
+    const deadline = Date.now() + FRESH_MS;
+    const page = await this.#tried(() => this.#store.listStream(this.#prefix), deadline);
+    this.#items = new Map(page.items.map((item) => [item.key, item]));
+    this.revision = page.revision;
+    this.#watch();
+  }
+
+  #watch(): void {
+    if (this.#isClosed) return;
+    this.watches++;
+    this.#header = 0;
+    const again = (): void => void setTimeout(() => this.#watch(), REOPEN_MS);
+    this.#stream = this.#store.watch(this.#prefix, this.revision, {
+      end: again,
+      response: (response) => {
+        if (!response.canceled) {
+          this.#response(response);
+          return;
+        }
+        this.#stream?.close();
+        if (response.compactRevision === 0) again();
+        else void this.#list().catch((error: unknown) => this.#fault(`list: ${String(error)}`));
+      },
+    });
+  }
+
+  #response({ header, created, events }: WatchResponse): void {
+    // It tells where the store is, which history that follows has yet to reach.
+    if (created) return;
+    const revision = header?.revision ?? 0;
+    if (revision < this.#header) this.#fault(`header ${revision} after ${this.#header}`);
+    this.#header = revision;
+    if (events.length === 0) {
+      if (revision < this.revision) this.#fault(`progress ${revision} after ${this.revision}`);
+      this.revision = revision;
+      this.progresses++;
+      return;
+    }
+    const passed = this.revision;
+    for (const event of events) this.#event(event, passed);
+  }
+
+  #event({ type, kv, prevKv }: Event, passed: number): void {
+    if (kv === null) return this.#fault('an event without a key');
+    this.events++;
+    const key = decodeUtf8(kv.key);
+    const revision = kv.modRevision;
+    if (revision <= passed || revision < this.revision) {
+      this.#fault(`${key} at ${revision} after ${this.revision}`);
+    }
+    const [before, told] = [this.#items.get(key), prevKv === null ? undefined : storedOf(prevKv)];
+    if (before?.revision !== told?.revision || before?.value !== told?.value) {
+      this.#fault(`${key} at ${revision}: was ${before?.revision}, told ${told?.revision}`);
+    }
+    if (type === EventType.DELETE) this.#items.delete(key);
+    else this.#items.set(key, storedOf(kv));
+    this.revision = revision;
+  }
+
+  #fault(text: string): void {
+    if (this.faults.length < FAULTS_MAX) this.faults.push(`${this.name}: ${text}`);
+  }
+}

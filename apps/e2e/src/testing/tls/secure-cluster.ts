@@ -1,0 +1,127 @@
+/**
+ * Members and a gateway that speak TLS with everybody, each with certificates of its own from one authority.
+ */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type CertificatePair, makeAuthority, makeCertificate, writePair } from '@conclave/certs';
+import { etcdctl, placeFlags } from '../cluster/cluster.js';
+import { freePorts } from '../ports.js';
+import { type Ran, type TestProcess, startApp, until } from '../process.js';
+
+export interface SecureMember {
+  readonly name: string;
+  readonly dataDir: string;
+  readonly clientUrl: string;
+  readonly peerUrl: string;
+  process: TestProcess;
+}
+
+export interface Files {
+  readonly certFile: string;
+  readonly keyFile: string;
+}
+
+const MEMBERS = 3;
+
+export class SecureCluster {
+  readonly directory = mkdtempSync(join(tmpdir(), 'conclave-secure-'));
+  readonly members: SecureMember[] = [];
+  readonly started: TestProcess[] = [];
+  readonly caFile = join(this.directory, 'ca.crt');
+  gatewayUrl = '';
+  #authority: CertificatePair = { certificate: '', key: '' };
+
+  readonly #flags: readonly string[];
+
+  private constructor(flags: readonly string[]) {
+    this.#flags = flags;
+  }
+
+  /** `flags`: of every member and the gateway, beside their files. */
+  static async start(flags: readonly string[] = []): Promise<SecureCluster> {
+    const cluster = new SecureCluster(flags);
+    cluster.#authority = await makeAuthority(subject('authority'), 2);
+    writeFileSync(cluster.caFile, cluster.#authority.certificate);
+    const ports = await freePorts(2 * MEMBERS + 1);
+    const url = (): string => `https://127.0.0.1:${ports.shift()}`;
+    for (let i = 1; i <= MEMBERS; i++) {
+      const name = `m${i}`;
+      await cluster.certify(name);
+      const place = { name, dataDir: join(cluster.directory, name, 'data') };
+      const member = { ...place, clientUrl: url(), peerUrl: url() } as SecureMember;
+      cluster.members.push(member);
+    }
+    await cluster.certify('client');
+    await cluster.certify('g1');
+    for (const member of cluster.members) cluster.startMember(member);
+    cluster.gatewayUrl = url();
+    const gateway = cluster.startGateway('g1', cluster.gatewayUrl, cluster.flagsOf('g1'));
+    const all = [...cluster.members.map((member) => member.process), gateway];
+    await until('all serve', () => all.every(isReady), 60_000).catch(async (error: Error) => {
+      const words = all.map(({ output }) => output.slice(-1_500)).join('\n\n');
+      await cluster.stop();
+      throw new Error(`${error.message}: ${words}`);
+    });
+    return cluster;
+  }
+
+  files(name: string): Files {
+    const file = join(this.directory, name, 'own');
+    return { certFile: `${file}.crt`, keyFile: `${file}.key` };
+  }
+
+  /** Makes a certificate, or another one in the place of the one that is there. */
+  async certify(name: string, authority = this.#authority): Promise<void> {
+    const pair = await makeCertificate(
+      { subject: subject(name), hosts: ['127.0.0.1'], isServer: true, isClient: true, days: 2 },
+      authority,
+    );
+    mkdirSync(join(this.directory, name), { recursive: true });
+    writePair(this.files(name), pair);
+  }
+
+  /** The same files for clients and for peers. */
+  flagsOf(name: string): string[] {
+    const { certFile, keyFile } = this.files(name);
+    const files = ['', 'peer-'].flatMap((kind) => [
+      ...[`--${kind}cert-file`, certFile, `--${kind}key-file`, keyFile],
+      ...[`--${kind}trusted-ca-file`, this.caFile],
+    ]);
+    return [...files, ...this.#flags];
+  }
+
+  startMember(member: SecureMember): void {
+    const initial = this.members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
+    const flags = [...placeFlags(member), '--initial-cluster', initial];
+    member.process = startApp('node', [...flags, ...this.flagsOf(member.name)]);
+    this.started.push(member.process);
+  }
+
+  startGateway(name: string, url: string, flags: readonly string[]): TestProcess {
+    const endpoints = this.members.map(({ peerUrl }) => peerUrl).join(',');
+    const place = ['--name', name, '--listen-client-urls', url, '--endpoints', endpoints];
+    const started = startApp('gateway', [...place, ...flags]);
+    this.started.push(started);
+    return started;
+  }
+
+  /** Stock etcdctl, with the certificate of `name`. */
+  etcdctl(url: string, args: readonly string[], name = 'client'): Promise<Ran> {
+    const { certFile, keyFile } = this.files(name);
+    return etcdctl(url, ['--cacert', this.caFile, '--cert', certFile, '--key', keyFile, ...args]);
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.started.map((process) => process.stop('SIGKILL')));
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+}
+
+export function isReady(process: TestProcess): boolean {
+  return process.output.includes('ready to serve client requests');
+}
+
+function subject(commonName: string): { commonName: string; organization: string } {
+  return { commonName, organization: 'test' };
+}

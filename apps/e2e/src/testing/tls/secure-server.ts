@@ -1,0 +1,138 @@
+/** Servers that speak TLS, and the two command lines that ask them the same. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Authority, type Certificate } from './certificates.js';
+import { placeFlags } from '../cluster/cluster.js';
+import { freePorts } from '../ports.js';
+import { type Ran, TestProcess, bundle, run, runApp, startApp, until } from '../process.js';
+
+export interface SecureServer {
+  /** `host:port`. */
+  readonly endpoint: string;
+  readonly process: TestProcess;
+}
+
+/** Starts one on 127.0.0.1 with these flags of etcd's. */
+export type StartServer = (dataDir: string, flags: readonly string[]) => Promise<SecureServer>;
+
+/** Either, by the same flags; `run` starts it. */
+async function started(
+  run: (flags: readonly string[]) => TestProcess,
+  dataDir: string,
+  flags: readonly string[],
+): Promise<SecureServer> {
+  const [clientPort, peerPort] = await freePorts(2);
+  const endpoint = `127.0.0.1:${clientPort}`;
+  const peerUrl = `http://127.0.0.1:${peerPort}`;
+  const server = run([
+    ...placeFlags({ name: 'secure', dataDir, clientUrl: `https://${endpoint}`, peerUrl }),
+    ...['--initial-cluster', `secure=${peerUrl}`, '--bcrypt-cost', '4', ...flags],
+  ]);
+  await until('it serves', () => {
+    if (server.exit !== null) throw new Error(`it ended: ${server.output.slice(-2_000)}`);
+    return server.output.includes('ready to serve client requests');
+  });
+  return { endpoint, process: server };
+}
+
+/** Debian's. */
+export const startEtcd: StartServer = (dataDir, flags) =>
+  started((all) => new TestProcess('etcd', all), dataDir, flags);
+
+export const startNode: StartServer = (dataDir, flags) =>
+  started((all) => startApp('node', all), dataDir, flags);
+
+type Variables = Record<string, string>;
+
+/**
+ * etcdctl with an etcd, and conclavectl with a server of some kind: each changes what is its own, and all that
+ * they print is compared. The connection is told by variables, which both read.
+ */
+export class SecurePair {
+  readonly directory = mkdtempSync(join(tmpdir(), 'conclave-secure-'));
+  authority!: Authority;
+  server!: Certificate;
+  #theirs!: SecureServer;
+  #own!: SecureServer;
+
+  static async start(
+    start: StartServer,
+    flags: (pair: SecurePair) => readonly string[] = () => [],
+  ): Promise<SecurePair> {
+    const pair = new SecurePair();
+    pair.authority = await Authority.make(pair.directory, 'authority');
+    pair.server = await pair.authority.sign('server');
+    const { cert, key } = pair.server;
+    const all = ['--cert-file', cert, '--key-file', key, ...flags(pair)];
+    pair.#theirs = await startEtcd(join(pair.directory, 'theirs'), all);
+    pair.#own = await start(join(pair.directory, 'own'), all);
+    return pair;
+  }
+
+  async stop(): Promise<void> {
+    await this.#theirs?.process.stop('SIGKILL');
+    await this.#own?.process.stop('SIGKILL');
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+
+  get endpoint(): string {
+    return this.#own.endpoint;
+  }
+
+  #variables(server: SecureServer, more: Variables): Variables {
+    const { cert } = this.authority;
+    return {
+      ETCDCTL_API: '3',
+      ETCDCTL_ENDPOINTS: server.endpoint,
+      ETCDCTL_CACERT: cert,
+      ...more,
+    };
+  }
+
+  etcdctl(args: readonly string[], input = '', more: Variables = {}): Promise<Ran> {
+    return run('etcdctl', args, { input, env: this.#variables(this.#theirs, more) });
+  }
+
+  conclavectl(args: readonly string[], input = '', more: Variables = {}): Promise<Ran> {
+    const env = this.#variables(this.#own, more);
+    return runApp('cli', args, { input, env });
+  }
+
+  /** Both, on a terminal of their own, with `answers` typed as they are asked for. */
+  typed(args: readonly string[], answers: readonly string[]): Promise<readonly [Ran, Ran]> {
+    const on = (server: SecureServer, command: readonly string[]): Promise<Ran> => {
+      const all = ['-c', TERMINAL, JSON.stringify(answers), ...command, ...args];
+      return run('python3', all, { env: this.#variables(server, { NO_COLOR: '1' }) });
+    };
+    return Promise.all([
+      on(this.#theirs, ['etcdctl']),
+      on(this.#own, [process.execPath, bundle('cli')]),
+    ]);
+  }
+}
+
+/** Types each answer once there is a question and no echo, and prints all that a user would see. */
+const TERMINAL = `
+import json, os, pty, sys, termios, time
+answers = json.loads(sys.argv[1])
+pid, terminal = pty.fork()
+if pid == 0:
+    os.execvp(sys.argv[2], sys.argv[2:])
+seen, asked = b'', 0
+while True:
+    try:
+        piece = os.read(terminal, 4096)
+    except OSError:
+        break
+    if not piece:
+        break
+    seen += piece
+    if answers and seen[asked:].rstrip(b' ').endswith(b':'):
+        asked = len(seen)
+        while termios.tcgetattr(terminal)[3] & termios.ECHO:
+            time.sleep(0.01)
+        os.write(terminal, answers.pop(0).encode() + b'\\n')
+sys.stdout.buffer.write(seen)
+sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
+`;

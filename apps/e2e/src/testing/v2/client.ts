@@ -1,0 +1,194 @@
+/**
+ * A client of the v2 keys API that asks as Go's `go.etcd.io/etcd/client/v2` does, byte for byte: the same parameters
+ * in the same places, the same way from one endpoint to the next. fleet, locksmith, confd, vulcand, flannel and
+ * SkyDNS all asked through it.
+ */
+import { Agent } from 'node:http';
+import { type JsonAnswer, type JsonQuestion, ask } from '../clients/json-client.js';
+
+export interface V2Node {
+  readonly key?: string;
+  readonly value?: string;
+  readonly dir?: boolean;
+  readonly ttl?: number;
+  readonly expiration?: string;
+  readonly nodes?: readonly V2Node[];
+  readonly modifiedIndex: number;
+  readonly createdIndex: number;
+}
+
+export interface V2Event {
+  readonly action: string;
+  readonly node: V2Node;
+  readonly prevNode?: V2Node;
+  /** `X-Etcd-Index`. */
+  readonly index: number;
+}
+
+export class V2Error extends Error {
+  /** 0: no endpoint answered. */
+  readonly code: number;
+  readonly index: number;
+
+  constructor(code: number, cause: string, index: number) {
+    super(`${code} ${cause}`);
+    this.code = code;
+    this.index = index;
+  }
+}
+
+export interface SetOptions {
+  readonly prevValue?: string;
+  readonly prevIndex?: number;
+  readonly prevExist?: boolean;
+  readonly ttl?: number;
+  readonly refresh?: boolean;
+  readonly dir?: boolean;
+}
+
+export interface DeleteOptions {
+  readonly prevValue?: string;
+  readonly prevIndex?: number;
+  readonly dir?: boolean;
+  readonly recursive?: boolean;
+}
+
+export interface GetOptions {
+  readonly recursive?: boolean;
+  readonly sort?: boolean;
+  readonly quorum?: boolean;
+}
+
+const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
+
+type Fields = Readonly<Record<string, string | number | boolean | undefined>>;
+
+/** Sorted by name, without what is not given. */
+function encoded(fields: Fields): string {
+  const params = new URLSearchParams();
+  for (const [name, value] of Object.entries(fields)) {
+    if (value !== undefined) params.set(name, String(value));
+  }
+  params.sort();
+  return params.toString();
+}
+
+export class V2Client {
+  readonly #endpoints: readonly string[];
+  readonly #agent = new Agent({ keepAlive: true });
+  #pinned = 0;
+
+  /** `host:port` each, or URLs. */
+  constructor(...endpoints: readonly string[]) {
+    this.#endpoints = endpoints.map((endpoint) => endpoint.replace('http://', ''));
+  }
+
+  get(
+    key: string,
+    { recursive = false, sort = false, quorum = false }: GetOptions = {},
+  ): Promise<V2Event> {
+    const query = encoded({ quorum, recursive, sorted: sort });
+    return this.#event({ method: 'GET', path: `${pathOf(key)}?${query}` }, false);
+  }
+
+  set(key: string, value: string, options: SetOptions = {}): Promise<V2Event> {
+    const { prevValue, prevIndex, prevExist, ttl, refresh, dir } = options;
+    const query = encoded({
+      dir: dir === true ? true : undefined,
+      prevExist,
+      prevIndex,
+      prevValue,
+    });
+    const form = encoded({ value: dir === true ? undefined : value, ttl, refresh });
+    const path = `${pathOf(key)}${query === '' ? '' : `?${query}`}`;
+    return this.#event({ method: 'PUT', path, body: form, headers: FORM }, prevExist === false);
+  }
+
+  create(key: string, value: string, ttl?: number): Promise<V2Event> {
+    return this.set(key, value, { prevExist: false, ...(ttl === undefined ? {} : { ttl }) });
+  }
+
+  createInOrder(directory: string, value: string): Promise<V2Event> {
+    const question = {
+      method: 'POST',
+      path: pathOf(directory),
+      body: encoded({ value }),
+      headers: FORM,
+    };
+    return this.#event(question, false);
+  }
+
+  delete(key: string, options: DeleteOptions = {}): Promise<V2Event> {
+    const query = encoded({ ...options });
+    const path = `${pathOf(key)}${query === '' ? '' : `?${query}`}`;
+    return this.#event({ method: 'DELETE', path, headers: FORM }, true);
+  }
+
+  /** One event after another; an answer without one is asked again. */
+  watcher(key: string, { afterIndex = 0, recursive = false } = {}): { next(): Promise<V2Event> } {
+    let waitIndex = afterIndex > 0 ? afterIndex + 1 : 0;
+    return {
+      next: async () => {
+        for (;;) {
+          const query = encoded({ recursive, wait: true, waitIndex });
+          const answer = await this.#do({ method: 'GET', path: `${pathOf(key)}?${query}` }, false);
+          if (answer.body === '') continue;
+          const event = eventOf(answer);
+          waitIndex = event.node.modifiedIndex + 1;
+          return event;
+        }
+      },
+    };
+  }
+
+  async #event(question: JsonQuestion, isOneShot: boolean): Promise<V2Event> {
+    return eventOf(await this.#do(question, isOneShot));
+  }
+
+  /** What is not to happen twice is asked once. */
+  async #do(question: JsonQuestion, isOneShot: boolean): Promise<JsonAnswer> {
+    const errors: string[] = [];
+    for (let i = 0; i < this.#endpoints.length; i++) {
+      const at = (this.#pinned + i) % this.#endpoints.length;
+      try {
+        const endpoint = this.#endpoints[at] as string;
+        const answer = await ask(endpoint, { ...question, agent: this.#agent });
+        if (answer.status < 500) {
+          this.#pinned = at;
+          return answer;
+        }
+        errors.push(answer.body);
+      } catch (error) {
+        errors.push((error as Error).message);
+      }
+      if (isOneShot) break;
+    }
+    throw new V2Error(0, errors.join('; '), 0);
+  }
+
+  close(): void {
+    this.#agent.destroy();
+  }
+}
+
+function pathOf(key: string): string {
+  return `/v2/keys/${key.replace(/^\//, '').split('/').map(encodeURIComponent).join('/')}`;
+}
+
+function eventOf({ status, headers, body }: JsonAnswer): V2Event {
+  const parsed = JSON.parse(body) as V2Event & { errorCode: number; cause: string };
+  if (status !== 200 && status !== 201)
+    throw new V2Error(parsed.errorCode, parsed.cause, parsed.index);
+  return { ...parsed, index: Number(headers['x-etcd-index']) };
+}
+
+/** The code of the v2 error that `asked` fails with; null: it does not. */
+export async function v2CodeOf(asked: Promise<unknown>): Promise<number | null> {
+  try {
+    await asked;
+    return null;
+  } catch (error) {
+    if (error instanceof V2Error) return error.code;
+    throw error;
+  }
+}

@@ -1,0 +1,70 @@
+/** What an operator sees of the flags of TLS: certificates that members make themselves, and files that are none. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { etcdctl, placeFlags } from '../testing/cluster/cluster.js';
+import { freePorts } from '../testing/ports.js';
+import { type TestProcess, bundle, run, startApp, until } from '../testing/process.js';
+
+jest.setTimeout(60_000);
+
+const directory = mkdtempSync(join(tmpdir(), 'conclave-tls-flags-'));
+const started: TestProcess[] = [];
+
+afterAll(async () => {
+  for (const process of started) await process.stop('SIGKILL');
+  rmSync(directory, { recursive: true, force: true });
+});
+
+test('members with --auto-tls and --peer-auto-tls form a cluster, and keep their certificates', async () => {
+  const ports = await freePorts(5);
+  const urls = ports.map((port) => `https://127.0.0.1:${port}`);
+  const [client = '', peer = '', otherClient = '', otherPeer = '', front = ''] = urls;
+  const places = [
+    { name: 'a', dataDir: join(directory, 'a'), clientUrl: client, peerUrl: peer },
+    { name: 'b', dataDir: join(directory, 'b'), clientUrl: otherClient, peerUrl: otherPeer },
+  ];
+  const auto = ['--auto-tls', '--peer-auto-tls', `--initial-cluster=a=${peer},b=${otherPeer}`];
+  const members = places.map((place) => startApp('node', [...placeFlags(place), ...auto]));
+  started.push(...members);
+  const any = '--insecure-skip-tls-verify';
+  await until('it takes a write', async () => {
+    return (await etcdctl(client, ['put', 'a', '1', any, '--insecure-transport=false'])).code === 0;
+  });
+  const files = ['--cert-file', '--key-file'].flatMap((flag, i) => [
+    ...[flag, join(directory, 'a/fixtures/client', ['cert.pem', 'key.pem'][i] as string)],
+  ]);
+  const gateway = ['--listen-client-urls', front, '--endpoints', peer, any, ...files];
+  started.push(startApp('gateway', gateway));
+  await until('a gateway that believes any member answers', async () => {
+    const got = await etcdctl(front, ['get', 'a', any, '--insecure-transport=false']);
+    return got.stdout === 'a\n1\n';
+  });
+  const certificate = join(directory, 'b/fixtures/client/cert.pem');
+  const before = readFileSync(certificate, 'utf8');
+  await members[1]?.stop('SIGTERM');
+  const again = startApp('node', [...placeFlags(places[1] as (typeof places)[0]), ...auto]);
+  started.push(again);
+  await until('it serves again', () => again.output.includes('ready to serve client requests'));
+  expect(readFileSync(certificate, 'utf8')).toBe(before);
+});
+
+test.each(['node', 'gateway', 'discovery'] as const)(
+  '%s ends with one line that names the file which is no certificate',
+  async (app) => {
+    const [port = 0] = await freePorts(1);
+    const file = join(directory, 'text');
+    writeFileSync(file, 'no certificate\n');
+    const url = `https://127.0.0.1:${port}`;
+    const args = [
+      ...['--listen-client-urls', url, '--cert-file', file, '--key-file', file],
+      ...(app === 'node' ? ['--advertise-client-urls', url] : []),
+      ...(app === 'gateway' ? [] : ['--data-dir', join(directory, app)]),
+    ];
+    const ran = await run(process.execPath, [bundle(app), ...args]);
+    expect(ran.code).toBe(1);
+    const lines = ran.stderr.trim().split('\n');
+    expect(lines.at(-1)).toContain(file);
+    expect(lines.at(-1)).toContain('"level":"fatal"');
+  },
+);

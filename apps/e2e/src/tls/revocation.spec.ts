@@ -1,0 +1,72 @@
+/**
+ * `conclavectl certs revoke`: a server that was started with the flags it prints refuses who is in the list, and takes
+ * the next list without a restart. A stock etcd does so, too.
+ */
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { placeFlags } from '../testing/cluster/cluster.js';
+import { freePorts } from '../testing/ports.js';
+import { type Ran, TestProcess, bundle, run, runApp, until } from '../testing/process.js';
+
+jest.setTimeout(120_000);
+
+const certs = (...args: string[]): Promise<Ran> => runApp('cli', ['certs', ...args]);
+
+/** The flags of a server, in what `certs` prints. */
+function flagsIn({ stdout }: Ran): string[] {
+  const from = stdout.slice(stdout.indexOf('conclave-node'));
+  return from
+    .slice(0, from.indexOf('conclave-gateway'))
+    .split(/\s+/)
+    .filter((word) => word.startsWith('--'));
+}
+
+test.each([
+  ['a member', process.execPath, [bundle('node')]],
+  ['a stock etcd', 'etcd', []],
+])(
+  '%s refuses whose certificate is revoked, and takes the next list as it comes',
+  async (_, command, first) => {
+    const directory = mkdtempSync(join(tmpdir(), 'conclave-revoked-'));
+    const [made, kept] = [join(directory, 'certs'), join(directory, 'kept')];
+    const [client, peer] = (await freePorts(2)).map((port) => `https://127.0.0.1:${port}`);
+    const secured = await certs('init', made, '--hosts', 'localhost', '--users', 'ann,bob,eve');
+    cpSync(made, kept, { recursive: true });
+    const revoked = await certs('revoke', made, 'eve');
+    expect(revoked).toMatchObject({ code: 0, stderr: '' });
+    const place = {
+      name: 'a',
+      dataDir: join(directory, 'a'),
+      clientUrl: `${client}`,
+      peerUrl: `${peer}`,
+    };
+    const flags = [...flagsIn(secured), ...flagsIn(revoked), '--initial-cluster', `a=${peer}`];
+    const server = new TestProcess(command, [...first, ...placeFlags(place), ...flags]);
+    const isServed = async (user: string): Promise<boolean> => {
+      const files = [
+        '--cert',
+        join(kept, `user-${user}.crt`),
+        '--key',
+        join(kept, `user-${user}.key`),
+      ];
+      const trust = ['--cacert', join(kept, 'ca.crt'), '--endpoints', `${client}`];
+      const asked = ['get', 'a', '--command-timeout=2s', '--dial-timeout=2s', ...files, ...trust];
+      return (await run('etcdctl', asked, { env: { ETCDCTL_API: '3' } })).code === 0;
+    };
+    try {
+      await until('it serves', () => isServed('bob'), 60_000);
+      expect([await isServed('eve'), await isServed('ann')]).toEqual([false, true]);
+      expect(await certs('revoke', made, 'ann')).toMatchObject({ code: 0, stderr: '' });
+      await until('ann is refused', async () => !(await isServed('ann')));
+      expect([await isServed('eve'), await isServed('bob')]).toEqual([false, true]);
+    } catch (error) {
+      throw new Error(`${(error as Error).message}\n${server.output.slice(-2_000)}`, {
+        cause: error,
+      });
+    } finally {
+      await server.stop();
+      rmSync(directory, { recursive: true, force: true });
+    }
+  },
+);

@@ -1,0 +1,184 @@
+/** Three members and a gateway with certificates for everybody: who gets in, who does not, and new ones. */
+import { X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { connect, type ConnectionOptions } from 'node:tls';
+import { encodeUtf8 } from '@conclave/base';
+import { makeAuthority } from '@conclave/certs';
+import { Etcd3 } from 'etcd3';
+import { freePorts } from '../testing/ports.js';
+import { type TestProcess, run, until } from '../testing/process.js';
+import { RawClient } from '../testing/clients/raw-client.js';
+import { SecureCluster, isReady } from '../testing/tls/secure-cluster.js';
+
+jest.setTimeout(120_000);
+
+let cluster: SecureCluster;
+beforeAll(async () => {
+  cluster = await SecureCluster.start();
+});
+afterAll(() => cluster?.stop());
+
+const urls = (): string[] => [
+  ...cluster.members.map((member) => member.clientUrl),
+  cluster.gatewayUrl,
+];
+
+function secrets(): { ca: Buffer; cert: Buffer; key: Buffer } {
+  const { certFile, keyFile } = cluster.files('client');
+  return {
+    ca: readFileSync(cluster.caFile),
+    cert: readFileSync(certFile),
+    key: readFileSync(keyFile),
+  };
+}
+
+/** What a refused connection left in a log. */
+function reasons({ output }: TestProcess): string {
+  const lines = output.split('\n').filter((line) => line.includes('"rejected connection"'));
+  return lines.join('\n');
+}
+
+test('etcdctl writes and reads through every member and the gateway', async () => {
+  for (const url of urls()) {
+    expect(await cluster.etcdctl(url, ['put', 'a', url])).toMatchObject({ stdout: 'OK\n' });
+    expect(await cluster.etcdctl(url, ['get', 'a'])).toMatchObject({ stdout: `a\n${url}\n` });
+  }
+  const listed = await cluster.etcdctl(cluster.gatewayUrl, ['member', 'list']);
+  expect(listed.stdout.match(/started/g)).toHaveLength(3);
+  for (const process of cluster.started) expect(reasons(process)).toBe('');
+});
+
+const PYTHON = `
+import grpc, sys
+ca, cert, key = [open(file, 'rb').read() for file in sys.argv[2:5]]
+channel = grpc.secure_channel(sys.argv[1], grpc.ssl_channel_credentials(ca, key, cert))
+raw = lambda x: x
+ask = channel.unary_unary('/etcdserverpb.KV/Range', raw, raw)
+for _ in range(100): assert b'python' in ask(b'\\x0a\\x06python', timeout=10)
+print('answered')
+`;
+
+test('grpcio with a certificate is answered', async () => {
+  await cluster.etcdctl(cluster.gatewayUrl, ['put', 'python', '1']);
+  const { certFile, keyFile } = cluster.files('client');
+  for (const url of urls()) {
+    const args = ['-c', PYTHON, url.replace('https://', ''), cluster.caFile, certFile, keyFile];
+    expect(await run('/usr/bin/python3', args)).toMatchObject({ code: 0, stdout: 'answered\n' });
+  }
+});
+
+test('npm etcd3 with a certificate puts, reads and watches', async () => {
+  const { ca: rootCertificate, cert: certChain, key: privateKey } = secrets();
+  for (const url of urls()) {
+    const credentials = { rootCertificate, certChain, privateKey };
+    const client = new Etcd3({ hosts: url, credentials });
+    const seen: string[] = [];
+    const watcher = await client.watch().key('node').create();
+    watcher.on('put', (kv) => seen.push(kv.value.toString()));
+    await client.put('node').value(url);
+    expect(await client.get('node').string()).toBe(url);
+    await until('the event comes', () => seen.length === 1);
+    expect(seen).toEqual([url]);
+    await watcher.cancel();
+    client.close();
+  }
+});
+
+test('curl takes HTTP/2 where it is offered, and is answered as over HTTP/1.1', async () => {
+  const { certFile, keyFile } = cluster.files('client');
+  const files = ['--cacert', cluster.caFile, '--cert', certFile, '--key', keyFile];
+  const ask = async (...args: string[]): Promise<string> => {
+    const ran = await run('curl', ['-sS', '-w', ' %{http_version}', ...files, ...args]);
+    expect(ran).toMatchObject({ code: 0, stderr: '' });
+    return ran.stdout;
+  };
+  for (const url of urls()) {
+    expect(await ask(`${url}/health`)).toBe('{"health":"true","reason":""} 2');
+    expect(await ask('--http1.1', `${url}/health`)).toBe('{"health":"true","reason":""} 1.1');
+    expect(await ask(`${url}/metrics`)).toContain('process_cpu_seconds_total');
+    const put = ['-d', '{"key":"Y3VybA==","value":"MQ=="}'];
+    expect(await ask(...put, `${url}/v3/kv/put`)).toContain('"revision"');
+  }
+});
+
+test('without a certificate nobody is answered, and each log says why', async () => {
+  for (const [i, url] of urls().entries()) {
+    const client = new RawClient(url, { tls: { ca: secrets().ca }, deadlineMs: 500 });
+    // On a busy machine a try may end before the handshake did.
+    await until('the log has it', async () => {
+      await expect(client.range({ key: encodeUtf8('a') })).rejects.toThrow('KV/Range');
+      return reasons(cluster.started[i] as TestProcess).includes("didn't provide a certificate");
+    });
+    client.close();
+  }
+});
+
+test('a gateway of another authority links to no member', async () => {
+  const other = await makeAuthority({ commonName: 'other', organization: 'other' }, 2);
+  await cluster.certify('stranger', other);
+  const [port] = await freePorts(1);
+  const url = `https://127.0.0.1:${port}`;
+  const stranger = cluster.startGateway('stranger', url, cluster.flagsOf('stranger'));
+  await until('members refuse it', () => {
+    return cluster.members.some(({ process }) => reasons(process).includes('unknown authority'));
+  });
+  await until('it says that it has no link', () =>
+    stranger.output.includes('failed to connect to member'),
+  );
+  expect(isReady(stranger)).toBe(false);
+});
+
+test('all certificates are replaced under load, and no call fails', async () => {
+  const [first = ''] = urls();
+  const steady = urls().map((url) => new RawClient(url, { tls: secrets() }));
+  let calls = 0;
+  let isOver = false;
+  const put = async (client: RawClient): Promise<void> => {
+    await client.put({ key: encodeUtf8('load'), value: encodeUtf8(String(++calls)) });
+  };
+  const loads = [
+    ...steady.map(async (client) => {
+      while (!isOver) await put(client);
+      client.close();
+    }),
+    // And others that come anew for every call.
+    ...urls().map(async (url) => {
+      while (!isOver) {
+        const client = new RawClient(url, { tls: secrets() });
+        await put(client);
+        client.close();
+      }
+    }),
+  ];
+  const before = await serialAt(first);
+  for (const name of ['m1', 'm2', 'm3', 'g1', 'client']) await cluster.certify(name);
+  const own = new X509Certificate(readFileSync(cluster.files('m1').certFile)).serialNumber;
+  await until('the new one is shown', async () => (await serialAt(first)) === own);
+  expect(own).not.toBe(before);
+  const sofar = calls;
+  await until('calls go on', () => calls > sofar + 100);
+  isOver = true;
+  await Promise.all(loads);
+});
+
+test('a member that starts again with its new certificate joins the others', async () => {
+  const [member] = cluster.members;
+  if (member === undefined) throw new Error('there are members');
+  await member.process.stop('SIGTERM');
+  cluster.startMember(member);
+  await until('it serves', () => isReady(member.process), 30_000);
+  const put = await cluster.etcdctl(member.clientUrl, ['put', 'again', '1']);
+  expect(put.stdout).toBe('OK\n');
+});
+
+function serialAt(url: string): Promise<string> {
+  const { hostname: host, port } = new URL(url);
+  const options: ConnectionOptions = { host, port: Number(port), ...secrets() };
+  return new Promise((resolve, reject) => {
+    const socket = connect(options, () => {
+      resolve(socket.getPeerX509Certificate()?.serialNumber ?? '');
+      socket.end();
+    });
+    socket.on('error', reject);
+  });
+}

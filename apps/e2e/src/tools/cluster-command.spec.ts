@@ -1,0 +1,181 @@
+/** `npm run cluster`: one command, and what other people's rigs rely on. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
+import { get } from 'node:https';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { etcdctl } from '../testing/cluster/cluster.js';
+import { REPO_ROOT } from '../testing/paths.js';
+import { freePorts } from '../testing/ports.js';
+import { TestProcess, httpGet, until } from '../testing/process.js';
+
+jest.setTimeout(60_000);
+
+interface Listed {
+  readonly name: string;
+  readonly pid: number;
+  readonly url: string;
+  readonly clientUrl?: string;
+}
+
+interface ClusterFile {
+  readonly members: readonly Listed[];
+  readonly gateways: readonly Listed[];
+}
+
+/** The ports above a free one are free, most likely; a taken one ends the command with its number. */
+async function startCluster(data: string, ...flags: string[]): Promise<TestProcess> {
+  for (let attempt = 0; ; attempt++) {
+    const [base] = (await freePorts(1)) as [number];
+    const process_ = new TestProcess(process.execPath, [
+      join(REPO_ROOT, 'tools/cluster/main.mjs'),
+      ...['--members', '3', '--gateways', '2', '--data', data, '--base-port', String(base)],
+      ...flags,
+    ]);
+    await until(
+      'cluster.json or an end',
+      () => existsSync(join(data, 'cluster.json')) || process_.exit !== null,
+      30_000,
+    );
+    if (process_.exit === null) return process_;
+    if (attempt === 5 || !process_.output.includes('is in use')) throw new Error(process_.output);
+  }
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+test('starts, restarts what dies, tells who runs where, and stops all', async () => {
+  const data = mkdtempSync(join(tmpdir(), 'conclave-cluster-'));
+  const read = (): ClusterFile => JSON.parse(readFileSync(join(data, 'cluster.json'), 'utf8'));
+  const command = await startCluster(data);
+  try {
+    const first = read();
+    expect(first.members.map((m) => m.name)).toEqual(['m1', 'm2', 'm3']);
+    expect(first.gateways.map((g) => g.name)).toEqual(['g1', 'g2']);
+    for (const p of [...first.members, ...first.gateways]) expect(isAlive(p.pid)).toBe(true);
+    for (const p of first.gateways) {
+      expect((await httpGet(`${p.url}/health`)).status).toBe(200);
+    }
+    for (const p of first.members) {
+      expect((await httpGet(`${p.url}/members`)).status).toBe(200);
+      expect((await httpGet(`${p.clientUrl}/health`)).status).toBe(200);
+    }
+    const gateway = (first.gateways[0] as Listed).url.replace('http://', '');
+    expect((await etcdctl(gateway, ['put', 'a', '1'])).stdout).toBe('OK\n');
+
+    for (const victim of [first.members[1], first.gateways[1]] as Listed[]) {
+      process.kill(victim.pid, 'SIGKILL');
+      const now = (): Listed | undefined =>
+        [...read().members, ...read().gateways].find((p) => p.name === victim.name);
+      await until('another pid is told', () => (now()?.pid ?? victim.pid) !== victim.pid);
+      const health = `${victim.clientUrl ?? victim.url}/health`;
+      await until('it is well', async () => (await httpGet(health)).status === 200);
+      expect(now()?.url).toBe(victim.url);
+    }
+    expect((await etcdctl(gateway, ['get', 'a', '--print-value-only'])).stdout).toBe('1\n');
+    expect(command.output).toMatch(/^m2 \| \{/m);
+
+    const last = read();
+    const again = (...flags: string[]): [number | null, string] => {
+      const args = [join(REPO_ROOT, 'tools/cluster/main.mjs'), '--data', data, ...flags];
+      const ran = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 20_000 });
+      return [ran.status, ran.stderr];
+    };
+    expect(again()).toEqual([
+      1,
+      expect.stringContaining(`in use by the cluster with PID ${command.pid}`),
+    ]);
+    expect(read()).toEqual(last);
+    const exit = await command.stop('SIGINT');
+    expect(exit.code).toBe(0);
+    for (const p of [...last.members, ...last.gateways]) expect(isAlive(p.pid)).toBe(false);
+    expect(existsSync(join(data, 'cluster.json'))).toBe(false);
+    const held = 'created with --members 3 --base-port ';
+    expect(again('--members', '5')).toEqual([1, expect.stringContaining(held)]);
+    expect(again('--base-port', '9')).toEqual([1, expect.stringContaining(held)]);
+  } finally {
+    await command.stop('SIGINT');
+  }
+});
+
+test('a member that was removed stays away, and it is told how it comes back', async () => {
+  const data = mkdtempSync(join(tmpdir(), 'conclave-cluster-'));
+  const command = await startCluster(data);
+  try {
+    const { gateways }: ClusterFile = JSON.parse(readFileSync(join(data, 'cluster.json'), 'utf8'));
+    const gateway = (gateways[0] as Listed).url.replace('http://', '');
+    const { stdout } = await etcdctl(gateway, ['member', 'list']);
+    const id = /^([0-9a-f]+), started, m3,/m.exec(stdout)?.[1] ?? '';
+    const remove = async (): Promise<boolean> =>
+      (await etcdctl(gateway, ['member', 'remove', id])).code === 0;
+    // Not while members know each other for less than five seconds.
+    await until('it may be removed', remove);
+    await until('it is told', () => command.output.includes('--initial-cluster-state existing'));
+    expect(command.output).toContain('m3 was removed from the cluster and will not be restarted');
+    expect(command.output).not.toContain('; restarting');
+  } finally {
+    await command.stop('SIGINT');
+  }
+});
+
+/** The status at a URL for who shows this certificate; 0: it is sent away. */
+function statusFor(url: string, certs: string, name: string): Promise<number> {
+  const [ca, cert, key] = ['ca.crt', `${name}.crt`, `${name}.key`].map((file) => {
+    return readFileSync(join(certs, file));
+  });
+  return new Promise((resolve) => {
+    const asked = get(url, { ca, cert, key, agent: false }, (answer) => {
+      answer.resume();
+      resolve(answer.statusCode ?? 0);
+    });
+    asked.on('error', () => resolve(0));
+  });
+}
+
+test('with --tls it tells what clients need, and serves nobody else', async () => {
+  const data = mkdtempSync(join(tmpdir(), 'conclave-cluster-'));
+  const command = await startCluster(data, '--tls');
+  try {
+    const needed = /connect with (.+)$/m;
+    await until('it tells', () => needed.test(command.output));
+    const files = needed.exec(command.output)?.[1]?.split(' ') ?? [];
+    const { gateways, members } = JSON.parse(
+      readFileSync(join(data, 'cluster.json'), 'utf8'),
+    ) as ClusterFile;
+    const front = gateways[0]?.url ?? '';
+    expect(front).toMatch(/^https:/);
+    expect((await etcdctl(front, ['put', 'a', '1', ...files])).stdout).toBe('OK\n');
+    const stranger = ['--command-timeout=1s', ...files.slice(0, 2), 'get', 'a'];
+    expect((await etcdctl(front, stranger)).code).not.toBe(0);
+    const peer = `${members[0]?.url}/members`;
+    const certs = join(data, 'certs');
+    expect(await statusFor(peer, certs, 'gateway')).toBe(200);
+    // Whoever gets in there may do everything, and users have certificates of the same authority.
+    expect(await statusFor(peer, certs, 'user-root')).toBe(403);
+  } finally {
+    await command.stop('SIGINT');
+  }
+});
+
+test.each([
+  [['--membrs', '3'], 'unknown flag --membrs; pass member flags after --'],
+  [['--members', '0'], '--members must be between 1 and 9'],
+  [['--base-port', 'x'], '--base-port requires a number, got x'],
+  [['--base-port', '70000'], '--base-port must be between 1 and 65354'],
+  [['--data'], '--data requires a directory'],
+])('%j is wrong usage, told in one line and the usage', (args, fault) => {
+  const script = join(REPO_ROOT, 'tools/cluster/main.mjs');
+  const { status, stderr } = spawnSync(process.execPath, [script, ...args], { encoding: 'utf8' });
+  expect(status).toBe(2);
+  expect(stderr).toBe(
+    `${fault}\nusage: npm run cluster -- [--members 3] [--gateways 2] [--data DIR] ` +
+      '[--base-port 2379] [--tls] [-- member flags]\n',
+  );
+});

@@ -1,0 +1,178 @@
+/**
+ * The same v2 requests to a member, a gateway and Debian's `etcd --enable-v2`: status, headers and bodies are equal,
+ * indexes and causes included, and so is what waits see meanwhile. What differs on purpose is in docs/reference/differences-from-etcd.md,
+ * and is not asked here.
+ *
+ * SEED=n replays the random part; V2_REQUESTS=n makes it longer.
+ */
+import { Random } from '@conclave/base';
+import { seedOf } from '@conclave/testkit';
+import { until } from '../testing/process.js';
+import { V2Requests } from '../testing/v2/random-requests.js';
+import { type V2Wait, V2Worlds } from '../testing/v2/targets.js';
+
+const REQUESTS = Number(process.env['V2_REQUESTS'] ?? 3_000);
+const WAITS_MAX = 20;
+const MS_PER_REQUEST = 100;
+const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
+
+/** Told by etcd alone: messages of the log from member to member. */
+const NOT_OURS = new Set(['recvAppendRequestCnt', 'sendAppendRequestCnt']);
+
+/** What there is, in its order, without what it says. */
+function shapeOf(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(shapeOf);
+  if (typeof value !== 'object' || value === null) return typeof value;
+  const fields = Object.entries(value).filter(([name]) => !NOT_OURS.has(name));
+  return fields.map(([name, field]) => [name, shapeOf(field)]);
+}
+
+let worlds: V2Worlds;
+beforeEach(async () => {
+  worlds = await V2Worlds.start();
+}, 90_000);
+afterEach(() => worlds.stop());
+
+/** Waits until all worlds have told the same; those that are over leave the list. */
+async function agreed(waits: V2Wait[], note: string): Promise<void> {
+  for (const wait of [...waits]) {
+    const isAgreed = (): boolean => wait.difference() === null;
+    await until('agreement', isAgreed, 5_000).catch(() => undefined);
+    const named = { note, question: wait.question.path };
+    expect({ ...named, difference: wait.difference() }).toEqual({ ...named, difference: null });
+    if (wait.isOver) waits.splice(waits.indexOf(wait), 1);
+  }
+}
+
+test(
+  'random requests, and waits beside them',
+  async () => {
+    const seed = seedOf(process.env);
+    console.log(`v2-differential: SEED=${seed}, ${REQUESTS} requests`);
+    const random = new Random(seed);
+    const requests = new V2Requests(random);
+    const waits: V2Wait[] = [];
+    let index = 4;
+    for (let i = 0; i < REQUESTS; i++) {
+      const note = `SEED=${seed} request ${i}`;
+      if (waits.length < WAITS_MAX && random.chance(0.05)) {
+        const wait = worlds.wait(requests.wait(index));
+        await wait.begun();
+        waits.push(wait);
+      }
+      const { headers } = await worlds.same(requests.next(index), note);
+      index = Math.max(index, Number(headers['x-etcd-index'] ?? 0));
+      if (i % 100 === 99) await agreed(waits, note);
+    }
+    // Whoever waits still hears of an end, or of nothing.
+    const { body } = await worlds.same({ method: 'GET', path: '/v2/keys' }, 'at the end');
+    const { node } = JSON.parse(body) as { node: { nodes?: { key: string }[] } };
+    for (const { key } of node.nodes ?? []) {
+      const path = `/v2/keys${encodeURI(key)}?recursive=true`;
+      await worlds.same({ method: 'DELETE', path }, 'clearing');
+    }
+    await agreed(waits, `SEED=${seed} at the end`);
+    for (const wait of waits) wait.close();
+  },
+  60_000 + REQUESTS * MS_PER_REQUEST,
+);
+
+test('what has a TTL goes when it is over, in order, and who waits is told', async () => {
+  const put = (path: string, body: string): Promise<unknown> =>
+    worlds.same({ method: 'PUT', path: `/v2/keys${path}`, body, headers: FORM }, path);
+  const all = worlds.wait({
+    method: 'GET',
+    path: '/v2/keys/t?wait=true&recursive=true&stream=true',
+    body: '',
+  });
+  const inside = worlds.wait({ method: 'GET', path: '/v2/keys/t/dir/x?wait=true', body: '' });
+  await all.begun();
+  await inside.begun();
+  // Longer than there are nanoseconds: it stays.
+  await put('/t/for-ever', 'value=1&ttl=10000000000');
+  await put('/t/dir', 'dir=true&ttl=2');
+  await put('/t/dir/x', 'value=1');
+  await put('/t/file', 'value=1&ttl=2');
+  await put('/t/refreshed', 'value=1&ttl=1');
+  await put('/t/refreshed', 'refresh=true&ttl=3&prevExist=true');
+  await put('/t/freed', 'value=1&ttl=1');
+  await put('/t/freed', 'value=2&prevExist=true');
+  // Last, for it goes at once, and each end has an index of its own.
+  await put('/t/gone', 'value=1&ttl=0');
+  const ends = (): number[] =>
+    all.streams.map(({ lines }) => lines.filter((line) => line.includes('"expire"')).length);
+  await until('four have expired everywhere', () => ends().every((n) => n === 4), 15_000);
+  await agreed([all, inside], 'after the end of all TTLs');
+  await worlds.same({ method: 'GET', path: '/v2/keys/t?recursive=true' }, 'what is left');
+  all.close();
+  inside.close();
+}, 60_000);
+
+test('members, machines and what else there is', async () => {
+  const json = { 'content-type': 'application/json' };
+  for (const question of [
+    { method: 'POST', path: '/v2/members', body: '{}', headers: json },
+    { method: 'POST', path: '/v2/members', body: '{"peerURLs":["x"]}', headers: json },
+    { method: 'POST', path: '/v2/members', body: '{"peerURLs":["http://a:1/b"]}', headers: json },
+    { method: 'POST', path: '/v2/members', body: '{}', headers: FORM },
+    { method: 'DELETE', path: '/v2/members', body: '' },
+    { method: 'DELETE', path: '/v2/members/xyz', body: '' },
+    { method: 'DELETE', path: '/v2/members/12', body: '' },
+    {
+      method: 'PUT',
+      path: '/v2/members/12',
+      body: '{"peerURLs":["http://127.0.0.1:1"]}',
+      headers: json,
+    },
+    { method: 'GET', path: '/v2/members/x' },
+    { method: 'PATCH', path: '/v2/members' },
+    { method: 'POST', path: '/v2/machines', body: '' },
+    { method: 'GET', path: '/v2' },
+    { method: 'GET', path: '/v2/' },
+    { method: 'GET', path: '/v2/keysx' },
+    { method: 'GET', path: '/v2/stats' },
+    { method: 'POST', path: '/v2/stats/self', body: '' },
+  ]) {
+    await worlds.same(question, question.path);
+  }
+  for (const path of ['/v2/members', '/v2/members/leader', '/v2/machines', '/v2/stats/self']) {
+    const answers = await worlds.ask({ method: 'GET', path });
+    const shapes = answers.map(({ status, headers, body }) => {
+      const shape =
+        headers['content-type'] === 'application/json' ? shapeOf(JSON.parse(body)) : 'text';
+      return { status, type: headers['content-type'], shape };
+    });
+    expect(shapes).toEqual(shapes.map(() => shapes.at(-1)));
+  }
+}, 60_000);
+
+test('the store counts what was asked of it', async () => {
+  const counts = async (): Promise<Record<string, number>[]> => {
+    const answers = await worlds.ask({ method: 'GET', path: '/v2/stats/store' });
+    return answers.map(({ body }) => JSON.parse(body) as Record<string, number>);
+  };
+  const before = await counts();
+  const path = '/v2/keys/counted';
+  for (const question of [
+    { method: 'GET', path },
+    { method: 'PUT', path },
+    { method: 'PUT', path: `${path}?prevExist=false` },
+    { method: 'PUT', path: `${path}?prevExist=true` },
+    { method: 'PUT', path: `${path}?prevIndex=1` },
+    { method: 'PUT', path: `${path}/x` },
+    { method: 'GET', path },
+    { method: 'POST', path: `${path}s` },
+    { method: 'DELETE', path: `${path}/none?prevValue=1` },
+    { method: 'DELETE', path },
+    { method: 'DELETE', path },
+  ]) {
+    await worlds.same({ ...question, body: '' }, question.path);
+  }
+  const counted = (await counts()).map((now, i) =>
+    // etcd counts its own look for v2 users, which fails, with each request.
+    Object.entries(now)
+      .filter(([name]) => name !== 'getsFail')
+      .map(([name, value]) => [name, value - (before[i]?.[name] ?? 0)]),
+  );
+  expect(counted).toEqual(counted.map(() => counted.at(-1)));
+}, 60_000);
