@@ -123,16 +123,16 @@ function refusal(bytes: Uint8Array | readonly number[]): string {
 }
 
 describe('link frames', () => {
-  test.each(FRAMES.map((frame) => [frame.type, frame] as const))('%s is read back', (_, frame) => {
+  test.each(FRAMES.map((frame) => [frame.type, frame] as const))('round-trips %s', (_, frame) => {
     expect(decodeLinkFrames(encodeLinkFrames([frame]))).toEqual([frame]);
   });
 
-  test('of one turn travel in one batch, in order', () => {
+  test('preserves the order of a batch', () => {
     expect(decodeLinkFrames(encodeLinkFrames(FRAMES))).toEqual(FRAMES);
     expect(decodeLinkFrames(encodeLinkFrames([]))).toEqual([]);
   });
 
-  test('of data stay within 64 KiB and are sized before they are written', () => {
+  test('keeps data frames within 64 KiB and estimates their size', () => {
     const frame = FRAMES.find((f) => f.type === 'data' && f.fragment.length > 0) as LinkFrame;
     const bytes = encodeLinkFrames([{ ...frame, callId: 2 ** 32 - 1 } as LinkFrame]);
     expect(bytes.length).toBeLessThanOrEqual(LINK_FRAME_BYTES_MAX);
@@ -141,7 +141,7 @@ describe('link frames', () => {
     }
   });
 
-  test('cut anywhere are refused, or are whole frames', () => {
+  test('rejects a batch that is truncated inside a frame', () => {
     const bytes = encodeLinkFrames(FRAMES.filter((f) => f.type !== 'data'));
     for (let n = 0; n < bytes.length; n++) {
       try {
@@ -152,14 +152,14 @@ describe('link frames', () => {
     }
   });
 
-  test('of an unknown format or type are refused by name', () => {
+  test('rejects an unknown format or type', () => {
     expect(refusal([2])).toBe('link frame: unsupported format 2 (expected 1)');
     expect(refusal([1, 0])).toBe('link frame: unknown frame type 0');
     expect(refusal([1, 99])).toBe('link frame: unknown frame type 99');
     expect(refusal([])).toBe('link frame: unexpected end of input');
   });
 
-  test('with values out of their range are refused', () => {
+  test('rejects values that are out of range', () => {
     expect(refusal([1, 7, 0])).toBe('link frame: call ID must not be 0');
     expect(refusal([1, 7, 0x80, 0x80, 0x80, 0x80, 0x10])).toBe(
       'link frame: number exceeds 4294967295',
@@ -181,20 +181,20 @@ describe('link frames', () => {
     );
   });
 
-  test('with a role that does not go with the id are refused', () => {
+  test('rejects a role that does not match the member ID', () => {
     const hello = FRAMES[0] as LinkFrame & { type: 'hello' };
     expect(refusal(encodeLinkFrames([{ ...hello, from: 0n }]))).toMatch(/role/);
     expect(refusal(encodeLinkFrames([{ ...hello, role: 'gateway' }]))).toMatch(/role/);
   });
 
-  test('of a snapshot are checked: the checksum of a chunk', () => {
+  test('verifies the checksum of a snapshot chunk', () => {
     const chunk = FRAMES.find((f) => f.type === 'snapshot-chunk') as LinkFrame;
     const bytes = encodeLinkFrames([chunk]);
     bytes[bytes.length - 1] = 0;
     expect(refusal(bytes)).toBe('link frame: checksum mismatch in snapshot chunk 2');
   });
 
-  test('that open a call are bounded in metadata', () => {
+  test('limits the metadata of a call', () => {
     const many = new Map(Array.from({ length: 101 }, (_, i) => [`k${i}`, 'v']));
     expect(fitsOpenFrame(OPEN.method, OPEN.metadata)).toBe(true);
     expect(fitsOpenFrame(OPEN.method, many)).toBe(false);
@@ -210,13 +210,13 @@ describe('link frames', () => {
     );
   });
 
-  test('keep a fractional or passed deadline: rounded up, never below 0', () => {
+  test('rounds a timeout up and clamps it to 0', () => {
     const timeouts = [0.2, -5, 1e9].map((timeoutMs) => ({ ...OPEN, timeoutMs }));
     const got = decodeLinkFrames(encodeLinkFrames(timeouts)) as OpenFrame[];
     expect(got.map((frame) => frame.timeoutMs)).toEqual([1, 0, 1e9]);
   });
 
-  test('cut texts that are too long rather than break the link', () => {
+  test('truncates an oversized status message', () => {
     const message = 'é'.repeat(40_000);
     const [end] = decodeLinkFrames(
       encodeLinkFrames([{ type: 'end', callId: 1, status: 2, message }]),
@@ -224,7 +224,7 @@ describe('link frames', () => {
     expect(message.startsWith((end as { message: string }).message)).toBe(true);
   });
 
-  test('of members with more or longer URLs than they take carry the first that fit', () => {
+  test('encodes only the member URLs that fit', () => {
     const long = `unix://${'x'.repeat(1_024)}`;
     const linkUrls = [long, ...Array.from({ length: 128 }, (_, i) => `http://h:${i}`)];
     const member = { id: 1n, name: 'm', linkUrls, learner: false };
@@ -241,7 +241,7 @@ describe('link frames', () => {
     ]);
   });
 
-  test('with any bytes changed are read or refused, nothing else', () => {
+  test('throws only DecodeError for corrupted input', () => {
     const seed = seedOf(process.env);
     const random = new Random(seed);
     const good = FRAMES.filter((f) => f.type !== 'data').map((f) => encodeLinkFrames([f]));

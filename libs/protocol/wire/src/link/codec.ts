@@ -44,12 +44,13 @@ import {
 } from './frame.js';
 
 /**
- * Link frames as bytes. One WebSocket message is a batch:
+ * Encodes and decodes link frames. One WebSocket message is a batch, which holds all frames of an
+ * event-loop iteration:
  *
- *     format (1 byte) | { type (1 byte) | fields } ...
+ *   format (1 byte) | { type (1 byte) | fields } ...
  *
- * so that a turn's frames cost one message. The decoder refuses the whole batch on the first fault:
- * unknown format, type, code or flag, a length beyond its bound, bytes left over, a wrong checksum.
+ * The decoder rejects the whole batch at the first error: an unknown format, type, code or flag, a
+ * length above its limit, or a checksum mismatch.
  */
 
 export const LINK_FORMAT = 1;
@@ -64,7 +65,7 @@ const CALL_ID_MAX = 0xffff_ffff;
 const CREDIT_BYTES_MAX = 0x7fff_ffff;
 const STATUS_END = 17;
 
-/** First byte of a frame. */
+/** The first byte of a frame. */
 const FrameType = {
   HELLO: 1,
   HELLO_ANSWER: 2,
@@ -94,7 +95,7 @@ const FrameType = {
 
 const ROLES: readonly LinkRole[] = ['member', 'gateway'];
 
-/** Position is the number on the wire: append only. */
+/** The index is the wire value, so only append to this list. */
 const REFUSALS: readonly RefusalCode[] = [
   'unknown-format',
   'other-cluster',
@@ -108,13 +109,13 @@ const REFUSALS: readonly RefusalCode[] = [
   'feature-too-low',
 ];
 
-/** Text cut to what the decoder takes. */
+/** Truncates `text` to a length that the decoder accepts. */
 function bounded(text: string, bytesMax: number): string {
   if (utf8Length(text) <= bytesMax) return text;
   return text.slice(0, Math.floor(bytesMax / 3));
 }
 
-/** One WebSocket message with all frames in order. Copies fragments and chunks. */
+/** Encodes the frames as one WebSocket message. Copies fragments and chunks. */
 export function encodeLinkFrames(frames: readonly LinkFrame[]): Uint8Array {
   assertLe(frames.length, LINK_BATCH_FRAMES_MAX, 'frames in a batch');
   let guess = 1;
@@ -125,7 +126,7 @@ export function encodeLinkFrames(frames: readonly LinkFrame[]): Uint8Array {
   return w.finish();
 }
 
-/** About how many bytes a frame takes in a batch, for scheduling: rather a few more. */
+/** Estimates the encoded size of a frame, for scheduling and buffer allocation. */
 export function sizeOfLinkFrame(frame: LinkFrame): number {
   switch (frame.type) {
     case 'data':
@@ -208,7 +209,7 @@ function putFrame(frame: LinkFrame, w: ByteWriter): void {
   }
 }
 
-/** Calls that are one frame, and what they have in common. */
+/** Encodes the frames of single-frame calls. */
 function putWhole(frame: UnaryFrame | AnswerFrame | HeadFrame, w: ByteWriter): void {
   if (frame.type === 'head') {
     w.u8(FrameType.HEAD);
@@ -266,7 +267,7 @@ function putHandshake(frame: Hello | HelloAnswer | Refusal, w: ByteWriter): void
   putUrls(frame.peerURLs, HELLO_URLS_MAX, w);
 }
 
-/** Clients may give a member more URLs, and longer ones, than a frame takes: the first that fit do. */
+/** A member may have more or longer URLs than a frame allows. Encodes the first that fit. */
 function putUrls(all: readonly string[], max: number, w: ByteWriter): void {
   const urls = all.filter((url) => utf8Length(url) <= NAME_BYTES_MAX).slice(0, max);
   w.number(urls.length);
@@ -299,8 +300,8 @@ function putMembers(frame: MembersFrame, w: ByteWriter): void {
 }
 
 /**
- * Whether the head of a Call can go over a link; a Call that cannot is answered RESOURCE_EXHAUSTED
- * by the one who would open it.
+ * Reports whether a call's method and metadata fit in a frame. If not, the sender fails the call
+ * with RESOURCE_EXHAUSTED.
  */
 export function fitsOpenFrame(method: string, metadata: Metadata): boolean {
   if (utf8Length(method) > METHOD_BYTES_MAX || metadata.size > METADATA_FIELDS_MAX) return false;
@@ -309,7 +310,9 @@ export function fitsOpenFrame(method: string, metadata: Metadata): boolean {
   return bytes <= METADATA_BYTES_MAX;
 }
 
-/** The frames of one WebSocket message. Fragments and chunks are views. Throws `DecodeError`. */
+/**
+ * Decodes one WebSocket message. Fragments and chunks are views of `bytes`. Throws `DecodeError`.
+ */
 export function decodeLinkFrames(bytes: Uint8Array): LinkFrame[] {
   const r = new ByteReader(bytes, 'link frame');
   r.format(LINK_FORMAT);

@@ -2,25 +2,24 @@ import type { Index, Metadata, StatusCode, Term, WriteSequence } from '@conclave
 import type { SnapshotMeta } from '../raft/message.js';
 
 /**
- * What runs over a link: the handshake of every connection, Calls of a gateway or member, and
- * snapshot streams. Types only; the bytes are in `codec.ts`.
+ * The types of link frames: handshakes, calls and snapshot streams. `codec.ts` encodes them.
  *
- * Every connection opens with `hello` from the one who dialled and `hello-answer` or `refusal` from
- * the other. On `/raft` Raft frames follow, on `/link` Calls, on `/raft/snapshot` one snapshot.
+ * The dialer starts every connection with `hello`, and the listener accepts or refuses it. `/raft`
+ * then carries Raft frames, `/link` carries calls, and `/raft/snapshot` carries one snapshot.
  */
 
-/** A frame as the link schedules it: at most this many bytes, so that no Call holds up another. */
+/** The size limit of a call frame, so that one call cannot delay the others. */
 export const LINK_FRAME_BYTES_MAX = 64 * 1024;
-/** Message bytes in one `data` frame; the rest of the 64 KiB is left for its head. */
+/** The payload limit of a `data` frame, which leaves space for its header. */
 export const LINK_FRAGMENT_BYTES_MAX = LINK_FRAME_BYTES_MAX - 16;
-/** Message bytes in one `unary` or `answer` frame. */
+/** The message size limit of a single-frame request or response. */
 export const LINK_UNARY_BYTES_MAX = LINK_FRAME_BYTES_MAX - 512;
-/** Heads that hold at a time; each may be as large as metadata may be. */
+/** The number of header sets that a connection can store at a time. */
 export const CALL_HEADS_MAX = 16;
-/** One WebSocket message: many frames. */
+/** The size limit of a WebSocket message. */
 export const LINK_BATCH_BYTES_MAX = 4 * 1024 * 1024;
 export const LINK_BATCH_FRAMES_MAX = 65_536;
-/** Data in one `snapshot-chunk`. */
+/** The payload limit of a `snapshot-chunk`. */
 export const SNAPSHOT_CHUNK_BYTES_MAX = 1024 * 1024;
 
 export type LinkRole = 'member' | 'gateway';
@@ -28,33 +27,33 @@ export type LinkRole = 'member' | 'gateway';
 export interface Hello {
   readonly type: 'hello';
   readonly role: LinkRole;
-  /** 0n: a gateway that does not know the cluster yet. */
+  /** 0n if the dialer is a gateway that has not yet learned the cluster ID. */
   readonly clusterId: bigint;
-  /** The member that dials; 0n for a gateway. */
+  /** The ID of the dialing member, or 0n for a gateway. */
   readonly from: bigint;
-  /** The member it means to reach; 0n: whoever answers. */
+  /** The ID of the expected member, or 0n for any member. */
   readonly to: bigint;
-  /** 64 random bits made with the data directory; 0n for a gateway. */
+  /** A random value that identifies the data directory, or 0n for a gateway. */
   readonly incarnation: bigint;
-  /** The session of this process, by which a write that is sent again happens once; 0n: none. */
+  /** The session that deduplicates this process's retried writes, or 0n. */
   readonly session: bigint;
   /** The highest feature number that the member supports. A gateway always sends 6. */
   readonly feature: number;
-  /** For logs. */
+  /** Used in logs. */
   readonly name: string;
-  /** Where a member that does not know the dialer can ask it who is in the cluster; a gateway has none. */
+  /** Lets a member that does not recognize the dialer fetch its membership. Empty for a gateway. */
   readonly peerURLs: readonly string[];
 }
 
-/** Who a member says it is, in every hello and every answer. */
+/** The identity that a member presents in a handshake. */
 export interface LinkIdentity {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly incarnation: bigint;
-  /** The highest feature number this build supports. */
+  /** The highest feature number that this build supports. */
   readonly feature: number;
   readonly name: string;
-  /** What it advertises to members; a gateway has none. */
+  /** The advertised peer URLs. Absent for a gateway. */
   readonly peerURLs?: readonly string[];
 }
 
@@ -77,7 +76,7 @@ export type RefusalCode =
   | 'too-many-links'
   | 'bad-hello'
   | 'stopping'
-  /** The build supports less than the cluster's feature number needs. */
+  /** The build does not support the cluster's feature number. */
   | 'feature-too-low';
 
 export interface RefusalReason {
@@ -85,43 +84,40 @@ export interface RefusalReason {
   readonly text: string;
 }
 
-/** Answers a hello that is not accepted; the connection is closed behind it. */
+/** Rejects a `hello`. The connection is then closed. */
 export interface Refusal extends RefusalReason {
   readonly type: 'refusal';
 }
 
-/**
- * Opens a connection of a client, which is neither member nor gateway: there it stands in for `hello`, and
- * no port of members takes it.
- */
+/** Replaces `hello` on a WebSocket connection from a client. Peer ports reject it. */
 export interface ClientHello {
   readonly type: 'client-hello';
-  /** The highest `CallFrames` number this client knows. */
+  /** The highest `CallFrames` version that the client supports. */
   readonly frames: number;
-  /** For logs. */
+  /** Used in logs. */
   readonly name: string;
 }
 
-/** The answer to `client-hello`. */
+/** The response to `client-hello`. */
 export interface Welcome {
   readonly type: 'welcome';
-  /** What both sides may send: the lower of their two numbers. */
+  /** The negotiated `CallFrames` version, which is the lower of the two. */
   readonly frames: number;
-  /** Calls that the client may have open at a time. */
+  /** The maximum number of concurrent calls. */
   readonly callsMax: number;
-  /** Version of the server. */
+  /** The server's release version. */
   readonly version: string;
 }
 
-/** Which frames carry Calls: told in the first words of a connection, so that there can be more later. */
+/** The versions of call framing, which the handshake negotiates. */
 export const CallFrames = {
-  /** `open`, `data`, `half-close`, `end`. */
+  /** `open`, `data`, `half-close` and `end`. */
   PLAIN: 1,
-  /** Also `head`, `unary` and `answer`. */
+  /** Adds `head`, `unary` and `answer`. */
   UNARY: 2,
 } as const;
 
-/** In [1, 2^32 - 1], chosen by the side that opens, unique among its open Calls. */
+/** In [1, 2^32 - 1]. Chosen by the caller and unique among its open calls. */
 export type CallId = number;
 
 export interface OpenFrame {
@@ -129,20 +125,22 @@ export interface OpenFrame {
   readonly callId: CallId;
   readonly method: string;
   readonly metadata: Metadata;
-  /** Time left in whole milliseconds; null: no deadline. */
+  /** The remaining time in whole milliseconds, or null for no deadline. */
   readonly timeoutMs: number | null;
 }
 
-/** A piece of a message of either direction; `last` ends the message. A message may be empty. */
+/**
+ * A fragment of a request or response message, which may be empty. `last` completes the message.
+ */
 export interface DataFrame {
   readonly type: 'data';
   readonly callId: CallId;
-  /** At most LINK_FRAGMENT_BYTES_MAX. Decoded: a view of the input. */
+  /** At most LINK_FRAGMENT_BYTES_MAX bytes. After decoding, a view of the input. */
   readonly fragment: Uint8Array;
   readonly last: boolean;
 }
 
-/** The asking side will send no more messages. */
+/** The caller will send no more messages. */
 export interface HalfCloseFrame {
   readonly type: 'half-close';
   readonly callId: CallId;
@@ -153,7 +151,7 @@ export interface CancelFrame {
   readonly callId: CallId;
 }
 
-/** The answering side's last frame of a Call. */
+/** The server's final frame of a call. */
 export interface EndFrame {
   readonly type: 'end';
   readonly callId: CallId;
@@ -162,8 +160,8 @@ export interface EndFrame {
 }
 
 /**
- * What many Calls have in common, said once. It holds from here on for its number, until another head takes
- * that; numbers are below `CALL_HEADS_MAX`.
+ * Stores a method and metadata under an index below `CALL_HEADS_MAX`, so that later calls can refer
+ * to them. Replaces the previous entry at that index.
  */
 export interface HeadFrame {
   readonly type: 'head';
@@ -172,29 +170,29 @@ export interface HeadFrame {
   readonly metadata: Metadata;
 }
 
-/** A Call of one small message, whole: what `open`, one `data` and `half-close` say otherwise. */
+/** A complete call with one small message. Equivalent to `open`, `data` and `half-close`. */
 export interface UnaryFrame {
   readonly type: 'unary';
   readonly callId: CallId;
-  /** Number of a head that was said before. */
+  /** The index of a previously sent `head` frame. */
   readonly head: number;
-  /** As in `OpenFrame`. */
+  /** The remaining time in whole milliseconds, or null for no deadline. */
   readonly timeoutMs: number | null;
-  /** Null: it is no write of a session. */
+  /** Null unless the call is a write in a session. */
   readonly place: WriteSequence | null;
-  /** At most LINK_UNARY_BYTES_MAX. Decoded: a view of the input. */
+  /** At most LINK_UNARY_BYTES_MAX bytes. After decoding, a view of the input. */
   readonly message: Uint8Array;
 }
 
-/** The one small message that answers a Call, which ends well with it. */
+/** A small response that completes a call with status OK. */
 export interface AnswerFrame {
   readonly type: 'answer';
   readonly callId: CallId;
-  /** As in `UnaryFrame`. */
+  /** At most LINK_UNARY_BYTES_MAX bytes. After decoding, a view of the input. */
   readonly message: Uint8Array;
 }
 
-/** The receiver of data took `bytes` of it: the sender may send as many more. */
+/** Flow control: the receiver has consumed `bytes`, and the sender may send that many more. */
 export interface CreditFrame {
   readonly type: 'credit';
   readonly callId: CallId;
@@ -202,7 +200,7 @@ export interface CreditFrame {
   readonly bytes: number;
 }
 
-/** Answered by a pong with the same token. */
+/** The peer replies with a pong that has the same token. */
 export interface PingFrame {
   readonly type: 'ping';
   readonly token: number;
@@ -220,30 +218,30 @@ export interface LinkMember {
   readonly learner: boolean;
 }
 
-/** What a member tells those linked to it, at the start and at every change. */
+/** Sent by a member when a link opens and whenever the membership or the leader changes. */
 export interface MembersFrame {
   readonly type: 'members';
   readonly term: Term;
-  /** As the sending member knows it; 0n: it knows no leader. */
+  /** The leader according to the sender, or 0n if there is none. */
   readonly leaderId: bigint;
   /**
-   * Of when the list is: term and index of the last entry that the member had applied. Of two lists of one
-   * cluster the one of the later entry is the newer one. 0 and 0: an older build, which does not say.
+   * The last entry that the sender had applied, which orders the lists of different members. Both
+   * are 0 if the sender is an older build.
    */
   readonly appliedTerm: Term;
   readonly appliedIndex: Index;
   readonly members: readonly LinkMember[];
 }
 
-/** Offers a snapshot; answered by a `snapshot-ack` that says from which chunk on. */
+/** Offers a snapshot. The `snapshot-ack` reply selects the first chunk to send. */
 export interface SnapshotBeginFrame {
   readonly type: 'snapshot-begin';
-  /** Names this snapshot to the receiver, so that a later connection can resume it. */
+  /** Identifies the snapshot, so that a later connection can resume the transfer. */
   readonly snapshotId: bigint;
-  /** Of the rows in the chunks; judged by the receiver, which names an unknown one. */
+  /** The format version of the rows in the chunks. The receiver validates it. */
   readonly format: number;
   readonly clusterId: bigint;
-  /** The replicated feature number of the state: the receiver must know it. */
+  /** The feature number of the state, which the receiver must support. */
   readonly feature: number;
   readonly meta: SnapshotMeta;
 }
@@ -251,11 +249,11 @@ export interface SnapshotBeginFrame {
 export interface SnapshotChunkFrame {
   readonly type: 'snapshot-chunk';
   readonly snapshotId: bigint;
-  /** From 0, in order. */
+  /** The chunk's sequence number, starting at 0. */
   readonly number: number;
-  /** CRC-32C of `data`; checked by the decoder. */
+  /** The CRC-32C of `data`, which the decoder verifies. */
   readonly crc: number;
-  /** At most SNAPSHOT_CHUNK_BYTES_MAX. Decoded: a view of the input. */
+  /** At most SNAPSHOT_CHUNK_BYTES_MAX bytes. After decoding, a view of the input. */
   readonly data: Uint8Array;
 }
 
@@ -264,9 +262,9 @@ export interface SnapshotEndFrame {
   readonly snapshotId: bigint;
   readonly chunks: number;
   readonly rows: number;
-  /** Of all chunks together. */
+  /** The total size of all chunks. */
   readonly bytes: number;
-  /** CRC-32C carried on over all chunks. */
+  /** The CRC-32C of all chunks in order. */
   readonly crc: number;
 }
 
@@ -276,11 +274,11 @@ export interface SnapshotAckFrame {
   readonly type: 'snapshot-ack';
   readonly snapshotId: bigint;
   readonly state: SnapshotAckState;
-  /** The chunk wanted next: everything before it is kept by the receiver. */
+  /** The next chunk to send. The receiver has stored all earlier ones. */
   readonly next: number;
-  /** Chunks that may be sent before the next ack. */
+  /** The number of chunks that may be sent before the next acknowledgment. */
   readonly credit: number;
-  /** Why, when refused. */
+  /** The reason for a refusal. */
   readonly text: string;
 }
 

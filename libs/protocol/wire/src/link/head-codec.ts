@@ -9,16 +9,14 @@ import {
 import type { ByteReader } from '../format/byte-reader.js';
 import type { ByteWriter } from '../format/byte-writer.js';
 
-/**
- * What the frames that open a Call hold beside its method: metadata, time left, and its place in a session.
- */
+/** Encodes the fields that start a call: metadata, timeout and write sequence. */
 
 export const METADATA_FIELDS_MAX = 100;
 export const METADATA_BYTES_MAX = 32 * 1024;
-/** Of a client. */
+/** The size limit of a client's address. */
 const ADDRESS_BYTES_MAX = 255;
 
-/** Most writes are answered in order, so that the distance is small. */
+/** Encodes `lowest` as a distance, which is small because most writes complete in order. */
 export function putPlace({ sequence, lowest, address }: WriteSequence, w: ByteWriter): void {
   assert(lowest >= 1 && lowest <= sequence, 'the lowest sequence is in [1, sequence]');
   w.number(sequence);
@@ -33,7 +31,7 @@ export function readPlace(r: ByteReader): WriteSequence {
   return { sequence, lowest, address: r.string(ADDRESS_BYTES_MAX) };
 }
 
-/** 0: none; else one more than the milliseconds, of which clients may say any number. */
+/** Encodes no deadline as 0, and otherwise the clamped milliseconds plus 1. */
 export function putTimeout(timeoutMs: number | null, w: ByteWriter): void {
   const ms = timeoutMs === null ? -1 : Math.max(0, Math.ceil(timeoutMs));
   w.number(Math.min(ms, NUMBER_MAX - 1) + 1);

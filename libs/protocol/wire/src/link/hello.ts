@@ -1,6 +1,6 @@
 import type { Hello, LinkIdentity } from './frame.js';
 
-/** What a member says first on each connection that it opens to member `to`. */
+/** Returns the first frame that a member sends on a connection to member `to`. */
 export function memberHello(identity: LinkIdentity, to: bigint): Hello {
   const { clusterId, memberId: from, incarnation, feature, name, peerURLs = [] } = identity;
   const ids = { clusterId, from, to, incarnation, session: 0n };

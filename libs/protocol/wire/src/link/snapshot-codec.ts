@@ -12,17 +12,15 @@ import {
 } from './frame.js';
 
 /**
- * The four frames of a snapshot stream, without their type byte.
- *
- * The decoder answers for what can be told from one frame: bounds, and a checksum that agrees with its
- * data. Order and completeness are the receiver's.
+ * Encodes the snapshot frames, excluding their type byte. The decoder checks the bounds and
+ * checksum of each frame. The receiver checks order and completeness.
  */
 
 const ACK_TEXT_BYTES_MAX = 4_096;
 const CHUNKS_MAX = 0xffff_ffff;
 const CREDIT_CHUNKS_MAX = 1_024;
 
-/** Position is the number on the wire: append only. */
+/** The index is the wire value, so only append to this list. */
 const ACK_STATES: readonly SnapshotAckState[] = ['receiving', 'received', 'refused'];
 
 export function putSnapshotBegin(frame: SnapshotBeginFrame, w: ByteWriter): void {
