@@ -16,7 +16,7 @@ export const BROWSER_PLUGIN: Plugin = {
     }));
     onResolve({ filter: /^\./ }, (args) => {
       // Other importers are server code that needs the full codecs, and tree shaking removes them.
-      if (!/wire\/src\/(index|generated\/services)\.ts$/.test(args.importer)) return null;
+      if (!/wire\/src\/generated\/(index|services)\.ts$/.test(args.importer)) return null;
       const compact = file(args).replace(/\/generated\/([\w-]+)\.js$/, '/generated/compact-$1.ts');
       return fs.existsSync(compact) ? { path: compact } : null;
     });

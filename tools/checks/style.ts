@@ -22,7 +22,7 @@ type LineRule = readonly [pattern: RegExp, problem: string];
 
 const LINE_RULES: readonly LineRule[] = [
   [/^\s*export default\b/, 'default export; use a named export'],
-  [/^\s*export \* from\b/, 'export *; list the names'],
+  [/^\s*export \* from (?!'\.\/generated\/)/, 'export *; list the names'],
   [/\b(?:TO(?:DO)|FIX(?:ME)|X{3})\b/, 'to-do note; file an issue instead'],
 ];
 const PURITY_RULES: readonly LineRule[] = [

@@ -153,16 +153,33 @@ function filesOfServices(files) {
   return new Set([...seen].map(({ file }) => file));
 }
 
+/** Exports every message, enum and service. */
+function emitIndex(files) {
+  const lines = files.flatMap((file) => {
+    const names = [...file.enums, ...file.messages].map(({ tsName }) =>
+      file.tsFile === 'membership' && tsName === 'Member' ? 'Member as MembershipMember' : tsName,
+    );
+    return names.length === 0
+      ? []
+      : [`export {\n  ${names.join(',\n  ')},\n} from './${file.tsFile}.js';`];
+  });
+  const tables = ['services', 'method-table', 'shapes'].map(
+    (name) => `export * from './${name}.js';`,
+  );
+  return `${[HEAD, ...lines, ...tables].join('\n')}\n`;
+}
+
 /** Returns the text of each generated file, by file name. */
 export function emitAll(files) {
   const out = new Map();
-  const spoken = filesOfServices(files);
+  const clientFiles = filesOfServices(files);
   for (const file of files) {
     if (file.messages.length + file.enums.length === 0) continue;
     out.set(`${file.tsFile}.ts`, emitFile(file));
-    if (!spoken.has(file)) continue;
+    if (!clientFiles.has(file)) continue;
     out.set(`compact-${file.tsFile}.ts`, emitCompact(file, HEAD, emitEnum, propertyName));
   }
+  out.set('index.ts', emitIndex(files));
   out.set('services.ts', emitServices(files));
   out.set('method-table.ts', emitMethodTable(files));
   out.set('shapes.ts', `${[HEAD, ...emitShapes(files, propertyName)].join('\n')}\n`);
