@@ -29,8 +29,11 @@ Module._resolveFilename = function (request, parent, ...rest) {
 /** Maps an import in a TypeScript file to the source file, so that no build is needed. */
 function toSource(request) {
   if (request.startsWith('.')) return request.replace(/\.js$/, '.ts');
-  if (!/^@conclave\/[\w-]+$/.test(request)) return request;
-  return path.join(__dirname, '../node_modules', request, 'src/index.ts');
+  const [, name, subpath] = /^(@conclave\/[\w-]+)(.*)$/.exec(request) ?? [];
+  if (name === undefined) return request;
+  const folder = path.join(__dirname, '../node_modules', name);
+  const source = require(`${folder}/package.json`).exports?.[`.${subpath}`]?.['@conclave/source'];
+  return source === undefined ? request : path.join(folder, source);
 }
 
 if (require.main === module) {

@@ -24,6 +24,7 @@ test.each([
 
 test.each([
   [`${RAFT}/a.ts`, "import { a } from '@conclave/base';"],
+  [`${RAFT}/a.ts`, "import { a } from '@conclave/base/subpath';"],
   [`${RAFT}/a.spec.ts`, "import { a } from '@conclave/testkit';"],
   [`${PROCESS}/a.ts`, "import 'ws/lib'; import 'node:fs';"],
   [`${PROCESS}/a.spec.ts`, 'openLog(disk);'],

@@ -99,8 +99,7 @@ function checkImport(owner: WorkspacePackage, file: string, specifier: string): 
     return isInside ? null : `imports ${specifier}, which is outside its package`;
   }
   if (isBuiltin(specifier)) return isPure(owner) ? `a pure package imports ${specifier}` : null;
-  // Workspace packages offer production code only their main entry point.
-  const name = specifier.startsWith('@conclave/') ? specifier : packageName(specifier);
+  const name = packageName(specifier);
   if (owner.manifest.dependencies?.[name] !== undefined) return null;
   return `imports ${name}, which is not a dependency in its package.json`;
 }
