@@ -25,7 +25,7 @@ export const runComplete: CommandRunner = async ({ args: line, commands, out, en
       case 'these':
         return [completion.candidates, NO_FILES];
       default: {
-        const { clusterCandidates: clusterCandidates } = await import('./cluster-candidates.js');
+        const { clusterCandidates } = await import('./cluster-candidates.js');
         const found = await clusterCandidates(completion.type, words, environment);
         // No space follows a key prefix, so that completion can continue.
         const isOpen = found.some(({ text }) => text.endsWith('/'));

@@ -62,9 +62,9 @@ export function readCompare(line: string): Compare {
     return Compare.create({ ...compare, target: CompareTarget.VALUE, targetUnion });
   }
   const [kind, base, union] = of;
-  const options = parseGoInt(value, base ?? 10);
-  if (typeof options === 'string') throw inputError(`invalid txn compare request: ${line}`);
-  return Compare.create({ ...compare, target: kind, targetUnion: union(options) });
+  const operand = parseGoInt(value, base ?? 10);
+  if (typeof operand === 'string') throw inputError(`invalid txn compare request: ${line}`);
+  return Compare.create({ ...compare, target: kind, targetUnion: union(operand) });
 }
 
 /**

@@ -53,11 +53,11 @@ export const getCommand = etcdctlCommand<GetOptions>({
   },
   run: async (options, context) => {
     const { request, keys, valuesOnly } = options;
-    const { format: form } = context.printer;
-    if (request.countOnly && form !== 'fields') {
+    const { format } = context.printer;
+    if (request.countOnly && format !== 'fields') {
       throw new ArgumentError('--count-only is only for `--write-out=fields`');
     }
-    if (valuesOnly && form !== 'simple') {
+    if (valuesOnly && format !== 'simple') {
       throw new ArgumentError('print-value-only is only for `--write-out=simple`');
     }
     const response = await getKeys(options, context);

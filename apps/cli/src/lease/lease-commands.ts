@@ -128,5 +128,5 @@ async function renewUntilLost(client: Client, id: bigint, onRenewal: OnRenewal):
     failure = error;
   }
   const isLost = isUnavailable(failure) || failureText(failure) === EtcdError.LEASE_NOT_FOUND;
-  if (failure !== null && !isLost) throw failure;
+  if (failure !== null && !isLost) throw failure as Error;
 }
